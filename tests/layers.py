@@ -30,6 +30,7 @@ FOLDERS = {
     "proto": [
         "codec",
         "scalar",
+        "record",
         "schema",
         "object",
         "log",

@@ -1,0 +1,136 @@
+/* Records as msgpack. */
+#include "proto/record/record_internal.h"
+
+#include <assert.h>
+
+static void put_value(struct buf *out, const struct record_field *f);
+
+static uint32_t put_items_of(struct buf *out, struct str container, bool map)
+{
+    if (!container.n) return 0;
+    struct mp_cursor c = {container.p, container.p + container.n};
+    struct mp head;
+    if (!mp_step(&c, &head) || head.type != (map ? MP_MAP : MP_ARRAY)) return 0;
+    buf_append(out, c.p, (size_t)(c.end - c.p));
+    return head.count;
+}
+
+/* Returns how many pairs or items it has written. */
+static uint32_t put_table(struct buf *out, const struct record_field *f, bool map)
+{
+    uint32_t count = 0;
+    for (; f->type != RECORD_END; f++) {
+        if (f->type == RECORD_GROUP) {
+            count += put_table(out, f->fields, map);
+        } else if (f->type == RECORD_ITEMS_OF) {
+            count += put_items_of(out, f->s, map);
+        } else if (f->type == RECORD_PAIRS) {
+            mp_put_raw(out, buf_str(&f->list->items));
+            count += f->list->count;
+        } else if (!record_is_left_out(f)) {
+            if (map) mp_put_z(out, f->name);
+            put_value(out, f);
+            count++;
+        }
+    }
+    return count;
+}
+
+static void put_struct(struct buf *out, const struct record_layout *layout, const void *base)
+{
+    const struct record_member *end = record_members_end(layout, base);
+    size_t mark = mp_begin(out);
+    uint32_t count = 0;
+    for (const struct record_member *m = layout->members; m < end; m++) {
+        struct record_field f = record_member_field(m, base);
+        if (!layout->array && record_is_left_out(&f)) continue;
+        if (!layout->array) mp_put_z(out, f.name);
+        put_value(out, &f);
+        count++;
+    }
+    (layout->array ? mp_end_array : mp_end_map)(out, mark, count);
+}
+
+static void put_container(struct buf *out, const struct record_field *f)
+{
+    if (f->type == RECORD_STRUCT) {
+        put_struct(out, f->layout, f->at);
+    } else if (f->type == RECORD_STRUCTS) {
+        mp_put_array(out, f->count);
+        for (uint32_t i = 0; i < f->count; i++)
+            put_struct(out, f->layout, record_struct_at(f, i).at);
+    } else if (f->type == RECORD_LIST) {
+        assert(!f->list->json);
+        mp_put_array(out, f->list->count);
+        mp_put_raw(out, buf_str(&f->list->items));
+    } else {
+        assert(f->type == RECORD_MAP || f->type == RECORD_ARRAY);
+        size_t mark = mp_begin(out);
+        uint32_t count = put_table(out, f->fields, f->type == RECORD_MAP);
+        (f->type == RECORD_MAP ? mp_end_map : mp_end_array)(out, mark, count);
+    }
+}
+
+static void put_value(struct buf *out, const struct record_field *f)
+{
+    char text[TIME_TEXT];
+    switch (record_is_null(f) ? RECORD_NULL : f->type) {
+    case RECORD_NULL:
+        mp_put_nil(out);
+        break;
+    case RECORD_BOOL:
+        mp_put_bool(out, f->u);
+        break;
+    case RECORD_INT:
+        mp_put_int(out, f->i);
+        break;
+    case RECORD_UINT:
+        mp_put_uint(out, f->u);
+        break;
+    case RECORD_DOUBLE:
+        mp_put_double(out, f->d);
+        break;
+    case RECORD_DIGITS:
+    case RECORD_TIME_S:
+    case RECORD_TIME_MS:
+    case RECORD_TIME_US:
+        mp_put_z(out, record_text(f, text));
+        break;
+    case RECORD_TEXT:
+        mp_put_str(out, f->s);
+        break;
+    case RECORD_BYTES:
+        mp_put_bin(out, f->s.p, f->s.n);
+        break;
+    case RECORD_ENCODED:
+        mp_put_raw(out, f->s.n ? f->s : STR("\xc0"));
+        break;
+    default:
+        put_container(out, f);
+    }
+}
+
+void record_write(struct buf *out, struct record_field record)
+{
+    if (!record_is_left_out(&record)) put_value(out, &record);
+}
+
+void record_list_add(struct record_list *list, struct record_field item)
+{
+    if (record_is_left_out(&item)) return;
+    put_value(&list->items, &item);
+    list->count++;
+}
+
+void record_list_add_pair(struct record_list *list, struct str key, struct record_field value)
+{
+    if (record_is_left_out(&value)) return;
+    mp_put_str(&list->items, key);
+    record_list_add(list, value);
+}
+
+void record_list_free(struct record_list *list)
+{
+    buf_free(&list->items);
+    *list = (struct record_list){0};
+}
