@@ -157,6 +157,7 @@ FOLDERS = {
         "options",
         "manifests",
         "access",
+        "master",
         "cluster",
         "bench",
         "past/text",

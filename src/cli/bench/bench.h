@@ -2,6 +2,7 @@
 #ifndef LOGSHIP_CLI_BENCH_BENCH_H
 #define LOGSHIP_CLI_BENCH_BENCH_H
 
+#include "actors/scheduler/ranking/scoring_strategy.h"
 #include "cli/access/access.h"
 #include "cli/bench/bench_cost.h"
 #include "cli/bench/bench_failures.h"
@@ -16,8 +17,8 @@ struct bench_request {
     /* a running cluster; NULL: start one in a temporary directory, then remove it */
     const char *dir;
     const char *program;            /* starts that cluster; NULL: this one */
-    const char *scoring_strategy;   /* of its scheduler, or NULL */
-    enum scoring_strategy strategy; /* the same, for benchmarks without a cluster */
+    struct passed_options passed;   /* to its masters */
+    enum scoring_strategy strategy; /* for benchmarks without a cluster */
     struct access_options access;   /* with a kubeconfig or context: that cluster */
     const char *processes;          /* of its control plane, "etcd,kube-apiserver", or NULL */
     /* "api": a request for each pod; "replicaset" or "deployment": one request for all */

@@ -33,30 +33,19 @@ static int run_logship(const struct bench_request *b, const char *const *words)
 
 static int bench_up(const struct bench_request *b, const char *dir, struct error *err)
 {
-    mem_auto char *nodes = mem_printf("%llu", b->shapes.count ? 0 : b->nodes),
-                  *port = mem_printf("%llu", b->port), *delay = mem_printf("%llu", b->sim_delay);
+    struct arg_list a = {0};
+    arg_list_add(&a, "logship", "up");
+    arg_list_add(&a, "--dir", dir);
+    arg_list_add(&a, "--nodes", "0");
+    arg_list_add(&a, "--runtime", "sim");
+    arg_list_add(&a, "--sim-nodes", mem_printf("%llu", b->shapes.count ? 0 : b->nodes));
+    arg_list_add_number(&a, "--sim-delay-ms", b->sim_delay);
+    arg_list_add_number(&a, "--api-port", b->port);
     /* The load takes the processor from the leader, which must not be replaced for that. */
-    const char *words[] = {"logship",
-                           "up",
-                           "--dir",
-                           dir,
-                           "--nodes",
-                           "0",
-                           "--runtime",
-                           "sim",
-                           "--sim-nodes",
-                           nodes,
-                           "--sim-delay-ms",
-                           delay,
-                           "--api-port",
-                           port,
-                           "--election-ms",
-                           "10000",
-                           "--detach",
-                           b->scoring_strategy ? "--scoring-strategy" : NULL,
-                           b->scoring_strategy,
-                           NULL};
-    if (run_logship(b, words))
+    arg_list_add(&a, "--election-ms", "10000");
+    arg_list_add(&a, "--detach", NULL);
+    passed_options_put_args(&b->passed, &a);
+    if (run_logship(b, a.words.items))
         return error_set(err, E_IO, "the cluster did not start; see the messages above");
     return bench_start_nodes(b, dir, err);
 }

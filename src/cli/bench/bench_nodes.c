@@ -54,8 +54,6 @@ static int start_shape(const struct bench_request *b, const struct cluster_dir *
 {
     struct arg_list a = {0}; /* its texts live until this program ends */
     mem_auto char *name = mem_printf("sim%u", number);
-    if (ARG_LIST_MAX < 40 + 2 * s->labels.count)
-        return error_set(err, E_TOOBIG, "--node-shape: too many labels");
     arg_list_add(&a, "simnodes", NULL);
     arg_list_add_number(&a, "--count", s->count);
     arg_list_add(&a, "--prefix", mem_printf("sim%u-", number));
@@ -66,7 +64,7 @@ static int start_shape(const struct bench_request *b, const struct cluster_dir *
         arg_list_add(&a, "--label", mem_strdup(s->labels.items[i]));
     arg_list_add_number(&a, "--start-ms", b->sim_delay);
     cluster_join_options(d, &a);
-    return process_start(d, p, name, a.items, err);
+    return process_start(d, p, name, a.words.items, err);
 }
 
 int bench_start_nodes(const struct bench_request *b, const char *dir, struct error *err)

@@ -60,39 +60,46 @@ char *cluster_node_port_address(const struct cluster_dir *d, unsigned k)
     return loopback(d->settings.api_port + NODE_PORTS + k - 1);
 }
 
+#define NUMBER(member) offsetof(struct cluster_settings, member), 0
+#define TEXT(member)                                                                               \
+    offsetof(struct cluster_settings, member), sizeof((struct cluster_settings *)0)->member
+
+/* The lines of the file, but for the masters' options and the successors. */
+static const struct setting {
+    const char *name;
+    size_t offset, text_size; /* 0: a number */
+} settings[] = {
+    {"id", TEXT(id)},
+    {"masters", NUMBER(masters)},
+    {"nodes", NUMBER(nodes)},
+    {"sim-nodes", NUMBER(sim_nodes)},
+    {"api-port", NUMBER(api_port)},
+    {"runtime", TEXT(runtime)},
+    {"service-range", TEXT(service_range)},
+    {"pod-range", NUMBER(pod_range)},
+    {"started", NUMBER(started)},
+    {"forked", NUMBER(forked)},
+    {"joining", NUMBER(joining)},
+    {"vacant", NUMBER(vacant)},
+    {"changed", NUMBER(changed)},
+};
+enum { SETTINGS = sizeof settings / sizeof *settings, ALWAYS_WRITTEN = 6 }; /* the first ones */
+
 static void settings_line(struct cluster_settings *s, struct str name, struct str value)
 {
-    const struct {
-        const char *name;
-        unsigned long long *number;
-    } numbers[] = {
-        {"masters", &s->masters},         {"nodes", &s->nodes},     {"sim-nodes", &s->sim_nodes},
-        {"api-port", &s->api_port},       {"joining", &s->joining}, {"started", &s->started},
-        {"open-access", &s->open_access}, {"forked", &s->forked},   {"pod-range", &s->pod_range},
-        {"vacant", &s->vacant},           {"changed", &s->changed}};
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
-        uint64_t v;
-        if (str_is(name, numbers[i].name) && str_to_u64(value, &v)) *numbers[i].number = v;
+    uint64_t slot, number;
+    bool is_number = str_to_u64(value, &number);
+    for (const struct setting *t = settings; t < settings + SETTINGS; t++) {
+        if (!str_is(name, t->name)) continue;
+        if (t->text_size)
+            snprintf((char *)s + t->offset, t->text_size, "%.*s", (int)value.n, value.p);
+        else if (is_number)
+            memcpy((char *)s + t->offset, &number, sizeof number);
     }
-    uint64_t slot, successor;
+    passed_options_read_setting(&s->kept, name, value);
     if (name.n == 2 && name.p[0] == 'm' && str_to_u64((struct str){name.p + 1, 1}, &slot) &&
-        slot >= 1 && slot <= CLUSTER_MASTERS_MAX && str_to_u64(value, &successor))
-        s->successors[slot - 1] = successor;
-    if (str_is(name, "id")) snprintf(s->id, sizeof s->id, "%.*s", (int)value.n, value.p);
-    if (str_is(name, "runtime"))
-        snprintf(s->runtime, sizeof s->runtime, "%.*s", (int)value.n, value.p);
-    if (str_is(name, "controllers"))
-        snprintf(s->controllers, sizeof s->controllers, "%.*s", (int)value.n, value.p);
-    if (str_is(name, "scoring-strategy"))
-        snprintf(s->scoring_strategy, sizeof s->scoring_strategy, "%.*s", (int)value.n, value.p);
-    if (str_is(name, "kubernetes-version"))
-        snprintf(s->kubernetes, sizeof s->kubernetes, "%.*s", (int)value.n, value.p);
-    if (str_is(name, "audit-policy"))
-        snprintf(s->audit_policy, sizeof s->audit_policy, "%.*s", (int)value.n, value.p);
-    if (str_is(name, "audit-webhook"))
-        snprintf(s->audit_webhook, sizeof s->audit_webhook, "%.*s", (int)value.n, value.p);
-    if (str_is(name, "service-range"))
-        snprintf(s->service_range, sizeof s->service_range, "%.*s", (int)value.n, value.p);
+        slot >= 1 && slot <= CLUSTER_MASTERS_MAX && is_number)
+        s->successors[slot - 1] = number;
 }
 
 static int settings_read(struct cluster_dir *d, struct error *err)
@@ -114,22 +121,16 @@ int cluster_dir_save(const struct cluster_dir *d, struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
     const struct cluster_settings *s = &d->settings;
-    buf_printf(&text,
-               "id=%s\nmasters=%llu\nnodes=%llu\nsim-nodes=%llu\napi-port=%llu\nruntime=%s\n",
-               s->id, s->masters, s->nodes, s->sim_nodes, s->api_port, s->runtime);
-    if (s->open_access) buf_puts(&text, "open-access=1\n");
-    if (*s->controllers) buf_printf(&text, "controllers=%s\n", s->controllers);
-    if (*s->scoring_strategy) buf_printf(&text, "scoring-strategy=%s\n", s->scoring_strategy);
-    if (*s->kubernetes) buf_printf(&text, "kubernetes-version=%s\n", s->kubernetes);
-    if (*s->service_range) buf_printf(&text, "service-range=%s\n", s->service_range);
-    if (*s->audit_policy) buf_printf(&text, "audit-policy=%s\n", s->audit_policy);
-    if (*s->audit_webhook) buf_printf(&text, "audit-webhook=%s\n", s->audit_webhook);
-    if (s->pod_range) buf_printf(&text, "pod-range=%llu\n", s->pod_range);
-    if (s->started) buf_puts(&text, "started=1\n");
-    if (s->forked) buf_printf(&text, "forked=%llu\n", s->forked);
-    if (s->joining) buf_printf(&text, "joining=%llu\n", s->joining);
-    if (s->vacant) buf_printf(&text, "vacant=%llu\n", s->vacant);
-    if (s->changed) buf_puts(&text, "changed=1\n");
+    for (size_t i = 0; i < SETTINGS; i++) {
+        const char *member = (const char *)s + settings[i].offset;
+        unsigned long long number = 0;
+        if (i == ALWAYS_WRITTEN) passed_options_put_settings(&s->kept, &text);
+        if (!settings[i].text_size) memcpy(&number, member, sizeof number);
+        if (settings[i].text_size && (*member || i < ALWAYS_WRITTEN))
+            buf_printf(&text, "%s=%s\n", settings[i].name, member);
+        else if (number || i < ALWAYS_WRITTEN)
+            buf_printf(&text, "%s=%llu\n", settings[i].name, number);
+    }
     for (unsigned k = 1; k <= CLUSTER_MASTERS_MAX; k++)
         if (s->successors[k - 1]) buf_printf(&text, "m%u=%llu\n", k, s->successors[k - 1]);
     mem_auto char *path = cluster_file(d, "cluster");

@@ -15,7 +15,7 @@
 #ifndef LOGSHIP_CLI_CLUSTER_CLUSTER_DIR_H
 #define LOGSHIP_CLI_CLUSTER_CLUSTER_DIR_H
 
-#include "base/error.h"
+#include "cli/cluster/passed_options.h"
 
 #include <stdbool.h>
 
@@ -28,19 +28,14 @@ struct cluster_settings {
     char runtime[16]; /* of the nodes: "oci" or "sim" */
     /* By member slot: id of the master that replaced the first one, or 0. */
     unsigned long long successors[CLUSTER_MASTERS_MAX];
-    unsigned long long joining;     /* id of a new master that has not caught up yet, or 0 */
-    unsigned long long vacant;      /* bit K-1: the master in slot K was removed */
-    unsigned long long changed;     /* 1: masters were added or removed, so the log lists them */
-    unsigned long long open_access; /* 1: masters run with --authorization open */
-    char controllers[512];          /* that masters run with --controllers; "": all */
-    char service_range[104];        /* --service-cluster-ip-range of the masters; "": the default */
-    char kubernetes[16];            /* --kubernetes-version of the masters; "": the default */
-    char scoring_strategy[16];      /* --scoring-strategy of the masters; "": the default */
-    char audit_policy[512];         /* --audit-policy-file of the masters; "": no audit log */
-    char audit_webhook[512];        /* --audit-webhook-config-file of the masters, or "" */
-    unsigned long long pod_range;   /* pod_range.h; 0: by the port */
-    unsigned long long started;     /* 1: every master has run, so each must have data */
-    unsigned long long forked;      /* the first revision of a fork (logship fork), or 0 */
+    unsigned long long joining;   /* id of a new master that has not caught up yet, or 0 */
+    unsigned long long vacant;    /* bit K-1: the master in slot K was removed */
+    unsigned long long changed;   /* 1: masters were added or removed, so the log lists them */
+    char service_range[104];      /* --service-cluster-ip-range of the masters; "": the default */
+    struct passed_options kept;   /* other options of the masters */
+    unsigned long long pod_range; /* pod_range.h; 0: by the port */
+    unsigned long long started;   /* 1: every master has run, so each must have data */
+    unsigned long long forked;    /* the first revision of a fork (logship fork), or 0 */
 };
 
 struct cluster_dir {

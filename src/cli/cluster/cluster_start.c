@@ -8,18 +8,6 @@
 #include <stdio.h>
 #include <unistd.h>
 
-void arg_list_add(struct arg_list *a, const char *name, const char *value)
-{
-    a->items[a->count++] = name;
-    if (value) a->items[a->count++] = value;
-    a->items[a->count] = NULL;
-}
-
-void arg_list_add_number(struct arg_list *a, const char *name, unsigned long long value)
-{
-    if (value) arg_list_add(a, name, mem_printf("%llu", value));
-}
-
 void cluster_join_options(const struct cluster_dir *d, struct arg_list *a)
 {
     for (unsigned i = 1; i <= d->settings.masters; i++)
@@ -38,7 +26,7 @@ static void advertise_node(const struct cluster_dir *d, const char *certificate,
         arg_list_add(a, "--advertise-node", mem_strdup("n1"));
 }
 
-static void master_argv(const struct cluster_dir *d, const struct master_tuning *w, unsigned k,
+static void master_argv(const struct cluster_dir *d, const struct passed_options *given, unsigned k,
                         struct arg_list *a)
 {
     unsigned long long id = cluster_master(d, k);
@@ -62,29 +50,17 @@ static void master_argv(const struct cluster_dir *d, const struct master_tuning 
     advertise_node(d, certificate, a);
     arg_list_add(a, "--key", cluster_file(d, "pki/m%llu.key", id));
     arg_list_add(a, "--tokens", cluster_file(d, "tokens.csv"));
-    if (d->settings.open_access) arg_list_add(a, "--authorization", "open");
-    if (*d->settings.controllers) arg_list_add(a, "--controllers", d->settings.controllers);
-    if (*d->settings.kubernetes) arg_list_add(a, "--kubernetes-version", d->settings.kubernetes);
-    if (*d->settings.scoring_strategy)
-        arg_list_add(a, "--scoring-strategy", d->settings.scoring_strategy);
+    const struct passed_options passed = passed_options_of_start(&d->settings.kept, given);
+    passed_options_put_args(&passed, a);
     if (*d->settings.service_range)
         arg_list_add(a, "--service-cluster-ip-range", d->settings.service_range);
-    if (*d->settings.audit_policy) {
-        arg_list_add(a, "--audit-policy-file", d->settings.audit_policy);
+    if (passed_options_get(&passed, "audit-policy-file"))
         arg_list_add(a, "--audit-log-path", cluster_file(d, "logs/m%llu-audit.log", id));
-    }
-    if (*d->settings.audit_webhook)
-        arg_list_add(a, "--audit-webhook-config-file", d->settings.audit_webhook);
     arg_list_add(a, "--join-tokens", cluster_file(d, "join-token"));
     arg_list_add(a, "--seal-key", cluster_file(d, "seal.key"));
     arg_list_add(a, "--account-key", cluster_file(d, "pki/accounts.key"));
     mem_auto char *ca_key = cluster_file(d, "pki/ca.key"); /* may have been put in a safe place */
     if (files_exists(ca_key)) arg_list_add(a, "--ca-key", mem_strdup(ca_key));
-    arg_list_add_number(a, "--election-ms", w->election);
-    arg_list_add_number(a, "--node-grace-ms", w->node_grace);
-    arg_list_add_number(a, "--autoscaler-sync-ms", w->autoscaler_sync);
-    arg_list_add_number(a, "--keyframe-entries", w->keyframe_entries);
-    arg_list_add_number(a, "--edges", w->edges);
 }
 
 int cluster_start(const struct cluster_dir *d, struct processes *p, const char *name,
@@ -94,17 +70,17 @@ int cluster_start(const struct cluster_dir *d, struct processes *p, const char *
         printf("  %-4s is running (pid %d)\n", name, (int)processes_find(p, name));
         return 0;
     }
-    int rc = process_start(d, p, name, a->items, err);
+    int rc = process_start(d, p, name, a->words.items, err);
     if (!rc) printf("  %-4s started (pid %d)\n", name, (int)processes_find(p, name));
     return rc;
 }
 
-int cluster_start_master(const struct cluster_dir *d, const struct master_tuning *tuning,
+int cluster_start_master(const struct cluster_dir *d, const struct passed_options *given,
                          struct processes *p, unsigned k, struct error *err)
 {
     struct arg_list a = {0};
     mem_auto char *name = mem_printf("m%llu", cluster_master(d, k));
-    master_argv(d, tuning, k, &a);
+    master_argv(d, given, k, &a);
     return cluster_start(d, p, name, &a, err);
 }
 

@@ -4,27 +4,14 @@
 
 #include "cli/cluster/processes.h"
 
-enum { ARG_LIST_MAX = 96 };
-struct arg_list {
-    const char *items[ARG_LIST_MAX];
-    size_t count;
-};
-void arg_list_add(struct arg_list *a, const char *name, const char *value); /* value may be NULL */
-void arg_list_add_number(struct arg_list *a, const char *name,
-                         unsigned long long value); /* unless 0 */
-
 /* The options with which `logship node` and `logship simnodes` find the masters. */
 void cluster_join_options(const struct cluster_dir *d, struct arg_list *a);
-
-struct master_tuning { /* 0: the default of logship master */
-    unsigned long long election, node_grace, autoscaler_sync, keyframe_entries, edges;
-};
 
 /* Starts one process unless it runs, and prints a line in both cases. */
 int cluster_start(const struct cluster_dir *d, struct processes *p, const char *name,
                   const struct arg_list *a, struct error *err);
 /* The master in member slot K. */
-int cluster_start_master(const struct cluster_dir *d, const struct master_tuning *tuning,
+int cluster_start_master(const struct cluster_dir *d, const struct passed_options *given,
                          struct processes *p, unsigned k, struct error *err);
 /* The master in slot K has run before, and its data is gone. */
 bool cluster_master_is_lost(const struct cluster_dir *d, unsigned k);

@@ -5,6 +5,8 @@
 #include "cli/bench/bench_nodes.h"
 #include "cli/bench/bench_pods.h"
 #include "cli/commands/commands.h"
+#include "cli/master/master_args.h"
+#include "master/master.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -191,7 +193,8 @@ static int check_request(struct bench_request *b, const char *name, struct error
     if (foreign && !updates && strcmp(name, "schedule") != 0)
         return error_set(err, E_INVALID,
                          "only 'bench schedule' and 'bench rollout' can measure another cluster");
-    if ((foreign || b->dir) && (b->shapes.count || b->program || b->scoring_strategy))
+    if ((foreign || b->dir) &&
+        (b->shapes.count || b->program || passed_options_get(&b->passed, "scoring-strategy")))
         return error_set(err, E_INVALID,
                          "--node-shape, --program and --scoring-strategy are for clusters that the "
                          "benchmark starts");
@@ -216,6 +219,7 @@ static struct bench_request asked = {.workload = "api",
                                      .watchers = 5000,
                                      .events = 200};
 
+static struct option_rows passed_rows;
 static const struct option_row rows[] = {
     {"nodes", OPTION_NUMBER, &asked.nodes, "N  number of simulated nodes (default: 1000)", false},
     {"pods", OPTION_NUMBER, &asked.pods, "N  number of pods (default: 5000)", false},
@@ -243,8 +247,7 @@ static const struct option_row rows[] = {
      false},
     {"program", OPTION_TEXT, &asked.program, "PATH  start the cluster with this build of logship",
      false},
-    {"scoring-strategy", OPTION_TEXT, &asked.scoring_strategy,
-     "NAME  of the scheduler, as for 'logship master'", false},
+    {"", OPTION_ROWS, &passed_rows, "", false},
     {"against", OPTION_TEXT, &against,
      "FILE  compare with another build of logship, or with the cluster of a kubeconfig", false},
     {"rounds", OPTION_NUMBER, &rounds, "N  how often each is measured then (default: 3)", false},
@@ -304,6 +307,7 @@ static int cmd_bench(int argc, char **argv)
 {
     char **given = mem_alloc(((size_t)argc + 1) * sizeof *argv); /* parsing reorders argv */
     memcpy(given, argv, ((size_t)argc + 1) * sizeof *argv);
+    passed_rows = *passed_options_rows(PASSED_BY_BENCH);
     int words = 0, rc = OPTIONS_PARSE("bench", about, rows, argc, argv, &words);
     if (rc) return rc > 0 ? 0 : 2;
     const char *name = words == 1 ? argv[1] : "";
@@ -311,7 +315,8 @@ static int cmd_bench(int argc, char **argv)
         asked.port = 20000 + (unsigned)getpid() % 600 * 20;
     asked.json = output && strcmp(output, "json") == 0;
     struct error err = {0};
-    if (!cli_scoring_strategy_is_valid("bench", asked.scoring_strategy, &asked.strategy)) return 2;
+    asked.passed = passed_options_given();
+    asked.strategy = master_args()->core.scoring_strategy;
     if (check_request(&asked, name, &err)) {
         cli_fail("bench", &err);
         return 2;

@@ -35,7 +35,7 @@ static const char about[] =
 enum { FIRST_PORT = 7443, PORT_STEP = 10, PORT_TRIES = 10 };
 
 struct fork_args {
-    const char *from, *at, *dir, *scoring_strategy;
+    const char *from, *at, *dir;
     struct access_options access;
     unsigned long long port;
 };
@@ -67,14 +67,11 @@ static int fork_make_cluster(const struct fork_args *w, struct cluster_dir *out,
     struct cluster_dir original, planned = {.path = (char *)w->dir};
     struct cluster_settings *s = &planned.settings;
     if (w->from && cluster_dir_open(&original, w->from, NULL, NULL) == 0) {
-        s->open_access = original.settings.open_access;
-        memcpy(s->controllers, original.settings.controllers, sizeof s->controllers);
-        memcpy(s->kubernetes, original.settings.kubernetes, sizeof s->kubernetes);
+        s->kept = passed_options_of_fork(&original.settings.kept);
         memcpy(s->service_range, original.settings.service_range, sizeof s->service_range);
-        memcpy(s->scoring_strategy, original.settings.scoring_strategy, sizeof s->scoring_strategy);
     }
-    if (w->scoring_strategy)
-        snprintf(s->scoring_strategy, sizeof s->scoring_strategy, "%s", w->scoring_strategy);
+    const struct passed_options given = passed_options_given();
+    passed_options_keep(&s->kept, &given, true);
     s->masters = 1;
     s->started = 1; /* without its data, its master must not begin an empty cluster */
     snprintf(s->runtime, sizeof s->runtime, "sim");
@@ -195,10 +192,7 @@ static int cmd_fork(int argc, char **argv)
          "PATH  a local cluster, the directory of a master, or a backup (default: ask the cluster "
          "of the kubeconfig)",
          false},
-        {"scoring-strategy", OPTION_TEXT, &w.scoring_strategy,
-         "NAME  how the sandbox's scheduler chooses nodes, as for 'logship master' (default: as in "
-         "a local original)",
-         false},
+        {"", OPTION_ROWS, passed_options_rows(PASSED_BY_FORK), "", false},
         {"api-port", OPTION_NUMBER, &w.port,
          "PORT  of the sandbox's API (default: a free one from 7443 on); PORT + 100 and PORT + 200 "
          "are used, too",
@@ -207,8 +201,6 @@ static int cmd_fork(int argc, char **argv)
     };
     int rc = OPTIONS_PARSE("fork", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
-    enum scoring_strategy strategy;
-    if (!cli_scoring_strategy_is_valid("fork", w.scoring_strategy, &strategy)) return 2;
     struct forked f;
     struct error err = {0};
     return fork_run(&w, &f, &err) ? cli_fail("fork", &err) : fork_start(&w, &f);

@@ -177,7 +177,7 @@ static int local_add(struct masters_args *w, struct error *err)
 {
     struct cluster_dir d;
     struct processes p;
-    struct master_tuning tuning = {0};
+    struct passed_options none = {0};
     unsigned k = 0;
     int rc = cluster_dir_open(&d, w->dir, NULL, err);
     if (!rc) rc = local_admit(w, &d, &k, err);
@@ -185,7 +185,7 @@ static int local_add(struct masters_args *w, struct error *err)
     processes_read(&d, &p);
     unsigned long long id = cluster_master(&d, k);
     mem_auto char *name = mem_printf("m%llu", id);
-    rc = cluster_start_master(&d, &tuning, &p, k, err);
+    rc = cluster_start_master(&d, &none, &p, k, err);
     if (!rc) rc = masters_await(w, &d, processes_find(&p, name), id, err);
     processes_free(&p);
     if (rc) return rc;

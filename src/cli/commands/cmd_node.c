@@ -18,7 +18,6 @@ static int cmd_node(int argc, char **argv)
     if (argc > 1 && strcmp(argv[1], "explain") == 0) return cmd_node_explain(argc - 1, argv + 1);
     struct node_options o = {.driver = "oci"};
     struct option_list masters = {0}, labels = {0};
-    unsigned long long port = 0, pods = 0;
     const struct option_row rows[] = {
         {"name", OPTION_TEXT, &o.name, "NAME  name of the node", true},
         {"dir", OPTION_TEXT, &o.dir, "DIR  directory for its files; created if it does not exist",
@@ -37,7 +36,7 @@ static int cmd_node(int argc, char **argv)
          "its "
          "pods' range if they are on this machine)",
          false},
-        {"port", OPTION_NUMBER, &port,
+        {"port", OPTION_IN(o.port),
          "PORT  port for logs, exec and metrics (default: 10250 if it is free, else any)", false},
         {"images", OPTION_TEXT, &o.images,
          "DIR  OCI layout with the images (default: images in --dir)", false},
@@ -60,14 +59,12 @@ static int cmd_node(int argc, char **argv)
         {"cpu", OPTION_TEXT, &o.cpu, "QTY  allocatable CPU (default: all of this machine)", false},
         {"memory", OPTION_TEXT, &o.memory, "QTY  allocatable memory (default: all of this machine)",
          false},
-        {"pods", OPTION_NUMBER, &pods, "N  maximum number of pods (default: 110)", false},
+        {"pods", OPTION_IN(o.pods), "N  maximum number of pods (default: 110)", false},
     };
     int rc = OPTIONS_PARSE("node", about_node, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
     o.masters = masters.items;
     o.labels = labels.items;
-    o.port = (unsigned)port;
-    o.pods = (unsigned)pods;
     struct error err = {0};
     return node_run(&o, &err) ? cli_fail("node", &err) : 0;
 }
@@ -80,7 +77,7 @@ static int cmd_simnodes(int argc, char **argv)
 {
     struct simnodes_options o = {0};
     struct option_list masters = {0}, labels = {0};
-    unsigned long long count = ULLONG_MAX, first = 0, pods = 0, start = 0, jitter = 0, stop = 0;
+    unsigned long long count = ULLONG_MAX;
     const struct option_row rows[] = {
         {"count", OPTION_NUMBER, &count, "N  number of nodes", false},
         {"like", OPTION_TEXT, &o.like,
@@ -91,7 +88,7 @@ static int cmd_simnodes(int argc, char **argv)
          false},
         {"prefix", OPTION_TEXT, &o.prefix,
          "TEXT  the nodes are called TEXT0, TEXT1, ... (default: sim-)", false},
-        {"first", OPTION_NUMBER, &first, "N  number of the first node (default: 0)", false},
+        {"first", OPTION_IN(o.first), "N  number of the first node (default: 0)", false},
         {"master", OPTION_LIST, &masters,
          "ADDR  address at which a master accepts nodes; give it for each", true},
         {"token", OPTION_TEXT, &o.token, "TOKEN  join token", false},
@@ -102,13 +99,12 @@ static int cmd_simnodes(int argc, char **argv)
         {"cpu", OPTION_TEXT, &o.cpu, "QTY  allocatable CPU of each node (default: 32)", false},
         {"memory", OPTION_TEXT, &o.memory, "QTY  allocatable memory of each node (default: 64Gi)",
          false},
-        {"pods", OPTION_NUMBER, &pods, "N  maximum number of pods on each node (default: 110)",
+        {"pods", OPTION_IN(o.pods), "N  maximum number of pods on each node (default: 110)", false},
+        {"start-ms", OPTION_IN(o.start_ms), "MS  time that a pod takes to start (default: 0)",
          false},
-        {"start-ms", OPTION_NUMBER, &start, "MS  time that a pod takes to start (default: 0)",
-         false},
-        {"start-jitter-ms", OPTION_NUMBER, &jitter,
+        {"start-jitter-ms", OPTION_IN(o.start_jitter_ms),
          "MS  additional random time, up to this (default: 0)", false},
-        {"stop-ms", OPTION_NUMBER, &stop, "MS  time that a pod takes to stop (default: 0)", false},
+        {"stop-ms", OPTION_IN(o.stop_ms), "MS  time that a pod takes to stop (default: 0)", false},
     };
     int rc = OPTIONS_PARSE("simnodes", about_simnodes, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
@@ -118,13 +114,8 @@ static int cmd_simnodes(int argc, char **argv)
         return 2;
     }
     o.count = counted ? (unsigned)count : 0;
-    o.first = (unsigned)first;
     o.masters = masters.items;
     o.labels = labels.items;
-    o.pods = (unsigned)pods;
-    o.start_ms = (unsigned)start;
-    o.start_jitter_ms = (unsigned)jitter;
-    o.stop_ms = (unsigned)stop;
     struct error err = {0};
     return simnodes_run(&o, &err) ? cli_fail("simnodes", &err) : 0;
 }

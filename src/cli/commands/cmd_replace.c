@@ -108,7 +108,7 @@ static unsigned replace_slot(const struct cluster_dir *d, unsigned long long los
 
 /* Each step is saved before the next one, so that after an interruption the next run continues. */
 static int replace_run(struct cluster_dir *d, unsigned long long lost,
-                       const struct master_tuning *tuning, struct processes *p, struct error *err)
+                       const struct passed_options *given, struct processes *p, struct error *err)
 {
     unsigned slot = replace_slot(d, lost);
     mem_auto char *name = mem_printf("m%llu", lost);
@@ -127,7 +127,7 @@ static int replace_run(struct cluster_dir *d, unsigned long long lost,
     if (!rc) rc = cluster_dir_save(d, err);
     if (!rc && cluster_master_is_lost(d, slot))
         return error_set(err, E_NOTFOUND, "the data of m%llu is lost too; replace m%llu", id, id);
-    if (!rc) rc = cluster_start_master(d, tuning, p, slot, err);
+    if (!rc) rc = cluster_start_master(d, given, p, slot, err);
     mem_auto char *successor = mem_printf("m%llu", id);
     if (!rc) rc = replace_wait(d, slot, processes_find(p, successor), err);
     d->settings.joining = 0;
@@ -139,17 +139,10 @@ static int replace_run(struct cluster_dir *d, unsigned long long lost,
 int cmd_master_replace(int argc, char **argv)
 {
     const char *dir = NULL;
-    struct master_tuning tuning = {0};
     int words = 0;
     const struct option_row rows[] = {
         {"dir", OPTION_TEXT, &dir, "DIR  the cluster's directory", true},
-        {"election-ms", OPTION_NUMBER, &tuning.election, "MS  as in 'logship up'", false},
-        {"node-grace-ms", OPTION_NUMBER, &tuning.node_grace, "MS  as in 'logship up'", false},
-        {"autoscaler-sync-ms", OPTION_NUMBER, &tuning.autoscaler_sync, "MS  as in 'logship up'",
-         false},
-        {"keyframe-entries", OPTION_NUMBER, &tuning.keyframe_entries, "N  as in 'logship up'",
-         false},
-        {"edges", OPTION_NUMBER, &tuning.edges, "N  as in 'logship up'", false},
+        {"", OPTION_ROWS, passed_options_rows(PASSED_BY_REPLACE), "", false},
     };
     int rc = OPTIONS_PARSE("master replace", about, rows, argc, argv, &words);
     if (rc) return rc > 0 ? 0 : 2;
@@ -164,5 +157,6 @@ int cmd_master_replace(int argc, char **argv)
     struct error err = {0};
     if (cluster_dir_open(&d, dir, NULL, &err)) return cli_fail("master replace", &err);
     processes_read(&d, &p);
-    return replace_run(&d, lost, &tuning, &p, &err) ? cli_fail("master replace", &err) : 0;
+    const struct passed_options given = passed_options_given();
+    return replace_run(&d, lost, &given, &p, &err) ? cli_fail("master replace", &err) : 0;
 }

@@ -14,7 +14,8 @@
 #include "cli/cluster/pod_range.h"
 #include "cli/cluster/ports.h"
 #include "cli/cluster/processes.h"
-#include "cli/commands/audit_args.h"
+#include "cli/master/audit_args.h"
+#include "cli/master/master_args.h"
 #include "node/node.h"
 
 #include <signal.h>
@@ -33,11 +34,10 @@ static const char about_up[] =
     "Nodes with containers need root, and runc or crun; simulated ones (--runtime sim) do not.";
 
 struct up_args {
-    const char *dir, *authorization, *controllers, *scoring_strategy, *kubernetes, *audit_policy,
-        *audit_webhook;
+    const char *dir;
     struct settings_given given;
     unsigned long long sim_delay;
-    struct master_tuning tuning;
+    struct passed_options passed;
     bool detach;
     bool nodes_missing; /* nodes that cannot run here: the rest of the cluster runs */
 };
@@ -82,7 +82,7 @@ static int up_masters(const struct cluster_dir *d, const struct up_args *w, stru
     for (unsigned k = 1; !rc && k <= d->settings.masters; k++) {
         if (!cluster_has_master(d, k)) continue;
         if (!cluster_master_is_lost(d, k)) {
-            rc = cluster_start_master(d, &w->tuning, p, k, err);
+            rc = cluster_start_master(d, &w->passed, p, k, err);
             continue;
         }
         unsigned long long id = cluster_master(d, k);
@@ -147,56 +147,16 @@ static void up_wait_for_signal(const struct cluster_dir *d)
     cluster_stop(d, false);
 }
 
-/* Keeps the value of an option of the masters. False: it stays as it was. */
-static bool up_keep(const struct cluster_dir *d, const char *option, const char *given, char *kept,
-                    size_t size)
-{
-    if (!given || strcmp(given, kept) == 0) return false;
-    snprintf(kept, size, "%s", given);
-    if (!d->created)
-        printf("  --%s '%s' applies to masters that are started from now on\n", option, kept);
-    return true;
-}
-
-/* The same for a file, which masters find from any directory; "": none. */
-static bool up_keep_file(const struct cluster_dir *d, const char *option, const char *given,
-                         char *kept, size_t size)
-{
-    mem_auto char *path = given && *given ? realpath(given, NULL) : NULL;
-    return up_keep(d, option, path ? path : given, kept, size);
-}
-
-/* What masters are started with. An option that is not given stays as it was at the last start. */
-static int up_set_masters(struct cluster_dir *d, const struct up_args *w, struct error *err)
-{
-    struct cluster_settings *s = &d->settings;
-    unsigned long long open_access = s->open_access;
-    if (w->authorization) s->open_access = !strcmp(w->authorization, "open");
-    bool changed = s->open_access != open_access;
-    if (changed && !d->created)
-        printf("  --authorization %s applies to masters that are started from now on\n",
-               s->open_access ? "open" : "rbac");
-    changed |= up_keep(d, "controllers", w->controllers, s->controllers, sizeof s->controllers);
-    changed |= up_keep(d, "scoring-strategy", w->scoring_strategy, s->scoring_strategy,
-                       sizeof s->scoring_strategy);
-    changed |= up_keep_file(d, "audit-policy-file", w->audit_policy, s->audit_policy,
-                            sizeof s->audit_policy);
-    changed |= up_keep_file(d, "audit-webhook-config-file", w->audit_webhook, s->audit_webhook,
-                            sizeof s->audit_webhook);
-    changed |= up_keep(d, "kubernetes-version", w->kubernetes, s->kubernetes, sizeof s->kubernetes);
-    return changed ? cluster_dir_save(d, err) : 0;
-}
-
 /* The settings of masters that run are those of their start. */
 static void up_note_tuning(const struct up_args *w, const struct processes *p)
 {
-    const struct master_tuning *t = &w->tuning;
+    buf_auto struct buf names = BUF_INIT;
     bool runs = false;
     for (size_t i = 0; i < p->count; i++) runs |= p->items[i].name[0] == 'm';
-    if (runs && (t->election || t->node_grace || t->autoscaler_sync || t->keyframe_entries ||
-                 t->edges || w->given.service_range))
-        puts("  --election-ms, --node-grace-ms, --autoscaler-sync-ms, --keyframe-entries, --edges "
-             "and --service-cluster-ip-range apply to masters that are started from now on");
+    if (runs && (passed_options_name_unkept(&w->passed, &names) || w->given.service_range))
+        printf(
+            "  %s and --service-cluster-ip-range apply to masters that are started from now on\n",
+            names.data);
 }
 
 static void up_note_ports(const struct cluster_dir *d)
@@ -239,16 +199,8 @@ static int up_run(struct up_args *w, struct cluster_dir *d, struct error *err)
 /* Prints the mistake. */
 static bool up_args_are_valid(const struct up_args *w)
 {
-    struct ip_range ranges[2];
-    unsigned range_count;
-    enum scoring_strategy strategy;
     const struct cluster_settings wanted = settings_new(&w->given);
-    if (!cli_authorization_is_valid("up", w->authorization) ||
-        !cli_kubernetes_version_is_valid("up", w->kubernetes) ||
-        !cli_controllers_are_valid("up", w->controllers) ||
-        !cli_scoring_strategy_is_valid("up", w->scoring_strategy, &strategy) ||
-        !cli_service_ranges_are_valid("up", w->given.service_range, ranges, &range_count) ||
-        !audit_policy_is_valid("up", w->audit_policy))
+    if (!audit_policy_is_valid("up", passed_options_get(&w->passed, "audit-policy-file")))
         return false;
     if (wanted.masters && wanted.masters <= CLUSTER_MASTERS_MAX && wanted.api_port <= 65000 &&
         (strcmp(wanted.runtime, "oci") == 0 || strcmp(wanted.runtime, "sim") == 0))
@@ -263,6 +215,7 @@ static int cmd_up(int argc, char **argv)
     struct up_args w = {.given = {SETTING_NOT_GIVEN, SETTING_NOT_GIVEN, SETTING_NOT_GIVEN,
                                   SETTING_NOT_GIVEN, NULL, NULL}};
     struct settings_given *given = &w.given;
+    const struct option_row *range = options_find(master_rows, str_of("service-cluster-ip-range"));
     const struct option_row rows[] = {
         {"dir", OPTION_TEXT, &w.dir, "DIR  the cluster's directory; created if it does not exist",
          true},
@@ -279,34 +232,8 @@ static int cmd_up(int argc, char **argv)
         {"api-port", OPTION_NUMBER, &given->api_port,
          "PORT  of the first master's API (default: 6443); PORT + 100 and PORT + 200 are used, too",
          false},
-        {"election-ms", OPTION_NUMBER, &w.tuning.election,
-         "MS  Raft election timeout (default: 1000)", false},
-        {"node-grace-ms", OPTION_NUMBER, &w.tuning.node_grace,
-         "MS  time without heartbeat after which a node is not ready (default: 40000)", false},
-        {"autoscaler-sync-ms", OPTION_NUMBER, &w.tuning.autoscaler_sync,
-         "MS  time between two evaluations of a HorizontalPodAutoscaler (default: 15000)", false},
-        {"keyframe-entries", OPTION_NUMBER, &w.tuning.keyframe_entries,
-         "N  save the whole state after every N log entries", false},
-        {"edges", OPTION_NUMBER, &w.tuning.edges,
-         "N  threads for API clients and nodes in each master (default: 1)", false},
-        {"authorization", OPTION_TEXT, &w.authorization,
-         "MODE  rbac: roles say who may do what (the default); open: every API client may do "
-         "everything. Kept for later starts",
-         false},
-        {"controllers", OPTION_TEXT, &w.controllers,
-         "LIST  controllers that run, as for 'logship master'. Kept for later starts", false},
-        {"scoring-strategy", OPTION_TEXT, &w.scoring_strategy,
-         "NAME  LeastAllocated or MostAllocated, as for 'logship master'. Kept for later starts",
-         false},
-        {"kubernetes-version", OPTION_TEXT, &w.kubernetes,
-         "VERSION  1.36 or 1.20, as for 'logship master'. Kept for later starts", false},
-        {"audit-policy-file", OPTION_TEXT, &w.audit_policy,
-         "FILE  as for 'logship master'; each master writes DIR/logs/m1-audit.log, or with its own "
-         "name. Kept for later starts; '' ends it",
-         false},
-        {"audit-webhook-config-file", OPTION_TEXT, &w.audit_webhook,
-         "FILE  as for 'logship master'. Kept for later starts; '' ends it", false},
-        {"service-cluster-ip-range", OPTION_TEXT, &given->service_range,
+        {"", OPTION_ROWS, passed_options_rows(PASSED_BY_UP), "", false},
+        {range->name, range->type, range->value,
          "CIDR[,CIDR]  from which Services get their addresses, as for 'logship master'. With an "
          "IPv6 range, pods of new nodes get IPv6 addresses, too. Kept for later starts",
          false},
@@ -316,12 +243,16 @@ static int cmd_up(int argc, char **argv)
     };
     int rc = OPTIONS_PARSE("up", about_up, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
+    w.passed = passed_options_given();
+    given->service_range = option_text(range);
     if (!up_args_are_valid(&w)) return 2;
     struct cluster_dir d;
     struct error err = {0};
     if (given->sim_nodes != SETTING_NOT_GIVEN && simnodes_count_check(given->sim_nodes, &err))
         return cli_fail("up", &err);
-    if (cluster_open(&d, w.dir, &w.given, &err) || up_set_masters(&d, &w, &err) ||
+    if (cluster_open(&d, w.dir, &w.given, &err) ||
+        (passed_options_keep(&d.settings.kept, &w.passed, d.created) &&
+         cluster_dir_save(&d, &err)) ||
         up_run(&w, &d, &err))
         return cli_fail("up", &err);
     fflush(stdout);

@@ -1,10 +1,9 @@
 #include "cli/options/options.h"
 
-#include "actors/admission/addresses/service_range.h"
-#include "actors/controllers/controllers.h"
+#include "base/buf.h"
 #include "base/mem.h"
-#include "base/str.h"
 
+#include <assert.h>
 #include <stdio.h>
 
 const char *cli_program = "logship";
@@ -37,35 +36,49 @@ static void options_help(const char *verb, const char *about, const struct optio
     if (some) putchar('\n');
 }
 
-static const struct option_row *options_find(const struct option_row *rows, size_t count,
-                                             const char *word, size_t n)
+const struct option_row *options_find(struct option_rows rows, struct str name)
 {
-    for (size_t i = 0; i < count; i++)
-        if (strlen(rows[i].name) == n && memcmp(rows[i].name, word, n) == 0) return &rows[i];
+    for (size_t i = 0; i < rows.count; i++)
+        if (str_is(name, rows.items[i].name)) return &rows.items[i];
     return NULL;
+}
+
+void option_list_add(struct option_list *list, const char *item)
+{
+    list->items = mem_resize(list->items, (list->count + 2) * sizeof *list->items);
+    list->items[list->count++] = item;
+    list->items[list->count] = NULL;
 }
 
 static bool options_store(const struct option_row *row, const char *value)
 {
-    struct option_list *list = row->value;
-    switch (row->type) {
-    case OPTION_TEXT:
+    uint64_t number;
+    if (row->type == OPTION_TEXT)
         *(const char **)row->value = value;
-        return true;
-    case OPTION_NUMBER: {
-        uint64_t number;
-        if (!str_to_u64(str_of(value), &number)) return false;
-        *(unsigned long long *)row->value = number;
-        return true;
-    }
-    case OPTION_LIST:
-        list->items = mem_resize(list->items, (list->count + 2) * sizeof *list->items);
-        list->items[list->count++] = value;
-        list->items[list->count] = NULL;
-        return true;
-    default:
+    else if (row->type == OPTION_READER)
+        ((struct option_reader *)row->value)->text = value;
+    else if (row->type == OPTION_LIST)
+        option_list_add(row->value, value);
+    else if (!str_to_u64(str_of(value), &number))
         return false;
-    }
+    else if (row->type == OPTION_UNSIGNED)
+        *(unsigned *)row->value = (unsigned)number;
+    else
+        memcpy(row->value, &number, sizeof number);
+    return true;
+}
+
+const char *option_text(const struct option_row *row)
+{
+    if (row->type == OPTION_TEXT) return *(const char **)row->value;
+    if (row->type == OPTION_READER) return ((const struct option_reader *)row->value)->text;
+    assert(row->type == OPTION_NUMBER || row->type == OPTION_UNSIGNED);
+    unsigned long long number = 0;
+    if (row->type == OPTION_UNSIGNED)
+        number = *(unsigned *)row->value;
+    else
+        memcpy(&number, row->value, sizeof number);
+    return number ? mem_printf("%llu", number) : NULL;
 }
 
 static int options_mistake(const char *verb, const char *text, const char *word)
@@ -92,11 +105,24 @@ static bool options_split(const char *word, struct option_word *out)
     return true;
 }
 
+static void options_flatten(struct option_rows rows, struct buf *out)
+{
+    for (const struct option_row *row = rows.items; row < rows.items + rows.count; row++)
+        if (row->type == OPTION_ROWS)
+            options_flatten(*(const struct option_rows *)row->value, out);
+        else
+            buf_append(out, row, sizeof *row);
+}
+
 int options_parse(const char *verb, const char *about, const struct option_row *rows, size_t count,
                   int argc, char **argv, int *operands)
 {
+    buf_auto struct buf flat = BUF_INIT;
+    options_flatten((struct option_rows){rows, count}, &flat);
+    rows = (const void *)flat.data;
+    count = flat.len / sizeof *rows;
     int kept = 0;
-    bool given[64] = {false};
+    mem_auto bool *given = mem_zalloc(count + 1);
     for (int i = 1; i < argc; i++) {
         const char *word = argv[i];
         if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0) {
@@ -108,7 +134,7 @@ int options_parse(const char *verb, const char *about, const struct option_row *
             argv[++kept] = argv[i];
             continue;
         }
-        const struct option_row *row = options_find(rows, count, w.name.p, w.name.n);
+        const struct option_row *row = options_find((struct option_rows){rows, count}, w.name);
         if (!row) return options_mistake(verb, "there is no such option", word);
         given[row - rows] = true;
         if (row->type == OPTION_FLAG) {
@@ -133,56 +159,22 @@ int options_parse(const char *verb, const char *about, const struct option_row *
         *operands = kept;
     else if (kept)
         return options_mistake(verb, "unexpected argument", argv[1]);
+    for (size_t i = 0; i < count; i++) {
+        const struct option_reader *reader = rows[i].value;
+        if (rows[i].type == OPTION_READER && !reader->read(verb, reader->text)) return -1;
+    }
     return 0;
 }
 
-bool cli_authorization_is_valid(const char *verb, const char *mode)
+void arg_list_add(struct arg_list *a, const char *name, const char *value)
 {
-    if (!mode || !strcmp(mode, "rbac") || !strcmp(mode, "open")) return true;
-    fprintf(stderr, "logship %s: --authorization must be rbac or open, not %s\n", verb, mode);
-    return false;
+    option_list_add(&a->words, name);
+    if (value) option_list_add(&a->words, value);
 }
 
-bool cli_kubernetes_version_is_valid(const char *verb, const char *version)
+void arg_list_add_number(struct arg_list *a, const char *name, unsigned long long value)
 {
-    if (!version || !strcmp(version, "1.36") || !strcmp(version, "1.20")) return true;
-    fprintf(stderr, "logship %s: --kubernetes-version must be 1.36 or 1.20, not %s\n", verb,
-            version);
-    return false;
-}
-
-bool cli_controllers_are_valid(const char *verb, const char *selection)
-{
-    buf_auto struct buf known = BUF_INIT;
-    struct str unknown = controllers_unknown(selection, &known);
-    if (!unknown.p) return true;
-    fprintf(stderr,
-            "logship %s: --controllers: there is no controller '%.*s' to select, but these: %s\n",
-            verb, (int)unknown.n, unknown.p, known.data);
-    return false;
-}
-
-bool cli_scoring_strategy_is_valid(const char *verb, const char *name, enum scoring_strategy *out)
-{
-    if (scoring_strategy_parse(name, out)) return true;
-    fprintf(stderr,
-            "logship %s: --scoring-strategy must be LeastAllocated or MostAllocated, not %s\n",
-            verb, name);
-    return false;
-}
-
-bool cli_service_ranges_are_valid(const char *verb, const char *text, struct ip_range out[2],
-                                  unsigned *count)
-{
-    *count = 0;
-    if (!text || service_ranges_parse(str_of(text), out, count)) return true;
-    fprintf(
-        stderr,
-        "logship %s: --service-cluster-ip-range must be a range like 10.96.0.0/16, or one and an "
-        "IPv6 range, like fd00:10:96::/108, with a comma between them. Its size "
-        "is " SERVICE_RANGE_LIMITS "\n",
-        verb);
-    return false;
+    if (value) arg_list_add(a, name, mem_printf("%llu", value));
 }
 
 int cli_fail(const char *verb, const struct error *err)

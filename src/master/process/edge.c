@@ -62,27 +62,21 @@ static int edge_open_api(struct edge *e)
          .ctx = erase_endpoint_new(e->m->past),
          .serve = erase_endpoint_serve}};
     past_endpoint_hooks(past, hooks + 6);
-    struct api_options options = {
-        .loop = &e->loop,
-        .home = &e->inbox,
-        .gate = &e->m->core.gate.gate,
-        .tls = e->m->api_tls,
-        .address = o->api_address,
-        .reuse_port = e->m->edge_count > 1,
-        .open_access = o->open_access,
-        .version_1_20 = o->version_1_20,
-        .audit = o->audit,
-        .audit_trail = master_audit_trail(e->m->audit),
-        .tokens_file = o->tokens_file,
-        .cluster = o->cluster,
-        .master = o->name,
-        .seal_key = e->m->seal_key,
-        .account_key = e->m->account_key,
-        .node_tls = e->m->node_client_tls,
-        .metrics = e->m->request_metrics,
-        .hooks = mem_copy(hooks, sizeof hooks),
-        .hook_count = sizeof hooks / sizeof *hooks,
-    };
+    struct api_options options = o->api;
+    options.loop = &e->loop;
+    options.home = &e->inbox;
+    options.gate = &e->m->core.gate.gate;
+    options.tls = e->m->api_tls;
+    options.reuse_port = e->m->edge_count > 1;
+    options.audit_trail = master_audit_trail(e->m->audit);
+    options.cluster = o->core.cluster;
+    options.master = o->core.name;
+    options.seal_key = e->m->seal_key;
+    options.account_key = e->m->account_key;
+    options.node_tls = e->m->node_client_tls;
+    options.metrics = e->m->request_metrics;
+    options.hooks = mem_copy(hooks, sizeof hooks);
+    options.hook_count = sizeof hooks / sizeof *hooks;
     return api_start(&e->api, &options, &e->err);
 }
 
@@ -101,7 +95,7 @@ static int edge_open(struct edge *e)
     const struct master_options *o = &e->m->options;
     e->log = log_endpoint_new(e->m->store, &e->loop);
     int rc = edge_open_api(e);
-    if (rc) return error_wrap(&e->err, rc, "API at %s", o->api_address);
+    if (rc) return error_wrap(&e->err, rc, "API at %s", o->api.address);
     struct node_gateway_options options = {
         .loop = &e->loop,
         .home = &e->inbox,
@@ -114,8 +108,8 @@ static int edge_open(struct edge *e)
         .unseal = edge_unseal,
         .unseal_ctx = e->m->seal_key,
         .account_key = e->m->account_key,
-        .api_addresses = o->api_addresses,
-        .api_count = o->api_count,
+        .api_addresses = o->core.api_addresses,
+        .api_count = o->core.api_count,
     };
     rc = node_gateway_start(&e->gateway, &options, &e->err);
     return rc ? error_wrap(&e->err, rc, "node port at %s", o->node_address) : 0;

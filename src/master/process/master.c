@@ -127,8 +127,8 @@ static int loop_open_store(struct master *m, struct error *err)
     struct store_options options = {.dir = m->options.dir, .create = true};
     int rc = store_open(&m->store, &options, err);
     if (rc) return rc;
-    struct store_identity identity = {.server_id = m->options.id};
-    snprintf(identity.cluster, sizeof identity.cluster, "%s", m->options.cluster);
+    struct store_identity identity = {.server_id = m->options.core.id};
+    snprintf(identity.cluster, sizeof identity.cluster, "%s", m->options.core.cluster);
     rc = store_identity_set(m->store, &identity, err);
     if (rc) return error_wrap(err, rc, "%s belongs to another cluster or master", m->options.dir);
     m->disk = committer_start(m->store, &m->inbox);
@@ -140,7 +140,7 @@ static int loop_read_seal_key(struct master *m, struct error *err)
 {
     const struct master_options *o = &m->options;
     mem_auto char *identity = mem_printf("%s/identity", o->dir);
-    bool in_use = files_exists(identity) || o->id > o->server_count || o->joins;
+    bool in_use = files_exists(identity) || o->core.id > o->core.server_count || o->core.joins;
     return seal_key_read(o->seal_key_file, in_use, m->seal_key, err);
 }
 
@@ -189,12 +189,12 @@ static bool loop_opens_secret(void *key, struct object *secret)
 
 static struct facts loop_facts(const struct master *m)
 {
-    const char *cluster = m->options.cluster;
+    const char *cluster = m->options.core.cluster;
     struct facts f = {0};
     snprintf(f.build, sizeof f.build, "%s (commit %.8s)", LOGSHIP_VERSION, LOGSHIP_COMMIT);
     const struct master_options *o = &m->options;
-    uint64_t place = quorum_slot_of(o->id, o->server_count) - 1;
-    snprintf(f.node_address, sizeof f.node_address, "%s", o->node_addresses[place]);
+    uint64_t place = quorum_slot_of(o->core.id, o->core.server_count) - 1;
+    snprintf(f.node_address, sizeof f.node_address, "%s", o->core.node_addresses[place]);
     f.seal_key =
         fingerprint_of((struct str){(const char *)m->seal_key, sizeof m->seal_key}, cluster);
     if (m->account_key) {
@@ -209,56 +209,33 @@ static int loop_open_core(struct master *m, struct error *err)
 {
     const struct master_options *o = &m->options;
     struct peers_options peers = {.loop = m->loop,
-                                  .cluster = o->cluster,
-                                  .id = o->id,
-                                  .servers = o->servers,
-                                  .server_count = o->server_count,
-                                  .slot = quorum_stored_slot(m->store, o->id, o->joins),
+                                  .cluster = o->core.cluster,
+                                  .id = o->core.id,
+                                  .servers = o->core.servers,
+                                  .server_count = o->core.server_count,
+                                  .slot = quorum_stored_slot(m->store, o->core.id, o->core.joins),
                                   .tls = m->peer_tls};
     int rc = peers_open(&m->peers, &peers, err);
     if (rc) return rc;
-    struct core_options core = {
-        .name = o->name,
-        .cluster = o->cluster,
-        .id = o->id,
-        .servers = o->servers,
-        .server_count = o->server_count,
-        .joins = o->joins,
-        .node_addresses = o->node_addresses,
-        .api_addresses = o->api_addresses,
-        .api_count = o->api_count,
-        .advertised_node = o->advertised_node,
-        .pod_ranges = o->pod_ranges,
-        .pod_range_count = o->pod_range_count,
-        .service_ranges = o->service_ranges,
-        .service_range_count = o->service_range_count,
-        .host = &m->host,
-        .token_issuer = m->account_key ? &m->token_issuer.base : NULL,
-        .default_class = true,
-        .certificate_issuer = o->ca_key_file ? &m->certificate_issuer.base : NULL,
-        .facts = loop_facts(m),
-        .reviewer =
-            review_thread_new(&(struct review_thread_options){.core = &m->core,
-                                                              .core_inbox = &m->inbox,
-                                                              .gate = &m->core.gate.gate,
-                                                              .node_tls = m->node_client_tls,
-                                                              .seal_key = m->seal_key}),
-        .opens_secret = loop_opens_secret,
-        .opens_ctx = m->seal_key,
-        .inbox = &m->inbox,
-        .disk = m->disk,
-        .net = peers_net(m->peers),
-        .bulk = &m->bulk,
-        .heartbeat_ms = o->heartbeat_ms,
-        .election_ms = o->election_ms,
-        .keyframe_entries = o->keyframe_entries,
-        .keyframe_bytes = o->keyframe_bytes,
-        .node_grace_ms = o->node_grace_ms,
-        .autoscaler_sync_ms = o->autoscaler_sync_ms,
-        .controllers = o->controllers,
-        .scoring_strategy = o->scoring_strategy,
-        .scrub_bytes_s = SCRUB_BYTES_S,
-    };
+    struct core_options core = o->core;
+    core.host = &m->host;
+    core.token_issuer = m->account_key ? &m->token_issuer.base : NULL;
+    core.default_class = true;
+    core.certificate_issuer = o->ca_key_file ? &m->certificate_issuer.base : NULL;
+    core.facts = loop_facts(m);
+    core.reviewer =
+        review_thread_new(&(struct review_thread_options){.core = &m->core,
+                                                          .core_inbox = &m->inbox,
+                                                          .gate = &m->core.gate.gate,
+                                                          .node_tls = m->node_client_tls,
+                                                          .seal_key = m->seal_key});
+    core.opens_secret = loop_opens_secret;
+    core.opens_ctx = m->seal_key;
+    core.inbox = &m->inbox;
+    core.disk = m->disk;
+    core.net = peers_net(m->peers);
+    core.bulk = &m->bulk;
+    core.scrub_bytes_s = SCRUB_BYTES_S;
     rc = core_open(&m->core, &core, err);
     if (rc) return rc;
     peers_attach(m->peers, m->core.quorum);
@@ -290,7 +267,7 @@ static int loop_open(struct master *m, struct error *err)
     if (!rc) rc = loop_open_edges(m, err);
     if (rc) return rc;
     m->data_size = (struct data_size){.core = &m->core, .dir = m->options.dir};
-    unsigned beat = m->options.heartbeat_ms ? m->options.heartbeat_ms : 100;
+    unsigned beat = m->options.core.heartbeat_ms ? m->options.core.heartbeat_ms : 100;
     uv_timer_start(&m->heartbeat, loop_heartbeat, beat, beat);
     return 0;
 }
@@ -305,13 +282,13 @@ int master_run(const struct master_options *options, struct error *err)
     open_files_raise(); /* for connections of nodes and clients */
     int rc = loop_open(m, err);
     if (rc) return rc;
-    if (options->open_access)
+    if (options->api.open_access)
         trace_warn("core",
                    "every authenticated API client may do everything (--authorization open). To "
                    "give clients the roles that they need: kubectl create clusterrolebinding NAME "
                    "--clusterrole=edit --serviceaccount=NAMESPACE:ACCOUNT (or --user, --group); "
                    "then start the masters with --authorization rbac");
-    trace_info("core", "%s serves the API at https://%s", options->name, options->api_address);
+    trace_info("core", "%s serves the API at https://%s", options->core.name, options->api.address);
     uv_run(m->loop, UV_RUN_DEFAULT);
     /* What was acknowledged is on a quorum of disks, so open requests can be dropped. The store
      * stays open, because a job on the pool may still read it or write a keyframe; an unfinished

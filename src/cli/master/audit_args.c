@@ -1,4 +1,4 @@
-#include "cli/commands/audit_args.h"
+#include "cli/master/audit_args.h"
 
 #include "api/audit/audit_policy.h"
 #include "base/mem.h"

@@ -1,0 +1,168 @@
+#include "cli/cluster/passed_options.h"
+
+#include "base/mem.h"
+#include "cli/master/master_args.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+static const struct passed_option {
+    const char *name;
+    const char *meanings[PASSING_VERBS]; /* for --help; NULL: this verb does not take it */
+    const char *setting;                 /* its name among a cluster's settings; NULL: never kept */
+    const char *when;                    /* the setting is 1 for this value, and else absent */
+    bool is_file;                        /* kept as an absolute path */
+    bool inherited;                      /* by a fork */
+} table[] = {
+    {.name = "election-ms",
+     .meanings = {"MS  Raft election timeout (default: 1000)", "MS  as in 'logship up'"}},
+    {.name = "node-grace-ms",
+     .meanings = {"MS  time without heartbeat after which a node is not ready (default: 40000)",
+                  "MS  as in 'logship up'"}},
+    {.name = "autoscaler-sync-ms",
+     .meanings = {"MS  time between two evaluations of a HorizontalPodAutoscaler (default: 15000)",
+                  "MS  as in 'logship up'"}},
+    {.name = "keyframe-entries",
+     .meanings = {"N  save the whole state after every N log entries", "N  as in 'logship up'"}},
+    {.name = "edges",
+     .meanings = {"N  threads for API clients and nodes in each master (default: 1)",
+                  "N  as in 'logship up'"}},
+    {.name = "authorization",
+     .meanings = {"MODE  rbac: roles say who may do what (the default); open: every API client may "
+                  "do everything. Kept for later starts"},
+     .setting = "open-access",
+     .when = "open",
+     .inherited = true},
+    {.name = "controllers",
+     .meanings = {"LIST  controllers that run, as for 'logship master'. Kept for later starts"},
+     .setting = "controllers",
+     .inherited = true},
+    {.name = "scoring-strategy",
+     .meanings = {"NAME  LeastAllocated or MostAllocated, as for 'logship master'. Kept for later "
+                  "starts",
+                  [PASSED_BY_FORK] = "NAME  how the sandbox's scheduler chooses nodes, as for "
+                                     "'logship master' (default: as in a local original)",
+                  [PASSED_BY_BENCH] = "NAME  of the scheduler, as for 'logship master'"},
+     .setting = "scoring-strategy",
+     .inherited = true},
+    {.name = "kubernetes-version",
+     .meanings = {"VERSION  1.36 or 1.20, as for 'logship master'. Kept for later starts"},
+     .setting = "kubernetes-version",
+     .inherited = true},
+    {.name = "audit-policy-file",
+     .meanings = {"FILE  as for 'logship master'; each master writes DIR/logs/m1-audit.log, or "
+                  "with its own name. Kept for later starts; '' ends it"},
+     .setting = "audit-policy",
+     .is_file = true},
+    {.name = "audit-webhook-config-file",
+     .meanings = {"FILE  as for 'logship master'. Kept for later starts; '' ends it"},
+     .setting = "audit-webhook",
+     .is_file = true},
+};
+enum { COUNT = sizeof table / sizeof *table };
+_Static_assert((int)COUNT <= PASSED_OPTIONS_MAX, "struct passed_options has room for each");
+
+static const struct option_row *master_row(size_t i)
+{
+    return options_find(master_rows, str_of(table[i].name));
+}
+
+struct option_rows *passed_options_rows(enum passing_verb verb)
+{
+    static struct option_row items[COUNT];
+    static struct option_rows rows = {.items = items};
+    rows.count = 0;
+    for (size_t i = 0; i < COUNT; i++) {
+        if (!table[i].meanings[verb]) continue;
+        items[rows.count] = *master_row(i);
+        items[rows.count++].meaning = table[i].meanings[verb];
+    }
+    return &rows;
+}
+
+struct passed_options passed_options_given(void)
+{
+    struct passed_options given = {0};
+    for (size_t i = 0; i < COUNT; i++) given.values[i] = option_text(master_row(i));
+    return given;
+}
+
+const char *passed_options_get(const struct passed_options *p, const char *name)
+{
+    for (size_t i = 0; i < COUNT; i++)
+        if (strcmp(table[i].name, name) == 0) return p->values[i];
+    return NULL;
+}
+
+void passed_options_put_args(const struct passed_options *p, struct arg_list *args)
+{
+    for (size_t i = 0; i < COUNT; i++)
+        if (p->values[i]) arg_list_add(args, mem_printf("--%s", table[i].name), p->values[i]);
+}
+
+bool passed_options_keep(struct passed_options *kept, const struct passed_options *given,
+                         bool quietly)
+{
+    bool changed = false;
+    for (size_t i = 0; i < COUNT; i++) {
+        const struct passed_option *t = &table[i];
+        const char *text = given->values[i], *quote = t->when ? "" : "'";
+        if (!t->setting || !text) continue;
+        const char *path = t->is_file && *text ? realpath(text, NULL) : NULL;
+        if (path) text = path;
+        const char *value = t->when && strcmp(text, t->when) != 0 ? "" : text;
+        if (strcmp(value, kept->values[i] ? kept->values[i] : "") == 0) continue;
+        kept->values[i] = *value ? value : NULL;
+        changed = true;
+        if (!quietly)
+            printf("  --%s %s%s%s applies to masters that are started from now on\n", t->name,
+                   quote, text, quote);
+    }
+    return changed;
+}
+
+struct passed_options passed_options_of_start(const struct passed_options *kept,
+                                              const struct passed_options *given)
+{
+    struct passed_options p = {0};
+    for (size_t i = 0; i < COUNT; i++) p.values[i] = (table[i].setting ? kept : given)->values[i];
+    return p;
+}
+
+struct passed_options passed_options_of_fork(const struct passed_options *original)
+{
+    struct passed_options p = {0};
+    for (size_t i = 0; i < COUNT; i++)
+        p.values[i] = table[i].inherited ? original->values[i] : NULL;
+    return p;
+}
+
+bool passed_options_name_unkept(const struct passed_options *given, struct buf *out)
+{
+    bool any = false;
+    for (size_t i = 0; i < COUNT; i++) {
+        if (table[i].setting) continue;
+        buf_printf(out, "%s--%s", out->len ? ", " : "", table[i].name);
+        any |= given->values[i] != NULL;
+    }
+    return any;
+}
+
+void passed_options_read_setting(struct passed_options *kept, struct str name, struct str value)
+{
+    for (size_t i = 0; i < COUNT; i++) {
+        if (!table[i].setting || !str_is(name, table[i].setting)) continue;
+        uint64_t on = 0;
+        if (table[i].when)
+            kept->values[i] = str_to_u64(value, &on) && on ? table[i].when : NULL;
+        else
+            kept->values[i] = value.n ? mem_strndup(value.p, value.n) : NULL;
+    }
+}
+
+void passed_options_put_settings(const struct passed_options *kept, struct buf *out)
+{
+    for (size_t i = 0; i < COUNT; i++)
+        if (table[i].setting && kept->values[i])
+            buf_printf(out, "%s=%s\n", table[i].setting, table[i].when ? "1" : kept->values[i]);
+}

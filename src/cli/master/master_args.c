@@ -1,0 +1,250 @@
+#include "cli/master/master_args.h"
+
+#include "actors/admission/addresses/service_range.h"
+#include "api/auth/audit.h"
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/trace.h"
+#include "cli/master/audit_args.h"
+#include "master/master.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static struct master_options o;
+static struct { /* what a master does not get as it is given */
+    struct option_list peers, node_addresses, api_addresses;
+    const char *cluster_cidr;
+    struct ip_range pod_ranges[2], service_ranges[2];
+    unsigned long long keyframe_mib;
+    struct audit_args audit;
+    bool debug;
+} w;
+
+/* Of an option with two values. */
+static bool read_choice(const char *verb, const char *option, const char *text, const char *usual,
+                        const char *other, bool *is_other)
+{
+    *is_other = text && strcmp(text, other) == 0;
+    if (!text || *is_other || strcmp(text, usual) == 0) return true;
+    fprintf(stderr, "logship %s: --%s must be %s or %s, not %s\n", verb, option, usual, other,
+            text);
+    return false;
+}
+
+static bool read_authorization(const char *verb, const char *text)
+{
+    return read_choice(verb, "authorization", text, "rbac", "open", &o.api.open_access);
+}
+
+static bool read_kubernetes_version(const char *verb, const char *text)
+{
+    return read_choice(verb, "kubernetes-version", text, "1.36", "1.20", &o.api.version_1_20);
+}
+
+static bool read_scoring_strategy(const char *verb, const char *text)
+{
+    bool most, good = read_choice(verb, "scoring-strategy", text, "LeastAllocated", "MostAllocated",
+                                  &most);
+    o.core.scoring_strategy = most ? MOST_ALLOCATED : LEAST_ALLOCATED;
+    return good;
+}
+
+static bool read_controllers(const char *verb, const char *text)
+{
+    buf_auto struct buf known = BUF_INIT;
+    struct str unknown = controllers_unknown(text, &known);
+    o.core.controllers = text;
+    if (!unknown.p) return true;
+    fprintf(stderr,
+            "logship %s: --controllers: there is no controller '%.*s' to select, but these: %s\n",
+            verb, (int)unknown.n, unknown.p, known.data);
+    return false;
+}
+
+static bool read_service_ranges(const char *verb, const char *text)
+{
+    o.core.service_ranges = w.service_ranges;
+    if (!text || service_ranges_parse(str_of(text), w.service_ranges, &o.core.service_range_count))
+        return true;
+    fprintf(
+        stderr,
+        "logship %s: --service-cluster-ip-range must be a range like 10.96.0.0/16, or one and an "
+        "IPv6 range, like fd00:10:96::/108, with a comma between them. Its size "
+        "is " SERVICE_RANGE_LIMITS "\n",
+        verb);
+    return false;
+}
+
+static bool read_audit_words(const char *verb, const char *text)
+{
+    if (audit_words_parse(text, &o.api.audit)) return true;
+    fprintf(stderr,
+            "logship %s: --audit has a word that is none of tokens, node-tokens, "
+            "refused-writes, refused-reads, past, all and none\n",
+            verb);
+    return false;
+}
+
+static const struct option_row rows[] = {
+    {"dir", OPTION_IN(o.dir), "DIR  its data directory; created if it does not exist", true},
+    {"id", OPTION_IN(o.core.id), "N  its id", true},
+    {"name", OPTION_IN(o.core.name), "NAME  its name (default: m and the id)", false},
+    {"cluster", OPTION_IN(o.core.cluster),
+     "UUID  id of the cluster: any UUID, the same for all masters", true},
+    {"peer", OPTION_IN(w.peers),
+     "ADDR  address for the other masters; give it once for each master", true},
+    {"join", OPTION_IN(o.core.joins), "get the data from a running cluster", false},
+    {"node-port-of", OPTION_IN(w.node_addresses),
+     "ADDR  address for nodes; give it once for each master", true},
+    {"api-of", OPTION_IN(w.api_addresses),
+     "ADDR  API address, for pods; give it once for each master (default: --api)", false},
+    {"advertise-node", OPTION_IN(o.core.advertised_node),
+     "NAME  node of this machine whose address leads pods to masters on loopback", false},
+    {"api", OPTION_IN(o.api.address), "ADDR  address at which this master serves the API", true},
+    {"node", OPTION_IN(o.node_address), "ADDR  address at which this master accepts nodes", true},
+    {"cluster-cidr", OPTION_IN(w.cluster_cidr),
+     "CIDR[,CIDR]  from which each node gets a pod range, a /24 and for IPv6 a /64 (default: "
+     "10.244.0.0/16)",
+     false},
+    {"service-cluster-ip-range", OPTION_READ_BY(read_service_ranges),
+     "CIDR[,CIDR]  from which Services get their addresses (default: 10.96.0.0/12); with a "
+     "range of each IP family, Services can have both",
+     false},
+    {"ca", OPTION_IN(o.ca_file), "FILE  certificate of the cluster's CA", true},
+    {"cert", OPTION_IN(o.cert_file), "FILE  certificate of this master", true},
+    {"key", OPTION_IN(o.key_file), "FILE  private key of this master", true},
+    {"ca-key", OPTION_IN(o.ca_key_file),
+     "FILE  private key of the CA, to sign certificates that were approved (kubectl "
+     "certificate approve)",
+     false},
+    {"tokens", OPTION_IN(o.api.tokens_file),
+     "FILE  API tokens, one a line: token,user,uid,\"groups\"", false},
+    {"authorization", OPTION_READ_BY(read_authorization),
+     "MODE  rbac: roles say who may do what (the default); open: every API client may do "
+     "everything",
+     false},
+    {"audit", OPTION_READ_BY(read_audit_words),
+     "LIST  what is recorded beside changes: tokens (issued ones), node-tokens, "
+     "refused-writes, refused-reads, past (who reads it); all or none (default: "
+     "tokens,refused-writes,past)",
+     false},
+    {"audit-policy-file", OPTION_IN(w.audit.policy_file),
+     "FILE  policy (audit.k8s.io/v1) that says which requests are in the audit log; a changed "
+     "file is read again",
+     false},
+    {"audit-log-path", OPTION_IN(w.audit.log_path),
+     "FILE  to which the audit log is written, an event a line; - is standard output", false},
+    {"audit-log-format", OPTION_IN(w.audit.log_format), "FORMAT  json, which is the default",
+     false},
+    {"audit-log-maxsize", OPTION_IN(w.audit.log_maxsize),
+     "MIB  size at which the file is renamed and begins anew (default: 100)", false},
+    {"audit-log-maxage", OPTION_IN(w.audit.log_maxage),
+     "DAYS  that earlier files are kept (default: for good)", false},
+    {"audit-log-maxbackup", OPTION_IN(w.audit.log_maxbackup),
+     "N  earlier files that are kept (default: all)", false},
+    {"audit-webhook-config-file", OPTION_IN(w.audit.webhook_config),
+     "FILE  kubeconfig of an HTTP server that gets the audit log", false},
+    {"audit-webhook-batch-max-size", OPTION_IN(w.audit.webhook_batch),
+     "N  events that it gets at once (default: 400)", false},
+    {"audit-webhook-batch-max-wait", OPTION_IN(w.audit.webhook_wait),
+     "TIME  after which it gets fewer (default: 30s)", false},
+    {"audit-webhook-batch-buffer-size", OPTION_IN(w.audit.webhook_buffer),
+     "N  events that wait for it at most, others are lost (default: 10000)", false},
+    {"join-tokens", OPTION_IN(o.join_token_file),
+     "FILE  tokens with which nodes may join, one a line", true},
+    {"seal-key", OPTION_IN(o.seal_key_file),
+     "FILE  key that encrypts Secrets: 32 bytes, the same for all masters", true},
+    {"account-key", OPTION_IN(o.account_key_file),
+     "FILE  RSA key that signs tokens of service accounts", false},
+    {"edges", OPTION_IN(o.edges), "N  threads for clients and nodes (default: 1)", false},
+    {"heartbeat-ms", OPTION_IN(o.core.heartbeat_ms), "MS  Raft heartbeat (default: 100)", false},
+    {"election-ms", OPTION_IN(o.core.election_ms), "MS  Raft election timeout (default: 1000)",
+     false},
+    {"keyframe-entries", OPTION_IN(o.core.keyframe_entries),
+     "N  save the whole state after every N log entries", false},
+    {"keyframe-mib", OPTION_IN(w.keyframe_mib),
+     "N  save the whole state after every N MiB of log, or as many as it takes itself", false},
+    {"node-grace-ms", OPTION_IN(o.core.node_grace_ms),
+     "MS  time without heartbeat after which a node is not ready (default: 40000)", false},
+    {"autoscaler-sync-ms", OPTION_IN(o.core.autoscaler_sync_ms),
+     "MS  time between two evaluations of a HorizontalPodAutoscaler (default: 15000)", false},
+    {"controllers", OPTION_READ_BY(read_controllers),
+     "LIST  controllers that run, as kube-controller-manager has it: "
+     "'*,-job,-scheduler' leaves Jobs and the placing of pods to others (default: *)",
+     false},
+    {"scoring-strategy", OPTION_READ_BY(read_scoring_strategy),
+     "NAME  the scheduler prefers nodes of which much is free (LeastAllocated, the default) or "
+     "in use (MostAllocated)",
+     false},
+    {"kubernetes-version", OPTION_READ_BY(read_kubernetes_version),
+     "VERSION  that clients are told: 1.36 (the default) or 1.20; the API is the same", false},
+    {"debug", OPTION_IN(w.debug), "print debug messages", false},
+};
+const struct option_rows master_rows = {rows, sizeof rows / sizeof *rows};
+
+const struct master_options *master_args(void)
+{
+    return &o;
+}
+
+static bool overlaps_with_services(struct ip_range pods)
+{
+    if (!o.core.service_range_count) return ip_ranges_overlap(pods, service_range_default);
+    for (unsigned i = 0; i < o.core.service_range_count; i++)
+        if (ip_ranges_overlap(pods, w.service_ranges[i])) return true;
+    return false;
+}
+
+/* Nodes get a /24 or /64 each. */
+static bool read_pod_ranges(void)
+{
+    const char *text = w.cluster_cidr ? w.cluster_cidr : "10.244.0.0/16";
+    bool good = ip_ranges_parse(str_of(text), w.pod_ranges, &o.core.pod_range_count);
+    o.core.pod_ranges = w.pod_ranges;
+    for (unsigned i = 0; good && i < o.core.pod_range_count; i++)
+        good = w.pod_ranges[i].bits <= (w.pod_ranges[i].first.size == 4 ? 24 : 64) &&
+               !overlaps_with_services(w.pod_ranges[i]);
+    if (!good)
+        fputs(
+            "logship master: --cluster-cidr must be a range like 10.244.0.0/16, at least a /24, or "
+            "one and an IPv6 range, at least a /64, with a comma between them; it must not overlap "
+            "with --service-cluster-ip-range (default: 10.96.0.0/12)\n",
+            stderr);
+    return good;
+}
+
+static bool id_is_valid(void)
+{
+    mem_auto char *identity = mem_printf("%s/identity", o.dir);
+    uint64_t id = o.core.id;
+    /* A single master has a higher id only when it was restored. */
+    bool replaces =
+        id > w.peers.count && (w.peers.count > 1 || files_exists(identity) || o.core.joins);
+    if (id >= 1 && (id <= w.peers.count || replaces) && w.node_addresses.count == w.peers.count)
+        return true;
+    fprintf(stderr,
+            "logship master: --id must be one of the %zu masters, and --peer and "
+            "--node-port-of must name each\n",
+            w.peers.count);
+    return false;
+}
+
+bool master_args_complete(void)
+{
+    if (!id_is_valid() || !read_pod_ranges() || !audit_args_read(&w.audit, &o.audit_log))
+        return false;
+    if (w.debug) trace_level = TRACE_DEBUG;
+    struct quorum_server *servers = mem_zalloc(w.peers.count * sizeof *servers);
+    for (size_t i = 0; i < w.peers.count; i++)
+        servers[i] = (struct quorum_server){i + 1, w.peers.items[i]};
+    if (!w.api_addresses.count) option_list_add(&w.api_addresses, o.api.address);
+    if (!o.core.name) o.core.name = mem_printf("m%llu", (unsigned long long)o.core.id);
+    o.core.servers = servers;
+    o.core.server_count = (unsigned)w.peers.count;
+    o.core.node_addresses = w.node_addresses.items;
+    o.core.api_addresses = w.api_addresses.items;
+    o.core.api_count = (unsigned)w.api_addresses.count;
+    o.core.keyframe_bytes = w.keyframe_mib << 20;
+    return true;
+}

@@ -1,0 +1,18 @@
+/* The options of `logship master`: one table, whose rows lead into struct master_options.
+ *
+ * A new option is a member of the options of the part that obeys it (master/core.h, api/api.h or
+ * master/master.h) and a row in master_args.c. A row in cli/cluster/passed_options.c lets `logship up`
+ * and other verbs take it for the masters that they start. */
+#ifndef LOGSHIP_CLI_MASTER_MASTER_ARGS_H
+#define LOGSHIP_CLI_MASTER_MASTER_ARGS_H
+
+#include "cli/options/options.h"
+
+extern const struct option_rows master_rows;
+/* What was parsed with any of these rows. A process has one command line. */
+const struct master_options *master_args(void);
+/* After all rows were parsed: checks what has to fit together, and fills in what follows from it.
+ * False: the mistake was printed. */
+bool master_args_complete(void);
+
+#endif
