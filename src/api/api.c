@@ -8,6 +8,7 @@
 #include "api/dispatch.h"
 #include "api/network/network_feed.h"
 #include "api/past/past.h"
+#include "api/plain_paths.h"
 #include "api/read/snapshot.h"
 #include "api/routing/definitions.h"
 #include "api/server/pod_policies.h"
@@ -64,7 +65,7 @@ int api_start(struct api **out, const struct api_options *options, struct error 
     list_init(&a->past_instances);
     a->metrics = options->metrics ? options->metrics : request_metrics_new();
     a->serve = dispatch_serve;
-    a->path = dispatch_path;
+    a->plain_paths = plain_paths;
     int rc = auth_load(&a->auth, options->tokens_file, err);
     if (rc == 0) rc = api_listen(a, err);
     if (rc) {

@@ -8,12 +8,8 @@
 #include "api/auth/credentials/websocket_token.h"
 #include "api/auth/endpoints/handlers.h"
 #include "api/auth/impersonate.h"
-#include "api/auth/viewer.h"
 #include "api/connect/handlers.h"
 #include "api/discovery/handlers.h"
-#include "api/network/handlers.h"
-#include "api/overview/handlers.h"
-#include "api/page/page.h"
 #include "api/past/past.h"
 #include "api/read/handlers.h"
 #include "api/routing/verbs.h"
@@ -28,45 +24,9 @@
 
 #define COUNT(table) (sizeof(table) / sizeof *(table))
 
-typedef void handler(struct request *r);
+typedef request_handler handler;
 
 /* --- the tables --- */
-
-static const struct {
-    const char *path; /* one that ends in a slash stands for everything below it, too */
-    bool open;        /* also for clients that are not authenticated */
-    handler *handle;
-} dispatch_plain[] = {
-    {"/version", true, health_version},
-    {"/healthz", true, health_live},
-    {"/livez", true, health_live},
-    {"/readyz", true, health_ready},
-    {"/healthz/", true, health_ready}, /* one check, like /readyz/etcd */
-    {"/livez/", true, health_ready},
-    {"/readyz/", true, health_ready},
-    {"/logship/ui", true, serve_page},
-    {"/logship/ui/", true, serve_page},
-    {"/", false, serve_root},
-    {"/openapi/v2", false, openapi_v2},
-    {"/openapi/v3", false, openapi_v3},
-    {"/openapi/v3/", false, openapi_v3_document},
-    {"/metrics", false, serve_metrics},
-    {"/.well-known/openid-configuration", false, openid_configuration},
-    {"/openid/v1/jwks", false, openid_keys},
-    {"/logship/at/", false, past_enter},
-    {"/logship/digest", false, logship_digest},
-    {"/logship/network", false, serve_network},
-    {"/logship/overview", false, serve_overview},
-    {"/logship/status", false, logship_status},
-};
-
-const char *dispatch_path(const struct api *a, size_t i)
-{
-    const struct api_options *o = &a->options;
-    if (i < COUNT(dispatch_plain)) return dispatch_plain[i].path;
-    i -= COUNT(dispatch_plain);
-    return i < o->hook_count ? o->hooks[i].path : NULL;
-}
 
 /* Objects and collections. */
 static const struct {
@@ -216,19 +176,6 @@ static void dispatch_discovery(struct request *r)
         by_type[r->route.type](r);
 }
 
-static handler *dispatch_find_plain(struct str path, bool *open)
-{
-    while (path.n > 1 && path.p[path.n - 1] == '/') path.n--;
-    for (size_t i = 0; i < COUNT(dispatch_plain); i++) {
-        const char *plain = dispatch_plain[i].path;
-        bool tree = plain[1] && str_ends(str_of(plain), "/") && str_starts(path, plain);
-        if (!tree && !str_is(path, plain)) continue;
-        *open = dispatch_plain[i].open;
-        return dispatch_plain[i].handle;
-    }
-    return NULL;
-}
-
 /* Another master may already serve a custom kind that has not reached this one. */
 static bool dispatch_refresh_kinds(struct request *r)
 {
@@ -261,9 +208,7 @@ static bool dispatch_choose_form(struct request *r)
 
 void dispatch_serve(struct request *r)
 {
-    bool open;
-    handler *plain =
-        r->route.type == ROUTE_OTHER ? dispatch_find_plain(str_of(r->path), &open) : NULL;
+    const struct plain_path *plain = r->plain;
     bool acceptable = dispatch_choose_form(r);
     /* Logs are plain text, connections may carry anything, and OpenAPI documents have media types
      * of their own. */
@@ -283,43 +228,23 @@ void dispatch_serve(struct request *r)
         reply_no_such_path(r);
     else if (r->route.type != ROUTE_OTHER)
         dispatch_discovery(r);
-    else if (plain != serve_overview && !authorize_path(r)) /* it shows what the client may list */
+    else if (!(plain && plain->checks_rights) && !authorize_path(r))
         return;
-    else if ((plain == serve_network || plain == serve_overview) && dispatch_withholds(r))
+    else if (plain && plain->shows_objects && dispatch_withholds(r))
         return;
-    else if (plain)
-        plain(r);
+    else if (plain && plain->serve)
+        plain->serve(r);
     else
         reply_no_such_path(r);
 }
 
 /* --- from the exchange to the queue --- */
 
-/* A hook gets the bare exchange; the request ends here. */
-static bool dispatch_hook(struct request *r)
+static void dispatch_to_master(struct request *r)
 {
-    struct str path = str_of(r->path);
-    for (size_t i = 0; i < r->api->options.hook_count; i++) {
-        const struct api_hook *hook = &r->api->options.hooks[i];
-        bool tree = str_ends(str_of(hook->path), "/") && str_starts(path, hook->path);
-        if (!tree && !str_is(path, hook->path)) continue;
-        if (!authorize_path(r)) return true;
-        if (str_is(path, "/logship/log") || str_is(path, "/logship/backup") ||
-            str_starts(path, "/logship/past/"))
-            audit_past(r, path, http_query(r->x));
-        if (hook->serve) {
-            hook->serve(hook->ctx, r);
-            return true;
-        }
-        struct viewer *viewer = viewer_new(r);
-        struct http_exchange *x = r->x;
-        http_set_data(x, NULL, NULL);
-        r->x = NULL;
-        request_unref(r);
-        hook->handle(hook->ctx, x, viewer);
-        return true;
-    }
-    return false;
+    if (!authorize_path(r)) return;
+    if (r->plain->reads_past) audit_past(r, str_of(r->path), http_query(r->x));
+    plain_path_handler(r->api, r->plain)(r);
 }
 
 /* How the log names the token. */
@@ -348,13 +273,14 @@ static void dispatch_authenticated(struct request *r, const struct account_user 
     }
     r->is_account = account && !account->is_node;
     r->is_node = account && account->is_node;
-    bool open;
     dispatch_audit(r, account, false);
     if (!r->user)
         reply_error(r, 401, NULL, "Unauthorized");
-    else if (!impersonate(r) || dispatch_hook(r))
+    else if (!impersonate(r))
         return;
-    else if (dispatch_find_plain(str_of(r->path), &open) != past_enter)
+    else if (r->plain && r->plain->by_master)
+        dispatch_to_master(r);
+    else if (!r->plain || r->plain->serve != past_enter)
         queue_request(r);
     else if (!dispatch_withholds(r))
         past_enter(r);
@@ -362,11 +288,9 @@ static void dispatch_authenticated(struct request *r, const struct account_user 
 
 static void dispatch(struct request *r)
 {
-    bool open = false;
-    handler *plain = dispatch_find_plain(str_of(r->path), &open);
-    if (plain && open) {
+    if (r->plain && r->plain->open) {
         dispatch_audit(r, NULL, true);
-        plain(r);
+        r->plain->serve(r);
         return;
     }
     struct str token = auth_bearer_token(http_header(r->x, "Authorization"));

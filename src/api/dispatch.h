@@ -2,8 +2,6 @@
 #ifndef LOGSHIP_API_DISPATCH_H
 #define LOGSHIP_API_DISPATCH_H
 
-#include <stddef.h>
-
 struct api;
 struct http_exchange;
 struct request;
@@ -15,9 +13,5 @@ void dispatch_request(void *ctx, struct http_exchange *x);
 
 /* Calls the handler; the request has a user, a route and a seat. */
 void dispatch_serve(struct request *r);
-
-/* The paths beside the resources, for i = 0, 1, ...; NULL after the last one. Those that end in a slash
- * stand for everything below. */
-const char *dispatch_path(const struct api *a, size_t i);
 
 #endif

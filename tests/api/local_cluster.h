@@ -248,9 +248,8 @@ static inline int local_cluster_listen(struct local_cluster *c, const char *addr
                             .account_key = c->account_key,
                             .flow = c->flow,
                             .audit = c->audit,
-                            .audit_trail = c->audit_trail,
-                            .hooks = &c->hook,
-                            .hook_count = c->hook.path != NULL};
+                            .audit_trail = c->audit_trail};
+    memcpy(o.master_handlers, c->master_handlers, sizeof o.master_handlers);
     int rc = api_start(&c->api, &o, &err);
     if (rc) fprintf(stderr, "%s\n", err.text);
     return rc;

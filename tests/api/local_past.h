@@ -44,7 +44,7 @@ struct local_cluster {
     const struct flow_limits *flow;
     unsigned audit; /* what is recorded (api/auth/audit.h) */
     struct audit_trail *audit_trail;
-    struct api_hook hook;
+    request_handler *master_handlers[MASTER_HANDLERS];
     struct api *other_api; /* a second instance, to be stopped too */
     unsigned stopping;
 };

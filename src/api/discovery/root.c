@@ -45,9 +45,9 @@ void serve_root(struct request *r)
     root_put(&json, "/apis/");
     root_put_groups(r, &json);
     for (size_t i = 0; i < sizeof plain / sizeof *plain; i++) root_put(&json, "%s", plain[i]);
-    const char *path;
-    for (size_t i = 0; r->api->path && (path = r->api->path(r->api, i)); i++)
-        if (str_starts(str_of(path), "/logship/")) root_put(&json, "%s", path);
+    for (const struct plain_path *p = r->api->plain_paths; !r->api->live && p->path; p++)
+        if (str_starts(str_of(p->path), "/logship/") && plain_path_handler(r->api, p))
+            root_put(&json, "%s", p->path);
     buf_puts(&json, "]}");
     reply_json(r, 200, &json);
 }

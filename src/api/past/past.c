@@ -33,10 +33,10 @@ static struct api *past_instance_open(struct api *a, const struct past_query *q)
                       .equal_pods = a->equal_pods,
                       .audit = a->audit,
                       .metrics = a->metrics,
-                      .serve = a->serve};
+                      .serve = a->serve,
+                      .plain_paths = a->plain_paths};
     v->options.gate = q->gate;
     v->options.node_tls = NULL;
-    v->options.hook_count = 0;
     v->snapshots = snapshots_new();
     v->definitions = definitions_new(NULL, NULL);
     v->openapi = openapi_cache_new();
@@ -104,12 +104,6 @@ static bool is_about_the_api(struct str path)
     return str_is(path, "/") || str_is(path, "/version") || str_starts(path, "/openapi/");
 }
 
-/* The other paths are about this master. */
-static bool has_past(struct str path)
-{
-    return is_about_the_api(path) || str_is(path, "/logship/overview");
-}
-
 /* "pods in default", "configmaps default/web" */
 bool past_record(struct request *r, void (*again)(struct request *r))
 {
@@ -144,7 +138,8 @@ static void past_ready(struct request *r, struct fetch *f)
         reply_error(r, 405, NULL, "%s",
                     streams ? "only the present has running containers"
                             : "the past does not change: it can be read, but not watched");
-    else if (route->type == ROUTE_OTHER && !has_past(str_of(r->path)))
+    else if (route->type == ROUTE_OTHER && !is_about_the_api(str_of(r->path)) &&
+             !(r->plain && r->plain->has_past))
         reply_no_such_path(r);
     else
         queue_request(r);

@@ -43,9 +43,8 @@ struct api {
     struct task_queue tasks;
     uv_timer_t tick;                  /* once a second: deadlines, bookmarks, old snapshots */
     void (*serve)(struct request *r); /* calls the request's handler, once it has its seat */
-    const char *(*path)(const struct api *a,
-                        size_t i); /* see dispatch_path; NULL in those of the past */
-    struct list past_instances;    /* one for each earlier moment that clients read (past/past.h) */
+    const struct plain_path *plain_paths;
+    struct list past_instances; /* one for each earlier moment that clients read (past/past.h) */
     /* In such an instance: the one that listens; the revision; the number of the replayed state, whose gate
      * may only be used by readers; these, and when it had the last one. */
     struct api *live;

@@ -8,24 +8,27 @@
 struct audit_trail;
 struct flow_limits;
 struct gate;
-struct http_exchange;
 struct inbox;
 struct jwt_key;
 struct request;
 struct request_metrics;
 struct tls_config;
 struct uv_loop_s;
-struct viewer;
 
-/* A path outside the API that its owner answers ("/logship/log"), for clients that may use it. It
- * goes before built-in paths. `handle` runs on the loop's thread and answers the exchange, now or
- * later. It owns the viewer, which says what the client may read (auth/viewer.h). */
-struct api_hook {
-    const char *path; /* one that ends in a slash stands for everything below it, too */
-    void (*handle)(void *ctx, struct http_exchange *x, struct viewer *viewer);
-    void *ctx;
-    /* Instead of `handle`: answers the request itself, to send commands in the name of its user. */
-    void (*serve)(void *ctx, struct request *r);
+/* Runs on the loop's thread and answers the request, now or later. */
+typedef void request_handler(struct request *r);
+
+/* What only a master can answer (api/plain_paths.c). It is asked as soon as the client has the right
+ * to the path, without flow control. */
+enum master_handler {
+    MASTER_LOG = 1,
+    MASTER_BACKUP,
+    MASTER_HEAD,
+    MASTER_MASTERS,
+    MASTER_TIMELINE,
+    MASTER_ERASE,
+    MASTER_QUESTION,
+    MASTER_HANDLERS
 };
 
 enum { API_SEAL_KEY_BYTES = 32 };
@@ -50,8 +53,8 @@ struct api_options {
     struct tls_config *node_tls;       /* for calls to nodes; NULL: logs are not served */
     const struct flow_limits *flow;    /* one for each class (flow.h); NULL: the default */
     struct request_metrics *metrics;   /* of all instances of a master; NULL: its own */
-    const struct api_hook *hooks;
-    size_t hook_count;
+    request_handler *master_handlers[MASTER_HANDLERS]; /* NULL: there is none */
+    void *master_ctx;                                  /* for these */
 };
 
 #endif

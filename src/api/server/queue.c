@@ -10,7 +10,7 @@ static bool queue_is_stream(const struct request *r)
 {
     const struct route *route = &r->route;
     return (route->sub && route->sub->streams) || route->connect.n ||
-           str_is(str_of(r->path), "/logship/network");
+           (r->plain && r->plain->streams);
 }
 
 static enum flow_class queue_class(struct request *r)

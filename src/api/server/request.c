@@ -11,6 +11,7 @@ void request_route(struct request *r)
 {
     definition_unref(r->definition);
     r->route = route_parse(str_of(r->path), r->api->definitions);
+    r->plain = r->route.type == ROUTE_OTHER ? plain_path_find(r->api, str_of(r->path)) : NULL;
     bool custom = r->route.kind && r->route.kind->custom;
     r->definition = custom ? definition_ref(definition_of(r->route.kind)->definition) : NULL;
 }

@@ -11,6 +11,7 @@
 #include "api/routing/route.h"
 #include "api/server/api_internal.h"
 #include "api/server/flow.h"
+#include "api/server/plain_path.h"
 #include "net/http_server/http_server.h"
 
 struct request {
@@ -19,9 +20,10 @@ struct request {
     struct http_exchange *x; /* NULL: the client has disconnected */
     char *path;              /* what the route's slices point into */
     struct route route;
-    struct definition *definition; /* a reference: what the route of a custom kind points into */
-    struct form form;              /* of the answer */
-    int64_t now_s;                 /* by which ages are counted; 0: the clock */
+    const struct plain_path *plain; /* of ROUTE_OTHER, or NULL */
+    struct definition *definition;  /* a reference: what the route of a custom kind points into */
+    struct form form;               /* of the answer */
+    int64_t now_s;                  /* by which ages are counted; 0: the clock */
     istr user;
     bool masters;          /* the user is in system:masters */
     bool impersonates;     /* `user` is the one that the client acts as (impersonate.h) */

@@ -1,29 +1,27 @@
-#include "master/endpoints/backup_endpoint.h"
+/* GET /logship/backup: the cluster as it is now, with its log, as a stream of frames
+ * (backup/backup_reader.h), for `logship backup --server`. Parameter: since, a revision or a time.
+ * Only for clients that may read everything.
+ *
+ * It holds every write that was acknowledged before the request, and no master waits for it: the log
+ * is read on libuv's pool, and only as fast as the client takes it. */
+#include "master/endpoints/endpoints.h"
 
 #include "api/auth/viewer.h"
 #include "base/mem.h"
 #include "master/backup/backup_reader.h"
 #include "master/core.h"
-#include "master/endpoints/params.h"
 #include "master/history/replay.h"
-#include "net/http_server/http_server.h"
 
 #include <stdio.h>
 #include <uv.h>
 
 enum { BACKUP_AHEAD_BYTES = 1 << 20 };
 
-struct backup_endpoint {
-    struct core *core;
-    struct inbox *home;
-    uv_loop_t *loop;
-};
-
 /* One client that gets a backup. */
 struct backup_request {
     struct gate_query query;
     uv_work_t work;
-    struct backup_endpoint *hook;
+    const struct endpoints *edge;
     struct http_exchange *x; /* NULL: the client has disconnected */
     bool busy;               /* the core or the pool is at work, and uses this */
     bool begun;              /* the answer has */
@@ -34,14 +32,6 @@ struct backup_request {
     int status;
     struct error err;
 };
-
-struct backup_endpoint *backup_endpoint_new(struct core *core, struct inbox *home,
-                                            struct uv_loop_s *loop)
-{
-    struct backup_endpoint *h = mem_new(struct backup_endpoint);
-    *h = (struct backup_endpoint){core, home, loop};
-    return h;
-}
 
 static void backup_free(struct backup_request *r)
 {
@@ -68,7 +58,7 @@ static void backup_over(struct backup_request *r)
     else if (r->begun)
         http_abort(x); /* an incomplete answer, which the client notices */
     else
-        params_refuse_plainly(x, r->status == E_INVALID ? 400 : 500, r->err.text);
+        plain_path_refuse(x, r->status == E_INVALID ? 400 : 500, r->err.text);
     backup_free(r);
 }
 
@@ -76,7 +66,7 @@ static void backup_over(struct backup_request *r)
 static void backup_work(uv_work_t *work)
 {
     struct backup_request *r = container_of(work, struct backup_request, work);
-    struct store *s = r->hook->core->store;
+    struct store *s = r->edge->store;
     uint64_t since = 0;
     r->status = 0;
     if (!r->reader && r->since)
@@ -120,14 +110,14 @@ static void backup_work_done(uv_work_t *work, int canceled)
 static void backup_read_on(struct backup_request *r)
 {
     r->busy = true;
-    uv_queue_work(r->hook->loop, &r->work, backup_work, backup_work_done);
+    uv_queue_work(r->edge->loop, &r->work, backup_work, backup_work_done);
 }
 
 /* All that was acknowledged is in the state now, so the backup ends here. */
 static void backup_on_core(struct gate_query *query, struct system *system)
 {
     struct backup_request *r = container_of(query, struct backup_request, query);
-    struct core *core = r->hook->core;
+    struct core *core = r->edge->core;
     const struct world *world = system_world(system);
     r->info = (struct backup_info){.revision = world->revision,
                                    .time_ms = world->time_ms,
@@ -150,38 +140,40 @@ static void backup_placed(struct gate_query *query, int status)
     } else if (status || !r->info.index) {
         struct http_exchange *x = r->x;
         http_set_data(x, NULL, NULL);
-        params_refuse_plainly(x, 503, "the masters have no leader now; try again");
+        plain_path_refuse(x, 503, "the masters have no leader now; try again");
         backup_free(r);
     } else {
         backup_read_on(r);
     }
 }
 
-void backup_endpoint_handle(void *ctx, struct http_exchange *x, struct viewer *viewer)
+void backup_endpoint_serve(struct request *request)
 {
-    struct backup_endpoint *h = ctx;
+    const struct endpoints *edge = endpoints_of(request);
+    struct viewer *viewer = viewer_new(request);
+    struct http_exchange *x = request_lend_exchange(request);
     bool everything = viewer == NULL;
     viewer_free(viewer);
     if (!everything) {
-        params_refuse_plainly(x, 403,
-                              "a backup needs the right to read everything, as administrators "
-                              "(system:masters) have it");
+        plain_path_refuse(x, 403,
+                          "a backup needs the right to read everything, as administrators "
+                          "(system:masters) have it");
         return;
     }
     if (!str_is(http_method(x), "GET")) {
-        params_refuse_plainly(x, 405, "use GET");
+        plain_path_refuse(x, 405, "use GET");
         return;
     }
     struct backup_request *r = mem_new(struct backup_request);
     struct str since = http_param(x, "since");
-    r->hook = h;
+    r->edge = edge;
     r->x = x;
     r->busy = true;
     r->since = since.n ? mem_strndup(since.p, since.n) : NULL;
-    r->query = (struct gate_query){.home = h->home,
+    r->query = (struct gate_query){.home = edge->home,
                                    .freshness = FRESH_LINEARIZABLE,
                                    .on_core = backup_on_core,
                                    .done = backup_placed};
     http_set_data(x, r, backup_gone);
-    gate_query(&h->core->gate.gate, &r->query);
+    gate_query(&edge->core->gate.gate, &r->query);
 }

@@ -1,10 +1,16 @@
-#include "master/endpoints/erase_endpoint.h"
+/* POST /logship/past/erase: erases old values of an object for good (master/erasure). Parameters: resource,
+ * namespace, name, field (may be repeated), until (a moment), dryRun. The answer says what was erased, and by
+ * which revision it is recorded. Each master then carries it out on its files: /logship/status has the
+ * revision up to which it has done so.
+ *
+ * Only for clients with the verb `post` on this path. The log is read on the
+ * thread of past/past_thread.h. */
+#include "master/endpoints/endpoints.h"
 
 #include "api/auth/caller.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
-#include "master/endpoints/params.h"
 #include "master/erasure/plan.h"
 #include "master/history/event_line.h"
 #include "master/past/past_thread.h"
@@ -16,17 +22,12 @@
 
 enum { VERSIONS_SHOWN = 1000, FIELDS_MAX = 32 };
 
-struct erase_endpoint {
-    struct past_thread *thread;
-};
-
 /* One request, on its way to the other thread and back. */
 struct erasing {
     struct past_task task;
     struct inbox_task back;
-    struct erase_endpoint *endpoint;
+    const struct endpoints *edge;
     struct request *request;
-    struct inbox *home;
     char *ns, *name, *until;
     struct buf fields;
     bool dry_run;
@@ -123,7 +124,7 @@ static void erasing_run(struct past_task *t, struct past_log *log)
     struct erasing *e = container_of(t, struct erasing, task);
     e->status = erasure_plan(&e->plan, log);
     e->back.run = erasing_planned;
-    inbox_post(e->home, &e->back);
+    inbox_post(e->edge->home, &e->back);
 }
 
 static uint64_t erased_here(const struct gate_status *s)
@@ -149,7 +150,7 @@ static void erasing_begin(struct request *r, struct fetch *f)
     e->plan.after = f->facts->last_erasure;
     e->plan.at_least = f->facts->revision;
     e->request = request_ref(r);
-    if (!past_thread_post(e->endpoint->thread, &e->task)) return;
+    if (!past_thread_post(e->edge->past, &e->task)) return;
     reply_error(r, 429, NULL, "too many questions about the past wait for their answers");
     request_unref(r);
 }
@@ -239,7 +240,7 @@ static bool read_target(struct request *r, struct erasing *e)
     return !mistake;
 }
 
-void erase_endpoint_serve(void *ctx, struct request *r)
+void erase_endpoint_serve(struct request *r)
 {
     struct host host = real_host();
     if (!str_is(http_method(r->x), "POST")) {
@@ -248,9 +249,8 @@ void erase_endpoint_serve(void *ctx, struct request *r)
     }
     if (!params_are_known(r->x, " resource namespace name field until dryRun ")) return;
     struct erasing *e = mem_new(struct erasing);
-    e->endpoint = ctx;
+    e->edge = endpoints_of(r);
     e->task.run = erasing_run;
-    e->home = r->api->options.home;
     r->state = e;
     r->state_free = erasing_free;
     if (!read_target(r, e)) return;
@@ -261,11 +261,4 @@ void erase_endpoint_serve(void *ctx, struct request *r)
     e->plan.now_ms = host.wall_ms(&host);
     e->plan.seal_key = r->api->options.seal_key;
     fetch_start(r, NULL, (struct str){0}, (struct str){0}, FRESH_LINEARIZABLE, erasing_begin);
-}
-
-struct erase_endpoint *erase_endpoint_new(struct past_thread *thread)
-{
-    struct erase_endpoint *e = mem_new(struct erase_endpoint);
-    e->thread = thread;
-    return e;
 }

@@ -1,25 +1,22 @@
-#include "master/endpoints/head_endpoint.h"
+/* GET /logship/head: the head of the hash chain (evidence/head.h), to be signed and kept elsewhere by
+ * `logship verify --sign`. With ?entry=N the head as it was at that entry, to compare it with a kept one:
+ * 404 if the log ends before it, 410 if it begins after it. A right of its own: who knows the rest of an entry
+ * can check guesses about it.
+ *
+ * It is that of the last entry that is committed and on this master's disk. The log is read on libuv's pool. */
+#include "master/endpoints/endpoints.h"
 
-#include "api/auth/viewer.h"
 #include "base/mem.h"
 #include "master/core.h"
-#include "master/endpoints/params.h"
 #include "master/evidence/head.h"
-#include "net/http_server/http_server.h"
 
 #include <inttypes.h>
 #include <uv.h>
 
-struct head_endpoint {
-    struct core *core;
-    struct inbox *home;
-    uv_loop_t *loop;
-};
-
 struct head_request {
     struct gate_query query;
     uv_work_t work;
-    struct head_endpoint *hook;
+    const struct endpoints *edge;
     struct http_exchange *x; /* NULL: the client has disconnected */
     uint64_t entry;          /* 0: the last one */
     uint64_t last;           /* that this master has applied */
@@ -27,14 +24,6 @@ struct head_request {
     int status;
     struct error err;
 };
-
-struct head_endpoint *head_endpoint_new(struct core *core, struct inbox *home,
-                                        struct uv_loop_s *loop)
-{
-    struct head_endpoint *h = mem_new(struct head_endpoint);
-    *h = (struct head_endpoint){core, home, loop};
-    return h;
-}
 
 static int head_http(int status)
 {
@@ -56,7 +45,7 @@ static void head_answer(struct head_request *r)
     struct http_exchange *x = r->x;
     if (x) http_set_data(x, NULL, NULL);
     if (x && r->status) {
-        params_refuse_plainly(x, head_http(r->status), r->err.text);
+        plain_path_refuse(x, head_http(r->status), r->err.text);
     } else if (x) {
         head_write(&r->head, &json);
         buf_putc(&json, '\n');
@@ -69,7 +58,7 @@ static void head_answer(struct head_request *r)
 static void head_work(uv_work_t *work)
 {
     struct head_request *r = container_of(work, struct head_request, work);
-    struct store *s = r->hook->core->store;
+    struct store *s = r->edge->store;
     uint64_t stored = store_bounds(s).last_index;
     if (r->entry > r->last)
         r->status = error_set(&r->err, E_NOTFOUND, "the log ends with entry %" PRIu64, r->last);
@@ -98,7 +87,7 @@ static void head_placed(struct gate_query *query, int status)
 {
     struct head_request *r = container_of(query, struct head_request, query);
     if (!status && r->last && r->x) {
-        uv_queue_work(r->hook->loop, &r->work, head_work, head_work_done);
+        uv_queue_work(r->edge->loop, &r->work, head_work, head_work_done);
         return;
     }
     r->status = error_set(&r->err, E_BUSY, "the masters have no leader now; try again");
@@ -111,26 +100,26 @@ static void head_gone(struct http_exchange *x, void *data)
     ((struct head_request *)data)->x = NULL;
 }
 
-void head_endpoint_handle(void *ctx, struct http_exchange *x, struct viewer *viewer)
+void head_endpoint_serve(struct request *request)
 {
-    struct head_endpoint *h = ctx;
+    const struct endpoints *edge = endpoints_of(request);
+    struct http_exchange *x = request_lend_exchange(request);
     struct str entry = http_param(x, "entry");
     uint64_t number = 0;
-    viewer_free(viewer);
     if (!str_is(http_method(x), "GET")) {
-        params_refuse_plainly(x, 405, "use GET");
+        plain_path_refuse(x, 405, "use GET");
     } else if (entry.p && (!str_to_u64(entry, &number) || !number)) {
-        params_refuse_plainly(x, 400, "?entry= must be the number of an entry of the log");
+        plain_path_refuse(x, 400, "?entry= must be the number of an entry of the log");
     } else {
         struct head_request *r = mem_new(struct head_request);
-        r->hook = h;
+        r->edge = edge;
         r->x = x;
         r->entry = number;
-        r->query = (struct gate_query){.home = h->home,
+        r->query = (struct gate_query){.home = edge->home,
                                        .freshness = FRESH_LINEARIZABLE,
                                        .on_core = head_on_core,
                                        .done = head_placed};
         http_set_data(x, r, head_gone);
-        gate_query(&h->core->gate.gate, &r->query);
+        gate_query(&edge->core->gate.gate, &r->query);
     }
 }

@@ -1,13 +1,14 @@
-#include "master/endpoints/log_endpoint.h"
+/* GET /logship/log: streams the events of this master's log, one a line, for `logship log
+ * --server`. Parameters: since, until (revisions or times), kind, name, namespace, user, request, output
+ * (json or text), follow. Clients see only events of objects that they may list now. */
+#include "master/endpoints/endpoints.h"
 
 #include "api/auth/viewer.h"
 #include "base/mem.h"
-#include "master/endpoints/params.h"
 #include "master/history/caller_finder.h"
 #include "master/history/event_line.h"
 #include "master/history/replay.h"
 #include "master/history/undamaged.h"
-#include "net/http_server/http_server.h"
 #include "store/store.h"
 
 #include <raft.h>
@@ -16,15 +17,10 @@
 enum { LOG_AHEAD_BYTES = 256 * 1024, LOG_FOLLOW_MS = 100, LOG_ENTRIES_A_TURN = 64 };
 enum { LOG_TURN_NS = 5 * 1000 * 1000 }; /* then others of this thread have their turn */
 
-struct log_endpoint {
-    struct store *store;
-    uv_loop_t *loop;
-};
-
 /* One client that reads the log. */
 struct log_reading {
     uv_timer_t timer;
-    struct log_endpoint *hook;
+    const struct endpoints *edge;
     struct http_exchange *x; /* NULL: the client has disconnected */
     struct event_filter filter;
     struct viewer *viewer; /* what the client may read */
@@ -34,13 +30,6 @@ struct log_reading {
     bool json, follow;
     struct buf lines;
 };
-
-struct log_endpoint *log_endpoint_new(struct store *store, struct uv_loop_s *loop)
-{
-    struct log_endpoint *h = mem_new(struct log_endpoint);
-    *h = (struct log_endpoint){store, loop};
-    return h;
-}
 
 static int reading_event(void *ctx, const struct entry_head *head, const struct txn *txn,
                          uint64_t revision, const struct event *e)
@@ -71,10 +60,10 @@ static int reading_fill(struct log_reading *r)
     struct store_cursor *cursor;
     struct error err = {0};
     if (!viewer_is_ready(r->viewer)) return E_BUSY;
-    if (r->index > store_committed_get(r->hook->store)) return E_NOTFOUND;
-    int rc = store_cursor_open(r->hook->store, r->index, &cursor, &err);
+    if (r->index > store_committed_get(r->edge->store)) return E_NOTFOUND;
+    int rc = store_cursor_open(r->edge->store, r->index, &cursor, &err);
     if (rc) return rc;
-    uint64_t committed = store_committed_get(r->hook->store);
+    uint64_t committed = store_committed_get(r->edge->store);
     for (int n = 0; !rc && n < LOG_ENTRIES_A_TURN && r->index <= committed; n++) {
         if (n && uv_hrtime() > r->turn_end_ns) break; /* an entry may hold thousands of events */
         struct record record;
@@ -152,14 +141,14 @@ static int param_moment(struct log_reading *r, const char *name, enum moment_sid
                         uint64_t *out, struct error *err)
 {
     mem_auto char *text = params_text(r->x, name);
-    return text && *text ? replay_moment(r->hook->store, text, moment, out, err) : 0;
+    return text && *text ? replay_moment(r->edge->store, text, moment, out, err) : 0;
 }
 
 /* Reads since and until. False: they are wrong, and the error was sent. */
 static bool reading_bounds(struct log_reading *r)
 {
     struct error err = {0};
-    r->index = store_bounds(r->hook->store).first_index;
+    r->index = store_bounds(r->edge->store).first_index;
     int rc = param_moment(r, "since", MOMENT_BEGIN, &r->filter.since, &err);
     if (!rc) rc = param_moment(r, "until", MOMENT_END, &r->filter.until, &err);
     if (rc == E_NOTFOUND)
@@ -168,34 +157,41 @@ static bool reading_bounds(struct log_reading *r)
     mem_auto char *request = params_text(r->x, "request");
     if (!rc) rc = event_filter_set_request(&r->filter, request, &err);
     if (!rc && r->filter.since)
-        store_find_revision(r->hook->store, r->filter.since, &r->index, NULL);
+        store_find_revision(r->edge->store, r->filter.since, &r->index, NULL);
     if (!rc) return true;
-    params_refuse(r->x, rc == E_INVALID ? 400 : 500, err.text);
+    plain_path_refuse(r->x, rc == E_INVALID ? 400 : 500, err.text);
     return false;
 }
 
-void log_endpoint_handle(void *ctx, struct http_exchange *x, struct viewer *viewer)
+void log_endpoint_stream(const struct endpoints *edge, struct http_exchange *x,
+                         struct viewer *viewer)
 {
-    struct log_endpoint *h = ctx;
     if (!params_are_known(x, " since until kind name namespace user request output follow ")) {
         viewer_free(viewer);
         return;
     }
     struct log_reading *r = mem_new(struct log_reading);
-    r->hook = h;
+    r->edge = edge;
     r->x = x;
     r->viewer = viewer;
-    r->callers.store = h->store;
+    r->callers.store = edge->store;
     r->filter.kind = params_text(x, "kind");
     r->filter.name = params_text(x, "name");
     r->filter.ns = params_text(x, "namespace");
     r->filter.user = params_text(x, "user");
     r->json = !str_is(http_param(x, "output"), "text");
     r->follow = str_is(http_param(x, "follow"), "true");
-    uv_timer_init(h->loop, &r->timer);
+    uv_timer_init(edge->loop, &r->timer);
     http_set_data(x, r, reading_gone);
     if (!reading_bounds(r)) return;
     http_stream_begin(x, 200, r->json ? "application/x-ndjson" : "text/plain; charset=utf-8", NULL);
     http_stream_on_drain(x, reading_drained);
     reading_pump(r);
+}
+
+void log_endpoint_serve(struct request *request)
+{
+    const struct endpoints *edge = endpoints_of(request);
+    struct viewer *viewer = viewer_new(request);
+    log_endpoint_stream(edge, request_lend_exchange(request), viewer);
 }

@@ -1,20 +1,23 @@
-#include "master/endpoints/masters_endpoint.h"
+/* /logship/masters, for administrators (client certificates of the group system:masters).
+ *
+ * GET: which masters are members, with their addresses, whether they vote, and up to which revision each has
+ * the data (0: it has none, or has not said anything yet), and whether this one votes.
+ * POST: the leader changes the masters. A repeated request gets the same answer. Other masters answer 503
+ * and name the leader.
+ *   ?replace=m2             m2 has lost its disk: a new master takes its place. `id` is its id
+ *   ?add=HOST:PORT          a new master joins, which the others reach at this address. `id` is its id
+ *   ?remove=m2              m2 leaves the cluster for ever
+ *   ?move=m2&to=HOST:PORT   m2 has this address from now on */
+#include "master/endpoints/endpoints.h"
 
 #include "actors/system/gate_status.h"
-#include "api/auth/viewer.h"
 #include "base/mem.h"
 #include "master/core.h"
 #include "master/core/member_request.h"
-#include "net/http_server/http_server.h"
 #include "net/tls/tls.h"
 #include "proto/codec/json.h"
 
 #include <stdio.h>
-
-struct masters_endpoint {
-    struct core *core;
-    struct inbox *home;
-};
 
 /* What a POST asks for, by the name of its parameter. */
 static const struct {
@@ -28,7 +31,7 @@ enum { VERBS = sizeof verbs / sizeof *verbs };
 /* A request on its way to the core's thread and back. */
 struct masters_request {
     struct inbox_task task;
-    struct masters_endpoint *hook;
+    const struct endpoints *edge;
     struct http_exchange *x;      /* NULL: the client has disconnected */
     struct member_request change; /* verb 0: only list the masters */
     bool votes;
@@ -40,13 +43,6 @@ struct masters_request {
         char address[FACTS_ADDRESS_MAX];
     } seats[GATE_MEMBERS_MAX];
 };
-
-struct masters_endpoint *masters_endpoint_new(struct core *core, struct inbox *home)
-{
-    struct masters_endpoint *h = mem_new(struct masters_endpoint);
-    *h = (struct masters_endpoint){core, home};
-    return h;
-}
 
 static int masters_http(int status)
 {
@@ -64,15 +60,6 @@ static int masters_http(int status)
     default:
         return 503;
     }
-}
-
-static void masters_reply(struct http_exchange *x, int http, const char *key, const char *text)
-{
-    buf_auto struct buf json = BUF_INIT;
-    buf_printf(&json, "{\"%s\":", key);
-    json_write_str(str_of(text), &json);
-    buf_puts(&json, "}\n");
-    http_reply(x, http, "application/json", NULL, json.data, json.len);
 }
 
 static void masters_write_names(const struct masters_request *a, struct buf *json)
@@ -119,7 +106,7 @@ static void masters_reply_result(struct inbox_task *n)
 
 static void masters_answer(struct masters_request *a, int status)
 {
-    struct core *core = a->hook->core;
+    struct core *core = a->edge->core;
     struct quorum_status q = quorum_status(core->quorum);
     size_t at = 0;
     unsigned n = 0;
@@ -137,7 +124,7 @@ static void masters_answer(struct masters_request *a, int status)
                                core_member_name(core, i));
     }
     a->task.run = masters_reply_result;
-    inbox_post(a->hook->home, &a->task);
+    inbox_post(a->edge->home, &a->task);
 }
 
 static void masters_changed(struct member_request *change)
@@ -150,7 +137,7 @@ static void masters_on_core(struct inbox_task *n)
 {
     struct masters_request *a = container_of(n, struct masters_request, task);
     if (a->change.verb)
-        member_request_start(a->hook->core, &a->change);
+        member_request_start(a->edge->core, &a->change);
     else
         masters_answer(a, 0);
 }
@@ -186,30 +173,30 @@ static bool masters_read(struct http_exchange *x, struct member_request *r)
     return str_to_u64(value, &r->named) && r->named;
 }
 
-void masters_endpoint_handle(void *ctx, struct http_exchange *x, struct viewer *viewer)
+void masters_endpoint_serve(struct request *request)
 {
+    const struct endpoints *edge = endpoints_of(request);
+    struct http_exchange *x = request_lend_exchange(request);
     struct masters_request asked = {
-        .task.run = masters_on_core, .hook = ctx, .x = x, .change.done = masters_changed};
+        .task.run = masters_on_core, .edge = edge, .x = x, .change.done = masters_changed};
     bool post = str_is(http_method(x), "POST");
-    viewer_free(viewer);
     if (!masters_is_admin(x)) {
-        masters_reply(x, 403, "message",
-                      "this needs a client certificate of the group system:masters");
+        plain_path_refuse(x, 403, "this needs a client certificate of the group system:masters");
         return;
     }
     if (!post && !str_is(http_method(x), "GET")) {
-        masters_reply(x, 405, "message", "use GET, or POST with ?replace=NAME");
+        plain_path_refuse(x, 405, "use GET, or POST with ?replace=NAME");
         return;
     }
     if (post && !masters_read(x, &asked.change)) {
         mem_free(asked.change.address);
-        masters_reply(x, 400, "message",
-                      "?replace= must name a master, such as m2, and so must ?remove= and "
-                      "?move=NAME&to=HOST:PORT; ?add= needs the new master's HOST:PORT");
+        plain_path_refuse(x, 400,
+                          "?replace= must name a master, such as m2, and so must ?remove= and "
+                          "?move=NAME&to=HOST:PORT; ?add= needs the new master's HOST:PORT");
         return;
     }
     struct masters_request *a = mem_new(struct masters_request);
     *a = asked;
     http_set_data(x, a, masters_gone);
-    inbox_post(a->hook->core->inbox, &a->task);
+    inbox_post(a->edge->core->inbox, &a->task);
 }

@@ -1,14 +1,15 @@
-#include "master/endpoints/past_endpoint.h"
+/* GET /logship/past/...: questions about the past (past/question.h). The
+ * answers are made on the thread of past/past_thread.h. Clients see only what they may list now, and old
+ * values of Secrets only when the log says so (api/auth/audit.h). */
+#include "master/endpoints/endpoints.h"
 
 #include "api/auth/audit.h"
 #include "api/auth/viewer.h"
 #include "base/inbox.h"
 #include "base/mem.h"
-#include "master/endpoints/params.h"
 #include "master/past/past_thread.h"
 #include "master/past/question.h"
 #include "master/real_host.h"
-#include "net/http_server/http_server.h"
 #include "proto/codec/json.h"
 #include "proto/scalar/timefmt.h"
 
@@ -22,23 +23,17 @@ enum {
     SECRETS_MAX = 4096, /* bytes of names in an Event */
 };
 
-struct past_endpoint {
-    struct past_thread *thread;
-    struct inbox *home;
-    const unsigned char *seal_key;
-};
-
 typedef int answer_fn(struct past_question *q, struct past_log *log);
 static const struct {
-    const char *path;
+    const char *ending; /* of its path */
     answer_fn *answer;
     const char *params; /* that it has, each between spaces */
 } questions[] = {
-    {"/logship/past/changes", past_changes,
+    {"/changes", past_changes,
      " resource namespace name user request since until limit continue order consequences people "},
-    {"/logship/past/diff", past_diff, " resource namespace name user since until "},
-    {"/logship/past/outages", past_outages, " namespace name since until limit continue "},
-    {"/logship/past/why", past_why, " resource namespace name at "},
+    {"/diff", past_diff, " resource namespace name user since until "},
+    {"/outages", past_outages, " namespace name since until limit continue "},
+    {"/why", past_why, " resource namespace name at "},
 };
 enum { QUESTIONS = sizeof questions / sizeof *questions };
 
@@ -46,7 +41,7 @@ enum { QUESTIONS = sizeof questions / sizeof *questions };
 struct asking {
     struct past_task task;
     struct inbox_task back;
-    struct past_endpoint *endpoint;
+    const struct endpoints *edge;
     struct request *request; /* a reference, while this has its exchange */
     struct http_exchange *x; /* NULL: the client has disconnected */
     atomic_bool gone;        /* the same, for the other thread */
@@ -94,7 +89,7 @@ static bool asking_may(struct past_reader *reader, enum past_right right, const 
     if (!a->viewer) return true;
     struct right_query r = {{.run = right_decide}, a, right, kind, ns, name, .may = false};
     sem_init(&r.known, 0, 0);
-    inbox_post(a->endpoint->home, &r.task);
+    inbox_post(a->edge->home, &r.task);
     while (sem_wait(&r.known)) continue;
     sem_destroy(&r.known);
     a->may_have_shown |= old_secrets && r.may;
@@ -231,7 +226,7 @@ static void asking_reply(struct inbox_task *n)
     r->state = a;
     r->state_free = asking_free;
     if (a->status)
-        params_refuse(r->x, refusal_code(a->status), a->question.err.text);
+        plain_path_refuse(r->x, refusal_code(a->status), a->question.err.text);
     else if (a->secrets.len)
         audit_old_secrets(r, buf_str(&a->secrets), buf_str(&a->moment), asking_answer,
                           asking_untraced);
@@ -262,7 +257,7 @@ static void asking_run(struct past_task *t, struct past_log *log)
     warn_of_damage(buf_str(&log->left_out), &a->headers);
     if (!a->status) find_secrets(a);
     a->back.run = asking_reply;
-    inbox_post(a->endpoint->home, &a->back);
+    inbox_post(a->edge->home, &a->back);
 }
 
 static void asking_gone(struct http_exchange *x, void *data)
@@ -276,8 +271,8 @@ static void asking_gone(struct http_exchange *x, void *data)
 /* Takes the exchange until there is an answer. */
 static void asking_send(struct asking *a, struct request *r)
 {
-    if (past_thread_post(a->endpoint->thread, &a->task)) {
-        params_refuse(r->x, 429, "too many questions about the past wait for their answers");
+    if (past_thread_post(a->edge->past, &a->task)) {
+        plain_path_refuse(r->x, 429, "too many questions about the past wait for their answers");
         asking_free(a);
         return;
     }
@@ -287,16 +282,15 @@ static void asking_send(struct asking *a, struct request *r)
     http_watch_client(a->x, 0);
 }
 
-static void ask(struct past_endpoint *e, struct request *r, struct viewer *viewer,
-                answer_fn *answer)
+static void ask(struct request *r, struct viewer *viewer, answer_fn *answer)
 {
     struct host host = real_host();
     struct asking *a = mem_new(struct asking);
     *a = (struct asking){.task.run = asking_run,
-                         .endpoint = e,
+                         .edge = endpoints_of(r),
                          .viewer = viewer,
                          .answer = answer,
-                         .reader = {asking_may, e->seal_key}};
+                         .reader = {asking_may, r->api->options.seal_key}};
     a->question.reader = &a->reader;
     a->question.now_ms = host.wall_ms(&host);
 #define X(field, name) a->question.params.field = params_text(r->x, name);
@@ -305,37 +299,20 @@ static void ask(struct past_endpoint *e, struct request *r, struct viewer *viewe
     asking_send(a, r);
 }
 
-static void past_endpoint_serve(void *ctx, struct request *r)
+void past_endpoint_serve(struct request *r)
 {
     struct str path = http_path(r->x);
     struct viewer *viewer = viewer_new(r);
     size_t i = 0;
-    while (i < QUESTIONS && !str_ends(path, strrchr(questions[i].path, '/'))) i++;
+    while (i < QUESTIONS && !str_ends(path, questions[i].ending)) i++;
     if (i == QUESTIONS) {
-        params_refuse(r->x, 404, "there is no such question about the past");
+        plain_path_refuse(r->x, 404, "there is no such question about the past");
     } else if (!viewer_is_ready(viewer)) {
-        params_refuse(r->x, 503,
-                      "this master has just started and has not read the roles yet; try again");
+        plain_path_refuse(r->x, 503,
+                          "this master has just started and has not read the roles yet; try again");
     } else if (params_are_known(r->x, questions[i].params)) {
-        ask(ctx, r, viewer, questions[i].answer);
+        ask(r, viewer, questions[i].answer);
         return;
     }
     viewer_free(viewer);
-}
-
-void past_endpoint_hooks(struct past_endpoint *e, struct api_hook out[PAST_HOOKS])
-{
-    _Static_assert(PAST_HOOKS == QUESTIONS + 1, "a hook for each question, and one for the rest");
-    for (size_t i = 0; i < PAST_HOOKS; i++) {
-        const char *path = i < QUESTIONS ? questions[i].path : "/logship/past/";
-        out[i] = (struct api_hook){.path = path, .ctx = e, .serve = past_endpoint_serve};
-    }
-}
-
-struct past_endpoint *past_endpoint_new(struct past_thread *thread, struct inbox *home,
-                                        const unsigned char *seal_key)
-{
-    struct past_endpoint *e = mem_new(struct past_endpoint);
-    *e = (struct past_endpoint){thread, home, seal_key};
-    return e;
 }

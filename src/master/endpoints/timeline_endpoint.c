@@ -1,10 +1,13 @@
-#include "master/endpoints/timeline_endpoint.h"
+/* GET /logship/past/timeline: how many changes happened when, for a slider over time. Parameters:
+ * since, until (RFC 3339; the whole log by default), steps (up to 1,000; default 100).
+ *
+ * The answer has the log's first and last change, and for the beginning of the stretch and the end of
+ * each step the last revision by then. It reads a few entries for each step, on libuv's pool, however
+ * long the log is. Numbers of changes tell nothing of single objects, so it needs no rights on these. */
+#include "master/endpoints/endpoints.h"
 
-#include "api/auth/viewer.h"
 #include "base/mem.h"
-#include "master/endpoints/params.h"
 #include "master/history/replay.h"
-#include "net/http_server/http_server.h"
 #include "proto/scalar/timefmt.h"
 #include "store/store.h"
 
@@ -14,11 +17,6 @@
 
 enum { TIMELINE_STEPS = 100, TIMELINE_STEPS_MAX = 1000 };
 
-struct timeline_endpoint {
-    struct store *store;
-    uv_loop_t *loop;
-};
-
 struct timeline_point {
     uint64_t revision;
     int64_t time_ms;
@@ -26,7 +24,7 @@ struct timeline_point {
 
 struct timeline_request {
     uv_work_t work;
-    struct timeline_endpoint *endpoint;
+    const struct endpoints *edge;
     struct http_exchange *x; /* NULL: the client has disconnected */
     int64_t since_ms, until_ms;
     uint64_t steps;
@@ -35,13 +33,6 @@ struct timeline_request {
     int status;
     struct error err;
 };
-
-struct timeline_endpoint *timeline_endpoint_new(struct store *store, struct uv_loop_s *loop)
-{
-    struct timeline_endpoint *e = mem_new(struct timeline_endpoint);
-    *e = (struct timeline_endpoint){store, loop};
-    return e;
-}
 
 /* --- on the pool --- */
 
@@ -62,7 +53,7 @@ static int timeline_entry(struct store *s, uint64_t index, struct timeline_point
 
 static int timeline_read(struct timeline_request *t)
 {
-    struct store *s = t->endpoint->store;
+    struct store *s = t->edge->store;
     uint64_t index;
     int rc = timeline_entry(s, store_bounds(s).first_index, &t->first, &t->err);
     if (!rc) rc = store_find_revision(s, UINT64_MAX, &index, &t->err);
@@ -122,7 +113,7 @@ static void timeline_done(uv_work_t *work, int canceled)
     struct timeline_request *t = container_of(work, struct timeline_request, work);
     if (t->x) http_set_data(t->x, NULL, NULL);
     if (t->x && (t->status || canceled))
-        params_refuse(t->x, 500, t->err.text);
+        plain_path_refuse(t->x, 500, t->err.text);
     else if (t->x)
         timeline_answer(t);
     mem_free(t);
@@ -160,19 +151,20 @@ static const char *timeline_parse(struct timeline_request *t)
     return NULL;
 }
 
-void timeline_endpoint_handle(void *ctx, struct http_exchange *x, struct viewer *viewer)
+void timeline_endpoint_serve(struct request *request)
 {
-    viewer_free(viewer); /* numbers of changes tell nothing of single objects */
+    const struct endpoints *edge = endpoints_of(request);
+    struct http_exchange *x = request_lend_exchange(request);
     if (!params_are_known(x, " since until steps ")) return;
     struct timeline_request *t = mem_new(struct timeline_request);
-    t->endpoint = ctx;
+    t->edge = edge;
     t->x = x;
     const char *mistake = timeline_parse(t);
     if (mistake) {
-        params_refuse(x, 400, mistake);
+        plain_path_refuse(x, 400, mistake);
         mem_free(t);
         return;
     }
     http_set_data(x, t, timeline_gone);
-    uv_queue_work(t->endpoint->loop, &t->work, timeline_work, timeline_done);
+    uv_queue_work(t->edge->loop, &t->work, timeline_work, timeline_done);
 }

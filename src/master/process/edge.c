@@ -6,13 +6,7 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "master/audit/master_audit.h"
-#include "master/endpoints/backup_endpoint.h"
-#include "master/endpoints/erase_endpoint.h"
-#include "master/endpoints/head_endpoint.h"
-#include "master/endpoints/log_endpoint.h"
-#include "master/endpoints/masters_endpoint.h"
-#include "master/endpoints/past_endpoint.h"
-#include "master/endpoints/timeline_endpoint.h"
+#include "master/endpoints/endpoints.h"
 #include "master/nodes/node_gateway.h"
 #include "net/tls/tls.h"
 
@@ -27,7 +21,7 @@ struct edge {
     struct inbox inbox;
     struct api *api;
     struct node_gateway *gateway;
-    struct log_endpoint *log;
+    struct endpoints endpoints;
     uv_sem_t started;
     int status;
     struct error err;
@@ -47,21 +41,6 @@ static void edge_drain(uv_async_t *async)
 static int edge_open_api(struct edge *e)
 {
     const struct master_options *o = &e->m->options;
-    struct masters_endpoint *masters = masters_endpoint_new(&e->m->core, &e->inbox);
-    struct backup_endpoint *backup = backup_endpoint_new(&e->m->core, &e->inbox, &e->loop);
-    struct head_endpoint *head = head_endpoint_new(&e->m->core, &e->inbox, &e->loop);
-    struct timeline_endpoint *timeline = timeline_endpoint_new(e->m->store, &e->loop);
-    struct past_endpoint *past = past_endpoint_new(e->m->past, &e->inbox, e->m->seal_key);
-    struct api_hook hooks[6 + PAST_HOOKS] = {
-        {"/logship/log", log_endpoint_handle, e->log, NULL},
-        {"/logship/backup", backup_endpoint_handle, backup, NULL},
-        {"/logship/head", head_endpoint_handle, head, NULL},
-        {"/logship/masters", masters_endpoint_handle, masters, NULL},
-        {"/logship/past/timeline", timeline_endpoint_handle, timeline, NULL},
-        {.path = "/logship/past/erase",
-         .ctx = erase_endpoint_new(e->m->past),
-         .serve = erase_endpoint_serve}};
-    past_endpoint_hooks(past, hooks + 6);
     struct api_options options = o->api;
     options.loop = &e->loop;
     options.home = &e->inbox;
@@ -75,8 +54,8 @@ static int edge_open_api(struct edge *e)
     options.account_key = e->m->account_key;
     options.node_tls = e->m->node_client_tls;
     options.metrics = e->m->request_metrics;
-    options.hooks = mem_copy(hooks, sizeof hooks);
-    options.hook_count = sizeof hooks / sizeof *hooks;
+    e->endpoints = (struct endpoints){&e->m->core, e->m->store, e->m->past, &e->loop, &e->inbox};
+    endpoints_attach(&e->endpoints, &options);
     return api_start(&e->api, &options, &e->err);
 }
 
@@ -93,7 +72,6 @@ static int edge_unseal(void *ctx, const struct object *secret, struct doc **out,
 static int edge_open(struct edge *e)
 {
     const struct master_options *o = &e->m->options;
-    e->log = log_endpoint_new(e->m->store, &e->loop);
     int rc = edge_open_api(e);
     if (rc) return error_wrap(&e->err, rc, "API at %s", o->api.address);
     struct node_gateway_options options = {

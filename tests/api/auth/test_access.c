@@ -1,16 +1,15 @@
 /* Authentication over TLS: with a token, with a certificate, or without credentials. */
 #include "api/local_roles.h"
 
-#include "api/auth/viewer.h"
+#include "api/server/request.h"
 #include "net/http_server/http_server.h"
 
 static struct tls_config *alice_tls;
 
-static void hook_hello(void *ctx, struct http_exchange *x, struct viewer *viewer)
+static void serve_hello(struct request *r)
 {
-    (void)ctx;
-    viewer_free(viewer);
-    http_reply(x, 200, "application/json", NULL, "{\"hello\":\"hook\"}", 16);
+    struct http_exchange *x = r->x;
+    http_reply(x, 200, "application/json", NULL, "{\"hello\":\"master\"}", 18);
 }
 
 static int make_certificates(void **state)
@@ -33,7 +32,7 @@ static int access_setup(void **state)
 {
     struct local_cluster *c = local_cluster_new();
     *state = c;
-    c->hook = (struct api_hook){"/logship/hello", hook_hello, NULL, NULL};
+    c->master_handlers[MASTER_HEAD] = serve_hello;
     c->tls = server_tls;
     c->client_tls = anonymous_tls;
     c->tokens_file = tls_file("tokens");
@@ -49,7 +48,7 @@ static void clients_without_credentials_can_only_read_health_and_version(void **
     static const char *const open[] = {"/healthz", "/livez", "/readyz", "/version"};
     static const char *const closed[] = {
         "/",           "/api",      "/apis",           NAMESPACES,
-        "/openapi/v2", "/api/nope", "/logship/digest", "/logship/hello"};
+        "/openapi/v2", "/api/nope", "/logship/digest", "/logship/head"};
     local_create(*state, kind_serviceaccount, "default", "default", doc_empty(), NULL);
     for (size_t i = 0; i < sizeof open / sizeof *open; i++) {
         request(*state, "GET", open[i], NULL);
@@ -112,11 +111,11 @@ static void a_certificate_authenticates(void **state)
     assert_int_equal(last_response->status, 200);
 }
 
-static void a_hook_answers_authenticated_clients(void **state)
+static void a_handler_of_the_master_answers_authenticated_clients(void **state)
 {
     struct local_cluster *c = *state;
     c->client_tls = alice_tls;
-    assert_text(request(c, "GET", "/logship/hello?x=1", NULL), "hello", "hook");
+    assert_text(request(c, "GET", "/logship/head?x=1", NULL), "hello", "master");
 }
 
 #define SELF "/apis/authentication.k8s.io/v1/selfsubjectreviews"
@@ -240,7 +239,7 @@ int main(void)
         TEST(a_token_authenticates),
         TEST(a_token_among_the_protocols_of_a_websocket_authenticates),
         TEST(a_certificate_authenticates),
-        TEST(a_hook_answers_authenticated_clients),
+        TEST(a_handler_of_the_master_answers_authenticated_clients),
         TEST(a_user_can_query_its_own_identity),
         TEST(a_user_can_impersonate_another),
         TEST(reviews_must_be_complete),

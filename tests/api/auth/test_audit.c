@@ -2,16 +2,15 @@
 #include "api/local_http.h"
 
 #include "api/auth/audit.h"
-#include "api/auth/viewer.h"
+#include "api/server/request.h"
 #include "net/http_server/http_server.h"
 
 #define SECRETS "/api/v1/namespaces/default/secrets"
 #define EVENTS  "/api/v1/namespaces/kube-system/events"
 
-static void hook_past(void *ctx, struct http_exchange *x, struct viewer *viewer)
+static void serve_question(struct request *r)
 {
-    (void)ctx;
-    viewer_free(viewer);
+    struct http_exchange *x = r->x;
     http_reply(x, 200, "application/json", NULL, "{}", 2);
 }
 
@@ -20,7 +19,7 @@ static int setup(void **state)
     struct local_cluster *c = local_cluster_new();
     *state = c;
     c->audit = AUDIT_DEFAULT;
-    c->hook = (struct api_hook){"/logship/past/", hook_past, NULL, NULL};
+    c->master_handlers[MASTER_QUESTION] = serve_question;
     return local_cluster_listen(c, "127.0.0.1:0");
 }
 

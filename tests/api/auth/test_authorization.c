@@ -2,14 +2,16 @@
 #include "api/local_roles.h"
 
 #include "api/auth/viewer.h"
+#include "api/server/request.h"
 #include "net/http_server/http_server.h"
 
-/* What the hook's client may read: "pods default x". */
-static void hook_may_read(void *ctx, struct http_exchange *x, struct viewer *viewer)
+/* What the client may read: "pods default x". */
+static void serve_may_read(struct request *r)
 {
+    struct http_exchange *x = r->x;
     struct str ns = http_param(x, "ns"), name = http_param(x, "name");
     const struct kind *kind = kind_by_key(http_param(x, "kind"));
-    (void)ctx;
+    struct viewer *viewer = viewer_new(r);
     bool may = viewer_may_read(viewer, kind, ns, name);
     viewer_free(viewer);
     http_reply(x, may ? 200 : 418, "text/plain", NULL, "", 0);
@@ -40,7 +42,7 @@ static int setup(void **state)
 {
     struct local_cluster *c = local_cluster_new();
     *state = c;
-    c->hook = (struct api_hook){"/logship/log", hook_may_read, NULL, NULL};
+    c->master_handlers[MASTER_LOG] = serve_may_read;
     c->tls = server_tls;
     c->client_tls = anonymous_tls;
     c->tokens_file = tls_file("tokens");

@@ -37,9 +37,8 @@ static void forget_events(void)
     event_count = 0;
 }
 
-static void annotate(void *ctx, struct request *r)
+static void annotate(struct request *r)
 {
-    (void)ctx;
     request_annotate(r, "example.com/first", STR("1"));
     request_annotate(r, "example.com/first", STR("2"));
     request_annotate(r, "example.com/second", STR("\"x\""));
@@ -68,7 +67,7 @@ static int setup(void **state)
     c->tls = server_tls;
     c->client_tls = anonymous_tls;
     c->tokens_file = tls_file("tokens");
-    c->hook = (struct api_hook){.path = "/logship/annotate", .serve = annotate};
+    c->master_handlers[MASTER_HEAD] = annotate;
     c->audit_trail = audit_trail_new();
     audit_trail_add(c->audit_trail, &memory);
     forget_events();
@@ -243,7 +242,7 @@ static void handlers_add_annotations(void **state)
 {
     struct local_cluster *c = *state;
     use_policy(c, "omitStages: [RequestReceived],", "{level: Metadata}");
-    ask(c, "root", "GET", "/logship/annotate", NULL);
+    ask(c, "root", "GET", "/logship/head", NULL);
     struct mp e = event(c, 0);
     assert_annotation(e, "example.com/first", "1");
     assert_annotation(e, "example.com/second", "\"x\"");

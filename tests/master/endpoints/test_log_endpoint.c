@@ -1,7 +1,7 @@
 /* The stream of the log, from a store without a master. */
 #include "store/scratch.h"
 
-#include "master/endpoints/log_endpoint.h"
+#include "master/endpoints/endpoints.h"
 #include "net/http_client/http_client.h"
 #include "net/http_server/http_server.h"
 #include "proto/log/event.h"
@@ -56,7 +56,7 @@ static void write_log(struct scratch *t)
 
 static void serve(void *ctx, struct http_exchange *x)
 {
-    log_endpoint_handle(ctx, x, NULL);
+    log_endpoint_stream(ctx, x, NULL);
 }
 
 static void on_status(struct http_call *c, int status, struct str type)
@@ -101,9 +101,9 @@ static void others_have_their_turn_while_a_log_without_matches_is_read(void **st
     uv_prepare_init(&loop, &prepare);
     prepare.data = &reader;
     uv_prepare_start(&prepare, count_turn);
-    struct log_endpoint *log = log_endpoint_new(t->store, &loop);
+    struct endpoints edge = {.store = t->store, .loop = &loop};
     struct http_server_options options = {
-        .loop = &loop, .address = "127.0.0.1:0", .handle = serve, .ctx = log};
+        .loop = &loop, .address = "127.0.0.1:0", .handle = serve, .ctx = &edge};
     assert_ok(t, http_server_start(&server, &options, &t->err));
     struct http_client *client = http_client_new(&loop, http_server_address(server), NULL);
     http_call(client, "GET", "/logship/log?kind=secrets", NULL, NULL, 0, 0, &events, &reader);
@@ -116,7 +116,6 @@ static void others_have_their_turn_while_a_log_without_matches_is_read(void **st
     uv_close((uv_handle_t *)&prepare, NULL);
     uv_run(&loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(&loop), 0);
-    mem_free(log);
 }
 
 int main(void)

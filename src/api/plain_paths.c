@@ -1,0 +1,70 @@
+#include "api/plain_paths.h"
+
+#include "api/auth/endpoints/handlers.h"
+#include "api/discovery/handlers.h"
+#include "api/encoding/status.h"
+#include "api/network/handlers.h"
+#include "api/overview/handlers.h"
+#include "api/page/page.h"
+#include "api/past/past.h"
+#include "api/server/handlers.h"
+#include "net/http_server/http_server.h"
+#include "proto/record/record.h"
+
+const struct plain_path plain_paths[] = {
+    {"/version", .serve = health_version, .open = true},
+    {"/healthz", .serve = health_live, .open = true},
+    {"/livez", .serve = health_live, .open = true},
+    {"/readyz", .serve = health_ready, .open = true},
+    {"/healthz/", .serve = health_ready, .open = true}, /* one check, like /readyz/etcd */
+    {"/livez/", .serve = health_ready, .open = true},
+    {"/readyz/", .serve = health_ready, .open = true},
+    {"/", .serve = serve_root},
+    {"/openapi/v2", .serve = openapi_v2},
+    {"/openapi/v3", .serve = openapi_v3},
+    {"/openapi/v3/", .serve = openapi_v3_document},
+    {"/metrics", .serve = serve_metrics},
+    {"/.well-known/openid-configuration", .serve = openid_configuration},
+    {"/openid/v1/jwks", .serve = openid_keys},
+
+    {"/logship/ui", .serve = serve_page, .open = true},
+    {"/logship/ui/", .serve = serve_page, .open = true},
+    {"/logship/at/", .serve = past_enter},
+    {"/logship/digest", .serve = logship_digest},
+    {"/logship/network", .serve = serve_network, .shows_objects = true, .streams = true},
+    {"/logship/overview", .serve = serve_overview, .checks_rights = true, .shows_objects = true,
+     .has_past = true},
+    {"/logship/status", .serve = logship_status},
+    {"/logship/log", .by_master = MASTER_LOG, .reads_past = true},
+    {"/logship/backup", .by_master = MASTER_BACKUP, .reads_past = true,
+     .refuses_with_message = true},
+    {"/logship/head", .by_master = MASTER_HEAD, .refuses_with_message = true},
+    {"/logship/masters", .by_master = MASTER_MASTERS, .refuses_with_message = true},
+    {"/logship/past/timeline", .by_master = MASTER_TIMELINE, .reads_past = true},
+    {"/logship/past/erase", .by_master = MASTER_ERASE, .reads_past = true},
+    {"/logship/past/changes", .by_master = MASTER_QUESTION, .reads_past = true},
+    {"/logship/past/diff", .by_master = MASTER_QUESTION, .reads_past = true},
+    {"/logship/past/outages", .by_master = MASTER_QUESTION, .reads_past = true},
+    {"/logship/past/why", .by_master = MASTER_QUESTION, .reads_past = true},
+    {"/logship/past/", .by_master = MASTER_QUESTION, .reads_past = true},
+    {0},
+};
+
+void plain_path_refuse(struct http_exchange *x, int code, const char *message)
+{
+    const struct plain_path *p = plain_paths;
+    while (p->path && !str_is(http_path(x), p->path)) p++;
+    buf_auto struct buf body = BUF_INIT;
+    struct str accept = http_header(x, "Accept");
+    bool json = p->refuses_with_message || (accept.n && memmem(accept.p, accept.n, "json", 4));
+    if (p->refuses_with_message) {
+        record_write_json(&body, RECORD(FIELD_TEXT("message", message)));
+        buf_putc(&body, '\n');
+    } else if (json) {
+        status_put(&(struct status){.code = code, .message = message}, &body);
+    } else {
+        buf_printf(&body, "%s\n", message);
+    }
+    http_reply(x, code, json ? "application/json" : "text/plain; charset=utf-8", NULL, body.data,
+               body.len);
+}

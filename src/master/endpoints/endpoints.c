@@ -1,0 +1,36 @@
+#include "master/endpoints/endpoints.h"
+
+#include "base/mem.h"
+
+void endpoints_attach(struct endpoints *e, struct api_options *options)
+{
+    static request_handler *const handlers[MASTER_HANDLERS] = {
+        [MASTER_LOG] = log_endpoint_serve,           [MASTER_BACKUP] = backup_endpoint_serve,
+        [MASTER_HEAD] = head_endpoint_serve,         [MASTER_MASTERS] = masters_endpoint_serve,
+        [MASTER_TIMELINE] = timeline_endpoint_serve, [MASTER_ERASE] = erase_endpoint_serve,
+        [MASTER_QUESTION] = past_endpoint_serve,
+    };
+    memcpy(options->master_handlers, handlers, sizeof handlers);
+    options->master_ctx = e;
+}
+
+bool params_are_known(struct http_exchange *x, const char *known)
+{
+    static const char always[] = " pretty timeout ";
+    struct str name;
+    for (unsigned i = 0; (name = http_param_name(x, i)).p; i++) {
+        mem_auto char *word = mem_printf(" %.*s ", STR_ARGS(name));
+        if (strstr(known, word) || strstr(always, word)) continue;
+        mem_auto char *why =
+            mem_printf("there is no parameter '%.*s' here; there are%s", STR_ARGS(name), known);
+        plain_path_refuse(x, 400, why);
+        return false;
+    }
+    return true;
+}
+
+char *params_text(struct http_exchange *x, const char *name)
+{
+    struct str v = http_param(x, name);
+    return v.p ? mem_strndup(v.p, v.n) : NULL;
+}
