@@ -6,6 +6,10 @@ if(MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
+add_library(time_zones OBJECT time_zones.c)
+target_link_libraries(time_zones PUBLIC module_proto)
+link_libraries(time_zones)
+
 # With arguments of their own, or with functions in place of others': these cannot be a part of another program.
 set(tests_apart crash rewrite stale_disk unreadable volume_claim volume_reclaim volume_token)
 

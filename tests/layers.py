@@ -2,7 +2,7 @@
 """Holds the folders of src/ to their order: a file uses only its own folder and lower ones.
 
 tests/layers.py [BUILD]: checks includes; with a build folder also which functions the object files call, since
-a shared private header can hide a circle.
+a shared private header can hide a circle, and that those of proto do no I/O.
 """
 
 import collections
@@ -208,6 +208,13 @@ FOLDERS = {
     ],
 }
 
+# Functions that reach files, sockets, clocks or the environment: our own, libuv's and the C library's.
+INPUT_OUTPUT = re.compile(
+    r"(zone_)?files_.*|text_file_.*|trace_.*|uv_.*|(__)?("
+    r"[fp]?(open|read|write)(at|v|dir)?|[fl]?stat(at)?|access|mmap|v?[fd]?printf|f?puts|socket|connect|getaddrinfo|"
+    r"time|clock_gettime|gettimeofday|localtime(_r)?|mktime|tzset|(u|nano)?sleep|getenv|fork|system|syscall"
+    r")(64)?(_chk|_2)?")
+
 Use = collections.namedtuple("Use", "user used what")
 
 
@@ -225,7 +232,7 @@ def includes() -> list[Use]:
 
 
 def calls(build: pathlib.Path) -> list[Use]:
-    """Each function or variable that an object file takes from another."""
+    """Each function or variable that an object file takes from another. Exits if proto does I/O."""
     paths = map(str, build.glob("CMakeFiles/*.dir/src/**/*.o"))
     objects = {path: path.split(".dir/src/", 1)[1][: -len(".o")] for path in paths}
     objects = {path: user for path, user in objects.items() if (SRC / user).exists()}  # others were removed since
@@ -243,6 +250,9 @@ def calls(build: pathlib.Path) -> list[Use]:
             if defined.get(symbol, objects[path]) != objects[path]:
                 sys.exit(f"{symbol} is defined in src/{defined[symbol]} and in src/{objects[path]}: rename one")
             defined[symbol] = objects[path]
+    for user, symbol in wanted:
+        if user.startswith("proto/") and INPUT_OUTPUT.fullmatch(symbol):
+            sys.exit(f"src/{user} calls {symbol}, but proto does no I/O: let its caller do that")
     return [Use(user, defined[symbol], f"calls {symbol}") for user, symbol in wanted if symbol in defined]
 
 

@@ -1,5 +1,7 @@
 #include "cli/commands/commands.h"
 
+#include "base/zone_files.h"
+#include "proto/scalar/time_zone.h"
 #include "proto/schema/schema.h"
 #include "version.h"
 
@@ -43,6 +45,7 @@ int main(int argc, char **argv)
     signal(SIGPIPE, SIG_IGN);
     if (sodium_init() < 0) return 1;
     schema_init();
+    time_zone_database = zone_files_read;
     if (argc && is_plugin(argv[0])) {
         cli_program = "kubectl";
         return verb_past.run(argc, argv);

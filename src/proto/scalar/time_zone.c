@@ -1,10 +1,7 @@
 #include "proto/scalar/time_zone.h"
 
-#include "base/files.h"
 #include "base/mem.h"
 #include "proto/scalar/time_zone_rule.h"
-
-#define TIME_ZONES "/usr/share/zoneinfo"
 
 struct zone_span { /* from this time on */
     int64_t from_s;
@@ -110,6 +107,8 @@ void time_zone_free(struct time_zone *z)
 
 /* ---- the database */
 
+int (*time_zone_database)(struct str name, struct buf *out);
+
 /* Letters, digits and ._+- between slashes, as the IANA names its zones: no name leads out of the
  * database. */
 static bool is_zone_name(struct str name)
@@ -139,10 +138,10 @@ int time_zone_load(struct str name, struct time_zone **out, struct error *err)
     }
     if (!is_zone_name(name))
         return error_set(err, E_NOTFOUND, "unknown time zone %.*s", STR_ARGS(name));
-    mem_auto char *path = mem_printf(TIME_ZONES "/%.*s", STR_ARGS(name));
-    if (files_read_all(path, &file, NULL) == 0) return time_zone_parse(buf_str(&file), out, err);
+    int rc = time_zone_database ? time_zone_database(name, &file) : E_IO;
+    if (!rc) return time_zone_parse(buf_str(&file), out, err);
     return error_set(err, E_NOTFOUND, "unknown time zone %.*s%s", STR_ARGS(name),
-                     files_exists(TIME_ZONES) ? "" : ": install the package tzdata on the masters");
+                     rc == E_NOTFOUND ? "" : ": install the package tzdata on the masters");
 }
 
 /* ---- use */

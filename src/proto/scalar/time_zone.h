@@ -1,17 +1,20 @@
 /* Time zones of the IANA database: how far a zone's clocks are from UTC at any time.
  *
- * glibc knows time zones only through the process's environment, which threads share. So this reads
+ * glibc knows time zones only through the process's environment, which threads share. So this parses
  * the database's compiled files itself (RFC 8536). A zone never changes after it was read. */
 #ifndef LOGSHIP_PROTO_SCALAR_TIME_ZONE_H
 #define LOGSHIP_PROTO_SCALAR_TIME_ZONE_H
 
+#include "base/buf.h"
 #include "base/error.h"
-#include "base/str.h"
 
 struct time_zone; /* NULL: UTC */
 
-/* Reads the zone of this name, such as "Europe/Berlin", from the system's database. E_NOTFOUND: there
- * is none. Blocks for one small file; any thread. */
+/* Where the files come from. A program sets it before it starts threads: see base/zone_files.h. */
+extern int (*time_zone_database)(struct str name, struct buf *out);
+
+/* The zone of this name, such as "Europe/Berlin", from that database. E_NOTFOUND: there is none. Any
+ * thread. */
 int time_zone_load(struct str name, struct time_zone **out, struct error *err);
 void time_zone_free(struct time_zone *z);
 /* The content of a zone's file. Pure. */
