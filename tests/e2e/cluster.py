@@ -153,14 +153,18 @@ class Cluster:
 
     tls_made = None, None
 
+    def new_tls(self, *protocols):
+        context = ssl.create_default_context(cafile=self.dir / "pki/ca.crt")
+        context.load_cert_chain(self.dir / "pki/admin.crt", self.dir / "pki/admin.key")
+        if protocols:
+            context.set_alpn_protocols(protocols)
+        return context
+
     def tls(self):
         """Makes a context only when the files have changed, since that takes longer than a request."""
-        ca, certificate, key = files = [self.dir / "pki" / name for name in ("ca.crt", "admin.crt", "admin.key")]
-        written = [path.stat().st_mtime_ns for path in files]
+        written = [(self.dir / "pki" / name).stat().st_mtime_ns for name in ("ca.crt", "admin.crt", "admin.key")]
         if self.tls_made[0] != written:
-            context = ssl.create_default_context(cafile=ca)
-            context.load_cert_chain(certificate, key)
-            self.tls_made = written, context
+            self.tls_made = written, self.new_tls()
         return self.tls_made[1]
 
     def connect(self, master=1, timeout=20):

@@ -1,6 +1,8 @@
 """Clients that leave at random moments of their requests, on every route that a master names: those of /openapi/v2, the
-subresources of discovery, and the paths that `GET /` lists from the program's own table."""
+subresources of discovery, and the paths that `GET /` lists from the program's own table. Half of them speak
+HTTP/2, and may also give up single streams."""
 import collections
+import contextlib
 import http.client
 import json
 import random
@@ -10,13 +12,18 @@ import struct
 import threading
 import time
 
+import http2_frames
+
 NAMESPACE = "leaving"
 LABELS = {"made-by": "leavers"}
 MARKED = "labelSelector=made-by%3Dleavers"
 PATCHES = ("application/merge-patch+json", "application/strategic-merge-patch+json",
            "application/apply-patch+yaml", "application/json-patch+json")
-UPGRADES = ("Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: bGVhdmluZyBlYXJseSEhIQ==\r\n"
-            "Sec-WebSocket-Protocol: {}\r\n", "Upgrade: SPDY/3.1\r\nX-Stream-Protocol-Version: v4.channel.k8s.io\r\n")
+WEBSOCKET = {"Upgrade": "websocket", "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "bGVhdmluZyBlYXJseSEhIQ=="}
+SPDY = {"Upgrade": "SPDY/3.1", "X-Stream-Protocol-Version": "v4.channel.k8s.io"}
+UPGRADES = ({**WEBSOCKET, "Sec-WebSocket-Protocol": "v4.channel.k8s.io"},
+            {**WEBSOCKET, "Sec-WebSocket-Protocol": "binary.k8s.io"}, SPDY, SPDY)
+FORMS = ("application/vnd.kubernetes.protobuf", "application/json;as=Table;g=meta.k8s.io;v=v1", "application/yaml")
 # What the program's own paths need to have more than a refusal as their answer.
 QUERIES = {
     "/logship/log": ["", "follow=true", "kind=Pod&output=text"],
@@ -56,6 +63,11 @@ def routes(master):
     return sorted(set(found))
 
 
+def http1(method, target, headers, body):
+    lines = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
+    return f"{method} {target} HTTP/1.1\r\nHost: a\r\n{lines}\r\n".encode() + body
+
+
 class Leavers:
     """Threads that send requests and leave, until stopped. `counts` has the number of requests by route."""
 
@@ -64,9 +76,11 @@ class Leavers:
         master = Reader(cluster)
         self.routes = routes(master)
         self.counts = collections.Counter()
+        self.spoken = collections.Counter()  # connections by protocol
         self.lock = threading.Lock()
         self.next = []
         self.stopping = False
+        self.tls = {protocol: cluster.new_tls(protocol) for protocol in ("http/1.1", "h2")}
         self.last = master.get("/logship/head")["revision"]
         self.samples = {}  # an existing object of each collection
         for method, path in self.routes:
@@ -95,9 +109,10 @@ class Leavers:
     def run(self, k):
         rnd = random.Random(self.seed * 1000 + k)
         while not self.stopping:
-            requests = b"".join(self.request(rnd, *self.take(rnd)) for _ in range(rnd.choice((1, 1, 1, 1, 3))))
+            requests = [self.request(rnd, *self.take(rnd)) for _ in range(rnd.choice((1, 1, 1, 1, 3)))]
+            upgrades = any("Upgrade" in headers for _, _, headers, _ in requests)
             try:
-                self.leave(rnd, requests)
+                self.leave(rnd, "h2" if not upgrades and rnd.random() < 0.5 else "http/1.1", requests)
             except (OSError, ValueError):  # the master may close first
                 pass
 
@@ -119,7 +134,7 @@ class Leavers:
         name = rnd.choice(("leaving", "leaving", "leaving-0", "leaving-1")) if method == "GET" else \
             f"leaving-{rnd.randrange(4)}"
         path = template.replace("{namespace}", NAMESPACE).replace("{name}", name).replace("{path}", "x")
-        query, headers, body = [], "", b""
+        query, headers, body = [], {}, b""
         if method == "GET" and template in QUERIES:
             query = [rnd.choice(QUERIES[template])]
         elif template in QUERIES:
@@ -139,32 +154,41 @@ class Leavers:
         if template.endswith("/portforward"):
             query = ["ports=80"]
         if template.endswith(("/exec", "/attach", "/portforward", "/log", "/proxy")) or rnd.random() < 0.03:
-            protocol = rnd.choice(("v4.channel.k8s.io", "binary.k8s.io"))
-            headers += "Connection: Upgrade\r\n" + rnd.choice(UPGRADES).format(protocol)
+            headers |= {"Connection": "Upgrade", **rnd.choice(UPGRADES)}
+        if rnd.random() < 0.2:
+            headers["Accept"] = rnd.choice(FORMS) + ",application/json"
+        if rnd.random() < 0.3:
+            headers["Accept-Encoding"] = "gzip"
         if method in ("POST", "PUT"):
             body = json.dumps(self.body(rnd, template, name)).encode()
-            headers += "Content-Type: application/json\r\n"
+            headers["Content-Type"] = "application/json"
         elif method == "PATCH":
             body = json.dumps({"metadata": {"annotations": {"left": str(rnd.random())}}}).encode()
-            headers += f"Content-Type: {rnd.choice(PATCHES)}\r\n"
+            headers["Content-Type"] = rnd.choice(PATCHES)
         elif method == "DELETE" and "{name}" not in template:
             query = [MARKED]
         if rnd.random() < 0.3:  # not an administrator: flow control, roles and records of who reads the past
-            headers += f"Impersonate-User: leaver-{rnd.randrange(3)}\r\nImpersonate-Group: leavers\r\n"
+            headers |= {"Impersonate-User": f"leaver-{rnd.randrange(3)}", "Impersonate-Group": "leavers"}
         if body:
-            headers += f"Content-Length: {len(body)}\r\n"
-        target = path + ("?" + "&".join(query) if any(query) else "")
-        return f"{method} {target} HTTP/1.1\r\nHost: a\r\n{headers}\r\n".encode() + body
+            headers["Content-Length"] = str(len(body))
+        return method, path + ("?" + "&".join(query) if any(query) else ""), headers, body
 
     # How they leave.
 
-    def leave(self, rnd, request):
+    def leave(self, rnd, protocol, requests):
+        streams = range(1, 2 * len(requests), 2)
+        if protocol == "h2":  # with a small window, answers stop in their middle
+            request = http2_frames.preface(rnd.choice((0, 100, 5000, 1 << 22, 1 << 22)))
+            request += b"".join(http2_frames.request(stream, *each) for stream, each in zip(streams, requests))
+        else:
+            request = b"".join(http1(*each) for each in requests)
         port = self.cluster.port + rnd.randrange(self.cluster.masters)
         s = socket.create_connection(("127.0.0.1", port), timeout=10)
         try:
             if rnd.random() < 0.02:  # before TLS
                 return
-            s = self.cluster.tls().wrap_socket(s, server_hostname="127.0.0.1")
+            s = self.tls[protocol].wrap_socket(s, server_hostname="127.0.0.1")
+            self.spoken[s.selected_alpn_protocol()] += 1
             when = rnd.random()
             if when < 0.2:
                 request = request[:rnd.randrange(len(request))]
@@ -172,17 +196,28 @@ class Leavers:
             if when < 0.5:
                 time.sleep(rnd.random() ** 5 * 0.3)
             else:
-                s.settimeout(0.001 + rnd.random() ** 5)
-                wanted = 1 if when < 0.7 else rnd.randrange(1, 1 << 18)
-                while wanted > 0:
-                    got = s.recv(wanted)
-                    wanted = wanted - len(got) if got else 0
+                self.read(rnd, s, 1 if when < 0.7 else rnd.randrange(1, 1 << 18))
+            if protocol == "h2" and when >= 0.2 and rnd.random() < 0.7:
+                self.give_up_streams(rnd, s, streams)
             if rnd.random() < 0.3:
                 self.half_close(rnd, s)
             if rnd.random() < 0.3:  # a reset
                 s.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         finally:
             s.close()
+
+    def read(self, rnd, s, wanted):
+        s.settimeout(0.001 + rnd.random() ** 5)
+        with contextlib.suppress(TimeoutError):
+            while wanted > 0:
+                got = s.recv(wanted)
+                wanted = wanted - len(got) if got else 0
+
+    def give_up_streams(self, rnd, s, streams):
+        """The connection stays for a while after that."""
+        resets = [http2_frames.reset(stream) for stream in rnd.sample(streams, rnd.randint(1, len(streams)))]
+        s.sendall(b"".join(resets) + (http2_frames.goaway() if rnd.random() < 0.2 else b""))
+        self.read(rnd, s, rnd.randrange(1 << 16))
 
     def half_close(self, rnd, s):
         if rnd.random() < 0.5:  # the end of TLS first, as OpenSSL's clients do

@@ -1,8 +1,10 @@
 """Clients leave at random moments of their requests, on every route and with every verb, while an ordinary client goes
 on. The program is built with sanitizers, so that memory that is used after its client has left is found.
 
-LEAVE_SECONDS=3600 makes it run longer, and print the number of requests by route. SEED=N repeats the requests."""
+It runs until each route was asked. LEAVE_SECONDS=3600 makes it run longer, and print the number of requests by route.
+SEED=N repeats the requests."""
 import os
+import pathlib
 import random
 import re
 import shutil
@@ -17,6 +19,8 @@ TOP = HERE.parent.parent
 PROGRAM = TOP / "build/sanitized/logship"
 SECONDS = float(os.environ.get("LEAVE_SECONDS", "10"))
 FINDING = re.compile(r"^.*(?:ERROR: \w+Sanitizer|runtime error:|Assertion .* failed).*$", re.MULTILINE)
+BUSY = re.compile(r"^apiserver_current_inflight_requests\S* (?![01]$).*$", re.MULTILINE)  # one asks for these metrics
+CLOSE_WAIT = "08"  # the client has closed the connection, the master has not
 # The log of the pod grows, and its shell waits for input.
 POD = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "leaving", "labels": {"app": "leaving"}},
        "spec": {"terminationGracePeriodSeconds": 0, "containers": [{
@@ -64,13 +68,22 @@ class Leaving(unittest.TestCase):
         self.assertEqual([name for name in self.pids if not self.cluster.running(name)], [], "ended")
         self.assertEqual(ordinary.errors, [])
 
+    def still_held(self):
+        """What the masters hold for clients: requests that count as running, and connections to the API."""
+        held = []
+        for master in range(1, self.cluster.masters + 1):
+            held += [f"m{master}: {line}" for line in BUSY.findall(self.cluster.get("/metrics", master))]
+        ports = [f":{self.cluster.port + k:04X}" for k in range(self.cluster.masters)]
+        sockets = map(str.split, pathlib.Path("/proc/net/tcp").read_text().splitlines())
+        return held + [f"socket {row[1]}" for row in sockets if row[1][-5:] in ports and row[3] == CLOSE_WAIT]
+
     def test_clients_that_leave_harm_nobody(self):
         seed = int(os.environ.get("SEED", random.randrange(1 << 30)))
         print(f"[seed {seed}] ", end="", flush=True)
         end = time.monotonic() + SECONDS
         leavers, ordinary = Leavers(self.cluster, seed), Ordinary(self.cluster)
         try:
-            while time.monotonic() < end:
+            while time.monotonic() < end or len(leavers.counts) < len(leavers.routes):
                 time.sleep(min(2, SECONDS / 5))
                 self.check(ordinary)
         finally:
@@ -80,6 +93,8 @@ class Leaving(unittest.TestCase):
             if "LEAVE_SECONDS" in os.environ:
                 for (method, path), count in sorted(leavers.counts.items(), key=lambda route: route[0][1]):
                     print(f"{count:8,} {method:6} {path}")
+        self.assertEqual(set(leavers.spoken), {"http/1.1", "h2"})
+        until(lambda: self.assertEqual(self.still_held(), []) or True)
         ordinary.round(1)
         self.check(ordinary)
         self.cluster.stop_processes()
