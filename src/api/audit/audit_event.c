@@ -1,86 +1,46 @@
 #include "api/audit/audit_event.h"
 
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 #include "proto/scalar/address.h"
-#include "proto/scalar/timefmt.h"
 
-static void put_key(struct buf *out, const char *key)
+static uint32_t count_pairs(struct str pairs)
 {
-    buf_puts(out, ",\"");
-    buf_puts(out, key);
-    buf_puts(out, "\":");
+    uint32_t count = 0;
+    struct mp_cursor c = {pairs.p, pairs.n ? pairs.p + pairs.n : pairs.p};
+    for (struct mp key, value; pairs.n && mp_next(&c, &key) && mp_next(&c, &value);) count++;
+    return count;
 }
 
-static void put_text(struct buf *out, const char *key, struct str value)
-{
-    if (!value.n) return;
-    put_key(out, key);
-    json_write_str(value, out);
-}
-
-static void put_json(struct buf *out, const char *key, struct str json)
-{
-    if (!json.n) return;
-    put_key(out, key);
-    buf_append(out, json.p, json.n);
-}
-
-static void put_time(struct buf *out, const char *key, int64_t us)
-{
-    char text[TIME_TEXT];
-    time_format_us(us, text);
-    put_text(out, key, str_of(text));
-}
-
-static void put_object(const struct audit_object *o, struct buf *out)
-{
-    if (!o->resource.n) return;
-    buf_puts(out, ",\"objectRef\":{\"resource\":");
-    json_write_str(o->resource, out);
-    put_text(out, "namespace", o->ns);
-    put_text(out, "name", o->name);
-    put_text(out, "uid", o->uid);
-    put_text(out, "apiGroup", o->group);
-    put_text(out, "apiVersion", o->version);
-    put_text(out, "resourceVersion", o->revision);
-    put_text(out, "subresource", o->subresource);
-    buf_putc(out, '}');
-}
-
-static void put_annotations(struct str pairs, struct buf *out)
-{
-    struct mp_cursor c = {pairs.p, pairs.p + pairs.n};
-    const char *before = ",\"annotations\":{";
-    if (!pairs.n) return;
-    for (struct mp key, value; mp_next(&c, &key) && mp_next(&c, &value); before = ",") {
-        buf_puts(out, before);
-        json_write_str(key.s, out);
-        buf_putc(out, ':');
-        json_write_str(value.s, out);
-    }
-    buf_putc(out, '}');
-}
+#define ANY_TEXT(name, text) OMIT_EMPTY(FIELD_TEXT(name, text))
+#define ANY_JSON(name, text) OMIT_EMPTY(FIELD_JSON(name, text))
 
 void audit_event_put(const struct audit_event *e, struct buf *out)
 {
-    buf_puts(out, "{\"kind\":\"Event\",\"apiVersion\":\"audit.k8s.io/v1\"");
-    put_text(out, "level", str_of(audit_level_name(e->level)));
-    put_text(out, "auditID", e->id);
-    put_text(out, "stage", str_of(audit_stage_name(e->stage)));
-    put_text(out, "requestURI", e->uri);
-    put_text(out, "verb", e->verb);
-    put_json(out, "user", e->user);
-    put_json(out, "impersonatedUser", e->acting_user);
-    put_json(out, "sourceIPs", e->addresses);
-    put_text(out, "userAgent", e->agent);
-    put_object(&e->object, out);
-    put_json(out, "responseStatus", e->status);
-    put_json(out, "requestObject", e->request);
-    put_json(out, "responseObject", e->response);
-    put_time(out, "requestReceivedTimestamp", e->received_us);
-    put_time(out, "stageTimestamp", e->stage_us);
-    put_annotations(e->annotations, out);
-    buf_puts(out, "}\n");
+    const struct audit_object *o = &e->object;
+    const struct record_list annotations = {
+        .items = {(char *)e->annotations.p, e->annotations.n, 0},
+        .count = count_pairs(e->annotations)};
+    record_write_json(
+        out, RECORD(FIELD_TEXT("kind", "Event"), FIELD_TEXT("apiVersion", "audit.k8s.io/v1"),
+                    ANY_TEXT("level", audit_level_name(e->level)), ANY_TEXT("auditID", e->id),
+                    ANY_TEXT("stage", audit_stage_name(e->stage)), ANY_TEXT("requestURI", e->uri),
+                    ANY_TEXT("verb", e->verb), ANY_JSON("user", e->user),
+                    ANY_JSON("impersonatedUser", e->acting_user),
+                    ANY_JSON("sourceIPs", e->addresses), ANY_TEXT("userAgent", e->agent),
+                    FIELD_IF(o->resource.n,
+                             FIELD_MAP("objectRef", FIELD_TEXT("resource", o->resource),
+                                       ANY_TEXT("namespace", o->ns), ANY_TEXT("name", o->name),
+                                       ANY_TEXT("uid", o->uid), ANY_TEXT("apiGroup", o->group),
+                                       ANY_TEXT("apiVersion", o->version),
+                                       ANY_TEXT("resourceVersion", o->revision),
+                                       ANY_TEXT("subresource", o->subresource))),
+                    ANY_JSON("responseStatus", e->status), ANY_JSON("requestObject", e->request),
+                    ANY_JSON("responseObject", e->response),
+                    FIELD_TIME_US("requestReceivedTimestamp", e->received_us),
+                    FIELD_TIME_US("stageTimestamp", e->stage_us),
+                    OMIT_EMPTY(FIELD_MAP("annotations", FIELD_PAIRS(&annotations)))));
+    buf_putc(out, '\n');
 }
 
 /* --- documents --- */
@@ -156,12 +116,11 @@ static struct str trim(struct str s)
     return s;
 }
 
-static bool put_address(struct str text, struct buf *json)
+static bool put_address(struct str text, struct record_list *list)
 {
     struct ip address;
     if (!ip_parse(text, &address)) return false;
-    if (json->data[json->len - 1] != '[') buf_putc(json, ',');
-    json_write_str(text, json);
+    record_list_add_json(list, FIELD_TEXT(NULL, text));
     return true;
 }
 
@@ -170,17 +129,17 @@ void audit_put_addresses(struct str forwarded_for, struct str real_ip, struct st
 {
     struct str address, last = {0};
     bool known = false;
-    buf_putc(json, '[');
+    record_list_auto struct record_list list = {0};
     while (forwarded_for.n && str_split(&forwarded_for, ',', &address)) {
         address = trim(address);
-        if (!put_address(address, json)) continue;
+        if (!put_address(address, &list)) continue;
         known |= str_eq(address, real_ip);
         last = address;
     }
-    if (real_ip.n && !known && put_address(real_ip, json)) last = real_ip;
+    if (real_ip.n && !known && put_address(real_ip, &list)) last = real_ip;
     const char *colon = peer.n ? memrchr(peer.p, ':', peer.n) : NULL;
     if (colon) peer.n = (size_t)(colon - peer.p);
     if (peer.n && *peer.p == '[') peer = (struct str){peer.p + 1, peer.n - 2};
-    if (!str_eq(peer, last)) put_address(peer, json);
-    buf_putc(json, ']');
+    if (!str_eq(peer, last)) put_address(peer, &list);
+    record_write_json(json, FIELD_LIST(NULL, &list));
 }

@@ -2,12 +2,8 @@
 
 #include "api/discovery/handlers.h"
 #include "api/server/reply.h"
-#include "proto/codec/json.h"
-
-static void put_group_version(const char *group, const char *version, struct buf *json)
-{
-    buf_printf(json, "{\"groupVersion\":\"%s/%s\",\"version\":\"%s\"}", group, version, version);
-}
+#include "base/mem.h"
+#include "proto/record/record.h"
 
 /* A client of Kubernetes 1.20 uses the preferred version without knowing whether it supports it.
  * Such clients use this form of discovery, so it prefers the versions that 1.20 preferred. */
@@ -26,16 +22,19 @@ static const char *group_preferred(const struct discovery_group *g)
 
 static void put_group(const struct discovery_group *g, bool typed, struct buf *json)
 {
-    buf_putc(json, '{');
-    if (typed) buf_puts(json, "\"kind\":\"APIGroup\",\"apiVersion\":\"v1\",");
-    buf_printf(json, "\"name\":\"%s\",\"versions\":[", g->name);
+    record_list_auto struct record_list versions = {0};
+    mem_auto char *preferred = mem_printf("%s/%s", g->name, group_preferred(g));
     for (unsigned n = 0; n < g->count; n++) {
-        if (n) buf_putc(json, ',');
-        put_group_version(g->name, g->versions[n], json);
+        mem_auto char *name = mem_printf("%s/%s", g->name, g->versions[n]);
+        record_list_add_json(&versions, RECORD(FIELD_TEXT("groupVersion", name),
+                                               FIELD_TEXT("version", g->versions[n])));
     }
-    buf_puts(json, "],\"preferredVersion\":");
-    put_group_version(g->name, group_preferred(g), json);
-    buf_putc(json, '}');
+    record_write_json(json,
+                      RECORD(FIELD_IF(typed, FIELD_GROUP(FIELD_TEXT("kind", "APIGroup"),
+                                                         FIELD_TEXT("apiVersion", "v1"))),
+                             FIELD_TEXT("name", g->name), FIELD_LIST("versions", &versions),
+                             FIELD_MAP("preferredVersion", FIELD_TEXT("groupVersion", preferred),
+                                       FIELD_TEXT("version", group_preferred(g)))));
 }
 
 static bool discovery_answer_aggregated(struct request *r, bool core)
@@ -57,11 +56,12 @@ void discovery_core(struct request *r)
 {
     if (discovery_answer_aggregated(r, true)) return;
     buf_auto struct buf json = BUF_INIT;
-    buf_puts(&json,
-             "{\"kind\":\"APIVersions\",\"versions\":[\"v1\"],\"serverAddressByClientCIDRs\":"
-             "[{\"clientCIDR\":\"0.0.0.0/0\",\"serverAddress\":");
-    json_write_str(request_host(r), &json);
-    buf_puts(&json, "}]}");
+    record_write_json(&json,
+                      RECORD(FIELD_TEXT("kind", "APIVersions"),
+                             FIELD_ARRAY("versions", FIELD_TEXT(NULL, "v1")),
+                             FIELD_ARRAY("serverAddressByClientCIDRs",
+                                         RECORD(FIELD_TEXT("clientCIDR", "0.0.0.0/0"),
+                                                FIELD_TEXT("serverAddress", request_host(r))))));
     reply_json(r, 200, &json);
 }
 
@@ -69,18 +69,18 @@ void discovery_groups(struct request *r)
 {
     if (discovery_answer_aggregated(r, false)) return;
     buf_auto struct buf json = BUF_INIT;
-    buf_puts(&json, "{\"kind\":\"APIGroupList\",\"apiVersion\":\"v1\",\"groups\":[");
+    record_list_auto struct record_list groups = {0};
     struct discovery d;
     discovery_gather(r->api->definitions, &d);
-    bool first = true;
     for (size_t i = 0; i < d.group_count; i++) {
+        buf_auto struct buf group = BUF_INIT;
         if (!d.groups[i].name[0]) continue;
-        if (!first) buf_putc(&json, ',');
-        put_group(&d.groups[i], false, &json);
-        first = false;
+        put_group(&d.groups[i], false, &group);
+        record_list_add_json(&groups, FIELD_JSON(NULL, &group));
     }
     discovery_free(&d);
-    buf_puts(&json, "]}");
+    record_write_json(&json, RECORD(FIELD_TEXT("kind", "APIGroupList"),
+                                    FIELD_TEXT("apiVersion", "v1"), FIELD_LIST("groups", &groups)));
     reply_json(r, 200, &json);
 }
 

@@ -4,27 +4,24 @@
 
 #include "api/routing/route.h"
 #include "api/routing/verbs.h"
-#include "proto/codec/base64.h"
+#include "base/mem.h"
+#include "proto/record/record.h"
 
 #include <sodium.h>
 
-static void put_verbs(uint32_t verbs, struct buf *json)
+static struct record_list verb_list(uint32_t verbs)
 {
-    bool first = true;
-    buf_putc(json, '[');
-    for (size_t i = 0; i < VERB_NAMES; i++) {
-        if (!(verbs & verb_names[i].bit)) continue;
-        buf_printf(json, "%s\"%s\"", first ? "" : ",", verb_names[i].name);
-        first = false;
-    }
-    buf_putc(json, ']');
+    struct record_list list = {0};
+    for (size_t i = 0; i < VERB_NAMES; i++)
+        if (verbs & verb_names[i].bit) record_list_add(&list, FIELD_TEXT(NULL, verb_names[i].name));
+    return list;
 }
 
-static void put_texts(const char *const *texts, struct buf *json)
+static struct record_list text_list(const char *const *texts)
 {
-    buf_putc(json, '[');
-    for (size_t i = 0; texts && texts[i]; i++) buf_printf(json, "%s\"%s\"", i ? "," : "", texts[i]);
-    buf_putc(json, ']');
+    struct record_list list = {0};
+    for (; texts && *texts; texts++) record_list_add(&list, FIELD_TEXT(NULL, *texts));
+    return list;
 }
 
 /* While a definition is being deleted, its objects can only be read and deleted. */
@@ -45,61 +42,61 @@ static const struct kind_version *resource_stored(const struct kind *k)
     return NULL;
 }
 
-/* A hash of the stored version. When it changes, clients know that objects need migration. */
-static void put_storage_hash(const struct kind *k, struct buf *json)
+/* Of the stored version, if there is one. When it changes, clients know that objects need migration. */
+static bool storage_hash(const struct kind *k, unsigned char hash[crypto_hash_sha256_BYTES])
 {
-    enum { HASHED = 8 };
-    unsigned char hash[crypto_hash_sha256_BYTES];
     const struct kind_version *v = resource_stored(k);
-    if (!v) return;
+    if (!v) return false;
     buf_auto struct buf text = BUF_INIT;
     buf_printf(&text, "%s/%s/%s", v->group, v->version, k->kind);
     crypto_hash_sha256(hash, (const unsigned char *)text.data, text.len);
-    buf_puts(json, ",\"storageVersionHash\":\"");
-    base64_encode((struct str){(const char *)hash, HASHED}, json);
-    buf_putc(json, '"');
+    return true;
+}
+
+/* The subresources of a kind, and then its connections in the same form. False: there are no more. */
+static bool subresource_at(const struct kind *k, unsigned i, struct subresource *out)
+{
+    unsigned count;
+    const struct connect_subresource *connections = route_connections(k, &count);
+    if (i >= k->subresource_count + count) return false;
+    if (i < k->subresource_count) {
+        *out = k->subresources[i];
+    } else {
+        const struct connect_subresource *c = &connections[i - k->subresource_count];
+        *out = (struct subresource){.name = c->name, .kind = c->options, .verbs = c->verbs};
+    }
+    return true;
 }
 
 /* As in Kubernetes 1.20, only custom kinds have a singular name here. */
-static void put_resource(const struct kind *k, struct buf *json)
+static void add_resource(struct record_list *resources, const struct kind *k)
 {
-    buf_printf(json, "{\"name\":\"%s\",\"singularName\":\"%s\",\"namespaced\":%s,\"kind\":\"%s\",",
-               k->resource, k->custom ? k->singular : "", k->namespaced ? "true" : "false",
-               k->kind);
-    buf_puts(json, "\"verbs\":");
-    put_verbs(resource_verbs(k), json);
-    if (k->short_names && k->short_names[0]) {
-        buf_puts(json, ",\"shortNames\":");
-        put_texts(k->short_names, json);
+    enum { HASH_SHOWN = 8 };
+    unsigned char hash[crypto_hash_sha256_BYTES];
+    record_list_auto struct record_list verbs = verb_list(resource_verbs(k)),
+                                        short_names = text_list(k->short_names),
+                                        categories = text_list(k->categories);
+    bool stored = storage_hash(k, hash);
+    record_list_add_json(
+        resources,
+        RECORD(FIELD_TEXT("name", k->resource),
+               FIELD_TEXT("singularName", k->custom ? k->singular : ""),
+               FIELD_BOOL("namespaced", k->namespaced), FIELD_TEXT("kind", k->kind),
+               FIELD_LIST("verbs", &verbs), OMIT_EMPTY(FIELD_LIST("shortNames", &short_names)),
+               OMIT_EMPTY(FIELD_LIST("categories", &categories)),
+               FIELD_IF(stored, FIELD_BYTES("storageVersionHash", hash, HASH_SHOWN))));
+    struct subresource s;
+    for (unsigned i = 0; subresource_at(k, i, &s); i++) {
+        record_list_auto struct record_list its_verbs = verb_list(s.verbs);
+        mem_auto char *name = mem_printf("%s/%s", k->resource, s.name);
+        bool foreign = s.group && s.group[0] && strcmp(s.group, k->group) != 0;
+        record_list_add_json(
+            resources, RECORD(FIELD_TEXT("name", name), FIELD_TEXT("singularName", ""),
+                              FIELD_BOOL("namespaced", k->namespaced),
+                              FIELD_IF(foreign, FIELD_GROUP(FIELD_TEXT("group", s.group),
+                                                            FIELD_TEXT("version", s.version))),
+                              FIELD_TEXT("kind", s.kind), FIELD_LIST("verbs", &its_verbs)));
     }
-    if (k->categories && k->categories[0]) {
-        buf_puts(json, ",\"categories\":");
-        put_texts(k->categories, json);
-    }
-    put_storage_hash(k, json);
-    buf_putc(json, '}');
-}
-
-static void put_subresource(const struct kind *k, const struct subresource *s, struct buf *json)
-{
-    buf_printf(json, ",{\"name\":\"%s/%s\",\"singularName\":\"\",\"namespaced\":%s,", k->resource,
-               s->name, k->namespaced ? "true" : "false");
-    if (s->group && s->group[0] && strcmp(s->group, k->group) != 0)
-        buf_printf(json, "\"group\":\"%s\",\"version\":\"%s\",", s->group, s->version);
-    buf_printf(json, "\"kind\":\"%s\",\"verbs\":", s->kind);
-    put_verbs(s->verbs, json);
-    buf_putc(json, '}');
-}
-
-static void put_connections(const struct kind *k, struct buf *json)
-{
-    unsigned count;
-    const struct connect_subresource *all = route_connections(k, &count);
-    for (unsigned i = 0; i < count; i++)
-        put_subresource(k,
-                        &(struct subresource){
-                            .name = all[i].name, .kind = all[i].options, .verbs = all[i].verbs},
-                        json);
 }
 
 static bool is_in(const struct kind_version *v, struct str group, struct str version)
@@ -110,121 +107,87 @@ static bool is_in(const struct kind_version *v, struct str group, struct str ver
 void discovery_put_resources(const struct discovery *d, struct str group, struct str version,
                              struct buf *json)
 {
-    buf_printf(
-        json,
-        "{\"kind\":\"APIResourceList\",\"apiVersion\":\"v1\",\"groupVersion\":\"%.*s%s%.*s\","
-        "\"resources\":[",
-        STR_ARGS(group), group.n ? "/" : "", STR_ARGS(version));
-    bool first = group.n > 0;
-    if (!first)
-        buf_puts(json, "{\"name\":\"bindings\",\"singularName\":\"\",\"namespaced\":true,"
-                       "\"kind\":\"Binding\",\"verbs\":[\"create\"]}");
-    for (size_t i = 0; i < d->count; i++) {
-        const struct kind *k = d->all[i]->kind;
-        if (!is_in(d->all[i], group, version)) continue;
-        if (!first) buf_putc(json, ',');
-        first = false;
-        put_resource(k, json);
-        for (unsigned s = 0; s < k->subresource_count; s++)
-            put_subresource(k, &k->subresources[s], json);
-        put_connections(k, json);
-    }
-    buf_puts(json, "]}");
+    record_list_auto struct record_list resources = {0};
+    mem_auto char *name =
+        mem_printf("%.*s%s%.*s", STR_ARGS(group), group.n ? "/" : "", STR_ARGS(version));
+    if (!group.n)
+        record_list_add_json(&resources,
+                             RECORD(FIELD_TEXT("name", "bindings"), FIELD_TEXT("singularName", ""),
+                                    FIELD_BOOL("namespaced", true), FIELD_TEXT("kind", "Binding"),
+                                    FIELD_ARRAY("verbs", FIELD_TEXT(NULL, "create"))));
+    for (size_t i = 0; i < d->count; i++)
+        if (is_in(d->all[i], group, version)) add_resource(&resources, d->all[i]->kind);
+    record_write_json(json, RECORD(FIELD_TEXT("kind", "APIResourceList"),
+                                   FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("groupVersion", name),
+                                   FIELD_LIST("resources", &resources)));
 }
 
-static void put_response_kind(const char *group, const char *version, const char *kind,
-                              struct buf *json)
-{
-    buf_printf(json, "\"responseKind\":{\"group\":\"%s\",\"version\":\"%s\",\"kind\":\"%s\"}",
-               group, version, kind);
-}
+#define RESPONSE_KIND(group, version, kind)                                                        \
+    FIELD_MAP("responseKind", FIELD_TEXT("group", group), FIELD_TEXT("version", version),          \
+              FIELD_TEXT("kind", kind))
 
-static void put_aggregated_sub(const struct kind_version *v, const struct subresource *s,
-                               struct buf *json)
-{
-    bool own = !s->group || !s->group[0];
-    buf_printf(json, "{\"subresource\":\"%s\",", s->name);
-    put_response_kind(own ? v->group : s->group, own ? v->version : s->version, s->kind, json);
-    buf_puts(json, ",\"verbs\":");
-    put_verbs(s->verbs, json);
-    buf_putc(json, '}');
-}
-
-/* Clients that ask for this form warn of a short name that several groups have. Kubernetes 1.36 no longer
- * has "extensions". */
-static const char *const *aggregated_short_names(const struct kind_version *v)
-{
-    return strcmp(v->group, "extensions") == 0 ? NULL : v->kind->short_names;
-}
-
-static void put_aggregated_resource(const struct kind_version *v, struct buf *json)
+static void add_aggregated_resource(struct record_list *resources, const struct kind_version *v)
 {
     const struct kind *k = v->kind;
-    buf_printf(json, "{\"resource\":\"%s\",", k->resource);
-    put_response_kind(v->group, v->version, k->kind, json);
-    buf_printf(json, ",\"scope\":\"%s\",\"singularResource\":\"%s\",\"verbs\":",
-               k->namespaced ? "Namespaced" : "Cluster", k->singular);
-    put_verbs(resource_verbs(k), json);
-    buf_puts(json, ",\"shortNames\":");
-    put_texts(aggregated_short_names(v), json);
-    buf_puts(json, ",\"categories\":");
-    put_texts(k->categories, json);
-    buf_puts(json, ",\"subresources\":[");
-    for (unsigned i = 0; i < k->subresource_count; i++) {
-        if (i) buf_putc(json, ',');
-        put_aggregated_sub(v, &k->subresources[i], json);
+    /* Clients that ask for this form warn of a short name that several groups have. Kubernetes 1.36 no longer
+     * has "extensions". */
+    const char *const *names = strcmp(v->group, "extensions") == 0 ? NULL : k->short_names;
+    record_list_auto struct record_list verbs = verb_list(resource_verbs(k)),
+                                        short_names = text_list(names),
+                                        categories = text_list(k->categories), subresources = {0};
+    struct subresource s;
+    for (unsigned i = 0; subresource_at(k, i, &s); i++) {
+        record_list_auto struct record_list its_verbs = verb_list(s.verbs);
+        bool own = !s.group || !s.group[0];
+        record_list_add_json(
+            &subresources,
+            RECORD(FIELD_TEXT("subresource", s.name),
+                   RESPONSE_KIND(own ? v->group : s.group, own ? v->version : s.version, s.kind),
+                   FIELD_LIST("verbs", &its_verbs)));
     }
-    unsigned count;
-    const struct connect_subresource *connections = route_connections(k, &count);
-    for (unsigned i = 0; i < count; i++) {
-        const struct connect_subresource *c = &connections[i];
-        if (i || k->subresource_count) buf_putc(json, ',');
-        put_aggregated_sub(
-            v, &(struct subresource){.name = c->name, .kind = c->options, .verbs = c->verbs}, json);
-    }
-    buf_puts(json, "]}");
+    record_list_add_json(
+        resources,
+        RECORD(FIELD_TEXT("resource", k->resource), RESPONSE_KIND(v->group, v->version, k->kind),
+               FIELD_TEXT("scope", k->namespaced ? "Namespaced" : "Cluster"),
+               FIELD_TEXT("singularResource", k->singular), FIELD_LIST("verbs", &verbs),
+               FIELD_LIST("shortNames", &short_names), FIELD_LIST("categories", &categories),
+               FIELD_LIST("subresources", &subresources)));
 }
 
-static void put_aggregated_version(const struct discovery *d, const char *group,
-                                   const char *version, struct buf *json)
+static void add_aggregated_version(struct record_list *versions, const struct discovery *d,
+                                   const char *group, const char *version)
 {
-    bool first = true;
-    buf_printf(json, "{\"version\":\"%s\",\"freshness\":\"Current\",\"resources\":[", version);
-    for (size_t i = 0; i < d->count; i++) {
-        const struct kind_version *v = d->all[i];
-        if (!is_in(v, str_of(group), str_of(version))) continue;
-        if (!first) buf_putc(json, ',');
-        first = false;
-        put_aggregated_resource(v, json);
-    }
+    record_list_auto struct record_list resources = {0};
+    for (size_t i = 0; i < d->count; i++)
+        if (is_in(d->all[i], str_of(group), str_of(version)))
+            add_aggregated_resource(&resources, d->all[i]);
     if (!group[0])
-        buf_puts(json,
-                 ",{\"resource\":\"bindings\",\"responseKind\":{\"group\":\"\",\"version\":\"v1\","
-                 "\"kind\":\"Binding\"},\"scope\":\"Namespaced\",\"singularResource\":"
-                 "\"binding\",\"verbs\":[\"create\"]}");
-    buf_puts(json, "]}");
+        record_list_add_json(&resources, RECORD(FIELD_TEXT("resource", "bindings"),
+                                                RESPONSE_KIND("", "v1", "Binding"),
+                                                FIELD_TEXT("scope", "Namespaced"),
+                                                FIELD_TEXT("singularResource", "binding"),
+                                                FIELD_ARRAY("verbs", FIELD_TEXT(NULL, "create"))));
+    record_list_add_json(versions,
+                         RECORD(FIELD_TEXT("version", version), FIELD_TEXT("freshness", "Current"),
+                                FIELD_LIST("resources", &resources)));
 }
 
 void discovery_put_aggregated(const struct discovery *d, const char *version, bool core,
                               struct buf *json)
 {
-    bool first = true;
-    buf_printf(json,
-               "{\"kind\":\"APIGroupDiscoveryList\",\"apiVersion\":\"apidiscovery.k8s.io/%s\","
-               "\"metadata\":{},\"items\":[",
-               version);
+    record_list_auto struct record_list items = {0};
+    mem_auto char *api_version = mem_printf("apidiscovery.k8s.io/%s", version);
     for (size_t i = 0; i < d->group_count; i++) {
         const struct discovery_group *g = &d->groups[i];
+        record_list_auto struct record_list versions = {0};
         if ((g->name[0] == '\0') != core) continue;
-        buf_printf(json,
-                   "%s{\"metadata\":{\"name\":\"%s\",\"creationTimestamp\":null},\"versions\":[",
-                   first ? "" : ",", g->name);
-        first = false;
-        for (unsigned n = 0; n < g->count; n++) {
-            if (n) buf_putc(json, ',');
-            put_aggregated_version(d, g->name, g->versions[n], json);
-        }
-        buf_puts(json, "]}");
+        for (unsigned n = 0; n < g->count; n++)
+            add_aggregated_version(&versions, d, g->name, g->versions[n]);
+        record_list_add_json(&items, RECORD(FIELD_MAP("metadata", FIELD_TEXT("name", g->name),
+                                                      FIELD_NULL("creationTimestamp")),
+                                            FIELD_LIST("versions", &versions)));
     }
-    buf_puts(json, "]}");
+    record_write_json(json, RECORD(FIELD_TEXT("kind", "APIGroupDiscoveryList"),
+                                   FIELD_TEXT("apiVersion", api_version),
+                                   FIELD_MAP("metadata", FIELD_NONE), FIELD_LIST("items", &items)));
 }

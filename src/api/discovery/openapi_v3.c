@@ -3,6 +3,8 @@
 #include "api/discovery/discovery.h"
 #include "api/discovery/handlers.h"
 #include "api/discovery/openapi_internal.h"
+#include "base/mem.h"
+#include "proto/record/record.h"
 
 #include <time.h>
 
@@ -49,14 +51,13 @@ static struct openapi_text *group_version_text(struct request *r, const struct g
 }
 
 static void index_put(struct request *r, const struct group_version *p,
-                      const struct openapi_custom_kinds *customs, struct buf *json)
+                      const struct openapi_custom_kinds *customs, struct record_list *paths)
 {
     buf_auto struct buf name = BUF_INIT;
     group_version_put(p, &name);
     struct openapi_text *text = group_version_text(r, p, customs);
-    if (json->data[json->len - 1] != '{') buf_putc(json, ',');
-    buf_printf(json, "\"%s\":{\"serverRelativeURL\":\"/openapi/v3/%s?hash=%s\"}", name.data,
-               name.data, text->hash);
+    mem_auto char *url = mem_printf("/openapi/v3/%s?hash=%s", name.data, text->hash);
+    record_list_add_pair(paths, buf_str(&name), RECORD(FIELD_TEXT("serverRelativeURL", url)));
     openapi_text_unref(text);
 }
 
@@ -68,14 +69,14 @@ void openapi_v3(struct request *r)
     if (!openapi_check_method(r)) return;
     openapi_custom_kinds(r, &customs);
     discovery_gather(r->api->definitions, &d);
-    buf_puts(&json, "{\"paths\":{");
+    record_list_auto struct record_list paths = {0};
     for (size_t i = 0; i < d.group_count; i++)
         for (unsigned v = 0; v < d.groups[i].count; v++) {
             struct group_version p = {str_of(d.groups[i].name), str_of(d.groups[i].versions[v])};
-            index_put(r, &p, &customs, &json);
+            index_put(r, &p, &customs, &paths);
         }
     discovery_free(&d);
-    buf_puts(&json, "}}");
+    record_write_json(&json, RECORD(FIELD_MAP("paths", FIELD_PAIRS(&paths))));
     openapi_send(r, openapi_text_new(&json), "application/json", openapi_revalidate);
 }
 

@@ -3,12 +3,13 @@
 #include "api/encoding/render.h"
 #include "api/encoding/seal.h"
 #include "api/encoding/versions.h"
+#include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/crd/served.h"
 #include "proto/object/edit.h"
+#include "proto/record/record.h"
 #include "proto/table/table.h"
 
-#include <inttypes.h>
 #include <time.h>
 
 static const char *encode_meta_version(const struct encoder *e)
@@ -109,33 +110,40 @@ void encode_bookmark(const struct encoder *e, uint64_t revision, bool initial_en
         return;
     }
     bool whole = e->form.kind == FORM_OBJECT;
-    buf_printf(json,
-               "{\"kind\":\"%s\",\"apiVersion\":\"%s\",\"metadata\":{\"resourceVersion\":\"%" PRIu64
-               "\",\"creationTimestamp\":null%s}}",
-               whole ? e->version->kind->kind : "PartialObjectMetadata",
-               whole ? e->version->api_version : encode_meta_version(e), revision,
-               initial_end ? ",\"annotations\":{\"k8s.io/initial-events-end\":\"true\"}" : "");
+    record_write_json(
+        json,
+        RECORD(FIELD_TEXT("kind", whole ? e->version->kind->kind : "PartialObjectMetadata"),
+               FIELD_TEXT("apiVersion", whole ? e->version->api_version : encode_meta_version(e)),
+               FIELD_MAP("metadata", FIELD_DIGITS("resourceVersion", revision),
+                         FIELD_NULL("creationTimestamp"),
+                         FIELD_IF(initial_end,
+                                  FIELD_MAP("annotations",
+                                            FIELD_TEXT("k8s.io/initial-events-end", "true"))))));
 }
 
-static void encode_list_meta(const struct list_head *head, struct buf *json)
+#define LIST_METADATA(head)                                                                        \
+    FIELD_MAP(                                                                                     \
+        "metadata", FIELD_DIGITS("resourceVersion", (head)->revision),                             \
+        FIELD_IF((head)->next, FIELD_TEXT("continue", (head)->next)),                              \
+        FIELD_IF((head)->remaining >= 0, FIELD_INT("remainingItemCount", (head)->remaining)))
+
+/* A list whose last field is an empty array, without what encode_list_tail appends. */
+static void encode_open(struct buf *json, struct record_field list)
 {
-    buf_printf(json, "\"metadata\":{\"resourceVersion\":\"%" PRIu64 "\"", head->revision);
-    if (head->next) buf_printf(json, ",\"continue\":\"%s\"", head->next);
-    if (head->remaining >= 0) buf_printf(json, ",\"remainingItemCount\":%" PRId64, head->remaining);
-    buf_puts(json, "}");
+    record_write_json(json, list);
+    json->len -= strlen("]}");
+    json->data[json->len] = '\0';
 }
 
 static void encode_table_head(const struct encoder *e, const struct list_head *head, bool columns,
                               struct buf *json)
 {
-    buf_printf(json, "{\"kind\":\"Table\",\"apiVersion\":\"%s\",", encode_meta_version(e));
-    encode_list_meta(head, json);
-    buf_puts(json, ",\"columnDefinitions\":");
-    if (columns)
-        table_put_columns(e->version->kind, json);
-    else
-        buf_puts(json, "null");
-    buf_puts(json, ",\"rows\":[");
+    buf_auto struct buf definitions = BUF_INIT;
+    if (columns) table_put_columns(e->version->kind, &definitions);
+    encode_open(json, RECORD(FIELD_TEXT("kind", "Table"),
+                             FIELD_TEXT("apiVersion", encode_meta_version(e)), LIST_METADATA(head),
+                             FIELD_JSON("columnDefinitions", &definitions),
+                             FIELD_ARRAY("rows", FIELD_NONE)));
 }
 
 void encode_list_head(const struct encoder *e, const struct list_head *head, struct buf *json)
@@ -144,17 +152,15 @@ void encode_list_head(const struct encoder *e, const struct list_head *head, str
         encode_table_head(e, head, true, json);
         return;
     }
-    if (e->form.kind == FORM_PARTIAL)
-        buf_printf(json, "{\"kind\":\"PartialObjectMetadataList\",\"apiVersion\":\"%s\",",
-                   encode_meta_version(e));
-    else if (e->version->kind->custom)
-        buf_printf(json, "{\"kind\":\"%s\",\"apiVersion\":\"%s\",",
-                   definition_of(e->version->kind)->list_kind, e->version->api_version);
-    else
-        buf_printf(json, "{\"kind\":\"%sList\",\"apiVersion\":\"%s\",", e->version->kind->kind,
-                   e->version->api_version);
-    encode_list_meta(head, json);
-    buf_puts(json, ",\"items\":[");
+    const struct kind *k = e->version->kind;
+    bool partial = e->form.kind == FORM_PARTIAL;
+    mem_auto char *kind = k->custom && !partial
+                              ? mem_strdup(definition_of(k)->list_kind)
+                              : mem_printf("%sList", partial ? "PartialObjectMetadata" : k->kind);
+    encode_open(json, RECORD(FIELD_TEXT("kind", kind),
+                             FIELD_TEXT("apiVersion",
+                                        partial ? encode_meta_version(e) : e->version->api_version),
+                             LIST_METADATA(head), FIELD_ARRAY("items", FIELD_NONE)));
 }
 
 /* An item of a plain list. As in Kubernetes, only custom objects repeat apiVersion and kind

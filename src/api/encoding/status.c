@@ -1,6 +1,6 @@
 #include "api/encoding/status.h"
 
-#include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 static const struct {
     int code;
@@ -37,62 +37,32 @@ void status_resource(const struct kind_version *v, struct buf *out)
     if (v->group[0]) buf_printf(out, ".%s", v->group);
 }
 
-/* Appends ,"key":"text", or nothing for an empty text. The first pair of a map has no comma. */
-static void status_pair(struct buf *json, bool *first, const char *key, struct str text)
-{
-    if (text.n == 0) return;
-    buf_printf(json, "%s\"%s\":", *first ? "" : ",", key);
-    json_write_str(text, json);
-    *first = false;
-}
-
-static void status_put_causes(const struct causes *causes, struct buf *json)
-{
-    for (size_t i = 0; i < causes->count; i++) {
-        const struct cause *c = &causes->items[i];
-        bool first = true;
-        buf_puts(json, i ? ",{" : "{");
-        status_pair(json, &first, "reason", str_of(c->reason));
-        status_pair(json, &first, "message", str_of(c->message));
-        status_pair(json, &first, "field", str_of(c->field));
-        buf_putc(json, '}');
-    }
-}
-
-static void status_put_details(const struct status *s, struct buf *json)
-{
-    bool causes = s->causes && s->causes->count;
-    if (!s->detailed && !s->name.n && !s->kind && !s->uid && !causes && !s->retry_after_s) return;
-    bool first = true;
-    buf_puts(json, ",\"details\":{");
-    status_pair(json, &first, "name", s->name);
-    status_pair(json, &first, "group", str_of(s->group));
-    status_pair(json, &first, "kind", str_of(s->kind));
-    status_pair(json, &first, "uid", str_of(s->uid));
-    if (causes) {
-        buf_puts(json, first ? "\"causes\":[" : ",\"causes\":[");
-        status_put_causes(s->causes, json);
-        buf_putc(json, ']');
-        first = false;
-    }
-    if (s->retry_after_s)
-        buf_printf(json, "%s\"retryAfterSeconds\":%u", first ? "" : ",", s->retry_after_s);
-    buf_putc(json, '}');
-}
-
 void status_put(const struct status *s, struct buf *json)
 {
     bool failed = s->code >= 400;
     const char *reason = s->reason || !failed ? s->reason : status_reason(s->code);
-    bool first = false;
-    buf_puts(json, "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"metadata\":{");
-    status_pair(json, &(bool){true}, "continue", str_of(s->next));
-    buf_puts(json, "},\"status\":");
-    buf_puts(json, failed ? "\"Failure\"" : "\"Success\"");
-    status_pair(json, &first, "message", str_of(s->message));
-    status_pair(json, &first, "reason", str_of(reason));
-    status_put_details(s, json);
-    /* 200 has no code: kubectl would print it. */
-    if (failed || s->code != 200) buf_printf(json, ",\"code\":%d", s->code);
-    buf_putc(json, '}');
+    record_list_auto struct record_list causes = {0};
+    for (size_t i = 0; s->causes && i < s->causes->count; i++) {
+        const struct cause *c = &s->causes->items[i];
+        record_list_add_json(&causes, RECORD(OMIT_EMPTY(FIELD_TEXT("reason", c->reason)),
+                                             OMIT_EMPTY(FIELD_TEXT("message", c->message)),
+                                             OMIT_EMPTY(FIELD_TEXT("field", c->field))));
+    }
+    bool detailed =
+        s->detailed || s->name.n || s->kind || s->uid || causes.count || s->retry_after_s;
+    record_write_json(
+        json,
+        RECORD(FIELD_TEXT("kind", "Status"), FIELD_TEXT("apiVersion", "v1"),
+               FIELD_MAP("metadata", OMIT_EMPTY(FIELD_TEXT("continue", s->next))),
+               FIELD_TEXT("status", failed ? "Failure" : "Success"),
+               OMIT_EMPTY(FIELD_TEXT("message", s->message)),
+               OMIT_EMPTY(FIELD_TEXT("reason", reason)),
+               FIELD_IF(detailed,
+                        FIELD_MAP("details", OMIT_EMPTY(FIELD_TEXT("name", s->name)),
+                                  OMIT_EMPTY(FIELD_TEXT("group", s->group)),
+                                  OMIT_EMPTY(FIELD_TEXT("kind", s->kind)),
+                                  OMIT_EMPTY(FIELD_TEXT("uid", s->uid)),
+                                  OMIT_EMPTY(FIELD_LIST("causes", &causes)),
+                                  OMIT_EMPTY(FIELD_UINT("retryAfterSeconds", s->retry_after_s)))),
+               FIELD_IF(s->code != 200, FIELD_INT("code", s->code)))); /* kubectl would print 200 */
 }

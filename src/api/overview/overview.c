@@ -4,10 +4,7 @@
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
-#include "proto/codec/json.h"
-#include "proto/scalar/timefmt.h"
-
-#include <inttypes.h>
+#include "proto/record/record.h"
 
 enum { OVERVIEW_PIECE = 64 * 1024, OVERVIEW_AHEAD = 1024 * 1024 };
 
@@ -95,26 +92,26 @@ static void overview_step(struct task *t)
 static void overview_answer_unchanged(struct request *r, uint64_t revision)
 {
     buf_auto struct buf json = BUF_INIT;
-    buf_printf(&json, "{\"kind\":\"Overview\",\"revision\":%" PRIu64 ",\"unchanged\":true}",
-               revision);
+    record_write_json(&json,
+                      RECORD(FIELD_TEXT("kind", "Overview"), FIELD_UINT("revision", revision),
+                             FIELD_BOOL("unchanged", true)));
     reply_json(r, 200, &json);
 }
 
 static void overview_begin(struct request *r, struct overview *v)
 {
-    char time[TIME_TEXT];
     struct buf *json = &v->rows.json;
     v->viewer = viewer_new(r);
     if (!viewer_is_ready(v->viewer)) {
         reply_error(r, 503, NULL, "this master has not read the roles yet; try again");
         return;
     }
-    time_format_ms(v->time_ms, time);
     overview_rows_init(&v->rows, v->time_ms / 1000);
-    buf_printf(json, "{\"kind\":\"Overview\",\"revision\":%" PRIu64 ",\"time\":\"%s\",\"cluster\":",
-               v->revision, time);
-    json_write_str(str_of(r->api->options.cluster), json);
-    buf_putc(json, ',');
+    record_write_json(json,
+                      RECORD(FIELD_TEXT("kind", "Overview"), FIELD_UINT("revision", v->revision),
+                             FIELD_TIME_MS("time", v->time_ms),
+                             FIELD_TEXT("cluster", r->api->options.cluster)));
+    json->data[json->len - 1] = ','; /* the rows follow */
     http_stream_begin(r->x, 200, "application/json", reply_headers(r));
     overview_step(&r->task);
 }

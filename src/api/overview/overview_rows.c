@@ -3,6 +3,7 @@
 #include "actors/controllers/common/object_body.h"
 #include "proto/codec/json.h"
 #include "proto/object/condition.h"
+#include "proto/record/record.h"
 
 /* Where a kind says how many pods it wants and has. */
 struct workload {
@@ -57,27 +58,15 @@ static int64_t row_of_owner(const struct overview_rows *rows, const struct doc *
 
 /* --- rows --- */
 
-static void put_text(struct buf *json, struct str text)
-{
-    buf_putc(json, ',');
-    json_write_str(text, json);
-}
-
-static void put_number(struct buf *json, int64_t n)
-{
-    buf_putc(json, ',');
-    buf_put_int(json, n);
-}
-
 static void put_node(struct overview_rows *rows, const struct object *o)
 {
     struct buf *json = &rows->json;
     bool ready = status_condition_is_true(o->status, "Ready");
     bool closed = mp_bool(doc_path(o->body, "spec.unschedulable"), false);
     row_remember(rows, &rows->nodes, object_name(o));
-    json_write_str(object_name(o), json);
-    put_text(json, ready ? STR("Ready") : STR("NotReady"));
-    if (closed) put_text(json, STR("SchedulingDisabled"));
+    record_write_json(json, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, object_name(o)),
+                                        FIELD_TEXT(NULL, ready ? "Ready" : "NotReady"),
+                                        FIELD_IF(closed, FIELD_TEXT(NULL, "SchedulingDisabled"))));
 }
 
 static const struct workload *workload_of(const struct kind *kind)
@@ -93,18 +82,18 @@ static void put_workload(struct overview_rows *rows, const struct object *o)
     const struct workload *w = workload_of(o->id->kind);
     int64_t wanted = w->wanted ? mp_i64(doc_path(o->body, w->wanted), 1) : 0;
     if (w->wanted_status) wanted = mp_i64(status_path(o->status, w->wanted_status), 0);
-    json_write_str(str_of(o->id->kind->kind), json);
-    put_text(json, istr_str(o->id->ns));
-    put_text(json, object_name(o));
-    put_number(json, row_of_owner(rows, o->body));
-    put_number(json, wanted);
-    put_number(json, w->ready ? mp_i64(status_path(o->status, w->ready), 0) : 0);
-    if (o->deleted_s)
-        put_text(json, STR("Terminating"));
-    else if (o->id->kind == kind_job && status_condition_is_true(o->status, "Failed"))
-        put_text(json, STR("Failed"));
-    else if (o->id->kind == kind_job && status_condition_is_true(o->status, "Complete"))
-        put_text(json, STR("Complete"));
+    bool job = o->id->kind == kind_job;
+    const char *state = o->deleted_s                                             ? "Terminating"
+                        : job && status_condition_is_true(o->status, "Failed")   ? "Failed"
+                        : job && status_condition_is_true(o->status, "Complete") ? "Complete"
+                                                                                 : NULL;
+    record_write_json(
+        json,
+        FIELD_ARRAY(NULL, FIELD_TEXT(NULL, o->id->kind->kind),
+                    FIELD_TEXT(NULL, istr_str(o->id->ns)), FIELD_TEXT(NULL, object_name(o)),
+                    FIELD_INT(NULL, row_of_owner(rows, o->body)), FIELD_INT(NULL, wanted),
+                    FIELD_INT(NULL, w->ready ? mp_i64(status_path(o->status, w->ready), 0) : 0),
+                    OMIT_EMPTY(FIELD_TEXT(NULL, state))));
     row_remember(rows, &rows->owners, uid_key(&o->id->uid));
 }
 
@@ -115,20 +104,20 @@ static void put_pod(struct overview_rows *rows, const struct object *o)
     if (rows->body != o->body) rows->owner = row_of_owner(rows, o->body);
     rows->body = o->body;
     table_read_pod(&rows->table, o, &state);
-    json_write_str(object_name(o), json);
     int64_t node = o->node ? row_find(&rows->nodes, istr_str(o->node)) : -1;
-    if (o->node && node < 0)
-        put_text(json, istr_str(o->node));
-    else
-        put_number(json, node);
-    put_number(json, rows->owner);
-    if (strcmp(state.text, "Running") == 0 && state.ready == state.containers && !state.restarts)
-        return;
-    put_text(json, str_of(state.text));
-    put_number(json, state.ready);
-    put_number(json, state.containers);
-    put_number(json, state.restarts);
-    if (state.restarted_s) put_number(json, rows->table.now_s - state.restarted_s);
+    bool well =
+        strcmp(state.text, "Running") == 0 && state.ready == state.containers && !state.restarts;
+    record_write_json(
+        json, FIELD_ARRAY(
+                  NULL, FIELD_TEXT(NULL, object_name(o)),
+                  o->node && node < 0 ? FIELD_TEXT(NULL, istr_str(o->node)) : FIELD_INT(NULL, node),
+                  FIELD_INT(NULL, rows->owner),
+                  FIELD_IF(!well,
+                           FIELD_GROUP(
+                               FIELD_TEXT(NULL, state.text), FIELD_INT(NULL, state.ready),
+                               FIELD_INT(NULL, state.containers), FIELD_INT(NULL, state.restarts),
+                               FIELD_IF(state.restarted_s,
+                                        FIELD_INT(NULL, rows->table.now_s - state.restarted_s))))));
 }
 
 /* --- arrays --- */
@@ -160,14 +149,12 @@ void overview_rows_init(struct overview_rows *rows, int64_t now_s)
 void overview_rows_add(struct overview_rows *rows, const struct object *o)
 {
     rows_begin(rows, o);
-    buf_putc(&rows->json, '[');
     if (o->id->kind == kind_node)
         put_node(rows, o);
     else if (o->id->kind == kind_pod)
         put_pod(rows, o);
     else
         put_workload(rows, o);
-    buf_putc(&rows->json, ']');
 }
 
 void overview_rows_end(struct overview_rows *rows)

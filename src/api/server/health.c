@@ -3,6 +3,7 @@
 #include "api/server/handlers.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
+#include "proto/record/record.h"
 #include "proto/schema/kubernetes_version.h"
 #include "version.h"
 
@@ -24,16 +25,18 @@ void health_version(struct request *r)
 {
     struct api_version v = api_version(r->api);
     buf_auto struct buf json = BUF_INIT;
-    buf_printf(&json, "{\"major\":\"1\",\"minor\":\"%s\",", v.minor);
-    if (!r->api->options.version_1_20)
-        buf_puts(&json, "\"emulationMajor\":\"1\",\"emulationMinor\":\"" KUBERNETES_MINOR
-                        "\",\"minCompatibilityMajor\":\"1\",\"minCompatibilityMinor\":"
-                        "\"" KUBERNETES_MINOR_BEFORE "\",");
-    buf_printf(&json,
-               "\"gitVersion\":\"%s\",\"gitCommit\":\"" LOGSHIP_COMMIT
-               "\",\"gitTreeState\":\"" LOGSHIP_TREE_STATE "\",\"buildDate\":\"" LOGSHIP_COMMIT_DATE
-               "\",\"goVersion\":\"go1.15.5\",\"compiler\":\"gc\",\"platform\":\"" PLATFORM "\"}",
-               v.git);
+    record_write_json(
+        &json,
+        RECORD(FIELD_TEXT("major", "1"), FIELD_TEXT("minor", v.minor),
+               FIELD_IF(!r->api->options.version_1_20,
+                        FIELD_GROUP(FIELD_TEXT("emulationMajor", "1"),
+                                    FIELD_TEXT("emulationMinor", KUBERNETES_MINOR),
+                                    FIELD_TEXT("minCompatibilityMajor", "1"),
+                                    FIELD_TEXT("minCompatibilityMinor", KUBERNETES_MINOR_BEFORE))),
+               FIELD_TEXT("gitVersion", v.git), FIELD_TEXT("gitCommit", LOGSHIP_COMMIT),
+               FIELD_TEXT("gitTreeState", LOGSHIP_TREE_STATE),
+               FIELD_TEXT("buildDate", LOGSHIP_COMMIT_DATE), FIELD_TEXT("goVersion", "go1.15.5"),
+               FIELD_TEXT("compiler", "gc"), FIELD_TEXT("platform", PLATFORM)));
     http_reply(r->x, 200, "application/json", NULL, json.data, json.len);
 }
 

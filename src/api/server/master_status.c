@@ -3,17 +3,15 @@
 #include "api/server/core_access.h"
 #include "api/server/handlers.h"
 #include "api/server/reply.h"
-#include "proto/codec/json.h"
-#include "proto/scalar/timefmt.h"
-
-#include <inttypes.h>
+#include "proto/record/record.h"
 
 static void digest_answer(struct request *r, struct fetch *f)
 {
     char hex[DIGEST_HEX];
     buf_auto struct buf json = BUF_INIT;
     digest_hex(&f->facts->digest, hex);
-    buf_printf(&json, "{\"revision\":%" PRIu64 ",\"digest\":\"%s\"}", f->facts->revision, hex);
+    record_write_json(
+        &json, RECORD(FIELD_UINT("revision", f->facts->revision), FIELD_TEXT("digest", hex)));
     reply_json(r, 200, &json);
 }
 
@@ -22,109 +20,61 @@ void logship_digest(struct request *r)
     fetch_start(r, NULL, (struct str){0}, (struct str){0}, FRESH_LINEARIZABLE, digest_answer);
 }
 
-static void put_text(struct buf *json, const char *key, const char *value)
+static void add_member(struct record_list *masters, const struct gate_member *m)
 {
-    buf_printf(json, ",\"%s\":", key);
-    json_write_str(str_of(value ? value : ""), json);
-}
-
-static void put_scrub(struct buf *json, const struct gate_scrub *s)
-{
-    buf_printf(json,
-               ",\"scrub\":{\"rounds\":%" PRIu64 ",\"segments\":%" PRIu64 ",\"keyframes\":%" PRIu64
-               ",\"damaged\":%u,\"findings\":[",
-               s->rounds, s->segments, s->keyframes, s->damaged);
-    for (unsigned i = 0; i < s->damaged && i < GATE_SCRUB_FINDINGS; i++) {
-        if (i) buf_putc(json, ',');
-        json_write_str(str_of(s->text[i]), json);
-    }
-    buf_printf(json, "]}");
-}
-
-static void put_time(struct buf *json, const char *key, int64_t unix_s)
-{
-    char text[TIME_TEXT];
-    if (!unix_s) return;
-    time_format_s(unix_s, text);
-    put_text(json, key, text);
-}
-
-static void put_disk(struct buf *json, const struct gate_member *m)
-{
-    buf_printf(json, ",\"disk\":{\"freeBytes\":%" PRIu64 ",\"sizeBytes\":%" PRIu64,
-               m->disk_free_bytes, m->disk_bytes);
-    if (m->disk_full_s) buf_printf(json, ",\"fullInSeconds\":%" PRIu64, m->disk_full_s);
-    buf_putc(json, '}');
-}
-
-static void put_members(struct buf *json, const struct gate_status *s)
-{
-    buf_puts(json, ",\"masters\":[");
-    for (unsigned i = 0; i < s->member_count; i++) {
-        const struct gate_member *m = &s->members[i];
-        buf_printf(json, "%s{\"name\":\"%s\",\"up\":%s,\"format\":%" PRIu64, i ? "," : "", m->name,
-                   m->up ? "true" : "false", m->format);
-        put_text(json, "build", m->build);
-        buf_printf(json,
-                   ",\"clockAheadSeconds\":%.3f,\"erased\":%" PRIu64 ",\"revision\":%" PRIu64
-                   ",\"answers\":%s,\"serves\":%s,\"silentSeconds\":%.3f",
-                   (double)m->clock_ahead_ms / 1000, m->erased, m->revision,
-                   master_answers(m) ? "true" : "false",
-                   master_answers(m) && !m->not_serving ? "true" : "false",
-                   (double)m->silent_ms / 1000);
-        if (m->disk_bytes) put_disk(json, m);
-        put_time(json, "certificateExpires", m->certificate_s);
-        put_time(json, "authorityExpires", m->authority_s);
-        buf_putc(json, '}');
-    }
-    buf_puts(json, "]");
-}
-
-static void put_nodes(struct buf *json, const struct gate_nodes *n)
-{
-    buf_printf(json, ",\"nodes\":{\"count\":%zu,\"ready\":%zu}", n->count, n->ready);
-}
-
-/* Of the whole cluster. */
-static void put_concerns(struct buf *json, const struct gate_status *s)
-{
-    buf_auto struct buf lines = BUF_INIT;
-    buf_puts(json, ",\"concerns\":[");
-    unsigned count = cluster_concerns_put(s, &lines);
-    struct str rest = {lines.data, lines.len}, line;
-    for (unsigned i = 0; i < count && str_split(&rest, '\n', &line); i++) {
-        if (i) buf_putc(json, ',');
-        json_write_str(line, json);
-    }
-    buf_puts(json, "]");
+    record_list_add_json(
+        masters,
+        RECORD(FIELD_TEXT("name", m->name), FIELD_BOOL("up", m->up),
+               FIELD_UINT("format", m->format), FIELD_TEXT("build", m->build),
+               FIELD_DECIMAL("clockAheadSeconds", (double)m->clock_ahead_ms / 1000, 3),
+               FIELD_UINT("erased", m->erased), FIELD_UINT("revision", m->revision),
+               FIELD_BOOL("answers", master_answers(m)),
+               FIELD_BOOL("serves", master_answers(m) && !m->not_serving),
+               FIELD_DECIMAL("silentSeconds", (double)m->silent_ms / 1000, 3),
+               FIELD_IF(m->disk_bytes,
+                        FIELD_MAP("disk", FIELD_UINT("freeBytes", m->disk_free_bytes),
+                                  FIELD_UINT("sizeBytes", m->disk_bytes),
+                                  OMIT_EMPTY(FIELD_UINT("fullInSeconds", m->disk_full_s)))),
+               OMIT_EMPTY(FIELD_TIME("certificateExpires", m->certificate_s)),
+               OMIT_EMPTY(FIELD_TIME("authorityExpires", m->authority_s))));
 }
 
 static void master_status_answer(struct request *r, struct fetch *f)
 {
     const struct gate_status *s = f->facts;
-    char hex[DIGEST_HEX];
-    buf_auto struct buf json = BUF_INIT;
-    digest_hex(&s->digest, hex);
-    buf_printf(&json, "{\"revision\":%" PRIu64 ",\"term\":%" PRIu64, s->revision, s->term);
-    put_text(&json, "leader", s->leader);
-    put_text(&json, "self", s->self[0] ? s->self : r->api->options.master);
-    put_text(&json, "role", s->role);
-    put_time(&json, "time", s->now_s);
-    put_text(&json, "cluster", r->api->options.cluster);
-    put_text(&json, "digest", hex);
-    buf_printf(&json,
-               ",\"appliedIndex\":%" PRIu64 ",\"commitIndex\":%" PRIu64
-               ",\"keyframeIndex\":%" PRIu64 ",\"lastErasure\":%" PRIu64
-               ",\"leads\":%s,\"lowSpace\":%s",
-               s->applied_index, s->commit_index, s->keyframe_index, s->last_erasure,
-               s->leads ? "true" : "false", s->low_space ? "true" : "false");
-    put_scrub(&json, &s->scrub);
-    put_members(&json, s);
-    put_nodes(&json, &s->nodes);
-    buf_printf(&json, ",\"serves\":%s",
-               atomic_load(&r->api->options.gate->not_serving) ? "false" : "true");
-    put_concerns(&json, s);
-    buf_putc(&json, '}');
+    const struct api_options *o = &r->api->options;
+    char digest[DIGEST_HEX];
+    buf_auto struct buf json = BUF_INIT, lines = BUF_INIT;
+    record_list_auto struct record_list findings = {0}, masters = {0}, concerns = {0};
+    digest_hex(&s->digest, digest);
+    for (unsigned i = 0; i < s->scrub.damaged && i < GATE_SCRUB_FINDINGS; i++)
+        record_list_add(&findings, FIELD_TEXT(NULL, s->scrub.text[i]));
+    for (unsigned i = 0; i < s->member_count; i++) add_member(&masters, &s->members[i]);
+    unsigned count = cluster_concerns_put(s, &lines);
+    for (struct str rest = buf_str(&lines), line;
+         concerns.count < count && str_split(&rest, '\n', &line);)
+        record_list_add(&concerns, FIELD_TEXT(NULL, line));
+    record_write_json(&json,
+                      RECORD(FIELD_UINT("revision", s->revision), FIELD_UINT("term", s->term),
+                             FIELD_TEXT("leader", s->leader),
+                             FIELD_TEXT("self", s->self[0] ? s->self : o->master),
+                             FIELD_TEXT("role", s->role), OMIT_EMPTY(FIELD_TIME("time", s->now_s)),
+                             FIELD_TEXT("cluster", o->cluster), FIELD_TEXT("digest", digest),
+                             FIELD_UINT("appliedIndex", s->applied_index),
+                             FIELD_UINT("commitIndex", s->commit_index),
+                             FIELD_UINT("keyframeIndex", s->keyframe_index),
+                             FIELD_UINT("lastErasure", s->last_erasure),
+                             FIELD_BOOL("leads", s->leads), FIELD_BOOL("lowSpace", s->low_space),
+                             FIELD_MAP("scrub", FIELD_UINT("rounds", s->scrub.rounds),
+                                       FIELD_UINT("segments", s->scrub.segments),
+                                       FIELD_UINT("keyframes", s->scrub.keyframes),
+                                       FIELD_UINT("damaged", s->scrub.damaged),
+                                       FIELD_LIST("findings", &findings)),
+                             FIELD_LIST("masters", &masters),
+                             FIELD_MAP("nodes", FIELD_UINT("count", s->nodes.count),
+                                       FIELD_UINT("ready", s->nodes.ready)),
+                             FIELD_BOOL("serves", !atomic_load(&o->gate->not_serving)),
+                             FIELD_LIST("concerns", &concerns)));
     reply_json(r, 200, &json);
 }
 

@@ -5,6 +5,7 @@
 #include "base/arena.h"
 #include "base/mem.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 #include <time.h>
 
@@ -92,10 +93,12 @@ static void send_event(struct request_audit *a, enum audit_stage stage)
 static void set_status(struct request_audit *a, int code)
 {
     if (a->status.len) return;
-    buf_puts(&a->status, "{\"metadata\":{},");
-    if (!code)
-        buf_puts(&a->status, "\"status\":\"Success\",\"message\":\"Connection closed early\",");
-    buf_printf(&a->status, "\"code\":%d}", code ? code : 200);
+    record_write_json(
+        &a->status,
+        RECORD(FIELD_MAP("metadata", FIELD_NONE),
+               FIELD_IF(!code, FIELD_GROUP(FIELD_TEXT("status", "Success"),
+                                           FIELD_TEXT("message", "Connection closed early"))),
+               FIELD_INT("code", code ? code : 200)));
 }
 
 static void answer_begun(struct http_observer *o, int status)

@@ -6,6 +6,7 @@
 #include "node/host/exec.h"
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 enum { EXEC_MS = 120 * 1000 };
 
@@ -50,16 +51,14 @@ static char *text_copy(struct mp v)
 static char *exec_info(const struct kube_access *a)
 {
     buf_auto struct buf info = BUF_INIT;
-    struct str version = mp_str(mp_get(a->exec, "apiVersion"));
-    buf_puts(&info, "KUBERNETES_EXEC_INFO={\"kind\":\"ExecCredential\",\"apiVersion\":");
-    json_write_str(version, &info);
-    buf_puts(&info, ",\"spec\":{\"interactive\":false");
-    if (mp_bool(mp_get(a->exec, "provideClusterInfo"), false)) {
-        buf_puts(&info, ",\"cluster\":{\"server\":");
-        json_write_str(str_of(a->server), &info);
-        buf_puts(&info, "}");
-    }
-    buf_puts(&info, "}}");
+    bool cluster = mp_bool(mp_get(a->exec, "provideClusterInfo"), false);
+    buf_puts(&info, "KUBERNETES_EXEC_INFO=");
+    record_write_json(
+        &info, RECORD(FIELD_TEXT("kind", "ExecCredential"),
+                      FIELD_TEXT("apiVersion", mp_get(a->exec, "apiVersion")),
+                      FIELD_MAP("spec", FIELD_BOOL("interactive", false),
+                                FIELD_IF(cluster,
+                                         FIELD_MAP("cluster", FIELD_TEXT("server", a->server))))));
     return buf_detach(&info);
 }
 

@@ -99,14 +99,15 @@ struct pod_cost cost_for_each(const struct cost *from, const struct cost *to, ui
                              .others_kb = (to->other_mb - from->other_mb) * 1024 / n};
 }
 
-void pod_cost_show(const struct pod_cost *c, bool json)
+void bench_print(struct record_field results)
 {
-    if (json) {
-        printf("\"leader_rss_mb\":%.1f,\"leader_cpu_us\":%.1f,\"others_cpu_us\":%.1f,"
-               "\"leader_kb\":%.2f,\"others_kb\":%.2f}\n",
-               c->leader_rss_mb, c->leader_cpu_us, c->others_cpu_us, c->leader_kb, c->others_kb);
-        return;
-    }
+    buf_auto struct buf json = BUF_INIT;
+    record_write_json(&json, results);
+    puts(json.data);
+}
+
+void pod_cost_show(const struct pod_cost *c)
+{
     if (!c->leader_rss_mb) return;
     printf("%-28s %.1f MB\n", "leader, resident", c->leader_rss_mb);
     printf("%-28s leader %.0f us, others together %.0f us\n", "processor time a pod",

@@ -2,6 +2,9 @@
 #ifndef LOGSHIP_CLI_BENCH_BENCH_COST_H
 #define LOGSHIP_CLI_BENCH_BENCH_COST_H
 
+#include "proto/record/record.h"
+
+#include <math.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -34,7 +37,16 @@ struct pod_cost {
     double leader_cpu_us, others_cpu_us, leader_kb, others_kb;
 };
 struct pod_cost cost_for_each(const struct cost *from, const struct cost *to, uint64_t pods);
-/* As lines of the results, or as the last members of a JSON object. */
-void pod_cost_show(const struct pod_cost *c, bool json);
+void pod_cost_show(const struct pod_cost *c); /* as lines of the results */
+
+/* Results as a line of JSON. */
+void bench_print(struct record_field results);
+#define FIELD_ROUNDED(name, value) FIELD_INT(name, llrint(value))
+#define POD_COST_FIELDS(c)                                                                         \
+    FIELD_GROUP(FIELD_DECIMAL("leader_rss_mb", (c).leader_rss_mb, 1),                              \
+                FIELD_DECIMAL("leader_cpu_us", (c).leader_cpu_us, 1),                              \
+                FIELD_DECIMAL("others_cpu_us", (c).others_cpu_us, 1),                              \
+                FIELD_DECIMAL("leader_kb", (c).leader_kb, 2),                                      \
+                FIELD_DECIMAL("others_kb", (c).others_kb, 2))
 
 #endif

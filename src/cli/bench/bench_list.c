@@ -120,19 +120,25 @@ int bench_list(const struct bench_request *b, const struct bench_target *t, void
 void bench_list_show(const struct bench_request *b, const struct list_figures *f)
 {
     for (unsigned form = 0; form < LIST_FORMS; form++) {
+        const char *name = list_forms[form].name;
+        record_list_auto struct record_list speeds = {0};
+        buf_auto struct buf words = BUF_INIT;
+        for (unsigned run = 0; run < LIST_RUNS; run++) {
+            record_list_add(&speeds, FIELD_ROUNDED(NULL, f->forms[form].mb_per_s[run]));
+            buf_printf(&words, " %.0f", f->forms[form].mb_per_s[run]);
+        }
         if (b->json)
-            printf(
-                "{\"bench\":\"list\",\"form\":\"%s\",\"items\":%llu,\"mb\":%.1f,\"first_ms\":%.1f,"
-                "\"rss_mb\":%.1f,\"peak_mb\":%.1f,\"mb_per_s\":[",
-                list_forms[form].name, (unsigned long long)f->forms[form].items, f->forms[form].mb,
-                f->forms[form].first_ms, f->rss_mb, f->peak_mb);
+            bench_print(RECORD(FIELD_TEXT("bench", "list"), FIELD_TEXT("form", name),
+                               FIELD_UINT("items", f->forms[form].items),
+                               FIELD_DECIMAL("mb", f->forms[form].mb, 1),
+                               FIELD_DECIMAL("first_ms", f->forms[form].first_ms, 1),
+                               FIELD_DECIMAL("rss_mb", f->rss_mb, 1),
+                               FIELD_DECIMAL("peak_mb", f->peak_mb, 1),
+                               FIELD_LIST("mb_per_s", &speeds)));
         else
-            printf("%-28s %llu items, %.1f MB, first byte after %.1f ms at most; MB/s:",
-                   list_forms[form].name, (unsigned long long)f->forms[form].items,
-                   f->forms[form].mb, f->forms[form].first_ms);
-        for (unsigned run = 0; run < LIST_RUNS; run++)
-            printf("%s%.0f", !b->json ? " " : run ? "," : "", f->forms[form].mb_per_s[run]);
-        puts(b->json ? "]}" : "");
+            printf("%-28s %llu items, %.1f MB, first byte after %.1f ms at most; MB/s:%s\n", name,
+                   (unsigned long long)f->forms[form].items, f->forms[form].mb,
+                   f->forms[form].first_ms, words.data);
     }
     if (!b->json)
         printf("%-28s %.1f MB before, %.1f MB at most\n", "master, resident", f->rss_mb,

@@ -180,10 +180,11 @@ void bench_rollout_show(const struct bench_request *b, const struct rollout_figu
 {
     double per_s = (double)b->pods / f->seconds;
     if (b->json) {
-        printf("{\"bench\":\"rollout\",\"nodes\":%llu,\"pods\":%llu,\"replaced_per_s\":%.0f,"
-               "\"replaced_s\":%.3f,\"least_available\":%llu,\"most_pods\":%llu,",
-               b->nodes, b->pods, per_s, f->seconds, (unsigned long long)f->least,
-               (unsigned long long)f->most);
+        bench_print(RECORD(FIELD_TEXT("bench", "rollout"), FIELD_UINT("nodes", b->nodes),
+                           FIELD_UINT("pods", b->pods), FIELD_ROUNDED("replaced_per_s", per_s),
+                           FIELD_DECIMAL("replaced_s", f->seconds, 3),
+                           FIELD_UINT("least_available", f->least),
+                           FIELD_UINT("most_pods", f->most), POD_COST_FIELDS(f->cost)));
     } else {
         printf("%-28s ", "rolling update");
         if (b->nodes) printf("%llu nodes, ", b->nodes);
@@ -193,6 +194,6 @@ void bench_rollout_show(const struct bench_request *b, const struct rollout_figu
                (unsigned long long)f->least, (unsigned long long)f->least_allowed);
         printf("%-28s %llu (maxSurge allows %llu)\n", "pods at most", (unsigned long long)f->most,
                (unsigned long long)f->most_allowed);
+        pod_cost_show(&f->cost);
     }
-    pod_cost_show(&f->cost, b->json);
 }

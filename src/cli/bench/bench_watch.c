@@ -224,11 +224,12 @@ void bench_watch_show(const struct bench_request *b, const struct watch_figures 
     double per_s = (double)f->delivered / f->seconds,
            us_each = f->cpu_s * 1e6 / (double)f->delivered;
     if (b->json) {
-        printf("{\"bench\":\"watch\",\"watchers\":%llu,\"events\":%llu,\"delivered\":%llu,"
-               "\"delivered_per_s\":%.0f,\"p50_ms\":%.1f,\"p99_ms\":%.1f,\"max_ms\":%.1f,"
-               "\"cpu_us_each\":%.2f,\"kb_each\":%.1f}\n",
-               b->watchers, b->events, (unsigned long long)f->delivered, per_s, f->p50_ms,
-               f->p99_ms, f->max_ms, us_each, f->kb_each);
+        bench_print(RECORD(
+            FIELD_TEXT("bench", "watch"), FIELD_UINT("watchers", b->watchers),
+            FIELD_UINT("events", b->events), FIELD_UINT("delivered", f->delivered),
+            FIELD_ROUNDED("delivered_per_s", per_s), FIELD_DECIMAL("p50_ms", f->p50_ms, 1),
+            FIELD_DECIMAL("p99_ms", f->p99_ms, 1), FIELD_DECIMAL("max_ms", f->max_ms, 1),
+            FIELD_DECIMAL("cpu_us_each", us_each, 2), FIELD_DECIMAL("kb_each", f->kb_each, 1)));
         return;
     }
     printf("%-28s %llu watches, %llu writes, %llu events delivered: all\n", "watch", b->watchers,

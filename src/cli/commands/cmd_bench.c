@@ -28,17 +28,8 @@ static const char about[] =
     "  logship bench schedule --against ~/.kube/config \\\n"
     "      --processes kube-apiserver,etcd,kube-scheduler        another cluster";
 
-static void show_failures(const struct failure_figures *f, bool json)
+static void show_failures(const struct failure_figures *f)
 {
-    if (json) {
-        printf("\"nodes_lost\":%llu,\"pods_on_them\":%llu,\"pods_failed\":%llu,"
-               "\"placed_again\":%llu,\"again_p50_ms\":%.1f,\"again_p99_ms\":%.1f,"
-               "\"again_max_ms\":%.1f,",
-               (unsigned long long)f->nodes, (unsigned long long)f->displaced,
-               (unsigned long long)f->failed, (unsigned long long)f->placed, f->after.p50_ms,
-               f->after.p99_ms, f->after.max_ms);
-        return;
-    }
     printf("%-28s %llu nodes with %llu pods; containers of %llu pods\n", "failed",
            (unsigned long long)f->nodes, (unsigned long long)f->displaced,
            (unsigned long long)f->failed);
@@ -50,13 +41,24 @@ static void show_failures(const struct failure_figures *f, bool json)
 static void show_schedule(const struct bench_request *b, const struct bench_figures *f)
 {
     if (b->json) {
-        printf("{\"bench\":\"schedule\",\"workload\":\"%s\",\"nodes\":%llu,\"pods\":%llu,"
-               "\"created_per_s\":%.0f,\"bound_per_s\":%.0f,\"bound_s\":%.3f,\"p50_ms\":%.1f,"
-               "\"p99_ms\":%.1f,\"max_ms\":%.1f,\"failed\":%llu,",
-               b->workload, b->nodes, b->pods, f->created_per_s, f->bound_per_s, f->bound_s,
-               f->waited.p50_ms, f->waited.p99_ms, f->waited.max_ms, (unsigned long long)f->failed);
-        if (failures_expected(&b->failures)) show_failures(&f->failures, true);
-        pod_cost_show(&f->cost, true);
+        const struct failure_figures *lost = &f->failures;
+        bench_print(RECORD(
+            FIELD_TEXT("bench", "schedule"), FIELD_TEXT("workload", b->workload),
+            FIELD_UINT("nodes", b->nodes), FIELD_UINT("pods", b->pods),
+            FIELD_ROUNDED("created_per_s", f->created_per_s),
+            FIELD_ROUNDED("bound_per_s", f->bound_per_s), FIELD_DECIMAL("bound_s", f->bound_s, 3),
+            FIELD_DECIMAL("p50_ms", f->waited.p50_ms, 1),
+            FIELD_DECIMAL("p99_ms", f->waited.p99_ms, 1),
+            FIELD_DECIMAL("max_ms", f->waited.max_ms, 1), FIELD_UINT("failed", f->failed),
+            FIELD_IF(failures_expected(&b->failures),
+                     FIELD_GROUP(FIELD_UINT("nodes_lost", lost->nodes),
+                                 FIELD_UINT("pods_on_them", lost->displaced),
+                                 FIELD_UINT("pods_failed", lost->failed),
+                                 FIELD_UINT("placed_again", lost->placed),
+                                 FIELD_DECIMAL("again_p50_ms", lost->after.p50_ms, 1),
+                                 FIELD_DECIMAL("again_p99_ms", lost->after.p99_ms, 1),
+                                 FIELD_DECIMAL("again_max_ms", lost->after.max_ms, 1))),
+            POD_COST_FIELDS(f->cost)));
         return;
     }
     printf("%-28s %s, ", "workload", b->workload);
@@ -67,8 +69,8 @@ static void show_schedule(const struct bench_request *b, const struct bench_figu
     printf("%-28s p50 %.1f ms, p99 %.1f ms, max %.1f ms\n", "created to bound", f->waited.p50_ms,
            f->waited.p99_ms, f->waited.max_ms);
     printf("%-28s %llu\n", "failed requests", (unsigned long long)f->failed);
-    if (failures_expected(&b->failures)) show_failures(&f->failures, false);
-    pod_cost_show(&f->cost, false);
+    if (failures_expected(&b->failures)) show_failures(&f->failures);
+    pod_cost_show(&f->cost);
 }
 
 static int bench_schedule(const struct bench_request *b)
@@ -106,12 +108,15 @@ static int bench_watching(const struct bench_request *b)
     return 0;
 }
 
+#define PLACE_RESULTS(b, ...)                                                                      \
+    RECORD(FIELD_TEXT("bench", "place"), FIELD_UINT("nodes", (b)->nodes),                          \
+           FIELD_UINT("pods", (b)->pods), __VA_ARGS__)
+
 static int bench_preemption(const struct bench_request *b)
 {
     double per_s = bench_preempt(b->nodes, b->pods);
     if (b->json)
-        printf("{\"bench\":\"place\",\"nodes\":%llu,\"pods\":%llu,\"preemptions_per_s\":%.0f}\n",
-               b->nodes, b->pods, per_s);
+        bench_print(PLACE_RESULTS(b, FIELD_ROUNDED("preemptions_per_s", per_s)));
     else
         printf("preemption alone, %llu full nodes, %llu pods: %.0f/s\n", b->nodes, b->pods, per_s);
     return 0;
@@ -121,9 +126,8 @@ static int bench_placing_by_rules(const struct bench_request *b)
 {
     double per_s = bench_rules(b);
     if (b->json)
-        printf("{\"bench\":\"place\",\"nodes\":%llu,\"pods\":%llu,\"replicas\":%llu,"
-               "\"with_rules_per_s\":%.0f}\n",
-               b->nodes, b->pods, b->replicas, per_s);
+        bench_print(PLACE_RESULTS(b, FIELD_UINT("replicas", b->replicas),
+                                  FIELD_ROUNDED("with_rules_per_s", per_s)));
     else
         printf("placement loop alone, %llu nodes, %llu pods with rules, %llu of each deployment: "
                "%.0f/s\n",
@@ -138,9 +142,9 @@ static int bench_placement(const struct bench_request *b)
     struct place_figures f;
     bench_place(b, &f);
     if (b->json) {
-        printf("{\"bench\":\"place\",\"nodes\":%llu,\"pods\":%llu,\"one_shape_per_s\":%.0f,"
-               "\"selector_per_s\":%.0f,\"eight_shapes_per_s\":%.0f}\n",
-               b->nodes, b->pods, f.per_s, f.selector_per_s, f.shapes_per_s);
+        bench_print(PLACE_RESULTS(b, FIELD_ROUNDED("one_shape_per_s", f.per_s),
+                                  FIELD_ROUNDED("selector_per_s", f.selector_per_s),
+                                  FIELD_ROUNDED("eight_shapes_per_s", f.shapes_per_s)));
         return 0;
     }
     printf("placement loop alone, %llu nodes, %llu pods\n", b->nodes, b->pods);

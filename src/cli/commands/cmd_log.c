@@ -53,7 +53,7 @@ static int log_print(void *ctx, const struct entry_head *head, const struct txn 
     struct logged_event l = {head->time_ms, revision, txn, e, caller_find(&r->callers, txn)};
     buf_clear(&r->line);
     if (r->json)
-        event_line_json(&l, &r->line);
+        event_line_json(&l, &r->line, NULL);
     else
         event_line_text(&l, &r->line);
     buf_putc(&r->line, '\n');

@@ -8,6 +8,7 @@
 #include "cli/commands/replay_server.h"
 #include "cli/past/text/local_time.h"
 #include "master/history/replay.h"
+#include "proto/record/record.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -33,7 +34,10 @@ static int replay_show(struct replay *r, struct store *s, const struct replay_ar
     char hex[DIGEST_HEX];
     digest_hex(&world->digest, hex);
     if (w->digest) {
-        printf("{\"revision\":%" PRIu64 ",\"digest\":\"%s\"}\n", world->revision, hex);
+        buf_auto struct buf json = BUF_INIT;
+        record_write_json(
+            &json, RECORD(FIELD_UINT("revision", world->revision), FIELD_TEXT("digest", hex)));
+        puts(json.data);
         fflush(stdout);
     }
     if (w->serve.address) return replay_serve(world, s, &w->serve, err);

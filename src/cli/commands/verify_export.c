@@ -10,8 +10,8 @@
 #include "cli/commands/verify.h"
 #include "master/history/caller_finder.h"
 #include "master/history/event_line.h"
+#include "master/history/moment_fields.h"
 #include "master/history/replay.h"
-#include "proto/codec/json.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>
@@ -29,16 +29,12 @@ struct export
     struct buf facts, content, line;
 };
 
-/* Appends the part to the line. */
-static struct digest export_part(struct export *x, const char *name, const struct buf *text)
+/* Gives the text a salt, in hexadecimal. */
+static struct digest export_part(const struct buf *text, char hex[2 * SALT + 1])
 {
     unsigned char salt[SALT];
-    char hex[2 * SALT + 1];
     randombytes_buf(salt, sizeof salt);
-    sodium_bin2hex(hex, sizeof hex, salt, sizeof salt);
-    buf_printf(&x->line, ",\"%s\":{\"salt\":\"%s\",\"text\":", name, hex);
-    json_write_str(buf_str(text), &x->line);
-    buf_putc(&x->line, '}');
+    sodium_bin2hex(hex, 2 * SALT + 1, salt, sizeof salt);
     const struct digest_part parts[] = {{salt, sizeof salt}, {text->data, text->len}};
     return digest_of_parts(parts, 2);
 }
@@ -47,18 +43,22 @@ static int export_event(void *ctx, const struct entry_head *head, const struct t
                         uint64_t revision, const struct event *e)
 {
     struct export *x = ctx;
-    char time[TIME_TEXT], place[TIME_TEXT + 24];
+    char time[TIME_TEXT], place[TIME_TEXT + 24], salts[2][2 * SALT + 1];
     if (revision < x->since || (x->until && revision > x->until)) return 0;
     const struct logged_event l = {head->time_ms, revision, txn, e, caller_find(&x->callers, txn)};
     buf_clear(&x->facts);
     buf_clear(&x->content);
     buf_clear(&x->line);
-    event_line_json_parts(&l, &x->facts, &x->content);
+    event_line_json(&l, &x->facts, &x->content);
     time_format_ms(head->time_ms, time);
-    buf_printf(&x->line, "{\"revision\":%" PRIu64 ",\"time\":\"%s\"", revision, time);
-    const struct digest a = export_part(x, "event", &x->facts),
-                        b = export_part(x, "content", &x->content);
-    buf_puts(&x->line, "}\n");
+    const struct digest a = export_part(&x->facts, salts[0]),
+                        b = export_part(&x->content, salts[1]);
+    record_write_json(&x->line, RECORD(MOMENT_FIELDS(revision, head->time_ms),
+                                       FIELD_MAP("event", FIELD_TEXT("salt", salts[0]),
+                                                 FIELD_TEXT("text", &x->facts)),
+                                       FIELD_MAP("content", FIELD_TEXT("salt", salts[1]),
+                                                 FIELD_TEXT("text", &x->content))));
+    buf_putc(&x->line, '\n');
     size_t n = (size_t)snprintf(place, sizeof place, "%" PRIu64 " %s\n", revision, time);
     const struct digest_part parts[] = {
         {&x->chain, sizeof x->chain}, {place, n}, {&a, sizeof a}, {&b, sizeof b}};
@@ -98,7 +98,8 @@ int verify_export(struct store *s, const char *since, const char *until,
     if (rc) return rc;
     digest_hex(&x.chain, chain);
     head_write(head, out);
-    out->len--; /* the brace */
-    buf_printf(out, ",\"events\":%" PRIu64 ",\"eventsChain\":\"%s\"}", x.count, chain);
+    size_t brace = --out->len;
+    record_write_json(out, RECORD(FIELD_UINT("events", x.count), FIELD_TEXT("eventsChain", chain)));
+    out->data[brace] = ','; /* one object of both */
     return 0;
 }

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "net/http_client/http_client.h"
+#include "proto/record/record.h"
 
 #include <uv.h>
 
@@ -28,17 +29,12 @@ struct webhook {
 
 void audit_put_list(struct str lines, struct buf *json)
 {
-    struct str line;
-    const char *before = "";
-    buf_reserve(json, lines.n + 128);
-    buf_puts(json, "{\"kind\":\"EventList\",\"apiVersion\":\"audit.k8s.io/v1\",\"metadata\":{},"
-                   "\"items\":[");
-    while (lines.n && str_split(&lines, '\n', &line)) {
-        buf_puts(json, before);
-        buf_append(json, line.p, line.n);
-        before = ",";
-    }
-    buf_puts(json, "]}");
+    record_list_auto struct record_list items = {0};
+    for (struct str line; lines.n && str_split(&lines, '\n', &line);)
+        record_list_add_json(&items, FIELD_JSON(NULL, line));
+    record_write_json(json, RECORD(FIELD_TEXT("kind", "EventList"),
+                                   FIELD_TEXT("apiVersion", "audit.k8s.io/v1"),
+                                   FIELD_MAP("metadata", FIELD_NONE), FIELD_LIST("items", &items)));
 }
 
 static void on_status(struct http_call *c, int status, struct str content_type)

@@ -2,8 +2,9 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "master/evidence/head.h"
 #include "proto/codec/json.h"
-#include "proto/scalar/timefmt.h"
+#include "proto/record/layout.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -11,66 +12,47 @@
 
 enum { FORMAT = 1, INFO_MAX = 4096 };
 
+/* As it is written: the description's own members, and texts for the others. */
+struct info_text {
+    struct backup_info info;
+    int64_t format;
+    struct str cluster, state, chain, seal_key;
+};
+static const struct record_layout info_layout =
+    LAYOUT_MAP(info_text, MEMBER(info_text, format, "format", .empty = RECORD_EMPTY_OMITTED),
+               MEMBER(info_text, cluster, "cluster"), MEMBER(info_text, info.revision, "revision"),
+               MEMBER_TIME_MS(info_text, info.time_ms, "time"), MEMBER(info_text, state, "digest"),
+               MEMBER(info_text, info.index, "entry"), MEMBER(info_text, info.term, "term"),
+               MEMBER(info_text, chain, "chain"), MEMBER(info_text, info.last_master, "lastMaster"),
+               MEMBER(info_text, seal_key, "sealKey"));
+
 void backup_info_write(const struct backup_info *info, struct buf *out)
 {
-    char time[TIME_TEXT], state[DIGEST_HEX], chain[DIGEST_HEX], key[FINGERPRINT_BYTES * 2 + 1];
-    time_format_ms(info->time_ms, time);
+    char state[DIGEST_HEX], chain[DIGEST_HEX], key[FINGERPRINT_BYTES * 2 + 1];
     digest_hex(&info->state, state);
     digest_hex(&info->chain, chain);
     sodium_bin2hex(key, sizeof key, info->seal_key.bytes, sizeof info->seal_key.bytes);
-    buf_printf(out,
-               "{\"format\":%d,\"cluster\":\"%s\",\"revision\":%" PRIu64 ",\"time\":\"%s\","
-               "\"digest\":\"%s\",\"entry\":%" PRIu64 ",\"term\":%" PRIu64 ",\"chain\":\"%s\","
-               "\"lastMaster\":%" PRIu64 ",\"sealKey\":\"%s\"}\n",
-               FORMAT, info->cluster, info->revision, time, state, info->index, info->term, chain,
-               info->last_master, key);
-}
-
-/* False: not exactly so many bytes in hexadecimal. */
-static bool read_hex(struct mp info, const char *name, void *out, size_t n)
-{
-    struct str hex = mp_str(mp_get(info, name));
-    size_t got;
-    return hex.n == 2 * n && !sodium_hex2bin(out, n, hex.p, hex.n, NULL, &got, NULL) && got == n;
-}
-
-static bool read_number(struct mp info, const char *name, uint64_t *out)
-{
-    int64_t v = mp_i64(mp_get(info, name), -1);
-    *out = (uint64_t)v;
-    return v >= 0;
-}
-
-static bool read_fields(struct mp info, struct backup_info *out)
-{
-    struct str cluster = mp_str(mp_get(info, "cluster"));
-    int64_t time_us;
-    if (cluster.n != sizeof out->cluster - 1 ||
-        strspn(cluster.p, "0123456789abcdefABCDEF-") < cluster.n)
-        return false;
-    memcpy(out->cluster, cluster.p, cluster.n);
-    if (!time_parse(mp_str(mp_get(info, "time")), &time_us)) return false;
-    out->time_ms = time_us / 1000;
-    return read_number(info, "revision", &out->revision) &&
-           read_number(info, "entry", &out->index) && read_number(info, "term", &out->term) &&
-           read_number(info, "lastMaster", &out->last_master) &&
-           read_hex(info, "digest", &out->state, sizeof out->state) &&
-           read_hex(info, "chain", &out->chain, sizeof out->chain) &&
-           read_hex(info, "sealKey", &out->seal_key, sizeof out->seal_key);
+    const struct info_text text = {*info,         FORMAT,        str_of(info->cluster),
+                                   str_of(state), str_of(chain), str_of(key)};
+    record_write_json(out, FIELD_STRUCT(NULL, &info_layout, &text));
+    buf_putc(out, '\n');
 }
 
 int backup_info_read(struct str json, struct backup_info *out, struct error *err)
 {
     buf_auto struct buf packed = BUF_INIT;
-    struct backup_info info = {0};
+    struct info_text t = {0};
     if (json.n > INFO_MAX || json_parse(json.p, json.n, &packed, NULL))
         return error_set(err, E_INVALID, "this does not describe a backup");
-    struct mp root = mp_read_buf(&packed);
-    if (mp_i64(mp_get(root, "format"), 0) > FORMAT)
+    int rc = record_read(&info_layout, mp_read_buf(&packed), &t, NULL);
+    if (t.format > FORMAT)
         return error_set(err, E_UNSUPPORTED, "this backup was written by a newer build of logship");
-    if (!read_fields(root, &info))
+    if (rc || !head_read_cluster(t.cluster, t.info.cluster) ||
+        !head_read_hex(t.state, &t.info.state, sizeof t.info.state) ||
+        !head_read_hex(t.chain, &t.info.chain, sizeof t.info.chain) ||
+        !head_read_hex(t.seal_key, &t.info.seal_key, sizeof t.info.seal_key))
         return error_set(err, E_INVALID, "the description of the backup is damaged");
-    *out = info;
+    *out = t.info;
     return 0;
 }
 

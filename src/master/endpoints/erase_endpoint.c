@@ -13,12 +13,9 @@
 #include "base/mem.h"
 #include "master/erasure/plan.h"
 #include "master/history/event_line.h"
+#include "master/history/moment_fields.h"
 #include "master/past/past_thread.h"
 #include "master/real_host.h"
-#include "proto/codec/json.h"
-#include "proto/scalar/timefmt.h"
-
-#include <inttypes.h>
 
 enum { VERSIONS_SHOWN = 1000, FIELDS_MAX = 32 };
 
@@ -72,17 +69,12 @@ static void erasing_answer(struct request *r, uint64_t revision)
     const struct plan_version *v = (const struct plan_version *)e->plan.versions.data;
     size_t count = e->plan.versions.len / sizeof *v;
     buf_auto struct buf json = BUF_INIT;
-    buf_printf(&json,
-               "{\"kind\":\"Erasure\",\"revision\":%" PRIu64 ",\"documents\":%" PRIu64
-               ",\"versions\":[",
-               revision, e->plan.documents);
-    for (size_t i = 0; i < count && i < VERSIONS_SHOWN; i++) {
-        char time[TIME_TEXT];
-        time_format_ms(v[i].time_ms, time);
-        buf_printf(&json, "%s{\"revision\":%" PRIu64 ",\"time\":\"%s\"}", i ? "," : "",
-                   v[i].revision, time);
-    }
-    buf_puts(&json, "]}");
+    record_list_auto struct record_list versions = {0};
+    for (size_t i = 0; i < count && i < VERSIONS_SHOWN; i++)
+        record_list_add(&versions, RECORD(MOMENT_FIELDS(v[i].revision, v[i].time_ms)));
+    record_write_json(&json, RECORD(FIELD_TEXT("kind", "Erasure"), FIELD_UINT("revision", revision),
+                                    FIELD_UINT("documents", e->plan.documents),
+                                    FIELD_LIST("versions", &versions)));
     reply_json(r, 200, &json);
 }
 

@@ -39,7 +39,7 @@ static int reading_event(void *ctx, const struct entry_head *head, const struct 
     if (!viewer_may_read(r->viewer, e->kind, e->ns, e->name)) return 0;
     struct logged_event l = {head->time_ms, revision, txn, e, caller_find(&r->callers, txn)};
     if (r->json)
-        event_line_json(&l, &r->lines);
+        event_line_json(&l, &r->lines, NULL);
     else
         event_line_text(&l, &r->lines);
     buf_putc(&r->lines, '\n');

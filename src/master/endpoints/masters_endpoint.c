@@ -15,8 +15,9 @@
 #include "master/core.h"
 #include "master/core/member_request.h"
 #include "net/tls/tls.h"
-#include "proto/codec/json.h"
+#include "proto/record/record.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 /* What a POST asks for, by the name of its parameter. */
@@ -36,7 +37,8 @@ struct masters_request {
     struct member_request change; /* verb 0: only list the masters */
     bool votes;
     int status;
-    char leader[32], names[256];
+    char leader[32];
+    struct record_list names;
     struct gate_status facts; /* what the masters said of themselves */
     struct {                  /* in the same order */
         bool votes;
@@ -62,22 +64,29 @@ static int masters_http(int status)
     }
 }
 
-static void masters_write_names(const struct masters_request *a, struct buf *json)
+static void masters_write(const struct masters_request *a, bool refused, struct buf *json)
 {
-    buf_printf(json, "{\"leader\":\"%s\",\"votes\":%s,\"masters\":[%s],\"members\":[", a->leader,
-               a->votes ? "true" : "false", a->names);
+    const struct member_request *c = &a->change;
+    record_list_auto struct record_list members = {0};
     for (unsigned i = 0; i < a->facts.member_count; i++) {
         const struct gate_member *m = &a->facts.members[i];
-        buf_printf(json, "%s{\"name\":\"%s\",\"up\":%s,\"votes\":%s,\"address\":", i ? "," : "",
-                   m->name, m->up ? "true" : "false", a->seats[i].votes ? "true" : "false");
-        json_write_str(str_of(a->seats[i].address), json);
-        buf_printf(json,
-                   ",\"revision\":%llu,\"format\":%llu,\"build\":", (unsigned long long)m->revision,
-                   (unsigned long long)m->format);
-        json_write_str(str_of(m->build), json);
-        buf_putc(json, '}');
+        record_list_add(&members,
+                        RECORD(FIELD_TEXT("name", m->name), FIELD_BOOL("up", m->up),
+                               FIELD_BOOL("votes", a->seats[i].votes),
+                               FIELD_TEXT("address", a->seats[i].address),
+                               FIELD_UINT("revision", m->revision), FIELD_UINT("format", m->format),
+                               FIELD_TEXT("build", m->build)));
     }
-    buf_putc(json, ']');
+    mem_auto char *subject = mem_printf("m%" PRIu64, c->named ? c->named : c->member),
+                  *by = mem_printf("m%" PRIu64, c->member);
+    record_write_json(
+        json, RECORD(FIELD_TEXT("leader", a->leader), FIELD_BOOL("votes", a->votes),
+                     FIELD_LIST("masters", &a->names), FIELD_LIST("members", &members),
+                     FIELD_IF(refused, FIELD_TEXT("message", c->err.text)),
+                     FIELD_IF(!refused && c->verb,
+                              FIELD_GROUP(FIELD_TEXT(verbs[c->verb].result, subject),
+                                          FIELD_TEXT("by", by), FIELD_UINT("id", c->member)))));
+    buf_putc(json, '\n');
 }
 
 static void masters_reply_result(struct inbox_task *n)
@@ -85,21 +94,12 @@ static void masters_reply_result(struct inbox_task *n)
     struct masters_request *a = container_of(n, struct masters_request, task);
     buf_auto struct buf json = BUF_INIT;
     int http = masters_http(a->status);
-    masters_write_names(a, &json);
-    if (http != 200) {
-        buf_puts(&json, ",\"message\":");
-        json_write_str(str_of(a->change.err.text), &json);
-    } else if (a->change.verb) {
-        uint64_t member = a->change.member, subject = a->change.named ? a->change.named : member;
-        buf_printf(&json, ",\"%s\":\"m%llu\",\"by\":\"m%llu\",\"id\":%llu",
-                   verbs[a->change.verb].result, (unsigned long long)subject,
-                   (unsigned long long)member, (unsigned long long)member);
-    }
-    buf_puts(&json, "}\n");
+    masters_write(a, http != 200, &json);
     if (a->x) {
         http_set_data(a->x, NULL, NULL);
         http_reply(a->x, http, "application/json", NULL, json.data, json.len);
     }
+    record_list_free(&a->names);
     mem_free(a->change.address);
     mem_free(a);
 }
@@ -108,7 +108,6 @@ static void masters_answer(struct masters_request *a, int status)
 {
     struct core *core = a->edge->core;
     struct quorum_status q = quorum_status(core->quorum);
-    size_t at = 0;
     unsigned n = 0;
     a->status = status;
     a->votes = quorum_can_vote(core->quorum) &&
@@ -120,8 +119,7 @@ static void masters_answer(struct masters_request *a, int status)
         if (!seat.member) continue;
         a->seats[n].votes = seat.votes;
         snprintf(a->seats[n++].address, sizeof a->seats[0].address, "%s", seat.address);
-        at += (size_t)snprintf(a->names + at, sizeof a->names - at, "%s\"%s\"", at ? "," : "",
-                               core_member_name(core, i));
+        record_list_add(&a->names, FIELD_TEXT(NULL, core_member_name(core, i)));
     }
     a->task.run = masters_reply_result;
     inbox_post(a->edge->home, &a->task);

@@ -51,10 +51,11 @@ struct asking {
     struct past_question question;
     struct buf headers; /* of the answer */
     int status;
-    bool hides_secrets;  /* although the client may read old ones */
-    bool may_have_shown; /* values of Secrets */
-    struct buf secrets;  /* whose values are in the answer: "default/a, default/b" */
-    struct buf moment;   /* of these values */
+    bool hides_secrets;   /* although the client may read old ones */
+    bool may_have_shown;  /* values of Secrets */
+    struct buf secrets;   /* whose values are in the answer: "default/a, default/b" */
+    uint64_t first, last; /* revisions of these values */
+    struct buf moment;    /* the same in words */
 };
 
 /* --- what the client may see --- */
@@ -98,10 +99,12 @@ static bool asking_may(struct past_reader *reader, enum past_right right, const 
 
 /* --- which old Secrets an answer shows, for its trace --- */
 
-static void put_secret(struct asking *a, struct mp item)
+static void note_secret(struct past_question *q, const struct event *e, uint64_t revision)
 {
-    struct str ns = mp_str(mp_get(item, "namespace")), name = mp_str(mp_get(item, "name"));
-    mem_auto char *text = mem_printf(", %.*s/%.*s,", STR_ARGS(ns), STR_ARGS(name));
+    struct asking *a = container_of(q, struct asking, question);
+    if (!a->secrets.len || revision < a->first) a->first = revision;
+    if (!a->secrets.len || revision > a->last) a->last = revision;
+    mem_auto char *text = mem_printf(", %.*s/%.*s,", STR_ARGS(e->ns), STR_ARGS(e->name));
     size_t n = strlen(text) - 1;
     buf_auto struct buf all = BUF_INIT;
     buf_printf(&all, ", %s,", a->secrets.len ? a->secrets.data : "");
@@ -110,8 +113,9 @@ static void put_secret(struct asking *a, struct mp item)
 }
 
 /* Items of `changes` have a revision each; a `diff` compares two moments. */
-static void put_moment_of(struct asking *a, uint64_t first, uint64_t last)
+static void put_moment_of(struct asking *a)
 {
+    uint64_t first = a->first, last = a->last;
     const struct past_params *p = &a->question.params;
     char now[TIME_TEXT];
     time_format_ms(a->question.now_ms, now);
@@ -124,24 +128,11 @@ static void put_moment_of(struct asking *a, uint64_t first, uint64_t last)
         buf_printf(&a->moment, "revisions %" PRIu64 " to %" PRIu64, first, last);
 }
 
-static void find_secrets(struct asking *a)
+static void describe_secrets(struct asking *a)
 {
-    const struct buf *json = &a->question.json;
-    buf_auto struct buf packed = BUF_INIT;
-    uint64_t first = UINT64_MAX, last = 0;
-    if (!a->may_have_shown || json_parse(json->data, json->len, &packed, NULL)) return;
-    struct mp items = mp_get(mp_read_buf(&packed), "items");
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
-        uint64_t revision = (uint64_t)mp_i64(mp_get(it.value, "revision"), 0);
-        if (!mp_is(mp_get(it.value, "resource"), kind_secret->key) ||
-            !mp_get(it.value, "fields").count)
-            continue;
-        put_secret(a, it.value);
-        if (revision < first) first = revision;
-        if (revision > last) last = revision;
-    }
+    if (!a->may_have_shown) buf_clear(&a->secrets);
     if (!a->secrets.len) return;
-    put_moment_of(a, first, last);
+    put_moment_of(a);
     if (a->secrets.len <= SECRETS_MAX) return;
     const char *ns = a->question.params.ns;
     buf_clear(&a->secrets);
@@ -255,7 +246,7 @@ static void asking_run(struct past_task *t, struct past_log *log)
     log->end_ms = 0;
     log->left = NULL;
     warn_of_damage(buf_str(&log->left_out), &a->headers);
-    if (!a->status) find_secrets(a);
+    if (!a->status) describe_secrets(a);
     a->back.run = asking_reply;
     inbox_post(a->edge->home, &a->back);
 }
@@ -292,6 +283,7 @@ static void ask(struct request *r, struct viewer *viewer, answer_fn *answer)
                          .answer = answer,
                          .reader = {asking_may, r->api->options.seal_key}};
     a->question.reader = &a->reader;
+    a->question.shows_secret = note_secret;
     a->question.now_ms = host.wall_ms(&host);
 #define X(field, name) a->question.params.field = params_text(r->x, name);
     PAST_PARAMS(X)

@@ -7,6 +7,7 @@
 #include "master/endpoints/endpoints.h"
 
 #include "base/mem.h"
+#include "master/history/moment_fields.h"
 #include "master/history/replay.h"
 #include "proto/scalar/timefmt.h"
 #include "store/store.h"
@@ -82,29 +83,19 @@ static void timeline_work(uv_work_t *work)
 
 /* --- the answer --- */
 
-static void timeline_put_point(struct buf *json, const char *name, struct timeline_point point)
-{
-    char time[TIME_TEXT];
-    time_format_ms(point.time_ms, time);
-    buf_printf(json, "\"%s\":{\"revision\":%llu,\"time\":\"%s\"},", name,
-               (unsigned long long)point.revision, time);
-}
-
 static void timeline_answer(struct timeline_request *t)
 {
-    char since[TIME_TEXT], until[TIME_TEXT];
     buf_auto struct buf json = BUF_INIT;
-    time_format_ms(t->since_ms, since);
-    time_format_ms(t->until_ms, until);
-    buf_puts(&json, "{\"kind\":\"Timeline\",");
-    timeline_put_point(&json, "first", t->first);
-    timeline_put_point(&json, "last", t->last);
-    buf_printf(&json, "\"since\":\"%s\",\"until\":\"%s\",\"revisions\":[", since, until);
-    for (uint64_t i = 0; i <= t->steps; i++) {
-        if (i) buf_putc(&json, ',');
-        buf_put_uint(&json, t->revisions[i]);
-    }
-    buf_puts(&json, "]}\n");
+    record_list_auto struct record_list revisions = {0};
+    for (uint64_t i = 0; i <= t->steps; i++)
+        record_list_add(&revisions, FIELD_UINT(NULL, t->revisions[i]));
+    record_write_json(
+        &json, RECORD(FIELD_TEXT("kind", "Timeline"),
+                      FIELD_MAP("first", MOMENT_FIELDS(t->first.revision, t->first.time_ms)),
+                      FIELD_MAP("last", MOMENT_FIELDS(t->last.revision, t->last.time_ms)),
+                      FIELD_TIME_MS("since", t->since_ms), FIELD_TIME_MS("until", t->until_ms),
+                      FIELD_LIST("revisions", &revisions)));
+    buf_putc(&json, '\n');
     http_reply(t->x, 200, "application/json", NULL, json.data, json.len);
 }
 

@@ -32,4 +32,8 @@ int anchor_write(struct str object, const struct signature_key *key, struct buf 
 int anchor_read(struct str line, const struct signature_key *key, struct chain_head *out,
                 struct error *err);
 
+/* Members that the description of a backup has, too. False: not exactly n bytes in hexadecimal; no cluster's id. */
+bool head_read_hex(struct str hex, void *out, size_t n);
+bool head_read_cluster(struct str id, char out[37]);
+
 #endif

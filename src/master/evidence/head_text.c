@@ -3,63 +3,64 @@
 
 #include "net/tls/signature.h"
 #include "proto/codec/json.h"
-#include "proto/scalar/timefmt.h"
+#include "proto/record/layout.h"
 
-#include <inttypes.h>
+#include <ctype.h>
 #include <sodium.h>
 
 enum { FORMAT = 1, HEAD_MAX = 4096 };
 
 static const char signature_member[] = ",\"signature\":\"";
 
+/* As it is written: the head's own members, and texts for the others. */
+struct head_text {
+    struct chain_head head;
+    int64_t format;
+    struct str cluster, chain;
+};
+static const struct record_layout head_layout = LAYOUT_MAP(
+    head_text, MEMBER(head_text, format, "format", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(head_text, cluster, "cluster"), MEMBER(head_text, head.revision, "revision"),
+    MEMBER_TIME_MS(head_text, head.time_ms, "time"), MEMBER(head_text, head.entry, "entry"),
+    MEMBER(head_text, head.term, "term"), MEMBER(head_text, chain, "chain"));
+
 void head_write(const struct chain_head *head, struct buf *out)
 {
-    char time[TIME_TEXT], chain[DIGEST_HEX];
-    time_format_ms(head->time_ms, time);
+    char chain[DIGEST_HEX];
     digest_hex(&head->chain, chain);
-    buf_printf(out,
-               "{\"format\":%d,\"cluster\":\"%s\",\"revision\":%" PRIu64 ",\"time\":\"%s\","
-               "\"entry\":%" PRIu64 ",\"term\":%" PRIu64 ",\"chain\":\"%s\"}",
-               FORMAT, head->cluster, head->revision, time, head->entry, head->term, chain);
+    const struct head_text text = {*head, FORMAT, str_of(head->cluster), str_of(chain)};
+    record_write_json(out, FIELD_STRUCT(NULL, &head_layout, &text));
 }
 
-static bool read_number(struct mp head, const char *name, uint64_t *out)
+bool head_read_hex(struct str hex, void *out, size_t n)
 {
-    int64_t v = mp_i64(mp_get(head, name), -1);
-    *out = (uint64_t)v;
-    return v >= 0;
+    size_t got;
+    return hex.n == 2 * n && !sodium_hex2bin(out, n, hex.p, hex.n, NULL, &got, NULL) && got == n;
 }
 
-static bool read_members(struct mp head, struct chain_head *out)
+bool head_read_cluster(struct str id, char out[37])
 {
-    struct str cluster = mp_str(mp_get(head, "cluster")), chain = mp_str(mp_get(head, "chain"));
-    int64_t time_us;
-    size_t n;
-    if (cluster.n != sizeof out->cluster - 1 || chain.n != DIGEST_HEX - 1 ||
-        !time_parse(mp_str(mp_get(head, "time")), &time_us) ||
-        sodium_hex2bin((unsigned char *)&out->chain, sizeof out->chain, chain.p, chain.n, NULL, &n,
-                       NULL) ||
-        n != sizeof out->chain)
-        return false;
-    for (size_t i = 0; i < cluster.n; i++)
-        if (!strchr("0123456789abcdefABCDEF-", cluster.p[i]) || !cluster.p[i]) return false;
-    memcpy(out->cluster, cluster.p, cluster.n);
-    out->time_ms = time_us / 1000;
-    return read_number(head, "revision", &out->revision) &&
-           read_number(head, "entry", &out->entry) && read_number(head, "term", &out->term);
+    if (id.n != 36) return false;
+    for (size_t i = 0; i < id.n; i++)
+        if (!isxdigit((unsigned char)id.p[i]) && id.p[i] != '-') return false;
+    memcpy(out, id.p, id.n);
+    out[id.n] = '\0';
+    return true;
 }
 
 int head_read(struct str json, struct chain_head *out, struct error *err)
 {
     buf_auto struct buf packed = BUF_INIT;
-    struct chain_head head = {0};
+    struct head_text t = {0};
     if (json.n > HEAD_MAX || json_parse(json.p, json.n, &packed, NULL))
         return error_set(err, E_INVALID, "this is no head of a log");
-    struct mp root = mp_read_buf(&packed);
-    if (mp_i64(mp_get(root, "format"), 0) > FORMAT)
+    int rc = record_read(&head_layout, mp_read_buf(&packed), &t, NULL);
+    if (t.format > FORMAT)
         return error_set(err, E_UNSUPPORTED, "a newer build of logship wrote this head of a log");
-    if (!read_members(root, &head)) return error_set(err, E_INVALID, "this is no head of a log");
-    *out = head;
+    if (rc || !head_read_cluster(t.cluster, t.head.cluster) ||
+        !head_read_hex(t.chain, &t.head.chain, sizeof t.head.chain))
+        return error_set(err, E_INVALID, "this is no head of a log");
+    *out = t.head;
     return 0;
 }
 

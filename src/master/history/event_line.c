@@ -1,6 +1,7 @@
 #include "master/history/event_line.h"
 
 #include "base/mem.h"
+#include "master/history/moment_fields.h"
 #include "proto/codec/json.h"
 #include "proto/log/erasure.h"
 #include "proto/scalar/timefmt.h"
@@ -9,6 +10,7 @@
 #include <endian.h>
 #include <inttypes.h>
 #include <raft.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <strings.h>
 
@@ -62,13 +64,13 @@ static void put_report(struct mp event, struct buf *out)
 }
 
 /* An erasure, without the list of all entries. */
-static void put_erasure(const struct event *e, bool json, struct buf *out)
+static void put_erasure(const struct event *e, struct buf *out)
 {
     struct erasure erasure;
     if (!erasure_read(e->body, &erasure)) return;
-    buf_printf(out, json ? ",\"documents\":%" PRIu64 : " documents=%" PRIu64, erasure.documents);
+    buf_printf(out, " documents=%" PRIu64, erasure.documents);
     if (erasure.fields.type != MP_ARRAY) return;
-    buf_puts(out, json ? ",\"fields\":" : " fields=");
+    buf_puts(out, " fields=");
     json_write(erasure.fields, out);
 }
 
@@ -76,7 +78,7 @@ static void put_details(const struct event *e, struct buf *out)
 {
     static const char *const names[] = {"type", "status", "reason", "message"};
     if (e->type == EVENT_ERASED) {
-        put_erasure(e, false, out);
+        put_erasure(e, out);
         return;
     }
     if (e->node.p) buf_printf(out, " node=%.*s", STR_ARGS(e->node));
@@ -123,112 +125,75 @@ void event_line_text(const struct logged_event *l, struct buf *out)
     if (l->txn->cause) buf_printf(out, " <- %" PRIu64, l->txn->cause);
 }
 
-static void put_json_text(const char *name, struct str value, struct buf *out)
+void request_audit_id(const struct request_id *id, char out[UID_TEXT])
 {
-    if (!value.p) return;
-    buf_printf(out, ",\"%s\":", name);
-    json_write_str(value, out);
+    struct uid uid = {0};
+    memcpy(uid.bytes, id->bytes, sizeof uid.bytes - REQUEST_ID_COUNTER);
+    uid_text(&uid, out);
 }
 
-static void put_json_doc(const char *name, const struct doc *d, struct buf *out)
-{
-    if (!d) return;
-    buf_printf(out, ",\"%s\":", name);
-    json_write(doc_root(d), out);
-}
-
-static void put_json_request(const struct request_id *id, struct buf *out)
-{
-    static const struct request_id none;
-    if (memcmp(id, &none, sizeof none) == 0) return;
-    buf_puts(out, ",\"request\":\"");
-    for (size_t i = 0; i < sizeof id->bytes; i++) buf_printf(out, "%02x", id->bytes[i]);
-    buf_putc(out, '"');
-}
-
-/* What the client got as Audit-Id. */
-static void put_json_caller(const struct logged_event *l, struct buf *out)
-{
-    struct uid id = {0};
-    char text[UID_TEXT];
-    if (l->caller.type != MP_MAP) return;
-    memcpy(id.bytes, l->txn->request.bytes, sizeof id.bytes - REQUEST_ID_COUNTER);
-    uid_text(&id, text);
-    put_json_text("auditID", str_of(text), out);
-    buf_puts(out, ",\"caller\":");
-    json_write(l->caller, out);
-}
-
-static void put_json_facts(const struct logged_event *l, struct buf *out)
+void event_line_json(const struct logged_event *l, struct buf *out, struct buf *content_apart)
 {
     const struct event *e = l->event;
+    const struct request_id *id = &l->txn->request;
+    char request[2 * sizeof id->bytes + 1] = "", audit_id[UID_TEXT] = "";
+    if (!sodium_is_zero(id->bytes, sizeof id->bytes))
+        sodium_bin2hex(request, sizeof request, id->bytes, sizeof id->bytes);
+    if (l->caller.type == MP_MAP) request_audit_id(id, audit_id);
+    const struct record_field facts = FIELD_GROUP(
+        MOMENT_FIELDS(l->revision, l->time_ms), FIELD_GIVEN_TEXT("who", l->txn->user),
+        FIELD_TEXT("event", event_type_name(e->type)), FIELD_TEXT("kind", e->kind->key),
+        FIELD_GIVEN_TEXT("namespace", e->ns), FIELD_GIVEN_TEXT("name", e->name),
+        OMIT_EMPTY(FIELD_UINT("cause", l->txn->cause)), OMIT_EMPTY(FIELD_TEXT("request", request)),
+        FIELD_IF(*audit_id,
+                 FIELD_GROUP(FIELD_TEXT("auditID", audit_id), FIELD_VALUE("caller", l->caller))),
+        FIELD_GIVEN_TEXT("node", e->node),
+        FIELD_IF(e->type == EVENT_DELETING,
+                 FIELD_GROUP(FIELD_TIME("deletionTimestamp", e->deleted_s),
+                             FIELD_INT("gracePeriodSeconds", e->grace_s))),
+        FIELD_IF(e->type == EVENT_CONDITION || e->type == EVENT_UNSCHEDULABLE,
+                 FIELD_GROUP(FIELD_GIVEN_TEXT("conditionType", e->condition.type),
+                             FIELD_GIVEN_TEXT("conditionStatus", e->condition.status),
+                             FIELD_GIVEN_TEXT("reason", e->condition.reason),
+                             FIELD_GIVEN_TEXT("message", e->condition.message))));
+    struct erasure erasure;
+    bool erases = e->type == EVENT_ERASED, sealed = e->kind == kind_secret;
+    const struct record_field content =
+        !erases ? FIELD_GROUP(FIELD_IF(e->body, sealed ? FIELD_BOOL("sealed", true)
+                                                       : FIELD_VALUE("body", doc_root(e->body))),
+                              FIELD_IF(e->status, FIELD_VALUE("status", doc_root(e->status))))
+                : FIELD_IF(erasure_read(e->body, &erasure),
+                           FIELD_GROUP(FIELD_UINT("documents", erasure.documents),
+                                       FIELD_IF(erasure.fields.type == MP_ARRAY,
+                                                FIELD_VALUE("fields", erasure.fields))));
+    record_write_json(out, RECORD(facts, FIELD_IF(!content_apart, content)));
+    if (content_apart) record_write_json(content_apart, RECORD(content));
+}
+
+/* `by`: the id of a successor, or NULL. */
+static void put_member_change(int64_t time_ms, const char *step, uint64_t member,
+                              const uint64_t *by, bool json, struct buf *out)
+{
     char time[TIME_TEXT];
-    time_format_ms(l->time_ms, time);
-    buf_printf(out, "{\"revision\":%" PRIu64 ",\"time\":\"%s\"", l->revision, time);
-    put_json_text("who", l->txn->user, out);
-    put_json_text("event", str_of(event_type_name(e->type)), out);
-    put_json_text("kind", str_of(e->kind->key), out);
-    put_json_text("namespace", e->ns, out);
-    put_json_text("name", e->name, out);
-    if (l->txn->cause) buf_printf(out, ",\"cause\":%" PRIu64, l->txn->cause);
-    put_json_request(&l->txn->request, out);
-    put_json_caller(l, out);
-    put_json_text("node", e->node, out);
-    if (e->type == EVENT_DELETING) {
-        time_format_s(e->deleted_s, time);
-        buf_printf(out, ",\"deletionTimestamp\":\"%s\",\"gracePeriodSeconds\":%d", time,
-                   e->grace_s);
-    }
-    if (e->type == EVENT_CONDITION || e->type == EVENT_UNSCHEDULABLE) {
-        put_json_text("conditionType", e->condition.type, out);
-        put_json_text("conditionStatus", e->condition.status, out);
-        put_json_text("reason", e->condition.reason, out);
-        put_json_text("message", e->condition.message, out);
-    }
-}
-
-static void put_json_content(const struct event *e, struct buf *out)
-{
-    if (e->type == EVENT_ERASED) {
-        put_erasure(e, true, out);
-        return;
-    }
-    if (e->kind == kind_secret && e->body)
-        buf_puts(out, ",\"sealed\":true");
+    mem_auto char *name = mem_printf("m%" PRIu64, member),
+                  *successor = by ? mem_printf("m%" PRIu64, *by) : NULL;
+    time_format_ms(time_ms, time);
+    if (json)
+        record_write_json(out, RECORD(FIELD_TEXT("time", time), FIELD_TEXT("who", "system:admin"),
+                                      FIELD_TEXT("event", step), FIELD_TEXT("kind", "masters"),
+                                      FIELD_TEXT("name", name),
+                                      OMIT_EMPTY(FIELD_TEXT("by", successor))));
     else
-        put_json_doc("body", e->body, out);
-    put_json_doc("status", e->status, out);
-}
-
-void event_line_json(const struct logged_event *l, struct buf *out)
-{
-    put_json_facts(l, out);
-    put_json_content(l->event, out);
-    buf_putc(out, '}');
-}
-
-void event_line_json_parts(const struct logged_event *l, struct buf *facts, struct buf *content)
-{
-    put_json_facts(l, facts);
-    buf_putc(facts, '}');
-    size_t begin = content->len;
-    put_json_content(l->event, content);
-    if (content->len == begin) buf_putc(content, '{');
-    content->data[begin] = '{'; /* instead of the comma */
-    buf_putc(content, '}');
+        buf_printf(out, "- %s system:admin %s masters %s%s%s", time, step, name, by ? " by=" : "",
+                   by ? successor : "");
 }
 
 static void put_replacement(struct str payload, bool json, struct buf *out)
 {
     uint64_t words[REPLACEMENT_BYTES / sizeof(uint64_t)] = {0};
-    char time[TIME_TEXT];
     if (payload.n == sizeof words) memcpy(words, payload.p, sizeof words);
-    time_format_ms((int64_t)le64toh(words[2]), time);
-    buf_printf(out,
-               json ? "{\"time\":\"%s\",\"who\":\"system:admin\",\"event\":\"Replaced\","
-                      "\"kind\":\"masters\",\"name\":\"m%" PRIu64 "\",\"by\":\"m%" PRIu64 "\"}"
-                    : "- %s system:admin Replaced masters m%" PRIu64 " by=m%" PRIu64,
-               time, le64toh(words[1]), le64toh(words[0]));
+    put_member_change((int64_t)le64toh(words[2]), "Replaced", le64toh(words[1]),
+                      &(uint64_t){le64toh(words[0])}, json, out);
 }
 
 static void put_members(struct str payload, bool json, struct buf *out)
@@ -239,16 +204,9 @@ static void put_members(struct str payload, bool json, struct buf *out)
                                         [MEMBER_MOVED] = "Moved",
                                         [MEMBER_REPLACED] = "Replaced"};
     struct member_list l;
-    char time[TIME_TEXT], by[40] = "";
     if (member_list_read(payload, &l, NULL) || !l.step) return;
-    time_format_ms(l.time_ms, time);
-    if (l.step == MEMBER_REPLACED)
-        snprintf(by, sizeof by, json ? ",\"by\":\"m%" PRIu64 "\"" : " by=m%" PRIu64, l.last_id);
-    buf_printf(out,
-               json ? "{\"time\":\"%s\",\"who\":\"system:admin\",\"event\":\"%s\","
-                      "\"kind\":\"masters\",\"name\":\"m%" PRIu64 "\"%s}"
-                    : "- %s system:admin %s masters m%" PRIu64 "%s",
-               time, steps[l.step], l.subject, by);
+    put_member_change(l.time_ms, steps[l.step], l.subject,
+                      l.step == MEMBER_REPLACED ? &l.last_id : NULL, json, out);
 }
 
 bool api_group_is_called(const char *word, const char *group, const char *version)
@@ -374,18 +332,21 @@ bool event_line_masters(const struct event_filter *f, const struct record *r, bo
     }
     if (!is_restore(r)) return false;
     time_format_ms(r->time_ms, time);
-    buf_printf(out,
-               json ? "{\"revision\":%" PRIu64 ",\"time\":\"%s\",\"who\":\"system:admin\","
-                      "\"event\":\"Restored\",\"kind\":\"masters\"}"
-                    : "%" PRIu64 " %s system:admin Restored masters",
-               r->first_revision - 1, time);
+    if (json)
+        record_write_json(out,
+                          RECORD(MOMENT_FIELDS(r->first_revision - 1, r->time_ms),
+                                 FIELD_TEXT("who", "system:admin"), FIELD_TEXT("event", "Restored"),
+                                 FIELD_TEXT("kind", "masters")));
+    else
+        buf_printf(out, "%" PRIu64 " %s system:admin Restored masters", r->first_revision - 1,
+                   time);
     return true;
 }
 
 void event_line_left_out(struct str why, bool json, struct buf *out)
 {
-    buf_puts(out, json ? "{\"event\":\"LeftOut\",\"kind\":\"masters\",\"message\":"
-                       : "- LeftOut masters ");
-    json_write_str(why, out);
-    if (json) buf_putc(out, '}');
+    if (!json) buf_puts(out, "- LeftOut masters ");
+    record_write_json(out, json ? RECORD(FIELD_TEXT("event", "LeftOut"),
+                                         FIELD_TEXT("kind", "masters"), FIELD_TEXT("message", why))
+                                : FIELD_TEXT(NULL, why));
 }

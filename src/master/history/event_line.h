@@ -16,16 +16,16 @@ struct logged_event {
 /* "1042 2026-11-23T16:31:02.123Z system:scheduler Bound pods default/web-x2x4v node=n1 <- 1039". What
  * is known of a client follows as key=value. */
 void event_line_text(const struct logged_event *e, struct buf *out);
-/* A JSON object with all fields of the event, except the content of Secrets ("sealed": true). */
-void event_line_json(const struct logged_event *e, struct buf *out);
-/* The same as two objects: who did what to which object, and the object's new content. */
-void event_line_json_parts(const struct logged_event *e, struct buf *facts, struct buf *content);
+/* A JSON object with all fields of the event, except the content of Secrets ("sealed": true). With
+ * `content_apart`, two objects: who did what to which object, and there the object's new content. */
+void event_line_json(const struct logged_event *e, struct buf *out, struct buf *content_apart);
 
 /* The kind of this name: "pods", "pod", "Pod", "po", "replicasets.apps", "replicaset.v1.apps". NULL: there
  * is none. Of custom kinds only the key is known here. */
 const struct kind *kind_called(const char *word, struct error *err);
 /* What follows a kind's name: "apps" or "v1.apps"; in the core group "v1". */
 bool api_group_is_called(const char *word, const char *group, const char *version);
+void request_audit_id(const struct request_id *id, char out[UID_TEXT]); /* as its client got it */
 /* Do both changes belong to one request of a client? */
 bool request_id_same(const struct request_id *a, const struct request_id *b);
 

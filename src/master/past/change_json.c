@@ -1,13 +1,10 @@
 #include "master/past/change_json.h"
 
 #include "api/encoding/seal.h"
+#include "master/history/event_line.h"
 #include "proto/apply/difference.h"
-#include "proto/codec/json.h"
 #include "proto/log/erasure.h"
 #include "proto/object/edit.h"
-#include "proto/scalar/timefmt.h"
-
-#include <inttypes.h>
 
 /* --- fields --- */
 
@@ -25,20 +22,15 @@ static const char *const noise[] = {
 };
 
 struct field_writer {
-    struct buf *json;
+    struct record_list fields;
     bool hide;          /* values below "data" */
     bool status_erased; /* of one of the versions */
-    unsigned count;
 };
 
-static void put_side(struct field_writer *w, const char *name, struct mp value, bool hidden)
+static struct record_field side(const char *name, struct mp value, bool hidden)
 {
-    if (value.type == MP_END) return;
-    buf_printf(w->json, ",\"%s\":", name);
-    if (hidden)
-        buf_puts(w->json, "\"(hidden)\"");
-    else
-        json_write(value, w->json);
+    return FIELD_IF(value.type != MP_END,
+                    hidden ? FIELD_TEXT(name, "(hidden)") : FIELD_VALUE(name, value));
 }
 
 /* The annotation by which an erased version says so, or all annotations if there are no others. */
@@ -59,11 +51,9 @@ static void put_field(void *ctx, const struct difference *d)
     if (is_note(d)) return;
     if (w->status_erased && str_starts(d->path, "status")) return;
     bool hidden = w->hide && (str_starts(d->path, "data") || str_starts(d->path, "sealed"));
-    buf_puts(w->json, w->count++ ? ",{\"path\":" : "{\"path\":");
-    json_write_str(d->path, w->json);
-    put_side(w, "old", d->before, hidden);
-    put_side(w, "new", d->after, hidden);
-    buf_putc(w->json, '}');
+    record_list_add_json(&w->fields,
+                         RECORD(FIELD_TEXT("path", d->path), side("old", d->before, hidden),
+                                side("new", d->after, hidden)));
 }
 
 /* Appends the document without the copy of it that kubectl apply keeps, which shows a Secret's values. */
@@ -104,73 +94,42 @@ static bool is_status_erased(const struct object *o)
     return o && o->status.form && o->status.form->stored;
 }
 
-/* Of a version without any content one can only say by whom and when it was erased. */
-static void put_erased(const struct object *before, const struct object *after, struct buf *json)
-{
-    const struct object *o = is_erased(after) ? after : before;
-    struct mp note = mp_get(doc_path(o->body, "metadata.annotations"), ERASED_ANNOTATION);
-    buf_printf(json, "{\"path\":\"%s\",\"%s\":", ERASED_VALUE, o == after ? "new" : "old");
-    json_write_str(mp_str(note), json);
-    buf_putc(json, '}');
-}
-
-void fields_put_json(struct object *before, struct object *after, const unsigned char *seal_key,
-                     bool show_secrets, struct buf *json)
+struct record_list changed_fields(struct object *before, struct object *after,
+                                  const unsigned char *seal_key, bool show_secrets)
 {
     buf_auto struct buf old = BUF_INIT, new = BUF_INIT;
     const struct kind *kind = before || after ? (after ? after : before)->id->kind : NULL;
     struct field_writer w = {
-        .json = json,
         .hide = kind == kind_secret && !show_secrets,
         .status_erased = is_status_erased(before) || is_status_erased(after),
     };
-    buf_putc(json, '[');
-    if (is_erased(before) || is_erased(after)) {
-        put_erased(before, after, json);
-        buf_putc(json, ']');
-        return;
-    }
-    if (kind && open_object(before, seal_key, &old) && open_object(after, seal_key, &new))
+    const struct object *erased = is_erased(after) ? after : is_erased(before) ? before : NULL;
+    if (erased) { /* of a version without any content one can only say by whom and when it was erased */
+        struct mp note = mp_get(doc_path(erased->body, "metadata.annotations"), ERASED_ANNOTATION);
+        record_list_add_json(&w.fields, RECORD(FIELD_TEXT("path", ERASED_VALUE),
+                                               FIELD_TEXT(erased == after ? "new" : "old", note)));
+    } else if (kind && open_object(before, seal_key, &old) && open_object(after, seal_key, &new)) {
         difference_each(kind->custom ? NULL : kind->versions[0].type, mp_read_buf(&old),
                         mp_read_buf(&new), put_field, &w);
-    buf_putc(json, ']');
+    }
+    return w.fields;
 }
 
 /* --- the rest --- */
 
-static void put_text(const char *name, struct str value, struct buf *json)
+struct past_reference past_reference_of(const struct object *o, const struct event *e)
 {
-    if (!value.p) return;
-    buf_printf(json, ",\"%s\":", name);
-    json_write_str(value, json);
-}
-
-void moment_put_json(uint64_t revision, int64_t time_ms, struct buf *json)
-{
-    char time[TIME_TEXT];
-    time_format_ms(time_ms, time);
-    buf_printf(json, "{\"revision\":%" PRIu64 ",\"time\":\"%s\"}", revision, time);
-}
-
-void object_put_reference(const struct object *o, const struct event *e, struct buf *json)
-{
-    if (!o) {
-        put_text("resource", str_of(e->kind->key), json);
-        put_text("namespace", e->ns, json);
-        put_text("name", e->name, json);
-        return;
-    }
+    if (!o) return (struct past_reference){.resource = e->kind->key, .ns = e->ns, .name = e->name};
     const struct kind *kind = o->id->kind;
-    char uid[UID_TEXT];
-    uid_text(&o->id->uid, uid);
-    put_text("resource", str_of(kind->key), json);
-    struct mp version = kind->custom ? doc_path(o->body, "apiVersion") : (struct mp){0};
-    put_text("apiVersion", kind->custom ? mp_str(version) : str_of(kind->versions[0].api_version),
-             json);
-    put_text("kind", kind->custom ? mp_str(doc_path(o->body, "kind")) : str_of(kind->kind), json);
-    put_text("namespace", str_of(o->id->ns), json);
-    put_text("name", object_name(o), json);
-    put_text("uid", str_of(uid), json);
+    struct past_reference r = {.resource = kind->key,
+                               .api_version = kind->custom ? mp_str(doc_path(o->body, "apiVersion"))
+                                                           : str_of(kind->versions[0].api_version),
+                               .kind = kind->custom ? mp_str(doc_path(o->body, "kind"))
+                                                    : str_of(kind->kind),
+                               .ns = str_of(o->id->ns),
+                               .name = object_name(o)};
+    uid_text(&o->id->uid, r.uid);
+    return r;
 }
 
 /* Removed is what the log calls it; people ask who deleted an object. */
@@ -179,34 +138,26 @@ static const char *change_name(enum event_type type)
     return type == EVENT_REMOVED ? "Deleted" : event_type_name(type);
 }
 
-static void put_caller(const struct past_change *c, struct buf *json)
-{
-    struct uid id = {0};
-    char text[UID_TEXT];
-    if (c->caller.type != MP_MAP) return;
-    memcpy(id.bytes, c->event->txn.request.bytes, sizeof id.bytes - REQUEST_ID_COUNTER);
-    uid_text(&id, text);
-    put_text("auditID", str_of(text), json);
-    buf_puts(json, ",\"caller\":");
-    json_write(c->caller, json);
-}
-
-void change_put_json(const struct past_change *c, const unsigned char *seal_key, bool show_secrets,
+bool change_put_json(const struct past_change *c, const unsigned char *seal_key, bool show_secrets,
                      struct buf *json)
 {
     const struct past_event *e = c->event;
-    char time[TIME_TEXT];
-    time_format_ms(e->time_ms, time);
-    buf_printf(json, "{\"revision\":%" PRIu64 ",\"time\":\"%s\"", e->revision, time);
-    put_text("change", str_of(change_name(e->event.type)), json);
-    object_put_reference(c->after ? c->after : c->before, &e->event, json);
-    put_text("who", e->txn.user, json);
-    put_caller(c, json);
-    if (e->txn.cause) buf_printf(json, ",\"cause\":%" PRIu64, e->txn.cause);
+    const struct past_reference object =
+        past_reference_of(c->after ? c->after : c->before, &e->event);
+    record_list_auto struct record_list fields =
+        changed_fields(c->before, c->after, seal_key, show_secrets);
+    char audit_id[UID_TEXT];
     struct erasure erasure;
-    if (e->event.type == EVENT_ERASED && erasure_read(e->event.body, &erasure))
-        buf_printf(json, ",\"erased\":%" PRIu64, erasure.documents);
-    buf_puts(json, ",\"fields\":");
-    fields_put_json(c->before, c->after, seal_key, show_secrets, json);
-    buf_putc(json, '}');
+    bool erases = e->event.type == EVENT_ERASED && erasure_read(e->event.body, &erasure);
+    request_audit_id(&e->txn.request, audit_id);
+    record_write_json(json, RECORD(MOMENT_FIELDS(e->revision, e->time_ms),
+                                   FIELD_TEXT("change", change_name(e->event.type)),
+                                   REFERENCE_FIELDS(object), FIELD_GIVEN_TEXT("who", e->txn.user),
+                                   FIELD_IF(c->caller.type == MP_MAP,
+                                            FIELD_GROUP(FIELD_TEXT("auditID", audit_id),
+                                                        FIELD_VALUE("caller", c->caller))),
+                                   OMIT_EMPTY(FIELD_UINT("cause", e->txn.cause)),
+                                   FIELD_IF(erases, FIELD_UINT("erased", erasure.documents)),
+                                   FIELD_LIST("fields", &fields)));
+    return fields.count > 0;
 }

@@ -2,6 +2,7 @@
 #ifndef LOGSHIP_MASTER_PAST_CHANGE_JSON_H
 #define LOGSHIP_MASTER_PAST_CHANGE_JSON_H
 
+#include "master/history/moment_fields.h"
 #include "master/past/past_event.h"
 
 struct past_change {
@@ -10,16 +11,24 @@ struct past_change {
     struct mp caller;              /* caller_finder.h, or MP_END */
 };
 
-/* `show_secrets`: else the values of a Secret are "(hidden)". */
-void change_put_json(const struct past_change *c, const unsigned char *seal_key, bool show_secrets,
+/* `show_secrets`: else the values of a Secret are "(hidden)". False: no field was changed. */
+bool change_put_json(const struct past_change *c, const unsigned char *seal_key, bool show_secrets,
                      struct buf *json);
-/* The array of fields alone. */
-void fields_put_json(struct object *before, struct object *after, const unsigned char *seal_key,
-                     bool show_secrets, struct buf *json);
-/* `o` NULL: the log does not go back to its creation, so only the event `e` names it.
- * ,"resource":"configmaps","apiVersion":"v1","kind":"ConfigMap","namespace":"default","name":"x","uid":"..." */
-void object_put_reference(const struct object *o, const struct event *e, struct buf *json);
-/* {"revision":1042,"time":"..."} */
-void moment_put_json(uint64_t revision, int64_t time_ms, struct buf *json);
+/* The fields alone, as JSON. The caller frees the list. */
+struct record_list changed_fields(struct object *before, struct object *after,
+                                  const unsigned char *seal_key, bool show_secrets);
+
+struct past_reference { /* points into the object or the event */
+    const char *resource;
+    struct str api_version, kind, ns, name;
+    char uid[UID_TEXT];
+};
+/* `o` NULL: the log does not go back to its creation, so only the event `e` names it. */
+struct past_reference past_reference_of(const struct object *o, const struct event *e);
+#define REFERENCE_FIELDS(r)                                                                        \
+    FIELD_GROUP(FIELD_TEXT("resource", (r).resource),                                              \
+                FIELD_GIVEN_TEXT("apiVersion", (r).api_version),                                   \
+                FIELD_GIVEN_TEXT("kind", (r).kind), FIELD_GIVEN_TEXT("namespace", (r).ns),         \
+                FIELD_GIVEN_TEXT("name", (r).name), OMIT_EMPTY(FIELD_TEXT("uid", (r).uid)))
 
 #endif

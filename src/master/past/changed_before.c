@@ -205,7 +205,7 @@ static int newest_first(const void *a, const void *b)
     return (left < right) - (left > right);
 }
 
-static int put_found(struct cause_search *s, struct buf *json)
+static int put_found(struct cause_search *s, struct record_list *list)
 {
     int rc = 0;
     if (s->found.count) qsort(s->found.items, s->found.count, sizeof *s->found.items, newest_first);
@@ -215,21 +215,21 @@ static int put_found(struct cause_search *s, struct buf *json)
         buf_auto struct buf text = BUF_INIT;
         rc = object_states_around(&s->t->states, e, &before, &after, &s->t->q->err);
         describer_put_sentence(s->t, e, before, after, &text);
-        if (i) buf_putc(json, ',');
-        describer_put_json(s->t, e, &text, json);
+        describer_add(s->t, e, &text, list);
         object_unref(before);
         object_unref(after);
     }
     return rc;
 }
 
-int changed_before_put(struct describer *t, const struct changed_before *b, struct buf *json)
+int changed_before_put(struct describer *t, const struct changed_before *b,
+                       struct record_list *list)
 {
     struct cause_search s = {.t = t, .b = b};
     int rc = follow_causes(&s);
     if (!rc && b->pod) rc = find_owners(&s);
     if (!rc) rc = search_namespace(&s);
-    if (!rc) rc = put_found(&s, json);
+    if (!rc) rc = put_found(&s, list);
     for (unsigned i = 0; i < s.owner_count; i++) mem_free(s.owners[i].name);
     past_events_clear(&s.found);
     return rc;

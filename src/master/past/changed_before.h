@@ -15,7 +15,8 @@ struct changed_before {
     uint64_t revision; /* when there were no endpoints any more */
     int64_t time_ms;
 };
-/* Appends them as describer_put_json does, the newest first. */
-int changed_before_put(struct describer *t, const struct changed_before *b, struct buf *json);
+/* Adds them as describer_add does, the newest first. */
+int changed_before_put(struct describer *t, const struct changed_before *b,
+                       struct record_list *list);
 
 #endif

@@ -5,8 +5,6 @@
 #include "master/past/page_states.h"
 #include "master/past/question.h"
 
-#include <inttypes.h>
-
 enum { LIMIT_DEFAULT = 100, PAGE_BYTES = 4 * 1024 * 1024, RUN_MAX = 32 };
 enum { FIRST_PART = 100 }; /* an answer that takes too long ends behind it */
 
@@ -84,6 +82,7 @@ static int find_events(struct page *p)
 struct part {
     const struct past_event *events;
     struct buf *texts;
+    bool *has_fields;
     size_t count, first; /* where those begin that can be on the page */
     size_t bytes, room;
 };
@@ -108,13 +107,14 @@ static bool part_add(struct part *t, const struct page *p, size_t nth)
     return true;
 }
 
-static void write_change(const struct page *p, struct past_change *c, struct buf *out)
+/* False: no field was changed. */
+static bool write_change(const struct page *p, struct past_change *c, struct buf *out)
 {
     struct past_reader *reader = p->q->reader;
     const struct event *e = &c->event->event;
     bool show = e->kind != kind_secret ||
                 reader->may(reader, PAST_RIGHT_OLD_SECRETS, e->kind, e->ns, e->name);
-    change_put_json(c, reader->seal_key, show, out);
+    return change_put_json(c, reader->seal_key, show, out);
 }
 
 static int write_part(struct page *p, struct past_log *log, struct part *t)
@@ -130,7 +130,8 @@ static int write_part(struct page *p, struct past_log *log, struct part *t)
         struct past_change c = {.event = forwards[i],
                                 .caller = caller_find(&callers, &forwards[i]->txn)};
         page_states_next(states, &c.before, &c.after);
-        write_change(p, &c, &t->texts[place_in(p, t, i)]);
+        size_t place = place_in(p, t, i);
+        t->has_fields[place] = write_change(p, &c, &t->texts[place]);
         room = part_add(t, p, i);
         object_unref(c.before);
         object_unref(c.after);
@@ -141,20 +142,22 @@ static int write_part(struct page *p, struct past_log *log, struct part *t)
     return rc;
 }
 
-/* Adds changes from *shown on, as far as they fit, and moves it behind them. */
-static int put_part(struct page *p, struct past_log *log, size_t *shown, struct buf *items)
+/* Adds changes from the next one on, as far as they fit. */
+static int put_part(struct page *p, struct past_log *log, struct record_list *items)
 {
-    size_t left = p->events.count - *shown;
-    struct part t = {.events = &p->events.items[*shown],
-                     .count = *shown || left < FIRST_PART ? left : FIRST_PART,
-                     .room = PAGE_BYTES - items->len};
+    size_t left = p->events.count - items->count;
+    struct part t = {.events = &p->events.items[items->count],
+                     .count = items->count || left < FIRST_PART ? left : FIRST_PART,
+                     .room = PAGE_BYTES - items->items.len};
     t.texts = mem_zalloc(t.count * sizeof *t.texts);
+    mem_auto bool *has_fields = t.has_fields = mem_zalloc(t.count * sizeof(bool));
     int rc = write_part(p, log, &t);
     for (size_t i = 0; i < t.count; i++) {
-        if (!rc && t.texts[i].len && items->len < PAGE_BYTES) {
-            if (items->len) buf_putc(items, ',');
-            buf_append(items, t.texts[i].data, t.texts[i].len);
-            ++*shown;
+        const struct past_event *e = &t.events[i];
+        if (!rc && t.texts[i].len && items->items.len < PAGE_BYTES) {
+            record_list_add_json(items, FIELD_JSON(NULL, &t.texts[i]));
+            if (has_fields[i] && e->event.kind == kind_secret && p->q->shows_secret)
+                p->q->shows_secret(p->q, &e->event, e->revision);
         }
         buf_free(&t.texts[i]);
     }
@@ -162,33 +165,25 @@ static int put_part(struct page *p, struct past_log *log, size_t *shown, struct 
     return rc;
 }
 
-static void put_head(struct past_log *log, struct buf *json)
-{
-    buf_printf(json, "{\"kind\":\"ChangeList\",\"cluster\":\"%s\",\"from\":", log->cluster);
-    moment_put_json(log->first_revision, log->first_ms, json);
-    buf_puts(json, ",\"to\":");
-    moment_put_json(log->last_revision, log->last_ms, json);
-}
-
 int past_changes(struct past_question *q, struct past_log *log)
 {
     struct page p = {.q = q};
-    buf_auto struct buf items = BUF_INIT;
-    size_t shown = 0;
+    record_list_auto struct record_list items = {0};
     int rc = read_page(&p, log);
     if (!rc) rc = find_events(&p);
-    while (!rc && shown < p.events.count && items.len < PAGE_BYTES &&
-           (!shown || past_clock_ms() < q->end_ms))
-        rc = put_part(&p, log, &shown, &items);
-    if (rc == E_TOOBIG && shown) rc = 0; /* the next page goes on there */
-    if (shown < p.events.count) p.next = p.events.items[shown].revision;
+    while (!rc && items.count < p.events.count && items.items.len < PAGE_BYTES &&
+           (!items.count || past_clock_ms() < q->end_ms))
+        rc = put_part(&p, log, &items);
+    if (rc == E_TOOBIG && items.count) rc = 0; /* the next page goes on there */
+    if (items.count < p.events.count) p.next = p.events.items[items.count].revision;
     past_events_clear(&p.events);
     if (rc) return rc;
-    put_head(log, &q->json);
-    buf_puts(&q->json, ",\"continue\":\"");
-    if (p.next) buf_printf(&q->json, "%" PRIu64, p.next);
-    buf_puts(&q->json, "\",\"items\":[");
-    if (items.len) buf_append(&q->json, items.data, items.len);
-    buf_puts(&q->json, "]}\n");
+    record_write_json(&q->json,
+                      RECORD(FIELD_TEXT("kind", "ChangeList"), FIELD_TEXT("cluster", log->cluster),
+                             FIELD_MAP("from", MOMENT_FIELDS(log->first_revision, log->first_ms)),
+                             FIELD_MAP("to", MOMENT_FIELDS(log->last_revision, log->last_ms)),
+                             p.next ? FIELD_DIGITS("continue", p.next) : FIELD_TEXT("continue", ""),
+                             FIELD_LIST("items", &items)));
+    buf_putc(&q->json, '\n');
     return 0;
 }

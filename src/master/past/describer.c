@@ -1,10 +1,7 @@
 #include "master/past/describer.h"
 
+#include "master/history/moment_fields.h"
 #include "master/past/sentence.h"
-#include "proto/codec/json.h"
-#include "proto/scalar/timefmt.h"
-
-#include <inttypes.h>
 
 struct describer describer_new(struct past_question *q, struct past_log *log)
 {
@@ -31,29 +28,15 @@ void describer_put_sentence(struct describer *t, const struct past_event *e,
     sentence_put(&c, text);
 }
 
-void describer_put_json(struct describer *t, const struct past_event *e, const struct buf *text,
-                        struct buf *json)
+void describer_add(struct describer *t, const struct past_event *e, const struct buf *text,
+                   struct record_list *list)
 {
-    char time[TIME_TEXT];
-    time_format_ms(e->time_ms, time);
-    buf_puts(json, "{\"text\":");
-    json_write_str(buf_str(text), json);
-    buf_printf(json, ",\"revision\":%" PRIu64 ",\"time\":\"%s\",\"resource\":\"%s\"", e->revision,
-               time, e->event.kind->key);
-    const struct {
-        const char *name;
-        struct str value;
-    } texts[] = {{"namespace", e->event.ns}, {"name", e->event.name}, {"who", e->txn.user}};
-    for (int i = 0; i < 3; i++) {
-        if (!texts[i].value.p) continue;
-        buf_printf(json, ",\"%s\":", texts[i].name);
-        json_write_str(texts[i].value, json);
-    }
     struct str impersonator = past_impersonator(&t->callers, &e->txn);
-    if (impersonator.n) {
-        buf_puts(json, ",\"caller\":{\"user\":");
-        json_write_str(impersonator, json);
-        buf_putc(json, '}');
-    }
-    buf_putc(json, '}');
+    record_list_add_json(
+        list,
+        RECORD(FIELD_TEXT("text", text), MOMENT_FIELDS(e->revision, e->time_ms),
+               FIELD_TEXT("resource", e->event.kind->key),
+               FIELD_GIVEN_TEXT("namespace", e->event.ns), FIELD_GIVEN_TEXT("name", e->event.name),
+               FIELD_GIVEN_TEXT("who", e->txn.user),
+               FIELD_IF(impersonator.n, FIELD_MAP("caller", FIELD_TEXT("user", impersonator)))));
 }

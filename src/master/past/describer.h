@@ -5,6 +5,7 @@
 #include "master/history/caller_finder.h"
 #include "master/past/object_states.h"
 #include "master/past/question.h"
+#include "proto/record/record.h"
 
 struct describer {
     struct past_question *q;
@@ -21,9 +22,8 @@ bool describer_may_show(const struct describer *t, const struct event *e);
 void describer_put_sentence(struct describer *t, const struct past_event *e,
                             const struct object *before, const struct object *after,
                             struct buf *text);
-/* {"text":"...","revision":1042,"time":"...","resource":"pods","namespace":"default","name":"web-0","who":"carol"},
- * with a "caller" if somebody else used that name. */
-void describer_put_json(struct describer *t, const struct past_event *e, const struct buf *text,
-                        struct buf *json);
+/* Adds the sentence with its moment, its object and its user, and with a "caller" if somebody else used that name. */
+void describer_add(struct describer *t, const struct past_event *e, const struct buf *text,
+                   struct record_list *list);
 
 #endif

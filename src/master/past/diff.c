@@ -4,9 +4,8 @@
 #include "master/past/change_json.h"
 #include "master/past/object_states.h"
 #include "master/past/question.h"
-#include "proto/codec/json.h"
+#include "proto/record/record.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 enum { OBJECTS_MAX = 5000, ANSWER_BYTES = 64 * 1024 * 1024, ACTORS_MAX = 16, RUN = 32 };
@@ -31,7 +30,7 @@ struct diff {
     struct map objects;
     struct object_states states;
     struct caller_finder callers;
-    unsigned count;
+    struct record_list items;
 };
 
 static void add_actor(struct changed_object *o, struct str user, struct str impersonator)
@@ -104,52 +103,44 @@ static int collect(struct diff *d)
 }
 
 /* "who" has each user once; "actors" also tells who used their names. */
-static void put_actors(const struct changed_object *o, struct buf *json)
+static void list_actors(const struct changed_object *o, struct record_list *who,
+                        struct record_list *actors)
 {
-    buf_puts(json, ",\"who\":[");
-    for (unsigned i = 0, count = 0; i < o->actor_count; i++) {
-        bool known = false;
-        for (unsigned k = 0; k < i; k++) known |= strcmp(o->actors[k].user, o->actors[i].user) == 0;
-        if (known) continue;
-        if (count++) buf_putc(json, ',');
-        json_write_str(str_of(o->actors[i].user), json);
-    }
-    buf_puts(json, "],\"actors\":[");
     for (unsigned i = 0; i < o->actor_count; i++) {
-        buf_puts(json, i ? ",{\"who\":" : "{\"who\":");
-        json_write_str(str_of(o->actors[i].user), json);
-        if (*o->actors[i].impersonator) {
-            buf_puts(json, ",\"caller\":{\"user\":");
-            json_write_str(str_of(o->actors[i].impersonator), json);
-            buf_putc(json, '}');
-        }
-        buf_putc(json, '}');
+        const struct diff_user *a = &o->actors[i];
+        bool known = false;
+        for (unsigned k = 0; k < i; k++) known |= strcmp(o->actors[k].user, a->user) == 0;
+        if (!known) record_list_add(who, FIELD_TEXT(NULL, a->user));
+        record_list_add(actors,
+                        RECORD(FIELD_TEXT("who", a->user),
+                               FIELD_IF(*a->impersonator,
+                                        FIELD_MAP("caller", FIELD_TEXT("user", a->impersonator)))));
     }
-    buf_putc(json, ']');
 }
 
 static void put_object(struct diff *d, const struct changed_object *o, struct object *before,
                        struct object *after, struct object *known)
 {
-    struct past_reader *r = d->q->reader;
-    struct buf *json = &d->q->json;
-    buf_auto struct buf fields = BUF_INIT;
-    bool show = o->kind != kind_secret || o->may_old;
+    const struct event *first = &o->ends.items[0].event;
+    const struct past_reference object = past_reference_of(known, first);
+    bool secret = o->kind == kind_secret;
     bool recreated = before && after && !uid_equal(&before->id->uid, &after->id->uid);
-    fields_put_json(before, after, r->seal_key, show, &fields);
-    const char *change = !before && after                                        ? "created"
-                         : before && !after                                      ? "deleted"
-                         : recreated || !known || strcmp(fields.data, "[]") != 0 ? "changed"
-                                                                                 : "reverted";
-    buf_printf(json, "%s{\"change\":\"%s\"", d->count++ ? "," : "", change);
-    object_put_reference(known, &o->ends.items[0].event, json);
-    if (recreated) buf_puts(json, ",\"recreated\":true");
-    if (!before && !after) buf_puts(json, ",\"temporary\":true");
-    buf_printf(json, ",\"changes\":%u", o->changes);
-    put_actors(o, json);
-    buf_puts(json, ",\"fields\":");
-    buf_append(json, fields.data, fields.len);
-    buf_putc(json, '}');
+    record_list_auto struct record_list who = {0}, actors = {0},
+                                        fields =
+                                            changed_fields(before, after, d->q->reader->seal_key,
+                                                           !secret || o->may_old);
+    const char *change = !before && after                      ? "created"
+                         : before && !after                    ? "deleted"
+                         : recreated || !known || fields.count ? "changed"
+                                                               : "reverted";
+    list_actors(o, &who, &actors);
+    record_list_add_json(&d->items,
+                         RECORD(FIELD_TEXT("change", change), REFERENCE_FIELDS(object),
+                                OMIT_EMPTY(FIELD_BOOL("recreated", recreated)),
+                                OMIT_EMPTY(FIELD_BOOL("temporary", !before && !after)),
+                                FIELD_UINT("changes", o->changes), FIELD_LIST("who", &who),
+                                FIELD_LIST("actors", &actors), FIELD_LIST("fields", &fields)));
+    if (secret && fields.count && d->q->shows_secret) d->q->shows_secret(d->q, first, 0);
 }
 
 static int compare_object(struct diff *d, const struct changed_object *o)
@@ -165,7 +156,7 @@ static int compare_object(struct diff *d, const struct changed_object *o)
     object_unref(first);
     object_unref(last);
     object_unref(after);
-    return !rc && d->q->json.len > ANSWER_BYTES ? refuse_size(d) : rc;
+    return !rc && d->items.items.len > ANSWER_BYTES ? refuse_size(d) : rc;
 }
 
 static int by_key(const void *a, const void *b)
@@ -195,12 +186,15 @@ int past_diff(struct past_question *q, struct past_log *log)
         mem_alloc((d.objects.count + 1) * sizeof(struct changed_object *));
     while ((sorted[count] = map_next(&d.objects, &at))) count++;
     qsort(sorted, count, sizeof(struct changed_object *), by_key);
-    buf_puts(&q->json, "{\"kind\":\"DifferenceList\",\"items\":[");
     for (size_t i = 0; i < count; i++) {
         if (!rc) rc = compare_object(&d, sorted[i]);
         object_free(sorted[i]);
     }
-    buf_puts(&q->json, "]}\n");
+    if (!rc)
+        record_write_json(
+            &q->json, RECORD(FIELD_TEXT("kind", "DifferenceList"), FIELD_LIST("items", &d.items)));
+    buf_putc(&q->json, '\n');
+    record_list_free(&d.items);
     mem_free(sorted);
     map_free(&d.objects);
     object_states_free(&d.states);

@@ -5,9 +5,6 @@
 #include "master/past/changed_before.h"
 #include "master/past/outage_search.h"
 #include "master/past/pod_end.h"
-#include "proto/codec/json.h"
-
-#include <inttypes.h>
 
 /* One outage is told after the other, the oldest first, since objects are folded forwards; but the answer ends with the
  * newest ones, and says where those before them are. */
@@ -16,7 +13,8 @@ enum { FIRST_PART = 8, PART_MAX = 128 };
 struct outages {
     struct describer describer;
     struct outage_search search;
-    uint64_t limit, count;    /* of the outages in the answer */
+    struct record_list items; /* of the answer */
+    uint64_t limit;
     uint64_t next;            /* the revision up to which there may be more; 0: there are none */
     const struct outage *now; /* that is being told */
 };
@@ -78,62 +76,61 @@ static bool tells_enough(const struct past_event *trigger)
            type == EVENT_REMOVED || type == EVENT_CONDITION;
 }
 
-/* ,"text":"Pod web-0 became unready: ...","before":[what people had changed shortly before] */
-static int put_end(struct outages *o, const struct past_event *end, bool of_pod)
+struct outage_reasons {
+    struct buf cause; /* for programs: the change that the endpoints followed, in full, as JSON */
+    struct buf text;  /* "Pod web-0 became unready: ..." */
+    struct record_list before; /* what people had changed shortly before */
+};
+
+static int put_end(struct outages *o, const struct past_event *end, bool of_pod,
+                   struct outage_reasons *out)
 {
     struct describer *t = &o->describer;
-    struct buf *json = &t->q->json;
     struct object *before = NULL, *after = NULL;
-    buf_auto struct buf text = BUF_INIT, changes = BUF_INIT;
     bool told = end && describer_may_show(t, &end->event);
     int rc = told ? object_states_around(&t->states, end, &before, &after, &t->q->err) : 0;
     if (!rc && told && of_pod)
-        rc = pod_end_put(t, end, before, after, &text);
+        rc = pod_end_put(t, end, before, after, &out->text);
     else if (!rc && told)
-        describer_put_sentence(t, end, before, after, &text);
+        describer_put_sentence(t, end, before, after, &out->text);
     const struct changed_before b = {.end = end,
                                      .pod = end && end->event.kind == kind_pod ? before : NULL,
                                      .ns = o->search.filter.ns,
                                      .service = o->search.filter.name,
                                      .revision = o->now->begin.items[0].revision,
                                      .time_ms = o->now->begin.items[0].time_ms};
-    if (!rc && told) rc = changed_before_put(t, &b, &changes);
-    buf_puts(json, ",\"text\":");
-    json_write_str(text.len ? buf_str(&text) : STR("unknown"), json);
-    buf_printf(json, ",\"before\":[%s]", changes.len ? changes.data : "");
+    if (!rc && told) rc = changed_before_put(t, &b, &out->before);
     object_unref(before);
     object_unref(after);
     return rc;
 }
 
-/* For programs: the change that the endpoints followed, in full. */
-static int put_cause(struct outages *o, const struct past_event *e)
+static int put_cause(struct outages *o, const struct past_event *e, struct buf *json)
 {
     struct describer *t = &o->describer;
     if (!e || !describer_may_show(t, &e->event)) return 0;
     struct past_change c = {.event = e, .caller = caller_find(&t->callers, &e->txn)};
     int rc = object_states_around(&t->states, e, &c.before, &c.after, &t->q->err);
-    buf_puts(&t->q->json, ",\"cause\":");
-    change_put_json(&c, t->q->reader->seal_key, false, &t->q->json);
+    change_put_json(&c, t->q->reader->seal_key, false, json);
     object_unref(c.before);
     object_unref(c.after);
     return rc;
 }
 
-static int put_reasons(struct outages *o)
+static int put_reasons(struct outages *o, struct outage_reasons *out)
 {
     struct past_events end = {0}, trigger = {0};
     int rc = find_pod_end(o, &end);
     if (!rc) rc = find_trigger(o, &trigger);
     const struct past_event *cause = trigger.count ? &trigger.items[0] : NULL;
-    if (!rc) rc = put_cause(o, cause);
+    if (!rc) rc = put_cause(o, cause, &out->cause);
     bool of_pod = end.count > 0;
     if (!rc)
         rc = put_end(o,
                      of_pod                         ? &end.items[0]
                      : cause && tells_enough(cause) ? cause
                                                     : NULL,
-                     of_pod);
+                     of_pod, out);
     past_events_clear(&end);
     past_events_clear(&trigger);
     return rc;
@@ -141,22 +138,25 @@ static int put_reasons(struct outages *o)
 
 /* --- when --- */
 
-static int put_outage(struct outages *o, const struct outage *outage)
+static int add_outage(struct outages *o, const struct outage *outage, struct record_list *list)
 {
-    struct buf *json = &o->describer.q->json;
     const struct past_event *begin = &outage->begin.items[0];
     int64_t end_ms = outage->end_revision ? outage->end_ms : o->describer.q->now_ms;
+    struct outage_reasons why = {0};
     o->now = outage;
-    buf_puts(json, "{\"from\":");
-    moment_put_json(begin->revision, begin->time_ms, json);
-    buf_puts(json, ",\"to\":");
-    if (outage->end_revision)
-        moment_put_json(outage->end_revision, outage->end_ms, json);
-    else
-        buf_puts(json, "null");
-    buf_printf(json, ",\"seconds\":%.3f", (double)(end_ms - begin->time_ms) / 1000);
-    int rc = put_reasons(o);
-    buf_putc(json, '}');
+    int rc = put_reasons(o, &why);
+    record_list_add_json(
+        list, RECORD(FIELD_MAP("from", MOMENT_FIELDS(begin->revision, begin->time_ms)),
+                     outage->end_revision
+                         ? FIELD_MAP("to", MOMENT_FIELDS(outage->end_revision, outage->end_ms))
+                         : FIELD_NULL("to"),
+                     FIELD_DECIMAL("seconds", (double)(end_ms - begin->time_ms) / 1000, 3),
+                     OMIT_EMPTY(FIELD_JSON("cause", &why.cause)),
+                     FIELD_TEXT("text", why.text.len ? buf_str(&why.text) : STR("unknown")),
+                     FIELD_LIST("before", &why.before)));
+    buf_free(&why.cause);
+    buf_free(&why.text);
+    record_list_free(&why.before);
     return rc;
 }
 
@@ -174,22 +174,19 @@ static int find_part(struct outages *o, unsigned max, struct outage *items, unsi
 /* Puts up to `max` outages before those that the answer has. */
 static int put_part(struct outages *o, unsigned max)
 {
-    struct buf *json = &o->describer.q->json, newer = *json;
     struct outage *items = mem_zalloc(max * sizeof *items);
+    record_list_auto struct record_list older = {.json = true};
     unsigned count;
-    *json = BUF_INIT;
     int rc = find_part(o, max, items, &count);
-    for (unsigned i = count; !rc && i; i--) {
-        rc = put_outage(o, &items[i - 1]);
-        if (i > 1 || newer.len) buf_putc(json, ',');
-    }
-    if (rc) buf_clear(json);
-    if (newer.len) buf_append(json, newer.data, newer.len);
-    buf_free(&newer);
+    for (unsigned i = count; !rc && i; i--) rc = add_outage(o, &items[i - 1], &older);
     if (!rc) {
+        if (o->items.count) buf_append(&older.items, o->items.items.data, o->items.items.len);
+        older.count += o->items.count;
+        record_list_free(&o->items);
+        o->items = older;
+        older = (struct record_list){0};
         const struct past_events *served = count == max ? &items[max - 1].served : NULL;
         o->next = served && served->count ? served->items[0].revision : 0;
-        o->count += count;
     }
     for (unsigned i = 0; i < max; i++) outage_clear(&items[i]);
     mem_free(items);
@@ -211,12 +208,13 @@ static int put_parts(struct outages *o)
     unsigned size = FIRST_PART;
     int rc;
     do {
-        uint64_t left = o->limit - o->count;
+        uint64_t left = o->limit - o->items.count;
         rc = put_part(o, left < size ? (unsigned)left : size);
         size = 2 * size < PART_MAX ? 2 * size : PART_MAX;
-    } while (!rc && o->next && o->count < o->limit && past_clock_ms() < o->describer.q->end_ms);
+    } while (!rc && o->next && o->items.count < o->limit &&
+             past_clock_ms() < o->describer.q->end_ms);
     if (!rc) rc = check_next(o);
-    return rc == E_TOOBIG && o->count ? 0 : rc; /* the next answer goes on there */
+    return rc == E_TOOBIG && o->items.count ? 0 : rc; /* the next answer goes on there */
 }
 
 static int read_page(struct past_question *q, struct past_log *log, struct outages *o)
@@ -241,16 +239,12 @@ int past_outages(struct past_question *q, struct past_log *log)
     struct outages o = {.describer = describer_new(q, log), .limit = PAST_LIMIT_MAX};
     int rc = read_page(q, log, &o);
     if (!rc) rc = put_parts(&o);
-    if (!rc) {
-        struct buf items = q->json;
-        q->json = BUF_INIT;
-        buf_puts(&q->json, "{\"kind\":\"OutageList\",\"continue\":\"");
-        if (o.next) buf_printf(&q->json, "%" PRIu64, o.next);
-        buf_puts(&q->json, "\",\"items\":[");
-        if (items.len) buf_append(&q->json, items.data, items.len);
-        buf_printf(&q->json, "],\"endpoints\":%s}\n", o.search.known ? "true" : "false");
-        buf_free(&items);
-    }
+    record_write_json(
+        &q->json, RECORD(FIELD_TEXT("kind", "OutageList"),
+                         o.next ? FIELD_DIGITS("continue", o.next) : FIELD_TEXT("continue", ""),
+                         FIELD_LIST("items", &o.items), FIELD_BOOL("endpoints", o.search.known)));
+    buf_putc(&q->json, '\n');
+    record_list_free(&o.items);
     outage_search_free(&o.search);
     describer_free(&o.describer);
     return rc;

@@ -44,6 +44,8 @@ struct past_question {
     uint64_t
         end_ms; /* past_clock_ms: then an answer ends if it can be continued, else it is refused */
     struct buf json; /* the answer */
+    /* Is told of each Secret whose fields the answer has. Revision 0: of a difference. May be NULL. */
+    void (*shows_secret)(struct past_question *q, const struct event *e, uint64_t revision);
     struct error err;
 };
 

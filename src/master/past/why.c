@@ -2,21 +2,15 @@
 #include "master/past/cause.h"
 #include "master/past/describer.h"
 #include "master/past/sentence.h"
+#include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
 
 enum { CHAIN_MAX = 64 };
 
 struct chain {
     struct describer describer;
-    unsigned count;
+    struct record_list links;
 };
-
-static void put_link(struct chain *c, const struct past_event *e, const struct buf *text)
-{
-    struct buf *json = &c->describer.q->json;
-    if (c->count++) buf_putc(json, ',');
-    describer_put_json(&c->describer, e, text, json);
-}
 
 /* A node's lease gets its last heartbeat when the node is lost. It says nothing if its next change is of a later time:
  * then the node had not been heard since the lease was last written. */
@@ -73,7 +67,7 @@ static int follow(struct chain *c, struct past_events *at)
         rc = put_lost_node(c, e, &text);
     else if (!rc)
         describer_put_sentence(t, e, before, after, &text);
-    if (!rc) put_link(c, e, &text);
+    if (!rc) describer_add(t, e, &text, &c->links);
     if (!rc) rc = past_cause_of(t->log, e, after, &cause, &t->q->err);
     object_unref(before);
     object_unref(after);
@@ -101,7 +95,7 @@ static int tell_warning(struct chain *c, const struct past_event *last, uint64_t
         sentence_put_object(&last->event, &text);
         buf_printf(&text, " has a problem: %.*s (%.*s)", STR_ARGS(message),
                    STR_ARGS(reason) ? reason.p : "");
-        put_link(c, e, &text);
+        describer_add(t, e, &text, &c->links);
     }
     past_events_clear(&found);
     return rc;
@@ -111,7 +105,7 @@ int past_why(struct past_question *q, struct past_log *log)
 {
     struct past_filter f;
     struct past_events at = {0};
-    struct chain c = {describer_new(q, log), 0};
+    struct chain c = {.describer = describer_new(q, log)};
     if (!str_of(q->params.resource).n || !str_of(q->params.name).n)
         return error_set(&q->err, E_INVALID, "name an object: resource, name, and its namespace");
     q->params.until = q->params.at;
@@ -121,12 +115,14 @@ int past_why(struct past_question *q, struct past_log *log)
     if (!rc && (!at.count || !describer_may_show(&c.describer, &at.items[0].event)))
         rc = error_set(&q->err, E_NOTFOUND, "the log has no %s '%.253s' up to then",
                        f.kind->resource, q->params.name);
-    if (!rc) buf_puts(&q->json, "{\"kind\":\"Explanation\",\"chain\":[");
     if (!rc) rc = tell_warning(&c, &at.items[0], f.until);
-    while (!rc && at.count && c.count < CHAIN_MAX &&
+    while (!rc && at.count && c.links.count < CHAIN_MAX &&
            describer_may_show(&c.describer, &at.items[0].event))
         rc = follow(&c, &at);
-    buf_puts(&q->json, "]}\n");
+    record_write_json(&q->json,
+                      RECORD(FIELD_TEXT("kind", "Explanation"), FIELD_LIST("chain", &c.links)));
+    buf_putc(&q->json, '\n');
+    record_list_free(&c.links);
     past_events_clear(&at);
     describer_free(&c.describer);
     return rc;

@@ -2,6 +2,9 @@
  * of the Kubernetes API. */
 #include "net/http_server/http_server_internal.h"
 
+#include "base/mem.h"
+#include "proto/record/record.h"
+
 struct http_refusal {
     int status;
     const char *reason, *message;
@@ -65,9 +68,18 @@ char *http_refusal_body(int *status)
 {
     const struct http_refusal *r = find_refusal(*status);
     *status = r->status;
-    return mem_printf("{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"metadata\":{},\"status\":"
-                      "\"Failure\",\"message\":\"%s\",\"reason\":\"%s\",\"code\":%d}\n",
-                      r->message, r->reason, r->status);
+    return http_failure_body(r->status, r->reason, r->message);
+}
+
+char *http_failure_body(int status, const char *reason, const char *message)
+{
+    struct buf json = BUF_INIT;
+    record_write_json(&json, RECORD(FIELD_TEXT("kind", "Status"), FIELD_TEXT("apiVersion", "v1"),
+                                    FIELD_MAP("metadata", FIELD_NONE),
+                                    FIELD_TEXT("status", "Failure"), FIELD_TEXT("message", message),
+                                    FIELD_TEXT("reason", reason), FIELD_INT("code", status)));
+    buf_putc(&json, '\n');
+    return buf_detach(&json);
 }
 
 void http_refuse(struct http_session *s, int status)

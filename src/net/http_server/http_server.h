@@ -152,4 +152,7 @@ size_t http_raw_write(struct http_raw *r, const void *bytes, size_t n); /* retur
 void http_raw_pause(struct http_raw *r, bool paused); /* stops reading: back-pressure */
 void http_raw_close(struct http_raw *r);
 
+/* Kubernetes' Status for a failure, as a line of JSON. The caller frees it. */
+char *http_failure_body(int status, const char *reason, const char *message);
+
 #endif

@@ -2,10 +2,12 @@
  * pods. */
 #include "node/agent/agent.h"
 
+#include "base/mem.h"
 #include "base/trace.h"
 #include "node/api/node_api.h"
 #include "node/host/paths.h"
 #include "node/pod/manifest.h"
+#include "proto/record/record.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -92,13 +94,14 @@ static void mirror_delete(struct agent *a, struct str ns, struct str name, const
 {
     char uid[UID_TEXT];
     uid_text(mirror, uid);
-    mem_auto char *options =
-        mem_printf("{\"kind\":\"DeleteOptions\",\"apiVersion\":\"v1\","
-                   "\"gracePeriodSeconds\":0,\"preconditions\":{\"uid\":\"%s\"}}",
-                   uid);
+    buf_auto struct buf options = BUF_INIT;
+    record_write_json(&options,
+                      RECORD(FIELD_TEXT("kind", "DeleteOptions"), FIELD_TEXT("apiVersion", "v1"),
+                             FIELD_INT("gracePeriodSeconds", 0),
+                             FIELD_MAP("preconditions", FIELD_TEXT("uid", uid))));
     mirror_call(a, NULL, "DELETE",
                 mem_printf("/api/v1/namespaces/%.*s/pods/%.*s", STR_ARGS(ns), STR_ARGS(name)),
-                options);
+                options.data);
 }
 
 bool agent_static_on_desired_state(struct agent *a, const struct node_message *m)

@@ -1,6 +1,8 @@
 /* Pages about the node, as a kubelet has them. */
 #include "node/server/server_internal.h"
 
+#include "proto/record/record.h"
+
 void serve_pods_page(struct node_server *s, struct http_exchange *x, const struct server_path *path)
 {
     (void)path;
@@ -62,10 +64,12 @@ void serve_config_page(struct node_server *s, struct http_exchange *x,
 {
     (void)path;
     buf_auto struct buf json = BUF_INIT;
-    buf_printf(&json,
-               "{\"kubeletconfig\":{\"kind\":\"KubeletConfiguration\",\"apiVersion\":"
-               "\"kubelet.config.k8s.io/v1beta1\",\"port\":%u,\"address\":\"%s\","
-               "\"streamingConnectionIdleTimeout\":\"4h0m0s\"}}\n",
-               s->port, s->options.address);
+    record_write_json(
+        &json,
+        RECORD(FIELD_MAP("kubeletconfig", FIELD_TEXT("kind", "KubeletConfiguration"),
+                         FIELD_TEXT("apiVersion", "kubelet.config.k8s.io/v1beta1"),
+                         FIELD_UINT("port", s->port), FIELD_TEXT("address", s->options.address),
+                         FIELD_TEXT("streamingConnectionIdleTimeout", "4h0m0s"))));
+    buf_putc(&json, '\n');
     http_reply(x, 200, "application/json", NULL, json.data, json.len);
 }

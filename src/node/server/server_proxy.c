@@ -1,20 +1,16 @@
 /* Requests to a port of a pod. Errors have the form of the API, since masters pass everything on. */
 #include "node/server/server_internal.h"
 
+#include "base/mem.h"
 #include "net/http_forward/http_forward.h"
-#include "proto/codec/json.h"
 
 #include <stdlib.h>
 
 static void proxy_unavailable(struct http_exchange *x, const char *why)
 {
-    buf_auto struct buf json = BUF_INIT, text = BUF_INIT;
-    buf_printf(&text, "error trying to reach service: %s", why);
-    buf_puts(&json, "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"metadata\":{},\"status\":"
-                    "\"Failure\",\"message\":");
-    json_write_str(buf_str(&text), &json);
-    buf_puts(&json, ",\"reason\":\"ServiceUnavailable\",\"code\":503}\n");
-    http_reply(x, 503, "application/json", NULL, json.data, json.len);
+    mem_auto char *text = mem_printf("error trying to reach service: %s", why);
+    mem_auto char *json = http_failure_body(503, "ServiceUnavailable", text);
+    http_reply(x, 503, "application/json", NULL, json, strlen(json));
 }
 
 static void proxy_refused(void *ctx, struct http_exchange *x, int status, struct str text,

@@ -1,6 +1,6 @@
 #include "proto/table/table.h"
 
-#include "proto/codec/json.h"
+#include "proto/record/record.h"
 #include "proto/table/table_layout.h"
 
 void table_put_cells(struct table *t, const struct object *o, struct buf *json)
@@ -16,19 +16,6 @@ void table_put_cells(struct table *t, const struct object *o, struct buf *json)
     buf_putc(json, ']');
 }
 
-static void table_put_column(const struct column *c, struct buf *json)
-{
-    buf_puts(json, "{\"name\":");
-    json_write_str(str_of(c->name), json);
-    buf_puts(json, ",\"type\":");
-    json_write_str(str_of(c->type), json);
-    buf_puts(json, ",\"format\":");
-    json_write_str(str_of(c->format), json);
-    buf_puts(json, ",\"description\":");
-    json_write_str(str_of(c->description), json);
-    buf_printf(json, ",\"priority\":%d}", c->priority);
-}
-
 void table_put_columns(const struct kind *kind, struct buf *json)
 {
     static const struct column plain[] = {
@@ -37,10 +24,11 @@ void table_put_columns(const struct kind *kind, struct buf *json)
     };
     const struct column *columns = kind->column_count ? kind->columns : plain;
     unsigned count = kind->column_count ? kind->column_count : 2;
-    buf_putc(json, '[');
-    for (unsigned i = 0; i < count; i++) {
-        if (i) buf_putc(json, ',');
-        table_put_column(&columns[i], json);
-    }
-    buf_putc(json, ']');
+    record_list_auto struct record_list list = {0};
+    for (const struct column *c = columns; c < columns + count; c++)
+        record_list_add_json(&list, RECORD(FIELD_TEXT("name", c->name), FIELD_TEXT("type", c->type),
+                                           FIELD_TEXT("format", c->format),
+                                           FIELD_TEXT("description", c->description),
+                                           FIELD_INT("priority", c->priority)));
+    record_write_json(json, FIELD_LIST(NULL, &list));
 }

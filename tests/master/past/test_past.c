@@ -178,10 +178,9 @@ static void expect_same_change(struct scene *s, struct object_states *states,
     buf_auto struct buf got = BUF_INIT, wanted = BUF_INIT;
     assert_ok(s->t, object_states_around(states, e, &wanted_before, &wanted_after, &s->t->err));
     page_states_next(page, &before, &after);
-    fields_put_json(wanted_before, wanted_after, NULL, false, &wanted);
-    object_put_reference(wanted_after ? wanted_after : wanted_before, &e->event, &wanted);
-    fields_put_json(before, after, NULL, false, &got);
-    object_put_reference(after ? after : before, &e->event, &got);
+    change_put_json(&(struct past_change){e, wanted_before, wanted_after, {0}}, NULL, false,
+                    &wanted);
+    change_put_json(&(struct past_change){e, before, after, {0}}, NULL, false, &got);
     if (strcmp(got.data, wanted.data) != 0)
         fail_msg("seed %u, revision %" PRIu64 ":\n%s\n%s", s->seed, e->revision, wanted.data,
                  got.data);

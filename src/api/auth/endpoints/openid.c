@@ -4,7 +4,7 @@
 #include "api/auth/endpoints/handlers.h"
 #include "api/server/reply.h"
 #include "net/tls/jwt.h"
-#include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 static void openid_reply(struct request *r, const char *type, const struct buf *json)
 {
@@ -21,10 +21,12 @@ void openid_configuration(struct request *r)
     }
     struct str host = request_host(r);
     buf_printf(&keys, "https://%.*s/openid/v1/jwks", STR_ARGS(host));
-    buf_puts(&json, "{\"issuer\":\"" ACCOUNT_ISSUER "\",\"jwks_uri\":");
-    json_write_str(buf_str(&keys), &json);
-    buf_puts(&json, ",\"response_types_supported\":[\"id_token\"],\"subject_types_supported\":"
-                    "[\"public\"],\"id_token_signing_alg_values_supported\":[\"RS256\"]}");
+    record_write_json(
+        &json,
+        RECORD(FIELD_TEXT("issuer", ACCOUNT_ISSUER), FIELD_TEXT("jwks_uri", &keys),
+               FIELD_ARRAY("response_types_supported", FIELD_TEXT(NULL, "id_token")),
+               FIELD_ARRAY("subject_types_supported", FIELD_TEXT(NULL, "public")),
+               FIELD_ARRAY("id_token_signing_alg_values_supported", FIELD_TEXT(NULL, "RS256"))));
     openid_reply(r, "application/json", &json);
 }
 

@@ -4,6 +4,7 @@
 #include "cli/past/restore/body.h"
 #include "proto/codec/json.h"
 #include "proto/object/edit.h"
+#include "proto/record/record.h"
 
 #include <time.h>
 
@@ -103,8 +104,8 @@ static const char *claim_volume(struct restore_run *r, const struct restore_item
         return "with a new volume: the old one is in use by another claim";
     buf_auto struct buf path = BUF_INIT, patch = BUF_INIT, value = BUF_INIT;
     type_path(t, NULL, name, &path);
-    static const char freed[] = "{\"spec\":{\"claimRef\":{\"uid\":null,\"resourceVersion\":null}}}";
-    json_parse(freed, sizeof freed - 1, &patch, NULL);
+    record_write(&patch, RECORD(FIELD_MAP("spec", FIELD_MAP("claimRef", FIELD_NULL("uid"),
+                                                            FIELD_NULL("resourceVersion")))));
     if (send(r, "PATCH", path.data, mp_read_buf(&patch), "application/merge-patch+json", &changed,
              NULL) ||
         changed.status != 200)

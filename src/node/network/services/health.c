@@ -4,6 +4,7 @@
 #include "base/trace.h"
 #include "net/http_server/http_server.h"
 #include "node/network/services/targets.h"
+#include "proto/record/record.h"
 
 enum { RETRY_MS = 1000 };
 
@@ -20,10 +21,10 @@ static void health_answer(void *ctx, struct http_exchange *x)
 {
     const struct health_port *p = ctx;
     buf_auto struct buf body = BUF_INIT;
-    buf_printf(&body,
-               "{\"service\":{\"namespace\":\"%s\",\"name\":\"%s\"},\"localEndpoints\":%u,"
-               "\"serviceProxyHealthy\":true}",
-               p->ns, p->name, p->endpoints);
+    record_write_json(&body, RECORD(FIELD_MAP("service", FIELD_TEXT("namespace", p->ns),
+                                              FIELD_TEXT("name", p->name)),
+                                    FIELD_UINT("localEndpoints", p->endpoints),
+                                    FIELD_BOOL("serviceProxyHealthy", true)));
     mem_auto char *headers = mem_printf("X-Load-Balancing-Endpoint-Weight: %u\r\n", p->endpoints);
     http_reply(x, p->endpoints ? 200 : 503, "application/json", headers, body.data, body.len);
 }
