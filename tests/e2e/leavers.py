@@ -1,5 +1,5 @@
 """Clients that leave at random moments of their requests, on every route that a master names: those of /openapi/v2, the
-subresources of discovery, and the paths that `GET /` lists from the program's own table. Half of them speak
+subresources of discovery, and the paths that `GET /` lists from the program's own table. Many of them speak
 HTTP/2, and may also give up single streams."""
 import collections
 import contextlib
@@ -71,7 +71,7 @@ def http1(method, target, headers, body):
 class Leavers:
     """Threads that send requests and leave, until stopped. `counts` has the number of requests by route."""
 
-    def __init__(self, cluster, seed, count=12):
+    def __init__(self, cluster, seed, count):
         self.cluster, self.seed = cluster, seed
         master = Reader(cluster)
         self.routes = routes(master)
@@ -109,12 +109,13 @@ class Leavers:
     def run(self, k):
         rnd = random.Random(self.seed * 1000 + k)
         while not self.stopping:
-            requests = [self.request(rnd, *self.take(rnd)) for _ in range(rnd.choice((1, 1, 1, 1, 3)))]
-            upgrades = any("Upgrade" in headers for _, _, headers, _ in requests)
-            try:
-                self.leave(rnd, "h2" if not upgrades and rnd.random() < 0.5 else "http/1.1", requests)
-            except (OSError, ValueError):  # the master may close first
-                pass
+            protocol, count = rnd.choice((("http/1.1", 1), ("http/1.1", 1), ("http/1.1", 3), ("h2", 1), ("h2", 12)))
+            requests = [self.request(rnd, *self.take(rnd)) for _ in range(count)]
+            upgrades = [each for each in requests if protocol == "h2" and "Upgrade" in each[2]]  # need HTTP/1.1
+            others = [each for each in requests if each not in upgrades]
+            for connection in [("http/1.1", [each]) for each in upgrades] + [(protocol, others)] * bool(others):
+                with contextlib.suppress(OSError, ValueError):  # the master may close first
+                    self.leave(rnd, *connection)
 
     # What is asked for.
 

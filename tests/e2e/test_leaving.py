@@ -2,7 +2,7 @@
 on. The program is built with sanitizers, so that memory that is used after its client has left is found.
 
 It runs until each route was asked. LEAVE_SECONDS=3600 makes it run longer, and print the number of requests by route.
-SEED=N repeats the requests."""
+LEAVE_CLIENTS=3 lets fewer clients ask at a time. SEED=N repeats the requests."""
 import os
 import pathlib
 import random
@@ -18,6 +18,7 @@ from leavers import NAMESPACE, Leavers, Ordinary
 TOP = HERE.parent.parent
 PROGRAM = TOP / "build/sanitized/logship"
 SECONDS = float(os.environ.get("LEAVE_SECONDS", "10"))
+CLIENTS = int(os.environ.get("LEAVE_CLIENTS", "12"))
 FINDING = re.compile(r"^.*(?:ERROR: \w+Sanitizer|runtime error:|Assertion .* failed).*$", re.MULTILINE)
 BUSY = re.compile(r"^apiserver_current_inflight_requests\S* (?![01]$).*$", re.MULTILINE)  # one asks for these metrics
 CLOSE_WAIT = "08"  # the client has closed the connection, the master has not
@@ -81,7 +82,7 @@ class Leaving(unittest.TestCase):
         seed = int(os.environ.get("SEED", random.randrange(1 << 30)))
         print(f"[seed {seed}] ", end="", flush=True)
         end = time.monotonic() + SECONDS
-        leavers, ordinary = Leavers(self.cluster, seed), Ordinary(self.cluster)
+        leavers, ordinary = Leavers(self.cluster, seed, CLIENTS), Ordinary(self.cluster)
         try:
             while time.monotonic() < end or len(leavers.counts) < len(leavers.routes):
                 time.sleep(min(2, SECONDS / 5))
