@@ -48,15 +48,10 @@ struct definition_version {
     const struct jsonpath *const *cells; /* one for each of kind.columns; NULL: an empty cell */
 };
 
-/* Which version of which CRD a shared definition comes from. */
-struct definition_key {
-    const struct doc *body; /* NULL: it is not shared */
-    uint64_t revision;
-};
-
 struct definition {
     atomic_uint refs;
-    struct definition_key key;
+    bool shared;
+    struct digest key; /* of a shared one: the digest of the CRD object */
     const struct kind *identity;
     struct doc *body;     /* of the CRD; the schemas are slices of it */
     struct arena *memory; /* holds everything that the versions point to */
@@ -71,8 +66,8 @@ struct definition {
 
 /* E_INVALID: validation would have refused this CRD. */
 int definition_compile(const struct object *crd, struct definition **out, struct error *err);
-/* The same, but whoever asks for the same version of a CRD gets the same definition: threads share its
- * schemas and rules. */
+/* The same, but whoever asks for the same version of a CRD gets the same definition: threads and
+ * replays of earlier states share its schemas and rules. */
 int definition_share(const struct object *crd, struct definition **out, struct error *err);
 struct definition *definition_ref(struct definition *d);
 void definition_unref(struct definition *d); /* NULL is fine */

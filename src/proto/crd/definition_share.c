@@ -6,8 +6,7 @@
 #include <pthread.h>
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-/* By their keys. A definition refers to its body, so that no other document gets that address. */
-static struct map in_use;
+static struct map in_use; /* by their keys */
 
 /* False: its last user has just left. */
 static bool take(struct definition *d)
@@ -20,15 +19,19 @@ static bool take(struct definition *d)
 
 int definition_share(const struct object *crd, struct definition **out, struct error *err)
 {
-    const struct definition_key key = {crd->body, crd->revision};
+    if (!crd->sealed) return definition_compile(crd, out, err);
+    const struct digest key = crd->digest;
     int rc = 0;
     pthread_mutex_lock(&lock);
     struct definition *d = map_get(&in_use, &key, sizeof key);
     if (!d || !take(d)) {
         if (d) map_del(&in_use, &key, sizeof key);
         rc = definition_compile(crd, &d, err);
-        if (!rc) d->key = key;
-        if (!rc) map_put(&in_use, &d->key, sizeof key, d);
+        if (!rc) {
+            d->shared = true;
+            d->key = key;
+            map_put(&in_use, &d->key, sizeof key, d);
+        }
     }
     pthread_mutex_unlock(&lock);
     if (!rc) *out = d;

@@ -344,6 +344,25 @@ static void who_asks_for_the_same_version_gets_the_same_definition(void **state)
     object_unref(next);
 }
 
+/* A replay reads the same CRD from the log again, into documents of its own. */
+static void an_earlier_state_shares_the_definitions_that_have_not_changed(void **state)
+{
+    (void)state;
+    struct object *crds[] = {crd_of(VERSION("v1", ""), "Namespaced", true),
+                             crd_of(VERSION("v1", ""), "Namespaced", true),
+                             crd_of(VERSION("v1", ""), "Namespaced", false),
+                             crd_of(VERSION("v2", ""), "Namespaced", true)};
+    struct definition *shared[4];
+    for (int i = 0; i < 4; i++) assert_int_equal(definition_share(crds[i], &shared[i], NULL), 0);
+    assert_ptr_equal(shared[0], shared[1]);
+    assert_ptr_not_equal(shared[0], shared[2]);
+    assert_ptr_not_equal(shared[0], shared[3]);
+    for (int i = 0; i < 4; i++) {
+        object_unref(crds[i]);
+        definition_unref(shared[i]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -360,6 +379,7 @@ int main(void)
         cmocka_unit_test(cells_follow_their_json_paths),
         cmocka_unit_test(json_paths_select_values),
         cmocka_unit_test(who_asks_for_the_same_version_gets_the_same_definition),
+        cmocka_unit_test(an_earlier_state_shares_the_definitions_that_have_not_changed),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }
