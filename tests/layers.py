@@ -161,6 +161,9 @@ FOLDERS = {
         "cluster",
         "bench",
         "past/text",
+        "past/ask",
+        "past/drift",
+        "past/restore",
         "past",
         "status",
         "ui",
@@ -171,6 +174,7 @@ FOLDERS = {
     "node": [
         ".",
         "host",
+        "host/pod_network",
         "api",
         "pod",
         "link",

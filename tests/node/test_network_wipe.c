@@ -1,5 +1,5 @@
 /* Which iptables rules go when a node's pods are removed: theirs, and nobody else's. */
-#include "node/host/network_wipe.h"
+#include "node/host/pod_network/network_wipe.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

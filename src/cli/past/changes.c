@@ -1,6 +1,6 @@
 /* logship past changes and logship past audit: what was changed, field by field. */
 #include "base/mem.h"
-#include "cli/past/past_list.h"
+#include "cli/past/ask/past_list.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/pager.h"
 #include "cli/past/text/who.h"

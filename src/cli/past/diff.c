@@ -1,5 +1,5 @@
 /* logship past diff: what differs between two times, and who changed it. */
-#include "cli/past/past_list.h"
+#include "cli/past/ask/past_list.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/pager.h"
 #include "cli/past/text/who.h"

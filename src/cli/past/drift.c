@@ -1,7 +1,7 @@
 /* logship past drift: the live objects against their manifests. */
 #include "base/mem.h"
 #include "cli/manifests/manifests.h"
-#include "cli/past/catalog.h"
+#include "cli/past/ask/catalog.h"
 #include "cli/past/drift/compare.h"
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"

@@ -1,7 +1,7 @@
 /* logship past outages: when a Service had no endpoints, what happened, and what people had changed before. */
 #include "base/mem.h"
-#include "cli/past/catalog.h"
-#include "cli/past/past_list.h"
+#include "cli/past/ask/catalog.h"
+#include "cli/past/ask/past_list.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/pager.h"

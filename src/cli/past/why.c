@@ -1,5 +1,5 @@
 /* logship past why: the chain of causes in sentences. */
-#include "cli/past/past_list.h"
+#include "cli/past/ask/past_list.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/pager.h"

@@ -3,7 +3,7 @@
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
-#include "node/host/pod_loopback.h"
+#include "node/host/pod_network/pod_loopback.h"
 #include "node/network/host_ports.h"
 
 void agent_network_pod(struct agent *a, const char *text)

@@ -8,7 +8,7 @@
 #define LOGSHIP_NODE_CRI_CONTAINERD_H
 
 #include "base/error.h"
-#include "node/host/pod_device.h"
+#include "node/host/pod_network/pod_device.h"
 
 /* The addresses of the node's pods, in the default network. */
 struct pod_network {

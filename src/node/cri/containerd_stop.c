@@ -7,7 +7,7 @@
 #include "node/cri/containerd_internal.h"
 #include "node/host/cgroup.h"
 #include "node/host/exec.h"
-#include "node/host/network_wipe.h"
+#include "node/host/pod_network/network_wipe.h"
 #include "node/host/paths.h"
 
 #include <dirent.h>

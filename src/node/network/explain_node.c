@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "node/host/exec.h"
-#include "node/host/pod_device.h"
+#include "node/host/pod_network/pod_device.h"
 #include "node/network/packet_check/dropping_program.h"
 #include "node/network/services/services.h"
 #include "node/network/view/own_file.h"

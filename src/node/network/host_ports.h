@@ -9,7 +9,7 @@
 #include "proto/scalar/address.h"
 
 struct host_ports_pod {
-    const char *device;            /* of the node (host/pod_device.h) */
+    const char *device;            /* of the node (host/pod_network/pod_device.h) */
     const struct ip_range *ranges; /* of its pods */
     unsigned range_count;
     struct mp spec;

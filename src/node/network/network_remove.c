@@ -1,9 +1,9 @@
 #include "node/network/network.h"
 
 #include "base/mem.h"
-#include "node/host/pod_device.h"
-#include "node/host/pod_device_owner.h"
-#include "node/host/pod_loopback.h"
+#include "node/host/pod_network/pod_device.h"
+#include "node/host/pod_network/pod_device_owner.h"
+#include "node/host/pod_network/pod_loopback.h"
 #include "node/network/host_ports.h"
 #include "node/network/ingress/ingress.h"
 #include "node/network/policies/policies.h"

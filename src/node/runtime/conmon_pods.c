@@ -4,7 +4,7 @@
 #include "base/trace.h"
 #include "node/host/exec.h"
 #include "node/host/mounts.h"
-#include "node/host/network_wipe.h"
+#include "node/host/pod_network/network_wipe.h"
 #include "node/host/paths.h"
 
 #include <dirent.h>

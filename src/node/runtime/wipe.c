@@ -3,7 +3,7 @@
 #include "node/cri/containerd.h"
 #include "node/host/exec.h"
 #include "node/host/mounts.h"
-#include "node/host/network_wipe.h"
+#include "node/host/pod_network/network_wipe.h"
 #include "node/host/paths.h"
 #include "node/network/network.h"
 #include "node/node.h"

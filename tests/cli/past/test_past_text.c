@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "cli/past/past.h"
+#include "cli/past/ask/past_cli.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/values.h"

@@ -2,8 +2,8 @@
 #include "node/network/namespaces.h"
 
 #include "node/host/interface.h"
-#include "node/host/pod_device.h"
-#include "node/host/pod_device_owner.h"
+#include "node/host/pod_network/pod_device.h"
+#include "node/host/pod_network/pod_device_owner.h"
 
 #include <stdlib.h>
 #include <sys/file.h>

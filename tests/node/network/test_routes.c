@@ -1,7 +1,7 @@
 /* Routes to other nodes' pods: which are wanted, and the changes that lead there. */
 #include "node/network/view_helper.h"
 
-#include "node/host/pod_device.h"
+#include "node/host/pod_network/pod_device.h"
 #include "node/network/routes/peers.h"
 #include "node/network/routes/tunnel.h"
 

@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_CLI_PAST_RESTORE_BODY_H
 #define LOGSHIP_CLI_PAST_RESTORE_BODY_H
 
-#include "cli/past/catalog.h"
+#include "cli/past/ask/catalog.h"
 
 /* Of the live objects with these uids, and of restored ones: what an owner's old uid is now. NULL:
  * there is no such object any more. */

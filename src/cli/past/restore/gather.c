@@ -1,7 +1,7 @@
 #include "cli/past/restore/gather.h"
 
 #include "base/mem.h"
-#include "cli/past/past_list.h"
+#include "cli/past/ask/past_list.h"
 #include "cli/past/restore/listing.h"
 #include "cli/past/restore/moment.h"
 #include "cli/past/text/local_time.h"

@@ -3,7 +3,7 @@
 #define LOGSHIP_CLI_PAST_RESTORE_GATHER_H
 
 #include "base/map.h"
-#include "cli/past/past.h"
+#include "cli/past/ask/past_cli.h"
 #include "cli/past/restore/plan.h"
 
 struct restore_from {

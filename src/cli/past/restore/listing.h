@@ -3,8 +3,8 @@
 #define LOGSHIP_CLI_PAST_RESTORE_LISTING_H
 
 #include "base/map.h"
-#include "cli/past/catalog.h"
-#include "cli/past/past.h"
+#include "cli/past/ask/catalog.h"
+#include "cli/past/ask/past_cli.h"
 
 struct listing {
     struct map by_name;

@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_CLI_PAST_RESTORE_PLAN_H
 #define LOGSHIP_CLI_PAST_RESTORE_PLAN_H
 
-#include "cli/past/catalog.h"
+#include "cli/past/ask/catalog.h"
 
 enum restore_action {
     RESTORE_CREATE,

@@ -1,7 +1,7 @@
 #include "node/network/routes/peers.h"
 
 #include "base/mem.h"
-#include "node/host/pod_device.h"
+#include "node/host/pod_network/pod_device.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "node/host/exec.h"
-#include "node/host/pod_device.h"
+#include "node/host/pod_network/pod_device.h"
 #include "node/network/routes/peers.h"
 #include "node/network/routes/tunnel.h"
 

@@ -1,6 +1,6 @@
 /* Keeps the kernel's routes to the pods of other nodes as peers.h computes them.
  *
- * They carry a protocol number and a metric of the node's own (node/host/pod_device.h), so an agent
+ * They carry a protocol number and a metric of the node's own (node/host/pod_network/pod_device.h), so an agent
  * finds what an earlier one left. What others remove, such as an interface that goes down, is put
  * back within seconds. */
 #ifndef LOGSHIP_NODE_NETWORK_ROUTES_ROUTES_H

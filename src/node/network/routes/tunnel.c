@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "node/host/exec.h"
 #include "node/host/interface.h"
-#include "node/host/pod_device.h"
+#include "node/host/pod_network/pod_device.h"
 
 #include <ifaddrs.h>
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-#include "cli/past/catalog.h"
+#include "cli/past/ask/catalog.h"
 
 #include "base/mem.h"
 #include "cli/access/session.h"

@@ -1,4 +1,4 @@
-#include "node/host/pod_device_owner.h"
+#include "node/host/pod_network/pod_device_owner.h"
 
 #include "base/digest.h"
 #include "base/files.h"

@@ -1,5 +1,5 @@
 /* Lists that come in several answers. */
-#include "cli/past/past_list.h"
+#include "cli/past/ask/past_list.h"
 
 #include <stdio.h>
 

@@ -1,11 +1,11 @@
-#include "node/host/pod_device.h"
+#include "node/host/pod_network/pod_device.h"
 
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "node/host/exec.h"
 #include "node/host/paths.h"
-#include "node/host/pod_device_owner.h"
+#include "node/host/pod_network/pod_device_owner.h"
 #include "node/host/setting.h"
 
 #include <net/if.h>

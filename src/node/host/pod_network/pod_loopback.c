@@ -1,4 +1,4 @@
-#include "node/host/pod_loopback.h"
+#include "node/host/pod_network/pod_loopback.h"
 
 #include "base/mem.h"
 #include "base/trace.h"

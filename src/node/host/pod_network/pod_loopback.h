@@ -5,8 +5,8 @@
  * It is allowed for the links of pods alone, and after a guard is in force: what a pod itself sends to
  * a loopback address is dropped before any rule translates it. So pods reach what a Service leads
  * to, and nothing else on loopback. */
-#ifndef LOGSHIP_NODE_HOST_POD_LOOPBACK_H
-#define LOGSHIP_NODE_HOST_POD_LOOPBACK_H
+#ifndef LOGSHIP_NODE_HOST_POD_NETWORK_POD_LOOPBACK_H
+#define LOGSHIP_NODE_HOST_POD_NETWORK_POD_LOOPBACK_H
 
 #include "base/error.h"
 #include "proto/scalar/address.h"

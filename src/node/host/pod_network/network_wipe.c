@@ -1,9 +1,9 @@
-#include "node/host/network_wipe.h"
+#include "node/host/pod_network/network_wipe.h"
 
 #include "base/mem.h"
 #include "base/trace.h"
 #include "node/host/exec.h"
-#include "node/host/pod_device.h"
+#include "node/host/pod_network/pod_device.h"
 
 #include <dirent.h>
 #include <time.h>

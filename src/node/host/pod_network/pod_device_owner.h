@@ -2,8 +2,8 @@
  * of different clusters may have been given the same pod range, and each would remove the other's
  * rules. A device whose node's directory is gone may be taken.
  * These functions block. */
-#ifndef LOGSHIP_NODE_HOST_POD_DEVICE_OWNER_H
-#define LOGSHIP_NODE_HOST_POD_DEVICE_OWNER_H
+#ifndef LOGSHIP_NODE_HOST_POD_NETWORK_POD_DEVICE_OWNER_H
+#define LOGSHIP_NODE_HOST_POD_NETWORK_POD_DEVICE_OWNER_H
 
 #include "proto/scalar/address.h"
 

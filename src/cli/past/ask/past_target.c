@@ -1,6 +1,6 @@
 /* How users name objects. Pure. */
 #include "base/mem.h"
-#include "cli/past/past.h"
+#include "cli/past/ask/past_cli.h"
 
 int past_target_parse(char *const *words, int count, struct past_target *out, struct error *err)
 {

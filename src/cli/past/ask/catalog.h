@@ -1,7 +1,7 @@
 /* The types of objects that a cluster serves, from its discovery documents: how users call them, and
  * the paths of their objects. Definitions of custom types come and go, so the past has its own. */
-#ifndef LOGSHIP_CLI_PAST_CATALOG_H
-#define LOGSHIP_CLI_PAST_CATALOG_H
+#ifndef LOGSHIP_CLI_PAST_ASK_CATALOG_H
+#define LOGSHIP_CLI_PAST_ASK_CATALOG_H
 
 #include "base/arena.h"
 #include "base/buf.h"

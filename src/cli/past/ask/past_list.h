@@ -1,8 +1,8 @@
 /* Lists that come in several answers. */
-#ifndef LOGSHIP_CLI_PAST_PAST_LIST_H
-#define LOGSHIP_CLI_PAST_PAST_LIST_H
+#ifndef LOGSHIP_CLI_PAST_ASK_PAST_LIST_H
+#define LOGSHIP_CLI_PAST_ASK_PAST_LIST_H
 
-#include "cli/past/past.h"
+#include "cli/past/ask/past_cli.h"
 
 /* Asks for the list at `target` (with a query or without) until it has `limit` items (0: all), and
  * appends it to out as one document. Its "continue" says that there are more. */

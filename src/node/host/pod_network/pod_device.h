@@ -3,8 +3,8 @@
  * refuse connections to them before any rule could translate them.
  *
  * Name and metric are made from the range, so that several nodes fit on one machine. Needs root. */
-#ifndef LOGSHIP_NODE_HOST_POD_DEVICE_H
-#define LOGSHIP_NODE_HOST_POD_DEVICE_H
+#ifndef LOGSHIP_NODE_HOST_POD_NETWORK_POD_DEVICE_H
+#define LOGSHIP_NODE_HOST_POD_NETWORK_POD_DEVICE_H
 
 #include "base/error.h"
 #include "proto/scalar/address.h"

@@ -1,7 +1,7 @@
 /* What all verbs share: the cluster, requests and documents. */
 #include "base/mem.h"
-#include "cli/past/catalog.h"
-#include "cli/past/past.h"
+#include "cli/past/ask/catalog.h"
+#include "cli/past/ask/past_cli.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/pager.h"
 #include "master/history/event_line.h"
