@@ -123,7 +123,7 @@ static void dispatch_refuse_not_serving(struct request *r, struct fetch *f)
 }
 
 /* True: this master shows no objects now, and the client gets the reason. */
-static bool dispatch_withholds(struct request *r)
+static bool dispatch_refuses_objects(struct request *r)
 {
     if (!atomic_load(&r->api->options.gate->not_serving)) return false;
     fetch_start(r, NULL, (struct str){0}, (struct str){0}, FRESH_ANY, dispatch_refuse_not_serving);
@@ -147,7 +147,7 @@ static void dispatch_resource(struct request *r)
     bool reads = str_is(method, "GET") || str_is(method, "HEAD");
     uint32_t verb = dispatch_verb(r);
     handler *handle = route->connect.n ? serve_connect : dispatch_find(route, verb);
-    if (dispatch_withholds(r)) return;
+    if (dispatch_refuses_objects(r)) return;
     if (verb && authorize_is_early(r, verb) && dispatch_refresh(r)) return;
     if ((verb || route->connect.n) && !authorize_route(r, verb)) return;
     if (reads && !dispatch_allows_past(r)) return;
@@ -230,7 +230,7 @@ void dispatch_serve(struct request *r)
         dispatch_discovery(r);
     else if (!(plain && plain->checks_rights) && !authorize_path(r))
         return;
-    else if (plain && plain->shows_objects && dispatch_withholds(r))
+    else if (plain && plain->shows_objects && dispatch_refuses_objects(r))
         return;
     else if (plain && plain->serve)
         plain->serve(r);
@@ -282,7 +282,7 @@ static void dispatch_authenticated(struct request *r, const struct account_user 
         dispatch_to_master(r);
     else if (!r->plain || r->plain->serve != past_enter)
         queue_request(r);
-    else if (!dispatch_withholds(r))
+    else if (!dispatch_refuses_objects(r))
         past_enter(r);
 }
 

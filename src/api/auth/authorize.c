@@ -16,7 +16,7 @@ void request_user_init(struct request_user *u, struct request *r)
 {
     *u = (struct request_user){.user.name = istr_str(r->user)};
     user_put_groups(r, &u->groups);
-    u->user.groups = mp_read(u->groups.data, u->groups.len);
+    u->user.groups = mp_read_buf(&u->groups);
 }
 
 void request_user_free(struct request_user *u)
@@ -53,16 +53,16 @@ struct rbac_access access_to_old_secrets(struct str ns, struct str name)
 /* 'User "x" cannot list resource "pods" in API group "" in the namespace "default"' */
 static void put_refusal(const struct rbac_access *a, struct str user, struct buf *out)
 {
-    buf_printf(out, "User \"%.*s\" cannot %.*s ", (int)user.n, user.p, (int)a->verb.n, a->verb.p);
+    buf_printf(out, "User \"%.*s\" cannot %.*s ", STR_ARGS(user), STR_ARGS(a->verb));
     if (a->path.p) {
-        buf_printf(out, "path \"%.*s\"", (int)a->path.n, a->path.p);
+        buf_printf(out, "path \"%.*s\"", STR_ARGS(a->path));
         return;
     }
-    buf_printf(out, "resource \"%.*s%s%.*s\" in API group \"%.*s\" ", (int)a->resource.n,
-               a->resource.p, a->subresource.n ? "/" : "", (int)a->subresource.n,
-               a->subresource.n ? a->subresource.p : "", (int)a->group.n, a->group.p);
+    buf_printf(out, "resource \"%.*s%s%.*s\" in API group \"%.*s\" ", STR_ARGS(a->resource),
+               a->subresource.n ? "/" : "", (int)a->subresource.n,
+               a->subresource.n ? a->subresource.p : "", STR_ARGS(a->group));
     if (a->ns.n)
-        buf_printf(out, "in the namespace \"%.*s\"", (int)a->ns.n, a->ns.p);
+        buf_printf(out, "in the namespace \"%.*s\"", STR_ARGS(a->ns));
     else
         buf_puts(out, "at the cluster scope");
 }
@@ -75,7 +75,7 @@ static void refuse(struct request *r, const struct rbac_access *a, const char *w
     buf_append(&kind, a->resource.p, a->resource.n);
     buf_printf(&message, "%s%s%s", kind.len ? kind.data : "", group.len ? "." : "",
                group.len ? group.data : "");
-    if (a->name.n) buf_printf(&message, " \"%.*s\"", (int)a->name.n, a->name.p);
+    if (a->name.n) buf_printf(&message, " \"%.*s\"", STR_ARGS(a->name));
     buf_printf(&message, "%sforbidden: %s", message.len ? " is " : "", why);
     reply_status(r, &(struct status){.code = 403,
                                      .message = message.data,

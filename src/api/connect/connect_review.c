@@ -7,7 +7,7 @@
 #include "api/write/write.h"
 #include "base/mem.h"
 
-struct connection {
+struct reviewed_connect {
     void (*serve)(struct request *r);
 };
 
@@ -80,7 +80,7 @@ static struct doc *connection_doc(struct request *r)
 
 static void review_answered(struct request *r, const struct result *result)
 {
-    void (*serve)(struct request *) = ((struct connection *)r->state)->serve;
+    void (*serve)(struct request *) = ((struct reviewed_connect *)r->state)->serve;
     request_clear_state(r);
     if (result->http >= 400)
         reply_refusal(r, r->route.name, result);
@@ -96,7 +96,7 @@ void connect_review(struct request *r, void (*serve)(struct request *r))
         serve(r);
         return;
     }
-    struct connection *state = mem_new(struct connection);
+    struct reviewed_connect *state = mem_new(struct reviewed_connect);
     state->serve = serve;
     r->state = state;
     r->state_free = free;

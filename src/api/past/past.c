@@ -117,13 +117,12 @@ bool past_record(struct request *r, void (*again)(struct request *r))
     }
     buf_puts(&what, route->kind->resource);
     if (route->name.n && route->ns.n)
-        buf_printf(&what, " %.*s/%.*s", (int)route->ns.n, route->ns.p, (int)route->name.n,
-                   route->name.p);
+        buf_printf(&what, " %.*s/%.*s", STR_ARGS(route->ns), STR_ARGS(route->name));
     else if (route->name.n || route->ns.n)
         buf_printf(&what, "%s %.*s", route->ns.n ? " in" : "", (int)(route->ns.n + route->name.n),
                    route->ns.n ? route->ns.p : route->name.p);
     snprintf(at, sizeof at, "revision %llu", (unsigned long long)r->api->revision);
-    audit_past(r, (struct str){what.data, what.len}, str_of(at));
+    audit_past(r, buf_str(&what), str_of(at));
     return true;
 }
 

@@ -26,7 +26,7 @@ static unsigned put_once(const struct gate_member *const *masters, unsigned coun
     buf_puts(lines, masters[at]->name);
     for (unsigned i = at + 1; i < count; i++)
         if (master_says(masters[i], text)) buf_printf(lines, ", %s", masters[i]->name);
-    buf_printf(lines, ": %.*s\n", (int)text.n, text.p);
+    buf_printf(lines, ": %.*s\n", STR_ARGS(text));
     return 1;
 }
 

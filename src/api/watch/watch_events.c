@@ -35,7 +35,7 @@ static void line_end(const struct watch *w, struct buf *line)
     if (!w->encoder.form.protobuf) return;
     int rc = json_parse(line->data, line->len, &doc, NULL);
     buf_clear(line);
-    if (!rc) protobuf_encode_event(mp_read(doc.data, doc.len), line);
+    if (!rc) protobuf_encode_event(mp_read_buf(&doc), line);
 }
 
 static size_t line_write(struct watch *w, const struct buf *line)

@@ -92,7 +92,7 @@ static struct doc *evict_status(struct request *r, const struct object *budget)
     mp_put_z(&when, now);
     edit_put(&named, status_path(budget->status, "disruptedPods"), name, buf_str(&when));
     edit_put(&all, doc_root(status_doc(budget->status)), "disruptedPods", buf_str(&named));
-    edit_put(&whole, mp_read(all.data, all.len), "disruptionsAllowed", buf_str(&left));
+    edit_put(&whole, mp_read_buf(&all), "disruptionsAllowed", buf_str(&left));
     return doc_from_buf(&whole);
 }
 
@@ -123,12 +123,12 @@ static void evict_refuse(struct request *r, const struct object *budget)
     struct str name = object_name(budget);
     if (evict_is_stale(budget))
         snprintf(message, sizeof message,
-                 "The disruption budget %.*s is still being processed by the server.", (int)name.n,
-                 name.p);
+                 "The disruption budget %.*s is still being processed by the server.",
+                 STR_ARGS(name));
     else
         snprintf(message, sizeof message,
                  "The disruption budget %.*s needs %lld healthy pods and has %lld currently",
-                 (int)name.n, name.p,
+                 STR_ARGS(name),
                  (long long)mp_i64(status_path(budget->status, "desiredHealthy"), 0),
                  (long long)mp_i64(status_path(budget->status, "currentHealthy"), 0));
     struct cause cause = {"DisruptionBudget", "", message};
@@ -222,7 +222,7 @@ void serve_evict(struct request *r)
     r->state = e;
     r->state_free = eviction_free;
     if (!body_read(r, type_by_name("policy.v1.Eviction"), false, &body)) return;
-    struct mp doc = mp_read(body.data, body.len);
+    struct mp doc = mp_read_buf(&body);
     struct str kind = mp_str(mp_get(doc, "kind"));
     if (kind.n && !str_is(kind, "Eviction"))
         reply_error(r, 400, NULL, "the object provided is no Eviction");

@@ -76,11 +76,11 @@ static int offenders_compare(const void *a, const void *b)
 static void offenders_warn(struct request *r, const struct offenders *o)
 {
     buf_auto struct buf text = BUF_INIT;
-    buf_printf(&text, "%.*s", (int)o->first.n, o->first.p);
+    buf_printf(&text, "%.*s", STR_ARGS(o->first));
     if (o->count > 1)
         buf_printf(&text, " (and %u other pod%s)", o->count - 1, o->count > 2 ? "s" : "");
     buf_printf(&text, ": %s", o->why);
-    reply_warn(r, (struct str){text.data, text.len});
+    reply_warn(r, buf_str(&text));
 }
 
 /* Takes them apart. */
@@ -97,10 +97,10 @@ static void offenders_report(struct request *r, const struct pod_standard *enfor
         buf_printf(&text,
                    "existing pods in namespace \"%.*s\" violate the new PodSecurity enforce level "
                    "\"",
-                   (int)r->route.name.n, r->route.name.p);
+                   STR_ARGS(r->route.name));
         pod_standard_put(enforced, &text);
         buf_putc(&text, '"');
-        reply_warn(r, (struct str){text.data, text.len});
+        reply_warn(r, buf_str(&text));
     }
     for (size_t i = 0; i < n; i++) {
         offenders_warn(r, sorted[i]);
@@ -125,15 +125,14 @@ void pod_security_warn_existing(struct request *r, const struct pod_standard *en
                                 &why);
         }
         last = pods[i]->body;
-        if (why.len)
-            offenders_add(&offenders, (struct str){why.data, why.len}, object_name(pods[i]));
+        if (why.len) offenders_add(&offenders, buf_str(&why), object_name(pods[i]));
     }
     if (checked < count) {
         buf_printf(&text,
                    "new PodSecurity enforce level only checked against the first %zu of %zu "
                    "existing pods",
                    checked, count);
-        reply_warn(r, (struct str){text.data, text.len});
+        reply_warn(r, buf_str(&text));
     }
     offenders_report(r, enforced, &offenders);
 }

@@ -30,7 +30,7 @@ static void write_find_custom_errors(struct request *r, struct mp doc, struct mp
         const struct cause *w = &warnings.items[i];
         buf_auto struct buf text = BUF_INIT;
         buf_printf(&text, "%s%s%s", w->field, w->field[0] ? ": " : "", w->message);
-        reply_warn(r, (struct str){text.data, text.len});
+        reply_warn(r, buf_str(&text));
     }
     causes_free(&warnings);
 }
@@ -60,7 +60,7 @@ static void write_warn_template(struct request *r, struct mp doc)
         buf_auto struct buf text = BUF_INIT;
         buf_printf(&text, "its pods will be refused: %s: %s", causes.items[i].field,
                    causes.items[i].message);
-        reply_warn(r, (struct str){text.data, text.len});
+        reply_warn(r, buf_str(&text));
     }
     causes_free(&causes);
 }

@@ -45,7 +45,7 @@ int kubeconfig_add(struct kubeconfig *k, struct str text, const char *path, stru
     yaml_documents_next(&text, &first); /* kubectl, too, reads only the first document */
     int rc = yaml_parse(first.p ? first.p : "", first.n, &packed, err);
     if (rc) return error_wrap(err, rc, "%s", path);
-    enum mp_type type = mp_read(packed.data, packed.len).type;
+    enum mp_type type = mp_read_buf(&packed).type;
     if (type != MP_MAP && type != MP_NIL)
         return error_set(err, E_INVALID, "%s is no kubeconfig", path);
     mem_grow(k->files, k->count, k->cap, 4);
@@ -64,12 +64,12 @@ static const char *text_of(struct kubeconfig *k, struct mp v)
     if (v.type == MP_STR) return v.s.n ? arena_text(k->texts, v.s) : NULL;
     if (v.type == MP_END || v.type == MP_NIL || v.type == MP_MAP || v.type == MP_ARRAY) return NULL;
     json_write(v, &text);
-    return arena_text(k->texts, (struct str){text.data, text.len});
+    return arena_text(k->texts, buf_str(&text));
 }
 
 static struct mp file_root(const struct kube_file *f)
 {
-    return mp_read(f->packed.data, f->packed.len);
+    return mp_read_buf(&f->packed);
 }
 
 /* The entry `name` of a list such as "clusters", and the file that has it. */
@@ -115,9 +115,9 @@ static int read_data(struct kubeconfig *k, struct mp user, const char *field, st
     }
     for (const char *p = data; *p; p++)
         if (!strchr(" \t\r\n", *p)) buf_putc(&dense, *p);
-    if (!base64_decode((struct str){dense.data, dense.len}, &bytes))
+    if (!base64_decode(buf_str(&dense), &bytes))
         return error_set(err, E_INVALID, "%s is not in base64", data_field);
-    out->text = (struct str){arena_text(k->texts, (struct str){bytes.data, bytes.len}), bytes.len};
+    out->text = (struct str){arena_text(k->texts, buf_str(&bytes)), bytes.len};
     return 0;
 }
 

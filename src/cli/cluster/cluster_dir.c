@@ -92,7 +92,7 @@ static void settings_line(struct cluster_settings *s, struct str name, struct st
     for (const struct setting *t = settings; t < settings + SETTINGS; t++) {
         if (!str_is(name, t->name)) continue;
         if (t->text_size)
-            snprintf((char *)s + t->offset, t->text_size, "%.*s", (int)value.n, value.p);
+            snprintf((char *)s + t->offset, t->text_size, "%.*s", STR_ARGS(value));
         else if (is_number)
             memcpy((char *)s + t->offset, &number, sizeof number);
     }

@@ -35,7 +35,7 @@ static void status_compare_builds(struct mp masters, struct cluster_status *out)
         differ |= !str_eq(first, build);
         if (at < sizeof out->builds)
             at += (size_t)snprintf(out->builds + at, sizeof out->builds - at, "%s%.*s: %.*s",
-                                   at ? ", " : "", (int)name.n, name.p, (int)build.n, build.p);
+                                   at ? ", " : "", STR_ARGS(name), STR_ARGS(build));
     }
     if (!differ) out->builds[0] = '\0';
 }
@@ -45,7 +45,7 @@ static int status_parse(const struct buf *json, struct cluster_status *out)
     buf_auto struct buf packed = BUF_INIT;
     int rc = json_parse(json->data, json->len, &packed, NULL);
     if (rc) return rc;
-    struct mp v = mp_read(packed.data, packed.len);
+    struct mp v = mp_read_buf(&packed);
     struct str leader = mp_str(mp_get(v, "leader"));
     snprintf(out->leader, sizeof out->leader, "%.*s", (int)leader.n, leader.p ? leader.p : "");
     status_compare_builds(mp_get(v, "masters"), out);

@@ -30,7 +30,7 @@ static void tell_ended(const struct cluster_dir *d, const char *name)
     buf_auto struct buf log = BUF_INIT;
     mem_auto char *path = mem_printf("%s/logs/%s.log", d->path, name);
     struct str rest = {0}, line, last = {0};
-    if (!files_read_all(path, &log, NULL)) rest = (struct str){log.data, log.len};
+    if (!files_read_all(path, &log, NULL)) rest = buf_str(&log);
     while (str_split(&rest, '\n', &line))
         if (line.n) last = line;
     printf("  %-4s has ended: %.*s\n"
@@ -135,8 +135,7 @@ static void look(struct nodes_wait *w)
     w->some_may_come = false;
     buf_clear(&w->missing);
     awaited_nodes_put_path(&w->d->settings, &path);
-    if (!cluster_nodes_list(w->d, path.data, &list))
-        see_nodes(w, mp_read(list.data, list.len), memory);
+    if (!cluster_nodes_list(w->d, path.data, &list)) see_nodes(w, mp_read_buf(&list), memory);
     for (unsigned k = 1; k <= w->d->settings.nodes; k++) {
         char name[32];
         snprintf(name, sizeof name, "n%u", k);

@@ -63,7 +63,7 @@ static int masters_ask(struct session *s, const char *method, const char *path,
 
 static struct mp masters_members(const struct session_answer *a)
 {
-    return mp_get(mp_read(a->packed.data, a->packed.len), "members");
+    return mp_get(mp_read_buf(&a->packed), "members");
 }
 
 static int masters_list(struct masters_args *w, struct error *err)
@@ -72,13 +72,13 @@ static int masters_list(struct masters_args *w, struct error *err)
     struct session_answer session_answer_auto a = {0};
     int rc = masters_open(w, &s, err);
     if (!rc) rc = masters_ask(s, "GET", "/logship/masters", &a, err);
-    struct str leader = mp_str(mp_get(mp_read(a.packed.data, a.packed.len), "leader"));
+    struct str leader = mp_str(mp_get(mp_read_buf(&a.packed), "leader"));
     if (!rc) printf("%-6s %-24s %-6s %-6s %s\n", "NAME", "ADDRESS", "VOTES", "UP", "ROLE");
     for (struct mp_iter it = mp_items(masters_members(&a)); !rc && mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name")),
                    address = mp_str(mp_get(it.value, "address"));
         bool votes = mp_bool(mp_get(it.value, "votes"), false);
-        printf("%-6.*s %-24.*s %-6s %-6s %s\n", (int)name.n, name.p, (int)address.n,
+        printf("%-6.*s %-24.*s %-6s %-6s %s\n", STR_ARGS(name), (int)address.n,
                address.p ? address.p : "", votes ? "yes" : "no",
                mp_bool(mp_get(it.value, "up"), false) ? "yes" : "no",
                str_eq(name, leader) ? "leader"
@@ -98,8 +98,7 @@ static int masters_change(struct masters_args *w, const char *query, unsigned lo
     mem_auto char *path = mem_printf("/logship/masters?%s", query);
     int rc = masters_open(w, &s, err);
     if (!rc) rc = masters_ask(s, "POST", path, &a, err);
-    if (!rc)
-        *out_id = (unsigned long long)mp_i64(mp_get(mp_read(a.packed.data, a.packed.len), "id"), 0);
+    if (!rc) *out_id = (unsigned long long)mp_i64(mp_get(mp_read_buf(&a.packed), "id"), 0);
     session_close(s);
     return rc;
 }

@@ -51,7 +51,7 @@ static bool masters_call(const struct cluster_dir *d, unsigned slot, const char 
     *out = (struct masters_answer){.http = http_fetch(address, cluster_admin_tls(d, &err), method,
                                                       target, NULL, NULL, 0, CALL_MS, &body, &err)};
     if (out->http < 0 || json_parse(body.data, body.len, &packed, NULL)) return false;
-    struct mp v = mp_read(packed.data, packed.len);
+    struct mp v = mp_read_buf(&packed);
     struct str message = mp_str(mp_get(v, "message"));
     snprintf(out->message, sizeof out->message, "%.*s", (int)message.n, message.p ? message.p : "");
     out->id = (unsigned long long)mp_i64(mp_get(v, "id"), 0);

@@ -43,10 +43,10 @@ static void status_print(const struct status_args *a, const struct status_answer
     const struct buf *json = &answer->document.text, *packed = &answer->document.packed;
     buf_auto struct buf out = BUF_INIT;
     if (a->output) {
-        json_indent(&(struct json_indent){0}, (struct str){json->data, json->len}, &out);
+        json_indent(&(struct json_indent){0}, buf_str(json), &out);
     } else {
         struct time_zone *zone = local_zone();
-        status_put_screen(mp_read(packed->data, packed->len), zone, output_has_colours(), &out);
+        status_put_screen(mp_read_buf(packed), zone, output_has_colours(), &out);
         time_zone_free(zone);
     }
     fwrite(out.data, 1, out.len, stdout);
@@ -79,7 +79,7 @@ static int cmd_status(int argc, char **argv)
                 answer.failed.text, answer.server);
     status_print(&a, &answer);
     const struct buf *packed = &answer.document.packed;
-    bool good = !answer.failed.code && status_is_good(mp_read(packed->data, packed->len));
+    bool good = !answer.failed.code && status_is_good(mp_read_buf(packed));
     status_answer_free(&answer);
     return good ? 0 : 1;
 }

@@ -74,8 +74,7 @@ static void put_forecast(struct grid *g, struct mp master)
     buf_auto struct buf text = BUF_INIT;
     if (full_s) time_put_age(full_s, &text);
     if (!full_s) buf_puts(&text, "<none>");
-    grid_cell(g, full_s && full_s < SOON_S ? GRID_RED : GRID_PLAIN,
-              (struct str){text.data, text.len});
+    grid_cell(g, full_s && full_s < SOON_S ? GRID_RED : GRID_PLAIN, buf_str(&text));
 }
 
 /* How long its certificate and that of its authority are good for. */
@@ -95,7 +94,7 @@ static void put_certificate(struct grid *g, struct mp status, struct mp master)
         buf_puts(&text, "expired");
     else
         time_put_age(left_s, &text);
-    grid_cell(g, now && left_s < SOON_S ? GRID_RED : GRID_PLAIN, (struct str){text.data, text.len});
+    grid_cell(g, now && left_s < SOON_S ? GRID_RED : GRID_PLAIN, buf_str(&text));
 }
 
 static void put_master(struct grid *g, struct mp status, struct mp master)
@@ -144,7 +143,7 @@ static void put_concerns(struct mp status, const struct time_zone *zone, bool co
         buf_auto struct buf text = BUF_INIT;
         put_local_sentence(zone, mp_str(it.value), &text);
         buf_puts(out, "- ");
-        put_printable((struct str){text.data, text.len}, out);
+        put_printable(buf_str(&text), out);
         buf_putc(out, '\n');
     }
 }

@@ -17,7 +17,7 @@ static void member_exchange_send(struct core *core, uint64_t to)
     own->disk_bytes = disk.disk_bytes;
     buf_auto struct buf message = BUF_INIT;
     facts_write(own, &message);
-    quorum_send(core->quorum, to, (struct str){message.data, message.len});
+    quorum_send(core->quorum, to, buf_str(&message));
 }
 
 /* Masters may have been added or removed. */

@@ -176,7 +176,7 @@ static bool read_fields(struct request *r, struct erasing *e)
             reply_error(r, 400, NULL,
                         "'%.*s' cannot be erased: name a field like data.password or spec.email, "
                         "in lists without an index, or leave out field to erase whole versions",
-                        (int)name.n, name.p);
+                        STR_ARGS(name));
             return false;
         }
         mp_put_str(&e->fields, plain);
@@ -186,7 +186,7 @@ static bool read_fields(struct request *r, struct erasing *e)
         reply_error(r, 400, NULL, "at most %d fields can be erased at once", FIELDS_MAX);
         return false;
     }
-    if (count) e->plan.fields = mp_read(e->fields.data, e->fields.len);
+    if (count) e->plan.fields = mp_read_buf(&e->fields);
     return true;
 }
 

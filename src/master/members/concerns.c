@@ -44,8 +44,8 @@ const char *concerns_at(const struct concerns *c, unsigned k)
 {
     for (unsigned i = 0; i < 2 * CONCERN_COUNT; i++) {
         unsigned effects = c->of[i % CONCERN_COUNT].effects;
-        bool withholds = effects & CONCERN_SERVES_NOT;
-        if (effects && withholds == (i < CONCERN_COUNT) && k-- == 0)
+        bool serves_not = effects & CONCERN_SERVES_NOT;
+        if (effects && serves_not == (i < CONCERN_COUNT) && k-- == 0)
             return c->of[i % CONCERN_COUNT].text;
     }
     return NULL;

@@ -24,7 +24,7 @@ void describer_put_sentence(struct describer *t, const struct past_event *e,
                             const struct object *before, const struct object *after,
                             struct buf *text)
 {
-    const struct told_change c = {e, before, after, past_impersonator(&t->callers, &e->txn)};
+    const struct described_change c = {e, before, after, past_impersonator(&t->callers, &e->txn)};
     sentence_put(&c, text);
 }
 

@@ -27,7 +27,7 @@ static void put_user(struct str user, struct buf *out)
 }
 
 /* "admin as carol": the admin used her name. */
-static void put_actor(const struct told_change *c, struct buf *out)
+static void put_actor(const struct described_change *c, struct buf *out)
 {
     if (c->impersonator.n) {
         put_user(c->impersonator, out);
@@ -153,7 +153,7 @@ static bool put_failure(const struct object *o, struct buf *out)
     return false;
 }
 
-static void put_status(const struct told_change *c, struct buf *out)
+static void put_status(const struct described_change *c, struct buf *out)
 {
     const struct event *e = &c->event->event;
     const struct object *before = c->before, *after = c->after;
@@ -175,7 +175,7 @@ static void put_status(const struct told_change *c, struct buf *out)
     doc_unref(new);
 }
 
-static void put_created(const struct told_change *c, struct buf *out)
+static void put_created(const struct described_change *c, struct buf *out)
 {
     struct mp owner = sentence_owner(c->after);
     buf_puts(out, " was created by ");
@@ -207,7 +207,7 @@ void sentence_put_object(const struct event *e, struct buf *out)
     buf_printf(out, "%s %.*s", e->kind->custom ? e->kind->key : e->kind->kind, STR_ARGS(e->name));
 }
 
-void sentence_put(const struct told_change *c, struct buf *out)
+void sentence_put(const struct described_change *c, struct buf *out)
 {
     const struct event *e = &c->event->event;
     sentence_put_object(e, out);

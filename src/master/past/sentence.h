@@ -5,12 +5,12 @@
 #include "master/past/past_event.h"
 
 void sentence_put_object(const struct event *e, struct buf *out); /* "Deployment web" */
-struct told_change {
+struct described_change {
     const struct past_event *event;
     const struct object *before, *after; /* NULL: it did not exist */
     struct str impersonator;             /* past_impersonator */
 };
-void sentence_put(const struct told_change *c, struct buf *out);
+void sentence_put(const struct described_change *c, struct buf *out);
 /* The owner that manages the object, or MP_END. */
 struct mp sentence_owner(const struct object *o);
 /* Does this change say that a node no longer reports? */

@@ -93,7 +93,7 @@ static void poll_note_trouble(struct agent *a, const struct poll *l)
 static void poll_note_advice(struct agent *a, const struct poll *l)
 {
     struct str now = {l->advice.data, l->advice.len};
-    if (str_eq(now, (struct str){a->advice.data, a->advice.len})) return;
+    if (str_eq(now, buf_str(&a->advice))) return;
     buf_clear(&a->advice);
     buf_append(&a->advice, now.p, now.n);
     if (now.n) trace_warn("node", "the container runtime works, but says: %s", l->advice.data);

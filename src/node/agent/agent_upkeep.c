@@ -129,7 +129,7 @@ static char *container_over_limit(const struct upkeep_pod *p)
             if (!limit.given || !mp_is(mp_get(it.value, "name"), c->name)) continue;
             if (c->disk <= limit.milli / 1000) continue;
             return mem_printf("Container %s exceeded its local ephemeral storage limit \"%.*s\". ",
-                              c->name, (int)limit.like.n, limit.like.p);
+                              c->name, STR_ARGS(limit.like));
         }
     }
     return NULL;

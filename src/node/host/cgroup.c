@@ -69,7 +69,7 @@ static int pass_controllers(const char *dir, struct error *err)
     struct str rest = {text.data, text.len}, word;
     if (rest.n && rest.p[rest.n - 1] == '\n') rest.n--;
     while (rc == 0 && rest.n && str_split(&rest, ' ', &word)) {
-        mem_auto char *add = mem_printf("+%.*s", (int)word.n, word.p);
+        mem_auto char *add = mem_printf("+%.*s", STR_ARGS(word));
         int failed = path_write(pass, str_of(add), 0644, err);
         /* Others than these two can be refused without harm. */
         if (str_is(word, "cpu") || str_is(word, "memory")) rc = failed;

@@ -1,5 +1,6 @@
 /* One HTTP GET with a connection of its own, for probes: any certificate is good, and only the first
- * bytes of the body count. Blocking. */
+ * bytes of the body count. Blocking. Not net/http_client, which checks certificates, needs an event loop,
+ * and fails with other texts than those that kubelets put into Events. */
 #ifndef LOGSHIP_NODE_PROBES_PROBE_HTTP_H
 #define LOGSHIP_NODE_PROBES_PROBE_HTTP_H
 

@@ -65,7 +65,7 @@ static enum probe_result port_unknown(struct mp port, struct buf *text)
 {
     struct str name = mp_str(port);
     if (name.n)
-        buf_printf(text, "port %.*s not found", (int)name.n, name.p);
+        buf_printf(text, "port %.*s not found", STR_ARGS(name));
     else
         buf_printf(text, "invalid port number: %lld", (long long)mp_i64(port, 0));
     return PROBE_ERROR;
@@ -136,8 +136,7 @@ static bool headers_write(const struct probe_call *call, const struct probe_url 
         if (header_is(it.value, "Host") && (host || !value.n)) continue;
         host = host || header_is(it.value, "Host");
         if (value.n || !usual)
-            buf_printf(out, "%.*s: %.*s\r\n", (int)name.n, name.p, (int)value.n,
-                       value.n ? value.p : "");
+            buf_printf(out, "%.*s: %.*s\r\n", STR_ARGS(name), (int)value.n, value.n ? value.p : "");
     }
     bool v6 = strchr(url->host, ':');
     if (!host)
@@ -166,7 +165,7 @@ static enum probe_result http_judge(const struct probe_call *call,
 {
     if (!call->hook && (answer->status < 200 || answer->status >= 400))
         return bad(text, "HTTP probe failed with statuscode: %u", answer->status);
-    text_add(text, (struct str){answer->body.data, answer->body.len});
+    text_add(text, buf_str(&answer->body));
     return PROBE_GOOD;
 }
 
@@ -176,9 +175,7 @@ static bool http_follow(struct probe_url *url, const struct probe_answer *answer
     struct probe_url next;
     bool redirect = answer->status == 301 || answer->status == 302 || answer->status == 303 ||
                     answer->status == 307 || answer->status == 308;
-    if (!redirect ||
-        !probe_url_follow(url, (struct str){answer->location.data, answer->location.len}, &next))
-        return false;
+    if (!redirect || !probe_url_follow(url, buf_str(&answer->location), &next)) return false;
     bool same = !strcasecmp(next.host, url->host);
     struct probe_url old = same ? *url : next;
     if (same) *url = next;
@@ -196,7 +193,7 @@ static enum probe_result http_run(const struct probe_call *call, struct mp actio
         struct error err = {0};
         if (!headers_write(call, url, mp_get(action, "httpHeaders"), &headers))
             return bad(text, "net/http: invalid header in httpHeaders");
-        if (probe_get(url, (struct str){headers.data, headers.len}, &patience, &answer, &err) < 0)
+        if (probe_get(url, buf_str(&headers), &patience, &answer, &err) < 0)
             return http_failed(url, &err, text);
         bool again = http_follow(url, &answer);
         enum probe_result result = again ? PROBE_GOOD : http_judge(call, &answer, text);

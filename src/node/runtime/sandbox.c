@@ -78,13 +78,12 @@ static int runtime_handler(const struct runtime_pod *p, struct buf *out, struct 
     buf_puts(out, "");
     if (!name.n) return 0;
     if (!p->runtime->api) return error_set(err, E_NOTFOUND, "RuntimeClasses cannot be read");
-    mem_auto char *path =
-        mem_printf("/apis/node.k8s.io/v1/runtimeclasses/%.*s", (int)name.n, name.p);
+    mem_auto char *path = mem_printf("/apis/node.k8s.io/v1/runtimeclasses/%.*s", STR_ARGS(name));
     int status = node_api_call(p->runtime->api, "GET", path, (struct str){0}, API_MS, &answer, err);
     if (status < 0) return status;
     if (status != 200)
-        return error_set(err, E_NOTFOUND, "RuntimeClass \"%.*s\" not found", (int)name.n, name.p);
-    struct str handler = mp_str(mp_get(mp_read(answer.data, answer.len), "handler"));
+        return error_set(err, E_NOTFOUND, "RuntimeClass \"%.*s\" not found", STR_ARGS(name));
+    struct str handler = mp_str(mp_get(mp_read_buf(&answer), "handler"));
     buf_append(out, handler.p, handler.n);
     return 0;
 }
@@ -114,7 +113,7 @@ int sandbox_config(const struct runtime_pod *p, const struct pod_environment *v,
         .node = &offer,
         .attempt = attempt,
         .log_directory = v->log_dir,
-        .cgroup_parent = arena_text(arena, (struct str){cgroup.data, cgroup.len}),
+        .cgroup_parent = arena_text(arena, buf_str(&cgroup)),
     };
     int rc = sandbox_config_make(&plan, arena, out, warning, err);
     if (rc == 0) label_node(p->runtime, arena, &(*out)->labels, &(*out)->n_labels);
@@ -179,10 +178,9 @@ static int hosts_write(const struct runtime_pod *p, const struct pod_sandbox_mad
     pod_environment_open(p, &v);
     pod_environment_addresses(&v, made->ip[0] ? made->ip : p->runtime->address, made->more_ips);
     (void)path_read("/etc/hosts", &machine, NULL);
-    pod_hosts_file(&v.context, (struct str){machine.data, machine.len},
-                   p->runtime->offer.cluster_domain, &text);
+    pod_hosts_file(&v.context, buf_str(&machine), p->runtime->offer.cluster_domain, &text);
     mem_auto char *file = mem_printf("%s/hosts", v.dir);
-    int rc = path_write(file, (struct str){text.data, text.len}, 0644, err);
+    int rc = path_write(file, buf_str(&text), 0644, err);
     pod_environment_close(&v);
     return rc;
 }

@@ -19,7 +19,7 @@ struct applying {
 
 static struct mp buf_document(const struct buf *b)
 {
-    return mp_read(b->data, b->len);
+    return mp_read_buf(b);
 }
 
 /* An object without managers gets one that owns all fields from before the first apply. */
@@ -63,9 +63,8 @@ static void conflict_report(const struct manager *m, const struct fieldset *fiel
 {
     buf_auto struct buf with = BUF_INIT;
     buf_printf(&with, "conflict with \"%.*s\"", (int)m->name.n, m->name.p ? m->name.p : "");
-    if (m->subresource.n)
-        buf_printf(&with, " with subresource \"%.*s\"", (int)m->subresource.n, m->subresource.p);
-    if (!m->applies) buf_printf(&with, " using %.*s", (int)m->api_version.n, m->api_version.p);
+    if (m->subresource.n) buf_printf(&with, " with subresource \"%.*s\"", STR_ARGS(m->subresource));
+    if (!m->applies) buf_printf(&with, " using %.*s", STR_ARGS(m->api_version));
     fieldset_each(fields, conflict_add, &(struct conflict_sink){out, with.data});
 }
 

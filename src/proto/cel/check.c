@@ -33,7 +33,7 @@ const struct cel_type *checker_no_overload(struct checker *c, uint32_t at, struc
         if (has_receiver && i == 0) buf_puts(&list, ".(");
     }
     return checker_fail(c, at, "found no matching overload for '%.*s' applied to '%s%s)'",
-                        (int)name.n, name.p, has_receiver ? "" : "(", list.data ? list.data : "");
+                        STR_ARGS(name), has_receiver ? "" : "(", list.data ? list.data : "");
 }
 
 static const struct checker_local *find_local(const struct checker *c, struct str name)
@@ -88,7 +88,7 @@ static const struct cel_type *check_name(struct checker *c, struct cel_node *n)
     if (t) return t;
     n->op = CEL_OP_UNBOUND;
     return checker_fail(c, n->at, "undeclared reference to '%.*s' (in container '')",
-                        (int)n->name.n, n->name.p);
+                        STR_ARGS(n->name));
 }
 
 /* What a field of a value of this type is. */
@@ -104,7 +104,7 @@ static const struct cel_type *type_of_field(struct checker *c, struct cel_node *
     case CEL_OBJECT:
         n->field = cel_type_field(of, n->name);
         if (n->field) return n->field->type;
-        return checker_fail(c, n->at, "undefined field '%.*s'", (int)n->name.n, n->name.p);
+        return checker_fail(c, n->at, "undefined field '%.*s'", STR_ARGS(n->name));
     default:
         return checker_fail(c, n->at, "type '%s' does not support field selection",
                             cel_kind_name(of->kind));
@@ -129,7 +129,7 @@ static const struct cel_type *check_select(struct checker *c, struct cel_node *n
 {
     struct buf path buf_auto = BUF_INIT;
     if (checker_path(c, n, &path)) {
-        const struct cel_type *t = resolve_name(c, n, (struct str){path.data, path.len});
+        const struct cel_type *t = resolve_name(c, n, buf_str(&path));
         if (t) return t;
     }
     bool optional = n->optional;

@@ -11,7 +11,7 @@ static void join_namespace(struct checker *c, struct cel_node *n)
     if (!n->has_receiver || !checker_path(c, n->args[0], &path)) return;
     buf_putc(&path, '.');
     buf_append(&path, n->name.p, n->name.n);
-    const struct cel_overload *all = cel_overloads((struct str){path.data, path.len}, &count);
+    const struct cel_overload *all = cel_overloads(buf_str(&path), &count);
     if (!all) return;
     n->name = all->name;
     n->has_receiver = false;
@@ -82,7 +82,7 @@ const struct cel_type *checker_call(struct checker *c, struct cel_node *n)
     }
     if (!all || !is_known(c, all, count))
         return checker_fail(c, n->at, "undeclared reference to '%.*s' (in container '')",
-                            (int)n->name.n, n->name.p);
+                            STR_ARGS(n->name));
     const struct cel_type *result = choose_overloads(c, n, all, count, types);
     if (result) return result;
     return checker_no_overload(c, n->at, n->name, types, n->count, n->has_receiver);

@@ -23,7 +23,7 @@ static struct cel_value read_bytes(struct cel_run *run, struct str text)
 {
     struct buf bytes buf_auto = BUF_INIT;
     if (!base64_decode(text, &bytes)) return cel_fail(run, "invalid base64");
-    struct cel_value v = cel_copy_text(run, (struct str){bytes.data, bytes.len});
+    struct cel_value v = cel_copy_text(run, buf_str(&bytes));
     v.kind = CEL_BYTES;
     return v;
 }
@@ -36,10 +36,10 @@ static struct cel_value read_text(struct cel_run *run, struct str text, const st
         return read_bytes(run, text);
     case CEL_TIMESTAMP:
         if (cel_time_parse(text, &v) || cel_date_parse(text, &v)) return v;
-        return cel_fail(run, "invalid date: %.*s", (int)text.n, text.p);
+        return cel_fail(run, "invalid date: %.*s", STR_ARGS(text));
     case CEL_DURATION:
         if (cel_duration_parse(text, &v)) return v;
-        return cel_fail(run, "invalid duration: %.*s", (int)text.n, text.p);
+        return cel_fail(run, "invalid duration: %.*s", STR_ARGS(text));
     default:
         return cel_string(text);
     }

@@ -165,8 +165,7 @@ static const struct cel_overload *choose(const struct cel_node *n, const struct 
 static struct cel_value eval_call(struct cel_run *run, const struct cel_node *n)
 {
     struct cel_value args[CEL_ARGS_MAX];
-    if (!n->overload_count)
-        return cel_fail(run, "unbound function: %.*s", (int)n->name.n, n->name.p);
+    if (!n->overload_count) return cel_fail(run, "unbound function: %.*s", STR_ARGS(n->name));
     for (uint32_t i = 0; i < n->count; i++) {
         args[i] = cel_eval(run, n->args[i]);
         if (cel_is_error(args[i])) return args[i];
@@ -235,6 +234,6 @@ struct cel_value cel_eval(struct cel_run *run, const struct cel_node *n)
     case CEL_OP_CONDITION:
         return eval_condition(run, n);
     default:
-        return cel_fail(run, "no such attribute(s): %.*s", (int)n->name.n, n->name.p);
+        return cel_fail(run, "no such attribute(s): %.*s", STR_ARGS(n->name));
     }
 }

@@ -8,7 +8,7 @@ void cel_fields_add(struct cel_fields *f, struct str key, const struct cel_type 
 {
     struct buf name buf_auto = BUF_INIT;
     if (!cel_escape(key, &name)) return;
-    struct str copy = {arena_text(f->memory, (struct str){name.data, name.len}), name.len};
+    struct str copy = {arena_text(f->memory, buf_str(&name)), name.len};
     f->items[f->count++] = (struct cel_field){copy, key, type};
     if (cel_is_reserved(key) && !cel_is_keyword(key))
         f->items[f->count++] = (struct cel_field){key, key, type};

@@ -92,7 +92,7 @@ static struct cel_node *parse_name(struct parser *p)
     if (p->token.kind != CEL_TOKEN_NAME || cel_is_keyword(name)) return parser_fail_token(p);
     if (cel_is_reserved(name)) {
         char message[64];
-        (void)snprintf(message, sizeof message, "reserved identifier: %.*s", (int)name.n, name.p);
+        (void)snprintf(message, sizeof message, "reserved identifier: %.*s", STR_ARGS(name));
         return parser_fail(p, at, message);
     }
     parser_advance(p);

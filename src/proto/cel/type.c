@@ -164,7 +164,7 @@ bool cel_escape(struct str property, struct buf *out)
 {
     if (!property.n || isdigit((unsigned char)property.p[0])) return false;
     if (cel_is_reserved(property)) {
-        buf_printf(out, "__%.*s__", (int)property.n, property.p);
+        buf_printf(out, "__%.*s__", STR_ARGS(property));
         return true;
     }
     for (size_t i = 0; i < property.n; i++) {

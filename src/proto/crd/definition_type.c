@@ -55,14 +55,14 @@ static const char *join_keys(struct arena *memory, struct mp names)
         if (text.len) buf_putc(&text, ',');
         buf_append(&text, mp_str(it.value).p, mp_str(it.value).n);
     }
-    return text.len ? arena_text(memory, (struct str){text.data, text.len}) : NULL;
+    return text.len ? arena_text(memory, buf_str(&text)) : NULL;
 }
 
 static const char *join_path(struct arena *memory, const char *name, struct str field)
 {
     buf_auto struct buf text = BUF_INIT;
-    buf_printf(&text, "%s.%.*s", name, (int)field.n, field.p);
-    return arena_text(memory, (struct str){text.data, text.len});
+    buf_printf(&text, "%s.%.*s", name, STR_ARGS(field));
+    return arena_text(memory, buf_str(&text));
 }
 
 static void set_list_type(struct arena *memory, const struct structural *s, const char *name,

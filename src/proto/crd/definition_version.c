@@ -18,7 +18,7 @@ static const char *build_concat(struct definition_builder *b, const char *first,
 {
     buf_auto struct buf text = BUF_INIT;
     buf_printf(&text, "%s%s", first, second);
-    return arena_text(b->d->memory, (struct str){text.data, text.len});
+    return arena_text(b->d->memory, buf_str(&text));
 }
 
 static const char *const *build_texts(struct definition_builder *b, struct mp list)

@@ -94,7 +94,7 @@ static int parse_literal(struct parser *in, struct mp *out)
         else
             return parse_error(in, "unknown value");
     }
-    char *kept = arena_text(in->memory, (struct str){encoded.data, encoded.len});
+    char *kept = arena_text(in->memory, buf_str(&encoded));
     *out = mp_read(kept, encoded.len);
     return 0;
 }

@@ -49,9 +49,8 @@ static void add_annotations(struct pod_check *c, const char *prefix,
         struct str value = mp_str(it.value);
         if (!str_starts(it.key, prefix) || is_safe(value)) continue;
         buf_clear(&text);
-        buf_printf(&text, "%.*s=\"%.*s\"", (int)it.key.n, it.key.p, (int)value.n,
-                   value.n ? value.p : "");
-        texts_add_copy(out, (struct str){text.data, text.len});
+        buf_printf(&text, "%.*s=\"%.*s\"", STR_ARGS(it.key), (int)value.n, value.n ? value.p : "");
+        texts_add_copy(out, buf_str(&text));
     }
     texts_sort(out);
 }

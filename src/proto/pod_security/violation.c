@@ -62,7 +62,7 @@ void texts_put(const struct texts *t, struct buf *out)
 void texts_join(const struct texts *t, struct buf *out)
 {
     for (size_t i = 0; i < t->count; i++)
-        buf_printf(out, "%s%.*s", i ? ", " : "", (int)t->items[i].n, t->items[i].p);
+        buf_printf(out, "%s%.*s", i ? ", " : "", STR_ARGS(t->items[i]));
 }
 
 void texts_put_containers(const struct texts *names, struct buf *out)

@@ -33,7 +33,7 @@ static void protobuf_bytes(struct protobuf_decoder *d, struct str bytes)
 {
     struct buf text buf_auto = BUF_INIT;
     base64_encode(bytes, &text);
-    mp_put_str(d->out, (struct str){text.data, text.len});
+    mp_put_str(d->out, buf_str(&text));
 }
 
 /* Scalars that are messages in protobuf. */

@@ -51,7 +51,7 @@ static void encode_any(const struct field *f, struct mp v, struct buf *out)
     if (form == ANY_EMPTY) return;
     if (form == ANY_JSON) {
         json_write(v, &json);
-        wire_put_text(out, 1, (struct str){json.data, json.len});
+        wire_put_text(out, 1, buf_str(&json));
     } else if (form == ANY_OR_BOOL) {
         wire_put_int(out, 1, v.type == MP_MAP || mp_bool(v, false));
         if (v.type == MP_MAP) encode_inside(2, protobuf_any_schema(f), v, out);
@@ -89,7 +89,7 @@ static void encode_value(unsigned number, const struct field *f, struct mp v, st
         return;
     case SCALAR_BYTES:
         base64_decode(mp_str(v), &bytes);
-        wire_put_text(out, number, (struct str){bytes.data, bytes.len});
+        wire_put_text(out, number, buf_str(&bytes));
         return;
     case SCALAR_INT32:
     case SCALAR_INT64:

@@ -67,7 +67,7 @@ static int prune_quantity(struct pruner *p, struct mp v)
             "%s: \"%.*s\" is not a quantity: quantities must match the regular expression "
             "'^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
             path_text(&p->path), (int)(text.n < 64 ? text.n : 64), text.p);
-    mp_put_str(p->out, (struct str){canonical.data, canonical.len});
+    mp_put_str(p->out, buf_str(&canonical));
     return 0;
 }
 
@@ -96,8 +96,8 @@ static int prune_bytes(struct pruner *p, struct mp v)
                          path_text(&p->path));
     /* Encode again: the client's text may have line breaks. */
     struct buf text buf_auto = BUF_INIT;
-    base64_encode((struct str){bytes.data, bytes.len}, &text);
-    mp_put_str(p->out, (struct str){text.data, text.len});
+    base64_encode(buf_str(&bytes), &text);
+    mp_put_str(p->out, buf_str(&text));
     return 0;
 }
 

@@ -13,7 +13,7 @@ static struct str item_key(struct mp keys, struct mp item, struct buf *joined)
         if (v.type == MP_END) return (struct str){0};
         mp_put(joined, v);
     }
-    return (struct str){joined->data, joined->len};
+    return buf_str(joined);
 }
 
 static struct str part_key(const struct structural *schema, const struct mp_iter *part,

@@ -31,7 +31,7 @@ static bool format_date(struct str s)
     char whole[40];
     int64_t us;
     if (s.n != 10) return false;
-    int n = snprintf(whole, sizeof whole, "%.*sT00:00:00Z", (int)s.n, s.p);
+    int n = snprintf(whole, sizeof whole, "%.*sT00:00:00Z", STR_ARGS(s));
     return time_parse((struct str){whole, (size_t)n}, &us);
 }
 

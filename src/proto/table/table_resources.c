@@ -123,7 +123,7 @@ void cell_slice_ports(struct table_row *r)
         struct mp name = mp_get(it.value, "name");
         if (number.type != MP_END) buf_printf(&port, "%lld", (long long)mp_i64(number, 0));
         struct str any = name.type == MP_STR ? name.s : STR("*");
-        table_list_add(&list, port.len ? (struct str){port.data, port.len} : any);
+        table_list_add(&list, port.len ? buf_str(&port) : any);
     }
     table_cell_list(r, &list, "<unset>");
 }
@@ -238,7 +238,7 @@ void cell_quota(struct table_row *r)
         struct str have = mp_str(mp_get_str(used, key));
         if (!have.n) have = STR("0");
         if (text->len) buf_puts(text, ", ");
-        buf_printf(text, "%.*s: %.*s/", (int)key.n, key.p, (int)have.n, have.p);
+        buf_printf(text, "%.*s: %.*s/", STR_ARGS(key), STR_ARGS(have));
         table_put_text(text, mp_get_str(hard, key));
     }
     for (size_t i = 0; i < 2; i++) {

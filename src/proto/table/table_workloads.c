@@ -19,7 +19,7 @@ void cell_controller(struct table_row *r)
         if (!mp_bool(mp_get(it.value, "controller"), false) || text.len) continue;
         table_put_lower(&text, mp_str(mp_get(it.value, "kind")));
         if (version.n && memchr(version.p, '/', version.n) && str_split(&version, '/', &group))
-            buf_printf(&text, ".%.*s", (int)group.n, group.p);
+            buf_printf(&text, ".%.*s", STR_ARGS(group));
         buf_putc(&text, '/');
         table_put_text(&text, mp_get(it.value, "name"));
     }

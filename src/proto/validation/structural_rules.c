@@ -23,7 +23,7 @@ static void check_text(struct structural_walk *w, const struct structural_rules 
     else if (r->min_length >= 0 && rune_count(v.s) < r->min_length)
         report_invalid(w, v, "should be at least %" PRId64 " chars long", r->min_length);
     else if (structural_spend(w, v.s.n / 16) && r->pattern && !regex_matches(r->pattern, v.s))
-        report_invalid(w, v, "should match '%.*s'", (int)r->pattern_text.n, r->pattern_text.p);
+        report_invalid(w, v, "should match '%.*s'", STR_ARGS(r->pattern_text));
 }
 
 static void check_string(struct structural_walk *w, const struct structural_rules *r, struct mp v)
@@ -165,7 +165,7 @@ void structural_check_list_keys(struct structural_walk *w, const struct structur
             mp_put(&keys[i], it.value);
         if (!map_put(&seen, keys[i].data, keys[i].len, keys)) continue;
         size_t mark = path_index(&w->path, i);
-        report_duplicate(w, mp_read(keys[i].data, keys[i].len));
+        report_duplicate(w, mp_read_buf(&keys[i]));
         path_cut(&w->path, mark);
     }
     for (unsigned k = 0; k < i; k++) buf_free(&keys[k]);

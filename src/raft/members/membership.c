@@ -9,7 +9,7 @@
 #include <endian.h>
 
 /* What a server says of one slot. */
-struct claim {
+struct slot_holder {
     uint64_t member;
     uint64_t index; /* of the committed entry that gave it the slot; 0: none is known */
 };
@@ -112,8 +112,8 @@ void membership_forget_master(struct quorum *q, struct peer *p)
                    (unsigned long long)p->member);
 }
 
-/* True: the claim was news. */
-static bool membership_merge(struct quorum *q, unsigned position, struct claim c)
+/* True: this was news. */
+static bool membership_merge(struct quorum *q, unsigned position, struct slot_holder c)
 {
     struct peer *p = &q->peers[position];
     uint64_t *index = membership_entry_index(q, position);
@@ -130,7 +130,7 @@ static bool membership_merge(struct quorum *q, unsigned position, struct claim c
 }
 
 /* E_DENIED: another master is to replace this one. If that is committed, the process ends. */
-static int membership_check_own(struct quorum *q, struct claim c, struct error *err)
+static int membership_check_own(struct quorum *q, struct slot_holder c, struct error *err)
 {
     if (c.member <= q->member) return 0;
     if (c.index) {
@@ -159,14 +159,14 @@ void membership_write(const struct quorum *q, struct buf *out)
     }
 }
 
-static int membership_read(const struct quorum *q, struct str bytes, struct claim *out,
+static int membership_read(const struct quorum *q, struct str bytes, struct slot_holder *out,
                            struct error *err)
 {
     unsigned n = q->options.server_count;
     if (bytes.n != n * sizeof *out) return error_set(err, E_INVALID, "members: length");
     memcpy(out, bytes.p, bytes.n);
     for (unsigned i = 0; i < n; i++) {
-        out[i] = (struct claim){le64toh(out[i].member), le64toh(out[i].index)};
+        out[i] = (struct slot_holder){le64toh(out[i].member), le64toh(out[i].index)};
         if (out[i].member == 0 || (out[i].member - 1) % n != i)
             return error_set(err, E_INVALID, "members: a master in another one's slot");
     }
@@ -196,7 +196,7 @@ int membership_learn(struct quorum *q, struct str bytes, uint64_t *known_as, str
 {
     *known_as = 0;
     if (roster_is_told(bytes)) return roster_learn(q, bytes, known_as, err);
-    struct claim own;
+    struct slot_holder own;
     size_t at = q->self * sizeof own, n = bytes.n / sizeof own;
     if (bytes.n % sizeof own || n > MEMBERS_MAX ||
         (!q->lists_members && n != q->options.server_count))
@@ -215,17 +215,17 @@ int membership_receive(struct quorum *q, uint64_t from, struct str bytes, bool *
         return error_set(
             err, E_DENIED,
             "it has not been added to the cluster yet: 'logship master add' does that");
-    struct claim claims[MEMBERS_MAX];
-    int rc = membership_read(q, bytes, claims, err);
-    if (!rc) rc = membership_check_own(q, claims[q->self], err);
+    struct slot_holder holders[MEMBERS_MAX];
+    int rc = membership_read(q, bytes, holders, err);
+    if (!rc) rc = membership_check_own(q, holders[q->self], err);
     if (rc) return rc;
     for (unsigned i = 0; i < q->options.server_count; i++)
-        if (q->peers[i].id != from || claims[i].index)
-            *changed |= membership_merge(q, i, claims[i]);
+        if (q->peers[i].id != from || holders[i].index)
+            *changed |= membership_merge(q, i, holders[i]);
     const struct peer *p = peer_find(q, from);
     if (!p) return 0;
     unsigned position = (unsigned)(p - q->peers);
-    return membership_admit(q, position, claims[position].member, err);
+    return membership_admit(q, position, holders[position].member, err);
 }
 
 int membership_receive_offer(struct quorum *q, struct str bytes, struct error *err)
@@ -259,7 +259,8 @@ void membership_before_store(struct quorum *q, const struct raft_entry *e)
     if (q->lists_members) return; /* an old entry: a list has come after it */
     uint64_t member = membership_read_entry(
         q, (struct str){(char *)e->buf.base + ENTRY_HEADER, REPLACEMENT_BYTES}, &position);
-    if (member && membership_merge(q, position, (struct claim){member, 0})) membership_save(q);
+    if (member && membership_merge(q, position, (struct slot_holder){member, 0}))
+        membership_save(q);
 }
 
 void membership_apply(struct quorum *q, uint64_t index, struct str payload)
@@ -269,8 +270,9 @@ void membership_apply(struct quorum *q, uint64_t index, struct str payload)
     uint64_t member = membership_read_entry(q, payload, &position);
     if (!member) return;
     mark(q, MARK_seat_given);
-    if (position == q->self) (void)membership_check_own(q, (struct claim){member, index}, NULL);
-    if (membership_merge(q, position, (struct claim){member, index})) membership_save(q);
+    if (position == q->self)
+        (void)membership_check_own(q, (struct slot_holder){member, index}, NULL);
+    if (membership_merge(q, position, (struct slot_holder){member, index})) membership_save(q);
 }
 
 void membership_tick(struct quorum *q)

@@ -109,7 +109,7 @@ static bool backfill_read(struct quorum *q, struct backfill *b, const struct wir
     buf_append(&b->frame, w->log.records.raw.p, w->log.records.raw.n);
     b->records = mem_resize(b->records, (w->log.count + 1) * sizeof *b->records);
     b->count = 0;
-    struct mp_iter it = mp_items(mp_read(b->frame.data, b->frame.len));
+    struct mp_iter it = mp_items(mp_read_buf(&b->frame));
     for (struct record r; wire_record_next(&it, &r);) {
         r.index = b->after + b->count + 1;
         if (r.index > b->last || r.term > b->last_term || backfill_is_foreign(q, &r)) return false;

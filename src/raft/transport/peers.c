@@ -16,7 +16,7 @@ void peers_hello(struct peers *p, struct link *l, uint64_t to)
     struct buf buf_auto frame = BUF_INIT, quorum = BUF_INIT;
     struct hello own = p->own;
     if (p->quorum) quorum_hello_write(p->quorum, to, &quorum);
-    own.quorum = (struct str){quorum.data, quorum.len};
+    own.quorum = buf_str(&quorum);
     hello_write(&frame, &own);
     link_send(l, frame.data, frame.len, NULL, NULL);
 }
@@ -85,7 +85,7 @@ static void peers_refuse_all(struct peers *p)
     while ((link = list_shift(&p->refusals))) list_push(&ending, link);
     list_each_safe(it, &ending)
     {
-        struct refusal *r = container_of(it, struct refusal, list);
+        struct failed_frame *r = container_of(it, struct failed_frame, list);
         r->done(r->arg, r->status);
         mem_free(r);
     }
@@ -100,8 +100,8 @@ static void peers_refuse(struct peers *p, int status, void (*done)(void *arg, in
                          void *arg)
 {
     if (!done) return;
-    struct refusal *r = mem_new(struct refusal);
-    *r = (struct refusal){.done = done, .arg = arg, .status = status};
+    struct failed_frame *r = mem_new(struct failed_frame);
+    *r = (struct failed_frame){.done = done, .arg = arg, .status = status};
     list_push(&p->refusals, &r->list);
     uv_timer_start(&p->later, peers_later, 0, 0);
 }

@@ -72,7 +72,7 @@ struct incoming {
 };
 
 /* A frame that failed at once; `done` is called on a later turn of the loop. */
-struct refusal {
+struct failed_frame {
     struct list list;
     void (*done)(void *arg, int status);
     void *arg;

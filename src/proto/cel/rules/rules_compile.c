@@ -175,8 +175,7 @@ static void compile_rule(struct compiler *c, struct mp rule, const struct struct
     struct error err = {0};
     if (cel_rules_field_path(s, path.s, &field, &err))
         report(c, "fieldPath", path, "fieldPath must be a valid path: %s", err.text);
-    r->field_path =
-        (struct str){arena_text(c->memory, (struct str){field.data, field.len}), field.len};
+    r->field_path = (struct str){arena_text(c->memory, buf_str(&field)), field.len};
 }
 
 static void compile_rules(struct compiler *c, struct mp list, const struct structural *s,

@@ -127,7 +127,7 @@ void check_topology_spread(struct checker *c, const struct check_scope *at)
         mem_auto char *sub =
             mem_printf("topologySpreadConstraints[%u].{topologyKey, whenUnsatisfiable}", i);
         mem_auto char *pair =
-            mem_printf("{%.*s, %.*s}", (int)key.n, key.p, (int)how.n, how.n ? how.p : "");
+            mem_printf("{%.*s, %.*s}", STR_ARGS(key), (int)how.n, how.n ? how.p : "");
         check_duplicate(c, sub, str_of(pair));
     }
     map_free(&last[0]);

@@ -50,13 +50,13 @@ void check_pod_specific_annotations(struct checker *c, const char *where, struct
     struct mp spec = mp_get(pod, "spec");
     for (struct mp_iter it = mp_items(mp_path(pod, "metadata.annotations")); mp_iter_next(&it);) {
         struct str key = it.key, value = mp_str(it.value);
-        mem_auto char *item = mem_printf("%s[%.*s]", where, (int)key.n, key.p);
+        mem_auto char *item = mem_printf("%s[%.*s]", where, STR_ARGS(key));
         if (str_is(key, MIRROR) && check_empty(mp_get(spec, "nodeName"))) {
             check_invalid(c, item, it.value,
                           "must set spec.nodeName if mirror pod annotation is set");
         } else if (str_is(key, SECCOMP_POD_ANNOTATION) ||
                    str_starts(key, SECCOMP_CONTAINER_PREFIX)) {
-            mem_auto char *member = mem_printf("%s.%.*s", where, (int)key.n, key.p);
+            mem_auto char *member = mem_printf("%s.%.*s", where, STR_ARGS(key));
             check_seccomp_annotation(c, member, value);
         } else if (str_starts(key, APPARMOR)) {
             struct str container = {key.p + strlen(APPARMOR), key.n - strlen(APPARMOR)};
@@ -78,8 +78,7 @@ static void check_profile_match(struct checker *c, const struct profile_check *p
     buf_auto struct buf other = BUF_INIT;
     struct mp converted = {0};
     if (profile.type != MP_MAP || annotation.type == MP_END) return;
-    if (seccomp_from_annotation(mp_str(annotation), &other))
-        converted = mp_read(other.data, other.len);
+    if (seccomp_from_annotation(mp_str(annotation), &other)) converted = mp_read_buf(&other);
     bool same_type = mp_same(mp_get(converted, "type"), mp_get(profile, "type"));
     if (same_type &&
         mp_same(mp_get(converted, "localhostProfile"), mp_get(profile, "localhostProfile")))
@@ -123,7 +122,7 @@ static void check_immutable_annotations(struct checker *c, struct mp annotations
         bool mirror = str_is(it.key, MIRROR);
         if (!mirror && !str_starts(it.key, APPARMOR)) continue;
         if (*verb == 'a' ? other.type != MP_END : mp_same(it.value, other)) continue;
-        mem_auto char *sub = mem_printf("metadata.annotations[%.*s]", (int)it.key.n, it.key.p);
+        mem_auto char *sub = mem_printf("metadata.annotations[%.*s]", STR_ARGS(it.key));
         mem_auto char *why = mem_printf("may not %s %s", verb,
                                         mirror ? "mirror pod annotation" : "AppArmor annotations");
         check_forbidden(c, sub, why);

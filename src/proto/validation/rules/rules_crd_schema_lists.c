@@ -37,14 +37,14 @@ static void check_map_keys(struct crd_schema_walk *w, struct mp schema, struct m
                                "entries must all be names of item properties");
         } else if (!is_required(items, mp_str(it.value)) &&
                    mp_get(property, "default").type <= MP_NIL) {
-            buf_printf(&field, "items.properties[%.*s].default", (int)it.value.s.n, it.value.s.p);
+            buf_printf(&field, "items.properties[%.*s].default", STR_ARGS(it.value.s));
             crd_schema_required(w, field.data,
                                 "this property is in x-kubernetes-list-map-keys, so it must have a "
                                 "default or be a required property");
         }
         if (!mp_bool(mp_get(property, "nullable"), false)) continue;
         buf_clear(&field);
-        buf_printf(&field, "items.properties[%.*s].nullable", (int)it.value.s.n, it.value.s.p);
+        buf_printf(&field, "items.properties[%.*s].nullable", STR_ARGS(it.value.s));
         crd_schema_forbidden(
             w, field.data,
             "this property is in x-kubernetes-list-map-keys, so it cannot be nullable");
@@ -62,8 +62,7 @@ static void check_list_type(struct crd_schema_walk *w, struct mp schema, struct 
         crd_schema_invalid(w, "type", type, "must be array if x-kubernetes-list-type is specified");
     if (mp_is(list, "atomic") || !mp_bool(mp_path(schema, "items.nullable"), false)) return;
     buf_auto struct buf why = BUF_INIT;
-    buf_printf(&why, "cannot be nullable when x-kubernetes-list-type is %.*s", (int)list.s.n,
-               list.s.p);
+    buf_printf(&why, "cannot be nullable when x-kubernetes-list-type is %.*s", STR_ARGS(list.s));
     crd_schema_forbidden(w, "items.nullable", why.data);
 }
 
@@ -100,9 +99,9 @@ void crd_schema_check_default(struct crd_schema_walk *w, struct mp schema)
         size_t mark = path_field(&w->path, STR("default"));
         struct causes unknown = {0};
         structural_prune(s, value, PRUNE_DEFAULT, &unknown, &pruned);
-        structural_default(s, mp_read(pruned.data, pruned.len), &defaulted);
-        structural_validate(s, mp_read(defaulted.data, defaulted.len), (struct mp){0},
-                            path_text(&w->path), w->causes);
+        structural_default(s, mp_read_buf(&pruned), &defaulted);
+        structural_validate(s, mp_read_buf(&defaulted), (struct mp){0}, path_text(&w->path),
+                            w->causes);
         path_cut(&w->path, mark);
         if (unknown.count) crd_schema_invalid(w, "default", value, "must not have unknown fields");
         causes_free(&unknown);

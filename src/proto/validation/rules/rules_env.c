@@ -121,7 +121,7 @@ void check_field_selector(struct checker *c, const struct check_scope *at)
     if (!path.n) return;
     if (!check_empty(version) && !mp_is(version, "v1")) {
         mem_auto char *why = mem_printf("error converting fieldPath: unsupported pod version: %.*s",
-                                        (int)version.s.n, version.s.p);
+                                        STR_ARGS(version.s));
         check_invalid(c, "fieldPath", field, why);
     } else if (split_subscript(&path, &key)) {
         bool map = str_is(path, "metadata.annotations") || str_is(path, "metadata.labels");
@@ -129,7 +129,7 @@ void check_field_selector(struct checker *c, const struct check_scope *at)
         if (wrong) check_invalid_str(c, "fieldPath", map ? key : path, wrong);
     } else if (!check_among(path, field_labels)) {
         mem_auto char *why = mem_printf(
-            "error converting fieldPath: field label not supported: %.*s", (int)path.n, path.p);
+            "error converting fieldPath: field label not supported: %.*s", STR_ARGS(path));
         check_invalid(c, "fieldPath", field, why);
     } else if (!check_among(path, supported)) {
         check_unsupported(c, "fieldPath", path, supported);

@@ -70,8 +70,7 @@ void check_job_name(struct checker *c, const struct check_scope *at)
     int64_t completions = mp_i64(mp_get(spec, "completions"), 0);
     if (!mp_is(mp_get(spec, "completionMode"), "Indexed") || completions <= 0 || !mp_str(name).n)
         return;
-    mem_auto char *host =
-        mem_printf("%.*s-%lld", (int)name.s.n, name.s.p, (long long)completions - 1);
+    mem_auto char *host = mem_printf("%.*s-%lld", STR_ARGS(name.s), (long long)completions - 1);
     if (!name_check_dns_label(str_of(host))) return;
     mem_auto char *why = mem_printf("will not able to create pod with invalid DNS label: %s", host);
     check_invalid(c, "metadata.name", name, why);

@@ -113,7 +113,7 @@ static int64_t policy_index(struct index_list *list, struct str text)
         list->wrong = mem_printf("cannot convert string to integer for index: \"%.*s\"",
                                  (int)text.n, text.n ? text.p : "");
     else if (n >= (uint64_t)list->completions)
-        list->wrong = mem_printf("too large index: \"%.*s\"", (int)text.n, text.p);
+        list->wrong = mem_printf("too large index: \"%.*s\"", STR_ARGS(text));
     return (int64_t)n;
 }
 
@@ -131,7 +131,7 @@ static void policy_interval(struct index_list *list, struct str text)
     if (last.n && memchr(last.p, '-', last.n)) {
         list->wrong = mem_printf("the fragment \"%.*s\" violates the requirement that an index "
                                  "interval can have at most two parts separated by '-'",
-                                 (int)text.n, text.p);
+                                 STR_ARGS(text));
         return;
     }
     int64_t from = policy_index(list, first), to = from;

@@ -46,7 +46,7 @@ static void gates_only_deleted(struct checker *c, struct mp now, struct mp old)
         if (!name.n || map_get(&before, name.p, name.n)) continue;
         mem_auto char *sub = mem_printf("spec.schedulingGates[%u].name", i);
         mem_auto char *why = mem_printf(
-            "only deletion is allowed, but found new scheduling gate '%.*s'", (int)name.n, name.p);
+            "only deletion is allowed, but found new scheduling gate '%.*s'", STR_ARGS(name));
         check_forbidden(c, sub, why);
     }
     map_free(&before);

@@ -212,8 +212,7 @@ static void resource_amounts(struct checker *c, struct mp resources)
             bool device = it.key.n && memchr(it.key.p, '/', it.key.n) &&
                           !memmem(it.key.p, it.key.n, "kubernetes.io/", 14);
             if (!device || !quantity_milli(mp_str(it.value), &milli) || milli % 1000 == 0) continue;
-            mem_auto char *sub =
-                mem_printf("resources.%s[%.*s]", fields[i], (int)it.key.n, it.key.p);
+            mem_auto char *sub = mem_printf("resources.%s[%.*s]", fields[i], STR_ARGS(it.key));
             check_invalid(c, sub, it.value, "must be an integer");
         }
     if (huge && !plain) check_forbidden(c, "resources", "HugePages require cpu or memory");

@@ -44,7 +44,7 @@ static void pod_has_enough(struct checker *c, struct mp spec, const char *which)
             continue;
         buf_auto struct buf sum = BUF_INIT;
         quantity_format_like(below.milli, below.like, &sum);
-        mem_auto char *sub = mem_printf("resources.%s[%.*s]", which, (int)it.key.n, it.key.p);
+        mem_auto char *sub = mem_printf("resources.%s[%.*s]", which, STR_ARGS(it.key));
         mem_auto char *why = mem_printf(
             "must be greater than or equal to aggregate container %s of %s", which, sum.data);
         check_invalid(c, sub, it.value, why);
@@ -66,9 +66,9 @@ static void pod_limits_hold(struct checker *c, struct mp spec)
                 !quantity_milli(mp_str(own.value), &milli) || milli <= most)
                 continue;
             mem_auto char *sub =
-                mem_printf("resources.containers[%u][%.*s].limits", i, (int)own.key.n, own.key.p);
-            mem_auto char *why = mem_printf("must be less than or equal to pod limits of %.*s",
-                                            (int)limit.n, limit.p);
+                mem_printf("resources.containers[%u][%.*s].limits", i, STR_ARGS(own.key));
+            mem_auto char *why =
+                mem_printf("must be less than or equal to pod limits of %.*s", STR_ARGS(limit));
             check_invalid(c, sub, own.value, why);
         }
 }

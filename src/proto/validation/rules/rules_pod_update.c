@@ -111,6 +111,6 @@ void check_pod_update(struct checker *c, const struct check_scope *at)
     /* The old pod may have been stored before a default existed. */
     struct buf filled buf_auto = BUF_INIT;
     defaults_apply(c->kind, c->old_root, &filled);
-    if (!pod_same_spec(now, mp_get(mp_read(filled.data, filled.len), "spec")))
+    if (!pod_same_spec(now, mp_get(mp_read_buf(&filled), "spec")))
         check_forbidden(c, "spec", POD_UPDATE_RULE);
 }
