@@ -1,5 +1,6 @@
 #include "api/api.h"
 
+#include "api/aggregation/backend.h"
 #include "api/auth/audit.h"
 #include "api/auth/authorizer.h"
 #include "api/auth/caller.h"
@@ -10,6 +11,7 @@
 #include "api/past/past.h"
 #include "api/plain_paths.h"
 #include "api/read/snapshot.h"
+#include "api/routing/api_services.h"
 #include "api/routing/definitions.h"
 #include "api/server/pod_policies.h"
 #include "api/server/queue.h"
@@ -80,6 +82,8 @@ int api_start(struct api **out, const struct api_options *options, struct error 
     a->audit = audit_new(a, options->audit);
     a->snapshots = snapshots_new();
     a->definitions = definitions_new(api_kind_changed, a);
+    if (options->front_proxy) a->api_services = api_services_new(options->gate);
+    list_init(&a->document_waits);
     a->pod_policies = pod_policies_new();
     if (options->tls && !options->open_access) a->authorizer = authorizer_new(a);
     a->openapi = openapi_cache_new();
@@ -130,7 +134,8 @@ void api_stop(struct api *a, void (*stopped)(void *arg), void *arg)
     a->stopped = stopped;
     a->stopped_arg = arg;
     watch_hub_close(a->watches);
-    a->parts_running = 4;
+    a->parts_running = 4 + (a->backends != NULL);
+    if (a->backends) backends_close(a->backends, api_server_stopped, a);
     network_feed_close(a->network, api_network_closed);
     uv_close((uv_handle_t *)&a->tick, api_tick_closed);
     task_queue_close(&a->tasks, api_tasks_closed);
@@ -147,6 +152,7 @@ void api_free(struct api *a)
     watch_hub_free(a->watches);
     snapshots_free(a->snapshots);
     definitions_free(a->definitions);
+    api_services_free(a->api_services);
     pod_policies_free(a->pod_policies);
     authorizer_free(a->authorizer);
     openapi_cache_free(a->openapi);

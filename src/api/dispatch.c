@@ -1,5 +1,6 @@
 #include "api/dispatch.h"
 
+#include "api/aggregation/aggregation.h"
 #include "api/auth/audit.h"
 #include "api/auth/authorize.h"
 #include "api/auth/caller.h"
@@ -101,6 +102,7 @@ static void dispatch_refreshed(struct request *r, struct fetch *f)
     (void)f;
     request_route(r);
     flow_leave(&r->seat);
+    flow_leave(&r->stream);
     queue_request(r);
 }
 
@@ -166,7 +168,7 @@ static void dispatch_discovery(struct request *r)
 {
     static handler *const by_type[] = {
         [ROUTE_CORE] = discovery_core,
-        [ROUTE_GROUPS] = discovery_groups,
+        [ROUTE_GROUPS] = merged_groups,
         [ROUTE_GROUP] = discovery_group,
         [ROUTE_VERSION] = discovery_version,
     };
@@ -206,6 +208,14 @@ static bool dispatch_choose_form(struct request *r)
     return acceptable;
 }
 
+/* This master may not know yet that the server has become available. */
+static void dispatch_aggregated(struct request *r)
+{
+    const struct api_service *s =
+        api_services_find(r->api->api_services, r->route.group, r->route.version);
+    if (!(s && !s->available && dispatch_refresh(r))) serve_aggregated(r);
+}
+
 void dispatch_serve(struct request *r)
 {
     const struct plain_path *plain = r->plain;
@@ -222,6 +232,8 @@ void dispatch_serve(struct request *r)
         dispatch_resource(r);
     else if (r->route.type == ROUTE_UNKNOWN && !authorize_unknown(r))
         return;
+    else if (r->route.aggregated)
+        dispatch_aggregated(r);
     else if (r->route.type == ROUTE_UNKNOWN && dispatch_refresh_kinds(r))
         return;
     else if (r->route.type == ROUTE_UNKNOWN)

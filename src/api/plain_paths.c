@@ -1,5 +1,6 @@
 #include "api/plain_paths.h"
 
+#include "api/aggregation/aggregation.h"
 #include "api/auth/endpoints/handlers.h"
 #include "api/discovery/handlers.h"
 #include "api/encoding/status.h"
@@ -20,9 +21,9 @@ const struct plain_path plain_paths[] = {
     {"/livez/", .serve = health_ready, .open = true},
     {"/readyz/", .serve = health_ready, .open = true},
     {"/", .serve = serve_root},
-    {"/openapi/v2", .serve = openapi_v2},
-    {"/openapi/v3", .serve = openapi_v3},
-    {"/openapi/v3/", .serve = openapi_v3_document},
+    {"/openapi/v2", .serve = merged_openapi_v2},
+    {"/openapi/v3", .serve = merged_openapi_v3},
+    {"/openapi/v3/", .serve = merged_openapi_v3_document},
     {"/metrics", .serve = serve_metrics},
     {"/.well-known/openid-configuration", .serve = openid_configuration},
     {"/openid/v1/jwks", .serve = openid_keys},

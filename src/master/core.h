@@ -68,6 +68,7 @@ struct core_options {
     struct host *host;
     const struct token_issuer *token_issuer; /* for service accounts; NULL: there are no tokens */
     const struct certificate_issuer *certificate_issuer; /* NULL: certificates are not signed */
+    struct api_caller *api_caller;     /* calls aggregated APIs; NULL: there are none */
     struct reviewer *reviewer;         /* asks admission webhooks; NULL: none are asked */
     unsigned review_ms;                /* see system.h */
     const struct ip_range *pod_ranges; /* from which nodes get theirs: see system.h */

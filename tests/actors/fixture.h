@@ -152,6 +152,7 @@ static inline struct fixture *fixture_open_as(const struct controller_times *tim
                                             .service_range_count = more->service_range_count,
                                             .default_class = more->default_class,
                                             .reviewer = more->reviewer,
+                                            .api_caller = more->api_caller,
                                             .reviews_max = more->reviews_max,
                                             .catch_up_pods = more->catch_up_pods});
     fixture_start_controllers(s, times);

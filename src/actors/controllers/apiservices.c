@@ -1,12 +1,13 @@
 /* Keeps an APIService for every group and version that the masters serve themselves: the built-in
  * ones, and those of established CustomResourceDefinitions, whose APIServices are deleted with
  * them. An APIService that names no server of its own is served by the masters, and so is
- * available. */
+ * available; apiservice_checks.c looks after the others. */
 #include "actors/controllers/api_priorities.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
 #include "base/mem.h"
+#include "proto/aggregation/api_service.h"
 #include "proto/object/condition.h"
 
 #define MANAGED "kube-aggregator.kubernetes.io/automanaged"
@@ -110,8 +111,8 @@ static void apiservice_reconcile(struct reconciler *r, struct work_item *item)
         if (served) work_item_send(item, create_apiservice(r, item, &v));
     } else if (!served && mp_is(mp_get(object_labels(o), MANAGED), "true")) {
         work_item_send(item, command_on(COMMAND_DELETE, o, r->queue.user, item->cause));
-    } else if (doc_path(o->body, "spec.service").type != MP_MAP &&
-               !status_condition_is_true(o->status, "Available")) {
+    } else if (!api_service_is_remote(doc_path(o->body, "spec")) &&
+               (!status_condition_is_true(o->status, "Available") || api_service_is_available(o))) {
         work_item_send(item, command_condition(o, r->queue.user, item->cause, "Available", "True",
                                                "Local", LOCALLY));
     }

@@ -3,8 +3,21 @@
 #include "actors/admission/addresses/service_range.h"
 #include "actors/admission/issuers/account_tokens.h"
 #include "actors/controllers/common/object_body.h"
+#include "actors/system/api_call.h"
 #include "base/mem.h"
+#include "proto/aggregation/api_service.h"
 #include "proto/object/edit.h"
+
+/* By these the servers of aggregated APIs know the masters, and the users that they speak for. */
+static void put_front_proxy(const struct api_caller *caller, struct buf *b)
+{
+    body_put_text(b, "requestheader-allowed-names", STR("[\"" FRONT_PROXY_NAME "\"]"));
+    body_put_text(b, "requestheader-client-ca-file", caller->authority);
+    body_put_text(b, "requestheader-extra-headers-prefix", STR("[\"" FRONT_PROXY_EXTRA "\"]"));
+    body_put_text(b, "requestheader-group-headers", STR("[\"" FRONT_PROXY_GROUP "\"]"));
+    body_put_text(b, "requestheader-uid-headers", STR("[\"" FRONT_PROXY_UID "\"]"));
+    body_put_text(b, "requestheader-username-headers", STR("[\"" FRONT_PROXY_USER "\"]"));
+}
 
 static struct doc *client_ca(const struct bootstrap_facts *f, unsigned number)
 {
@@ -16,9 +29,10 @@ static struct doc *client_ca(const struct bootstrap_facts *f, unsigned number)
     mp_put_z(&b, "metadata");
     mp_put_map(&b, 0);
     mp_put_z(&b, "data");
-    mp_put_map(&b, 1);
+    mp_put_map(&b, f->options->api_caller ? 7 : 1);
     mp_put_z(&b, "client-ca-file");
     mp_put_str(&b, issuer->root_ca(issuer));
+    if (f->options->api_caller) put_front_proxy(f->options->api_caller, &b);
     return doc_from_buf(&b);
 }
 

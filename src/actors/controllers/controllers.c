@@ -36,6 +36,7 @@ static const struct controller *const all_controllers[] = {
     &root_ca_controller,
     &bootstrap_controller,
     &apiservice_controller,
+    &apiservice_check_controller,
     &volume_protection_controller,
     &ttl_controller,
     &endpointslice_mirroring_controller,

@@ -5,6 +5,7 @@
 #include "actors/controllers/common/delay_queue.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/namespace_conditions.h"
+#include "actors/controllers/namespace_sweep.h"
 #include "base/mem.h"
 #include "proto/object/edit.h"
 #include "proto/object/pod.h"
@@ -19,9 +20,10 @@ struct deletion { /* a namespace that is being deleted */
     istr ns;
     uint32_t in_flight; /* commands without an answer */
     uint64_t cause;
-    uint64_t next_status_ms; /* its status is not written before it; 0: not set yet */
-    uint64_t stays_until_ms; /* it is Terminating at least so long */
-    char *refused;           /* why a deletion failed since the last status, or NULL */
+    uint64_t next_status_ms;      /* its status is not written before it; 0: not set yet */
+    uint64_t stays_until_ms;      /* it is Terminating at least so long */
+    char *refused;                /* why a deletion failed since the last status, or NULL */
+    struct namespace_sweep sweep; /* of aggregated APIs */
     struct namespace_controller *controller;
 };
 
@@ -64,6 +66,7 @@ static void deletion_release(struct deletion *d)
         return;
     delay_queue_remove(&d->queue_item);
     map_del(&d->controller->deletions, d->ns, strlen(d->ns));
+    namespace_sweep_free(&d->sweep);
     mem_free(d->refused);
     mem_free(d);
 }
@@ -190,8 +193,8 @@ static void write_status(struct deletion *d, const struct object *ns)
     struct namespace_controller *c = d->controller;
     if (c->now_ms < d->next_status_ms) return;
     d->next_status_ms = c->now_ms + STATUS_EVERY_MS;
-    struct doc *status =
-        namespace_conditions(c->world, ns, d->refused, controller_wall_s(c->system));
+    const char *refused = d->refused ? d->refused : namespace_sweep_obstacle(&d->sweep);
+    struct doc *status = namespace_conditions(c->world, ns, refused, controller_wall_s(c->system));
     mem_free(d->refused);
     d->refused = NULL;
     if (!status) return;
@@ -210,7 +213,10 @@ static unsigned reconcile(struct deletion *d, unsigned budget)
     d->in_flight++; /* a refusal may answer at once and must not free `d` */
     unsigned sent = delete_content(d, budget);
     uint64_t next_ms = c->now_ms + RETRY_MS;
-    if (sent || !world_namespace_empty(c->world, d->ns) || finalized(ns))
+    bool swept =
+        finalized(ns) || (!has_running_pods(d) &&
+                          namespace_sweep_is_done(&d->sweep, c->system, d->ns, c->user, c->now_ms));
+    if (sent || !swept || !world_namespace_empty(c->world, d->ns) || finalized(ns))
         write_status(d, ns);
     else if (c->now_ms < d->stays_until_ms)
         next_ms = d->stays_until_ms;
@@ -324,6 +330,7 @@ static void namespace_stop(struct subscriber *s)
     list_remove(&s->link);
     struct deletion *d;
     for (size_t i = 0; (d = map_next(&c->deletions, &i));) {
+        namespace_sweep_free(&d->sweep);
         mem_free(d->refused);
         mem_free(d);
     }

@@ -142,6 +142,8 @@ struct gate {
     /* A master of an earlier build takes writes, too, and does not know the rules of custom kinds or Pod
      * Security: they are not enforced yet. */
     atomic_bool enforcement_waits;
+    /* Not all masters know aggregated APIs and conversion webhooks yet (LOG_FORMAT_EXTENSIONS). */
+    atomic_bool extensions_wait;
     /* Webhooks want to see connections, such as exec: ask first, with COMMAND_CONNECT. */
     atomic_bool connections_reviewed;
     /* A gate to the past: who a client is, and what it may do, follows from this later state, so that

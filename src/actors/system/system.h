@@ -16,6 +16,7 @@
 #include "base/host.h"
 #include "proto/scalar/address.h"
 
+struct api_caller;
 struct review;
 struct reviewer;
 struct system;
@@ -40,6 +41,7 @@ struct system_options {
     unsigned service_range_count;          /* 0: service_range_default */
     bool default_class;                    /* the cluster gets the storage class local-path */
     struct reviewer *reviewer;             /* asks admission webhooks; NULL: none are asked */
+    struct api_caller *api_caller;         /* calls aggregated APIs; NULL: there are none */
     unsigned review_ms;                    /* for one review; 0: 60,000 */
     uint32_t reviews_max;                  /* that are under way at a time; 0: 4,096 */
     size_t batch_bytes;                    /* 0: 1 MiB */

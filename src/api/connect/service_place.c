@@ -47,6 +47,11 @@ int service_place_find(struct world *w, struct str ns_name, struct str name, uns
     istr ns = istr_find(ns_name);
     const struct object *service = ns ? world_get(w, kind_service, ns, name) : NULL;
     if (!service) return error_set(err, E_NOTFOUND, "service \"%.*s\" not found", STR_ARGS(name));
+    if (mp_is(doc_path(service->body, "spec.type"), "ExternalName")) {
+        struct str host = mp_str(doc_path(service->body, "spec.externalName"));
+        buf_printf(&out->address, "%.*s:%u", STR_ARGS(host), port);
+        return 0;
+    }
     char number[16];
     struct str port_name;
     struct endpoint e;

@@ -10,7 +10,7 @@
 
 struct world;
 
-/* One of the service's ready endpoints. */
+/* One of the service's ready endpoints, or its external name. */
 struct service_place {
     struct buf address; /* of the server of the pod's node; without a pod the endpoint's own */
     struct buf through; /* the path there that leads to the pod; empty without a pod */

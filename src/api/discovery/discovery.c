@@ -43,7 +43,7 @@ static bool discovery_answer_aggregated(struct request *r, bool core)
     if (!version) return false;
     buf_auto struct buf json = BUF_INIT, type = BUF_INIT;
     struct discovery d;
-    discovery_gather(r->api->definitions, &d);
+    discovery_gather(r->api->definitions, r->api->api_services, &d);
     discovery_put_aggregated(&d, version, core, &json);
     discovery_free(&d);
     buf_printf(&type, "application/json;g=apidiscovery.k8s.io;v=%s;as=APIGroupDiscoveryList",
@@ -71,7 +71,7 @@ void discovery_groups(struct request *r)
     buf_auto struct buf json = BUF_INIT;
     record_list_auto struct record_list groups = {0};
     struct discovery d;
-    discovery_gather(r->api->definitions, &d);
+    discovery_gather(r->api->definitions, r->api->api_services, &d);
     for (size_t i = 0; i < d.group_count; i++) {
         buf_auto struct buf group = BUF_INIT;
         if (!d.groups[i].name[0]) continue;
@@ -88,18 +88,21 @@ void discovery_group(struct request *r)
 {
     buf_auto struct buf json = BUF_INIT;
     struct discovery d;
-    discovery_gather(r->api->definitions, &d);
-    /* The route has checked that the group exists. */
-    put_group(discovery_find_group(&d, r->route.group), true, &json);
+    discovery_gather(r->api->definitions, r->api->api_services, &d);
+    const struct discovery_group *g = discovery_find_group(&d, r->route.group);
+    if (g) put_group(g, true, &json);
     discovery_free(&d);
-    reply_json(r, 200, &json);
+    if (json.len)
+        reply_json(r, 200, &json);
+    else /* it has gone while the request waited for its seat */
+        reply_no_such_path(r);
 }
 
 void discovery_version(struct request *r)
 {
     buf_auto struct buf json = BUF_INIT;
     struct discovery d;
-    discovery_gather(r->api->definitions, &d);
+    discovery_gather(r->api->definitions, r->api->api_services, &d);
     discovery_put_resources(&d, r->route.group, r->route.version, &json);
     discovery_free(&d);
     reply_json(r, 200, &json);

@@ -1,8 +1,9 @@
 /* Discovery documents: the groups, versions and resources that are served, from the table of
- * built-in kinds and the definitions of custom ones. */
+ * built-in kinds, the definitions of custom ones, and the aggregated APIs. */
 #ifndef LOGSHIP_API_DISCOVERY_DISCOVERY_H
 #define LOGSHIP_API_DISCOVERY_DISCOVERY_H
 
+#include "api/routing/api_services.h"
 #include "api/routing/definitions.h"
 #include "base/buf.h"
 
@@ -12,6 +13,7 @@ struct discovery_group {
     const char *name;
     int priority;                                 /* among the groups */
     const char *versions[DISCOVERY_VERSIONS_MAX]; /* by preference */
+    int priorities[DISCOVERY_VERSIONS_MAX];       /* of these */
     unsigned count;
 };
 
@@ -21,8 +23,10 @@ struct discovery {
     size_t count;
     struct discovery_group *groups; /* by priority */
     size_t group_count;
+    const struct api_services *services;
 };
-void discovery_gather(const struct definitions *definitions, struct discovery *out);
+void discovery_gather(const struct definitions *definitions, const struct api_services *services,
+                      struct discovery *out);
 void discovery_free(struct discovery *d);
 /* NULL: there is none. */
 const struct discovery_group *discovery_find_group(const struct discovery *d, struct str name);

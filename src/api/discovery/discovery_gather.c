@@ -19,55 +19,57 @@ static bool group_goes_before(int priority, const char *name, const struct disco
     return priority != other->priority ? priority > other->priority : strcmp(name, other->name) < 0;
 }
 
+/* A group has the highest priority that any of its versions gives it. */
 static struct discovery_group *gather_group(struct discovery *d, const char *name, int priority)
 {
-    for (size_t i = d->group_count; i-- > 0;) /* mostly the last one */
-        if (strcmp(d->groups[i].name, name) == 0) return &d->groups[i];
-    size_t at = d->group_count++;
-    for (; at > 0 && group_goes_before(priority, name, &d->groups[at - 1]); at--)
+    size_t at = d->group_count;
+    while (at > 0 && strcmp(d->groups[at - 1].name, name) != 0) at--; /* mostly the last one */
+    if (at && d->groups[at - 1].priority >= priority) return &d->groups[at - 1];
+    struct discovery_group g = at ? d->groups[at - 1] : (struct discovery_group){.name = name};
+    g.priority = priority;
+    for (at = at ? at - 1 : d->group_count++;
+         at > 0 && group_goes_before(priority, name, &d->groups[at - 1]); at--)
         d->groups[at] = d->groups[at - 1];
-    d->groups[at] = (struct discovery_group){.name = name, .priority = priority};
+    d->groups[at] = g;
     return &d->groups[at];
 }
 
-static int version_priority(const char *group, const char *version)
+/* By priority; then in Kubernetes' order of version names, or for built-in ones as they come. */
+static void gather_version(struct discovery_group *g, const char *version, int priority,
+                           bool built_in)
 {
-    return api_priority_of(str_of(group), str_of(version), false).version;
-}
-
-/* Versions of custom kinds come after the built-in ones, in Kubernetes' order of version names. */
-static bool version_goes_before(const struct kind_version *v, const char *other)
-{
-    if (v->kind->custom) return definition_version_compare(other, v->version) > 0;
-    return version_priority(v->group, v->version) > version_priority(v->group, other);
-}
-
-static void gather_version(struct discovery_group *g, const struct kind_version *v)
-{
-    unsigned at = 0;
     for (unsigned i = 0; i < g->count; i++)
-        if (strcmp(g->versions[i], v->version) == 0) return;
+        if (strcmp(g->versions[i], version) == 0) return;
     if (g->count == DISCOVERY_VERSIONS_MAX) return;
-    for (at = g->count; at > 0 && version_goes_before(v, g->versions[at - 1]);) at--;
-    memmove(g->versions + at + 1, g->versions + at, (g->count - at) * sizeof *g->versions);
-    g->versions[at] = v->version;
-    g->count++;
+    unsigned at = g->count++;
+    for (; at > 0; at--) {
+        int before = g->priorities[at - 1];
+        bool by_name = !built_in && definition_version_compare(g->versions[at - 1], version) > 0;
+        if (priority < before || (priority == before && !by_name)) break;
+        g->versions[at] = g->versions[at - 1];
+        g->priorities[at] = before;
+    }
+    g->versions[at] = version;
+    g->priorities[at] = priority;
 }
 
 static void gather_one(struct discovery *d, const struct kind_version *v)
 {
+    struct str group = {v->group, strlen(v->group)}, version = {v->version, strlen(v->version)};
+    if (api_services_find(d->services, group, version)) return;
     d->all[d->count++] = v;
-    struct str group = {v->group, strlen(v->group)};
-    int priority = api_priority_of(group, STR("v1"), v->kind->custom).group;
-    gather_version(gather_group(d, v->group, priority), v);
+    struct api_priority p = api_priority_of(group, version, v->kind->custom);
+    gather_version(gather_group(d, v->group, p.group), v->version, p.version, !v->kind->custom);
 }
 
-void discovery_gather(const struct definitions *definitions, struct discovery *out)
+void discovery_gather(const struct definitions *definitions, const struct api_services *services,
+                      struct discovery *out)
 {
-    size_t size = gather_size(definitions);
+    size_t size = gather_size(definitions) + api_services_count(services);
     struct discovery d = {
         .all = mem_alloc((size + 1) * sizeof(const struct kind_version *)),
         .groups = mem_alloc((size + 1) * sizeof *d.groups),
+        .services = services,
     };
     for (unsigned i = 0; i < kind_builtin_count(); i++)
         for (unsigned v = 0; v < kind_at(i)->version_count; v++)
@@ -76,6 +78,11 @@ void discovery_gather(const struct definitions *definitions, struct discovery *o
         const struct definition *custom = definitions_at(definitions, i);
         for (unsigned v = 0; v < custom->version_count; v++)
             if (custom->versions[v].is_served) gather_one(&d, &custom->versions[v].served);
+    }
+    for (size_t i = 0; i < api_services_count(services); i++) {
+        const struct api_service *s = api_services_at(services, i);
+        gather_version(gather_group(&d, s->group, s->group_priority), s->version,
+                       s->version_priority, false);
     }
     *out = d;
 }

@@ -154,9 +154,26 @@ static void add_aggregated_resource(struct record_list *resources, const struct 
                FIELD_LIST("subresources", &subresources)));
 }
 
+/* Clients warn of a stale version, and go on with the others. */
+static void add_remote_version(struct record_list *versions, const struct api_service *s)
+{
+    const struct service_copy *copy = &s->copies[SERVICE_RESOURCES];
+    bool current = s->available && copy->content.len && !copy->failed;
+    const char *freshness = current ? "Current" : "Stale";
+    record_list_add_json(
+        versions, RECORD(FIELD_TEXT("version", s->version), FIELD_TEXT("freshness", freshness),
+                         FIELD_IF(copy->content.len, FIELD_JSON("resources", &copy->content))));
+}
+
 static void add_aggregated_version(struct record_list *versions, const struct discovery *d,
                                    const char *group, const char *version)
 {
+    const struct api_service *remote =
+        api_services_find(d->services, str_of(group), str_of(version));
+    if (remote) {
+        add_remote_version(versions, remote);
+        return;
+    }
     record_list_auto struct record_list resources = {0};
     for (size_t i = 0; i < d->count; i++)
         if (is_in(d->all[i], str_of(group), str_of(version)))

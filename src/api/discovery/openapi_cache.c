@@ -65,7 +65,7 @@ static bool cache_is_about(enum openapi_document which, struct str group, struct
 static uint64_t cache_stamp(enum openapi_document which, struct str group, struct str version,
                             const struct openapi_custom_kinds *customs)
 {
-    uint64_t stamp = 0;
+    uint64_t stamp = customs->others_stamp;
     for (size_t i = 0; i < customs->count; i++)
         if (cache_is_about(which, group, version, &customs->kinds[i]))
             stamp = XXH3_64bits_withSeed(&customs->stamps[i], sizeof customs->stamps[i], stamp) | 1;
@@ -98,8 +98,9 @@ static struct openapi_text *cache_make(enum openapi_document which, struct str g
     if (which == OPENAPI_V3)
         openapi_v3_put(group, version, customs->kinds, customs->count, &out);
     else
-        openapi_v2_put(which == OPENAPI_V2_JSON ? OPENAPI_JSON : OPENAPI_PROTOBUF, customs->kinds,
-                       customs->count, &out);
+        openapi_v2_put_merged(which == OPENAPI_V2_JSON ? OPENAPI_JSON : OPENAPI_PROTOBUF,
+                              customs->kinds, customs->count, customs->others, customs->other_count,
+                              &out);
     return openapi_text_new(&out);
 }
 

@@ -27,6 +27,10 @@ struct openapi_custom_kinds {
     const struct openapi_kind *kinds;
     const uint64_t *stamps;
     size_t count;
+    /* For OpenAPI 2 also the documents of aggregated APIs, with one stamp for all; 0: there are none. */
+    const struct mp *others;
+    size_t other_count;
+    uint64_t others_stamp;
 };
 
 struct openapi_cache;

@@ -1,6 +1,9 @@
 /* /openapi/v2: the whole API in one document, as JSON or protobuf. */
 #include "api/discovery/handlers.h"
 #include "api/discovery/openapi_internal.h"
+#include "api/routing/api_services.h"
+
+#include <xxhash.h>
 
 bool openapi_is_json(const struct media *m)
 {
@@ -59,7 +62,22 @@ void openapi_custom_kinds(struct request *r, struct openapi_custom_kinds *out)
             stamps[n++] = d->revision; /* revisions are unique */
         }
     }
-    *out = (struct openapi_custom_kinds){kinds, stamps, n};
+    *out = (struct openapi_custom_kinds){.kinds = kinds, .stamps = stamps, .count = n};
+}
+
+static void openapi_add_others(struct request *r, struct openapi_custom_kinds *out)
+{
+    size_t count = api_services_count(r->api->api_services);
+    struct mp *others = http_alloc(r->x, count * sizeof *others);
+    for (size_t i = 0; i < count; i++) {
+        const struct service_copy *copy =
+            &api_services_at(r->api->api_services, i)->copies[SERVICE_OPENAPI_V2];
+        if (!copy->content.len) continue;
+        others[out->other_count++] = mp_whole(copy->content.data, copy->content.len);
+        out->others_stamp =
+            XXH3_64bits_withSeed(&copy->stamp, sizeof copy->stamp, out->others_stamp) | 1;
+    }
+    out->others = others;
 }
 
 void openapi_v2(struct request *r)
@@ -73,6 +91,7 @@ void openapi_v2(struct request *r)
         return;
     }
     openapi_custom_kinds(r, &customs);
+    openapi_add_others(r, &customs);
     struct openapi_text *text =
         openapi_cache_get(r->api->openapi, which, STR(""), STR(""), &customs);
     openapi_send(r, text, type, openapi_revalidate);

@@ -37,16 +37,20 @@ static bool group_version_is_served(struct request *r, const struct group_versio
 {
     struct discovery d;
     bool found = false;
-    discovery_gather(r->api->definitions, &d);
+    discovery_gather(r->api->definitions, r->api->api_services, &d);
     const struct discovery_group *g = discovery_find_group(&d, p->group);
     for (unsigned i = 0; g && i < g->count; i++) found |= str_is(p->version, g->versions[i]);
     discovery_free(&d);
     return found;
 }
 
+/* NULL: it is an aggregated API whose server has given none. */
 static struct openapi_text *group_version_text(struct request *r, const struct group_version *p,
                                                const struct openapi_custom_kinds *customs)
 {
+    const struct api_service *s = api_services_find(r->api->api_services, p->group, p->version);
+    const struct buf *copy = s ? &s->copies[SERVICE_OPENAPI_V3].content : NULL;
+    if (copy) return copy->len ? openapi_text_new(copy) : NULL;
     return openapi_cache_get(r->api->openapi, OPENAPI_V3, p->group, p->version, customs);
 }
 
@@ -56,6 +60,7 @@ static void index_put(struct request *r, const struct group_version *p,
     buf_auto struct buf name = BUF_INIT;
     group_version_put(p, &name);
     struct openapi_text *text = group_version_text(r, p, customs);
+    if (!text) return;
     mem_auto char *url = mem_printf("/openapi/v3/%s?hash=%s", name.data, text->hash);
     record_list_add_pair(paths, buf_str(&name), RECORD(FIELD_TEXT("serverRelativeURL", url)));
     openapi_text_unref(text);
@@ -68,7 +73,7 @@ void openapi_v3(struct request *r)
     buf_auto struct buf json = BUF_INIT;
     if (!openapi_check_method(r)) return;
     openapi_custom_kinds(r, &customs);
-    discovery_gather(r->api->definitions, &d);
+    discovery_gather(r->api->definitions, r->api->api_services, &d);
     record_list_auto struct record_list paths = {0};
     for (size_t i = 0; i < d.group_count; i++)
         for (unsigned v = 0; v < d.groups[i].count; v++) {
@@ -139,5 +144,9 @@ void openapi_v3_document(struct request *r)
         return;
     }
     openapi_custom_kinds(r, &customs);
-    group_version_reply(r, &place, group_version_text(r, &place, &customs));
+    struct openapi_text *text = group_version_text(r, &place, &customs);
+    if (text)
+        group_version_reply(r, &place, text);
+    else
+        reply_no_such_path(r);
 }

@@ -26,7 +26,8 @@ struct route {
     /* "exec", "proxy": a connection to a pod or node, or n == 0. What follows it in the path is the
      * rest of the path there. */
     struct str connect;
-    bool bindings; /* POST .../bindings: the pod's name is in the body */
+    bool aggregated; /* ROUTE_UNKNOWN: another server has this group and version */
+    bool bindings;   /* POST .../bindings: the pod's name is in the body */
 };
 
 /* `path` is percent-decoded; slices of the route point into it. `d` has the custom kinds, or is

@@ -30,6 +30,10 @@ struct api {
     struct watch_hub *watches;
     struct network_feed *network; /* for nodes */
     struct definitions *definitions;
+    struct api_services *api_services; /* NULL: no aggregated API is served */
+    struct backends *backends;         /* their servers; NULL: none was called yet */
+    struct list document_waits;        /* clients that wait for these (aggregation/documents.c) */
+    struct converter *converter;       /* NULL: no conversion webhook is called */
     struct pod_policies *pod_policies;
     struct snapshots *snapshots;
     struct openapi_cache *openapi;

@@ -6,6 +6,7 @@
 #include <stddef.h>
 
 struct audit_trail;
+struct derived_ca;
 struct flow_limits;
 struct gate;
 struct inbox;
@@ -51,8 +52,9 @@ struct api_options {
     const unsigned char *seal_key;     /* API_SEAL_KEY_BYTES, for Secrets; NULL: they stay sealed */
     const struct jwt_key *account_key; /* signs service accounts' tokens; NULL: there are none */
     struct tls_config *node_tls;       /* for calls to nodes; NULL: logs are not served */
-    const struct flow_limits *flow;    /* one for each class (flow.h); NULL: the default */
-    struct request_metrics *metrics;   /* of all instances of a master; NULL: its own */
+    const struct derived_ca *front_proxy; /* for aggregated APIs; NULL: they are not served */
+    const struct flow_limits *flow;       /* one for each class (flow.h); NULL: the default */
+    struct request_metrics *metrics;      /* of all instances of a master; NULL: its own */
     request_handler *master_handlers[MASTER_HANDLERS]; /* NULL: there is none */
     void *master_ctx;                                  /* for these */
 };

@@ -1,5 +1,6 @@
 #include "api/server/definitions_load.h"
 
+#include "api/routing/api_services.h"
 #include "api/routing/definitions.h"
 #include "api/server/kind_load.h"
 
@@ -8,8 +9,16 @@ static void put_definition(void *table, const struct object *crd)
     definitions_put(table, crd);
 }
 
+static void put_service(void *table, const struct object *service)
+{
+    api_services_put(table, (struct object *)service);
+}
+
 void definitions_load(struct api *a)
 {
     definitions_clear(a->definitions);
     kind_load(a, kind_crd, put_definition, a->definitions);
+    if (!a->api_services) return;
+    api_services_clear(a->api_services);
+    kind_load(a, kind_apiservice, put_service, a->api_services);
 }

@@ -9,7 +9,7 @@ enum { QUEUE_LARGE_BODY = 64 * 1024 };
 static bool queue_is_stream(const struct request *r)
 {
     const struct route *route = &r->route;
-    return (route->sub && route->sub->streams) || route->connect.n ||
+    return (route->sub && route->sub->streams) || route->connect.n || route->aggregated ||
            (r->plain && r->plain->streams);
 }
 
@@ -17,7 +17,7 @@ static enum flow_class queue_class(struct request *r)
 {
     struct str method = http_method(r->x);
     const struct route *route = &r->route;
-    if (route->connect.n) return FLOW_STREAM;
+    if (route->connect.n || route->aggregated) return FLOW_STREAM;
     if (!str_is(method, "GET") && !str_is(method, "HEAD")) return FLOW_WRITE;
     if (queue_is_stream(r)) return FLOW_STREAM;
     if (route->type != ROUTE_RESOURCE) return FLOW_READ;

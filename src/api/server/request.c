@@ -1,5 +1,6 @@
 #include "api/server/request.h"
 
+#include "api/routing/api_services.h"
 #include "api/server/request_audit.h"
 #include "api/server/request_metrics.h"
 #include "base/mem.h"
@@ -7,11 +8,22 @@
 #include <ctype.h>
 #include <strings.h>
 
+/* An aggregated API goes before custom kinds of its group and version. */
+static void request_route_aggregated(struct route *route, const struct api_services *services)
+{
+    if (!api_services_find(services, route->group, route->version)) return;
+    *route = (struct route){.type = route->version.p ? ROUTE_UNKNOWN : ROUTE_GROUP,
+                            .group = route->group,
+                            .version = route->version,
+                            .aggregated = route->version.p != NULL};
+}
+
 void request_route(struct request *r)
 {
     definition_unref(r->definition);
     r->route = route_parse(str_of(r->path), r->api->definitions);
     r->plain = r->route.type == ROUTE_OTHER ? plain_path_find(r->api, str_of(r->path)) : NULL;
+    request_route_aggregated(&r->route, r->api->api_services);
     bool custom = r->route.kind && r->route.kind->custom;
     r->definition = custom ? definition_ref(definition_of(r->route.kind)->definition) : NULL;
 }
@@ -133,6 +145,11 @@ void request_tell_left(struct request *r, atomic_bool *left)
 {
     r->left = left;
     if (left && r->x) http_watch_client(r->x, 0);
+}
+
+void request_wait_outside(struct request *r)
+{
+    flow_leave(&r->seat);
 }
 
 void request_run_later(struct request *r, void (*step)(struct task *t))

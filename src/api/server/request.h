@@ -69,6 +69,8 @@ void request_return_exchange(struct request *r, struct http_exchange *x);
 /* For long work on other threads, which should end with its client: sets `left` when that one closes its
  * side or disconnects. NULL: the work is done. */
 void request_tell_left(struct request *r, atomic_bool *left);
+/* The request waits for another server, which must not keep others waiting: gives its seat up. */
+void request_wait_outside(struct request *r);
 /* Runs a step of long work in a later turn of the loop; see task_queue.h. */
 void request_run_later(struct request *r, void (*step)(struct task *t));
 /* Frees the state of the verb, for another verb to take over. */

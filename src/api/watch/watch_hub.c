@@ -3,6 +3,7 @@
 
 #include "api/auth/authorizer.h"
 #include "api/read/snapshot.h"
+#include "api/routing/api_services.h"
 #include "api/routing/definitions.h"
 #include "api/server/definitions_load.h"
 #include "api/server/pod_policies.h"
@@ -129,6 +130,7 @@ static void hub_batch(struct feed_listener *l, struct feed_batch *b)
     h->last = b->last;
     hub_dispatch(h, b);
     definitions_follow(h->api->definitions, b);
+    api_services_follow(h->api->api_services, b);
     pod_policies_follow(h->api->pod_policies, b);
     authorizer_follow(h->api->authorizer, b);
     hub_tell_followers(h, b);

@@ -5,6 +5,7 @@
 #include "base/arena.h"
 #include "base/mem.h"
 #include "net/http_client/http_client.h"
+#include "proto/aggregation/api_service.h"
 #include "proto/cel/rules/rules.h"
 #include "proto/crd/definition.h"
 #include "proto/pod_security/pod_security.h"
@@ -20,7 +21,9 @@ static const char about[] =
     "- pods that break the Pod Security level of their namespace. They go on, but could not be\n"
     "  made again;\n"
     "- admission webhooks with failurePolicy Fail whose Service has no pod: earlier builds never\n"
-    "  called them, and this one refuses whatever they are for. Delete their configuration first.\n"
+    "  called them, and this one refuses whatever they are for. Delete their configuration first;\n"
+    "- APIServices whose Service has no pod: their group would answer 503, kubectl would warn,\n"
+    "  and deleted namespaces would stay. Delete them first.\n"
     "Exits with 1 if it has found something. Also names the admission policies that earlier "
     "builds\n"
     "only stored, and this one evaluates.\n\n"
@@ -30,7 +33,7 @@ enum { PAGE = 500 };
 
 struct preflight {
     struct session *session;
-    unsigned long long objects, broken, bad_rules, pods, insecure, webhooks, dead;
+    unsigned long long objects, broken, bad_rules, pods, insecure, webhooks, dead, servers, missing;
 };
 
 /* Calls fn with each item of a list, and reads the list page by page. */
@@ -155,21 +158,53 @@ static int check_namespace(struct preflight *p, struct mp ns, const void *arg, s
     return each_item(p, path, check_pod, &policy.enforce, err);
 }
 
-/* Whether a Service has ready endpoints. */
-static int find_endpoints(struct preflight *p, struct mp service, bool *found, struct error *err)
+/* `resource`: "services" or "endpoints". */
+static int get_named(struct preflight *p, const char *resource, struct mp service,
+                     struct session_answer *answer, struct error *err)
 {
     struct str ns = mp_str(mp_get(service, "namespace")), name = mp_str(mp_get(service, "name"));
-    session_answer_auto struct session_answer answer = {0};
-    mem_auto char *path = mem_printf("/api/v1/namespaces/%.*s/endpoints/%.*s", (int)ns.n,
-                                     ns.n ? ns.p : "", (int)name.n, name.n ? name.p : "");
+    mem_auto char *path = mem_printf("/api/v1/namespaces/%.*s/%s/%.*s", (int)ns.n, ns.n ? ns.p : "",
+                                     resource, (int)name.n, name.n ? name.p : "");
     const struct session_call call = {.method = "GET", .path = path};
-    int rc = session_ask(p->session, &call, &answer, err);
+    return session_ask(p->session, &call, answer, err);
+}
+
+/* Whether a Service has ready endpoints, or an external name. */
+static int find_endpoints(struct preflight *p, struct mp service, bool *found, struct error *err)
+{
+    session_answer_auto struct session_answer own = {0}, endpoints = {0};
+    int rc = get_named(p, "services", service, &own, err);
+    if (!rc) rc = get_named(p, "endpoints", service, &endpoints, err);
     if (rc) return rc;
-    struct mp doc = mp_read(answer.packed.data, answer.packed.len);
-    *found = false;
-    for (struct mp_iter it = mp_items(mp_get(doc, "subsets")); mp_iter_next(&it);)
+    *found = mp_is(mp_path(mp_read_buf(&own.packed), "spec.type"), "ExternalName");
+    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&endpoints.packed), "subsets"));
+         mp_iter_next(&it);)
         *found = *found || mp_get(it.value, "addresses").count;
     return 0;
+}
+
+/* A server that earlier builds never called. `service`: MP_END if it has a URL. */
+static int check_server(struct preflight *p, const char *resource, struct mp object,
+                        struct mp service, const char *effect, struct error *err)
+{
+    struct str name = mp_str(mp_path(object, "metadata.name"));
+    bool found = true;
+    int rc = service.type == MP_MAP ? find_endpoints(p, service, &found, err) : 0;
+    if (rc) return rc;
+    printf("%s %.*s: %s%s\n", resource, STR_ARGS(name),
+           found ? "" : "its Service has no ready pod, but ", effect);
+    p->servers++;
+    p->missing += !found;
+    return 0;
+}
+
+static int check_api_service(struct preflight *p, struct mp object, const void *arg,
+                             struct error *err)
+{
+    (void)arg;
+    if (!api_service_is_remote(mp_get(object, "spec"))) return 0;
+    return check_server(p, "apiservices", object, mp_path(object, "spec.service"),
+                        "requests for its group and version go to its server", err);
 }
 
 static int check_webhooks(struct preflight *p, struct mp configuration, const void *arg,
@@ -235,6 +270,7 @@ static int cmd_preflight(int argc, char **argv)
     struct error err = {0};
     int rc = OPTIONS_PARSE("preflight", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
+    schema_init();
     rc = session_open(&access, "logship-preflight", &p.session, &err);
     if (!rc)
         rc = each_item(&p, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", check_kind,
@@ -242,6 +278,9 @@ static int cmd_preflight(int argc, char **argv)
     if (!rc) rc = each_item(&p, "/api/v1/namespaces", check_namespace, NULL, &err);
     if (!rc) rc = check_admission(&p, &err);
     if (!rc) rc = list_policies(&p, &err);
+    if (!rc)
+        rc = each_item(&p, "/apis/apiregistration.k8s.io/v1/apiservices", check_api_service, NULL,
+                       &err);
     session_close(p.session);
     if (rc) return cli_fail("preflight", &err);
     printf("%llu of %llu objects of custom kinds break their definition\n", p.broken, p.objects);
@@ -249,7 +288,8 @@ static int cmd_preflight(int argc, char **argv)
            p.pods);
     printf("%llu of %llu admission webhooks would refuse all that they are for\n", p.dead,
            p.webhooks);
-    return p.broken || p.bad_rules || p.insecure || p.dead;
+    printf("%llu of %llu aggregated APIs have no server\n", p.missing, p.servers);
+    return p.broken || p.bad_rules || p.insecure || p.dead || p.missing;
 }
 
 const struct verb verb_preflight = {

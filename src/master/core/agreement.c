@@ -117,6 +117,8 @@ void agreement_tick(struct core *core)
     atomic_store(&core->gate.gate.not_serving, (effects & CONCERN_SERVES_NOT) != 0);
     bool enforce = members_all_enforce(&core->members, core_now_ms(core));
     atomic_store(&core->gate.gate.enforcement_waits, !enforce);
+    atomic_store(&core->gate.gate.extensions_wait,
+                 system_format(core->system) < LOG_FORMAT_EXTENSIONS);
     admission_set_security(core->world->admission, enforce);
     atomic_store(&core->gate.gate.connections_reviewed, system_reviews_connections(core->system));
 }

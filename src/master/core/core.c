@@ -161,6 +161,7 @@ static void core_open_actors(struct core *core)
                                  .service_range_count = core->options.service_range_count,
                                  .default_class = core->options.default_class,
                                  .reviewer = core->options.reviewer,
+                                 .api_caller = core->options.api_caller,
                                  .review_ms = core->options.review_ms,
                                  .catch_up_pods = core->options.catch_up_pods});
     core->feed_publisher = feed_publisher_new(core);

@@ -53,6 +53,7 @@ static int edge_open_api(struct edge *e)
     options.seal_key = e->m->seal_key;
     options.account_key = e->m->account_key;
     options.node_tls = e->m->node_client_tls;
+    options.front_proxy = &e->m->front_proxy;
     options.metrics = e->m->request_metrics;
     e->endpoints = (struct endpoints){&e->m->core, e->m->store, e->m->past, &e->loop, &e->inbox};
     endpoints_attach(&e->endpoints, &options);

@@ -17,6 +17,7 @@
 #include "master/real_host.h"
 #include "net/tls/jwt.h"
 #include "net/tls/tls.h"
+#include "proto/aggregation/api_service.h"
 #include "raft/transport/peers.h"
 #include "store/lifecycle/committer.h"
 #include "version.h"
@@ -179,6 +180,23 @@ static int loop_open_tls(struct master *m, struct error *err)
     return rc ? rc : loop_open_mint(m, err);
 }
 
+/* The front proxy's authority follows from the key that all masters share already. */
+static int loop_open_extensions(struct master *m, struct error *err)
+{
+    int rc = derived_ca_make(&m->front_proxy,
+                             (struct str){(const char *)m->seal_key, sizeof m->seal_key},
+                             "logship front-proxy-ca", FRONT_PROXY_NAME, err);
+    if (rc) return rc;
+    m->reviewer =
+        review_thread_new(&(struct review_thread_options){.core = &m->core,
+                                                          .core_inbox = &m->inbox,
+                                                          .gate = &m->core.gate.gate,
+                                                          .node_tls = m->node_client_tls,
+                                                          .seal_key = m->seal_key,
+                                                          .front_proxy = &m->front_proxy});
+    return 0;
+}
+
 static bool loop_opens_secret(void *key, struct object *secret)
 {
     struct error err;
@@ -223,12 +241,8 @@ static int loop_open_core(struct master *m, struct error *err)
     core.default_class = true;
     core.certificate_issuer = o->ca_key_file ? &m->certificate_issuer.base : NULL;
     core.facts = loop_facts(m);
-    core.reviewer =
-        review_thread_new(&(struct review_thread_options){.core = &m->core,
-                                                          .core_inbox = &m->inbox,
-                                                          .gate = &m->core.gate.gate,
-                                                          .node_tls = m->node_client_tls,
-                                                          .seal_key = m->seal_key});
+    core.reviewer = m->reviewer;
+    core.api_caller = review_thread_caller(m->reviewer);
     core.opens_secret = loop_opens_secret;
     core.opens_ctx = m->seal_key;
     core.inbox = &m->inbox;
@@ -260,6 +274,7 @@ static int loop_open(struct master *m, struct error *err)
 {
     loop_open_handles(m);
     int rc = loop_open_tls(m, err);
+    if (!rc) rc = loop_open_extensions(m, err);
     if (!rc) rc = master_audit_open(&m->audit, &m->options.audit_log, err);
     if (!rc) rc = loop_open_store(m, err);
     if (rc) return rc;

@@ -10,6 +10,7 @@
 #include "master/process/seal_key.h"
 #include "master/process/spare_memory.h"
 #include "master/process/token_issuer.h"
+#include "net/tls/derived_ca.h"
 
 #include <uv.h>
 
@@ -44,6 +45,8 @@ struct master {
     struct tls_config *peer_tls, *api_tls, *node_tls, *node_client_tls;
     unsigned char seal_key[SEAL_KEY_BYTES];
     struct jwt_key *account_key; /* or NULL */
+    struct derived_ca front_proxy;
+    struct reviewer *reviewer;
     struct master_token_issuer token_issuer;
     struct master_certificate_issuer certificate_issuer;
 };

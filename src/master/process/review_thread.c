@@ -1,14 +1,17 @@
 #include "master/process/review_thread.h"
 
+#include "api/aggregation/api_calls.h"
 #include "api/connect/service_dialer.h"
 #include "api/webhooks/webhooks.h"
 #include "base/mem.h"
 #include "master/core.h"
+#include "net/tls/derived_ca.h"
 
 #include <uv.h>
 
 struct review_thread {
     struct reviewer reviewer;
+    struct api_caller caller;
     struct review_thread_options options;
     bool started;
     uv_thread_t thread;
@@ -16,6 +19,7 @@ struct review_thread {
     uv_async_t wake;
     struct inbox inbox;
     struct webhooks *webhooks;
+    struct backends *backends;
 };
 
 static void thread_wake(void *arg)
@@ -43,8 +47,9 @@ static void thread_start(struct review_thread *t)
     uv_loop_init(&t->loop);
     uv_async_init(&t->loop, &t->wake, thread_drain);
     inbox_init(&t->inbox, thread_wake, &t->wake);
-    struct service_dialer *dialer = service_dialer_new(&(struct service_dialer_options){
-        .loop = &t->loop, .home = &t->inbox, .gate = o->gate, .node_tls = o->node_tls});
+    const struct service_dialer_options way = {&t->loop, &t->inbox, o->gate, o->node_tls};
+    struct service_dialer *dialer = service_dialer_new(&way);
+    t->backends = backends_new(&way, o->front_proxy);
     t->webhooks = webhooks_new(&(struct webhooks_options){.loop = &t->loop,
                                                           .home = &t->inbox,
                                                           .gate = o->gate,
@@ -91,10 +96,46 @@ static void thread_put_metrics(struct reviewer *v, struct buf *out)
     if (t->started) webhooks_put_metrics(t->webhooks, out);
 }
 
+/* --- a call of an aggregated API, and back --- */
+
+static void call_answer(struct inbox_task *task)
+{
+    api_call_end(container_of(task, struct api_call, task));
+}
+
+static void call_done(struct api_call *c)
+{
+    struct review_thread *t = c->caller;
+    c->task.run = call_answer;
+    inbox_post(t->options.core_inbox, &c->task);
+}
+
+static void call_begin(struct inbox_task *task)
+{
+    struct api_call *c = container_of(task, struct api_call, task);
+    struct review_thread *t = c->caller;
+    api_calls_make(t->backends, c, call_done);
+}
+
+static void thread_call(struct api_caller *caller, struct api_call *c)
+{
+    struct review_thread *t = container_of(caller, struct review_thread, caller);
+    if (!t->started) thread_start(t);
+    c->caller = t;
+    c->task.run = call_begin;
+    inbox_post(&t->inbox, &c->task);
+}
+
+struct api_caller *review_thread_caller(struct reviewer *thread)
+{
+    return &container_of(thread, struct review_thread, reviewer)->caller;
+}
+
 struct reviewer *review_thread_new(const struct review_thread_options *options)
 {
     struct review_thread *t = mem_new(struct review_thread);
     t->options = *options;
     t->reviewer = (struct reviewer){thread_review, thread_put_metrics};
+    t->caller = (struct api_caller){thread_call, buf_str(&options->front_proxy->authority)};
     return &t->reviewer;
 }

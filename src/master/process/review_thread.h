@@ -1,5 +1,5 @@
-/* The thread that asks admission webhooks, for the core (actors/command/review.h). It starts with the first
- * question, so that masters of clusters without webhooks do not have it. */
+/* The thread that asks admission webhooks (actors/command/review.h) and aggregated APIs (actors/system/api_call.h) for
+ * the core. It starts with the first question, so that masters of clusters without either do not have it. */
 #ifndef LOGSHIP_MASTER_PROCESS_REVIEW_THREAD_H
 #define LOGSHIP_MASTER_PROCESS_REVIEW_THREAD_H
 
@@ -7,6 +7,7 @@
 #include "actors/system/gate.h"
 
 struct core;
+struct derived_ca;
 struct tls_config;
 
 struct review_thread_options {
@@ -15,8 +16,10 @@ struct review_thread_options {
     struct gate *gate;
     struct tls_config *node_tls; /* for webhooks that run on nodes */
     const unsigned char *seal_key;
+    const struct derived_ca *front_proxy;
 };
 /* Never freed: it ends with the process. */
 struct reviewer *review_thread_new(const struct review_thread_options *options);
+struct api_caller *review_thread_caller(struct reviewer *thread);
 
 #endif

@@ -134,7 +134,7 @@ static void forward_on_done(struct http_call *c, const struct error *err)
 {
     struct http_forward *f = http_call_data(c);
     f->call = NULL;
-    http_client_close(f->client);
+    if (!f->options.client) http_client_close(f->client);
     if (f->x && !f->raw && f->way == FORWARD_REFUSE) {
         http_forward_refuse(f, err);
     } else if (f->x && !f->raw) {
@@ -167,8 +167,9 @@ void http_forward(struct http_exchange *x, const struct http_forward_options *op
     http_set_data(x, f, forward_on_client_end);
     http_watch_client(x, options->idle_ms);
     put_request_headers(x, options, &headers);
-    f->client = http_client_new(options->loop, options->address, options->tls);
-    if (host.n) http_client_set_host(f->client, host);
+    f->client = options->client;
+    if (!f->client) f->client = http_client_new(options->loop, options->address, options->tls);
+    if (host.n && !options->client) http_client_set_host(f->client, host);
     if (options->dialer) http_client_set_dialer(f->client, options->dialer);
     if (options->tls_name) http_client_set_tls_name(f->client, options->tls_name);
     f->call = http_call(f->client, method.p, options->target, headers.data, body.p, body.n,

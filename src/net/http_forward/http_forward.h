@@ -18,6 +18,8 @@ enum http_forward_way { FORWARD_REFUSE, FORWARD_PASS, FORWARD_CHANGE };
 
 struct http_forward_options {
     struct uv_loop_s *loop;
+    /* Instead of the next four: a client without a call, which is the caller's again when all has ended. */
+    struct http_client *client;
     const char *address; /* host:port */
     const struct http_dialer
         *dialer;            /* finds the way to the address (http_client/http_dial.h), or NULL */

@@ -65,7 +65,7 @@ int tls_config_from_texts(struct tls_config **out, const struct tls_client_texts
     int rc = 0;
     if (texts->ca.p)
         rc = texts_use_ca(ctx, texts->ca, err);
-    else
+    else if (!texts->insecure)
         SSL_CTX_set_default_verify_paths(ctx);
     if (!rc && texts->cert.p) rc = texts_use_cert(ctx, texts->cert, err);
     if (!rc && texts->cert.p) rc = texts_use_key(ctx, texts->key, err);

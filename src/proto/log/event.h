@@ -78,7 +78,9 @@ enum log_format {
     LOG_FORMAT_GAPS = 2,       /* an entry without events may leave out revisions */
     LOG_FORMAT_JOB_LABELS = 3, /* Created may write a job's name and uid into two labels each */
     LOG_FORMAT_ERASURES = 4,   /* old values can be erased: Erased, erased_entry.h, doc_store */
-    LOG_FORMAT_NEWEST = LOG_FORMAT_ERASURES,
+    /* A custom object's body may name its version; APIServices with a server take effect. */
+    LOG_FORMAT_EXTENSIONS = 5,
+    LOG_FORMAT_NEWEST = LOG_FORMAT_EXTENSIONS,
 };
 
 struct event {

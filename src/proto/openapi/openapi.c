@@ -2,6 +2,7 @@
 #include "proto/openapi/openapi.h"
 
 #include "proto/codec/json.h"
+#include "proto/openapi/openapi_foreign.h"
 #include "proto/openapi/openapi_paths.h"
 #include "proto/openapi/openapi_protobuf.h"
 #include "proto/openapi/openapi_schema.h"
@@ -166,9 +167,16 @@ static void openapi_v2_document(const struct openapi_kind *more, size_t count, s
 void openapi_v2_put(enum openapi_form form, const struct openapi_kind *more, size_t count,
                     struct buf *out)
 {
-    buf_auto struct buf document = BUF_INIT;
+    openapi_v2_put_merged(form, more, count, NULL, 0, out);
+}
+
+void openapi_v2_put_merged(enum openapi_form form, const struct openapi_kind *more, size_t count,
+                           const struct mp *others, size_t other_count, struct buf *out)
+{
+    buf_auto struct buf document = BUF_INIT, merged = BUF_INIT;
     openapi_v2_document(more, count, &document);
-    struct mp root = mp_read(document.data, document.len);
+    if (other_count) openapi_merge(mp_read_buf(&document), others, other_count, &merged);
+    struct mp root = mp_read_buf(other_count ? &merged : &document);
     if (form == OPENAPI_JSON)
         json_write(root, out);
     else

@@ -1,14 +1,15 @@
 /* To make something work, delete its line here and in docs/unsupported.md. */
 #include "proto/validation/without_effect.h"
 
+#include "proto/aggregation/api_service.h"
 #include "proto/object/ingress_annotations.h"
 #include "proto/schema/schema_tables.h"
 
 /* Finds what it looks for in the object, and appends what the message shows of it. */
 typedef bool find_fn(struct mp doc, struct buf *shown);
 
-static find_fn find_always, find_conversion, find_volume_type, find_foreign_annotations,
-    find_class_parameters;
+static find_fn find_always, find_built_in_api, find_conversion, find_volume_type,
+    find_foreign_annotations, find_class_parameters;
 
 #define HINTS       "use spec.trafficDistribution"
 #define FIXED_LEVEL "the masters have priority levels of their own, for administrators, users, "
@@ -25,9 +26,9 @@ static const struct part {
     find_fn *find;
     const char *message; /* {} stands for the field's text, or for what the function shows */
 } parts[] = {
-    {"apiservices.apiregistration.k8s.io", "spec", "service",
-     .message = "spec.service is kept, but gets no requests yet: the masters answer for this group "
-                "and version themselves, with 404 if they do not know it"},
+    {"apiservices.apiregistration.k8s.io", .find = find_built_in_api,
+     .message = "spec.service is kept, but gets no requests: the masters serve this group and "
+                "version themselves. Of theirs, only metrics.k8s.io can be replaced"},
     {"podsecuritypolicies.policy", "", "spec",
      .message = "pod security policies are kept, but not evaluated: pods that break them are "
                 "accepted"},
@@ -41,9 +42,6 @@ static const struct part {
      .message = "the conversion webhook is kept, but not called yet: as with the strategy None, "
                 "objects differ between versions only in apiVersion, and fields that a version "
                 "does not know are dropped there; use version {}"},
-    {"horizontalpodautoscalers.autoscaling", "spec.metrics", "type",
-     .harmless = {"Resource", "ContainerResource"},
-     .message = "metrics of type {} are kept, but cannot be read yet: they never add pods"},
     {"flowschemas.flowcontrol.apiserver.k8s.io", "", "spec",
      .message =
          "flow schemas are kept, but sort no requests: " FIXED_LEVEL "nodes and service accounts"},
@@ -109,6 +107,13 @@ static bool find_always(struct mp doc, struct buf *shown)
 {
     (void)doc, (void)shown;
     return true;
+}
+
+static bool find_built_in_api(struct mp doc, struct buf *shown)
+{
+    (void)shown;
+    return mp_path(doc, "spec.service").type == MP_MAP &&
+           !api_service_is_remote(mp_get(doc, "spec"));
 }
 
 static bool find_conversion(struct mp doc, struct buf *shown)

@@ -44,11 +44,6 @@ static void a_conversion_webhook_is_named(void **state)
 static void fields_are_found_in_any_item_of_a_list(void **state)
 {
     (void)state;
-    assert_told("horizontalpodautoscalers.autoscaling",
-                "{'spec':{'metrics':[{'type':'Resource'},{'type':'External'}]}}",
-                "metrics of type External are kept, but cannot be read yet: they never add pods\n");
-    assert_told("horizontalpodautoscalers.autoscaling",
-                "{'spec':{'metrics':[{'type':'Resource'},{'type':'ContainerResource'}]}}", "");
     assert_told("ingresses.networking.k8s.io",
                 "{'spec':{'rules':[{'host':'a'},{'http':{'paths':[{'backend':{'service':{}}},"
                 "{'backend':{'resource':{'kind':'Bucket'}}}]}}]}}",
@@ -89,7 +84,8 @@ static void every_other_part_without_effect_is_found(void **state)
     static const struct {
         const char *kind, *object;
     } objects[] = {
-        {"apiservices.apiregistration.k8s.io", "{'spec':{'service':{'name':'a'}}}"},
+        {"apiservices.apiregistration.k8s.io",
+         "{'spec':{'group':'apps','version':'v1','service':{'name':'a'}}}"},
         {"podsecuritypolicies.policy", "{'spec':{'privileged':false}}"},
         {"serviceaccounts", "{'metadata':{'annotations':{"
                             "'kubernetes.io/enforce-mountable-secrets':'true'}}}"},

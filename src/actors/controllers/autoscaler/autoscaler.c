@@ -1,5 +1,5 @@
-/* The controller of HorizontalPodAutoscalers: keeps the use of CPU and memory of a Deployment's
- * pods (or of another target's) near a wanted value, by changing how many there are. */
+/* The controller of HorizontalPodAutoscalers: keeps the use of CPU and memory, or another metric, of a
+ * Deployment's pods (or of another target's) near a wanted value, by changing how many there are. */
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
 
 enum { RETRY_MS = 500 };
@@ -68,8 +68,11 @@ static void autoscaler_reconcile(struct reconciler *r, struct work_item *item)
     struct object *hpa = world_get(r->world, c->kind, item->ns, work_item_name(item));
     if (!hpa || hpa->deleted_s) return;
     struct scaler *s = scaler_get(c, hpa);
-    if (now_ms >= s->next_ms)
-        s->next_ms = now_ms + (evaluate(c, s, hpa, item->cause) ? c->sync_ms : RETRY_MS);
+    if (now_ms >= s->next_ms) {
+        bool done = evaluate(c, s, hpa, item->cause);
+        if (done) scaler_forget_answers(s);
+        s->next_ms = now_ms + (done ? c->sync_ms : RETRY_MS);
+    }
     work_item_requeue_at(item, s->next_ms);
 }
 

@@ -3,7 +3,8 @@
  *   autoscaler.c        its turns: every autoscaler is evaluated every 15 seconds
  *   scaler_pods.c       which pods each autoscaler looks at, updated with every change
  *   evaluation.c        one evaluation: target, metrics, rules, then the new size and the status
- *   metrics.c           what each metric of the spec asks for; other metrics APIs plug in there
+ *   metrics.c           what each metric of the spec asks for
+ *   metric_calls.c      asks the metrics APIs of other programs
  *   pod_usage.c         the figures of the target's pods
  *   replica_count.h     the arithmetic of a metric
  *   scaling_rules.h     how fast an autoscaler may follow
@@ -28,8 +29,18 @@ struct autoscaler {
     struct recorder *recorder;
     uint32_t sync_ms;
     uint64_t leads_since_ms;
+    unsigned calls;                  /* of metrics APIs, under way */
     struct map scalers;              /* uid -> struct scaler */
     struct selector_index selectors; /* of the scalers' pods */
+};
+
+/* What a metrics API has said of one metric of the spec. */
+struct metric_answer {
+    struct scaler *scaler;
+    bool remote;           /* false: the nodes' reports have the figures */
+    struct api_call *call; /* under way, or NULL */
+    struct doc *doc;       /* or NULL */
+    struct error err;
 };
 
 struct scaler {       /* one HorizontalPodAutoscaler */
@@ -40,6 +51,12 @@ struct scaler {       /* one HorizontalPodAutoscaler */
     struct buf selector_text;
     struct selector_index_entry entry;
     struct map pods; /* uid -> struct object, the world's version */
+    struct autoscaler *controller;
+    struct doc
+        *asked_for; /* the autoscaler's body that the answers are for; NULL: there are none */
+    uint64_t asked_cause;
+    struct metric_answer *answers; /* one for each metric */
+    unsigned answer_count, answers_missing;
 };
 
 /* scaler_pods.c */
@@ -56,11 +73,26 @@ const struct scaler *scaler_rival(struct autoscaler *c, const struct scaler *s);
 /* False: a node with one of the pods has not reported yet, and may still do so. */
 bool scaler_knows_nodes(struct autoscaler *c, const struct scaler *s, uint64_t now_ms);
 
-/* pod_usage.c: how much of one resource ("cpu" or "memory") each of the autoscaler's pods uses.
- * `container`: count only the container with this name; empty: all. *out gets one item for each pod
- * (s->pods.count); the caller frees it. On an error, its text says which figure is missing. */
-int scaler_usage(struct autoscaler *c, const struct scaler *s, struct str resource,
-                 struct str container, bool with_requests, struct replica **out, struct error *err);
+/* metric_calls.c. True: s->answers are complete. Else they have been asked for, and the autoscaler is due when the
+ * last one has come. */
+bool scaler_has_answers(struct scaler *s, struct object *hpa, uint64_t cause);
+void scaler_forget_answers(struct scaler *s);
+/* Some of its figures come from the reports of nodes. */
+bool scaler_needs_nodes(struct autoscaler *c, const struct object *hpa);
+
+/* pod_usage.c */
+struct usage_question {
+    struct str resource;  /* "cpu" or "memory"; empty: a custom metric */
+    struct str container; /* count only the container with this name; empty: all */
+    bool with_requests;
+    const struct metric_answer *answer; /* a PodMetricsList or MetricValueList, if it is `remote` */
+};
+/* How much each of the autoscaler's pods uses. *out gets one item for each pod (s->pods.count); the caller frees it.
+ * On an error, its text says which figure is missing. */
+int scaler_usage(const struct scaler *s, const struct usage_question *question,
+                 struct replica **out, struct error *err);
+/* In thousandths. False: it is no quantity, or beyond what can be added up. */
+bool metric_value(struct mp quantity, int64_t *out);
 
 /* metrics.c */
 struct metrics_result {
@@ -72,13 +104,14 @@ struct metrics_result {
     struct error why;
     unsigned failed, count;
 };
-void metrics_evaluate(struct autoscaler *c, const struct scaler *s, const struct object *hpa,
-                      int32_t current, struct metrics_result *out);
+void metrics_evaluate(const struct scaler *s, const struct object *hpa, int32_t current,
+                      struct metrics_result *out);
 
 /* Whether any metric moved by a tenth of its target or more between two status.currentMetrics. */
 bool metrics_moved(struct mp spec, struct mp before, struct mp after);
 
-/* evaluation.c. False: too early, since figures are still missing after a change of leader. */
+/* evaluation.c. False: too early, since figures are still missing: of a metrics API, or after a change
+ * of leader. */
 bool evaluate(struct autoscaler *c, struct scaler *s, struct object *hpa, uint64_t cause);
 
 #endif

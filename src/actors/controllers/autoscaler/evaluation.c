@@ -187,7 +187,7 @@ static bool follow_metrics(struct evaluation *e, struct scaler *s,
                            const struct scaling_rules *rules)
 {
     struct metrics_result m = {0};
-    metrics_evaluate(e->controller, s, e->hpa, e->current, &m);
+    metrics_evaluate(s, e->hpa, e->current, &m);
     set_field(e, "currentMetrics", &m.statuses);
     buf_free(&m.statuses);
     if (m.replicas < 0) {
@@ -250,7 +250,10 @@ bool evaluate(struct autoscaler *c, struct scaler *s, struct object *hpa, uint64
     int rc = scale_target_find(r->world, hpa->id->ns, doc_path(hpa->body, "spec.scaleTargetRef"),
                                &target, &err);
     scaler_select(c, s, target.selector); /* takes it */
-    if (!rc && !scaler_knows_nodes(c, s, controller_now_ms(r->system))) return false;
+    if (!rc && scaler_needs_nodes(c, hpa) &&
+        !scaler_knows_nodes(c, s, controller_now_ms(r->system)))
+        return false;
+    if (!rc && target.replicas && s->selector && !scaler_has_answers(s, hpa, cause)) return false;
     struct evaluation *e = mem_new(struct evaluation);
     *e = (struct evaluation){
         .controller = c,

@@ -1,12 +1,11 @@
 /* What each metric of an autoscaler asks for. A type of metrics is a line in `sources`.
  *
  * The figures of Resource and ContainerResource metrics come from the nodes. Those of Pods, Object
- * and External metrics are served by other programs, as custom.metrics.k8s.io and
- * external.metrics.k8s.io. The masters cannot call these yet; the functions no_custom_metrics and
- * no_external_metrics stand where they will be asked. */
+ * and External metrics are served by other programs, which have been asked by now (metric_calls.c). */
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
 #include "actors/controllers/common/object_body.h"
 #include "base/mem.h"
+#include "proto/object/condition.h"
 #include "proto/scalar/quantity.h"
 
 #include <stdio.h>
@@ -14,8 +13,8 @@
 enum { TOLERANCE_PERCENT = 10 };
 
 struct metric {
-    struct autoscaler *controller;
     const struct scaler *scaler;
+    const struct metric_answer *answer;
     struct mp behavior, source; /* of the spec; the source is its field of the type's name */
     int32_t current;
     const char *type;
@@ -72,8 +71,8 @@ static int resource_metric(struct metric *m, int32_t *replicas, struct error *er
     struct replica_count count = {0};
     struct replica *pods = NULL;
     target.in_percent = !quantity_milli(mp_str(mp_get(wanted, "averageValue")), &target.value);
-    int rc =
-        scaler_usage(m->controller, m->scaler, resource, container, target.in_percent, &pods, err);
+    const struct usage_question question = {resource, container, target.in_percent, m->answer};
+    int rc = scaler_usage(m->scaler, &question, &pods, err);
     const char *why =
         rc ? NULL : replica_count(&target, pods, m->scaler->pods.count, m->current, &count);
     mem_free(pods);
@@ -91,24 +90,121 @@ static int resource_metric(struct metric *m, int32_t *replicas, struct error *er
 
 /* --- metrics that others serve --- */
 
-static int no_custom_metrics(struct metric *m, int32_t *replicas, struct error *err)
+/* Returns whether it is an amount for each pod. */
+static bool read_target(const struct metric *m, struct replica_target *out)
 {
-    struct str name = mp_str(mp_path(m->source, "metric.name"));
-    (void)replicas;
-    return error_set(err, E_UNSUPPORTED,
-                     "unable to get metric %.*s: unable to fetch metrics from custom metrics API: "
-                     "no custom metrics API (custom.metrics.k8s.io) registered",
-                     STR_ARGS(name));
+    struct mp wanted = mp_get(m->source, "target");
+    *out = (struct replica_target){.tolerance_up = tolerance(m, "scaleUp"),
+                                   .tolerance_down = tolerance(m, "scaleDown")};
+    bool each = !mp_is(mp_get(wanted, "type"), "Value") &&
+                quantity_milli(mp_str(mp_get(wanted, "averageValue")), &out->value);
+    if (!each) quantity_milli(mp_str(mp_get(wanted, "value")), &out->value);
+    return each;
 }
 
-static int no_external_metrics(struct metric *m, int32_t *replicas, struct error *err)
+static void put_served(const struct metric *m, const char *field, bool each, int64_t value)
+{
+    struct mp described = mp_get(m->source, "describedObject");
+    struct buf *out = m->status;
+    mp_put_map(out, 2);
+    body_put_text(out, "type", str_of(m->type));
+    mp_put_z(out, field);
+    mp_put_map(out, described.type == MP_MAP ? 3 : 2);
+    mp_put_z(out, "metric");
+    mp_put(out, mp_get(m->source, "metric"));
+    mp_put_z(out, "current");
+    mp_put_map(out, 1);
+    put_quantity(out, each ? "averageValue" : "value", value, false);
+    if (described.type != MP_MAP) return;
+    mp_put_z(out, "describedObject");
+    mp_put(out, described);
+}
+
+static int pods_metric(struct metric *m, int32_t *replicas, struct error *err)
 {
     struct str name = mp_str(mp_path(m->source, "metric.name"));
-    (void)replicas;
-    return error_set(err, E_UNSUPPORTED,
-                     "unable to get external metric %s/%.*s: unable to fetch metrics from external "
-                     "metrics API: no external metrics API (external.metrics.k8s.io) registered",
-                     m->scaler->id->ns, STR_ARGS(name));
+    struct replica_target target;
+    struct replica_count count = {0};
+    struct replica *pods = NULL;
+    read_target(m, &target);
+    int rc = scaler_usage(m->scaler, &(struct usage_question){.answer = m->answer}, &pods, err);
+    const char *why = rc ? NULL
+                      : target.value <= 0
+                          ? "its target has no positive averageValue"
+                          : replica_count(&target, pods, m->scaler->pods.count, m->current, &count);
+    mem_free(pods);
+    if (why) rc = error_set(err, E_NOTFOUND, "%s", why);
+    if (rc) return error_wrap(err, rc, "unable to get metric %.*s", STR_ARGS(name));
+    put_served(m, "pods", true, count.average);
+    snprintf(m->reason, sizeof m->reason, "pods metric %.*s", STR_ARGS(name));
+    *replicas = count.replicas;
+    return 0;
+}
+
+static size_t count_ready(const struct scaler *s)
+{
+    size_t ready = 0;
+    const struct object *pod;
+    for (size_t i = 0; (pod = map_next(&s->pods, &i));)
+        ready += mp_is(status_path(pod->status, "phase"), "Running") &&
+                 status_condition_is_true(pod->status, "Ready");
+    return ready;
+}
+
+static int sum_values(const struct metric *m, const char *api, int64_t *sum, struct error *err)
+{
+    const struct error *why = &m->answer->err;
+    struct mp items = doc_path(m->answer->doc, "items");
+    if (why->code)
+        return error_set(err, why->code, "unable to fetch metrics from %s metrics API: %s", api,
+                         why->text);
+    if (items.type != MP_ARRAY || !items.count)
+        return error_set(err, E_NOTFOUND, "no metrics returned from %s metrics API", api);
+    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+        int64_t value;
+        if (!metric_value(mp_get(it.value, "value"), &value) ||
+            __builtin_add_overflow(*sum, value, sum))
+            return error_set(err, E_INVALID,
+                             "a value of the %s metrics API is no quantity, or too large", api);
+    }
+    return 0;
+}
+
+/* One value for all pods together. */
+static int total_metric(struct metric *m, const char *api, const char *field, int32_t *replicas,
+                        struct error *err)
+{
+    struct replica_target target;
+    int64_t sum = 0;
+    bool each = read_target(m, &target);
+    int rc = sum_values(m, api, &sum, err);
+    if (rc) return rc;
+    if (target.value <= 0) return error_set(err, E_INVALID, "its target has no positive value");
+    if (!each && !m->scaler->pods.count)
+        return error_set(err, E_NOTFOUND,
+                         "no pods returned by selector while calculating replica count");
+    *replicas = replica_count_of_total(&target, each, sum, m->current, count_ready(m->scaler));
+    put_served(m, field, each, each ? sum / m->current + (sum % m->current > 0) : sum);
+    return 0;
+}
+
+static int object_metric(struct metric *m, int32_t *replicas, struct error *err)
+{
+    struct str name = mp_str(mp_path(m->source, "metric.name")),
+               kind = mp_str(mp_path(m->source, "describedObject.kind"));
+    int rc = total_metric(m, "custom", "object", replicas, err);
+    snprintf(m->reason, sizeof m->reason, "%.*s metric %.*s", STR_ARGS(kind), STR_ARGS(name));
+    return rc ? error_wrap(err, rc, "unable to get metric %.*s", STR_ARGS(name)) : 0;
+}
+
+static int external_metric(struct metric *m, int32_t *replicas, struct error *err)
+{
+    struct str name = mp_str(mp_path(m->source, "metric.name"));
+    int rc = total_metric(m, "external", "external", replicas, err);
+    snprintf(m->reason, sizeof m->reason, "external metric %.*s", STR_ARGS(name));
+    if (!rc) return 0;
+    return error_wrap(err, rc, "unable to get external metric %s/%.*s", m->scaler->id->ns,
+                      STR_ARGS(name));
 }
 
 /* --- all metrics of an autoscaler --- */
@@ -120,9 +216,9 @@ static const struct source {
 } sources[] = {
     {"Resource", "resource", "FailedGetResourceMetric", resource_metric},
     {"ContainerResource", "containerResource", "FailedGetContainerResourceMetric", resource_metric},
-    {"Pods", "pods", "FailedGetPodsMetric", no_custom_metrics},
-    {"Object", "object", "FailedGetObjectMetric", no_custom_metrics},
-    {"External", "external", "FailedGetExternalMetric", no_external_metrics},
+    {"Pods", "pods", "FailedGetPodsMetric", pods_metric},
+    {"Object", "object", "FailedGetObjectMetric", object_metric},
+    {"External", "external", "FailedGetExternalMetric", external_metric},
 };
 
 static const struct source *source_of(struct mp metric)
@@ -153,19 +249,20 @@ static void metric_evaluate(struct metric *m, struct mp metric, struct metrics_r
     }
 }
 
-void metrics_evaluate(struct autoscaler *c, const struct scaler *s, const struct object *hpa,
-                      int32_t current, struct metrics_result *out)
+void metrics_evaluate(const struct scaler *s, const struct object *hpa, int32_t current,
+                      struct metrics_result *out)
 {
     struct mp metrics = doc_path(hpa->body, "spec.metrics");
-    struct metric m = {.controller = c,
-                       .scaler = s,
+    struct metric m = {.scaler = s,
                        .behavior = doc_path(hpa->body, "spec.behavior"),
                        .current = current,
                        .status = &out->statuses};
     out->replicas = -1;
     size_t mark = mp_begin(&out->statuses);
-    for (struct mp_iter it = mp_items(metrics); mp_iter_next(&it); out->count++)
+    for (struct mp_iter it = mp_items(metrics); mp_iter_next(&it); out->count++) {
+        m.answer = &s->answers[out->count];
         metric_evaluate(&m, it.value, out);
+    }
     mp_end_array(&out->statuses, mark, out->count);
     /* With some figures missing it may grow, but not shrink. */
     if (out->failed && out->replicas < current) out->replicas = -1;
@@ -179,7 +276,8 @@ static int64_t value_in(struct mp values)
     int64_t milli = 0;
     struct mp percent = mp_get(values, "averageUtilization");
     if (percent.type != MP_END) return mp_i64(percent, 0);
-    quantity_milli(mp_str(mp_get(values, "averageValue")), &milli);
+    if (!quantity_milli(mp_str(mp_get(values, "averageValue")), &milli))
+        quantity_milli(mp_str(mp_get(values, "value")), &milli);
     return milli;
 }
 
@@ -189,8 +287,9 @@ bool metrics_moved(struct mp spec, struct mp before, struct mp after)
     for (struct mp_iter it = mp_items(spec); mp_iter_next(&it); i++) {
         const char *field = source_of(it.value)->field;
         struct mp was = mp_get(mp_at(before, i), field), is = mp_get(mp_at(after, i), field);
-        int64_t moved = value_in(mp_get(is, "current")) - value_in(mp_get(was, "current"));
-        int64_t target = value_in(mp_get(mp_get(it.value, field), "target"));
+        __int128 moved =
+            (__int128)value_in(mp_get(is, "current")) - value_in(mp_get(was, "current"));
+        __int128 target = value_in(mp_get(mp_get(it.value, field), "target"));
         if (was.type != is.type || (moved < 0 ? -moved : moved) * 100 >= target * TOLERANCE_PERCENT)
             return true;
     }

@@ -1,8 +1,9 @@
-/* How much CPU or memory an autoscaler's pods use, as their nodes reported, and how much they
+/* How much CPU, memory or else an autoscaler's pods use, as their nodes or a metrics API reported, and how much they
  * requested. */
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
+#include "proto/scalar/duration.h"
 #include "proto/scalar/quantity.h"
 #include "proto/scalar/timefmt.h"
 
@@ -11,9 +12,10 @@ struct usage_scope {
     bool is_cpu, with_requests;
     int64_t wall_ms;
     uint64_t now_ms;
-    const struct usage_table *usage;
-    bool has_figures;       /* of any pod */
-    const struct doc *body; /* the last body whose request was computed, and the result */
+    const struct usage_table *usage; /* NULL: a metrics API has the figures */
+    struct map items;                /* of its answer: a pod's name -> struct mp */
+    bool has_figures;                /* of any pod */
+    const struct doc *body;          /* the last body whose request was computed, and the result */
     int64_t request;
     uint64_t flawed; /* the creation of the oldest pod with a flaw */
     struct error *err;
@@ -104,18 +106,59 @@ static bool time_ms(struct mp text, int64_t *out)
     return true;
 }
 
+bool metric_value(struct mp quantity, int64_t *out)
+{
+    return quantity_milli(mp_str(quantity), out) && *out < INT64_MAX / 1024 &&
+           *out > INT64_MIN / 1024;
+}
+
+/* An item of a PodMetricsList. A pod with a container that lacks the resource counts as one without figures. */
+static bool item_used(const struct usage_scope *q, struct mp item, int64_t *sum)
+{
+    unsigned found = 0;
+    for (struct mp_iter it = mp_items(mp_get(item, "containers")); mp_iter_next(&it);) {
+        int64_t used;
+        if (q->container.n && !str_eq(mp_str(mp_get(it.value, "name")), q->container)) continue;
+        if (++found > 1000 ||
+            !metric_value(mp_get_str(mp_get(it.value, "usage"), q->resource), &used))
+            return false;
+        *sum += used;
+    }
+    return found;
+}
+
+static void measure_remotely(struct usage_scope *q, const struct object *pod,
+                             struct replica_facts *facts, int64_t *used)
+{
+    const struct mp *item = map_get(&q->items, pod->id->name, pod->id->name_len);
+    int64_t window_ns = 0;
+    if (!item) return;
+    facts->is_measured =
+        q->resource.n ? item_used(q, *item, used) : metric_value(mp_get(*item, "value"), used);
+    q->has_figures |= facts->is_measured;
+    time_ms(mp_get(*item, "timestamp"), &facts->measured_ms);
+    if (!duration_parse(mp_str(mp_get(*item, "window")), &window_ns, NULL))
+        facts->window_ms = window_ns / 1000000;
+}
+
+static void measure(struct usage_scope *q, const struct object *pod, struct replica_facts *facts,
+                    int64_t *used)
+{
+    const struct usage_report *report = usage_table_get(q->usage, pod->node, q->now_ms);
+    facts->is_measured = pod_used(q, pod, report, used);
+    facts->measured_ms = report ? report->at_ms : 0;
+    facts->window_ms = report ? report->window_ms : 0;
+}
+
 static struct replica pod_replica(struct usage_scope *q, const struct object *pod)
 {
     struct replica r = {0};
-    const struct usage_report *report = usage_table_get(q->usage, pod->node, q->now_ms);
     struct str phase = mp_str(status_path(pod->status, "phase"));
     struct replica_facts facts = {
         .is_gone = pod->deleted_s || str_is(phase, "Failed"),
         .is_pending = !phase.n || str_is(phase, "Pending"),
-        .is_measured = pod_used(q, pod, report, &r.used),
-        .measured_ms = report ? report->at_ms : 0,
-        .window_ms = report ? report->window_ms : 0,
     };
+    (q->usage ? measure : measure_remotely)(q, pod, &facts, &r.used);
     if (q->is_cpu) {
         struct mp ready = status_condition(pod->status, "Ready");
         facts.is_unready = mp_is(mp_get(ready, "status"), "False");
@@ -129,27 +172,55 @@ static struct replica pod_replica(struct usage_scope *q, const struct object *po
     return r;
 }
 
-int scaler_usage(struct autoscaler *c, const struct scaler *s, struct str resource,
-                 struct str container, bool with_requests, struct replica **out, struct error *err)
+/* Returns what the map points to. */
+static struct mp *index_items(struct usage_scope *q, struct mp list)
 {
-    struct system *system = c->reconciler.system;
+    struct mp *all = mem_alloc(((list.type == MP_ARRAY ? list.count : 0) + 1UL) * sizeof *all),
+              *next = all;
+    for (struct mp_iter it = mp_items(list); list.type == MP_ARRAY && mp_iter_next(&it); next++) {
+        struct str name =
+            mp_str(mp_path(it.value, q->resource.n ? "metadata.name" : "describedObject.name"));
+        *next = it.value;
+        if (name.n) map_put(&q->items, name.p, name.n, next);
+    }
+    return all;
+}
+
+static int explain_missing(const struct usage_question *question, struct error *err)
+{
+    const char *api = question->resource.n ? "resource" : "custom";
+    const struct error *why = &question->answer->err;
+    if (why->code)
+        error_set(err, why->code, "unable to fetch metrics from %s metrics API: %s", api,
+                  why->text);
+    else
+        error_set(err, E_NOTFOUND, "no metrics returned from %s metrics API", api);
+    if (!question->resource.n) return err->code;
+    return error_wrap(err, err->code, "unable to get metrics for resource %.*s",
+                      STR_ARGS(question->resource));
+}
+
+int scaler_usage(const struct scaler *s, const struct usage_question *question,
+                 struct replica **out, struct error *err)
+{
+    struct system *system = s->controller->reconciler.system;
     struct host *host = system_host(system);
-    struct usage_scope q = {.resource = resource,
-                            .container = container,
-                            .is_cpu = str_is(resource, "cpu"),
-                            .with_requests = with_requests,
+    if (question->answer->err.code) return explain_missing(question, err);
+    struct usage_scope q = {.resource = question->resource,
+                            .container = question->container,
+                            .is_cpu = str_is(question->resource, "cpu"),
+                            .with_requests = question->with_requests,
                             .wall_ms = host->wall_ms(host), /* to compare with logged times */
                             .now_ms = controller_now_ms(system),
-                            .usage = system_usage(system),
+                            .usage = question->answer->remote ? NULL : system_usage(system),
                             .err = err};
+    struct mp *items = index_items(&q, doc_path(question->answer->doc, "items"));
     struct object *pod;
     size_t n = 0;
     *out = mem_alloc((s->pods.count + 1) * sizeof **out);
     for (size_t i = 0; (pod = map_next(&s->pods, &i));) (*out)[n++] = pod_replica(&q, pod);
+    map_free(&q.items);
+    mem_free(items);
     if (q.flawed) return E_INVALID;
-    if (q.has_figures) return 0;
-    return error_set(err, E_NOTFOUND,
-                     "unable to get metrics for resource %.*s: no metrics returned from resource "
-                     "metrics API",
-                     STR_ARGS(resource));
+    return q.has_figures ? 0 : explain_missing(question, err);
 }

@@ -56,7 +56,7 @@ static bool is_tolerated(const struct replica_target *target, double ratio)
 static int32_t replicas_for(double ratio, int64_t pods)
 {
     double replicas = ceil(ratio * (double)pods);
-    return replicas > INT32_MAX ? INT32_MAX : (int32_t)replicas;
+    return replicas > INT32_MAX ? INT32_MAX : replicas > 0 ? (int32_t)replicas : 0;
 }
 
 /* What a pod without figures is taken to use while the others ask for fewer replicas. */
@@ -104,4 +104,12 @@ const char *replica_count(const struct replica_target *target, const struct repl
     else
         out->replicas = is_tolerated(target, ratio) ? current : replicas_for(ratio, sums.pods);
     return NULL;
+}
+
+int32_t replica_count_of_total(const struct replica_target *target, bool each, int64_t value,
+                               int32_t current, size_t ready)
+{
+    double ratio = (double)value / (double)target->value;
+    if (is_tolerated(target, each ? ratio / current : ratio)) return current;
+    return replicas_for(ratio, each ? 1 : (int64_t)ready);
 }

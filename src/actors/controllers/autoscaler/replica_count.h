@@ -51,5 +51,9 @@ struct replica_count {
 /* NULL: done; else why no number can be told, in Kubernetes' words. */
 const char *replica_count(const struct replica_target *target, const struct replica *pods,
                           size_t count, int32_t current, struct replica_count *out);
+/* The same for one value of all pods together, such as the length of a queue. `each`: the target is an amount for
+ * each of the current replicas; else it is for the value itself, which the `ready` pods bring about. */
+int32_t replica_count_of_total(const struct replica_target *target, bool each, int64_t value,
+                               int32_t current, size_t ready);
 
 #endif

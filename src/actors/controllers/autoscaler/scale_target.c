@@ -85,21 +85,38 @@ static int read_built_in(struct scale_target *out, struct error *err)
 
 /* --- */
 
+static struct str reference_version(struct mp reference, struct str *group)
+{
+    struct str version = mp_str(mp_get(reference, "apiVersion"));
+    *group = STR("");
+    if (version.n && memchr(version.p, '/', version.n)) str_split(&version, '/', group);
+    return version;
+}
+
+const struct kind *scale_reference_kind(struct world *w, struct mp reference, struct error *err)
+{
+    struct str group, name = mp_str(mp_get(reference, "kind"));
+    reference_version(reference, &group);
+    const struct kind *kind = find_built_in(group, name);
+    const struct object *crd = kind ? NULL : find_definition(w, group, name);
+    if (crd) kind = kind_by_key(object_name(crd));
+    if (!kind)
+        error_set(err, E_NOTFOUND, "no matches for kind \"%.*s\" in group \"%.*s\"", STR_ARGS(name),
+                  STR_ARGS(group));
+    return kind;
+}
+
 int scale_target_find(struct world *w, istr ns, struct mp reference, struct scale_target *out,
                       struct error *err)
 {
-    struct str version = mp_str(mp_get(reference, "apiVersion")), group = {0};
-    struct str kind_name = mp_str(mp_get(reference, "kind")),
-               name = mp_str(mp_get(reference, "name"));
-    if (version.n && memchr(version.p, '/', version.n)) str_split(&version, '/', &group);
-    const struct kind *kind = find_built_in(group, kind_name);
-    const struct object *crd = kind ? NULL : find_definition(w, group, kind_name);
-    struct mp scale = crd ? definition_scale(crd, version) : (struct mp){0};
+    struct str group, version = reference_version(reference, &group);
+    struct str name = mp_str(mp_get(reference, "name"));
+    const struct kind *kind = scale_reference_kind(w, reference, err);
     *out = (struct scale_target){0};
-    if (crd) kind = kind_by_key(object_name(crd));
-    if (!kind)
-        return error_set(err, E_NOTFOUND, "no matches for kind \"%.*s\" in group \"%.*s\"",
-                         STR_ARGS(kind_name), (int)group.n, group.n ? group.p : "");
+    if (!kind) return E_NOTFOUND;
+    const struct object *crd =
+        kind->custom ? world_get(w, kind_crd, NULL, str_of(kind->key)) : NULL;
+    struct mp scale = crd ? definition_scale(crd, version) : (struct mp){0};
     if (crd ? scale.type != MP_MAP : !has_scale(kind))
         return error_set(err, E_NOTFOUND, "%s has no scale subresource", kind->key);
     out->object = world_get(w, kind, ns, name);

@@ -15,6 +15,8 @@ struct scale_target {
 /* `reference`: spec.scaleTargetRef. E_NOTFOUND: the text says what is missing. */
 int scale_target_find(struct world *w, istr ns, struct mp reference, struct scale_target *out,
                       struct error *err);
+/* The kind that such a reference names. NULL: E_NOTFOUND. */
+const struct kind *scale_reference_kind(struct world *w, struct mp reference, struct error *err);
 void scale_target_free(struct scale_target *t);
 /* The target's body with another number of replicas; a new reference. */
 struct doc *scale_target_body(const struct scale_target *t, int32_t replicas);

@@ -22,6 +22,7 @@ struct scaler *scaler_get(struct autoscaler *c, const struct object *hpa)
     struct scaler *s = map_get(&c->scalers, &hpa->id->uid, sizeof hpa->id->uid);
     if (s) return s;
     s = mem_new(struct scaler);
+    s->controller = c;
     s->id = ident_ref(hpa->id);
     map_put(&c->scalers, &s->id->uid, sizeof s->id->uid, s);
     return s;
@@ -29,6 +30,7 @@ struct scaler *scaler_get(struct autoscaler *c, const struct object *hpa)
 
 static void scaler_free(struct autoscaler *c, struct scaler *s)
 {
+    scaler_forget_answers(s);
     selector_index_remove(&c->selectors, &s->entry);
     selector_free(s->selector);
     buf_free(&s->selector_text);

@@ -35,6 +35,7 @@ struct controller {
     void (*leave)(struct subscriber *s, unsigned duties);
 };
 /* Each is defined in the file that bears its name, and listed in controllers.c. */
+extern const struct controller apiservice_check_controller;
 extern const struct controller apiservice_controller;
 extern const struct controller autoscaler_controller;
 extern const struct controller bootstrap_controller;

@@ -1,0 +1,130 @@
+#include "actors/controllers/namespace_sweep.h"
+
+#include "actors/system/api_call.h"
+#include "base/mem.h"
+#include "proto/aggregation/api_service.h"
+
+enum {
+    SWEEP_AGAIN_MS = 1000,
+    SWEEP_FAILED_MS = 5000,
+    SWEEP_RESOURCES_MAX = 256, /* of one server */
+    SWEEP_DELETIONS_MAX = 64,  /* in one sweep */
+};
+
+struct sweep_round {
+    struct system *system;
+    istr ns, user;
+    uint64_t began_ms;
+    unsigned calls, deletions;
+    bool abandoned, failed;
+    struct error obstacle; /* code 0: nothing so far */
+    struct error before;   /* that of the round before */
+};
+
+static void round_call(struct sweep_round *r, struct api_call *c, void (*done)(struct api_call *c))
+{
+    r->calls++;
+    api_call_start(r->system, c, done, r);
+}
+
+static void round_fail(struct sweep_round *r, const struct object *service, const char *why)
+{
+    r->failed = true;
+    error_set(&r->obstacle, E_BUSY, "%s: %s; repair or delete this APIService", service->id->name,
+              why);
+}
+
+static void round_answered(struct api_call *c)
+{
+    struct sweep_round *r = c->data;
+    if (c->err.code && c->status != 404) round_fail(r, c->service, c->err.text);
+    if (--r->calls == 0 && r->abandoned) mem_free(r);
+}
+
+static void round_listed(struct api_call *c)
+{
+    struct sweep_round *r = c->data;
+    struct mp items = c->err.code || r->abandoned ? (struct mp){0} : doc_path(c->answer, "items");
+    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+        struct str name = mp_str(mp_path(it.value, "metadata.name"));
+        if (!r->obstacle.code) error_set(&r->obstacle, E_BUSY, "%s still has objects", c->path);
+        if (!name.n || mp_str(mp_path(it.value, "metadata.deletionTimestamp")).n) continue;
+        if (r->deletions++ >= SWEEP_DELETIONS_MAX) break;
+        struct api_call *deletion = api_call_new(c->service, r->user, "");
+        mem_free(deletion->path);
+        deletion->path = mem_printf("%s/%.*s", c->path, STR_ARGS(name));
+        deletion->method = "DELETE";
+        round_call(r, deletion, round_answered);
+    }
+    round_answered(c);
+}
+
+static bool is_stored(struct mp resource)
+{
+    struct str name = mp_str(mp_get(resource, "name"));
+    struct mp verbs = mp_get(resource, "verbs");
+    return name.n && !memchr(name.p, '/', name.n) &&
+           mp_bool(mp_get(resource, "namespaced"), false) && mp_list_has(verbs, STR("list")) &&
+           mp_list_has(verbs, STR("delete"));
+}
+
+static void round_discovered(struct api_call *c)
+{
+    struct sweep_round *r = c->data;
+    struct mp all = r->abandoned ? (struct mp){0} : doc_path(c->answer, "resources");
+    unsigned count = 0;
+    for (struct mp_iter it = mp_items(all); count < SWEEP_RESOURCES_MAX && mp_iter_next(&it);) {
+        if (!is_stored(it.value)) continue;
+        struct str name = mp_str(mp_get(it.value, "name"));
+        mem_auto char *rest = mem_printf("/namespaces/%s/%.*s", r->ns, STR_ARGS(name));
+        struct api_call *list = api_call_new(c->service, r->user, rest);
+        list->params[0].name = "limit";
+        buf_puts(&list->params[0].value, "500");
+        round_call(r, list, round_listed);
+        count++;
+    }
+    round_answered(c);
+}
+
+static void round_begin(struct sweep_round *r)
+{
+    struct world *w = system_world(r->system);
+    for (struct actor *a = world_first(w, kind_apiservice, NULL); a; a = world_next(a, NULL)) {
+        struct object *service = api_call_service(r->system, actor_name(a));
+        if (!service || str_ends(actor_name(a), ".metrics.k8s.io")) continue;
+        if (api_service_is_available(service))
+            round_call(r, api_call_new(service, r->user, ""), round_discovered);
+        else
+            round_fail(r, service, "its server is not available");
+    }
+}
+
+bool namespace_sweep_is_done(struct namespace_sweep *s, struct system *system, istr ns, istr user,
+                             uint64_t now_ms)
+{
+    struct sweep_round *r = s->round;
+    if (r && (r->calls || !r->obstacle.code)) return !r->calls;
+    if (r && now_ms < r->began_ms + (r->failed ? SWEEP_FAILED_MS : SWEEP_AGAIN_MS)) return false;
+    if (!r) r = s->round = mem_new(struct sweep_round);
+    const struct error before = r->obstacle;
+    *r = (struct sweep_round){
+        .system = system, .ns = ns, .user = user, .began_ms = now_ms, .before = before};
+    round_begin(r);
+    return !r->calls && !r->obstacle.code;
+}
+
+const char *namespace_sweep_obstacle(const struct namespace_sweep *s)
+{
+    if (!s->round) return NULL;
+    const struct error *known = s->round->calls ? &s->round->before : &s->round->obstacle;
+    return known->code ? known->text : NULL;
+}
+
+void namespace_sweep_free(struct namespace_sweep *s)
+{
+    if (s->round && s->round->calls)
+        s->round->abandoned = true;
+    else
+        mem_free(s->round);
+    s->round = NULL;
+}

@@ -1,0 +1,57 @@
+#include "actors/system/api_call.h"
+
+#include "base/mem.h"
+#include "proto/aggregation/api_service.h"
+
+bool api_calls_possible(const struct system *s)
+{
+    return system_get_options(s)->api_caller && system_format(s) >= LOG_FORMAT_EXTENSIONS;
+}
+
+struct object *api_call_service(struct system *s, struct str name)
+{
+    struct object *o = world_get(system_world(s), kind_apiservice, NULL, name);
+    bool remote = o && api_calls_possible(s) && api_service_is_remote(doc_path(o->body, "spec"));
+    return remote ? o : NULL;
+}
+
+struct api_call *api_call_new(struct object *service, const char *user, const char *rest)
+{
+    struct str group = mp_str(doc_path(service->body, "spec.group")),
+               version = mp_str(doc_path(service->body, "spec.version"));
+    struct api_call *c = mem_new(struct api_call);
+    c->service = object_ref(service);
+    c->method = "GET";
+    c->path = mem_printf("/apis/%.*s/%.*s%s", STR_ARGS(group), STR_ARGS(version), rest);
+    c->user = user;
+    c->timeout_ms = 5000;
+    return c;
+}
+
+void api_call_start(struct system *s, struct api_call *c, void (*done)(struct api_call *c),
+                    void *data)
+{
+    struct api_caller *caller = system_get_options(s)->api_caller;
+    c->done = done;
+    c->data = data;
+    caller->call(caller, c);
+}
+
+void api_call_end(struct api_call *c)
+{
+    if (c->done) c->done(c);
+    for (int i = 0; i < API_CALL_PARAMS; i++) buf_free(&c->params[i].value);
+    object_unref(c->service);
+    doc_unref(c->answer);
+    mem_free(c->path);
+    mem_free(c);
+}
+
+const char *const *api_call_groups(const char *user)
+{
+    static const char *const masters[] = {"system:masters", "system:authenticated", NULL};
+    static const char *const accounts[] = {"system:serviceaccounts",
+                                           "system:serviceaccounts:kube-system",
+                                           "system:authenticated", NULL};
+    return strcmp(user, API_CALL_AGGREGATOR) == 0 ? masters : accounts;
+}

@@ -1,0 +1,11 @@
+/* Carries out the calls that controllers make to aggregated APIs (actors/system/api_call.h). */
+#ifndef LOGSHIP_API_AGGREGATION_API_CALLS_H
+#define LOGSHIP_API_AGGREGATION_API_CALLS_H
+
+#include "actors/system/api_call.h"
+#include "api/aggregation/backend.h"
+
+/* On the thread of the backends. `done` gets the call back with its answer, now or later. */
+void api_calls_make(struct backends *all, struct api_call *c, void (*done)(struct api_call *c));
+
+#endif

@@ -1,0 +1,202 @@
+#include "api/aggregation/backend.h"
+
+#include "base/map.h"
+#include "base/mem.h"
+#include "net/http_client/http_client.h"
+#include "net/tls/derived_ca.h"
+#include "proto/aggregation/api_service.h"
+#include "proto/codec/base64.h"
+
+#include <uv.h>
+
+enum {
+    IDLE_MAX = 16,                 /* connections to one server that wait for a call */
+    CONNECTION_MS = 10 * 1000,     /* for so long a connection is used again */
+    UNUSED_MS = 60 * 1000,         /* then a server is forgotten */
+    ANSWER_MAX = 32 * 1024 * 1024, /* bytes */
+};
+
+struct backend {
+    struct backends *all;
+    struct doc *body; /* of the APIService: the key */
+    struct tls_config *tls;
+    struct backend_lease idle[IDLE_MAX];
+    unsigned idle_count, leases;
+    uint64_t used_ms;
+};
+
+struct backends {
+    uv_timer_t timer;
+    struct service_dialer *dialer;
+    const struct derived_ca *front_proxy;
+    struct map by_body;
+    void (*closed)(void *arg); /* not NULL: it is being closed */
+    void *closed_arg;
+};
+
+/* --- servers --- */
+
+static bool is_worn(const struct backend_lease *l)
+{
+    const struct backends *all = l->backend->all;
+    return all->closed || uv_now(all->timer.loop) >= l->opened_ms + CONNECTION_MS;
+}
+
+static void close_worn(struct backend *b)
+{
+    unsigned kept = 0;
+    for (unsigned i = 0; i < b->idle_count; i++) {
+        if (is_worn(&b->idle[i]))
+            http_client_close(b->idle[i].client);
+        else
+            b->idle[kept++] = b->idle[i];
+    }
+    b->idle_count = kept;
+}
+
+static void backends_on_closed(uv_handle_t *handle)
+{
+    struct backends *all = container_of((uv_timer_t *)handle, struct backends, timer);
+    all->closed(all->closed_arg);
+    service_dialer_free(all->dialer);
+    map_free(&all->by_body);
+    mem_free(all);
+}
+
+static void backends_sweep(uv_timer_t *timer)
+{
+    struct backends *all = container_of(timer, struct backends, timer);
+    struct backend *b;
+    for (size_t i = 0; (b = map_next(&all->by_body, &i));) {
+        close_worn(b);
+        if (b->leases || (!all->closed && uv_now(timer->loop) < b->used_ms + UNUSED_MS)) continue;
+        map_del(&all->by_body, &b->body, sizeof(struct doc *));
+        tls_config_free(b->tls);
+        doc_unref(b->body);
+        mem_free(b);
+    }
+    if (all->by_body.count) return;
+    uv_timer_stop(timer);
+    if (all->closed) uv_close((uv_handle_t *)timer, backends_on_closed);
+}
+
+struct backends *backends_new(const struct service_dialer_options *options,
+                              const struct derived_ca *front_proxy)
+{
+    struct backends *all = mem_new(struct backends);
+    all->dialer = service_dialer_new(options);
+    all->front_proxy = front_proxy;
+    uv_timer_init(options->loop, &all->timer);
+    return all;
+}
+
+void backends_close(struct backends *all, void (*closed)(void *arg), void *arg)
+{
+    all->closed = closed;
+    all->closed_arg = arg;
+    uv_timer_start(&all->timer, backends_sweep, 0, 10);
+}
+
+/* Without a caBundle, the system's authorities count. */
+static int load_tls(const struct backends *all, struct mp spec, struct tls_config **out,
+                    struct error *err)
+{
+    buf_auto struct buf pem = BUF_INIT;
+    struct str bundle = mp_str(mp_get(spec, "caBundle"));
+    if (bundle.n && !base64_decode(bundle, &pem))
+        return error_set(err, E_INVALID, "spec.caBundle is no Base64");
+    const struct tls_client_texts texts = {
+        .ca = buf_str(&pem),
+        .cert = buf_str(&all->front_proxy->certificate),
+        .key = buf_str(&all->front_proxy->key),
+        .insecure = mp_bool(mp_get(spec, "insecureSkipTLSVerify"), false)};
+    int rc = tls_config_from_texts(out, &texts, err);
+    return rc ? error_wrap(err, rc, "spec.caBundle") : 0;
+}
+
+static struct backend *backend_get(struct backends *all, struct doc *body, struct error *err)
+{
+    struct backend *b = map_get(&all->by_body, &body, sizeof(struct doc *));
+    struct tls_config *tls = NULL;
+    if (b || load_tls(all, doc_path(body, "spec"), &tls, err)) return b;
+    b = mem_new(struct backend);
+    *b = (struct backend){.all = all, .body = doc_ref(body), .tls = tls};
+    if (!all->by_body.count) uv_timer_start(&all->timer, backends_sweep, 1000, 1000);
+    map_put(&all->by_body, &b->body, sizeof(struct doc *), b);
+    return b;
+}
+
+int backend_lease(struct backends *all, const struct object *service, bool fresh,
+                  struct backend_lease *out, struct error *err)
+{
+    struct mp to = doc_path(service->body, "spec.service");
+    struct str ns = mp_str(mp_get(to, "namespace")), name = mp_str(mp_get(to, "name"));
+    if (!ns.n || !name.n)
+        return error_set(err, E_INVALID, "spec.service needs a namespace and a name");
+    struct backend *b = backend_get(all, service->body, err);
+    if (!b) return err->code;
+    b->leases++;
+    b->used_ms = uv_now(all->timer.loop);
+    if (b->idle_count && !fresh) {
+        *out = b->idle[--b->idle_count];
+        return 0;
+    }
+    unsigned port = (unsigned)mp_i64(mp_get(to, "port"), 443);
+    *out = (struct backend_lease){b, service_dialer_client(all->dialer, ns, name, port, b->tls),
+                                  b->used_ms};
+    return 0;
+}
+
+void backend_release(struct backend_lease *l)
+{
+    struct backend *b = l->backend;
+    b->leases--;
+    if (is_worn(l) || b->idle_count == IDLE_MAX)
+        http_client_close(l->client);
+    else
+        b->idle[b->idle_count++] = *l;
+}
+
+/* --- calls of the master itself --- */
+
+static void call_on_status(struct http_call *h, int status, struct str type)
+{
+    (void)type;
+    ((struct backend_call *)http_call_data(h))->status = status;
+}
+
+static void call_on_body(struct http_call *h, const void *bytes, size_t n)
+{
+    struct backend_call *c = http_call_data(h);
+    if (c->why.code) return;
+    buf_append(&c->answer, bytes, n);
+    if (c->answer.len > ANSWER_MAX)
+        error_set(&c->why, E_TOOBIG, "the answer is larger than 32 MiB");
+    else if (uv_now(c->lease.backend->all->timer.loop) > c->deadline_ms)
+        error_set(&c->why, E_TIMEOUT, "context deadline exceeded");
+    if (c->why.code) http_call_cancel(h);
+}
+
+static void call_on_done(struct http_call *h, const struct error *err)
+{
+    struct backend_call *c = http_call_data(h);
+    const struct error why = c->why.code ? c->why : *err;
+    backend_release(&c->lease);
+    c->done(c, &why);
+}
+
+int backend_call(struct backends *all, const struct object *service, struct backend_call *c,
+                 struct error *err)
+{
+    static const struct http_call_events events = {call_on_status, call_on_body, call_on_done};
+    buf_auto struct buf headers = BUF_INIT;
+    int rc = backend_lease(all, service, strcmp(c->method, "GET") != 0, &c->lease, err);
+    if (rc) return rc;
+    buf_printf(&headers, "Accept: application/json\r\n" FRONT_PROXY_USER ": %s\r\n", c->user);
+    for (const char *const *group = c->groups; *group; group++)
+        buf_printf(&headers, FRONT_PROXY_GROUP ": %s\r\n", *group);
+    c->deadline_ms = uv_now(all->timer.loop) + c->timeout_ms;
+    http_call(c->lease.client, c->method, c->target, headers.data, NULL, 0, c->timeout_ms, &events,
+              c);
+    return 0;
+}

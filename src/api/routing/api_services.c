@@ -1,0 +1,136 @@
+#include "api/routing/api_services.h"
+
+#include "actors/system/gate.h"
+#include "base/mem.h"
+#include "proto/aggregation/api_service.h"
+
+struct api_services {
+    const struct gate *gate;
+    struct api_service **all;
+    size_t count, cap;
+};
+
+struct api_service *api_service_ref(struct api_service *s)
+{
+    s->refs++;
+    return s;
+}
+
+void api_service_unref(struct api_service *s)
+{
+    if (--s->refs) return;
+    for (int i = 0; i < SERVICE_DOCUMENTS; i++) buf_free(&s->copies[i].content);
+    object_unref(s->object);
+    mem_free(s->group);
+    mem_free(s->version);
+    mem_free(s);
+}
+
+struct api_services *api_services_new(const struct gate *gate)
+{
+    struct api_services *t = mem_new(struct api_services);
+    t->gate = gate;
+    return t;
+}
+
+void api_services_clear(struct api_services *t)
+{
+    while (t->count) api_service_unref(t->all[--t->count]);
+}
+
+void api_services_free(struct api_services *t)
+{
+    if (!t) return;
+    api_services_clear(t);
+    mem_free(t->all);
+    mem_free(t);
+}
+
+static int service_order(const struct api_service *s, struct str group, struct str version)
+{
+    int order = str_cmp(str_of(s->group), group);
+    return order || !version.p ? order : str_cmp(str_of(s->version), version);
+}
+
+/* True: it is at this index. Else it would be inserted there. */
+static bool services_search(const struct api_services *t, struct str group, struct str version,
+                            size_t *at)
+{
+    size_t low = 0, high = t->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (service_order(t->all[middle], group, version) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    *at = low;
+    return low < t->count && service_order(t->all[low], group, version) == 0;
+}
+
+/* An APIService is named VERSION.GROUP. */
+static void services_change(struct api_services *t, struct object *o, bool exists)
+{
+    struct mp spec = doc_path(o->body, "spec");
+    struct str group = object_name(o), version;
+    size_t at;
+    if (!str_split(&group, '.', &version) || !group.n) return;
+    bool found = services_search(t, group, version, &at);
+    if (found && t->all[at]->object->revision > o->revision) return;
+    if (!exists || !api_service_is_remote(spec)) {
+        if (!found) return;
+        api_service_unref(t->all[at]);
+        memmove(t->all + at, t->all + at + 1, (--t->count - at) * sizeof(struct api_service *));
+        return;
+    }
+    if (!found) {
+        if (t->count == t->cap) {
+            t->cap = t->cap * 2 + 8;
+            t->all = mem_resize(t->all, t->cap * sizeof(struct api_service *));
+        }
+        memmove(t->all + at + 1, t->all + at, (t->count++ - at) * sizeof(struct api_service *));
+        t->all[at] = mem_new(struct api_service);
+        *t->all[at] = (struct api_service){.refs = 1,
+                                           .group = mem_strndup(group.p, group.n),
+                                           .version = mem_strndup(version.p, version.n)};
+    }
+    struct api_service *s = t->all[at];
+    object_ref(o);
+    object_unref(s->object);
+    s->object = o;
+    s->group_priority = (int)mp_i64(mp_get(spec, "groupPriorityMinimum"), 0);
+    s->version_priority = (int)mp_i64(mp_get(spec, "versionPriority"), 0);
+    s->available = api_service_is_available(o);
+    for (int i = 0; i < SERVICE_DOCUMENTS; i++) s->copies[i].asked_ms = 0;
+}
+
+void api_services_put(struct api_services *t, struct object *service)
+{
+    services_change(t, service, true);
+}
+
+void api_services_follow(struct api_services *t, const struct feed_batch *b)
+{
+    for (size_t i = 0; t && i < b->count; i++) {
+        const struct feed_change *c = &b->changes[i];
+        struct object *any = c->after ? c->after : c->before;
+        if (any->id->kind == kind_apiservice) services_change(t, any, c->after != NULL);
+    }
+}
+
+size_t api_services_count(const struct api_services *t)
+{
+    return t && t->count && !atomic_load(&t->gate->extensions_wait) ? t->count : 0;
+}
+
+struct api_service *api_services_at(const struct api_services *t, size_t i)
+{
+    return t->all[i];
+}
+
+struct api_service *api_services_find(const struct api_services *t, struct str group,
+                                      struct str version)
+{
+    size_t at;
+    return api_services_count(t) && services_search(t, group, version, &at) ? t->all[at] : NULL;
+}

@@ -1,0 +1,192 @@
+"""Aggregated APIs: requests, discovery and OpenAPI through the masters, and autoscalers that ask them for metrics."""
+import json
+import tempfile
+import time
+
+from cluster import ClusterTest, kubectl_current, replica_set, until
+from extension_server import DEMO, GROUP, ExtensionServer, api_service, make_certificate
+
+SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
+AUTHENTICATION = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
+MERGED = {"Accept": "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"}
+METRICS = "/apis/metrics.k8s.io/v1beta1/namespaces/default/pods"
+
+
+def note(name):
+    return {"apiVersion": f"{GROUP}/v1", "kind": "Note", "metadata": {"name": name}, "text": "hello"}
+
+
+class Aggregation(ClusterTest):
+    options = [*ClusterTest.options, "--autoscaler-sync-ms", "300"]
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        folder = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(folder.cleanup)
+        files, cls.authority = make_certificate(folder.name, "demo.default.svc")
+        cls.trusted = until(lambda: cls.cluster.get(AUTHENTICATION)["data"])
+        cls.server = ExtensionServer(("127.0.0.1", 0), files, cls.trusted["requestheader-client-ca-file"])
+        cls.addClassCleanup(cls.server.stop)
+        cls.cluster.create({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "demo"},
+                            "spec": {"type": "ExternalName", "externalName": "localhost"}})
+        cls.register(GROUP, "v1")
+
+    @classmethod
+    def register(cls, group, version, service="demo", reason="Passed", **spec):
+        wanted = api_service(group, version, "default", service, cls.server.server_port, cls.authority)
+        wanted["spec"].update(spec)
+        status, answer = cls.cluster.call("PATCH", f"{SERVICES}/{version}.{group}?fieldManager=test&force=true", wanted,
+                                          headers={"Content-Type": "application/apply-patch+yaml"})
+        assert status < 300, answer
+        until(lambda: cls.condition(f"{version}.{group}")["reason"] == reason)
+
+    @classmethod
+    def condition(cls, name):
+        return cls.cluster.get(f"{SERVICES}/{name}")["status"]["conditions"][0]
+
+    def remove_later(self, name):
+        self.addCleanup(self.cluster.call, "DELETE", f"{SERVICES}/{name}")
+
+    def merged(self, group):
+        groups = self.cluster.call("GET", "/apis", headers=MERGED)[1]["items"]
+        return next(g for g in groups if g["metadata"]["name"] == group)["versions"]
+
+    def test_every_master_speaks_for_its_client_and_for_nobody_else(self):
+        self.assertNotEqual(self.trusted["requestheader-client-ca-file"], self.trusted["client-ca-file"])
+        self.assertEqual(json.loads(self.trusted["requestheader-allowed-names"]), ["front-proxy-client"])
+        claimed = {"X-Remote-User": "somebody", "x-remote-group": "others", "X-Remote-Extra-Scope": "all"}
+        for master in (1, 2, 3):
+            status, answer = self.cluster.call("GET", f"{DEMO}/whoami", master=master, headers=claimed)
+            self.assertEqual(status, 200, answer)
+            self.assertEqual([h for h in answer["headers"] if h[0].startswith("x-remote-")],
+                             [["x-remote-user", "kubernetes-admin"], ["x-remote-group", "system:masters"],
+                              ["x-remote-group", "system:authenticated"]])
+
+    def test_roles_decide_first(self):
+        ann = {"Impersonate-User": "ann", "Impersonate-Extra-Example.com%2fteam": "blue"}
+        self.assertEqual(self.cluster.call("GET", f"{DEMO}/whoami", headers=ann)[0], 403)
+        self.assertNotIn("ann", [user for user, _, _ in self.server.seen])
+        rbac = "rbac.authorization.k8s.io"
+        self.cluster.create({"apiVersion": f"{rbac}/v1", "kind": "ClusterRole", "metadata": {"name": "ask"},
+                             "rules": [{"apiGroups": [GROUP], "resources": ["whoami"], "verbs": ["list"]}]}, None)
+        self.cluster.create({"apiVersion": f"{rbac}/v1", "kind": "ClusterRoleBinding", "metadata": {"name": "ask"},
+                             "roleRef": {"apiGroup": rbac, "kind": "ClusterRole", "name": "ask"},
+                             "subjects": [{"kind": "User", "name": "ann"}]}, None)
+        headers = dict(until(lambda: self.cluster.call("GET", f"{DEMO}/whoami", headers=ann)[1]["headers"]))
+        self.assertEqual((headers["x-remote-user"], headers["x-remote-extra-example.com%2fteam"]), ("ann", "blue"))
+        self.assertNotIn("impersonate-user", headers)
+        self.assertEqual(self.cluster.call("GET", f"{DEMO}/whoami/../namespaces/a/notes")[0], 404)
+
+    def test_kubectl_finds_explains_and_checks_the_kind(self):
+        self.assertEqual([r["resource"] for r in self.merged(GROUP)[0]["resources"]], ["notes"])
+        self.assertEqual(self.cluster.get(f"/apis/{GROUP}")["preferredVersion"]["version"], "v1")
+        for number, kubectl in enumerate([None, *filter(None, [kubectl_current()])]):
+            self.cluster.kubectl("create", "-f", "-", stdin=json.dumps(note(f"n{number}")), kubectl=kubectl)
+            self.assertIn(f"n{number}", self.cluster.kubectl("get", "nt", kubectl=kubectl).stdout)
+            self.assertIn("What the note says.", self.cluster.kubectl("explain", "notes", kubectl=kubectl).stdout)
+        wrong = self.cluster.kubectl("create", "-f", "-", stdin=json.dumps({**note("x"), "txt": 1}), check=False)
+        self.assertIn('unknown field "txt"', wrong.stderr)
+
+    def test_watches_and_other_protocols_pass(self):
+        notes = f"{DEMO}/namespaces/streams/notes"
+        watch = self.cluster.connect(master=2)
+        self.addCleanup(watch.close)
+        watch.request("GET", f"{notes}?watch=true")
+        events = watch.getresponse()
+        self.cluster.create(note("new"), namespace="streams")
+        self.assertEqual(json.loads(events.readline())["object"]["metadata"]["name"], "new")
+        echo = self.cluster.connect(master=3)
+        self.addCleanup(echo.close)
+        echo.connect()
+        echo.sock.sendall(f"GET {notes}/new/echo HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n"
+                          .encode())
+        with echo.sock.makefile("rb") as lines:
+            self.assertIn(b" 101 ", lines.readline())
+            while lines.readline().strip():
+                pass
+            echo.sock.sendall(b"hello\n")
+            self.assertEqual(lines.readline(), b"kubernetes-admin: hello\n")
+        self.assertEqual(self.cluster.call("GET", f"{DEMO}/elsewhere")[0], 502)
+
+    def test_a_server_that_is_not_there_is_named_and_spoils_nothing_else(self):
+        self.remove_later(f"v2.{GROUP}")
+        self.register(GROUP, "v2", service="missing", reason="ServiceNotFound", versionPriority=5)
+        status, answer = self.cluster.call("GET", f"/apis/{GROUP}/v2/namespaces/default/notes")
+        self.assertEqual(status, 503, answer)
+        self.assertEqual([(v["version"], v["freshness"]) for v in self.merged(GROUP)],
+                         [("v1", "Current"), ("v2", "Stale")])
+        found = self.cluster.logship("preflight", "--kubeconfig", self.cluster.kubeconfig, check=False)
+        self.assertIn(f"apiservices v2.{GROUP}: its Service has no ready pod", found.stdout)
+        self.assertEqual(found.returncode, 1)
+        with tempfile.TemporaryDirectory() as folder:
+            other = make_certificate(folder, "demo.default.svc")[1]
+        self.register(GROUP, "v2", reason="FailedDiscoveryCheck", caBundle=other)
+        self.assertIn("certificate", self.condition(f"v2.{GROUP}")["message"])
+
+    def test_built_in_groups_stay_with_the_masters(self):
+        self.register("apps", "v1", reason="Local")
+        self.assertEqual(self.cluster.get("/apis/apps/v1/deployments")["kind"], "DeploymentList")
+
+    def test_a_deleted_namespace_takes_its_notes_along(self):
+        self.cluster.create_namespace("short")
+        self.cluster.create(note("kept"), namespace="short")
+        self.cluster.call("DELETE", "/api/v1/namespaces/short")
+        until(lambda: not self.server.notes["short"])
+
+    def scale(self, name, metric, wanted):
+        """Waits until an autoscaler with this metric has brought two pods to so many."""
+        self.cluster.create({"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler",
+                             "metadata": {"name": name}, "spec": {
+                                 "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": name},
+                                 "maxReplicas": 4, "metrics": [metric]}})
+        self.addCleanup(self.cluster.call, "DELETE",
+                        f"/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers/{name}")
+        until(lambda: self.cluster.get(f"/apis/apps/v1/namespaces/default/replicasets/{name}")["spec"]["replicas"]
+              == wanted)
+
+    def pods_of(self, name):
+        self.cluster.create(replica_set(name, 2))
+
+        def running():
+            pods = self.cluster.get(f"/api/v1/namespaces/default/pods?labelSelector=app={name}")["items"]
+            names = [p["metadata"]["name"] for p in pods if p["status"]["phase"] == "Running"]
+            return names if len(names) == 2 else None
+        return until(running)
+
+    def test_autoscalers_ask_adapters(self):
+        for group, version in (("custom.metrics.k8s.io", "v1beta2"), ("external.metrics.k8s.io", "v1beta1")):
+            self.remove_later(f"{version}.{group}")
+            self.register(group, version)
+        hits = "/apis/custom.metrics.k8s.io/v1beta2/namespaces/default/pods/*/hits"
+        jobs = "/apis/external.metrics.k8s.io/v1beta1/namespaces/default/jobs"
+        self.server.answers[hits] = {"items": [{"describedObject": {"name": pod}, "value": "15"}
+                                               for pod in self.pods_of("front")]}
+        self.scale("front", {"type": "Pods", "pods": {
+            "metric": {"name": "hits"}, "target": {"type": "AverageValue", "averageValue": "10"}}}, 3)
+        self.pods_of("worker")
+        self.server.answers[jobs] = {"items": [{"value": "20"}, {"value": "9500m"}]}
+        self.scale("worker", {"type": "External", "external": {
+            "metric": {"name": "jobs", "selector": {"matchLabels": {"queue": "a"}}},
+            "target": {"type": "AverageValue", "averageValue": "10"}}}, 3)
+        user = "system:serviceaccount:kube-system:horizontal-pod-autoscaler"
+        self.assertIn((user, hits, {"labelSelector": "app=front"}), self.server.seen)
+        self.assertIn((user, jobs, {"labelSelector": "queue=a"}), self.server.seen)
+        self.cluster.kubectl("auth", "can-i", "list", "jobs.external.metrics.k8s.io", "--as", user)
+        self.assertEqual(self.merged("custom.metrics.k8s.io")[0]["resources"][0]["subresources"][0]["subresource"],
+                         "hits")
+
+    def test_a_metrics_server_replaces_the_masters_figures_until_it_goes(self):
+        now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+        self.server.answers[METRICS] = {"kind": "PodMetricsList", "apiVersion": "metrics.k8s.io/v1beta1", "items": [
+            {"metadata": {"name": pod, "namespace": "default"}, "timestamp": now, "window": "15s",
+             "containers": [{"name": "main", "usage": {"cpu": "1m", "memory": "1500Mi"}}]}
+            for pod in self.pods_of("large")]}
+        self.remove_later("v1beta1.metrics.k8s.io")
+        self.register("metrics.k8s.io", "v1beta1")
+        self.assertIn("1500Mi", self.cluster.kubectl("top", "pods").stdout)
+        self.scale("large", {"type": "Resource", "resource": {
+            "name": "memory", "target": {"type": "AverageValue", "averageValue": "1000Mi"}}}, 3)
+        self.cluster.call("DELETE", f"{SERVICES}/v1beta1.metrics.k8s.io")
+        until(lambda: self.condition("v1beta1.metrics.k8s.io")["reason"] == "Local")
+        self.assertNotIn("1500Mi", json.dumps(self.cluster.get(METRICS)))
