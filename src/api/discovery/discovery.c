@@ -48,7 +48,7 @@ static bool discovery_answer_aggregated(struct request *r, bool core)
     discovery_free(&d);
     buf_printf(&type, "application/json;g=apidiscovery.k8s.io;v=%s;as=APIGroupDiscoveryList",
                version);
-    http_reply(r->x, 200, type.data, NULL, json.data, json.len);
+    reply_bytes(r, 200, type.data, buf_str(&json));
     return true;
 }
 

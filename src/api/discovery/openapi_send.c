@@ -1,6 +1,8 @@
 /* Sends documents in pieces from the cached text, so that a slow client needs little memory. */
 #include "api/discovery/openapi_internal.h"
 
+#include "api/encoding/gzip.h"
+#include "api/server/reply.h"
 #include "base/mem.h"
 
 const char openapi_revalidate[] = "Cache-Control: no-cache, private\r\n";
@@ -13,30 +15,44 @@ enum {
 struct openapi_sending {
     struct openapi_text *text;
     size_t at;
+    struct gzip *gzip; /* or NULL */
 };
 
 static void openapi_sending_free(void *state)
 {
     struct openapi_sending *s = state;
     openapi_text_unref(s->text);
+    gzip_free(s->gzip);
     mem_free(s);
 }
 
-static void openapi_pump(struct http_exchange *x)
+static void openapi_continue(struct task *t);
+
+static void openapi_drained(struct http_exchange *x)
 {
-    struct request *r = http_data(x);
-    struct openapi_sending *s = r->state;
     http_stream_on_drain(x, NULL);
-    while (s->at < s->text->len) {
-        size_t n = s->text->len - s->at;
-        if (n > OPENAPI_PIECE) n = OPENAPI_PIECE;
-        size_t queued = http_stream_write(x, s->text->bytes + s->at, n);
-        s->at += n;
-        if (queued <= OPENAPI_AHEAD) continue;
-        http_stream_on_drain(x, openapi_pump);
-        return;
-    }
-    http_stream_end(x);
+    request_run_later(http_data(x), openapi_continue);
+}
+
+static void openapi_step(struct request *r)
+{
+    struct openapi_sending *s = r->state;
+    struct str piece = {s->text->bytes + s->at, s->text->len - s->at};
+    bool last = piece.n <= OPENAPI_PIECE;
+    if (!last) piece.n = OPENAPI_PIECE;
+    s->at += piece.n;
+    size_t queued = reply_piece(r, s->gzip, piece, last);
+    if (last)
+        http_stream_end(r->x);
+    else if (queued > OPENAPI_AHEAD)
+        http_stream_on_drain(r->x, openapi_drained);
+    else
+        request_run_later(r, openapi_continue);
+}
+
+static void openapi_continue(struct task *t)
+{
+    openapi_step(container_of(t, struct request, task));
 }
 
 static bool openapi_has_etag(struct str if_none_match, const char *hash)
@@ -64,8 +80,9 @@ void openapi_send(struct request *r, struct openapi_text *text, const char *type
     }
     struct openapi_sending *s = mem_new(struct openapi_sending);
     s->text = text;
+    s->gzip = text->len > GZIP_ABOVE ? reply_compress(r) : NULL;
     r->state = s;
     r->state_free = openapi_sending_free;
     http_stream_begin(r->x, 200, type, r->headers.data);
-    openapi_pump(r->x);
+    openapi_step(r);
 }

@@ -146,3 +146,16 @@ const char *accept_aggregated(struct str accept)
     }
     return NULL;
 }
+
+bool accept_gzip(struct str accept_encoding)
+{
+    struct media coding;
+    while (media_next(&accept_encoding, &coding)) {
+        if (!accept_same(coding.type, "gzip")) continue;
+        struct str weight = media_param(&coding, "q");
+        for (size_t i = 0; i < weight.n; i++)
+            if (weight.p[i] != '0' && weight.p[i] != '.') return true;
+        return !weight.n;
+    }
+    return false;
+}

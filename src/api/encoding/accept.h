@@ -35,6 +35,9 @@ bool accept_stream(struct str accept, struct str include_object, struct form *ou
 /* Does the client accept a plain object, whatever it prefers? */
 bool accept_plain(struct str accept);
 
+/* Does this Accept-Encoding header allow gzip? */
+bool accept_gzip(struct str accept_encoding);
+
 /* The version of aggregated discovery that the client asks for ("v2", "v2beta1"), or NULL. */
 const char *accept_aggregated(struct str accept);
 

@@ -4,6 +4,7 @@
 
 #include "api/auth/audit.h"
 #include "api/auth/authorize.h"
+#include "api/encoding/gzip.h"
 #include "api/read/handlers.h"
 #include "api/read/node_leases.h"
 #include "api/server/reply.h"
@@ -25,22 +26,19 @@ static void listing_free(void *state)
     filter_free(&l->filter);
     buf_free(&l->token_memory);
     buf_free(&l->out);
+    gzip_free(l->gzip);
     snapshot_unref(l->snapshot);
     mem_free(l->page);
     mem_free(l);
 }
 
 /* Sends what was encoded; returns how much the stream has buffered. */
-static size_t list_flush(struct request *r, struct listing *l)
+static size_t list_flush(struct request *r, struct listing *l, bool last)
 {
     buf_auto struct buf pretty = BUF_INIT;
     request_audit_answer(r, buf_str(&l->out));
-    if (r->form.pretty) {
-        json_indent(&l->indent, buf_str(&l->out), &pretty);
-        buf_clear(&l->out);
-        return http_stream_write(r->x, pretty.data, pretty.len);
-    }
-    size_t queued = http_stream_write(r->x, l->out.data, l->out.len);
+    if (r->form.pretty) json_indent(&l->indent, buf_str(&l->out), &pretty);
+    size_t queued = reply_piece(r, l->gzip, buf_str(r->form.pretty ? &pretty : &l->out), last);
     buf_clear(&l->out);
     return queued;
 }
@@ -52,7 +50,7 @@ static void list_end(struct request *r, struct listing *l)
         reply_json(r, 200, &l->out);
     } else {
         if (!r->form.pretty) buf_putc(&l->out, '\n');
-        list_flush(r, l);
+        list_flush(r, l, true);
         http_stream_end(r->x);
     }
 }
@@ -73,9 +71,12 @@ static void list_write(struct request *r, struct listing *l)
                     "the list is too long for this form: ask for JSON, or for pages with limit");
         return;
     }
-    if (!l->streaming) http_stream_begin(r->x, 200, "application/json", reply_headers(r));
+    if (!l->streaming) {
+        l->gzip = reply_compress(r);
+        http_stream_begin(r->x, 200, "application/json", reply_headers(r));
+    }
     l->streaming = true;
-    size_t queued = list_flush(r, l);
+    size_t queued = list_flush(r, l, false);
     if (queued > LIST_AHEAD)
         http_stream_on_drain(r->x, list_drained);
     else
@@ -101,8 +102,10 @@ static void list_encode(struct request *r, struct listing *l)
      * gets to know as long as nothing was sent. */
     bool at_once = r->form.yaml || r->form.protobuf || r->route.kind == kind_secret;
     size_t whole = r->form.protobuf ? LIST_PROTOBUF : LIST_WHOLE;
+    /* The first piece shows whether the answer is large enough to be compressed. */
+    size_t piece = !l->streaming && reply_may_compress(r) ? GZIP_ABOVE : LIST_PIECE;
     struct error err = {0};
-    if (encode_items(&l->encoder, l->page, &l->at, l->count, at_once ? whole : LIST_PIECE, &l->out,
+    if (encode_items(&l->encoder, l->page, &l->at, l->count, at_once ? whole : piece, &l->out,
                      &err))
         list_fail(r, l, &err);
     else if (l->at < l->count || l->out.len > whole)

@@ -35,8 +35,9 @@ struct listing {
     struct encoder encoder;
     struct buf out;
     struct json_indent indent;
-    bool chosen;    /* the page is complete */
-    bool streaming; /* the answer has begun, and is sent in pieces */
+    struct gzip *gzip; /* of an answer in pieces, or NULL */
+    bool chosen;       /* the page is complete */
+    bool streaming;    /* the answer has begun, and is sent in pieces */
 };
 
 /* Answers with these objects as a list. Takes over the array and its references, and replaces the

@@ -1,5 +1,6 @@
 #include "api/server/reply.h"
 
+#include "api/encoding/gzip.h"
 #include "api/encoding/scale.h"
 #include "api/server/request_audit.h"
 #include "proto/codec/json.h"
@@ -15,13 +16,47 @@ const char *reply_headers(struct request *r)
     return r->headers.data;
 }
 
+bool reply_may_compress(const struct request *r)
+{
+    return accept_gzip(http_header(r->x, "Accept-Encoding"));
+}
+
+struct gzip *reply_compress(struct request *r)
+{
+    if (!reply_may_compress(r)) return NULL;
+    buf_puts(&r->headers, GZIP_HEADERS);
+    return gzip_new();
+}
+
+size_t reply_piece(struct request *r, struct gzip *g, struct str piece, bool last)
+{
+    buf_auto struct buf packed = BUF_INIT;
+    if (g) {
+        gzip_put(g, piece, last, &packed);
+        piece = buf_str(&packed);
+    }
+    return http_stream_write(r->x, piece.p, piece.n);
+}
+
+void reply_bytes(struct request *r, int code, const char *content_type, struct str body)
+{
+    buf_auto struct buf packed = BUF_INIT;
+    struct gzip *g = body.n > GZIP_ABOVE ? reply_compress(r) : NULL;
+    if (g) {
+        gzip_put(g, body, true, &packed);
+        gzip_free(g);
+        body = buf_str(&packed);
+    }
+    http_reply(r->x, code, content_type, reply_headers(r), body.p, body.n);
+}
+
 /* YAML is made from the finished JSON, which is slow but simple: few clients ask for it. */
 static bool reply_as_yaml(struct request *r, int code, const struct buf *json)
 {
     buf_auto struct buf doc = BUF_INIT, yaml = BUF_INIT;
     if (json_parse(json->data, json->len, &doc, NULL)) return false;
     if (yaml_write(mp_read_buf(&doc), &yaml)) return false;
-    http_reply(r->x, code, "application/yaml", reply_headers(r), yaml.data, yaml.len);
+    reply_bytes(r, code, "application/yaml", buf_str(&yaml));
     return true;
 }
 
@@ -31,8 +66,7 @@ static bool reply_as_protobuf(struct request *r, int code, const struct buf *jso
     buf_auto struct buf doc = BUF_INIT, bytes = BUF_INIT;
     if (json_parse(json->data, json->len, &doc, NULL)) return false;
     if (!protobuf_encode(mp_read_buf(&doc), &bytes)) return false;
-    http_reply(r->x, code, "application/vnd.kubernetes.protobuf", reply_headers(r), bytes.data,
-               bytes.len);
+    reply_bytes(r, code, "application/vnd.kubernetes.protobuf", buf_str(&bytes));
     return true;
 }
 
@@ -48,7 +82,7 @@ void reply_json(struct request *r, int code, struct buf *json)
     } else {
         buf_putc(json, '\n'); /* Go's encoder ends a value like this; some clients read lines */
     }
-    http_reply(r->x, code, "application/json", reply_headers(r), json->data, json->len);
+    reply_bytes(r, code, "application/json", buf_str(json));
 }
 
 void reply_doc(struct request *r, int code, struct mp doc)

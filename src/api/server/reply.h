@@ -1,4 +1,4 @@
-/* Answers. Each function here ends the exchange, except reply_headers and reply_warn. */
+/* Answers. Each function here ends the exchange, except those from reply_warn on. */
 #ifndef LOGSHIP_API_SERVER_REPLY_H
 #define LOGSHIP_API_SERVER_REPLY_H
 
@@ -10,6 +10,7 @@ void reply_json(struct request *r, int code, struct buf *json);
 void reply_doc(struct request *r, int code, struct mp doc);
 void reply_object(struct request *r, int code, struct object *o);
 void reply_scale(struct request *r, const struct object *o); /* the object's Scale */
+void reply_bytes(struct request *r, int code, const char *content_type, struct str body);
 void reply_text(struct request *r, int code, const char *text);
 void reply_status(struct request *r, const struct status *s);
 
@@ -44,5 +45,12 @@ void reply_refusal(struct request *r, struct str name, const struct result *resu
 void reply_warn(struct request *r, struct str text);
 /* The header lines for an answer that the caller writes itself. Call it once. */
 const char *reply_headers(struct request *r);
+
+/* For a large answer that the caller writes in pieces. reply_compress comes before the answer begins, and
+ * returns NULL if the client takes no compressed one. reply_piece returns how many bytes are queued. */
+struct gzip;
+bool reply_may_compress(const struct request *r);
+struct gzip *reply_compress(struct request *r);
+size_t reply_piece(struct request *r, struct gzip *g, struct str piece, bool last);
 
 #endif

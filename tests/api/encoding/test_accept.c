@@ -123,6 +123,17 @@ static void current_clients_get_aggregated_discovery(void **state)
     assert_null(accept_aggregated((struct str){0}));
 }
 
+static void gzip_is_for_clients_that_name_it(void **state)
+{
+    (void)state;
+    static const char *const yes[] = {"gzip", "deflate, GZIP , br", "gzip;q=0.5",
+                                      "br;q=0,gzip; q=1"};
+    static const char *const no[] = {NULL,     "", "identity", "*", "gzip;q=0", "gzip; q=0.000",
+                                     "gzipped"};
+    for (size_t i = 0; i < sizeof yes / sizeof *yes; i++) assert_true(accept_gzip(str_of(yes[i])));
+    for (size_t i = 0; i < sizeof no / sizeof *no; i++) assert_false(accept_gzip(str_of(no[i])));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -134,6 +145,7 @@ int main(void)
         cmocka_unit_test(partial_objects_are_served),
         cmocka_unit_test(every_form_has_a_unique_id),
         cmocka_unit_test(current_clients_get_aggregated_discovery),
+        cmocka_unit_test(gzip_is_for_clients_that_name_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
