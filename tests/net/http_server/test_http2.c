@@ -190,6 +190,124 @@ static void a_client_that_takes_nothing_of_one_stream_gets_the_others(void **sta
     fixture_end(&s);
 }
 
+static struct answer *client_open_stream(struct client *c)
+{
+    struct answer *a = answer_of(c, client_ask(c, "GET", "/stream", NULL));
+    c->server->is_drained = false;
+    client_wait(c, &c->server->is_drained, "the begin of the stream");
+    http_stream_on_drain(c->server->held, NULL);
+    return a;
+}
+
+static void large_answers_share_their_connection_evenly(void **state)
+{
+    (void)state;
+    enum { SIZE = 32 << 20 }; /* far more than the kernel holds */
+    struct fixture s;
+    struct client c;
+    struct answer *large[2];
+    struct http_exchange *x[2];
+    fixture_start(&s, speaks_http2);
+    client_open(&c, &s, 1 << 30);
+    for (unsigned i = 0; i < 2; i++) {
+        large[i] = client_open_stream(&c);
+        x[i] = s.held;
+    }
+    mem_auto char *much = mem_zalloc(SIZE);
+    for (unsigned i = 0; i < 2; i++) {
+        http_stream_write(x[i], much, SIZE);
+        http_stream_end(x[i]);
+    }
+    assert_int_equal(client_get(&c, "/small")->status, 200);
+    assert_in_range(large[0]->body.len, 0, SIZE / 2);
+    client_wait(&c, &large[0]->closed, "the end of the first answer");
+    assert_in_range(large[1]->body.len, SIZE - SIZE / 16, SIZE);
+    client_close(&c);
+    fixture_end(&s);
+}
+
+/* Frames that nghttp2's client would not send. The head is GET /hold, by HPACK's static table. */
+static void put_frame(struct buf *out, uint8_t type, uint8_t flags, uint32_t stream,
+                      struct str body)
+{
+    const uint8_t head[] = {0,
+                            0,
+                            (uint8_t)body.n,
+                            type,
+                            flags,
+                            0,
+                            (uint8_t)(stream >> 16),
+                            (uint8_t)(stream >> 8),
+                            (uint8_t)stream};
+    buf_append(out, head, sizeof head);
+    buf_append(out, body.p, body.n);
+}
+
+/* Sends so many requests, each perhaps reset at once, and waits until the server has closed the connection. */
+static void flood(struct fixture *s, unsigned requests, bool resets)
+{
+    buf_auto struct buf out = BUF_INIT;
+    buf_puts(&out, NGHTTP2_CLIENT_MAGIC);
+    put_frame(&out, NGHTTP2_SETTINGS, 0, 0, STR(""));
+    for (unsigned i = 0; i < requests; i++) {
+        put_frame(&out, NGHTTP2_HEADERS, NGHTTP2_FLAG_END_HEADERS | NGHTTP2_FLAG_END_STREAM,
+                  2 * i + 1, STR("\x82\x86\x01\x01h\x04\x05/hold"));
+        if (resets) put_frame(&out, NGHTTP2_RST_STREAM, 0, 2 * i + 1, STR("\0\0\0\x08"));
+    }
+    if (!resets) put_frame(&out, NGHTTP2_PING, 0, 1, STR("12345678")); /* a fault, which ends it */
+    int fd = fixture_connect(s);
+    char piece[4096];
+    uint64_t end = uv_hrtime() + WAIT_MAX_S * 1000000000ull;
+    for (size_t at = 0;;) {
+        ssize_t n = send(fd, out.data + at, out.len - at, MSG_DONTWAIT | MSG_NOSIGNAL);
+        if (n > 0) at += (size_t)n;
+        uv_run(&s->loop, UV_RUN_NOWAIT);
+        n = recv(fd, piece, sizeof piece, MSG_DONTWAIT);
+        if (n == 0 || (n < 0 && errno == ECONNRESET)) break;
+        if (uv_hrtime() > end) fail_msg("the connection stays open");
+    }
+    close(fd);
+}
+
+static void streams_beyond_the_limit_are_not_handled(void **state)
+{
+    (void)state;
+    struct fixture s;
+    fixture_start(&s, speaks_http2);
+    flood(&s, 2 * HTTP2_STREAMS_MAX, false);
+    assert_int_equal(s.handled, HTTP2_STREAMS_MAX);
+    fixture_end(&s);
+}
+
+static void a_client_that_resets_without_end_loses_its_connection(void **state)
+{
+    (void)state;
+    enum { REQUESTS = 100000 }; /* what was read with the last allowed reset is still handled */
+    struct fixture s;
+    fixture_start(&s, speaks_http2);
+    flood(&s, REQUESTS, true);
+    assert_in_range(s.handled, HTTP2_STREAMS_MAX, REQUESTS / 4);
+    fixture_end(&s);
+}
+
+static void a_stream_that_is_not_read_is_reset_and_its_connection_stays(void **state)
+{
+    (void)state;
+    struct fixture s;
+    struct client c;
+    fixture_start(&s, speaks_http2);
+    client_open(&c, &s, 1000);
+    struct answer *stalled = client_open_stream(&c);
+    static const char piece[10000];
+    http_watch_client(s.held, 50);
+    http_stream_write(s.held, piece, sizeof piece);
+    client_wait(&c, &stalled->closed, "the reset");
+    assert_int_equal(stalled->code, NGHTTP2_INTERNAL_ERROR);
+    assert_int_equal(client_get(&c, "/next")->status, 200);
+    client_close(&c);
+    fixture_end(&s);
+}
+
 static void a_stream_tells_when_it_has_drained_and_how_it_ended(void **state)
 {
     (void)state;
@@ -353,6 +471,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(requests_of_one_connection_do_not_wait_for_each_other),
         cmocka_unit_test(a_client_that_takes_nothing_of_one_stream_gets_the_others),
+        cmocka_unit_test(large_answers_share_their_connection_evenly),
+        cmocka_unit_test(streams_beyond_the_limit_are_not_handled),
+        cmocka_unit_test(a_client_that_resets_without_end_loses_its_connection),
+        cmocka_unit_test(a_stream_that_is_not_read_is_reset_and_its_connection_stays),
         cmocka_unit_test(a_stream_tells_when_it_has_drained_and_how_it_ended),
         cmocka_unit_test(a_client_that_is_always_behind_takes_no_more_memory),
         cmocka_unit_test(a_client_may_leave_one_request_and_go_on),
