@@ -212,9 +212,17 @@ class Admission(ClusterTest):
         self.create(json.dumps({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "user"},
                                 "spec": {"containers": [{"name": "c", "image": "busybox"}]}}))
         uid = self.get("pods", "user")["metadata"]["uid"]
+        node = self.cluster.get("/api/v1/nodes/" + until(lambda: self.get("pods", "user")["spec"]["nodeName"]))
+        self.cluster.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "leaves"}}, namespace=None)
+        of_node = request_token(kind="Node", name="leaves")[1]["status"]["token"]
+        self.assertEqual(self.review(of_node)["user"]["extra"]["authentication.kubernetes.io/node-name"], ["leaves"])
         of_secret = request_token(kind="Secret", name="key")[1]["status"]["token"]
         of_pod = request_token(kind="Pod", name="user", uid=uid)[1]["status"]["token"]
-        self.assertEqual(self.review(of_pod)["user"]["extra"], {
+        extra = self.review(of_pod)["user"]["extra"]
+        self.assertRegex(extra.pop("authentication.kubernetes.io/credential-id")[0], "^JTI=[-0-9a-f]{36}$")
+        self.assertEqual(extra, {
+            "authentication.kubernetes.io/node-name": [node["metadata"]["name"]],
+            "authentication.kubernetes.io/node-uid": [node["metadata"]["uid"]],
             "authentication.kubernetes.io/pod-name": ["user"],
             "authentication.kubernetes.io/pod-uid": [uid]})
         self.assertTrue(self.review(of_secret)["authenticated"])
@@ -224,7 +232,8 @@ class Admission(ClusterTest):
         self.assertEqual(request_token(kind="Pod", name="user", uid=uid[::-1])[0], 409)
         self.delete("secrets", "key")
         self.delete("pods", "user?gracePeriodSeconds=0")
-        for token in (of_secret, of_pod):
+        self.cluster.call("DELETE", "/api/v1/nodes/leaves")
+        for token in (of_secret, of_pod, of_node):
             until(lambda: "authenticated" not in self.review(token))
 
     def test_terminating_namespaces_refuse_new_objects(self):

@@ -110,7 +110,7 @@ static void put_user(struct request *r, const struct account_user *account, stru
     user_info_put(r, r->user, account, token, &user);
     credential_of(r, &credential);
     struct mp info = mp_read_buf(&user), extra = mp_get(info, "extra");
-    if (!credential.len) {
+    if (!credential.len || mp_get(extra, USER_CREDENTIAL_ID).type != MP_END) {
         mp_put(out, info);
         return;
     }
@@ -124,7 +124,7 @@ static void put_user(struct request *r, const struct account_user *account, stru
     }
     mp_put_z(out, "extra");
     mp_put_map(out, (extra.type == MP_MAP ? extra.count : 0) + 1);
-    mp_put_z(out, "authentication.kubernetes.io/credential-id");
+    mp_put_z(out, USER_CREDENTIAL_ID);
     mp_put_array(out, 1);
     mp_put_str(out, buf_str(&credential));
     for (struct mp_iter it = mp_items(extra); mp_iter_next(&it);) {

@@ -21,19 +21,35 @@ static uint32_t put_groups(struct request *r, const struct account_user *account
     return 1;
 }
 
-static void put_extra(struct buf *out, const char *key, struct str value)
+static uint32_t put_extra(struct buf *out, const char *key, struct str value)
 {
+    if (!value.n) return 0;
     mp_put_z(out, key);
     mp_put_array(out, 1);
     mp_put_str(out, value);
+    return 1;
+}
+
+/* Which token it is, and what it is bound to. */
+static void put_extras(const struct account_user *account, struct buf *out)
+{
+    buf_auto struct buf id = BUF_INIT;
+    if (account->token.n) buf_printf(&id, "JTI=%.*s", STR_ARGS(account->token));
+    size_t mark = mp_begin(out);
+    uint32_t count = put_extra(out, USER_CREDENTIAL_ID, buf_str(&id));
+    count += put_extra(out, "authentication.kubernetes.io/node-name", account->node);
+    count += put_extra(out, "authentication.kubernetes.io/node-uid", account->node_uid);
+    count += put_extra(out, "authentication.kubernetes.io/pod-name", account->pod);
+    count += put_extra(out, "authentication.kubernetes.io/pod-uid", account->pod_uid);
+    mp_end_map(out, mark, count);
 }
 
 void user_info_put(struct request *r, istr name, const struct account_user *account,
                    struct str token, struct buf *out)
 {
-    bool bound = account && account->pod.n;
+    bool has_extras = account && (account->pod.n || account->token.n);
     bool has_uid = account && account->uid.n;
-    mp_put_map(out, 2u + has_uid + bound);
+    mp_put_map(out, 2u + has_uid + has_extras);
     mp_put_z(out, "username");
     mp_put_z(out, name);
     if (has_uid) {
@@ -45,11 +61,9 @@ void user_info_put(struct request *r, istr name, const struct account_user *acco
     uint32_t count = put_groups(r, account, token, out);
     mp_put_z(out, "system:authenticated");
     mp_end_array(out, mark, count + 1);
-    if (!bound) return;
+    if (!has_extras) return;
     mp_put_z(out, "extra");
-    mp_put_map(out, 2);
-    put_extra(out, "authentication.kubernetes.io/pod-name", account->pod);
-    put_extra(out, "authentication.kubernetes.io/pod-uid", account->pod_uid);
+    put_extras(account, out);
 }
 
 static const struct account_user a_node = {.is_node = true};

@@ -5,6 +5,8 @@
 
 #include "api/auth/credentials/account_token.h"
 
+#define USER_CREDENTIAL_ID "authentication.kubernetes.io/credential-id" /* a key of "extra" */
+
 /* Appends the user that was authenticated as `name`: by the token of a service account or node (`account`),
  * by a token in the tokens file, or (token.n == 0) by the request's client certificate. */
 void user_info_put(struct request *r, istr name, const struct account_user *account,

@@ -8,11 +8,12 @@
 /* A pod that is being deleted may use its token a little longer, as clocks differ. */
 enum { LEEWAY_S = 60 };
 
-/* The kinds that tokens can be bound to, and their names in the claims. */
+/* The kinds that tokens can be bound to, and their names in the claims. The last one that a
+ * token names counts: that of a pod also names its node. */
 static const struct {
     const struct kind *const *kind;
     const char *claim;
-} bindable[] = {{&kind_pod, "pod"}, {&kind_secret, "secret"}};
+} bindable[] = {{&kind_node, "node"}, {&kind_pod, "pod"}, {&kind_secret, "secret"}};
 enum { BINDABLE = sizeof bindable / sizeof *bindable };
 
 const struct kind *account_bound_kind(struct str api_version, struct str kind)
@@ -42,9 +43,9 @@ static void put_legacy(const struct account_claims *c, struct str user, struct b
 static void put_reference(struct buf *out, const char *key, struct str name, struct str uid)
 {
     mp_put_z(out, key);
-    mp_put_map(out, 2);
+    mp_put_map(out, 1u + (uid.n > 0));
     put(out, "name", name);
-    put(out, "uid", uid);
+    if (uid.n) put(out, "uid", uid);
 }
 
 static void put_bound(const struct account_claims *c, struct str user, struct buf *out)
@@ -63,8 +64,10 @@ static void put_bound(const struct account_claims *c, struct str user, struct bu
     put(out, "iss", STR(ACCOUNT_ISSUER));
     put(out, "jti", c->id);
     mp_put_z(out, "kubernetes.io");
-    mp_put_map(out, 2u + (c->bound != NULL) + (c->warn_after_s != 0));
+    bool pods_node = c->bound == kind_pod && c->node.n;
+    mp_put_map(out, 2u + pods_node + (c->bound != NULL) + (c->warn_after_s != 0));
     put(out, "namespace", c->ns);
+    if (pods_node) put_reference(out, "node", c->node, c->node_uid);
     for (size_t i = 0; i < BINDABLE; i++)
         if (c->bound == *bindable[i].kind)
             put_reference(out, bindable[i].claim, c->bound_name, c->bound_uid);
@@ -112,6 +115,8 @@ static void read_bound(struct mp root, struct account_claims *out)
     out->expires_s = mp_i64(mp_get(root, "exp"), 0);
     out->audiences = mp_get(root, "aud");
     out->id = mp_str(mp_get(root, "jti"));
+    out->node = mp_str(mp_path(ours, "node.name"));
+    out->node_uid = mp_str(mp_path(ours, "node.uid"));
     for (size_t i = 0; i < BINDABLE; i++) {
         struct mp bound = mp_get(ours, bindable[i].claim);
         if (bound.type != MP_MAP) continue;
@@ -186,7 +191,8 @@ static bool uid_is(const struct object *o, struct str text)
 static bool bound_object_is_valid(const struct account_claims *c, struct world *w, istr ns,
                                   int64_t now_s)
 {
-    const struct object *o = world_get(w, c->bound, ns, c->bound_name);
+    const struct object *o =
+        world_get(w, c->bound, c->bound->namespaced ? ns : NULL, c->bound_name);
     return o && uid_is(o, c->bound_uid) && (!o->deleted_s || now_s <= o->deleted_s + LEEWAY_S);
 }
 

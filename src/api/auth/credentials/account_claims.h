@@ -19,9 +19,11 @@ struct account_claims {
     int64_t issued_s, expires_s;
     int64_t warn_after_s; /* until when its bearer should have asked for a new one; 0: expires_s */
     struct mp audiences;  /* or MP_END */
-    /* The Pod or Secret in the account's namespace that it is bound to; NULL: none. */
+    /* The Node, or the Pod or Secret in the account's namespace, that it is bound to; NULL: none. */
     const struct kind *bound;
     struct str bound_name, bound_uid;
+    /* That Node, or the Pod's, which may go before the token ends; n == 0: none, or not known. */
+    struct str node, node_uid;
 };
 
 /* NULL: tokens cannot be bound to objects of this kind. */

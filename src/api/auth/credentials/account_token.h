@@ -10,9 +10,10 @@ struct account_user {
     istr name;    /* "system:serviceaccount:ns:name", or "system:node:name" */
     bool is_node; /* then only the audiences follow */
     struct str uid, ns;
-    struct str pod, pod_uid;  /* that the token is bound to; n == 0: none */
-    struct str token, secret; /* the id of a bound token; the Secret of another one */
-    struct mp audiences;      /* those of the wanted ones that the token is for */
+    struct str pod, pod_uid;   /* that the token is bound to; n == 0: none */
+    struct str node, node_uid; /* that it is bound to, or of its pod; n == 0: none */
+    struct str token, secret;  /* the id of a bound token; the Secret of another one */
+    struct mp audiences;       /* those of the wanted ones that the token is for */
 };
 /* `user` is valid during the call. NULL: the user or the token is no longer valid, or the token
  * is for none of the wanted audiences. */

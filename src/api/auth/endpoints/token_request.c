@@ -26,6 +26,7 @@ static const int64_t max_s = (int64_t)1 << 32;
 struct token_request {
     struct buf doc; /* the TokenRequest as posted */
     struct object *account;
+    struct object *pod, *node; /* the pod that it is bound to, and its node; or NULL */
 };
 
 static void token_request_free(void *state)
@@ -33,6 +34,8 @@ static void token_request_free(void *state)
     struct token_request *t = state;
     buf_free(&t->doc);
     object_unref(t->account);
+    object_unref(t->pod);
+    object_unref(t->node);
     mem_free(t);
 }
 
@@ -60,8 +63,9 @@ static bool token_check_duration(struct request *r, struct mp doc)
 static void put_status(struct request *r, const struct object *bound, struct mp doc,
                        struct buf *out)
 {
-    const struct object *account = ((struct token_request *)r->state)->account;
-    char uid[UID_TEXT], bound_uid[UID_TEXT], id[UID_TEXT], until[TIME_TEXT];
+    const struct token_request *t = r->state;
+    const struct object *account = t->account;
+    char uid[UID_TEXT], bound_uid[UID_TEXT], node_uid[UID_TEXT], id[UID_TEXT], until[TIME_TEXT];
     int64_t now_s = gate_wall_s(r->api->options.gate);
     struct uid request;
     memcpy(request.bytes, r->id.bytes, sizeof request.bytes);
@@ -84,6 +88,11 @@ static void put_status(struct request *r, const struct object *bound, struct mp 
         claims.bound = bound->id->kind;
         claims.bound_name = object_name(bound);
         claims.bound_uid = str_of(bound_uid);
+    }
+    if (t->pod) claims.node = istr_str(t->pod->node);
+    if (t->node) {
+        uid_text(&t->node->id->uid, node_uid);
+        claims.node_uid = str_of(node_uid);
     }
     buf_auto struct buf json = BUF_INIT, token = BUF_INIT;
     account_claims_write(&claims, &json);
@@ -128,6 +137,20 @@ static void token_issue(struct request *r, const struct object *bound)
     reply_doc(r, 201, mp_read_buf(&all));
 }
 
+static void token_node_found(struct request *r, struct fetch *f)
+{
+    struct token_request *t = r->state;
+    if (f->count) t->node = object_ref(f->objects[0]);
+    token_issue(r, t->pod);
+}
+
+static void token_find_node(struct request *r, struct object *pod)
+{
+    struct token_request *t = r->state;
+    t->pod = object_ref(pod);
+    fetch_start(r, kind_node, (struct str){0}, istr_str(pod->node), FRESH_ANY, token_node_found);
+}
+
 static struct mp token_reference(struct request *r)
 {
     struct token_request *t = r->state;
@@ -140,7 +163,7 @@ static void token_bound_found(struct request *r, struct fetch *f)
     struct token_request *t = r->state;
     struct mp ref = token_reference(r);
     struct str wanted = mp_str(mp_get(ref, "uid")), name = mp_str(mp_get(ref, "name"));
-    const struct object *o = f->count ? f->objects[0] : NULL;
+    struct object *o = f->count ? f->objects[0] : NULL;
     struct uid uid;
     if (!o)
         reply_missing(r, f->kind->resource, name);
@@ -156,6 +179,8 @@ static void token_bound_found(struct request *r, struct fetch *f)
                     "reference (%.*s) does not match the UID in record. The object might have been "
                     "deleted and then recreated",
                     f->kind->resource, STR_ARGS(name), STR_ARGS(wanted));
+    else if (o->id->kind == kind_pod && o->node)
+        token_find_node(r, o);
     else
         token_issue(r, o);
 }
@@ -178,8 +203,8 @@ static void token_found(struct request *r, struct fetch *f)
         reply_error(r, 400, NULL, "cannot bind token to object of type %.*s, Kind=%.*s",
                     STR_ARGS(version) ? version.p : "", STR_ARGS(kind) ? kind.p : "");
     else
-        fetch_start(r, bound, r->route.ns, name.n ? name : STR(""), FRESH_LINEARIZABLE,
-                    token_bound_found);
+        fetch_start(r, bound, bound->namespaced ? r->route.ns : (struct str){0},
+                    name.n ? name : STR(""), FRESH_LINEARIZABLE, token_bound_found);
 }
 
 /* Fills in kind and apiVersion, which some clients leave out, and the default audience. */
