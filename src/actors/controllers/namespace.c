@@ -112,17 +112,21 @@ static bool goes_first(const struct kind *kind)
     return first[i];
 }
 
-/* A deleted pod without a grace period has no containers any more, and may only wait for somebody
- * else's finalizer. */
-static bool may_run(const struct object *pod)
+/* A deleted pod without a grace period has no containers any more, and only waits for somebody else's
+ * finalizer. Kubernetes waits for that without end; but its owner may in turn wait for the deletion of
+ * another object. */
+static bool holds_back(const struct object *pod, int64_t now_s)
 {
-    return !pod_is_finished(pod) && (!pod->deleted_s || pod->grace_s > 0);
+    enum { FINALIZERS_S = 60 };
+    if (!pod->deleted_s || (pod->grace_s > 0 && !pod_is_finished(pod))) return true;
+    return now_s < pod->deleted_s + FINALIZERS_S;
 }
 
-static bool has_running_pods(const struct deletion *d)
+static bool waits_for_pods(const struct deletion *d)
 {
+    int64_t now_s = controller_wall_s(d->controller->system);
     struct actor *a = world_first(d->controller->world, kind_pod, d->ns);
-    while (a && !may_run(a->object)) a = world_next(a, d->ns);
+    while (a && !holds_back(a->object, now_s)) a = world_next(a, d->ns);
     return a != NULL;
 }
 
@@ -147,7 +151,7 @@ static unsigned delete_content(struct deletion *d, unsigned budget)
 {
     unsigned sent = 0;
     for (int first = 1; first >= 0; first--) {
-        if (!first && has_running_pods(d)) return sent;
+        if (!first && waits_for_pods(d)) return sent;
         for (unsigned i = 0; i < kind_count() && sent < budget; i++)
             if (kind_at(i)->namespaced && goes_first(kind_at(i)) == first)
                 sent += delete_objects(d, kind_at(i), budget - sent);

@@ -201,6 +201,23 @@ static void assert_condition(struct fixture *s, const char *type, const char *va
     assert_true(mp_get(c, "lastTransitionTime").type == MP_STR);
 }
 
+static void a_pod_with_a_finalizer_holds_the_rest_back_for_a_minute(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&fixture_times);
+    fixture_create(s, kind_namespace, "{'metadata':{'name':'shop'}}");
+    fixture_create(s, kind_pod,
+                   "{'metadata':{'name':'p','namespace':'shop','finalizers':['x/y']},'spec':{}}");
+    fixture_create(s, kind_configmap, "{'metadata':{'name':'m','namespace':'shop'}}");
+    fixture_delete(s, kind_namespace, "shop");
+    fixture_advance(s, 55000);
+    assert_true(has(s, kind_configmap, "shop", "m"));
+    fixture_advance(s, 10000);
+    assert_false(has(s, kind_configmap, "shop", "m"));
+    assert_true(has(s, kind_pod, "shop", "p"));
+    fixture_close(s);
+}
+
 static void the_status_says_what_keeps_a_namespace(void **state)
 {
     (void)state;
@@ -230,7 +247,7 @@ static void the_status_says_what_keeps_a_namespace(void **state)
                      "Some content in the namespace has finalizers remaining: a.b/c in 1 resource "
                      "instances, x/y in 2 resource instances");
     struct object *before = object_ref(fixture_get(s, kind_namespace, "shop"));
-    fixture_run(s, 10000); /* nothing changes, and nothing is written */
+    fixture_run(s, 60000); /* what is left stays the same, and nothing is written */
     assert_ptr_equal(fixture_get(s, kind_namespace, "shop"), before);
     object_unref(before);
     fixture_send(s, fixture_command(COMMAND_UPDATE, kind_configmap,
@@ -303,6 +320,7 @@ int main(void)
         cmocka_unit_test(deleting_a_namespace_deletes_its_objects),
         cmocka_unit_test(a_namespace_waits_for_its_own_other_finalizers),
         cmocka_unit_test(a_namespace_waits_for_finalizers_in_it),
+        cmocka_unit_test(a_pod_with_a_finalizer_holds_the_rest_back_for_a_minute),
         cmocka_unit_test(the_status_says_what_keeps_a_namespace),
         cmocka_unit_test(a_name_can_be_used_again),
         cmocka_unit_test(a_new_leader_finishes_the_deletion),
