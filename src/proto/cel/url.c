@@ -77,6 +77,10 @@ static struct str without_first(struct str s)
 static const char *parse_authority(struct str s, struct cel_url *u)
 {
     const char *at = s.n ? memrchr(s.p, '@', s.n) : NULL;
+    struct str user = {s.p, at ? (size_t)(at - s.p) : 0};
+    for (size_t i = 0; i < user.n; i++)
+        if (!is_plain(user.p[i], "-_.~!$&'()*+,;=:%@")) return "net/url: invalid userinfo";
+    if (!cel_url_is_escaped(user)) return "invalid URL escape";
     if (at) s = (struct str){at + 1, (size_t)(s.p + s.n - at) - 1};
     u->host = u->hostname = s;
     const char *close = s.n && s.p[0] == '[' ? memchr(s.p, ']', s.n) : NULL;
@@ -96,7 +100,8 @@ static const char *parse_authority(struct str s, struct cel_url *u)
     return cel_url_is_escaped(u->host) ? NULL : "invalid URL escape";
 }
 
-const char *cel_url_parse(struct str text, struct cel_url *out)
+/* Without `has_fragment`, # is a character as any other. */
+static const char *parse(struct str text, bool has_fragment, struct cel_url *out)
 {
     struct cel_url u = {0};
     struct str rest = text;
@@ -115,7 +120,7 @@ const char *cel_url_parse(struct str text, struct cel_url *out)
     u.rest = rest;
     bool absolute = rest.n && rest.p[0] == '/';
     if (!absolute && !u.scheme.n) return "invalid URI for request";
-    cut(&rest, "#");
+    if (has_fragment) cut(&rest, "#");
     u.query = without_first(cut(&rest, "?"));
     u.path = rest;
     if (u.scheme.n && rest.n > 1 && rest.p[0] == '/' && rest.p[1] == '/') {
@@ -129,4 +134,11 @@ const char *cel_url_parse(struct str text, struct cel_url *out)
     if (!cel_url_is_escaped(u.path)) return "invalid URL escape";
     *out = u;
     return NULL;
+}
+
+/* Kubernetes checks the text as the target of a request, which has no fragment, and then splits it as a URL. */
+const char *cel_url_parse(struct str text, struct cel_url *out)
+{
+    const char *wrong = parse(text, false, out);
+    return wrong || !memchr(text.p, '#', text.n) ? wrong : parse(text, true, out);
 }
