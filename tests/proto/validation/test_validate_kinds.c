@@ -15,11 +15,15 @@ static void quota_scopes_fit_their_resources(void **state)
          "or fully qualified\nspec.hard[foo]|FieldValueInvalid|Invalid value: \"foo\": must be a "
          "standard resource for quotas\n"},
         {"'hard':{'pods':'1'},'scopes':['X']",
-         "spec.scopes|FieldValueInvalid|Invalid value: []core.ResourceQuotaScope{\"X\"}: "
+         "spec.scopes|FieldValueInvalid|Invalid value: [\"X\"]: "
          "unsupported scope\n"},
+        {"'hard':{'cpu':'1'},'scopes':['CrossNamespacePodAffinity']", ""},
+        {"'hard':{'requests.storage':'1'},'scopes':['VolumeAttributesClass']", ""},
+        {"'hard':{'pods':'1'},'scopes':['VolumeAttributesClass']",
+         "unsupported scope applied to resource\n"},
         {"'hard':{'cpu':'1'},'scopes':['BestEffort']", "unsupported scope applied to resource\n"},
         {"'hard':{'pods':'1'},'scopes':['BestEffort','NotBestEffort']",
-         "{\"BestEffort\", \"NotBestEffort\"}: conflicting scopes\n"},
+         "[\"BestEffort\",\"NotBestEffort\"]: conflicting scopes\n"},
         {"'hard':{'pods':'1'},'scopeSelector':{'matchExpressions':[{'scopeName':'PriorityClass',"
          "'operator':'In'}]}",
          "spec.scopeSelector.matchExpressions.values|FieldValueRequired"},

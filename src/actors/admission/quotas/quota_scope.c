@@ -8,9 +8,9 @@ bool scope_is_narrow(struct mp quota)
     return mp_get(quota, "scopes").count || mp_path(quota, "scopeSelector.matchExpressions").count;
 }
 
-static bool takes_class(struct mp pod, struct mp requirement)
+static bool takes_class(struct mp name, struct mp requirement)
 {
-    struct str class = mp_str(mp_get(pod, "priorityClassName"));
+    struct str class = mp_str(name);
     struct mp operator= mp_get(requirement, "operator"), values = mp_get(requirement, "values");
     if (mp_is(operator, "In")) return class.n && mp_list_has(values, class);
     if (mp_is(operator, "NotIn")) return !mp_list_has(values, class);
@@ -18,27 +18,53 @@ static bool takes_class(struct mp pod, struct mp requirement)
     return class.n > 0;
 }
 
-/* requirement: the expression of a scope selector; MP_END for an entry of `scopes`. */
-static bool takes(struct mp pod, struct str scope, struct mp requirement)
+static bool term_leaves_namespace(struct mp term)
+{
+    return mp_get(term, "namespaces").count || mp_get(term, "namespaceSelector").type == MP_MAP;
+}
+
+static bool affinity_leaves_namespace(struct mp affinity)
+{
+    struct mp required = mp_get(affinity, "requiredDuringSchedulingIgnoredDuringExecution");
+    struct mp preferred = mp_get(affinity, "preferredDuringSchedulingIgnoredDuringExecution");
+    for (struct mp_iter it = mp_items(required); mp_iter_next(&it);)
+        if (term_leaves_namespace(it.value)) return true;
+    for (struct mp_iter it = mp_items(preferred); mp_iter_next(&it);)
+        if (term_leaves_namespace(mp_get(it.value, "podAffinityTerm"))) return true;
+    return false;
+}
+
+static bool takes_pod(struct mp pod, struct str scope, struct mp requirement)
 {
     bool ends = mp_i64(mp_get(pod, "activeDeadlineSeconds"), -1) >= 0;
     if (str_is(scope, "Terminating")) return ends;
     if (str_is(scope, "NotTerminating")) return !ends;
-    if (str_is(scope, "PriorityClass")) return takes_class(pod, requirement);
+    if (str_is(scope, "PriorityClass"))
+        return takes_class(mp_get(pod, "priorityClassName"), requirement);
+    if (str_is(scope, "CrossNamespacePodAffinity"))
+        return affinity_leaves_namespace(mp_path(pod, "affinity.podAffinity")) ||
+               affinity_leaves_namespace(mp_path(pod, "affinity.podAntiAffinity"));
     bool best_effort = str_is(str_of(pod_qos_class(pod)), "BestEffort");
     if (str_is(scope, "BestEffort")) return best_effort;
     return str_is(scope, "NotBestEffort") && !best_effort;
 }
 
+/* requirement: the expression of a scope selector; MP_END for an entry of `scopes`. */
+static bool takes(const struct kind *kind, struct mp spec, struct str scope, struct mp requirement)
+{
+    if (kind == kind_pod) return takes_pod(spec, scope, requirement);
+    return kind == kind_pvc && str_is(scope, "VolumeAttributesClass") &&
+           takes_class(mp_get(spec, "volumeAttributesClassName"), requirement);
+}
+
 bool scope_takes(struct mp quota, const struct kind *kind, struct mp body)
 {
     if (!scope_is_narrow(quota)) return true;
-    if (kind != kind_pod) return false;
-    struct mp pod = mp_get(body, "spec"), none = {0};
+    struct mp spec = mp_get(body, "spec"), none = {0};
     for (struct mp_iter it = mp_items(mp_get(quota, "scopes")); mp_iter_next(&it);)
-        if (!takes(pod, mp_str(it.value), none)) return false;
+        if (!takes(kind, spec, mp_str(it.value), none)) return false;
     struct mp selector = mp_path(quota, "scopeSelector.matchExpressions");
     for (struct mp_iter it = mp_items(selector); mp_iter_next(&it);)
-        if (!takes(pod, mp_str(mp_get(it.value, "scopeName")), it.value)) return false;
+        if (!takes(kind, spec, mp_str(mp_get(it.value, "scopeName")), it.value)) return false;
     return true;
 }

@@ -18,8 +18,14 @@ static const char *const quota_counted[] = {"pods",
                                             "services.nodeports",
                                             "services.loadbalancers",
                                             NULL};
-static const char *const quota_scopes[] = {"Terminating",   "NotTerminating", "BestEffort",
-                                           "NotBestEffort", "PriorityClass",  NULL};
+static const char *const quota_scopes[] = {"Terminating",
+                                           "NotTerminating",
+                                           "BestEffort",
+                                           "NotBestEffort",
+                                           "PriorityClass",
+                                           "CrossNamespacePodAffinity",
+                                           "VolumeAttributesClass",
+                                           NULL};
 
 static bool quota_is_standard(struct str name)
 {
@@ -59,7 +65,7 @@ static void quota_check_hard(struct checker *c, struct mp hard)
     }
 }
 
-/* Scopes apply to pods only. Of BestEffort pods only the number can be limited. */
+/* Scopes for pods. Of BestEffort pods only the number can be limited. */
 static bool quota_scope_fits(bool best_effort, struct mp hard)
 {
     for (struct mp_iter it = mp_items(hard); mp_iter_next(&it);) {
@@ -70,14 +76,14 @@ static bool quota_scope_fits(bool best_effort, struct mp hard)
     return true;
 }
 
-static void quota_invalid_scopes(struct checker *c, struct mp scopes, const char *why)
+/* The one scope for claims. */
+static bool quota_claim_scope_fits(struct mp hard)
 {
-    buf_auto struct buf list = BUF_INIT;
-    if (causes_full(c->causes)) return;
-    for (struct mp_iter it = mp_items(scopes); mp_iter_next(&it);)
-        buf_printf(&list, "%s%s", list.len ? ", " : "", check_quote(c, mp_str(it.value)));
-    check_add(c, "FieldValueInvalid", "scopes", "Invalid value: []core.ResourceQuotaScope{%s}: %s",
-              list.data, why);
+    for (struct mp_iter it = mp_items(hard); mp_iter_next(&it);)
+        if (quota_is_standard(it.key) && !str_is(it.key, "persistentvolumeclaims") &&
+            !str_is(it.key, "requests.storage"))
+            return false;
+    return true;
 }
 
 static bool quota_has(struct mp scopes, const char *scope)
@@ -119,17 +125,19 @@ void check_quota_spec(struct checker *c, const struct check_scope *at)
 {
     struct mp hard = check_get(at, "hard"), scopes = check_get(at, "scopes");
     const bool fits[] = {quota_scope_fits(false, hard), quota_scope_fits(true, hard)};
+    bool fits_claims = quota_claim_scope_fits(hard);
     quota_check_hard(c, hard);
     for (struct mp_iter it = mp_items(scopes); mp_iter_next(&it);) {
         struct str scope = mp_str(it.value);
         if (!check_among(scope, quota_scopes))
-            quota_invalid_scopes(c, scopes, "unsupported scope");
-        else if (!fits[str_is(scope, "BestEffort")])
-            quota_invalid_scopes(c, scopes, "unsupported scope applied to resource");
+            check_invalid(c, "scopes", scopes, "unsupported scope");
+        else if (!(str_is(scope, "VolumeAttributesClass") ? fits_claims
+                                                          : fits[str_is(scope, "BestEffort")]))
+            check_invalid(c, "scopes", scopes, "unsupported scope applied to resource");
     }
     if ((quota_has(scopes, "BestEffort") && quota_has(scopes, "NotBestEffort")) ||
         (quota_has(scopes, "Terminating") && quota_has(scopes, "NotTerminating")))
-        quota_invalid_scopes(c, scopes, "conflicting scopes");
+        check_invalid(c, "scopes", scopes, "conflicting scopes");
     if (at->old.type == MP_MAP && !quota_same_scopes(mp_get(at->old, "scopes"), scopes))
         check_invalid(c, "scopes", scopes, "field is immutable");
     quota_check_selector(c, mp_get(check_get(at, "scopeSelector"), "matchExpressions"));

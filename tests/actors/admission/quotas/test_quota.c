@@ -210,6 +210,50 @@ static void scopes_choose_among_pods(void **state)
     fixture_close(s);
 }
 
+static void a_scope_counts_pods_that_look_into_other_namespaces(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_create(s, kind_quota,
+                   "{'metadata':{'name':'q'},'spec':{'hard':{'pods':'5'},'scopes':['"
+                   "CrossNamespacePodAffinity']}}");
+    static const char *const affinities[] = {
+        "'podAffinity':{'requiredDuringSchedulingIgnoredDuringExecution':[{'topologyKey':'z'}]}",
+        "'podAffinity':{'requiredDuringSchedulingIgnoredDuringExecution':[{'topologyKey':'z','"
+        "namespaces':['x']}]}",
+        "'podAntiAffinity':{'preferredDuringSchedulingIgnoredDuringExecution':[{'weight':1,'"
+        "podAffinityTerm':{'topologyKey':'z','namespaceSelector':{}}}]}"};
+    static const char *const counted[] = {"0", "1", "2"};
+    for (unsigned i = 0; i < 3; i++) {
+        mem_auto char *text = mem_printf(
+            "{'metadata':{'name':'p%u'},'spec':{'affinity':{%s},'containers':[{'name':'c'}]}}", i,
+            affinities[i]);
+        fixture_create(s, kind_pod, text);
+        assert_used(s, "q", "pods", counted[i]);
+    }
+    fixture_close(s);
+}
+
+static void a_scope_counts_claims_by_their_attributes_class(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    static const char *const operators[] = {"In", "NotIn"};
+    for (unsigned i = 0; i < 2; i++) {
+        mem_auto char *text =
+            mem_printf("{'metadata':{'name':'%s'},'spec':{'hard':{'persistentvolumeclaims':'5'},'"
+                       "scopeSelector':{'matchExpressions':[{'scopeName':'VolumeAttributesClass','"
+                       "operator':'%s','values':['fast']}]}}}",
+                       operators[i], operators[i]);
+        fixture_create(s, kind_quota, text);
+    }
+    fixture_create(s, kind_pvc,
+                   "{'metadata':{'name':'c'},'spec':{'resources':{'requests':{'storage':'1'}}}}");
+    assert_used(s, "In", "persistentvolumeclaims", "0");
+    assert_used(s, "NotIn", "persistentvolumeclaims", "1");
+    fixture_close(s);
+}
+
 static void finished_pods_do_not_count(void **state)
 {
     (void)state;
@@ -258,6 +302,8 @@ int main(void)
         cmocka_unit_test(an_updated_service_may_not_exceed_a_quota),
         cmocka_unit_test(claims_are_summed_by_class),
         cmocka_unit_test(scopes_choose_among_pods),
+        cmocka_unit_test(a_scope_counts_pods_that_look_into_other_namespaces),
+        cmocka_unit_test(a_scope_counts_claims_by_their_attributes_class),
         cmocka_unit_test(finished_pods_do_not_count),
         cmocka_unit_test(a_changed_quota_counts_anew),
     };
