@@ -490,7 +490,9 @@ class Writer:
         patch = f["patch_strategy"].split(",")
         parts = [f".name = {c_text(f['field'])}", f".type = {self.type_ref(f['target'])}",
                  f".shape = SHAPE_{f['shape']}", f".scalar = SCALAR_{f['scalar']}"]
-        flags = (("required", f["required"] == "y"), ("always_present", "y" in (f["required"], f["always_present"])),
+        flags = (("required", bool(f["required"])), ("required_once", f["required"] == "once"),
+                 ("always_present", bool(f["required"] or f["always_present"])),
+                 ("patch_replace", f["patch_strategy"] == "replace"),
                  ("patch_merge", "merge" in patch), ("patch_replace_keys", "retainKeys" in patch),
                  ("proto_presence", f["presence"]), ("unchecked", f.get("unchecked")))
         parts += [f".{name} = true" for name, value in flags if value]

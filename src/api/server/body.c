@@ -8,7 +8,9 @@
 #include "proto/crd/served.h"
 #include "proto/protobuf/protobuf.h"
 
-#define REPEATED "FieldValueDuplicate" /* other faults of a body are unknown fields */
+/* Other faults of a body are unknown fields. */
+#define REPEATED     "FieldValueDuplicate"
+#define REPEATED_KEY "DuplicateKey" /* of YAML: it has a line instead of a path */
 
 static void options_refuse(struct request *r, const char *param, struct str value,
                            const char *supported)
@@ -201,18 +203,28 @@ static void body_refuse_undeclared(struct request *r, const struct causes *unkno
 static void body_add_repeated(const struct request *r, struct causes *faults)
 {
     if (!r->repeated.len) return;
-    struct mp_cursor c = {r->repeated.data, r->repeated.data + r->repeated.len};
-    for (struct mp path; mp_next(&c, &path);) {
-        mem_auto char *field = mem_strndup(path.s.p, path.s.n);
-        causes_add(faults, REPEATED, field, "duplicate field");
+    for (struct str rest = buf_str(&r->repeated); rest.n;) {
+        struct mp note = mp_read(rest.p, rest.n);
+        bool yaml = note.type == MP_ARRAY;
+        struct str name = mp_str(yaml ? mp_at(note, 1) : note);
+        mem_auto char *field = mem_strndup(name.p, name.n);
+        if (yaml)
+            causes_add(faults, REPEATED_KEY, field, "line %lld",
+                       (long long)mp_i64(mp_at(note, 0), 0));
+        else
+            causes_add(faults, REPEATED, field, "duplicate field");
+        rest = (struct str){rest.p + note.raw.n, rest.n - note.raw.n};
     }
 }
 
 static void body_put_fault(const struct cause *fault, size_t most, struct buf *out)
 {
     struct str field = body_cut(str_of(fault->field), most);
-    buf_printf(out, "%s field \"%.*s\"",
-               strcmp(fault->reason, REPEATED) == 0 ? "duplicate" : "unknown", STR_ARGS(field));
+    if (strcmp(fault->reason, REPEATED_KEY) == 0)
+        buf_printf(out, "%s: key \"%.*s\" already set in map", fault->message, STR_ARGS(field));
+    else
+        buf_printf(out, "%s field \"%.*s\"",
+                   strcmp(fault->reason, REPEATED) == 0 ? "duplicate" : "unknown", STR_ARGS(field));
 }
 
 static bool body_report_faults(struct request *r, enum strictness how, const struct causes *faults)

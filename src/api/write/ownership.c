@@ -35,7 +35,7 @@ bool ownership_check(struct request *r, bool applies)
     struct str manager = http_param(r->x, "fieldManager"), force = http_param(r->x, "force");
     if (manager.n > MANAGER_NAME_MAX)
         return ownership_refuse(r, "FieldValueTooLong", "fieldManager",
-                                "Too long: must have at most 128 bytes");
+                                "Too long: may not be more than 128 bytes");
     if (!ownership_printable(r, manager)) return false;
     if (applies && !manager.n)
         return ownership_refuse(r, "FieldValueRequired", "fieldManager",

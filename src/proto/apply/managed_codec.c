@@ -27,7 +27,7 @@ static int manager_read(struct arena *a, struct mp entry, struct manager *out, s
     if (!entry_is(entry, "fieldsType", "FieldsV1"))
         return error_set(err, E_INVALID, "fieldsType: Invalid value: must be `FieldsV1`");
     if (m.name.n > MANAGER_NAME_MAX)
-        return error_set(err, E_INVALID, "manager: Too long: must have at most %d bytes",
+        return error_set(err, E_INVALID, "manager: Too long: may not be more than %d bytes",
                          MANAGER_NAME_MAX);
     int rc = fieldset_read(a, mp_get(entry, "fieldsV1"), &m.fields, err);
     if (!rc) *out = m;

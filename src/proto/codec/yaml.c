@@ -9,7 +9,7 @@
 
 #include <yaml.h>
 
-enum { ANCHORS_MAX = 1000 };
+enum { ANCHORS_MAX = 1000, REPEATED_BYTES_MAX = 4096 };
 
 struct anchor {
     char *name;
@@ -99,6 +99,17 @@ static int reader_list(struct yaml_reader *r, int depth, struct buf *out, int *h
     return rc;
 }
 
+static int reader_repeated(struct yaml_reader *r, struct str key)
+{
+    struct buf *notes = r->source->repeated;
+    if (!notes) return reader_fail(r, "duplicate key");
+    if (notes->len > REPEATED_BYTES_MAX) return 0;
+    mp_put_array(notes, 2);
+    mp_put_int(notes, (int64_t)(r->event.start_mark.line + 1 + r->source->skipped));
+    mp_put_str(notes, key);
+    return 0;
+}
+
 static int reader_pair(struct yaml_reader *r, struct pairs *p, int depth, int *height)
 {
     if (r->event.type != YAML_SCALAR_EVENT) return reader_fail(r, "a key must be a scalar");
@@ -109,10 +120,11 @@ static int reader_pair(struct yaml_reader *r, struct pairs *p, int depth, int *h
     if (plain && text_special_space(key))
         return reader_fail_at(r, r->event.start_mark, "use plain spaces before this key");
     struct pair *pair = merge ? NULL : pairs_find(p, key);
-    if (pair && !pair->merged) return reader_fail(r, "duplicate key");
+    int rc = pair && !pair->merged ? reader_repeated(r, key) : 0;
+    if (rc) return rc;
     if (!merge && !pair) pair = pairs_add(p, key);
     uint32_t number = pair ? (uint32_t)(pair - p->items) : 0;
-    int rc = reader_count_bytes(r, key.n + 1);
+    rc = reader_count_bytes(r, key.n + 1);
     if (!rc) rc = reader_next(r);
     if (rc) return rc;
     if (merge) {

@@ -21,8 +21,10 @@ int yaml_parse(const char *text, size_t n, struct buf *out, struct error *err);
 
 struct yaml_source {
     struct str text;
-    size_t skipped;       /* lines of the file before the text: errors count them, too */
-    struct buf *repeated; /* as for json_parse_noting, if the text is JSON; or NULL */
+    size_t skipped; /* lines of the file before the text: errors count them, too */
+    /* NULL: a key may occur once. Else its last value counts, and the first such keys are appended here: as by
+     * json_parse_noting if the text is JSON, else each as a list of its line and its name. */
+    struct buf *repeated;
 };
 int yaml_parse_source(const struct yaml_source *source, struct buf *out, struct error *err);
 

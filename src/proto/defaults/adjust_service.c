@@ -49,6 +49,11 @@ static bool has_node_ports(struct mp spec)
     return mp_is(type, "NodePort") || mp_is(type, "LoadBalancer");
 }
 
+static bool is_reached_from_outside(struct mp spec)
+{
+    return has_node_ports(spec) || (has_address(spec) && !empty(mp_get(spec, "externalIPs")));
+}
+
 static bool has_health_port(struct mp spec)
 {
     return mp_is(mp_get(spec, "type"), "LoadBalancer") &&
@@ -62,6 +67,7 @@ static void adjust_families(struct service_update *u)
     static const char *const fields[] = {"ipFamilies", "ipFamilyPolicy"};
     for (unsigned i = 0; i < 2 && has_address(u->old) && !has_address(u->now); i++)
         if (same(mp_get(u->now, fields[i]), mp_get(u->old, fields[i]))) drop(u, fields[i]);
+    if (has_address(u->old) && !has_address(u->now)) drop(u, "internalTrafficPolicy");
     if (empty(mp_get(u->old, "topologyKeys"))) drop(u, "topologyKeys");
 }
 
@@ -193,7 +199,8 @@ static void adjust_ports(struct service_update *u)
     bool was = has_node_ports(u->old), is = has_node_ports(u->now);
     if (was && is && ports.type == MP_ARRAY) keep_node_ports(u, ports);
     if (was && !is && ports.type == MP_ARRAY) drop_node_ports(u, ports);
-    if (was && !is) drop(u, "externalTrafficPolicy");
+    if (is_reached_from_outside(u->old) && !is_reached_from_outside(u->now))
+        drop(u, "externalTrafficPolicy");
     if (has_health_port(u->old) && !has_health_port(u->now)) drop(u, "healthCheckNodePort");
     if (has_health_port(u->old) && has_health_port(u->now) && mp_i64(health, 0) &&
         !mp_i64(mp_get(u->now, "healthCheckNodePort"), 0))

@@ -156,6 +156,28 @@ bool default_internal_policy(const struct default_scope *at, struct mp given, st
     return true;
 }
 
+default_fn default_allocate_node_ports;
+bool default_allocate_node_ports(const struct default_scope *at, struct mp given, struct buf *out)
+{
+    (void)given;
+    if (!mp_is(mp_get(at->object, "type"), "LoadBalancer")) return false;
+    mp_put_bool(out, true);
+    return true;
+}
+
+/* Ingresses have addresses of the same type, but no mode. */
+default_fn default_ip_mode;
+bool default_ip_mode(const struct default_scope *at, struct mp given, struct buf *out)
+{
+    (void)given;
+    const struct default_scope *root = at;
+    while (root->outer) root = root->outer;
+    if (root->type != kind_service->versions[0].type || !mp_str(mp_get(at->object, "ip")).n)
+        return false;
+    mp_put_z(out, "VIP");
+    return true;
+}
+
 default_fn default_affinity_config;
 bool default_affinity_config(const struct default_scope *at, struct mp given, struct buf *out)
 {

@@ -86,6 +86,7 @@ void openapi_put_list(struct spec *s, const struct openapi_kind *k)
     custom_put_identity(s, "apis.meta.v1.ListMeta");
     spec_key(s, "items");
     spec_map(s);
+    spec_put(s, "description", "The objects.");
     spec_put(s, "type", "array");
     spec_key(s, "items");
     spec_map(s);

@@ -10,7 +10,7 @@ static const struct parameter {
 } parameter_table[] = {
     {"namespace", "string", PATH_NAMESPACE, false, "The namespace of the object."},
     {"name", "string", PATH_NAME, false, "The name of the object."},
-    {"pretty", "string", QUERY_ANY, false, "Accepted for compatibility; output is always compact."},
+    {"pretty", "string", QUERY_ANY, false, "true: JSON is indented."},
     {"allowWatchBookmarks", "boolean", QUERY_LIST, false,
      "The watch may get bookmark events, which only have a new resourceVersion."},
     {"continue", "string", QUERY_LIST, false,
@@ -21,6 +21,8 @@ static const struct parameter {
     {"resourceVersion", "string", QUERY_LIST, false, "The version to read, or to watch from."},
     {"resourceVersionMatch", "string", QUERY_LIST, false,
      "Whether resourceVersion is an exact version (Exact) or a minimum (NotOlderThan)."},
+    {"sendInitialEvents", "boolean", QUERY_LIST, false,
+     "Whether a watch begins with all objects that there are, and a bookmark after them."},
     {"timeoutSeconds", "integer", QUERY_LIST, false, "Ends a list or a watch after this time."},
     {"watch", "boolean", QUERY_LIST, false, "Streams changes instead of returning a list."},
     {"dryRun", "string", QUERY_DRY_RUN, true,

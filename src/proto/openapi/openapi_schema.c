@@ -76,10 +76,16 @@ static void schema_put_value(struct spec *s, const struct field *f, bool alone)
     }
 }
 
-static void schema_put_extensions(struct spec *s, const struct field *f)
+/* How server-side apply treats the field. Without a type of its own, a list follows its patch strategy. */
+static void schema_put_apply_type(struct spec *s, const struct field *f)
 {
-    if (f->list_keys) {
-        struct str rest = str_of(f->list_keys), key;
+    const char *type = f->list_type, *keys = f->list_keys;
+    if (!type && f->shape == SHAPE_LIST) {
+        keys = f->patch_merge ? f->merge_key : NULL;
+        type = keys ? "map" : f->patch_merge ? "set" : "atomic";
+    }
+    if (keys) {
+        struct str rest = str_of(keys), key;
         spec_key(s, "x-kubernetes-list-map-keys");
         spec_list(s);
         while (str_split(&rest, ',', &key)) {
@@ -89,12 +95,16 @@ static void schema_put_extensions(struct spec *s, const struct field *f)
         }
         spec_end(s);
     }
-    if (f->list_type)
-        spec_put(s,
-                 f->shape == SHAPE_LIST || f->scalar == SCALAR_BYTES ? "x-kubernetes-list-type"
-                                                                     : "x-kubernetes-map-type",
-                 f->list_type);
+    if (type && f->scalar != SCALAR_BYTES)
+        spec_put(s, f->shape == SHAPE_LIST ? "x-kubernetes-list-type" : "x-kubernetes-map-type",
+                 type);
+}
+
+static void schema_put_extensions(struct spec *s, const struct field *f)
+{
+    schema_put_apply_type(s, f);
     if (f->merge_key) spec_put(s, "x-kubernetes-patch-merge-key", f->merge_key);
+    if (f->patch_replace) spec_put(s, "x-kubernetes-patch-strategy", "replace");
     if (f->patch_merge || f->patch_replace_keys)
         spec_put(s, "x-kubernetes-patch-strategy",
                  !f->patch_replace_keys ? "merge"
@@ -139,7 +149,7 @@ static void schema_put_required(struct spec *s, const struct type *t)
 {
     unsigned count = 0;
     for (unsigned i = 0; i < t->field_count; i++) {
-        if (!t->fields[i].required) continue;
+        if (!t->fields[i].required || t->fields[i].required_once) continue;
         if (count++ == 0) {
             spec_key(s, "required");
             spec_list(s);

@@ -91,7 +91,8 @@ static int strategic_value(const struct map_patch *m, const struct list_patch *g
     if (list && f && (f->patch_merge || directed)) return strategic_list(given, out, m->err);
     if (given->patch.type == MP_MAP)
         return strategic_map(strategic_shape_below(m->shape, strategic_field(m->shape, key)),
-                             given->target, given->patch, out, m->err);
+                             f && f->patch_replace ? (struct mp){0} : given->target, given->patch,
+                             out, m->err);
     mp_put(out, given->patch.type == MP_END ? given->target : given->patch);
     return 0;
 }

@@ -9,6 +9,7 @@ enum {
 
 #define TOO_LONG_63  "must be no more than 63 characters"
 #define TOO_LONG_253 "must be no more than 253 characters"
+#define BYTES_63     "must be no more than 63 bytes" /* of labels */
 #define LABEL_REGEX  "[a-z0-9]([-a-z0-9]*[a-z0-9])?"
 #define SUBDOMAIN_RULE                                                                             \
     "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or "   \
@@ -54,6 +55,7 @@ const char *name_check_dns_label(struct str s)
 {
     if (s.n > LABEL_MAX) return TOO_LONG_63;
     if (name_has_form(s, name_lower_alnum, "-")) return NULL;
+    if (!name_check_dns_subdomain(s)) return "must not contain dots";
     return "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', "
            "and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', "
            "regex used for validation is '" LABEL_REGEX "')";
@@ -113,7 +115,7 @@ const char *name_check_config_key(struct str s)
 static const char *name_check_prefix(struct str s)
 {
     if (!s.n) return "prefix part must be non-empty";
-    if (s.n > SUBDOMAIN_MAX) return "prefix part " TOO_LONG_253;
+    if (s.n > SUBDOMAIN_MAX) return "prefix part must be no more than 253 bytes";
     return name_is_subdomain(s) ? NULL : "prefix part " SUBDOMAIN_RULE;
 }
 
@@ -124,19 +126,19 @@ const char *name_check_qualified(struct str s)
         struct str prefix = {s.p, (size_t)(slash - s.p)};
         s = (struct str){slash + 1, s.n - prefix.n - 1};
         if (s.n && memchr(s.p, '/', s.n))
-            return "a qualified name " QUALIFIED_RULE
+            return "a valid label key " QUALIFIED_RULE
                    " with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')";
         const char *wrong = name_check_prefix(prefix);
         if (wrong) return wrong;
     }
     if (!s.n) return "name part must be non-empty\nname part " QUALIFIED_RULE;
-    if (s.n > LABEL_MAX) return "name part " TOO_LONG_63;
+    if (s.n > LABEL_MAX) return "name part " BYTES_63;
     return name_has_form(s, name_alnum, "-_.") ? NULL : "name part " QUALIFIED_RULE;
 }
 
 const char *name_check_label_value(struct str s)
 {
-    if (s.n > LABEL_MAX) return TOO_LONG_63;
+    if (s.n > LABEL_MAX) return BYTES_63;
     if (!s.n || name_has_form(s, name_alnum, "-_.")) return NULL;
     return "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' "
            "or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or "

@@ -9,7 +9,7 @@
  * several messages are separated by newlines. */
 const char *name_check_dns_label(struct str s);     /* RFC 1123 label, 63 */
 const char *name_check_dns_subdomain(struct str s); /* RFC 1123 subdomain, 253 */
-const char *name_check_dns_1035(struct str s);      /* services: starts with a letter, 63 */
+const char *name_check_dns_1035(struct str s);      /* starts with a letter, 63 */
 const char *name_check_path_segment(struct str s);  /* no / or %, not . or ..; roles */
 const char *name_check_config_key(struct str s);    /* keys of configmaps and secrets */
 const char *name_check_qualified(struct str s);     /* label keys, finalizers: prefix/name */

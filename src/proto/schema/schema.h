@@ -39,9 +39,11 @@ struct field {
     const struct type *type; /* of the object, list element or map value; NULL when scalar */
     uint8_t shape, scalar;
     bool required;
-    bool always_present;     /* the object always has it, if only as null, zero or {} */
-    bool patch_merge;        /* strategic merge: merge lists, by merge_key or as sets */
+    bool required_once;  /* `required` too, so that a zero stays; but 1.36 does not ask for it */
+    bool always_present; /* the object always has it, if only as null, zero or {} */
+    bool patch_merge;    /* strategic merge: merge lists, by merge_key or as sets */
     bool patch_replace_keys; /* strategic merge: retainKeys */
+    bool patch_replace;      /* strategic merge: an object that is replaced as a whole */
     const char *merge_key;   /* or NULL */
     const char *list_type;   /* server-side apply: atomic, set, map or NULL; of maps and objects
                                 atomic or NULL */

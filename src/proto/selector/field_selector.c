@@ -31,6 +31,7 @@ static const struct field_row field_rows[] = {
     {"pods", "spec.restartPolicy", FROM_BODY, "spec.restartPolicy", "Always", NULL},
     {"pods", "spec.schedulerName", FROM_BODY, "spec.schedulerName", "default-scheduler", NULL},
     {"pods", "spec.serviceAccountName", FROM_BODY, "spec.serviceAccountName", "", NULL},
+    {"pods", "spec.hostNetwork", FROM_BODY, "spec.hostNetwork", "false", NULL},
     {"pods", "status.phase", FROM_STATUS, "phase", "Pending", NULL},
     {"pods", "status.podIP", FROM_STATUS, "podIP", "", NULL},
     {"pods", "status.nominatedNodeName", FROM_STATUS, "nominatedNodeName", "", NULL},
@@ -55,6 +56,10 @@ static const struct field_row field_rows[] = {
     {"events", "regarding.resourceVersion", FROM_BODY, "involvedObject.resourceVersion", "", NULL},
     {"events", "regarding.fieldPath", FROM_BODY, "involvedObject.fieldPath", "", NULL},
     {"events", "reportingController", FROM_BODY, "reportingComponent", "", NULL},
+    {"services", "spec.clusterIP", FROM_BODY, "spec.clusterIP", "", NULL},
+    {"services", "spec.type", FROM_BODY, "spec.type", "ClusterIP", NULL},
+    {"resourceslices.resource.k8s.io", "spec.driver", FROM_BODY, "spec.driver", "", NULL},
+    {"resourceslices.resource.k8s.io", "spec.nodeName", FROM_BODY, "spec.nodeName", "", NULL},
     {"nodes", "spec.unschedulable", FROM_BODY, "spec.unschedulable", "false", NULL},
     {"namespaces", "status.phase", FROM_STATUS, "phase", "Active", NULL},
     {"secrets", "type", FROM_BODY, "type", "Opaque", NULL},
@@ -77,6 +82,8 @@ struct field_selector {
     char *text;
     struct field_term *terms;
     size_t count, cap;
+    field_default_fn *find_default; /* or NULL */
+    const void *schema;
 };
 
 /* `field` ends with a NUL and lives as long as the row. */
@@ -210,14 +217,27 @@ static struct mp field_value(const struct field_row *row, const struct object *o
 }
 
 /* A custom kind with a status subresource keeps its status apart. */
-static struct mp field_custom_value(const char *path, const struct object *o)
+static struct mp field_custom_value(const struct field_selector *s, const char *path,
+                                    const struct object *o)
 {
     struct mp v = doc_path(o->body, path);
     bool apart = v.type == MP_END && strncmp(path, "status.", 7) == 0;
-    return apart ? status_path(o->status, path + 7) : v;
+    if (apart) v = status_path(o->status, path + 7);
+    if (v.type != MP_END || !s->find_default) return v;
+    struct mp status = doc_root(status_doc(o->status));
+    return apart && status.count ? s->find_default(s->schema, true, status, path + 7)
+                                 : s->find_default(s->schema, false, doc_root(o->body), path);
 }
 
-static bool field_term_matches(const struct field_term *t, const struct object *o)
+void field_selector_use_defaults(struct field_selector *s, field_default_fn *find,
+                                 const void *schema)
+{
+    s->find_default = find;
+    s->schema = schema;
+}
+
+static bool field_term_matches(const struct field_selector *s, const struct field_term *t,
+                               const struct object *o)
 {
     const struct field_row *row = &t->row;
     switch (row->from) {
@@ -234,7 +254,7 @@ static bool field_term_matches(const struct field_term *t, const struct object *
     case FROM_VOLUME:
         return str_eq(local_path_node(doc_root(o->body)), t->value);
     case FROM_CUSTOM:
-        return field_equals(field_custom_value(row->path, o), row, t->value);
+        return field_equals(field_custom_value(s, row->path, o), row, t->value);
     }
     return false;
 }
@@ -242,7 +262,7 @@ static bool field_term_matches(const struct field_term *t, const struct object *
 bool field_selector_matches(const struct field_selector *s, const struct object *o)
 {
     for (size_t i = 0; s && i < s->count; i++)
-        if (field_term_matches(&s->terms[i], o) == s->terms[i].negated) return false;
+        if (field_term_matches(s, &s->terms[i], o) == s->terms[i].negated) return false;
     return true;
 }
 

@@ -15,6 +15,13 @@ struct field_selector;
 int field_selector_parse(const struct kind *kind, const char *const *own, struct str text,
                          struct field_selector **out, struct error *err);
 void field_selector_free(struct field_selector *s); /* NULL is fine */
+/* Objects of a custom kind are read with the defaults that its schema has now, and are selected by them, too.
+ * `find` gives the value at the end of a dotted path in an object of the schema, or its default. If `status`,
+ * path and object are those within the status. */
+typedef struct mp field_default_fn(const void *schema, bool status, struct mp object,
+                                   const char *path);
+void field_selector_use_defaults(struct field_selector *s, field_default_fn *find,
+                                 const void *schema);
 /* A NULL selector matches everything. */
 bool field_selector_matches(const struct field_selector *s, const struct object *o);
 /* The value that the selector requires of this field by an equality, or p == NULL: a list can then

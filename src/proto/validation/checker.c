@@ -2,8 +2,6 @@
 
 #include "base/mem.h"
 
-#include <stdlib.h>
-
 static void check_path(const struct checker *c, const char *sub, struct buf *out)
 {
     buf_puts(out, path_text(&c->path));
@@ -78,74 +76,11 @@ const char *check_quote(struct checker *c, struct str text)
     return c->quoted.data;
 }
 
-static int check_compare_items(const void *a, const void *b)
-{
-    const struct mp_iter *x = a, *y = b;
-    return str_cmp(x->key, y->key);
-}
-
-/* map[string]string{"a":"b"}, sorted by key. */
-static void check_put_string_map(struct mp map, struct buf *out)
-{
-    enum { SHOWN_MAX = 64 };
-    struct mp_iter items[SHOWN_MAX];
-    size_t n = 0;
-    for (struct mp_iter it = mp_items(map); n < SHOWN_MAX && mp_iter_next(&it);) items[n++] = it;
-    qsort(items, n, sizeof *items, check_compare_items);
-    buf_puts(out, "map[string]string");
-    if (map.type != MP_MAP) {
-        buf_puts(out, "(nil)");
-        return;
-    }
-    buf_putc(out, '{');
-    for (size_t i = 0; i < n; i++) {
-        if (i) buf_puts(out, ", ");
-        causes_put_text(items[i].key, out);
-        buf_putc(out, ':');
-        causes_put_text(mp_str(items[i].value), out);
-    }
-    buf_putc(out, '}');
-}
-
-static bool check_is_selector(struct mp v)
-{
-    return v.type == MP_MAP && v.count &&
-           (mp_get(v, "matchLabels").type == MP_MAP ||
-            mp_get(v, "matchExpressions").type == MP_ARRAY);
-}
-
-static void check_put_selector(const struct checker *c, struct mp v, struct buf *out)
-{
-    struct mp expressions = mp_get(v, "matchExpressions");
-    buf_puts(out, "v1.LabelSelector{MatchLabels:");
-    check_put_string_map(mp_get(v, "matchLabels"), out);
-    buf_puts(out, ", MatchExpressions:[]v1.LabelSelectorRequirement");
-    if (expressions.type == MP_ARRAY)
-        causes_put_value(c->causes, expressions, out);
-    else
-        buf_puts(out, "(nil)");
-    buf_putc(out, '}');
-}
-
-static bool check_is_string_map(struct mp v)
-{
-    if (v.type != MP_MAP) return false;
-    for (struct mp_iter it = mp_items(v); mp_iter_next(&it);)
-        if (it.value.type != MP_STR) return false;
-    return true;
-}
-
 const char *check_format_value(struct checker *c, struct mp v)
 {
     buf_clear(&c->quoted);
     if (v.type == MP_END || causes_full(c->causes))
         buf_puts(&c->quoted, "\"\"");
-    else if (v.type == MP_STR)
-        causes_put_text(v.s, &c->quoted);
-    else if (check_is_selector(v))
-        check_put_selector(c, v, &c->quoted);
-    else if (check_is_string_map(v))
-        check_put_string_map(v, &c->quoted);
     else
         causes_put_value(c->causes, v, &c->quoted);
     return c->quoted.data;

@@ -57,7 +57,7 @@ void check_not_found(struct checker *c, const char *sub, struct str value);
 void check_unsupported(struct checker *c, const char *sub, struct str value,
                        const char *const *choices);
 
-/* The text of a value as Go prints it. It is valid until the next call of either function. */
+/* A text in quotes, or any value as JSON. The result is valid until the next call of either function. */
 const char *check_quote(struct checker *c, struct str text);
 const char *check_format_value(struct checker *c, struct mp value);
 

@@ -59,7 +59,7 @@ void check_annotations(struct checker *c, struct mp annotations)
         total += it.key.n + mp_str(it.value).n;
     }
     if (total > ANNOTATIONS_MAX)
-        check_add(c, "FieldValueTooLong", "annotations", "Too long: must have at most %d bytes",
+        check_add(c, "FieldValueTooLong", "annotations", "Too long: may not be more than %d bytes",
                   ANNOTATIONS_MAX);
 }
 

@@ -109,11 +109,11 @@ static void a_requested_address_must_be_free(void **state)
     fixture_create(s, kind_service, SERVICE("a", "'clusterIP':'10.96.0.11'," PORTS));
     assert_refused(s, SERVICE("b", "'clusterIP':'10.96.0.11'," PORTS), 422,
                    "Service \"b\" is invalid: spec.clusterIPs: Invalid value: "
-                   "[]string{\"10.96.0.11\"}: failed to allocated ip:10.96.0.11 with "
-                   "error:provided IP is already allocated");
+                   "[\"10.96.0.11\"]: failed to allocate IP 10.96.0.11: "
+                   "provided IP is already allocated");
     assert_refused(s, SERVICE("b", "'clusterIP':'10.1.2.3'," PORTS), 422,
                    "Service \"b\" is invalid: spec.clusterIPs: Invalid value: "
-                   "[]string{\"10.1.2.3\"}: failed to allocated ip:10.1.2.3 with error:provided "
+                   "[\"10.1.2.3\"]: failed to allocate IP 10.1.2.3: provided "
                    "IP is not in the valid range. The range of valid IPs is 10.96.0.0/12");
     assert_int_equal(fixture_delete(s, kind_service, "a").http, 200);
     fixture_create(s, kind_service, SERVICE("b", "'clusterIP':'10.96.0.11'," PORTS));

@@ -189,7 +189,7 @@ static void selectable_fields_are_in_the_schema(void **state)
                   "spec.versions[0].selectableFields[0].jsonPath|FieldValueRequired|Required "
                   "value\n"
                   "spec.versions[0].selectableFields[1].jsonPath|FieldValueInvalid|Invalid value: "
-                  "\".spec.size\": is an invalid path: the schema has no such field\n"
+                  "\".spec.size\": is an invalid path: does not refer to a valid field\n"
                   "spec.versions[0].selectableFields[2].jsonPath|FieldValueInvalid|Invalid value: "
                   "\".metadata.name\": must not point to fields in metadata\n"
                   "spec.versions[0].selectableFields[3].jsonPath|FieldValueInvalid|Invalid value: "
@@ -238,14 +238,16 @@ static void established_names_and_stored_versions_are_kept(void **state)
         "'Namespaced'," NAMES
         ",'versions':[" VERSION("") "]},'status':{'conditions':[{'type':"
                                     "'Established','status':'True'}],'storedVersions':['v1']}}";
-    assert_causes(
-        "{'metadata':{'name':'crons.example.com','resourceVersion':'1'},'spec':{'group':"
-        "'example.com','scope':'Cluster'," NAMES ",'versions':[{'name':'v2','served':true,"
-        "'storage':true," SCHEMA "}]},'status':{'storedVersions':['v1']}}",
-        old,
-        "spec.scope|FieldValueInvalid|Invalid value: \"Cluster\": field is immutable\n"
-        "status.storedVersions[0]|FieldValueInvalid|Invalid value: \"v1\": must appear in "
-        "spec.versions\n");
+    assert_causes("{'metadata':{'name':'crons.example.com','resourceVersion':'1'},'spec':{'group':"
+                  "'example.com','scope':'Cluster'," NAMES
+                  ",'versions':[{'name':'v2','served':true,"
+                  "'storage':true," SCHEMA "}]},'status':{'storedVersions':['v1']}}",
+                  old,
+                  "spec.scope|FieldValueInvalid|Invalid value: \"Cluster\": field is immutable\n"
+                  "status.storedVersions[0]|FieldValueInvalid|Invalid value: \"v1\": missing from "
+                  "spec.versions; v1 was previously a storage version, and must remain in "
+                  "spec.versions until a storage migration ensures no data remains persisted in v1 "
+                  "and removes v1 from status.storedVersions\n");
 }
 
 int main(void)

@@ -11,11 +11,10 @@ static void names_must_fit_their_kind(void **state)
                   "metadata.name|FieldValueRequired|Required value: name or generateName is "
                   "required\n");
     assert_causes("pods", "{'metadata':{'generateName':'a-'},'spec':{" GOOD "}}", NULL, "");
-    assert_cause("services", "{'metadata':{'name':'1up'},'spec':{'ports':[{'port':1}]}}", NULL,
-                 "metadata.name|FieldValueInvalid|Invalid value: \"1up\": a DNS-1035 label");
+    assert_causes("services", "{'metadata':{'name':'1up'},'spec':{'ports':[{'port':1}]}}", NULL,
+                  "");
     assert_cause("namespaces", "{'metadata':{'name':'a.b'}}", NULL,
-                 "metadata.name|FieldValueInvalid|Invalid value: \"a.b\": a lowercase RFC 1123 "
-                 "label");
+                 "metadata.name|FieldValueInvalid|Invalid value: \"a.b\": must not contain dots");
     assert_causes("nodes", "{'metadata':{'name':'n','namespace':'x'}}", NULL,
                   "metadata.namespace|FieldValueForbidden|Forbidden: not allowed on this type\n");
 }
@@ -48,7 +47,7 @@ static void metadata_limits_and_owner_references(void **state)
     for (int i = 0; i < 256 * 1024; i++) buf_putc(&big, 'x');
     buf_puts(&big, "'}}}");
     assert_causes("configmaps", big.data, NULL,
-                  "metadata.annotations|FieldValueTooLong|Too long: must have at most 262144 "
+                  "metadata.annotations|FieldValueTooLong|Too long: may not be more than 262144 "
                   "bytes\n");
 }
 
@@ -76,13 +75,11 @@ static void a_replica_sets_selector_matches_its_template(void **state)
 {
     (void)state;
     assert_causes("replicasets.apps", SET(APP("a"), "{'app':'a','x':'y'}", ""), NULL, "");
-    assert_causes(
-        "replicasets.apps", SET(APP("a"), "{'app':'b'}", ""), NULL,
-        "spec.template.metadata.labels|FieldValueInvalid|Invalid value: "
-        "map[string]string{\"app\":\"b\"}: `selector` does not match template `labels`\n");
+    assert_causes("replicasets.apps", SET(APP("a"), "{'app':'b'}", ""), NULL,
+                  "spec.template.metadata.labels|FieldValueInvalid|Invalid value: "
+                  "{\"app\":\"b\"}: `selector` does not match template `labels`\n");
     assert_causes("replicasets.apps", SET("{}", "{'app':'b'}", ""), NULL,
-                  "spec.selector|FieldValueInvalid|Invalid value: v1.LabelSelector{MatchLabels:"
-                  "map[string]string(nil), MatchExpressions:[]v1.LabelSelectorRequirement(nil)}: "
+                  "spec.selector|FieldValueInvalid|Invalid value: {}: "
                   "empty selector is invalid for deployment\n");
     assert_causes("replicasets.apps", SET(APP("a"), "{'app':'a'}", ",'restartPolicy':'Never'"),
                   NULL,
@@ -90,9 +87,8 @@ static void a_replica_sets_selector_matches_its_template(void **state)
                   "\"Never\": supported values: \"Always\"\n");
     assert_causes("replicasets.apps", SET(APP("b"), "{'app':'b'}", ""),
                   SET(APP("a"), "{'app':'a'}", ""),
-                  "spec.selector|FieldValueInvalid|Invalid value: v1.LabelSelector{MatchLabels:"
-                  "map[string]string{\"app\":\"b\"}, MatchExpressions:[]v1.LabelSelectorRequirement"
-                  "(nil)}: field is immutable\n");
+                  "spec.selector|FieldValueInvalid|Invalid value: "
+                  "{\"matchLabels\":{\"app\":\"b\"}}: field is immutable\n");
     assert_causes(
         "replicasets.apps",
         "{'metadata':{'name':'r'},'spec':{'replicas':-1,'selector':" APP(
@@ -104,7 +100,7 @@ static void a_replica_sets_selector_matches_its_template(void **state)
                   "spec.template.spec.containers|FieldValueRequired|Required value\n"
                   "spec.selector|FieldValueRequired|Required value\n"
                   "spec.template.metadata.labels|FieldValueInvalid|Invalid value: "
-                  "map[string]string(nil): `selector` does not match template `labels`\n");
+                  "null: `selector` does not match template `labels`\n");
 }
 
 static void a_replication_controller_may_change_its_selector(void **state)
@@ -112,10 +108,9 @@ static void a_replication_controller_may_change_its_selector(void **state)
     (void)state;
     assert_causes("replicationcontrollers", SET("{'app':'b'}", "{'app':'b'}", ""),
                   SET("{'app':'a'}", "{'app':'a'}", ""), "");
-    assert_causes(
-        "replicationcontrollers", SET("{'app':'a'}", "{'app':'b'}", ""), NULL,
-        "spec.template.metadata.labels|FieldValueInvalid|Invalid value: "
-        "map[string]string{\"app\":\"b\"}: `selector` does not match template `labels`\n");
+    assert_causes("replicationcontrollers", SET("{'app':'a'}", "{'app':'b'}", ""), NULL,
+                  "spec.template.metadata.labels|FieldValueInvalid|Invalid value: "
+                  "{\"app\":\"b\"}: `selector` does not match template `labels`\n");
 }
 
 static void an_invalid_selector_does_not_match(void **state)
@@ -126,7 +121,7 @@ static void an_invalid_selector_does_not_match(void **state)
     assert_cause("daemonsets.apps",
                  "{'metadata':{'name':'d'},'spec':{'template':{'spec':{" GOOD "}}}}", NULL,
                  "spec.template.metadata.labels|FieldValueInvalid|Invalid value: "
-                 "map[string]string(nil): `selector` does not match template `labels`\n");
+                 "null: `selector` does not match template `labels`\n");
 }
 
 static void secrets_have_the_keys_of_their_type(void **state)
@@ -155,7 +150,7 @@ static void secrets_have_the_keys_of_their_type(void **state)
     for (int i = 0; i <= 1024 * 1024; i++) buf_putc(&big, 'x');
     buf_puts(&big, "'}}");
     assert_causes("secrets", big.data, NULL,
-                  "data|FieldValueTooLong|Too long: must have at most 1048576 bytes\n");
+                  "data|FieldValueTooLong|Too long: may not be more than 1048576 bytes\n");
 }
 
 static void immutable_config_cannot_change(void **state)
@@ -190,7 +185,7 @@ static void services_need_ports_with_names(void **state)
                   "{'metadata':{'name':'s','resourceVersion':'1'},'spec':{'clusterIP':'10.0.0.2','"
                   "ports':[{'port':1}]}}",
                   "{'metadata':{'name':'s'},'spec':{'clusterIP':'10.0.0.1','ports':[{'port':1}]}}",
-                  "spec.clusterIPs[0]|FieldValueInvalid|Invalid value: []string{\"10.0.0.2\"}: may "
+                  "spec.clusterIPs[0]|FieldValueInvalid|Invalid value: [\"10.0.0.2\"]: may "
                   "not change once set\n");
 }
 
@@ -201,8 +196,9 @@ static void one_rule_of_each_other_kind(void **state)
                   "{'metadata':{'name':'n'},'spec':{'taints':[{'key':'a','effect':'NoSchedule'},"
                   "{'key':'a','effect':'NoSchedule','value':'x'},{'key':'b'}]}}",
                   NULL,
-                  "spec.taints[1]|FieldValueDuplicate|Duplicate value: core.Taint{Key:\"a\", "
-                  "Value:\"x\", Effect:\"NoSchedule\", TimeAdded:<nil>}: taints must be unique by "
+                  "spec.taints[1]|FieldValueDuplicate|Duplicate value: "
+                  "{\"Key\":\"a\",\"Value\":\"x\",\"Effect\":\"NoSchedule\",\"TimeAdded\":null}: "
+                  "taints must be unique by "
                   "key and effect pair\n"
                   "spec.taints[2].effect|FieldValueRequired|Required value\n");
     assert_causes(

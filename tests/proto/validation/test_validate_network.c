@@ -9,11 +9,11 @@ static void fields_of_services_with_external_traffic(void **state)
     } cases[] = {
         {"'type':'LoadBalancer','externalTrafficPolicy':'Local','healthCheckNodePort':30000", ""},
         {"'type':'NodePort','externalTrafficPolicy':'Sometimes'",
-         "spec.externalTrafficPolicy|FieldValueInvalid|Invalid value: \"Sometimes\": "
-         "ExternalTrafficPolicy must be empty, Cluster or Local"},
-        {"'externalTrafficPolicy':'Local'", "ExternalTrafficPolicy can only be set on NodePort"},
+         "spec.externalTrafficPolicy|FieldValueNotSupported|Unsupported value: \"Sometimes\""},
+        {"'externalTrafficPolicy':'Local'", "may only be set for externally-accessible services"},
+        {"'externalTrafficPolicy':'Local','externalIPs':['192.0.2.1']", ""},
         {"'type':'NodePort','healthCheckNodePort':30000",
-         "HealthCheckNodePort can only be set on LoadBalancer service with"},
+         "may only be set when `type` is 'LoadBalancer' and"},
         {"'clusterIPs':['10.96.0.1']", "must be empty when clusterIP is empty"},
         {"'clusterIP':'10.96.0.2','clusterIPs':['10.96.0.1']", "element [0] must match clusterIP"},
         {"'type':'ExternalName','externalName':'a','clusterIP':'10.96.0.2'",

@@ -316,7 +316,7 @@ static void requests_stay_within_limits(void **state)
                  "integer\n");
     assert_causes("pods", POD_C("'resources':{'requests':{'cpu':'2'},'limits':{'cpu':'1'}}"), NULL,
                   "spec.containers[0].resources.requests|FieldValueInvalid|Invalid value: \"2\": "
-                  "must be less than or equal to cpu limit\n");
+                  "must be less than or equal to cpu limit of 1\n");
     assert_cause(
         "pods", POD_C("'resources':{'limits':{'cpu':'-1'}}"), NULL,
         "spec.containers[0].resources.limits[cpu]|FieldValueInvalid|Invalid value: \"-1\": "

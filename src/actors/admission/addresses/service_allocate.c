@@ -46,8 +46,8 @@ bool allocation_refuse(struct allocation *n, const char *why)
 static bool refuse_address(struct allocation *n, struct str ip, const char *why)
 {
     char value[64], text[200];
-    snprintf(value, sizeof value, "[]string{\"%.*s\"}", STR_ARGS(ip));
-    snprintf(text, sizeof text, "failed to allocated ip:%.*s with error:%s", STR_ARGS(ip), why);
+    snprintf(value, sizeof value, "[\"%.*s\"]", STR_ARGS(ip));
+    snprintf(text, sizeof text, "failed to allocate IP %.*s: %s", STR_ARGS(ip), why);
     return allocation_refuse_field(n, "spec.clusterIPs", value, text);
 }
 

@@ -72,8 +72,7 @@ static bool refuse_ips(struct families_fault *f, const struct service_families *
 {
     f->field = i ? "spec.clusterIPs[1]" : "spec.clusterIPs[0]";
     f->why = why;
-    snprintf(f->value, sizeof f->value,
-             now->ip_count > 1 ? "[]string{\"%.*s\", \"%.*s\"}" : "[]string{\"%.*s\"}",
+    snprintf(f->value, sizeof f->value, now->ip_count > 1 ? "[\"%.*s\",\"%.*s\"]" : "[\"%.*s\"]",
              (int)now->ips[0].n, now->ips[0].n ? now->ips[0].p : "", (int)now->ips[1].n,
              now->ips[1].n ? now->ips[1].p : "");
     return false;

@@ -5,7 +5,7 @@
  * properties, keys of maps, and the items of lists of type map, which their keys identify.
  *
  * What was broken before may stay so: if a value did not change, or lies in one that did not change,
- * a rule that fails is a warning. Rules about the change itself are always errors. */
+ * a rule that fails, or gives an error, is a warning. Rules about the change itself are always errors. */
 #ifndef LOGSHIP_PROTO_CEL_RULES_RULES_H
 #define LOGSHIP_PROTO_CEL_RULES_RULES_H
 
@@ -36,6 +36,10 @@ void cel_rules_texts(struct mp schema, struct map *out);
 /* `old`: the object before the update; MP_END for a new one. The object fits its schema. */
 void cel_rules_check(const struct cel_rules *rules, struct mp object, struct mp old,
                      struct causes *errors, struct causes *warnings);
+
+/* The same for each default value in the schema that `path` leads to. */
+void cel_rules_check_defaults(const struct cel_rules *rules, const char *path,
+                              struct causes *wrong);
 
 /* Appends the path of a field below a value, as errors show it: ".a['b']" is "a[b]" if a is a map.
  * E_INVALID: it leads nowhere. */

@@ -1,6 +1,7 @@
 /* Checks the rules of an object, from the root down. */
 #include "base/text_file.h"
 #include "proto/cel/rules/rules_internal.h"
+#include "proto/codec/lookup.h"
 #include "proto/schema/field_path.h"
 #include "proto/structural/previous.h"
 
@@ -22,12 +23,29 @@ struct checker {
 
 static void check_level(struct checker *c, const struct cel_rules *r, struct level *at);
 
+/* Of the metadata rules see only the name, which cannot change. So an object that breaks a rule at its root
+ * can still get labels, and lose its finalizers. */
+static bool same_but_for_metadata(struct mp object, struct mp old)
+{
+    if (object.type != MP_MAP || old.type != MP_MAP) return mp_same(object, old);
+    struct lookup lookup_auto before = lookup_map(old);
+    for (struct mp_iter it = mp_items(object); mp_iter_next(&it);)
+        if (!str_is(it.key, "metadata") && !mp_same(it.value, lookup_value(&before, it.key)))
+            return false;
+    return object.count == old.count;
+}
+
+static bool is_same(const struct level *at)
+{
+    if (at->old.type == MP_END) return false;
+    return at->above ? mp_same(at->value, at->old) : same_but_for_metadata(at->value, at->old);
+}
+
 /* The value did not change, or lies in one that did not. */
 static bool is_unchanged(struct level *at)
 {
     for (; at; at = at->above) {
-        if (at->state == NOT_COMPARED)
-            at->state = at->old.type != MP_END && mp_same(at->value, at->old) ? SAME : CHANGED;
+        if (at->state == NOT_COMPARED) at->state = is_same(at) ? SAME : CHANGED;
         if (at->state == SAME) return true;
     }
     return false;
@@ -44,6 +62,13 @@ static bool is_identity(const struct checker *c)
 {
     return strcmp(path_text(&c->path), "apiVersion") == 0 ||
            strcmp(path_text(&c->path), "kind") == 0;
+}
+
+/* Where a broken rule is reported: one that was broken before is only a warning. */
+static struct causes *causes_for(struct checker *c, const struct cel_rule *r, struct level *at)
+{
+    bool shielded = !r->uses_old && !c->ended && !is_identity(c) && is_unchanged(at);
+    return shielded ? c->warnings : c->errors;
 }
 
 static bool is_usable(struct cel_value message)
@@ -101,11 +126,11 @@ static void report_failed(struct checker *c, const struct cel_rule *r, struct le
                           const struct cel_value *values)
 {
     struct buf text buf_auto = BUF_INIT;
-    bool shielded = !r->uses_old && !is_identity(c) && is_unchanged(at);
+    struct causes *causes = causes_for(c, r, at);
     put_error(c, r, at->value, values, &text);
     size_t mark = c->path.len;
     if (r->field_path.n) path_field(&c->path, r->field_path);
-    causes_add(shielded ? c->warnings : c->errors, r->reason, field_name(c), "%s", text.data);
+    causes_add(causes, r->reason, field_name(c), "%s", text.data);
     path_cut(&c->path, mark);
 }
 
@@ -127,7 +152,7 @@ static const char *type_name(const struct cel_rules *node)
 
 /* The rule gave an error instead of an answer. */
 static void report_error(struct checker *c, const struct cel_rule *r, const struct cel_rules *node,
-                         struct str why)
+                         struct level *at, struct str why)
 {
     struct str rule = r->message.n ? r->message : r->text;
     const char *format = "Invalid value: \"%s\": %.*s evaluating rule: %.*s";
@@ -141,8 +166,8 @@ static void report_error(struct checker *c, const struct cel_rule *r, const stru
             "Invalid value: \"%s\": '%.*s': call arguments did not match a supported operator, "
             "function or macro signature for rule: %.*s";
     }
-    causes_add(c->errors, "FieldValueInvalid", field_name(c), format, type_name(node), (int)why.n,
-               why.p, (int)rule.n, rule.p);
+    causes_add(causes_for(c, r, at), "FieldValueInvalid", field_name(c), format, type_name(node),
+               (int)why.n, why.p, (int)rule.n, rule.p);
 }
 
 static void check_rule(struct checker *c, const struct cel_rules *node, const struct cel_rule *r,
@@ -164,7 +189,7 @@ static void check_rule(struct checker *c, const struct cel_rules *node, const st
         values[RULE_OLD_SELF] = has_old ? cel_some(c->run, values[RULE_OLD_SELF]) : cel_none();
     struct cel_value v = cel_evaluate(c->run, r->condition, values, CEL_COST_CALL);
     if (cel_is_error(v)) {
-        report_error(c, r, node, v.s);
+        report_error(c, r, node, at, v.s);
     } else if (!cel_is_true(v)) {
         report_failed(c, r, at, values);
     }
@@ -228,6 +253,37 @@ void cel_rules_check(const struct cel_rules *rules, struct mp object, struct mp 
         .run = cel_run_new(CEL_COST_OBJECT), .errors = errors, .warnings = warnings};
     struct level root = {.value = object, .old = old};
     if (rules) check_level(&c, rules, &root);
+    cel_run_free(c.run);
+    buf_free(&c.path);
+}
+
+static void check_defaults(struct checker *c, const struct cel_rules *r, const char *step)
+{
+    if (!r || c->ended) return;
+    size_t mark = *step ? path_field(&c->path, str_of(step)) : c->path.len;
+    size_t here = c->path.len;
+    if (r->schema->default_value.type > MP_NIL) {
+        buf_auto struct buf filled = BUF_INIT;
+        structural_default(r->schema, r->schema->default_value, &filled);
+        path_field(&c->path, STR("default"));
+        check_level(c, r, &(struct level){.value = mp_read_buf(&filled)});
+        path_cut(&c->path, here);
+    }
+    for (uint32_t i = 0; i < r->field_count; i++) {
+        path_field(&c->path, STR("properties"));
+        path_key(&c->path, r->fields[i].name);
+        check_defaults(c, r->fields[i].rules, "");
+        path_cut(&c->path, here);
+    }
+    check_defaults(c, r->items, "items");
+    check_defaults(c, r->additional, "additionalProperties");
+    path_cut(&c->path, mark);
+}
+
+void cel_rules_check_defaults(const struct cel_rules *rules, const char *path, struct causes *wrong)
+{
+    struct checker c = {.run = cel_run_new(CEL_COST_OBJECT), .errors = wrong, .warnings = wrong};
+    check_defaults(&c, rules, path);
     cel_run_free(c.run);
     buf_free(&c.path);
 }

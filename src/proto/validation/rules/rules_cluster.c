@@ -43,8 +43,8 @@ void check_node_taints(struct checker *c, const struct check_scope *at)
         mem_auto char *sub = mem_printf("taints[%u]", i);
         struct str value = mp_str(mp_get(it.value, "value"));
         check_add(c, "FieldValueDuplicate", sub,
-                  "Duplicate value: core.Taint{Key:\"%.*s\", Value:\"%.*s\", Effect:\"%.*s\", "
-                  "TimeAdded:<nil>}: taints must be unique by key and effect pair",
+                  "Duplicate value: {\"Key\":\"%.*s\",\"Value\":\"%.*s\",\"Effect\":\"%.*s\","
+                  "\"TimeAdded\":null}: taints must be unique by key and effect pair",
                   (int)key.n, key.n ? key.p : "", (int)value.n, value.n ? value.p : "",
                   (int)effect.n, effect.n ? effect.p : "");
         mem_free(pair);

@@ -55,7 +55,7 @@ void check_configmap(struct checker *c, const struct check_scope *at)
     config_keys(c, "data", data, binary);
     config_keys(c, "binaryData", binary, (struct mp){0});
     if (config_bytes(data, false) + config_bytes(binary, true) > CONFIG_BYTES_MAX)
-        check_add(c, "FieldValueTooLong", "[]", "Too long: must have at most %d bytes",
+        check_add(c, "FieldValueTooLong", "[]", "Too long: may not be more than %d bytes",
                   CONFIG_BYTES_MAX);
     config_immutable(c, at);
 }
@@ -104,7 +104,7 @@ void check_secret(struct checker *c, const struct check_scope *at)
     struct mp data = check_get(at, "data"), type = check_get(at, "type");
     config_keys(c, "data", data, (struct mp){0});
     if (config_bytes(data, true) > CONFIG_BYTES_MAX)
-        check_add(c, "FieldValueTooLong", "data", "Too long: must have at most %d bytes",
+        check_add(c, "FieldValueTooLong", "data", "Too long: may not be more than %d bytes",
                   CONFIG_BYTES_MAX);
     for (size_t i = 0; i < sizeof secret_types / sizeof *secret_types; i++)
         if (mp_is(type, secret_types[i].type)) secret_keys(c, &secret_types[i], data);

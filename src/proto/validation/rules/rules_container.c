@@ -235,9 +235,9 @@ void check_requests_within_limits(struct checker *c, const struct check_scope *a
             continue;
         if (request_milli <= limit_milli && !(no_overcommit && request_milli != limit_milli))
             continue;
-        mem_auto char *why = mem_printf("must be %s %.*s limit",
+        mem_auto char *why = mem_printf("must be %s %.*s limit of %.*s",
                                         no_overcommit ? "equal to" : "less than or equal to",
-                                        (int)it.key.n, it.key.p);
+                                        (int)it.key.n, it.key.p, STR_ARGS(mp_str(limit)));
         check_invalid(c, "requests", it.value, why);
     }
 }

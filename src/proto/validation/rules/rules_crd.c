@@ -150,7 +150,14 @@ static void crd_stored_versions(struct checker *c, struct mp spec)
         for (struct mp_iter v = mp_items(versions); mp_iter_next(&v);)
             found |= str_eq(mp_str(mp_get(v.value, "name")), mp_str(it.value));
         mem_auto char *field = mem_printf("status.storedVersions[%u]", i);
-        if (!found) check_invalid(c, field, it.value, "must appear in spec.versions");
+        if (found) continue;
+        struct str name = mp_str(it.value);
+        mem_auto char *why = mem_printf(
+            "missing from spec.versions; %.*s was previously a storage version, and must remain in "
+            "spec.versions until a storage migration ensures no data remains persisted in %.*s and "
+            "removes %.*s from status.storedVersions",
+            STR_ARGS(name), STR_ARGS(name), STR_ARGS(name));
+        check_invalid(c, field, it.value, why);
     }
 }
 

@@ -1,5 +1,5 @@
-/* Checks of x-kubernetes-validations: everything about a rule but its expressions, which nothing
- * evaluates yet. */
+/* Checks of x-kubernetes-validations: everything about a rule but its expressions, which
+ * proto/cel/rules compiles. */
 #include "proto/schema/field_path.h"
 #include "proto/validation/rules/rules_crd_schema.h"
 

@@ -91,8 +91,12 @@ static void version_rules(struct checker *c, const char *field, struct mp schema
     const struct structural *s;
     const struct cel_rules_terms terms = {CEL_VERSION_NEW, true, &stored};
     cel_rules_texts(old_versions, &stored);
-    if (structural_compile(memory, schema, &s, NULL) == 0)
-        cel_rules_compile(memory, schema, s, &terms, field, c->causes);
+    size_t before = c->causes->count;
+    const struct cel_rules *rules =
+        structural_compile(memory, schema, &s, NULL) == 0
+            ? cel_rules_compile(memory, schema, s, &terms, field, c->causes)
+            : NULL;
+    if (rules && c->causes->count == before) cel_rules_check_defaults(rules, field, c->causes);
     map_free(&stored);
     arena_free(memory);
 }
@@ -159,7 +163,11 @@ static struct mp version_field_schema(struct mp schema, struct str path)
     struct str name;
     if (path.n < 2 || path.p[0] != '.') return (struct mp){0};
     path = (struct str){path.p + 1, path.n - 1};
-    while (str_split(&path, '.', &name)) schema = mp_get_str(mp_get(schema, "properties"), name);
+    while (str_split(&path, '.', &name)) {
+        struct mp properties = mp_get(schema, "properties");
+        bool is_map = properties.type != MP_MAP && name.n && !memchr(name.p, '[', name.n);
+        schema = is_map ? mp_get(schema, "additionalProperties") : mp_get_str(properties, name);
+    }
     return schema;
 }
 
@@ -179,7 +187,7 @@ static void version_selectable(struct checker *c, const char *at, struct mp vers
         else if (str_starts(path.s, ".metadata."))
             check_invalid(c, field, path, "must not point to fields in metadata");
         else if (schema.type != MP_MAP)
-            check_invalid(c, field, path, "is an invalid path: the schema has no such field");
+            check_invalid(c, field, path, "is an invalid path: does not refer to a valid field");
         else if (!mp_is(type, "string") && !mp_is(type, "boolean") && !mp_is(type, "integer"))
             check_invalid(c, field, path,
                           "must point to a field of type string, boolean or integer. Enum string "

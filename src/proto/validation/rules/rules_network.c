@@ -19,12 +19,23 @@ void check_ingress_controller(struct checker *c, const struct check_scope *at)
     struct str name = mp_str(at->value), domain = {0}, path = name;
     if (!name.n) return;
     if (name.n > CONTROLLER_MAX)
-        check_add(c, "FieldValueTooLong", "controller", "Too long: must have at most %d bytes",
+        check_add(c, "FieldValueTooLong", "controller", "Too long: may not be more than %d bytes",
                   CONTROLLER_MAX);
     bool good = str_split(&path, '/', &domain) && path.n && !name_check_dns_subdomain(domain);
     if (!good)
         check_invalid(c, "controller", at->value,
                       "must be a domain-prefixed path (such as \"acme.io/foo\")");
+}
+
+check_fn check_ingress_parameters;
+void check_ingress_parameters(struct checker *c, const struct check_scope *at)
+{
+    struct mp scope = check_get(at, "scope");
+    bool has_namespace = check_get(at, "namespace").type != MP_END;
+    if (mp_is(scope, "Namespace") && !has_namespace)
+        check_required(c, "namespace", "`parameters.scope` is set to 'Namespace'");
+    if (mp_is(scope, "Cluster") && has_namespace)
+        check_forbidden(c, "namespace", "`parameters.scope` is set to 'Cluster'");
 }
 
 static void ingress_host(struct checker *c, const char *sub, struct mp host)
@@ -120,7 +131,7 @@ void check_ingress_backend(struct checker *c, const struct check_scope *at)
     }
     if (service.type != MP_MAP) return;
     struct mp name = mp_get(service, "name"), port = mp_get(service, "port");
-    const char *wrong = check_empty(name) ? NULL : name_check_dns_1035(mp_str(name));
+    const char *wrong = check_empty(name) ? NULL : name_check_dns_label(mp_str(name));
     if (check_empty(name)) check_required(c, "service.name", NULL);
     if (wrong) check_invalid(c, "service.name", name, wrong);
     struct mp named = mp_get(port, "name"), number = mp_get(port, "number");

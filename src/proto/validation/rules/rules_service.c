@@ -61,9 +61,8 @@ static void service_port_pairs(struct checker *c, struct mp ports)
         mem_free(key);
         mem_auto char *at = mem_printf("ports[%u]", i);
         check_add(c, "FieldValueDuplicate", at,
-                  "Duplicate value: core.ServicePort{Name:\"\", Protocol:\"%.*s\", "
-                  "AppProtocol:(*string)(nil), Port:%lld, TargetPort:intstr.IntOrString{Type:0, "
-                  "IntVal:0, StrVal:\"\"}, NodePort:0}",
+                  "Duplicate value: {\"Name\":\"\",\"Protocol\":\"%.*s\",\"AppProtocol\":null,"
+                  "\"Port\":%lld,\"TargetPort\":0,\"NodePort\":0}",
                   (int)protocol.n, protocol.n ? protocol.p : "", port);
     }
     for (size_t k = 0; (key = map_next(&seen, &k));) mem_free(key);
@@ -83,14 +82,16 @@ static void service_headless(struct checker *c, const struct check_scope *at)
 /* Only services with external traffic have this field. */
 static void service_traffic_policy(struct checker *c, const struct check_scope *at)
 {
+    static const char *const policies[] = {"Cluster", "Local", NULL};
     struct mp type = check_get(at, "type"), policy = check_get(at, "externalTrafficPolicy");
+    bool outside = mp_is(type, "LoadBalancer") || mp_is(type, "NodePort") ||
+                   (mp_is(type, "ClusterIP") && !check_empty(check_get(at, "externalIPs")));
     if (check_empty(policy)) return;
-    if (!mp_is(policy, "Local") && !mp_is(policy, "Cluster"))
+    if (!check_among(mp_str(policy), policies))
+        check_unsupported(c, "externalTrafficPolicy", mp_str(policy), policies);
+    else if (!outside)
         check_invalid(c, "externalTrafficPolicy", policy,
-                      "ExternalTrafficPolicy must be empty, Cluster or Local");
-    else if (!mp_is(type, "LoadBalancer") && !mp_is(type, "NodePort"))
-        check_invalid(c, "externalTrafficPolicy", policy,
-                      "ExternalTrafficPolicy can only be set on NodePort and LoadBalancer service");
+                      "may only be set for externally-accessible services");
 }
 
 static void service_health_port(struct checker *c, const struct check_scope *at)
@@ -104,8 +105,8 @@ static void service_health_port(struct checker *c, const struct check_scope *at)
     if (mp_i64(port, 0) < 0)
         wrong = "HealthCheckNodePort must be not less than 0";
     else if (!local)
-        wrong = "HealthCheckNodePort can only be set on LoadBalancer service with "
-                "ExternalTrafficPolicy=Local";
+        wrong =
+            "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'";
     else if (!check_empty(had) && !mp_same(had, port))
         wrong = "cannot change healthCheckNodePort on loadBalancer service with "
                 "externalTraffic=Local during update";

@@ -24,8 +24,7 @@ static void first_address(struct checker *c, const struct check_scope *at)
     if (!check_is_update(c) || mp_is(mp_get(at->old, "type"), "ExternalName")) return;
     if (!check_empty(old) && !check_empty(now) && !mp_same(now, old))
         check_add(c, "FieldValueInvalid", "clusterIPs[0]",
-                  "Invalid value: []string{%s}: may not change once set",
-                  check_format_value(c, now));
+                  "Invalid value: [%s]: may not change once set", check_format_value(c, now));
 }
 
 static void families(struct checker *c, struct mp list)

@@ -86,7 +86,8 @@ void check_driver_name(struct checker *c, const char *sub, struct mp name)
     const char *wrong = name_check_dns_subdomain(str_of(lower));
     if (wrong) check_invalid_str(c, sub, text, wrong);
     if (text.n > DRIVER_MAX)
-        check_add(c, "FieldValueTooLong", sub, "Too long: must have at most %d bytes", DRIVER_MAX);
+        check_add(c, "FieldValueTooLong", sub, "Too long: may not be more than %d bytes",
+                  DRIVER_MAX);
 }
 
 check_fn check_csi_source;

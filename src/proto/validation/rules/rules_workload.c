@@ -33,7 +33,7 @@ static void workload_template(struct checker *c, const struct selector *selector
     if (!selector || !selector_matches(selector, labels))
         check_add(c, "FieldValueInvalid", "template.metadata.labels",
                   "Invalid value: %s: `selector` does not match template `labels`",
-                  labels.type == MP_MAP ? check_format_value(c, labels) : "map[string]string(nil)");
+                  labels.type == MP_MAP ? check_format_value(c, labels) : "null");
     if (!check_empty(policy) && !mp_is(policy, "Always"))
         check_unsupported(c, "template.spec.restartPolicy", mp_str(policy), policies);
     if (mp_get(pod, "activeDeadlineSeconds").type != MP_END)
@@ -54,9 +54,7 @@ void check_workload_spec(struct checker *c, const struct check_scope *at)
     bool optional = workload_texts[workload_texts_of(at)].optional;
     if (selector_doc.type == MP_END && !optional) check_required(c, "selector", NULL);
     if (empty)
-        check_add(c, "FieldValueInvalid", "selector",
-                  "Invalid value: v1.LabelSelector{MatchLabels:map[string]string(nil), "
-                  "MatchExpressions:[]v1.LabelSelectorRequirement(nil)}: %s",
+        check_add(c, "FieldValueInvalid", "selector", "Invalid value: {}: %s",
                   workload_texts[workload_texts_of(at)].empty);
     if (selector_doc.type != MP_MAP || !selector_from_doc(selector_doc, &selector, NULL))
         workload_template(c, selector, at);

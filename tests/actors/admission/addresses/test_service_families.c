@@ -36,8 +36,7 @@ static const struct {
      "services"},
     {"4", NULL, "'ipFamilies':['IPv6']",
      "spec.ipFamilies[0]: \"IPv6\": not configured on this cluster"},
-    {"4", NULL, V6,
-     "spec.clusterIPs[0]: []string{\"fd09::50\"}: IPv6 is not configured on this cluster"},
+    {"4", NULL, V6, "spec.clusterIPs[0]: [\"fd09::50\"]: IPv6 is not configured on this cluster"},
     {"46", NULL, "'ipFamilies':['IPv4','IPv6']",
      "spec.ipFamilyPolicy: \"SingleStack\": must be 'RequireDualStack' or 'PreferDualStack' when "
      "multiple IP families are specified"},
@@ -62,7 +61,7 @@ static const struct {
     {"46", ONE, V4 ",'ipFamilies':['IPv6','IPv4'],'ipFamilyPolicy':'RequireDualStack'",
      "spec.ipFamilies[0]: \"IPv6\": may not change once set"},
     {"46", ONE, "'clusterIP':'10.9.0.51','clusterIPs':['10.9.0.51']",
-     "spec.clusterIPs[0]: []string{\"10.9.0.51\"}: may not change once set"},
+     "spec.clusterIPs[0]: [\"10.9.0.51\"]: may not change once set"},
     /* from two families to one */
     {"46", DUAL "'ipFamilyPolicy':'RequireDualStack'", DUAL "'ipFamilyPolicy':'SingleStack'",
      "SingleStack IPv4 10.9.0.50"},
@@ -77,7 +76,7 @@ static const struct {
     {"46", DUAL "'ipFamilyPolicy':'RequireDualStack'",
      "'clusterIP':'10.9.0.50','clusterIPs':['10.9.0.50','fd09::51'],"
      "'ipFamilies':['IPv4','IPv6']",
-     "spec.clusterIPs[1]: []string{\"10.9.0.50\", \"fd09::51\"}: may not change once set"},
+     "spec.clusterIPs[1]: [\"10.9.0.50\",\"fd09::51\"]: may not change once set"},
     /* The cluster has gained or lost a family: only a change of these fields matters. */
     {"46", V4 ",'ipFamilies':['IPv4'],'ipFamilyPolicy':'PreferDualStack'",
      V4 ",'ipFamilies':['IPv4'],'ipFamilyPolicy':'PreferDualStack'",
