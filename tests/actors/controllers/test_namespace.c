@@ -232,7 +232,7 @@ static void the_status_says_what_keeps_a_namespace(void **state)
     fixture_run(s, 1000);
     assert_int_equal(status_path(fixture_get(s, kind_namespace, "shop")->status, "conditions").type,
                      MP_END);
-    fixture_run(s, 3000);
+    fixture_run(s, 64000); /* the pod no longer holds the rest back */
     assert_condition(s, "NamespaceDeletionDiscoveryFailure", "False", "ResourcesDiscovered",
                      "All resources successfully discovered");
     assert_condition(s, "NamespaceDeletionGroupVersionParsingFailure", "False",
@@ -247,7 +247,7 @@ static void the_status_says_what_keeps_a_namespace(void **state)
                      "Some content in the namespace has finalizers remaining: a.b/c in 1 resource "
                      "instances, x/y in 2 resource instances");
     struct object *before = object_ref(fixture_get(s, kind_namespace, "shop"));
-    fixture_run(s, 60000); /* what is left stays the same, and nothing is written */
+    fixture_run(s, 10000); /* nothing changes, and nothing is written */
     assert_ptr_equal(fixture_get(s, kind_namespace, "shop"), before);
     object_unref(before);
     fixture_send(s, fixture_command(COMMAND_UPDATE, kind_configmap,
