@@ -94,7 +94,7 @@ static struct object **make_pods(unsigned count)
 static void bench_form(const char *name, struct form form, struct object **pods, unsigned count,
                        unsigned rounds)
 {
-    const struct encoder e = {.version = kind_pod->versions, .form = form};
+    const struct encoder e = {.version = kind_pod->versions, .form = form, .now_s = time(NULL)};
     buf_auto struct buf out = BUF_INIT;
     double best = 1e9;
     uint64_t bytes = 0;

@@ -21,6 +21,9 @@ BANNED = {
     r"\bgettimeofday\(": "the host's clock (base/host.h)",
     r"\b(TODO|FIXME|XXX)\b": "an issue, with its reason",
 }
+# These go by the clock of the majority of the masters.
+ONE_CLOCK = ("src/api/", "src/master/endpoints/")
+OWN_CLOCK = re.compile(r"\btime\(NULL\)|CLOCK_REALTIME|\breal_host\(|\breplay_moment\(")
 ALLOWED = {"src/base/mem.c"}
 TABLES = [  # a page, what it lists, and how it names that
     ("ARCHITECTURE.md", "src/*/*/", "`{}`"),
@@ -82,6 +85,8 @@ def main():
         for n, line in enumerate(lines, 1):
             if len(line) > COLUMNS_MAX:
                 report(path, n, f"line of {len(line)} columns; at most {COLUMNS_MAX} are allowed")
+            if path.startswith(ONE_CLOCK) and OWN_CLOCK.search(line):
+                report(path, n, "use the masters' clock: gate_wall_s (actors/system/gate.h)")
             for pattern, better in BANNED.items():
                 if path not in ALLOWED and re.search(pattern, line):
                     report(path, n, f"use {better}")

@@ -315,7 +315,8 @@ int dispatch_admit(void *ctx, struct http_exchange *x)
     struct api *a = ctx;
     struct str authorization = http_header(x, "Authorization");
     bool masters;
-    if (!a->options.tls || auth_user(a->auth, http_peer(x), authorization, &masters) ||
+    if (!a->options.tls ||
+        auth_user(a->auth, http_peer(x), authorization, gate_wall_s(a->options.gate), &masters) ||
         account_token_is_signed(a, auth_bearer_token(authorization)))
         return 0;
     dispatch_audit(request_new(a, x), NULL, false); /* it ends with the exchange */
@@ -332,9 +333,9 @@ void dispatch_request(void *ctx, struct http_exchange *x)
         return;
     }
     r->masters = true;
-    r->user = a->options.tls
-                  ? auth_user(a->auth, http_peer(x), http_header(x, "Authorization"), &r->masters)
-                  : istr_of("system:admin");
+    r->user = a->options.tls ? auth_user(a->auth, http_peer(x), http_header(x, "Authorization"),
+                                         gate_wall_s(a->options.gate), &r->masters)
+                             : istr_of("system:admin");
     request_ref(r);
     dispatch(r);
     request_unref(r);

@@ -66,6 +66,12 @@ class Clocks(Story):
         until(lambda: "ahead of those of the other masters" in "".join(c.status(wrong)["concerns"]))
         clocks = {m["name"]: m["clockAheadSeconds"] for m in c.status(wrong)["masters"]}
         self.assertTrue(-3700 < clocks[leader] < -3500, clocks)
+        self.assertEqual(c.call_with_retry("POST", self.maps, config_map("young"))[0], 201)
+        until(lambda: c.get(f"{self.maps}/young", wrong))
+        shown = c.kubectl("get", "configmap", "young", "--no-headers", master=wrong).stdout
+        self.assertRegex(shown, r" \d+s$")
+        recent = c.get("/logship/past/changes?resource=configmaps&name=young&since=10m", wrong)
+        self.assertEqual(len(recent["items"]), 1)
         c.kill(leader, 19)  # SIGSTOP: the others elect one of them
         third = next(k for k in (1, 2, 3) if k != wrong and f"m{k}" != leader)
         until(lambda: c.status(third)["leader"] == f"m{third}")

@@ -157,11 +157,19 @@ static inline struct world *gate_live(const struct gate *g, struct system *s)
 }
 /* The time by which the state goes: that of the majority of the masters, should this machine's clock be
  * wrong. Any thread. */
-static inline int64_t gate_wall_s(struct gate *g)
+static inline int64_t gate_wall_us(struct gate *g)
 {
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
-    return (now.tv_sec * 1000 + now.tv_nsec / 1000000 + atomic_load(&g->correction_ms)) / 1000;
+    return now.tv_sec * 1000000 + now.tv_nsec / 1000 + atomic_load(&g->correction_ms) * 1000;
+}
+static inline int64_t gate_wall_ms(struct gate *g)
+{
+    return gate_wall_us(g) / 1000;
+}
+static inline int64_t gate_wall_s(struct gate *g)
+{
+    return gate_wall_us(g) / 1000000;
 }
 static inline void gate_query(struct gate *g, struct gate_query *a)
 {

@@ -85,10 +85,10 @@ void openapi_v3(struct request *r)
     openapi_send(r, openapi_text_new(&json), "application/json", openapi_revalidate);
 }
 
-static void put_date_in_a_year(struct buf *headers)
+static void put_date_in_a_year(int64_t now_s, struct buf *headers)
 {
     char date[64];
-    time_t then = time(NULL) + OPENAPI_CACHED_S;
+    time_t then = now_s + OPENAPI_CACHED_S;
     struct tm tm;
     gmtime_r(&then, &tm);
     strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S GMT", &tm);
@@ -111,7 +111,7 @@ static void group_version_reply(struct request *r, const struct group_version *p
         return;
     }
     if (hash.n)
-        put_date_in_a_year(&caching);
+        put_date_in_a_year(gate_wall_s(r->api->options.gate), &caching);
     else
         buf_puts(&caching, openapi_revalidate);
     openapi_send(r, text, "application/json", caching.data);

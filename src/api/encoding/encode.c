@@ -1,5 +1,6 @@
 #include "api/encoding/encode.h"
 
+#include "actors/system/gate.h"
 #include "api/encoding/render.h"
 #include "api/encoding/seal.h"
 #include "api/encoding/versions.h"
@@ -9,8 +10,6 @@
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
 #include "proto/table/table.h"
-
-#include <time.h>
 
 static const char *encode_meta_version(const struct encoder *e)
 {
@@ -58,7 +57,7 @@ static void encode_partial(const struct encoder *e, const struct object *o, stru
 
 static int64_t encoder_now(const struct encoder *e)
 {
-    return e->now_s ? e->now_s : time(NULL);
+    return e->now_s || !e->gate ? e->now_s : gate_wall_s(e->gate);
 }
 
 static void encode_row(const struct encoder *e, struct table *t, const struct object *o,

@@ -53,7 +53,7 @@ static void metrics_on_core(struct gate_query *a, struct system *s)
 }
 
 /* The figures of this process that Prometheus' client libraries export. */
-static void metrics_put_process(struct buf *out)
+static void metrics_put_process(int64_t now_s, struct buf *out)
 {
     enum { FIRST = 3, USER = 14, SYSTEM = 15, START = 22, RESIDENT = 24 };
     char line[1024];
@@ -72,7 +72,7 @@ static void metrics_put_process(struct buf *out)
     }
     struct timespec up;
     clock_gettime(CLOCK_BOOTTIME, &up);
-    double tick = (double)sysconf(_SC_CLK_TCK), booted = (double)(time(NULL) - up.tv_sec);
+    double tick = (double)sysconf(_SC_CLK_TCK), booted = (double)(now_s - up.tv_sec);
     metric_put(out, "process_cpu_seconds_total", "counter", "User and system time spent.",
                (double)(values[USER] + values[SYSTEM]) / tick);
     metric_put(out, "process_resident_memory_bytes", "gauge", "Resident memory.",
@@ -163,7 +163,7 @@ static void metrics_done(struct gate_query *a, int status)
         metrics_put_clocks(out, &m->facts);
         metrics_put_certificates(out, &m->facts);
         metrics_put_concerns(out, &m->facts);
-        metrics_put_process(out);
+        metrics_put_process(gate_wall_s(r->api->options.gate), out);
         request_metrics_put(r->api->metrics, out);
         if (r->api->options.audit_trail) audit_trail_put_metrics(r->api->options.audit_trail, out);
         http_reply(r->x, 200, "text/plain; version=0.0.4; charset=utf-8", reply_headers(r),

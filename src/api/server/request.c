@@ -189,5 +189,6 @@ struct str request_host(const struct request *r)
 
 struct encoder request_encoder(const struct request *r)
 {
-    return (struct encoder){r->route.served, r->form, r->api->options.seal_key, r->now_s};
+    return (struct encoder){r->route.served, r->form, r->api->options.seal_key, r->now_s,
+                            r->api->options.gate};
 }

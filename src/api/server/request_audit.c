@@ -7,8 +7,6 @@
 #include "proto/codec/json.h"
 #include "proto/record/record.h"
 
-#include <time.h>
-
 enum {
     AGENT_MAX = 1024,            /* bytes, as in Kubernetes */
     DOCUMENT_MAX = 10 << 20,     /* bytes of an answer that an event holds */
@@ -19,6 +17,7 @@ struct request_audit {
     struct http_observer observer;
     unsigned refs; /* of the request, and of the exchange */
     struct audit_trail *trail;
+    struct gate *gate; /* for its clock */
     struct audit_verdict how;
     struct audit_event event;
     struct arena *texts; /* what the event points into, but for the following */
@@ -26,13 +25,6 @@ struct request_audit {
     bool is_long, decided, allowed, too_long, failed;
     bool is_stranger; /* the client could not be authenticated */
 };
-
-static int64_t now_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
 
 void request_audit_unref(struct request_audit *a)
 {
@@ -73,7 +65,8 @@ static void send_event(struct request_audit *a, enum audit_stage stage)
     if (a->how.omitted & stage) return;
     buf_reserve(&line, 2048 + a->request.len + a->answer.len);
     a->event.stage = stage;
-    a->event.stage_us = stage == AUDIT_STAGE_RECEIVED ? a->event.received_us : now_us();
+    a->event.stage_us =
+        stage == AUDIT_STAGE_RECEIVED ? a->event.received_us : gate_wall_us(a->gate);
     if (a->decided) {
         put_annotation(&notes, "authorization.k8s.io/decision",
                        a->allowed ? STR("allow") : STR("forbid"));
@@ -189,6 +182,7 @@ void request_audit_begin(struct request *r, struct audit_subject *s, struct mp u
     *a = (struct request_audit){.observer = {answer_begun, answer_ended},
                                 .refs = 2,
                                 .trail = trail,
+                                .gate = r->api->options.gate,
                                 .how = how,
                                 .texts = arena_new(),
                                 .is_long = lasts_long(r, s->verb),
@@ -203,7 +197,7 @@ void request_audit_begin(struct request *r, struct audit_subject *s, struct mp u
                                     .user = keep_document(a, user),
                                     .addresses = keep_addresses(a, r->x),
                                     .object = keep_object(a, s, r->route.version),
-                                    .received_us = now_us()};
+                                    .received_us = gate_wall_us(a->gate)};
     r->audited = a;
     http_observe(r->x, &a->observer);
     if (!a->is_stranger) send_event(a, AUDIT_STAGE_RECEIVED);

@@ -144,7 +144,8 @@ void request_begins(struct request *r)
 {
     const struct tls_peer *peer = http_peer(r->x);
     r->began_us = histogram_now_us();
-    int64_t left_s = peer && peer->expires_s ? peer->expires_s - time(NULL) : 0;
+    int64_t left_s =
+        peer && peer->expires_s ? peer->expires_s - gate_wall_s(r->api->options.gate) : 0;
     if (left_s > 0) histogram_add(&r->api->metrics->certificates, (uint64_t)left_s);
 }
 

@@ -5,7 +5,6 @@
 #include "base/mem.h"
 
 #include <inttypes.h>
-#include <time.h>
 
 static void watch_continue(struct task *t)
 {
@@ -118,7 +117,7 @@ static bool has_old_secrets(const struct watch *w, const struct feed_batch *b)
 {
     enum { RECENT_MS = 5 * 60 * 1000 };
     if (w->encoder.version->kind != kind_secret ||
-        b->time_ms > (int64_t)time(NULL) * 1000 - RECENT_MS)
+        b->time_ms > gate_wall_ms(w->request->api->options.gate) - RECENT_MS)
         return false;
     for (size_t i = 0; i < b->count; i++) {
         const struct feed_change *c = &b->changes[i];

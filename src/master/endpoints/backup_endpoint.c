@@ -70,7 +70,8 @@ static void backup_work(uv_work_t *work)
     uint64_t since = 0;
     r->status = 0;
     if (!r->reader && r->since)
-        r->status = replay_moment(s, r->since, MOMENT_BEGIN, &since, &r->err);
+        r->status = replay_find_moment(s, r->since, MOMENT_BEGIN, gate_wall_ms(r->edge->gate),
+                                       &since, NULL, &r->err);
     if (!r->reader && !r->status)
         r->status = backup_reader_open(&r->reader, s, &r->info, since, &r->err);
     if (!r->status) r->status = backup_reader_next(r->reader, &r->frame, &r->err);
@@ -175,5 +176,5 @@ void backup_endpoint_serve(struct request *request)
                                    .on_core = backup_on_core,
                                    .done = backup_placed};
     http_set_data(x, r, backup_gone);
-    gate_query(&edge->core->gate.gate, &r->query);
+    gate_query(edge->gate, &r->query);
 }

@@ -15,6 +15,7 @@ struct endpoints {
     struct past_thread *past;
     uv_loop_t *loop;
     struct inbox *home;
+    struct gate *gate; /* the core's, and its clock */
 };
 /* Lets an instance of the API use them. `e` has to stay. */
 void endpoints_attach(struct endpoints *e, struct api_options *options);

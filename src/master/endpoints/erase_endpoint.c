@@ -15,7 +15,6 @@
 #include "master/history/event_line.h"
 #include "master/history/moment_fields.h"
 #include "master/past/past_thread.h"
-#include "master/real_host.h"
 
 enum { VERSIONS_SHOWN = 1000, FIELDS_MAX = 32 };
 
@@ -234,7 +233,6 @@ static bool read_target(struct request *r, struct erasing *e)
 
 void erase_endpoint_serve(struct request *r)
 {
-    struct host host = real_host();
     if (!str_is(http_method(r->x), "POST")) {
         reply_error(r, 405, NULL, "use POST");
         return;
@@ -250,7 +248,7 @@ void erase_endpoint_serve(struct request *r)
     e->plan.name = str_of(e->name);
     e->plan.until = e->until;
     e->plan.by = istr_str(r->user);
-    e->plan.now_ms = host.wall_ms(&host);
+    e->plan.now_ms = gate_wall_ms(r->api->options.gate);
     e->plan.seal_key = r->api->options.seal_key;
     fetch_start(r, NULL, (struct str){0}, (struct str){0}, FRESH_LINEARIZABLE, erasing_begin);
 }

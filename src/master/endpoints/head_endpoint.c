@@ -7,7 +7,6 @@
 #include "master/endpoints/endpoints.h"
 
 #include "base/mem.h"
-#include "master/core.h"
 #include "master/evidence/head.h"
 
 #include <inttypes.h>
@@ -120,6 +119,6 @@ void head_endpoint_serve(struct request *request)
                                        .on_core = head_on_core,
                                        .done = head_placed};
         http_set_data(x, r, head_gone);
-        gate_query(&edge->core->gate.gate, &r->query);
+        gate_query(edge->gate, &r->query);
     }
 }

@@ -141,7 +141,9 @@ static int param_moment(struct log_reading *r, const char *name, enum moment_sid
                         uint64_t *out, struct error *err)
 {
     mem_auto char *text = params_text(r->x, name);
-    return text && *text ? replay_moment(r->edge->store, text, moment, out, err) : 0;
+    if (!text || !*text) return 0;
+    return replay_find_moment(r->edge->store, text, moment, gate_wall_ms(r->edge->gate), out, NULL,
+                              err);
 }
 
 /* Reads since and until. False: they are wrong, and the error was sent. */

@@ -9,7 +9,6 @@
 #include "base/mem.h"
 #include "master/past/past_thread.h"
 #include "master/past/question.h"
-#include "master/real_host.h"
 #include "proto/codec/json.h"
 #include "proto/scalar/timefmt.h"
 
@@ -275,7 +274,6 @@ static void asking_send(struct asking *a, struct request *r)
 
 static void ask(struct request *r, struct viewer *viewer, answer_fn *answer)
 {
-    struct host host = real_host();
     struct asking *a = mem_new(struct asking);
     *a = (struct asking){.task.run = asking_run,
                          .edge = endpoints_of(r),
@@ -284,7 +282,7 @@ static void ask(struct request *r, struct viewer *viewer, answer_fn *answer)
                          .reader = {asking_may, r->api->options.seal_key}};
     a->question.reader = &a->reader;
     a->question.shows_secret = note_secret;
-    a->question.now_ms = host.wall_ms(&host);
+    a->question.now_ms = gate_wall_ms(r->api->options.gate);
 #define X(field, name) a->question.params.field = params_text(r->x, name);
     PAST_PARAMS(X)
 #undef X

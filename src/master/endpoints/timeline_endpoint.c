@@ -13,7 +13,6 @@
 #include "store/store.h"
 
 #include <raft.h>
-#include <time.h>
 #include <uv.h>
 
 enum { TIMELINE_STEPS = 100, TIMELINE_STEPS_MAX = 1000 };
@@ -131,7 +130,7 @@ static bool param_time(struct http_exchange *x, const char *name, int64_t *ms)
 static const char *timeline_parse(struct timeline_request *t)
 {
     struct str steps = http_param(t->x, "steps");
-    t->until_ms = (int64_t)time(NULL) * 1000;
+    t->until_ms = gate_wall_s(t->edge->gate) * 1000;
     t->steps = TIMELINE_STEPS;
     if (!str_is(http_method(t->x), "GET")) return "use GET";
     if (!param_time(t->x, "since", &t->since_ms) || !param_time(t->x, "until", &t->until_ms))

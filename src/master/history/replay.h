@@ -45,7 +45,7 @@ int replay_revision_at(struct store *s, int64_t time_ms, uint64_t *out_revision,
 enum moment_side { MOMENT_BEGIN, MOMENT_END };
 int replay_find_moment(struct store *s, const char *text, enum moment_side side, int64_t now_ms,
                        uint64_t *out_revision, int64_t *out_time_ms, struct error *err);
-/* The same by this machine's clock. */
+/* The same by this machine's clock, for programs that are no master. */
 int replay_moment(struct store *s, const char *text, enum moment_side side, uint64_t *out_revision,
                   struct error *err);
 

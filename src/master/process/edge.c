@@ -55,7 +55,8 @@ static int edge_open_api(struct edge *e)
     options.node_tls = e->m->node_client_tls;
     options.front_proxy = &e->m->front_proxy;
     options.metrics = e->m->request_metrics;
-    e->endpoints = (struct endpoints){&e->m->core, e->m->store, e->m->past, &e->loop, &e->inbox};
+    e->endpoints =
+        (struct endpoints){&e->m->core, e->m->store, e->m->past, &e->loop, &e->inbox, options.gate};
     endpoints_attach(&e->endpoints, &options);
     return api_start(&e->api, &options, &e->err);
 }

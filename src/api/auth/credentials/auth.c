@@ -9,7 +9,6 @@
 
 #include <sodium.h>
 #include <strings.h>
-#include <time.h>
 
 struct auth_token {
     unsigned char digest[32]; /* tokens are compared by digest, in constant time */
@@ -148,7 +147,7 @@ struct str auth_bearer_token(struct str authorization)
 }
 
 istr auth_user(const struct auth *a, const struct tls_peer *peer, struct str authorization,
-               bool *masters)
+               int64_t now_s, bool *masters)
 {
     struct str token = auth_bearer_token(authorization);
     *masters = false;
@@ -159,7 +158,7 @@ istr auth_user(const struct auth *a, const struct tls_peer *peer, struct str aut
     }
     if (authorization.n || !peer || !peer->common_name[0]) return NULL;
     /* It was valid when the connection began, which may be long ago. */
-    if (peer->expires_s && peer->expires_s < time(NULL)) return NULL;
+    if (peer->expires_s && peer->expires_s < now_s) return NULL;
     *masters = auth_peer_masters(peer);
     return istr_of(peer->common_name);
 }

@@ -18,7 +18,7 @@ void auth_free(struct auth *a);
 /* The user's name, or NULL if the client is not authenticated. A wrong token is refused even when
  * the certificate alone would be accepted. `masters`: is the user in the group system:masters? */
 istr auth_user(const struct auth *a, const struct tls_peer *peer, struct str authorization,
-               bool *masters);
+               int64_t now_s, bool *masters);
 istr auth_token_user(const struct auth *a, struct str token); /* of a token in the file, or NULL */
 /* The token of an Authorization header; n == 0: it has none. */
 struct str auth_bearer_token(struct str authorization);

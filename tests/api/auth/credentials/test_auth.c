@@ -9,9 +9,10 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <time.h>
 
 #include <cmocka.h>
+
+enum { NOW_S = 1700000000 };
 
 static struct auth *parse(const char *csv)
 {
@@ -25,7 +26,7 @@ static const char *user_of(const struct auth *a, const char *header)
 {
     struct tls_peer nobody = {.organization_count = 0};
     bool masters;
-    return auth_user(a, &nobody, str_of(header), &masters);
+    return auth_user(a, &nobody, str_of(header), NOW_S, &masters);
 }
 
 static void a_token_names_its_user(void **state)
@@ -55,9 +56,9 @@ static void a_certificate_names_its_user(void **state)
     struct auth *a = parse("s3cret,alice,1\n");
     struct tls_peer peer = {.common_name = "kubernetes-admin"};
     bool masters;
-    assert_string_equal(auth_user(a, &peer, (struct str){0}, &masters), "kubernetes-admin");
-    assert_string_equal(auth_user(a, &peer, STR("Bearer s3cret"), &masters), "alice");
-    assert_null(auth_user(a, &peer, STR("Bearer wrong"), &masters));
+    assert_string_equal(auth_user(a, &peer, (struct str){0}, NOW_S, &masters), "kubernetes-admin");
+    assert_string_equal(auth_user(a, &peer, STR("Bearer s3cret"), NOW_S, &masters), "alice");
+    assert_null(auth_user(a, &peer, STR("Bearer wrong"), NOW_S, &masters));
     auth_free(a);
 }
 
@@ -66,12 +67,12 @@ static void an_expired_certificate_names_nobody(void **state)
 {
     (void)state;
     struct auth *a = parse("s3cret,alice,1\n");
-    struct tls_peer peer = {.common_name = "jane", .expires_s = time(NULL) + 60};
+    struct tls_peer peer = {.common_name = "jane", .expires_s = NOW_S + 60};
     bool masters;
-    assert_string_equal(auth_user(a, &peer, (struct str){0}, &masters), "jane");
-    peer.expires_s = time(NULL) - 1;
-    assert_null(auth_user(a, &peer, (struct str){0}, &masters));
-    assert_string_equal(auth_user(a, &peer, STR("Bearer s3cret"), &masters), "alice");
+    assert_string_equal(auth_user(a, &peer, (struct str){0}, NOW_S, &masters), "jane");
+    peer.expires_s = NOW_S - 1;
+    assert_null(auth_user(a, &peer, (struct str){0}, NOW_S, &masters));
+    assert_string_equal(auth_user(a, &peer, STR("Bearer s3cret"), NOW_S, &masters), "alice");
     auth_free(a);
 }
 
@@ -89,12 +90,12 @@ static void membership_in_system_masters_is_found(void **state)
         {"Bearer s3cret", true}, {"Bearer other", false}, {"Bearer plain", false}, {NULL, false}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         bool masters = !cases[i].masters;
-        assert_non_null(auth_user(a, &peer, str_of(cases[i].header), &masters));
+        assert_non_null(auth_user(a, &peer, str_of(cases[i].header), NOW_S, &masters));
         assert_int_equal(masters, cases[i].masters);
     }
     bool masters = false;
     groups[0] = "system:masters";
-    assert_non_null(auth_user(a, &peer, (struct str){0}, &masters));
+    assert_non_null(auth_user(a, &peer, (struct str){0}, NOW_S, &masters));
     assert_true(masters);
     auth_free(a);
 }
