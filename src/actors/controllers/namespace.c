@@ -218,7 +218,7 @@ static unsigned reconcile(struct deletion *d, unsigned budget)
     unsigned sent = delete_content(d, budget);
     uint64_t next_ms = c->now_ms + RETRY_MS;
     bool swept =
-        finalized(ns) || (!has_running_pods(d) &&
+        finalized(ns) || (!waits_for_pods(d) &&
                           namespace_sweep_is_done(&d->sweep, c->system, d->ns, c->user, c->now_ms));
     if (sent || !swept || !world_namespace_empty(c->world, d->ns) || finalized(ns))
         write_status(d, ns);
