@@ -111,12 +111,16 @@ add_custom_command(
   DEPENDS tools/schemagen.py tools/custom_kinds.py ${schema_inputs})
 target_sources(module_proto PRIVATE ${CMAKE_BINARY_DIR}/gen/schema_tables.c)
 
-# The messages of the Container Runtime Interface, which the node agent speaks.
-add_custom_command(
-  OUTPUT ${CMAKE_BINARY_DIR}/gen/cri.pb-c.c ${CMAKE_BINARY_DIR}/gen/cri.pb-c.h
-  COMMAND ${PROTOC_C} --proto_path=${CMAKE_SOURCE_DIR}/src/node/cri --c_out=${CMAKE_BINARY_DIR}/gen cri.proto
-  DEPENDS src/node/cri/cri.proto)
-target_sources(module_node PRIVATE ${CMAKE_BINARY_DIR}/gen/cri.pb-c.c ${CMAKE_BINARY_DIR}/gen/cri.pb-c.h)
+# The messages of the Container Runtime Interface and the Container Storage Interface, which the node agent speaks.
+foreach(interface cri csi)
+  set(generated ${CMAKE_BINARY_DIR}/gen/${interface}.pb-c.c ${CMAKE_BINARY_DIR}/gen/${interface}.pb-c.h)
+  add_custom_command(
+    OUTPUT ${generated}
+    COMMAND ${PROTOC_C} --proto_path=${CMAKE_SOURCE_DIR}/src/node/${interface} --c_out=${CMAKE_BINARY_DIR}/gen
+            ${interface}.proto
+    DEPENDS src/node/${interface}/${interface}.proto)
+  target_sources(module_node PRIVATE ${generated})
+endforeach()
 
 # The first process of each pod, as a container image within the program. It is built without the options above: it has no
 # C library, which sanitizers would need.

@@ -11,7 +11,7 @@ target_link_libraries(time_zones PUBLIC module_proto)
 link_libraries(time_zones)
 
 # With arguments of their own, or with functions in place of others': these cannot be a part of another program.
-set(tests_apart crash rewrite stale_disk unreadable volume_claim volume_reclaim volume_token)
+set(tests_apart crash rewrite stale_disk unreadable csi_drivers csi_volumes volume_claim volume_reclaim volume_token)
 
 # One executable for each test_*.c below tests/<module>, linked with its module; run_one.c lets it run a single test.
 add_custom_target(unit_tests)
@@ -80,6 +80,15 @@ target_link_libraries(run_one PRIVATE PkgConfig::CMOCKA)
 foreach(module base proto store raft net actors api node master cli)
   add_unit_tests(${module})
 endforeach()
+
+# A storage driver, which tests of the agent and end-to-end tests start.
+file(GLOB csi_driver_sources CONFIGURE_DEPENDS csi_driver/*.c)
+add_executable(csi-test-driver ${csi_driver_sources})
+target_include_directories(csi-test-driver PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+target_link_libraries(csi-test-driver PRIVATE module_node)
+set_target_properties(csi-test-driver PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+add_dependencies(node_csi_drivers csi-test-driver)
+add_dependencies(node_csi_volumes csi-test-driver)
 
 # It waits for containers for minutes, so it begins first.
 set_tests_properties(node/node PROPERTIES COST 1000)

@@ -32,6 +32,7 @@ struct node_options {
     const char *runtime;       /* runc, crun or a path; NULL: the first of these two that works */
     const char *cri;           /* socket of a container runtime; NULL: a containerd of its own */
     const char *manifests;     /* a directory of static pods, or NULL */
+    const char *kubelet_dir;   /* where storage drivers find the node; NULL: see csi_root_open */
     const char *eviction_hard; /* thresholds, as kubelets take them; NULL: a kubelet's own */
     /* The node's capacity. NULL: what the machine has; pods 0: 110. */
     const char *cpu, *memory;

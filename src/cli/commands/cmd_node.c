@@ -52,6 +52,10 @@ static int cmd_node(int argc, char **argv)
          "SOCKET  container runtime to use (default: a containerd of its own)", false},
         {"pod-manifest-path", OPTION_TEXT, &o.manifests,
          "DIR  files of static pods, which this node runs without the masters", false},
+        {"kubelet-dir", OPTION_TEXT, &o.kubelet_dir,
+         "DIR  where storage drivers register and mount (default: /var/lib/kubelet if --dir is "
+         "below /var/lib, else kubelet in --dir)",
+         false},
         {"eviction-hard", OPTION_TEXT, &o.eviction_hard,
          "LIST  when to evict pods (default: memory.available<100Mi,nodefs.available<10%,"
          "nodefs.inodesFree<5%,imagefs.available<15%)",

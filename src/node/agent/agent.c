@@ -3,6 +3,7 @@
 
 #include "base/trace.h"
 #include "node/api/node_api.h"
+#include "node/csi/csi.h"
 #include "node/host/paths.h"
 #include "node/link/flags_check.h"
 
@@ -52,10 +53,15 @@ static void agent_on_beat(struct master_link *l, struct node_message *m)
 
 void agent_send_node_status(struct agent *a)
 {
+    if (a->link.welcomed) a->facts.ready_since_s = (int64_t)time(NULL);
+    agent_send_node_status_unchanged(a);
+}
+
+void agent_send_node_status_unchanged(struct agent *a)
+{
     a->status_unsent = !a->link.welcomed;
     if (a->status_unsent) return; /* the next hello says it, or agent_on_welcome */
     struct buf buf_auto status = BUF_INIT;
-    a->facts.ready_since_s = (int64_t)time(NULL);
     node_put_status(&a->facts, &status);
     struct node_message m = {.type = NODE_MESSAGE_NODE_STATUS, .status = {status.data, status.len}};
     master_link_say(&a->link, &m);
@@ -77,6 +83,7 @@ static void agent_on_message(struct master_link *l, const struct node_message *m
         break;
     case NODE_MESSAGE_SYNCED:
         agent_pods_on_all_sent(a);
+        csi_announce(a->csi);
         break;
     case NODE_MESSAGE_API_ACCESS:
         node_api_welcome(a->api, m->addresses, m->token);
@@ -110,6 +117,7 @@ static void agent_on_poll_timer(uv_timer_t *timer)
 {
     struct agent *a = timer->data;
     agent_poll(a);
+    agent_csi_look(a);
     bool due = agent_now_ms(a) - a->tidied_ms >= UPKEEP_MS;
     if (due || a->statics_wait) agent_static_look(a);
     if (!due) return;
@@ -200,13 +208,15 @@ static int agent_prepare(struct agent *a, struct error *err)
     rc = runtime_open(&a->runtime, &runtime, err);
     if (rc < 0) return rc;
     agent_facts(a);
-    return agent_server_start(a, err);
+    rc = agent_csi_open(a, err);
+    return rc < 0 ? rc : agent_server_start(a, err);
 }
 
 static void agent_free(struct agent *a)
 {
     struct agent_pod *p;
     for (size_t i = 0; (p = map_next(&a->pods, &i));) agent_pod_free(p);
+    agent_csi_close(a);
     if (a->stopping) uv_close((uv_handle_t *)&a->slow, NULL);
     uv_run(&a->loop, UV_RUN_DEFAULT);
     agent_events_close(a);

@@ -7,6 +7,7 @@
  *   agent_pod.c     the pods: messages about them, their next steps, their status reports
  *   agent_admit.c   refuses pods that do not fit the node
  *   agent_job.c     runs a pod's steps and probes on worker threads
+ *   agent_csi.c     storage drivers: volumes in use, and pods that wait for them
  *   agent_orphans.c removes what is left of pods that nobody knows
  *   agent_policies.c  lets pods wait for their network policies
  *   agent_poll.c    finds out which containers have ended, and whether the runtime works
@@ -41,6 +42,7 @@
 
 #include <stdatomic.h>
 
+struct csi;
 struct node_api;
 struct agent_job;
 
@@ -134,6 +136,9 @@ struct agent {
     struct master_link link;
     struct node_api *api; /* calls of the masters' API, for worker threads */
     struct runtime *runtime;
+    struct csi *csi;
+    uv_async_t csi_changed;
+    struct buf volumes_in_use; /* of `facts` */
     struct node_server *server;
     struct agent_network network;
     char *dir, *pods_dir, *logs_dir;
@@ -183,6 +188,11 @@ int64_t agent_now_s(void); /* Unix time */
 
 /* agent.c */
 void agent_send_node_status(struct agent *a);
+void agent_send_node_status_unchanged(struct agent *a); /* its conditions keep their times */
+/* agent_csi.c: after the facts are known; at intervals; after the last job. */
+int agent_csi_open(struct agent *a, struct error *err);
+void agent_csi_look(struct agent *a);
+void agent_csi_close(struct agent *a);
 /* agent_dir.c: E_LOCKED: another agent uses the directory. */
 int agent_dir_open(struct agent *a, struct error *err);
 void agent_dir_close(struct agent *a);

@@ -3,6 +3,7 @@
 
 #include "actors/nodes/pod_references.h"
 #include "base/trace.h"
+#include "node/csi/csi.h"
 #include "node/probes/probe_run.h"
 
 #include <stdio.h>
@@ -266,6 +267,8 @@ static void setup_done(struct agent_job *j, struct agent_pod *p)
     }
     pod_worker_setup_failed(&p->worker, j->reason, j->err.text, agent_now_ms(p->agent));
     if (!strcmp(j->reason, "NodeAffinity")) agent_pod_fail(p, j->reason, j->err.text, 0);
+    if (j->rc == E_TOOBIG && strstr(j->err.text, CSI_LIMIT_EXCEEDED))
+        agent_pod_fail(p, CSI_LIMIT_EXCEEDED, j->err.text, 0);
 }
 
 /* All its containers run for the first time. */

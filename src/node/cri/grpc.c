@@ -53,6 +53,7 @@ int grpc_call(const struct grpc_request *request, struct buf *answer, struct err
     struct grpc_session *s = grpc_session_new(request);
     rc = grpc_exchange(fd, s, &patience, err);
     if (rc == 0) rc = grpc_session_result(s, answer, err);
+    if (request->status && grpc_session_status(s) >= 0) *request->status = grpc_session_status(s);
     grpc_session_free(s);
     close(fd);
     return rc;

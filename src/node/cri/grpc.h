@@ -19,7 +19,8 @@ struct grpc_request {
     struct str message;     /* protobuf */
     const char *user_agent; /* or NULL */
     unsigned timeout_ms;    /* for all of it; 0: none */
-    int cancel; /* a descriptor that becomes readable when the call is to end; 0: none */
+    int cancel;  /* a descriptor that becomes readable when the call is to end; 0: none */
+    int *status; /* or NULL: gets the server's gRPC status, if it has sent one */
 };
 
 /* Appends the answer's message. answer may be NULL.

@@ -226,6 +226,11 @@ bool grpc_session_is_done(const struct grpc_session *s)
     return s->done;
 }
 
+int grpc_session_status(const struct grpc_session *s)
+{
+    return s->status;
+}
+
 static int status_code(int status)
 {
     static const int codes[] = {

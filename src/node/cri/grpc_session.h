@@ -17,6 +17,7 @@ struct str grpc_session_output(struct grpc_session *s);
 void grpc_session_input(struct grpc_session *s, struct str bytes);
 /* True once nothing more can follow: the answer is complete, or the peer broke the rules. */
 bool grpc_session_is_done(const struct grpc_session *s);
+int grpc_session_status(const struct grpc_session *s); /* the server's; -1: none */
 /* Appends the answer's message, or returns the error of grpc_call. Before the session is done: the
  * server went away. */
 int grpc_session_result(const struct grpc_session *s, struct buf *answer, struct error *err);

@@ -95,6 +95,28 @@ bool mount_is_remote(const char *path)
            mount_is_remote_in((struct str){text.data, text.len}, path);
 }
 
+bool mount_is_shared(const char *path)
+{
+    struct buf buf_auto text = BUF_INIT;
+    struct str line, field = {0};
+    size_t longest = 0;
+    bool shared = false;
+    (void)files_read_all("/proc/self/mountinfo", &text, NULL);
+    for (struct str rest = buf_str(&text); str_split(&rest, '\n', &line);) {
+        int left = 5;
+        while (left && str_split(&line, ' ', &field)) left--;
+        if (left) continue;
+        mem_auto char *point = unescape(field);
+        size_t n = strcmp(point, "/") == 0 ? 0 : strlen(point);
+        if (n < longest || strncmp(point, path, n) != 0 || (path[n] && path[n] != '/')) continue;
+        longest = n;
+        shared = false;
+        while (str_split(&line, ' ', &field) && !str_is(field, "-"))
+            shared |= str_starts(field, "shared:");
+    }
+    return shared;
+}
+
 void mount_detach(const char *path)
 {
     (void)mount(NULL, path, NULL, MS_PRIVATE | MS_REC, NULL);

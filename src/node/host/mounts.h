@@ -16,7 +16,9 @@ bool mount_points_has(const char *path); /* is something mounted there? */
 /* Is it a network file system that is mounted there? Whoever touches one may wait for ever. */
 bool mount_is_remote(const char *path);
 bool mount_is_remote_in(struct str mountinfo, const char *path); /* the same for that text */
-/* The same for the text of that file. */
+/* Do mounts that are made below the path propagate to other mount namespaces? */
+bool mount_is_shared(const char *path);
+/* The same as mount_points_find for the text of that file. */
 void mount_points_parse(struct str mountinfo, const char *path, struct mount_points *out);
 
 /* Detaches the mount at the path with all that is mounted below it, even if it is in use. What is

@@ -132,5 +132,9 @@ void node_put_status(const struct node_facts *f, struct buf *out)
     put_end_map(&kubelet);
     put_end_map(&endpoints);
     put_machine(f, &status);
+    if (f->volumes_in_use.count) {
+        put_key(&status, "volumesInUse");
+        mp_put(out, f->volumes_in_use);
+    }
     put_end_map(&status);
 }

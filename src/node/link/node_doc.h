@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/mem.h"
+#include "proto/codec/mp.h"
 #include "proto/scalar/address.h"
 
 #include <stdbool.h>
@@ -26,6 +27,7 @@ struct node_facts {
     const char *not_ready;       /* why the node cannot run pods, or NULL */
     const char *packets_dropped; /* why the machine drops packets of pods, or NULL */
     const char *certificate;     /* what is wrong with that of the node's server, or NULL */
+    struct mp volumes_in_use;    /* an array of names, or MP_END */
     bool brief;                  /* write only the Ready condition */
 };
 void node_put_body(const struct node_facts *f, struct buf *out);

@@ -1,6 +1,7 @@
 #include "node/runtime/orphans.h"
 
 #include "base/mem.h"
+#include "node/csi/csi.h"
 #include "node/host/paths.h"
 #include "node/runtime/runtime_internal.h"
 #include "proto/object/object.h"
@@ -35,6 +36,12 @@ static void entry_add(void *arg, const char *name, const char *uid)
     uid_add(arg, uid);
 }
 
+static void volume_user_add(void *uids, struct str uid)
+{
+    mem_auto char *text = mem_strndup(uid.p, uid.n);
+    uid_add(uids, text);
+}
+
 void runtime_find_pods(struct runtime *r, struct map *uids)
 {
     mem_auto char *pods = mem_printf("%s/pods", r->dir), *logs = mem_printf("%s/logs", r->dir);
@@ -43,6 +50,7 @@ void runtime_find_pods(struct runtime *r, struct map *uids)
     each_entry(pods, entry_add, uids);
     each_entry(logs, entry_add, uids);
     each_entry(memory, entry_add, uids);
+    if (r->csi) csi_each_pod(r->csi, volume_user_add, uids);
     if (!r->own || runtime_list(r, &list, NULL) < 0) return;
     for (size_t i = 0; i < list.sandbox_count; i++) uid_add(uids, list.sandboxes[i].uid);
     runtime_list_free(&list);

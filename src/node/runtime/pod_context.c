@@ -43,6 +43,8 @@ void pod_environment_open(const struct runtime_pod *p, struct pod_environment *v
     v->volumes = (struct volumes){
         .pod = &v->context,
         .api = r->api,
+        .csi = r->csi,
+        .cancel = p->cancel,
         .disk = v->disk,
         .memory = v->memory,
         .storage = v->storage,

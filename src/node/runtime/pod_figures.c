@@ -1,6 +1,7 @@
 #include "node/runtime/pod_figures.h"
 
 #include "base/mem.h"
+#include "node/csi/csi.h"
 #include "node/host/mounts.h"
 #include "node/host/paths.h"
 #include "node/runtime/runtime_internal.h"
@@ -55,11 +56,17 @@ bool runtime_pod_traffic(const struct runtime_pod *p, const char *container,
 
 /* --- claims --- */
 
-/* Network file systems are left out: one that hangs would stop the node's upkeep. */
+/* Drivers measure their own volumes. Network file systems are left out: one that hangs would stop the node's upkeep. */
 static bool claim_measure(const struct pod_environment *v, struct str volume,
                           struct claim_figures *out)
 {
     struct statvfs fs;
+    struct csi_figures told;
+    if (v->volumes.csi && csi_measure(v->volumes.csi, v->context.uid, str_of(out->name), &told)) {
+        out->size = told.size, out->free = told.free, out->used = told.used;
+        out->inodes = told.inodes, out->inodes_free = told.inodes_free;
+        return told.known;
+    }
     mem_auto char *path = mem_printf("%s/volumes/%.*s", v->memory, (int)volume.n, volume.p);
     if (mount_is_remote(path) || statvfs(path, &fs) != 0) return false;
     out->size = (uint64_t)fs.f_blocks * fs.f_frsize;

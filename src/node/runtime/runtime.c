@@ -138,6 +138,11 @@ int runtime_open(struct runtime **out, const struct runtime_options *options, st
     return 0;
 }
 
+void runtime_set_csi(struct runtime *r, struct csi *csi)
+{
+    r->csi = csi;
+}
+
 void runtime_close(struct runtime *r)
 {
     if (!r) return;

@@ -17,6 +17,7 @@
 #include "node/pod/pod_worker.h"
 #include "proto/object/doc.h"
 
+struct csi;
 struct node_api;
 
 struct runtime_options {
@@ -37,6 +38,7 @@ const char *runtime_name(const struct runtime *r); /* "containerd" */
 /* What the agent learns only from the masters: the node's address, and that of its pods. */
 void runtime_set_address(struct runtime *r, istr address);
 int runtime_set_network(struct runtime *r, const struct pod_network *network, struct error *err);
+void runtime_set_csi(struct runtime *r, struct csi *csi); /* before the first step */
 const struct cri *runtime_cri(const struct runtime *r);
 /* Asks whether the runtime can run pods, and starts the node's own again if it has ended. False: the
  * text says why it cannot ("container runtime network not ready: ..."). *advice: what the runtime says

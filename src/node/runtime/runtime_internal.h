@@ -26,6 +26,7 @@ struct runtime {
     bool own;
     struct images *images;
     struct node_api *api;
+    struct csi *csi; /* or NULL */
     struct node_offer offer;
     struct node_amounts allocatable;
     struct cgroups cgroups;

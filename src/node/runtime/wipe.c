@@ -1,6 +1,7 @@
 /* Removes what a stopped node left on this machine. */
 #include "base/mem.h"
 #include "node/cri/containerd.h"
+#include "node/csi/csi.h"
 #include "node/host/exec.h"
 #include "node/host/mounts.h"
 #include "node/host/pod_network/network_wipe.h"
@@ -23,6 +24,7 @@ int node_wipe(const char *dir, struct error *err)
     if (rc == E_NOTFOUND) rc = 0;
     conmon_pods_end(real);
     mount_detach(run);
+    csi_root_wipe(real);
     network_remove(real);
     const char *const trees[] = {pods, state, cni, network};
     for (size_t i = 0; i < 4; i++) path_remove_tree(trees[i]);

@@ -1,7 +1,7 @@
 /* Removes persistent volumes that were made on demand and that nobody needs any more. */
 #include "base/mem.h"
 #include "base/trace.h"
-#include "node/api/node_api.h"
+#include "node/api/api_calls.h"
 #include "node/host/paths.h"
 #include "node/host/tree_walk.h"
 #include "node/pod/map_writer.h"
@@ -40,7 +40,7 @@ static int delete_object(struct node_api *api, const char *path, struct str uid,
     json_write(mp_read_buf(&b), &json);
     int rc = node_api_call(api, "DELETE", path, buf_str(&json), CALL_MS, &answer, err);
     if (rc < 0) return rc;
-    return rc == 404 ? 0 : volume_api_status(rc, 200, &answer, err);
+    return rc == 404 ? 0 : api_status(rc, 200, &answer, err);
 }
 
 /* Asks again before the data go: the list may be old, and an administrator may have kept the volume
@@ -51,7 +51,7 @@ static int reclaim(struct node_api *api, const char *node, const char *storage, 
     if (name_check_dns_subdomain(name)) return error_set(err, E_INVALID, "invalid name");
     mem_auto char *object = mem_printf("/api/v1/persistentvolumes/%.*s", STR_ARGS(name));
     struct buf buf_auto answer = BUF_INIT;
-    int rc = volume_api_get(api, object, &answer, err);
+    int rc = api_get(api, object, &answer, err);
     if (rc < 0) return rc == E_NOTFOUND ? 0 : rc;
     struct mp pv = mp_read_buf(&answer);
     struct str dir = local_path_directory(pv), uid = mp_str(mp_path(pv, "metadata.uid"));
@@ -69,7 +69,7 @@ void volumes_reclaim(struct node_api *api, const char *node, const char *storage
     struct buf buf_auto list = BUF_INIT;
     mem_auto char *path =
         mem_printf("/api/v1/persistentvolumes?fieldSelector=" LOCAL_PATH_NODE "%%3D%s", node);
-    if (!api || volume_api_get(api, path, &list, NULL) < 0) return;
+    if (!api || api_get(api, path, &list, NULL) < 0) return;
     struct mp_iter it = mp_items(mp_get(mp_read_buf(&list), "items"));
     while (mp_iter_next(&it)) {
         struct error err = {0};

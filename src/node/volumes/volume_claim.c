@@ -1,6 +1,6 @@
 /* From a claim to its persistent volume, as the masters know them. */
 #include "base/mem.h"
-#include "node/api/node_api.h"
+#include "node/api/api_calls.h"
 #include "node/host/mounts.h"
 #include "node/volumes/volumes_internal.h"
 #include "proto/node/local_path.h"
@@ -9,24 +9,6 @@
 #include "proto/selector/affinity.h"
 
 #include <sys/stat.h>
-
-enum { CALL_MS = 10000 };
-
-int volume_api_status(int status, int wanted, const struct buf *answer, struct error *err)
-{
-    if (status == wanted) return 0;
-    struct str text = mp_str(mp_get(mp_read_buf(answer), "message"));
-    int code = status == 404 ? E_NOTFOUND : status == 403 || status == 401 ? E_DENIED : E_IO;
-    if (!text.n) return error_set(err, code, "the masters answered with status %d", status);
-    return error_set(err, code, "%.*s", STR_ARGS(text));
-}
-
-int volume_api_get(struct node_api *api, const char *path, struct buf *answer, struct error *err)
-{
-    if (!api) return error_set(err, E_UNSUPPORTED, "this node has no access to the API");
-    int rc = node_api_call(api, "GET", path, (struct str){0}, CALL_MS, answer, err);
-    return rc < 0 ? rc : volume_api_status(rc, 200, answer, err);
-}
 
 /* --- the claim and its volume --- */
 
@@ -49,7 +31,7 @@ static int read_claim(const struct volumes *v, struct str name, bool ephemeral, 
     if (name_check_dns_subdomain(name)) return error_set(err, E_INVALID, "invalid name of a claim");
     mem_auto char *path = mem_printf("/api/v1/namespaces/%.*s/persistentvolumeclaims/%.*s",
                                      STR_ARGS(ns), STR_ARGS(name));
-    int rc = volume_api_get(v->api, path, claim, err);
+    int rc = api_get(v->api, path, claim, err);
     if (rc < 0) return error_wrap(err, rc, "failed to fetch PVC from API server");
     struct mp root = mp_read_buf(claim);
     if (ephemeral && !is_owned_by(root, v->pod->uid)) {
@@ -71,7 +53,7 @@ static int read_volume(const struct volumes *v, struct mp claim, struct buf *pv,
     if (name_check_dns_subdomain(name))
         return error_set(err, E_INVALID, "invalid name of a volume");
     mem_auto char *path = mem_printf("/api/v1/persistentvolumes/%.*s", STR_ARGS(name));
-    int rc = volume_api_get(v->api, path, pv, err);
+    int rc = api_get(v->api, path, pv, err);
     if (rc < 0)
         return error_wrap(err, rc, "failed to fetch PV %.*s from API server", STR_ARGS(name));
     struct str owner = mp_str(mp_path(mp_read_buf(pv), "spec.claimRef.uid"));
@@ -90,7 +72,7 @@ static int check_node(const struct volumes *v, struct mp pv, struct error *err)
     mem_auto char *path = mem_printf("/api/v1/nodes/%s", v->pod->node);
     struct buf buf_auto node = BUF_INIT;
     struct object_parts parts = {0};
-    int rc = volume_api_get(v->api, path, &node, err);
+    int rc = api_get(v->api, path, &node, err);
     if (rc == 0) rc = object_split(kind_node, mp_read_buf(&node), &parts, err);
     if (rc < 0) return error_wrap(err, rc, "MountVolume.NodeAffinity check failed");
     struct ident *id = ident_new(kind_node, NULL, parts.name);

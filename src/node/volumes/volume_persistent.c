@@ -163,9 +163,10 @@ int volume_make_persistent(const struct volumes *v, const struct volume *vol, st
 {
     struct mp spec = mp_get(pv, "spec"), s;
     if (mp_get(spec, "local").type == MP_MAP) return make_local(v, vol, pv, err);
+    if (mp_get(spec, "csi").type == MP_MAP) return volume_make_csi(v, vol, pv, err);
     if (mp_is(mp_get(spec, "volumeMode"), "Block")) {
         return error_set(err, E_UNSUPPORTED,
-                         "this node supports volumeMode Block for local volumes only");
+                         "this node supports volumeMode Block for local and csi volumes only");
     }
     if ((s = mp_get(spec, "nfs")).type == MP_MAP) {
         return volume_make_nfs(v, vol->name, s, mp_get(spec, "mountOptions"),
@@ -180,5 +181,5 @@ int volume_make_persistent(const struct volumes *v, const struct volume *vol, st
     }
     return error_set(err, E_UNSUPPORTED,
                      "no volume plugin matched: this node supports persistent volumes of the types "
-                     "local, hostPath and nfs");
+                     "csi, local, hostPath and nfs");
 }

@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "node/csi/csi.h"
 #include "node/host/inside.h"
 #include "node/host/mounts.h"
 #include "node/host/paths.h"
@@ -91,6 +92,7 @@ static int make_one(const struct volumes *v, const struct volume *vol, struct er
     if (str_is(type, "persistentVolumeClaim") || str_is(type, "ephemeral")) {
         return volume_make_claim(v, vol, err);
     }
+    if (str_is(type, "csi")) return volume_make_csi(v, vol, (struct mp){0}, err);
     if (str_is(type, "nfs")) {
         return volume_make_nfs(v, vol->name, vol->source, (struct mp){0}, false, err);
     }
@@ -186,6 +188,7 @@ void volumes_remove(const struct volumes *v)
     detach_below(v->disk);
     (void)tree_erase(v->memory, NULL);
     (void)tree_erase(v->disk, NULL);
+    if (v->csi) csi_release(v->csi, v->pod->uid);
 }
 
 /* --- measuring --- */

@@ -10,11 +10,14 @@
 
 #include "node/pod/pod_env.h"
 
+struct csi;
 struct node_api;
 
 struct volumes {
     const struct pod_context *pod;
     struct node_api *api; /* of the masters: for claims and tokens; NULL: there is none */
+    struct csi *csi;      /* the node's storage drivers; NULL: there are none */
+    int cancel;           /* readable when the wait for a driver is to end; 0: never */
     const char *disk;     /* directory for the pod's emptyDir volumes; removed with the pod */
     const char *memory;  /* the pod's directory on a tmpfs, for all that must not reach a disk; next
                              to it lie those of the node's other pods */
@@ -27,7 +30,8 @@ int volumes_make(const struct volumes *v, struct error *err);
 /* Writes what has changed in config maps, secrets, annotations and labels, and renews tokens.
  * *next_s: the Unix time of the next renewal; 0: none. */
 int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err);
-/* Unmounts and removes them. Data of persistent volumes stays. Needs only `disk` and `memory`. */
+/* Unmounts and removes them. Data of persistent volumes stays. Needs only `disk`, `memory` and the
+ * pod's uid. */
 void volumes_remove(const struct volumes *v);
 
 /* Where a container's mount is on the host. */

@@ -46,6 +46,9 @@ int volume_check_host_path(struct mp source, struct error *err);
 int volume_make_claim(const struct volumes *v, const struct volume *vol, struct error *err);
 int volume_make_persistent(const struct volumes *v, const struct volume *vol, struct mp pv,
                            struct error *err);
+/* pv: MP_END for a volume that is written in the pod. */
+int volume_make_csi(const struct volumes *v, const struct volume *vol, struct mp pv,
+                    struct error *err);
 int volume_make_nfs(const struct volumes *v, struct str name, struct mp source, struct mp options,
                     bool readonly, struct error *err);
 /* What the files of a config map, secret, downwardAPI or projected volume are to be. *next_s is
@@ -54,10 +57,5 @@ int volume_collect(const struct volumes *v, const struct volume *vol, struct vol
                    int64_t *next_s, struct error *err);
 int volume_token(const struct volumes *v, struct str volume, unsigned index, struct mp source,
                  struct buf *token, int64_t *renew_s, struct error *err);
-
-/* Reads an object of the API. The error has the message of the masters. */
-int volume_api_get(struct node_api *api, const char *path, struct buf *answer, struct error *err);
-/* The error for an answer that is not `wanted`. */
-int volume_api_status(int status, int wanted, const struct buf *answer, struct error *err);
 
 #endif

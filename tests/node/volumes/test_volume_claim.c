@@ -79,7 +79,7 @@ static void claims_that_cannot_be_mounted_say_why(void **state)
          200},
         {BOUND, "{\"spec\":{\"claimRef\":{\"uid\":\"u1\"},\"local\":{\"path\":\"/no/such/path\"}}}",
          "path \"/no/such/path\" does not exist", 200, 200},
-        {BOUND, "{\"spec\":{\"claimRef\":{\"uid\":\"u1\"},\"csi\":{\"driver\":\"x\"}}}",
+        {BOUND, "{\"spec\":{\"claimRef\":{\"uid\":\"u1\"},\"iscsi\":{\"iqn\":\"x\"}}}",
          "no volume plugin matched", 200, 200},
         {BOUND, "{\"spec\":{\"claimRef\":{\"uid\":\"u1\"},\"volumeMode\":\"Block\"}}",
          "supports volumeMode Block for local", 200, 200},

@@ -1,0 +1,81 @@
+/* Connects the storage drivers (node/csi) with the agent: pods go on as soon as their volumes are there, and the
+ * Node's status says which volumes must stay attached. */
+#include "node/agent/agent.h"
+
+#include "base/trace.h"
+#include "node/csi/csi.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+static void csi_on_change(void *agent)
+{
+    uv_async_send(&((struct agent *)agent)->csi_changed);
+}
+
+static void csi_on_event(void *agent, const struct csi_event *e)
+{
+    mem_auto char *ns = mem_strndup(e->ns.p, e->ns.n), *name = mem_strndup(e->pod.p, e->pod.n);
+    struct pod_brief pod = {.ns = ns, .name = name};
+    snprintf(pod.uid, sizeof pod.uid, "%.*s", STR_ARGS(e->pod_uid));
+    agent_event(agent, &pod, NULL, e->warning, e->reason, e->text);
+}
+
+/* True: the list has changed. */
+static bool in_use_read(struct agent *a)
+{
+    struct buf buf_auto now = BUF_INIT;
+    csi_put_in_use(a->csi, &now);
+    if (str_eq(buf_str(&now), buf_str(&a->volumes_in_use))) return false;
+    buf_clear(&a->volumes_in_use);
+    buf_append(&a->volumes_in_use, now.data, now.len);
+    a->facts.volumes_in_use = mp_read_buf(&a->volumes_in_use);
+    return true;
+}
+
+void agent_csi_look(struct agent *a)
+{
+    struct agent_pod *p;
+    if (a->stopping) return;
+    if (in_use_read(a)) agent_send_node_status_unchanged(a);
+    for (size_t i = 0; (p = map_next(&a->pods, &i));) {
+        const struct pod_worker *w = &p->worker;
+        if (w->busy || w->sandbox != SANDBOX_NONE || !csi_has_news(a->csi, str_of(p->brief.uid)))
+            continue;
+        pod_worker_retry(&p->worker);
+        agent_pod_step(p);
+    }
+}
+
+static void csi_on_async(uv_async_t *async)
+{
+    agent_csi_look(async->data);
+}
+
+int agent_csi_open(struct agent *a, struct error *err)
+{
+    mem_auto char *root = NULL;
+    int rc = csi_root_open(a->dir, a->options.kubelet_dir, &root, err);
+    if (rc < 0) return rc;
+    trace_info("node", "storage drivers register in %s/plugins_registry", root);
+    uv_async_init(&a->loop, &a->csi_changed, csi_on_async);
+    a->csi_changed.data = a;
+    uv_unref((uv_handle_t *)&a->csi_changed);
+    a->csi = csi_open(&(struct csi_options){.root = root,
+                                            .node = a->options.name,
+                                            .api = a->api,
+                                            .changed = csi_on_change,
+                                            .event = csi_on_event,
+                                            .ctx = a});
+    runtime_set_csi(a->runtime, a->csi);
+    in_use_read(a); /* before the first word to the masters */
+    return 0;
+}
+
+void agent_csi_close(struct agent *a)
+{
+    if (!a->csi) return;
+    if (!csi_close(a->csi)) _exit(0); /* as for a step that does not end: the next agent goes on */
+    uv_close((uv_handle_t *)&a->csi_changed, NULL);
+    buf_free(&a->volumes_in_use);
+}

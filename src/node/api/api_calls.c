@@ -1,0 +1,78 @@
+#include "node/api/api_calls.h"
+
+#include "base/mem.h"
+#include "proto/codec/json.h"
+#include "proto/scalar/names.h"
+
+enum { CALL_MS = 10000 };
+
+int api_status(int status, int wanted, const struct buf *answer, struct error *err)
+{
+    if (status == wanted) return 0;
+    struct str text = mp_str(mp_get(mp_read_buf(answer), "message"));
+    int code = status == 404                    ? E_NOTFOUND
+               : status == 403 || status == 401 ? E_DENIED
+               : status == 409                  ? E_CONFLICT
+               : status == 422                  ? E_INVALID
+                                                : E_IO;
+    if (!text.n) return error_set(err, code, "the masters answered with status %d", status);
+    return error_set(err, code, "%.*s", STR_ARGS(text));
+}
+
+int api_write(struct node_api *api, const char *method, const char *path, struct str body,
+              struct buf *answer, struct error *err)
+{
+    struct buf buf_auto json = BUF_INIT, unread = BUF_INIT;
+    if (!api) return error_set(err, E_UNSUPPORTED, "this node has no access to the API");
+    if (!answer) answer = &unread;
+    if (body.n) json_write(mp_read(body.p, body.n), &json);
+    int rc = node_api_call(api, method, path, buf_str(&json), CALL_MS, answer, err);
+    return rc < 0 ? rc : api_status(rc, strcmp(method, "POST") == 0 ? 201 : 200, answer, err);
+}
+
+int api_get(struct node_api *api, const char *path, struct buf *answer, struct error *err)
+{
+    return api_write(api, "GET", path, (struct str){0}, answer, err);
+}
+
+static void put_pair(struct buf *b, const char *key, struct str value)
+{
+    mp_put_z(b, key);
+    mp_put_str(b, value);
+}
+
+static void put_token_request(const struct api_token_wish *wish, struct buf *b)
+{
+    mp_put_map(b, 3);
+    put_pair(b, "apiVersion", STR("authentication.k8s.io/v1"));
+    put_pair(b, "kind", STR("TokenRequest"));
+    mp_put_z(b, "spec");
+    mp_put_map(b, 3);
+    mp_put_z(b, "audiences");
+    mp_put_array(b, wish->audience.n ? 1 : 0);
+    if (wish->audience.n) mp_put_str(b, wish->audience);
+    mp_put_z(b, "expirationSeconds");
+    mp_put_int(b, wish->life_s);
+    mp_put_z(b, "boundObjectRef");
+    mp_put_map(b, 4);
+    put_pair(b, "apiVersion", STR("v1"));
+    put_pair(b, "kind", STR("Pod"));
+    put_pair(b, "name", wish->pod);
+    put_pair(b, "uid", wish->pod_uid);
+}
+
+int api_request_token(struct node_api *api, const struct api_token_wish *wish, struct buf *answer,
+                      struct error *err)
+{
+    struct str account = wish->account.n ? wish->account : STR("default");
+    if (name_check_dns_subdomain(account))
+        return error_set(err, E_INVALID, "invalid serviceAccountName \"%.*s\"", STR_ARGS(account));
+    mem_auto char *path = mem_printf("/api/v1/namespaces/%.*s/serviceaccounts/%.*s/token",
+                                     STR_ARGS(wish->ns), STR_ARGS(account));
+    struct buf buf_auto body = BUF_INIT;
+    put_token_request(wish, &body);
+    int rc = api_write(api, "POST", path, buf_str(&body), answer, err);
+    if (rc == 0 && !mp_str(mp_path(mp_read_buf(answer), "status.token")).n)
+        return error_set(err, E_INVALID, "the masters answered without a token");
+    return rc;
+}

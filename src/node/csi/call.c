@@ -1,0 +1,110 @@
+/* One call of a driver, or of its registrar. */
+#include "node/csi/csi_internal.h"
+
+#include "node/cri/grpc.h"
+
+enum { REGISTRAR_MS = 10000, CUT_SECRET_LEAST = 4 };
+
+#define REGISTRATION "/pluginregistration.Registration/"
+#define NODE         "/csi.v1.Node/"
+
+static const struct csi_method_facts {
+    const char *path;
+    const ProtobufCMessageDescriptor *answer;
+    unsigned most_ms; /* 0: as long as drivers may take */
+} csi_methods[] = {
+    [CSI_GET_INFO] = {REGISTRATION "GetInfo", &csi__plugin_info__descriptor, REGISTRAR_MS},
+    [CSI_NOTIFY] = {REGISTRATION "NotifyRegistrationStatus", &csi__nothing__descriptor,
+                    REGISTRAR_MS},
+    [CSI_NODE_INFO] = {NODE "NodeGetInfo", &csi__node_info__descriptor, 0},
+    [CSI_NODE_ABILITIES] = {NODE "NodeGetCapabilities", &csi__abilities__descriptor, 0},
+    [CSI_STAGE] = {NODE "NodeStageVolume", &csi__nothing__descriptor, 0},
+    [CSI_UNSTAGE] = {NODE "NodeUnstageVolume", &csi__nothing__descriptor, 0},
+    [CSI_PUBLISH] = {NODE "NodePublishVolume", &csi__nothing__descriptor, 0},
+    [CSI_UNPUBLISH] = {NODE "NodeUnpublishVolume", &csi__nothing__descriptor, 0},
+    [CSI_STATS] = {NODE "NodeGetVolumeStats", &csi__usages__descriptor, 0},
+    [CSI_EXPAND] = {NODE "NodeExpandVolume", &csi__size__descriptor, 0},
+};
+
+static const char *status_name(int status)
+{
+    static const char *const names[] = {
+        "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
+        "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
+        "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
+        "DataLoss", "Unauthenticated"};
+    return (size_t)status < sizeof names / sizeof *names ? names[status] : "Unknown";
+}
+
+/* How many bytes at the start of the text belong to a secret. */
+static size_t secret_length(struct str text, const struct buf *secrets)
+{
+    struct mp_cursor all = {secrets->data, secrets->data + secrets->len};
+    size_t longest = 0;
+    for (struct mp secret; mp_next(&all, &secret);) {
+        size_t n = secret.s.n < text.n ? secret.s.n : text.n;
+        bool counts = n == secret.s.n || n >= CUT_SECRET_LEAST;
+        if (counts && n > longest && memcmp(text.p, secret.s.p, n) == 0) longest = n;
+    }
+    return longest;
+}
+
+void csi_redact(struct str text, const struct buf *secrets, struct buf *out)
+{
+    buf_puts(out, "");
+    while (text.n) {
+        size_t n = secrets && secrets->len ? secret_length(text, secrets) : 0;
+        if (n)
+            buf_puts(out, "***");
+        else
+            buf_append(out, text.p, n = 1);
+        text = (struct str){text.p + n, text.n - n};
+    }
+}
+
+/* Drivers quote their requests in errors, and errors end up in Events and logs. */
+static int call_failed(const struct csi_call *call, const char *text, struct error *err)
+{
+    const char *name = strrchr(csi_methods[call->method].path, '/') + 1;
+    struct buf buf_auto shown = BUF_INIT;
+    csi_redact(str_of(text), call->secrets, &shown);
+    if (call->status > 0)
+        return error_set(err, E_IO, "%s failed with %s: %s", name, status_name(call->status),
+                         shown.data);
+    return error_set(err, E_IO, "%s got no usable answer: %s", name, shown.data);
+}
+
+int csi_call(const struct csi *c, struct csi_call *call, void *answer, struct error *err)
+{
+    const struct csi_method_facts *m = &csi_methods[call->method];
+    size_t n = call->request ? protobuf_c_message_get_packed_size(call->request) : 0;
+    mem_auto char *packed = mem_alloc(n + 1);
+    if (call->request) protobuf_c_message_pack(call->request, (uint8_t *)packed);
+    call->status = CSI_NO_ANSWER;
+    const struct grpc_request request = {
+        .address = call->endpoint,
+        .path = m->path,
+        .message = {packed, n},
+        .timeout_ms = m->most_ms && m->most_ms < c->times.call_ms ? m->most_ms : c->times.call_ms,
+        .cancel = c->stop,
+        .status = &call->status,
+    };
+    struct buf buf_auto bytes = BUF_INIT;
+    struct error why = {0};
+    int rc = grpc_call(&request, &bytes, &why);
+    explicit_bzero(packed, n);
+    if (rc < 0) return call_failed(call, why.text, err);
+    buf_puts(&bytes, "");
+    void *message = protobuf_c_message_unpack(m->answer, NULL, bytes.len, (uint8_t *)bytes.data);
+    if (!message) return call_failed(call, "the answer is no valid message", err);
+    if (answer)
+        memcpy(answer, &message, sizeof message);
+    else
+        csi_answer_free(message);
+    return 0;
+}
+
+void csi_answer_free(void *answer)
+{
+    if (answer) protobuf_c_message_free_unpacked(answer, NULL);
+}

@@ -1,0 +1,242 @@
+/* Tells the masters of the node's drivers: their topology as labels of the Node, their ids of the node in an
+ * annotation, and all of it in the CSINode. That exists without drivers, too: the scheduler knows by it that
+ * this agent can run them. */
+#include "node/csi/csi_internal.h"
+
+#include "base/trace.h"
+#include "node/api/api_calls.h"
+#include "node/host/clock.h"
+#include "node/pod/map_writer.h"
+#include "proto/codec/json.h"
+
+#define CSI_NODES "/apis/storage.k8s.io/v1/csinodes"
+#define NODE_IDS  "csi.volume.kubernetes.io/nodeid"
+/* Kubernetes' own controller attaches only to nodes that have this. */
+#define MASTERS_ATTACH "volumes.kubernetes.io/controller-managed-attach-detach"
+
+enum { ANNOUNCE_AGAIN_MS = 300 * 1000, ANNOUNCE_BACKOFF_MAX_MS = 10 * 1000 };
+
+static char *node_path(const struct csi *c)
+{
+    return mem_printf("/api/v1/nodes/%s", c->options.node);
+}
+
+static int patch_metadata(struct csi *c, const char *field, struct mp values, struct error *err)
+{
+    mem_auto char *path = node_path(c);
+    struct buf buf_auto b = BUF_INIT;
+    mp_put_map(&b, 1);
+    mp_put_z(&b, "metadata");
+    mp_put_map(&b, 1);
+    mp_put_z(&b, field);
+    mp_put(&b, values);
+    return api_write(c->options.api, "PATCH", path, buf_str(&b), NULL, err);
+}
+
+static int node_label(struct csi *c, struct mp node, struct mp topology, struct error *err)
+{
+    bool lacks = false;
+    for (struct mp_iter it = mp_items(topology); mp_iter_next(&it);) {
+        struct mp there = mp_get_str(mp_path(node, "metadata.labels"), it.key);
+        lacks |= there.type != MP_STR;
+        if (there.type == MP_STR && !str_eq(there.s, it.value.s))
+            return error_set(err, E_EXISTS,
+                             "its topology has %.*s=%.*s, but the node's label says \"%.*s\": "
+                             "remove the label, or correct the driver",
+                             STR_ARGS(it.key), STR_ARGS(it.value.s), STR_ARGS(there.s));
+    }
+    int rc = lacks ? patch_metadata(c, "labels", topology, err) : 0;
+    return rc == E_DENIED ? error_wrap(err, E_EXISTS, "its topology") : rc;
+}
+
+int csi_node_label(struct csi *c, struct mp topology, struct error *err)
+{
+    mem_auto char *path = node_path(c);
+    struct buf buf_auto node = BUF_INIT;
+    if (!topology.count) return 0;
+    pthread_mutex_lock(&c->writing);
+    int rc = api_get(c->options.api, path, &node, err);
+    if (rc == 0) rc = node_label(c, mp_read_buf(&node), topology, err);
+    pthread_mutex_unlock(&c->writing);
+    return rc;
+}
+
+/* --- all drivers --- */
+
+/* They are copied, as the lock is not held while the masters are called. */
+struct driver_list {
+    struct buf entries;    /* spec.drivers of the CSINode */
+    struct buf ids;        /* driver -> its id of the node */
+    struct buf topologies; /* an array */
+};
+
+static int plugin_order(const void *a, const void *b)
+{
+    return strcmp((*(struct csi_plugin *const *)a)->driver.name,
+                  (*(struct csi_plugin *const *)b)->driver.name);
+}
+
+static void put_driver(const struct csi_plugin *p, struct buf *out)
+{
+    struct mp topology = doc_root(p->topology);
+    struct map_writer entry = put_begin(out);
+    put_text(&entry, "name", p->driver.name);
+    put_text(&entry, "nodeID", p->driver.node_id);
+    if (topology.count) {
+        put_key(&entry, "topologyKeys");
+        mp_put_array(out, topology.count);
+        for (struct mp_iter it = mp_items(topology); mp_iter_next(&it);) mp_put_str(out, it.key);
+    }
+    if (p->driver.most_volumes) {
+        struct map_writer allocatable = put_map(&entry, "allocatable");
+        put_int(&allocatable, "count", p->driver.most_volumes);
+        put_end_map(&allocatable);
+    }
+    put_end_map(&entry);
+}
+
+static void drivers_copy(struct csi *c, struct driver_list *out)
+{
+    pthread_mutex_lock(&c->lock);
+    mem_auto struct csi_plugin **all = mem_alloc((c->drivers.count + 1) * sizeof(void *));
+    uint32_t count = 0;
+    for (size_t i = 0; (all[count] = map_next(&c->drivers, &i));) count++;
+    qsort(all, count, sizeof(void *), plugin_order);
+    mp_put_array(&out->entries, count);
+    mp_put_map(&out->ids, count);
+    mp_put_array(&out->topologies, count);
+    for (uint32_t i = 0; i < count; i++) {
+        put_driver(all[i], &out->entries);
+        mp_put_z(&out->ids, all[i]->driver.name);
+        mp_put_z(&out->ids, all[i]->driver.node_id);
+        mp_put(&out->topologies, doc_root(all[i]->topology));
+    }
+    pthread_mutex_unlock(&c->lock);
+}
+
+static int node_annotate(struct csi *c, struct mp node, struct mp ids, struct error *err)
+{
+    struct buf buf_auto json = BUF_INIT, b = BUF_INIT;
+    if (ids.count) json_write(ids, &json);
+    if (str_eq(mp_str(mp_get(mp_path(node, "metadata.annotations"), NODE_IDS)), buf_str(&json)))
+        return 0;
+    struct map_writer annotations = put_begin(&b);
+    put_text(&annotations, MASTERS_ATTACH, "true");
+    put_key(&annotations, NODE_IDS);
+    if (ids.count)
+        mp_put_str(&b, buf_str(&json));
+    else
+        mp_put_nil(&b);
+    put_end_map(&annotations);
+    return patch_metadata(c, "annotations", mp_read_buf(&b), err);
+}
+
+static void put_csi_node(const struct csi *c, struct mp node, struct mp entries, struct buf *b)
+{
+    struct map_writer root = put_begin(b);
+    put_text(&root, "apiVersion", "storage.k8s.io/v1");
+    put_text(&root, "kind", "CSINode");
+    struct map_writer metadata = put_map(&root, "metadata");
+    put_text(&metadata, "name", c->options.node);
+    struct map_writer owners = put_map(&metadata, "ownerReferences"), owner = put_item(&owners);
+    put_text(&owner, "apiVersion", "v1");
+    put_text(&owner, "kind", "Node");
+    put_text(&owner, "name", c->options.node);
+    put_str(&owner, "uid", mp_str(mp_path(node, "metadata.uid")));
+    put_end_map(&owner);
+    put_end_array(&owners);
+    put_end_map(&metadata);
+    struct map_writer spec = put_map(&root, "spec");
+    put_key(&spec, "drivers");
+    mp_put(b, entries);
+    put_end_map(&spec);
+    put_end_map(&root);
+}
+
+static bool csi_node_is_current(struct mp old, struct mp node, struct mp entries)
+{
+    struct mp owner = mp_at(mp_path(old, "metadata.ownerReferences"), 0);
+    struct mp drivers = mp_path(old, "spec.drivers");
+    return mp_same(mp_get(owner, "uid"), mp_path(node, "metadata.uid")) &&
+           (entries.count ? mp_same(drivers, entries) : !drivers.count);
+}
+
+static int csi_node_write(struct csi *c, struct mp node, struct mp entries, struct error *err)
+{
+    struct node_api *api = c->options.api;
+    mem_auto char *path = mem_printf(CSI_NODES "/%s", c->options.node);
+    struct buf buf_auto old = BUF_INIT, body = BUF_INIT;
+    put_csi_node(c, node, entries, &body);
+    int rc = api_get(api, path, &old, err);
+    if (rc == 0 && csi_node_is_current(mp_read_buf(&old), node, entries)) return 0;
+    if (rc == 0) rc = api_write(api, "PATCH", path, buf_str(&body), NULL, err);
+    if (rc ==
+        E_INVALID) { /* a driver has another id or topology now, and these cannot be changed */
+        rc = api_write(api, "DELETE", path, (struct str){0}, NULL, err);
+        if (rc == 0) rc = E_NOTFOUND;
+    }
+    return rc == E_NOTFOUND ? api_write(api, "POST", CSI_NODES, buf_str(&body), NULL, err) : rc;
+}
+
+static int announce(struct csi *c, const struct driver_list *drivers, struct error *err)
+{
+    mem_auto char *path = node_path(c);
+    struct buf buf_auto answer = BUF_INIT;
+    int rc = api_get(c->options.api, path, &answer, err);
+    struct mp node = mp_read_buf(&answer);
+    struct mp_iter it = mp_items(mp_read_buf(&drivers->topologies));
+    while (rc == 0 && mp_iter_next(&it)) {
+        rc = node_label(c, node, it.value, err);
+        if (rc == E_EXISTS) rc = 0; /* somebody has changed the label since */
+    }
+    if (rc == 0) rc = node_annotate(c, node, mp_read_buf(&drivers->ids), err);
+    return rc < 0 ? rc : csi_node_write(c, node, mp_read_buf(&drivers->entries), err);
+}
+
+static void announce_run(void *arg)
+{
+    struct csi *c = arg;
+    struct driver_list drivers = {0};
+    struct error err = {0};
+    pthread_mutex_lock(&c->writing);
+    drivers_copy(c, &drivers);
+    int rc = announce(c, &drivers, &err);
+    pthread_mutex_unlock(&c->writing);
+    buf_free(&drivers.entries), buf_free(&drivers.ids), buf_free(&drivers.topologies);
+    pthread_mutex_lock(&c->lock);
+    unsigned before_ms = c->announce_backoff_ms;
+    if (rc < 0) {
+        csi_due_by(&c->announce_ms,
+                   csi_back_off(c, &c->announce_backoff_ms, ANNOUNCE_BACKOFF_MAX_MS));
+    } else {
+        c->announce_backoff_ms = 0;
+        if (c->drivers.count) csi_due_by(&c->announce_ms, clock_now_ms() + ANNOUNCE_AGAIN_MS);
+    }
+    if (before_ms < c->announce_backoff_ms && c->announce_backoff_ms == ANNOUNCE_BACKOFF_MAX_MS)
+        trace_warn("csi", "cannot write the node's CSINode, and keeps trying: %s", err.text);
+    c->announcing = false;
+    pthread_mutex_unlock(&c->lock);
+}
+
+void csi_announce_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms)
+{
+    const struct csi_plugin *p;
+    if (c->announcing || c->announce_ms == UINT64_MAX) return;
+    /* A driver that has just been found may be listed already: it is not taken out for a moment. */
+    for (size_t i = 0; (p = map_next(&c->plugins, &i));)
+        if (p->busy && !p->registered && now_ms < p->found_ms + c->times.quiet_ms) return;
+    if (now_ms < c->announce_ms) {
+        csi_due_by(next_ms, c->announce_ms);
+        return;
+    }
+    c->announcing = csi_spawn(c, announce_run, c);
+    if (c->announcing) c->announce_ms = UINT64_MAX;
+}
+
+void csi_announce(struct csi *c)
+{
+    pthread_mutex_lock(&c->lock);
+    c->announce_ms = 0;
+    pthread_cond_broadcast(&c->changed);
+    pthread_mutex_unlock(&c->lock);
+}

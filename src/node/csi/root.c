@@ -1,0 +1,112 @@
+/* Where ROOT is. DIR/kubelet is ROOT itself or a link to it, so the choice lasts. */
+#include "node/csi/csi_internal.h"
+
+#include "base/files.h"
+#include "node/host/mounts.h"
+#include "node/host/paths.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define USUAL_ROOT "/var/lib/kubelet"
+#define OWNER_FILE "logship-node" /* has the directory of the node that uses this ROOT */
+
+static bool same_place(const char *a, const char *b)
+{
+    char x[PATH_MAX], y[PATH_MAX];
+    return realpath(a, x) && realpath(b, y) && strcmp(x, y) == 0;
+}
+
+static int root_take(const char *dir, const char *root, struct error *err)
+{
+    mem_auto char *file = mem_printf("%s/" OWNER_FILE, root);
+    struct buf buf_auto owner = BUF_INIT;
+    if (path_read(file, &owner, NULL) == 0 && !same_place(owner.data, dir)) {
+        mem_auto char *theirs = mem_printf("%s/kubelet", owner.data);
+        if (same_place(theirs, root))
+            return error_set(err, E_LOCKED,
+                             "%s belongs to the node in %s: give each node a --kubelet-dir of its "
+                             "own",
+                             root, owner.data);
+    }
+    int rc = path_make_dir(root, 0750, err);
+    return rc < 0 ? rc : path_replace(file, str_of(dir), 0644, err);
+}
+
+static bool root_has_mounts(const char *root)
+{
+    mem_auto char *records = mem_printf("%s/csi-mounts", root);
+    DIR *d = opendir(records);
+    bool any = false;
+    for (struct dirent *entry; d && !any && (entry = readdir(d));)
+        any = str_ends(str_of(entry->d_name), ".json");
+    if (d) closedir(d);
+    return any;
+}
+
+static int root_move(const char *dir, const char *own, const char *wanted, struct error *err)
+{
+    char real[PATH_MAX];
+    struct stat st;
+    if (root_has_mounts(own))
+        return error_set(err, E_BUSY,
+                         "--kubelet-dir cannot change while pods have volumes below %s: start "
+                         "without it, and drain the node first",
+                         own);
+    int rc = root_take(dir, wanted, err);
+    if (rc < 0 || same_place(own, wanted)) return rc;
+    if (!realpath(wanted, real)) return files_errno(err, "find", wanted);
+    if (lstat(own, &st) == 0 && S_ISDIR(st.st_mode)) mount_detach(own);
+    path_remove_tree(own);
+    return symlink(real, own) < 0 ? files_errno(err, "create", own) : 0;
+}
+
+static int root_choose(const char *dir, const char *own, const char *wanted, struct error *err)
+{
+    char target[PATH_MAX] = "";
+    if (wanted) return same_place(own, wanted) ? 0 : root_move(dir, own, wanted, err);
+    if (readlink(own, target, sizeof target - 1) > 0) return root_take(dir, target, err);
+    bool installed = !path_exists(own) && str_starts(str_of(dir), "/var/lib/");
+    if (installed && root_move(dir, own, USUAL_ROOT, NULL) == 0) return 0;
+    return path_make_dir(own, 0750, err);
+}
+
+/* Drivers mount from inside of their containers, which reaches the machine only below a shared mount. */
+static int root_share(const char *root, struct error *err)
+{
+    if (mount_is_shared(root)) return 0;
+    bool bound = mount_points_has(root) || mount(root, root, NULL, MS_BIND | MS_REC, NULL) == 0;
+    if (bound && mount(NULL, root, NULL, MS_SHARED | MS_REC, NULL) == 0) return 0;
+    return files_errno(err, "make a shared mount of", root);
+}
+
+int csi_root_open(const char *dir, const char *wanted, char **root, struct error *err)
+{
+    static const char *const parts[] = {"plugins", "plugins_registry", "pods"};
+    char node[PATH_MAX], real[PATH_MAX];
+    if (!realpath(dir, node)) return files_errno(err, "find", dir);
+    mem_auto char *own = mem_printf("%s/kubelet", node);
+    int rc = root_choose(node, own, wanted, err);
+    if (rc == 0 && !realpath(own, real)) rc = files_errno(err, "find", own);
+    for (size_t i = 0; rc == 0 && i < sizeof parts / sizeof *parts; i++) {
+        mem_auto char *path = mem_printf("%s/%s", real, parts[i]);
+        rc = path_make_dir(path, 0750, err);
+    }
+    if (rc == 0) rc = root_share(real, err);
+    if (rc == 0) *root = mem_strdup(real);
+    return rc;
+}
+
+void csi_root_wipe(const char *dir)
+{
+    char real[PATH_MAX];
+    mem_auto char *own = mem_printf("%s/kubelet", dir);
+    if (!realpath(own, real)) return;
+    csi_paths_unmount_all(real);
+    if (strcmp(real, own) == 0) mount_detach(real);
+}

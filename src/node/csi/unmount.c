@@ -1,0 +1,35 @@
+/* One attempt to undo a mount, however far it came. Needs nothing of the masters. */
+#include "node/csi/csi_internal.h"
+
+#include "node/host/mounts.h"
+
+/* The mount table counts, not the driver's word: what is still mounted must not be detached. */
+static int undo(struct csi_job *j, enum csi_method method, char *path, struct error *err)
+{
+    Csi__Place r = CSI__PLACE__INIT;
+    struct mount_points left = {0};
+    r.volume_id = csi_job_text(j, csi_field(j->record, "handle"));
+    r.path = path;
+    int rc = csi_job_call(j, method, &r, NULL, err);
+    if (rc < 0 && j->status != CSI_NOT_FOUND) return rc;
+    mount_points_find(path, &left);
+    bool mounted = left.count > 0;
+    mount_points_free(&left);
+    if (!mounted) return 0;
+    if (rc < 0) return rc;
+    return error_set(err, E_IO, "CSI driver %s says that it is done, but %s is still mounted",
+                     j->driver.name, path);
+}
+
+int csi_job_unmount(struct csi_job *j, struct error *err)
+{
+    if (j->paths.device) csi_paths_unmap_device(j->csi, &j->paths);
+    int rc = undo(j, CSI_UNPUBLISH, j->paths.target, err);
+    if (rc < 0) return rc;
+    csi_paths_remove_target(j->csi, &j->paths);
+    if (!j->last || !j->paths.staging) return 0;
+    j->volume->staged = false;
+    if (csi_driver_can(&j->driver, CSI_STAGES)) rc = undo(j, CSI_UNSTAGE, j->paths.staging, err);
+    if (rc == 0) csi_paths_remove_staging(j->csi, &j->paths);
+    return rc;
+}

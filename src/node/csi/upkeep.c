@@ -1,0 +1,222 @@
+/* What is done for a volume while it is mounted: it is expanded, measured, and published again. A failure
+ * here never hurts the pod. */
+#include "node/csi/csi_internal.h"
+
+#include "node/api/api_calls.h"
+#include "node/host/clock.h"
+#include "node/pod/map_writer.h"
+#include "proto/scalar/names.h"
+#include "proto/scalar/quantity.h"
+
+#include <time.h>
+
+enum { INFEASIBLE_LOOKS = 30 }; /* so many are left out after a size was refused for good */
+
+/* --- expansion --- */
+
+struct expansion {
+    struct csi_job *job;
+    char *path; /* of the claim */
+    struct buf claim;
+};
+
+static int64_t bytes_in(struct mp quantity)
+{
+    int64_t bytes = 0;
+    (void)quantity_value(mp_str(quantity), &bytes);
+    return bytes;
+}
+
+static bool is_about_resizing(struct mp condition)
+{
+    struct mp type = mp_get(condition, "type");
+    return mp_is(type, "Resizing") || mp_is(type, "FileSystemResizePending") ||
+           mp_is(type, "NodeResizeError") || mp_is(type, "ControllerResizeError");
+}
+
+/* The claim's conditions without those about its size; with `error`, if there is one. */
+static void put_claim_conditions(struct map_writer *status, struct mp claim, const char *error)
+{
+    struct map_writer list = put_map(status, "conditions");
+    for (struct mp_iter it = mp_items(mp_path(claim, "status.conditions")); mp_iter_next(&it);) {
+        if (error ? mp_is(mp_get(it.value, "type"), "NodeResizeError")
+                  : is_about_resizing(it.value))
+            continue;
+        mp_put(list.b, it.value);
+        list.count++;
+    }
+    if (error) {
+        struct map_writer condition = put_item(&list);
+        put_text(&condition, "type", "NodeResizeError");
+        put_text(&condition, "status", "True");
+        put_time(&condition, "lastTransitionTime", time(NULL));
+        put_text(&condition, "message", error);
+        put_end_map(&condition);
+    }
+    put_end_array(&list);
+}
+
+/* state NULL: the claim has the size of its volume now. Refused if the claim has changed since it was read. */
+static int claim_report(struct expansion *e, const char *state, const char *error,
+                        struct error *err)
+{
+    struct mp claim = mp_read_buf(&e->claim);
+    struct buf buf_auto b = BUF_INIT;
+    struct map_writer root = put_begin(&b), metadata = put_map(&root, "metadata");
+    put_str(&metadata, "resourceVersion", mp_str(mp_path(claim, "metadata.resourceVersion")));
+    put_end_map(&metadata);
+    struct map_writer status = put_map(&root, "status");
+    put_key(&status, "allocatedResourceStatuses");
+    if (state) {
+        struct map_writer states = put_begin(&b);
+        put_text(&states, "storage", state);
+        put_end_map(&states);
+    } else {
+        mp_put_nil(&b);
+        struct map_writer capacity = put_map(&status, "capacity");
+        put_str(&capacity, "storage", mp_str(mp_path(e->job->volume_spec, "capacity.storage")));
+        put_end_map(&capacity);
+    }
+    if (error || !state) put_claim_conditions(&status, claim, error);
+    put_end_map(&status);
+    put_end_map(&root);
+    mem_auto char *path = mem_printf("%s/status", e->path);
+    buf_clear(&e->claim);
+    return api_write(e->job->csi->options.api, "PATCH", path, buf_str(&b), &e->claim, err);
+}
+
+static int call_expand(struct csi_job *j, int64_t bytes, struct error *err)
+{
+    Csi__Expand r = CSI__EXPAND__INIT;
+    Csi__Size least = CSI__SIZE__INIT;
+    struct csi_entries secrets = {0};
+    j->status = 0;
+    int rc = csi_job_secrets(j, "nodeExpandSecretRef", &secrets, err);
+    if (rc < 0) return rc;
+    least.bytes = bytes;
+    r.volume_id = csi_job_text(j, csi_field(j->record, "handle"));
+    r.path = j->paths.target;
+    r.least = &least;
+    if (csi_driver_can(&j->driver, CSI_STAGES)) r.staging_path = j->paths.staging;
+    r.access = csi_job_access(j);
+    r.secrets = secrets.items, r.n_secrets = secrets.count;
+    return csi_job_call(j, CSI_EXPAND, &r, NULL, err);
+}
+
+static void expansion_failed(struct expansion *e, bool reports, const char *why)
+{
+    struct csi_job *j = e->job;
+    bool infeasible = j->status == CSI_INVALID_ARGUMENT || j->status == CSI_NOT_FOUND ||
+                      j->status == CSI_OUT_OF_RANGE;
+    bool in_use = j->status == CSI_FAILED_PRECONDITION;
+    mem_auto char *text = mem_printf(
+        "MountVolume.NodeExpandVolume failed for volume \"%.*s\" : %s%s",
+        STR_ARGS(csi_field(j->record, "name")), why,
+        in_use ? "; the driver may expand only volumes that are not in use: restart the pod" : "");
+    if (j->status == CSI_UNIMPLEMENTED) j->unable |= 1U << CSI_EXPANDS;
+    if (infeasible || in_use)
+        j->volume->infeasible_ms =
+            clock_now_ms() + (uint64_t)INFEASIBLE_LOOKS * j->csi->times.expand_ms;
+    csi_event(j->csi, j->record, true, "VolumeResizeFailed", text);
+    if (reports && j->status > 0)
+        (void)claim_report(e, infeasible ? "NodeResizeInfeasible" : "NodeResizeInProgress", text,
+                           NULL);
+}
+
+/* The resizer has made the volume larger than the claim says. Of several nodes that have the volume, the first
+ * one finishes that, and the others see the claim grow. */
+static int expansion_run(struct expansion *e, struct error *err)
+{
+    struct csi_job *j = e->job;
+    struct mp claim = mp_read_buf(&e->claim);
+    struct str state = mp_str(mp_path(claim, "status.allocatedResourceStatuses.storage"));
+    int64_t shown = bytes_in(mp_path(claim, "status.capacity.storage"));
+    int64_t asked = bytes_in(mp_path(claim, "spec.resources.requests.storage"));
+    bool exempt = mp_get(mp_path(claim, "metadata.annotations"),
+                         "volume.kubernetes.io/node-expansion-not-required")
+                      .type == MP_STR;
+    if (!j->volume->bytes || exempt ||
+        !mp_list_has(mp_path(claim, "status.accessModes"), STR("ReadWriteMany")))
+        j->volume->bytes = shown;
+    bool due = asked > shown || shown > j->volume->bytes || str_starts(state, "NodeResize");
+    if (!due || str_starts(state, "ControllerResize")) return 0;
+    int rc = csi_job_read_volume(j, err);
+    int64_t bytes = bytes_in(mp_path(j->volume_spec, "capacity.storage"));
+    if (rc < 0 || bytes <= j->volume->bytes) return rc;
+    if (bytes == j->volume->refused_bytes && clock_now_ms() < j->volume->infeasible_ms) return 0;
+    bool reports = bytes > shown;
+    if (reports && !str_is(state, "NodeResizeInProgress"))
+        rc = claim_report(e, "NodeResizeInProgress", NULL, err);
+    if (rc < 0) return rc;
+    if (call_expand(j, bytes, err) < 0) {
+        j->volume->refused_bytes = bytes;
+        expansion_failed(e, reports, err->text);
+        return E_IO;
+    }
+    if (reports) rc = claim_report(e, NULL, NULL, err);
+    if (rc < 0) return rc;
+    j->volume->bytes = bytes;
+    mem_auto char *text =
+        mem_printf("MountVolume.NodeExpandVolume succeeded for volume \"%.*s\" %s",
+                   STR_ARGS(csi_field(j->record, "name")), j->csi->options.node);
+    csi_event(j->csi, j->record, false, "FileSystemResizeSuccessful", text);
+    return 0;
+}
+
+int csi_job_expand(struct csi_job *j, struct error *err)
+{
+    struct str ns = csi_field(j->record, "namespace"), claim = csi_field(j->record, "claim");
+    if (mp_bool(mp_get(j->record, "readOnly"), false)) return 0;
+    if (name_check_dns_label(ns) || name_check_dns_subdomain(claim)) return 0;
+    mem_auto char *path = mem_printf("/api/v1/namespaces/%.*s/persistentvolumeclaims/%.*s",
+                                     STR_ARGS(ns), STR_ARGS(claim));
+    struct expansion e = {.job = j, .path = path};
+    int rc = api_get(j->csi->options.api, path, &e.claim, err);
+    if (rc == 0) rc = expansion_run(&e, err);
+    buf_free(&e.claim);
+    return rc;
+}
+
+/* --- the rest --- */
+
+static uint64_t not_negative(int64_t n)
+{
+    return n < 0 ? 0 : (uint64_t)n;
+}
+
+static void measure_volume(struct csi_job *j)
+{
+    enum { BYTES = 1, INODES = 2 };
+    Csi__Place r = CSI__PLACE__INIT;
+    Csi__Usages *all = NULL;
+    r.volume_id = csi_job_text(j, csi_field(j->record, "handle"));
+    r.path = j->paths.target;
+    if (j->paths.staging && csi_driver_can(&j->driver, CSI_STAGES))
+        r.staging_path = j->paths.staging;
+    struct csi_figures *f = &j->figures;
+    *f = (struct csi_figures){.known = csi_job_call(j, CSI_STATS, &r, &all, NULL) == 0};
+    if (j->status == CSI_UNIMPLEMENTED) j->unable |= 1U << CSI_MEASURES;
+    for (size_t i = 0; all && i < all->n_usages; i++) {
+        const Csi__Usage *u = all->usages[i];
+        if (u->unit == BYTES) {
+            f->size = not_negative(u->total);
+            f->free = not_negative(u->available);
+            f->used = not_negative(u->used);
+        } else if (u->unit == INODES) {
+            f->inodes = not_negative(u->total);
+            f->inodes_free = not_negative(u->available);
+        }
+    }
+    csi_answer_free(all);
+}
+
+int csi_job_upkeep(struct csi_job *j, struct error *err)
+{
+    if (csi_driver_can(&j->driver, CSI_MEASURES) && csi_field(j->record, "claim").n)
+        measure_volume(j);
+    if (!j->republishes || csi_job_republish(j, err) == 0) return 0;
+    mem_auto char *text = mem_printf("MountVolume.SetUp failed for volume \"%.*s\" : %s",
+                                     STR_ARGS(csi_field(j->record, "name")), err->text);
+    csi_event(j->csi, j->record, true, "FailedMount", text);
+    return E_IO;
+}

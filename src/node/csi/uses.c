@@ -1,0 +1,487 @@
+/* Which pod uses which volume, and which job comes next. Everything here holds the lock, but for the jobs. */
+#include "node/csi/csi_internal.h"
+
+#include "base/trace.h"
+#include "node/host/clock.h"
+#include "proto/node/csi_names.h"
+
+#include <poll.h>
+#include <sys/stat.h>
+
+enum {
+    JOBS_OF_DRIVER_MAX = 32, /* so a driver that hangs holds a bounded number of threads */
+    WAITERS_MAX = 64,        /* of the threads that run the steps of all pods */
+    CANCEL_LOOK_MS = 100,
+    /* The longest back-off, in units of the first: */
+    WAIT_STEPS = 8,     /* for an attachment */
+    ABSENT_STEPS = 16,  /* the driver is away or busy */
+    REFUSED_STEPS = 256 /* it has refused */
+};
+
+struct driver_jobs {
+    unsigned count;
+    char name[];
+};
+
+static struct driver_jobs *jobs_of(struct csi *c, const char *driver)
+{
+    size_t n = strlen(driver);
+    struct driver_jobs *jobs = map_get(&c->calls, driver, n);
+    if (jobs) return jobs;
+    jobs = mem_zalloc(sizeof *jobs + n + 1);
+    memcpy(jobs->name, driver, n + 1);
+    map_put(&c->calls, jobs->name, n, jobs);
+    return jobs;
+}
+
+static void tell_agent(struct csi *c)
+{
+    pthread_cond_broadcast(&c->changed);
+    c->options.changed(c->options.ctx);
+}
+
+#define use_at(link_) container_of(link_, struct csi_use, link)
+
+/* --- uses and volumes --- */
+
+static struct csi_volume *volume_of(struct csi *c, struct mp record)
+{
+    struct str driver = csi_field(record, "driver");
+    char *key = csi_volume_name(driver, csi_field(record, "handle"));
+    struct csi_volume *v = map_get(&c->volumes, key, strlen(key));
+    if (v) {
+        mem_free(key);
+        return v;
+    }
+    v = mem_new(struct csi_volume);
+    v->key = key;
+    v->driver = mem_strndup(driver.p, driver.n);
+    list_init(&v->uses);
+    map_put(&c->volumes, key, strlen(key), v);
+    return v;
+}
+
+static struct csi_use *use_find(const struct csi *c, struct mp record)
+{
+    mem_auto char *key = csi_record_key(record);
+    return map_get(&c->uses, key, strlen(key));
+}
+
+static struct csi_use *use_add(struct csi *c, struct doc *record)
+{
+    struct csi_use *u = mem_new(struct csi_use);
+    u->record = doc_ref(record);
+    u->key = csi_record_key(doc_root(record));
+    u->volume = volume_of(c, doc_root(record));
+    list_push(&u->volume->uses, &u->link);
+    map_put(&c->uses, u->key, strlen(u->key), u);
+    return u;
+}
+
+static void use_free(struct csi *c, struct csi_use *u)
+{
+    struct csi_volume *v = u->volume;
+    list_remove(&u->link);
+    map_del(&c->uses, u->key, strlen(u->key));
+    doc_unref(u->record);
+    mem_free(u->key);
+    mem_free(u);
+    if (!list_empty(&v->uses)) return;
+    map_del(&c->volumes, v->key, strlen(v->key));
+    mem_free(v->key), mem_free(v->driver);
+    mem_free(v);
+}
+
+static void use_end(struct csi *c, struct csi_use *u)
+{
+    csi_paths_remove_record(c, doc_root(u->record));
+    use_free(c, u);
+    tell_agent(c);
+}
+
+static bool use_is_of(const struct csi_use *u, struct str pod_uid)
+{
+    return str_eq(csi_field(doc_root(u->record), "uid"), pod_uid);
+}
+
+static void use_load(struct csi *c, struct doc *record, bool ending)
+{
+    struct stat st;
+    struct mp r = doc_root(record);
+    mem_auto char *link = mem_strndup(csi_field(r, "link").p, csi_field(r, "link").n);
+    struct csi_use *u = use_find(c, r) ? NULL : use_add(c, record);
+    if (u) {
+        u->recorded = u->republishes = true;
+        u->ending = ending;
+        u->published = !ending && lstat(link, &st) == 0; /* else the machine may have restarted */
+        u->volume->staged |= u->published;
+        u->volume->in_use |= mp_bool(mp_get(r, "attached"), false);
+    }
+    doc_unref(record);
+}
+
+void csi_uses_load(struct csi *c)
+{
+    csi_records_each(c, use_load);
+}
+
+void csi_uses_free(struct csi *c)
+{
+    void *any;
+    for (size_t i = 0; (any = map_next(&c->uses, &i));) use_free(c, any);
+    for (size_t i = 0; (any = map_next(&c->calls, &i));) mem_free(any);
+    map_free(&c->uses), map_free(&c->volumes), map_free(&c->calls);
+}
+
+void csi_uses_retry(struct csi *c, const char *driver)
+{
+    struct csi_use *u;
+    for (size_t i = 0; (u = map_next(&c->uses, &i));)
+        if (strcmp(u->volume->driver, driver) == 0) u->due_ms = u->backoff_ms = 0;
+}
+
+/* A pod that waits for the volume tells of it in an Event. For one that has gone, that is done here. */
+static void use_set_trouble(struct csi *c, struct csi_use *u, const struct error *trouble)
+{
+    struct mp r = doc_root(u->record);
+    if (strcmp(u->trouble.text, trouble->text) == 0) return;
+    u->trouble = *trouble;
+    u->news |= !u->ending && (trouble->code != E_BUSY || u->told);
+    tell_agent(c);
+    if (!u->ending || c->stopping) return;
+    mem_auto char *text = mem_printf("Volume \"%.*s\" is not unmounted yet, and the node keeps "
+                                     "trying: %s",
+                                     STR_ARGS(csi_field(r, "name")), trouble->text);
+    trace_warn("csi", "%.*s/%.*s: %s", STR_ARGS(csi_field(r, "namespace")),
+               STR_ARGS(csi_field(r, "pod")), text);
+    csi_event(c, r, true, "FailedUnmount", text);
+}
+
+/* --- jobs --- */
+
+void csi_job_note_in_use(struct csi_job *j)
+{
+    pthread_mutex_lock(&j->csi->lock);
+    bool was = j->volume->in_use;
+    j->volume->in_use = true;
+    if (!was) tell_agent(j->csi);
+    pthread_mutex_unlock(&j->csi->lock);
+}
+
+static unsigned job_backoff_steps(const struct csi_job *j, int rc)
+{
+    if (rc == E_BUSY) return WAIT_STEPS;
+    bool refused = j->status > 0 && j->status != CSI_ABORTED && j->status != CSI_UNAVAILABLE;
+    return refused ? REFUSED_STEPS : ABSENT_STEPS;
+}
+
+static void job_finish(struct csi_job *j, int rc, const struct error *err)
+{
+    struct csi *c = j->csi;
+    struct csi_use *u = j->use;
+    uint64_t now_ms = clock_now_ms();
+    u->recorded = j->recorded;
+    u->republishes = j->republishes;
+    j->volume->figures = j->figures;
+    if (j->run == csi_job_unmount && rc == 0) {
+        use_end(c, u);
+    } else if (u->ending && j->run != csi_job_unmount) {
+        u->due_ms = u->backoff_ms = 0;
+    } else if (j->run == csi_job_expand) {
+        j->volume->expand_ms = now_ms + c->times.expand_ms;
+    } else if (j->run == csi_job_upkeep) {
+        u->due_ms = now_ms + c->times.republish_ms;
+    } else if (rc < 0) {
+        u->due_ms = csi_back_off(c, &u->backoff_ms, job_backoff_steps(j, rc) * c->times.retry_ms);
+        use_set_trouble(c, u, err);
+    } else {
+        u->published = u->news = true;
+        u->needs_group = j->needs_group;
+        u->trouble = (struct error){0};
+        u->due_ms = now_ms + c->times.republish_ms;
+        j->volume->expand_ms = now_ms + c->times.expand_ms;
+        tell_agent(c);
+    }
+}
+
+static void job_run(void *arg)
+{
+    struct csi_job *j = arg;
+    struct csi *c = j->csi;
+    struct error err = {0};
+    j->arena = arena_new();
+    csi_paths_of(c, j->record, j->arena, &j->paths);
+    int rc = j->run(j, &err);
+    pthread_mutex_lock(&c->lock);
+    struct csi_plugin *p = map_get(&c->drivers, j->driver.name, strlen(j->driver.name));
+    if (p) p->driver.abilities &= ~j->unable;
+    jobs_of(c, j->driver.name)->count--;
+    j->volume->busy = j->use->busy = false;
+    job_finish(j, rc, &err);
+    pthread_mutex_unlock(&c->lock);
+    arena_free(j->arena);
+    if (j->secrets.len) explicit_bzero(j->secrets.data, j->secrets.len);
+    buf_free(&j->settings_object), buf_free(&j->volume_object), buf_free(&j->secrets);
+    mem_free(j);
+}
+
+static void job_start(struct csi *c, struct csi_use *u, const struct csi_driver *driver,
+                      int (*run)(struct csi_job *j, struct error *err))
+{
+    struct driver_jobs *jobs = jobs_of(c, driver->name);
+    if (jobs->count == JOBS_OF_DRIVER_MAX) return;
+    struct csi_job *j = mem_new(struct csi_job);
+    *j = (struct csi_job){.csi = c,
+                          .use = u,
+                          .volume = u->volume,
+                          .run = run,
+                          .driver = *driver,
+                          .record = doc_root(u->record),
+                          .last = true,
+                          .recorded = u->recorded,
+                          .republishes = u->republishes,
+                          .figures = u->volume->figures};
+    list_each(it, &u->volume->uses) j->last &= use_at(it) == u || !use_at(it)->recorded;
+    if (!csi_spawn(c, job_run, j)) {
+        mem_free(j);
+        return;
+    }
+    jobs->count++;
+    u->volume->busy = u->busy = true;
+}
+
+/* Unmounts go before mounts, and these before the upkeep of what is mounted. 0: nothing is to be done. */
+static unsigned use_urgency(const struct csi_use *u)
+{
+    return u->ending ? 3 : u->published ? 1 : u->wanted ? 2 : 0;
+}
+
+static void volume_start(struct csi *c, struct csi_volume *v, const struct csi_driver *driver,
+                         uint64_t now_ms, uint64_t *next_ms)
+{
+    struct csi_use *next = NULL, *mounted = NULL;
+    list_each(it, &v->uses)
+    {
+        struct csi_use *u = use_at(it);
+        if (u->published && !u->ending) mounted = u;
+        if (!use_urgency(u)) continue;
+        if (now_ms < u->due_ms)
+            csi_due_by(next_ms, u->due_ms);
+        else if (!next || use_urgency(u) > use_urgency(next))
+            next = u;
+    }
+    bool expands = mounted && csi_driver_can(driver, CSI_EXPANDS) &&
+                   csi_field(doc_root(mounted->record), "claim").n;
+    if (next)
+        job_start(c, next, driver,
+                  next->ending      ? csi_job_unmount
+                  : next->published ? csi_job_upkeep
+                                    : csi_job_mount);
+    else if (expands && now_ms >= v->expand_ms)
+        job_start(c, mounted, driver, csi_job_expand);
+    else if (expands)
+        csi_due_by(next_ms, v->expand_ms);
+}
+
+static void volume_lacks_driver(struct csi *c, struct csi_volume *v, uint64_t now_ms)
+{
+    struct error why;
+    csi_registry_explain(c, v->driver, &why);
+    list_each(it, &v->uses)
+    {
+        struct csi_use *u = use_at(it);
+        /* After a start of the agent, drivers need a moment to register. */
+        bool early = u->ending && now_ms < c->opened_ms + c->times.quiet_ms;
+        if (use_urgency(u) > 1 && !early) use_set_trouble(c, u, &why);
+    }
+}
+
+void csi_uses_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms)
+{
+    struct csi_use *u;
+    struct csi_volume *v;
+    for (size_t i = 0; (u = map_next(&c->uses, &i));)
+        if (u->ending && !u->recorded && !u->busy) use_end(c, u); /* no driver knows of it */
+    for (size_t i = 0; (v = map_next(&c->volumes, &i));) {
+        const struct csi_plugin *p = map_get(&c->drivers, v->driver, strlen(v->driver));
+        if (v->busy) continue;
+        if (p)
+            volume_start(c, v, &p->driver, now_ms, next_ms);
+        else
+            volume_lacks_driver(c, v, now_ms);
+    }
+}
+
+/* --- what pods ask --- */
+
+static bool is_cancelled(int cancel)
+{
+    return cancel > 0 && poll(&(struct pollfd){.fd = cancel, .events = POLLIN}, 1, 0) > 0;
+}
+
+static int use_check_alone(const struct csi *c, struct mp record, struct error *err)
+{
+    mem_auto char *key = csi_volume_name(csi_field(record, "driver"), csi_field(record, "handle"));
+    struct csi_volume *v = map_get(&c->volumes, key, strlen(key));
+    if (!v || !mp_bool(mp_get(record, "onePod"), false)) return 0;
+    list_each(it, &v->uses)
+    {
+        if (use_at(it)->ending) continue;
+        return error_set(err, E_BUSY,
+                         "volume uses the ReadWriteOncePod access mode and is already in use by "
+                         "another pod");
+    }
+    return 0;
+}
+
+static int use_want(struct csi *c, struct doc *record, struct csi_use **out, struct error *err)
+{
+    struct mp r = doc_root(record);
+    struct csi_use *u = use_find(c, r);
+    if (u && u->ending) return error_set(err, E_BUSY, "the volume is still being unmounted");
+    if (u && !str_eq(csi_field(doc_root(u->record), "handle"), csi_field(r, "handle")))
+        return error_set(err, E_CONFLICT,
+                         "an inline volume and a PersistentVolume of this pod have the same name: "
+                         "rename the first");
+    int rc = u ? 0 : use_check_alone(c, r, err);
+    if (rc < 0) return rc;
+    if (!u) u = use_add(c, record);
+    if (!u->wanted) u->since_ms = clock_now_ms();
+    u->wanted = true;
+    pthread_cond_broadcast(&c->changed);
+    *out = u;
+    return 0;
+}
+
+/* The use stays meanwhile: only its own pod ends it, which does one thing at a time. */
+static void use_await(struct csi *c, const struct csi_use *u, int cancel)
+{
+    uint64_t end_ms = u->since_ms + c->times.quiet_ms;
+    if (c->waiters == WAITERS_MAX) return;
+    c->waiters++;
+    while (!u->published && (!u->trouble.code || u->trouble.code == E_BUSY) && !c->stopping &&
+           clock_now_ms() < end_ms && !is_cancelled(cancel))
+        csi_wait_until(c, clock_now_ms() + CANCEL_LOOK_MS);
+    c->waiters--;
+}
+
+static int use_result(const struct csi *c, struct csi_use *u, struct csi_mounted *out,
+                      struct error *err)
+{
+    u->news = false;
+    u->told = true;
+    if (!u->published && u->trouble.code)
+        return error_set(err, u->trouble.code, "%s", u->trouble.text);
+    if (!u->published)
+        return error_set(err, E_BUSY, "waiting for the CSI driver %s, which has not answered yet",
+                         u->volume->driver);
+    struct arena *arena = arena_new();
+    struct csi_paths paths;
+    csi_paths_of(c, doc_root(u->record), arena, &paths);
+    *out = (struct csi_mounted){mem_strdup(paths.target), u->needs_group};
+    arena_free(arena);
+    return 0;
+}
+
+int csi_mount(struct csi *c, const struct csi_wish *wish, int cancel, struct csi_mounted *out,
+              struct error *err)
+{
+    struct doc *record = csi_record_new(wish);
+    struct csi_use *u = NULL;
+    pthread_mutex_lock(&c->lock);
+    int rc = csi_record_is_valid(doc_root(record))
+                 ? use_want(c, record, &u, err)
+                 : error_set(err, E_INVALID, "invalid name of a CSI driver or volume");
+    if (rc == 0) {
+        use_await(c, u, cancel);
+        rc = use_result(c, u, out, err);
+    }
+    pthread_mutex_unlock(&c->lock);
+    doc_unref(record);
+    return rc;
+}
+
+bool csi_has_news(struct csi *c, struct str pod_uid)
+{
+    struct csi_use *u;
+    bool news = false;
+    pthread_mutex_lock(&c->lock);
+    for (size_t i = 0; (u = map_next(&c->uses, &i));) {
+        if (!u->news || !use_is_of(u, pod_uid)) continue;
+        u->news = false;
+        news = true;
+    }
+    pthread_mutex_unlock(&c->lock);
+    return news;
+}
+
+/* Is a volume of the pod being unmounted, without trouble so far? */
+static bool pod_is_unmounting(const struct csi *c, struct str pod_uid)
+{
+    const struct csi_use *u;
+    for (size_t i = 0; (u = map_next(&c->uses, &i));)
+        if (use_is_of(u, pod_uid) && !u->trouble.code) return true;
+    return false;
+}
+
+void csi_release(struct csi *c, struct str pod_uid)
+{
+    uint64_t end_ms = clock_now_ms() + c->times.release_ms;
+    struct csi_use *u;
+    pthread_mutex_lock(&c->lock);
+    for (size_t i = 0; (u = map_next(&c->uses, &i));) {
+        if (u->ending || !use_is_of(u, pod_uid)) continue;
+        csi_paths_mark_ending(c, doc_root(u->record));
+        u->ending = true;
+        u->trouble = (struct error){0};
+        u->due_ms = u->backoff_ms = 0;
+        pthread_cond_broadcast(&c->changed);
+    }
+    if (c->waiters < WAITERS_MAX) {
+        c->waiters++;
+        while (pod_is_unmounting(c, pod_uid) && clock_now_ms() < end_ms) csi_wait_until(c, end_ms);
+        c->waiters--;
+    }
+    pthread_mutex_unlock(&c->lock);
+}
+
+void csi_each_pod(struct csi *c, void (*fn)(void *ctx, struct str pod_uid), void *ctx)
+{
+    const struct csi_use *u;
+    pthread_mutex_lock(&c->lock);
+    for (size_t i = 0; (u = map_next(&c->uses, &i));)
+        if (!u->ending) fn(ctx, csi_field(doc_root(u->record), "uid"));
+    pthread_mutex_unlock(&c->lock);
+}
+
+static int key_order(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+void csi_put_in_use(struct csi *c, struct buf *out)
+{
+    const struct csi_volume *v;
+    uint32_t count = 0;
+    pthread_mutex_lock(&c->lock);
+    mem_auto const char **keys = mem_alloc((c->volumes.count + 1) * sizeof(char *));
+    for (size_t i = 0; (v = map_next(&c->volumes, &i));)
+        if (v->in_use) keys[count++] = v->key;
+    qsort(keys, count, sizeof(char *), key_order);
+    mp_put_array(out, count);
+    for (uint32_t i = 0; i < count; i++) mp_put_z(out, keys[i]);
+    pthread_mutex_unlock(&c->lock);
+}
+
+bool csi_measure(struct csi *c, struct str pod_uid, struct str claim, struct csi_figures *out)
+{
+    const struct csi_use *u;
+    bool found = false;
+    pthread_mutex_lock(&c->lock);
+    for (size_t i = 0; !found && (u = map_next(&c->uses, &i));) {
+        found = use_is_of(u, pod_uid) && str_eq(csi_field(doc_root(u->record), "claim"), claim);
+        if (found) *out = u->volume->figures;
+    }
+    pthread_mutex_unlock(&c->lock);
+    return found;
+}

@@ -1,0 +1,647 @@
+/* Volumes of drivers in pods: the calls and their order, and drivers that fail in every way. */
+#include "node/csi/csi_scene.h"
+
+#include "node/host/exec.h"
+
+#define PV_PATH    "/api/v1/persistentvolumes/pv-data"
+#define CLAIM_PATH "/api/v1/namespaces/shop/persistentvolumeclaims/data"
+#define DATA       "'volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'data'}}]"
+#define IN_USE     "kubernetes.io/csi/disks.example^data"
+#define PLUGIN     "/plugins/kubernetes.io/csi"
+/* sha256sum of "data", and of "datadisks.examplen1" */
+#define DATA_HASH       "3a6eb0790f39ac87c94f3856b2dd2c5d110e6811602261a9a923d3bb23adc8b7"
+#define ATTACHMENT      "csi-43f5af8a8a5b115eb27d9ba2b28f991e281a2ddd77954fbd6acb8e5053567570"
+#define ATTACHMENT_PATH "/apis/storage.k8s.io/v1/volumeattachments/" ATTACHMENT
+
+/* The volume NAME of the driver, the PersistentVolume pv-NAME, and the claim NAME. */
+static void volume_make(const char *name, const char *driver)
+{
+    const char *dir = text("%s/store/volumes/%s", node.dir, name);
+    assert_int_equal(files_make_dirs(text("%s/data", dir), NULL), 0);
+    write_text(text("%s/size", dir), "1048576");
+    write_text(text("%s/data/file", dir), name);
+    api_put(text("/api/v1/namespaces/shop/persistentvolumeclaims/%s", name),
+            text("{'metadata':{'uid':'u','resourceVersion':'1'},'spec':{'volumeName':'pv-%s','"
+                 "resources':"
+                 "{'requests':{'storage':'1Mi'}}},'status':{'phase':'Bound','capacity':{'storage':'"
+                 "1Mi'}}}",
+                 name));
+    api_put(text("/api/v1/persistentvolumes/pv-%s", name),
+            text("{'metadata':{'name':'pv-%s'},'spec':{'claimRef':{'uid':'u'},'accessModes':['"
+                 "ReadWriteOnce'],"
+                 "'capacity':{'storage':'1Mi'},'csi':{'driver':'%s','volumeHandle':'%s'}}}",
+                 name, driver, name));
+}
+
+/* A driver that needs no attachments, and its volume `data`. */
+static void begin(const char *settings)
+{
+    api_put(DRIVER_PATH, "{'spec':{'attachRequired':false}}");
+    volume_make("data", "disks.example");
+    driver_start(0, text("attaches= %s", settings));
+}
+
+static void attach(void)
+{
+    write_text(text("%s/store/volumes/data/attached.n1", node.dir), "rw");
+    api_put(ATTACHMENT_PATH, "{'status':{'attached':true,'attachError':null,'attachmentMetadata':{'"
+                             "device':'data@n1'}}}");
+}
+
+static const char *const uids[] = {"6f0c4a56-0000-4000-8000-000000000000",
+                                   "6f0c4a56-0000-4000-8000-000000000001"};
+
+static void pod_open(struct scene *s, int k, const char *spec)
+{
+    scene_open(s, quoted(text("{'spec':{%s}}", spec)), "[]");
+    s->pod.uid = str_of(uids[k]);
+    s->v.api = (struct node_api *)&node;
+}
+
+static int pod_try(struct scene *s)
+{
+    s->v.csi = node.csi;
+    s->err = (struct error){0};
+    return volumes_make(&s->v, &s->err);
+}
+
+static void pod_says(struct scene *s, const char *part)
+{
+    for (uint64_t end_ms = clock_now_ms() + 60000;; usleep(10000)) {
+        int rc = pod_try(s);
+        if (*part ? strstr(s->err.text, part) != NULL : rc == 0) return;
+        if (rc == 0 || clock_now_ms() > end_ms) fail_msg("\"%s\", not \"%s\"", s->err.text, part);
+    }
+}
+#define pod_runs(s) pod_says(s, "")
+
+static void pod_close(struct scene *s)
+{
+    s->v.csi = node.csi;
+    scene_close(s);
+}
+
+static const char *target(int k)
+{
+    return text("%s/pods/%s/volumes/kubernetes.io~csi/pv-data/mount", node.root, uids[k]);
+}
+
+static const char *staging(void)
+{
+    return text("%s" PLUGIN "/disks.example/" DATA_HASH "/globalmount", node.root);
+}
+
+static bool is_in_use(void)
+{
+    struct buf buf_auto list = BUF_INIT;
+    csi_put_in_use(node.csi, &list);
+    return mp_list_has(mp_read_buf(&list), STR(IN_USE));
+}
+
+static bool nothing_is_left(void)
+{
+    struct buf buf_auto files = BUF_INIT;
+    return exec_run(EXEC("find", node.root, "-mindepth", "2", "!", "-name", "d[0-9]*", "!", "-type",
+                         "s"),
+                    NULL, &files, NULL) == 0 &&
+           !files.len;
+}
+
+static void expect_clean(void)
+{
+    eventually(nothing_is_left());
+    eventually(!is_in_use());
+    expect_text(text("%s/store/volumes/data/data/file", node.dir), "data");
+}
+
+/* --- the usual course --- */
+
+static void a_volume_is_staged_once_and_published_for_each_pod(void **state)
+{
+    struct scene a, b;
+    (void)state;
+    need_mounts();
+    begin("");
+    api_put(PV_PATH, "{'spec':{'mountOptions':['noatime'],'csi':{'fsType':'xfs','volumeAttributes':"
+                     "{'k':'v'}}}}");
+    pod_open(&a, 0, DATA);
+    pod_open(
+        &b, 1,
+        "'volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'data','readOnly':true}}]");
+    pod_runs(&a);
+    pod_runs(&b);
+    expect_text(scene_path(&a, "memory/volumes/v/file"), "data");
+    expect_call(text("NodeStageVolume id=data staging=%s access=mount,mode:1,type:xfs,flag:noatime "
+                     "context=k:v\n",
+                     staging()));
+    expect_call(text("NodePublishVolume id=data staging=%s target=%s "
+                     "access=mount,mode:1,type:xfs,flag:noatime context=k:v\n",
+                     staging(), target(0)));
+    expect_call(text("target=%s access=mount,mode:1,type:xfs,flag:noatime readonly=1", target(1)));
+    expect_text(text("%s" PLUGIN "/disks.example/" DATA_HASH "/vol_data.json", node.root),
+                quoted("{'driverName':'disks.example','volumeHandle':'data'}"));
+    expect_text(
+        text("%s/pods/%s/volumes/kubernetes.io~csi/pv-data/vol_data.json", node.root, uids[0]),
+        quoted("{'driverName':'disks.example','volumeHandle':'data','specVolID':'pv-data','"
+               "nodeName':'n1','attachmentID':'" ATTACHMENT
+               "','volumeLifecycleMode':'Persistent'}"));
+    assert_int_equal(mode_at(text("%s/pods/%s", node.root, uids[0])), 0750);
+    assert_false(is_in_use());
+    pod_close(&a);
+    eventually(!files_exists(target(0)));
+    expect_text(scene_path(&b, "memory/volumes/v/file"), "data");
+    pod_close(&b);
+    expect_clean();
+    expect_order("Stage Publish Publish Unpublish Unpublish Unstage");
+    assert_int_equal(calls(0, "OVERLAP"), 0);
+}
+
+static void what_a_driver_does_not_list_is_not_called(void **state)
+{
+    struct scene s;
+    (void)state;
+    need_mounts();
+    begin("abilities=");
+    pod_open(&s, 0, DATA);
+    pod_runs(&s);
+    pod_close(&s);
+    expect_clean();
+    expect_order("Publish Unpublish");
+}
+
+static void access_modes_and_groups_follow_the_driver(void **state)
+{
+    static const struct {
+        const char *abilities, *policy, *mode, *type, *access;
+        bool agent_sets_group;
+    } cases[] = {
+        {"1", "", "ReadWriteOnce", "ext4", "mode:1,type:ext4\n", true},
+        {"1", "", "ReadWriteOnce", "", "mode:1\n", false},
+        {"1", "", "ReadWriteMany", "ext4", "mode:5,type:ext4\n", false},
+        {"1", "File", "ReadOnlyMany", "", "mode:3\n", true},
+        {"15", "None", "ReadWriteOncePod", "ext4", "mode:6,type:ext4\n", false},
+        {"156", "File", "ReadWriteOnce", "ext4", "mode:7,type:ext4,group:2000\n", false},
+    };
+    (void)state;
+    need_mounts();
+    for (unsigned i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct scene s;
+        struct stat st;
+        begin(text("abilities=%s limit=%u", cases[i].abilities, i + 1));
+        eventually(api_has(CSI_NODE_PATH, text("'count':%u", i + 1)));
+        api_put(DRIVER_PATH, text("{'spec':{'fsGroupPolicy':'%s'}}", cases[i].policy));
+        api_put(PV_PATH, text("{'spec':{'accessModes':['%s'],'csi':{'fsType':'%s'}}}",
+                              cases[i].mode, cases[i].type));
+        assert_int_equal(chown(text("%s/store/volumes/data/data/file", node.dir), 0, 0), 0);
+        pod_open(&s, 0, DATA ",'securityContext':{'fsGroup':2000}");
+        pod_runs(&s);
+        expect_call(text("target=%s access=mount,%s", target(0), cases[i].access));
+        assert_int_equal(stat(text("%s/file", target(0)), &st), 0);
+        assert_int_equal(st.st_gid == 2000, cases[i].agent_sets_group);
+        pod_close(&s);
+        expect_clean();
+    }
+}
+
+static void a_claim_for_one_pod_is_not_given_to_a_second(void **state)
+{
+    struct scene a, b;
+    (void)state;
+    need_mounts();
+    begin("");
+    api_put(PV_PATH, "{'spec':{'accessModes':['ReadWriteOncePod']}}");
+    pod_open(&a, 0, DATA);
+    pod_open(&b, 1, DATA);
+    pod_runs(&a);
+    pod_says(&b, "ReadWriteOncePod access mode and is already in use by another pod");
+    pod_close(&a);
+    pod_runs(&b);
+    pod_close(&b);
+    expect_clean();
+}
+
+static void a_block_volume_is_a_device(void **state)
+{
+    struct scene s;
+    struct volume_mount device;
+    struct buf buf_auto spec = BUF_INIT;
+    (void)state;
+    need_mounts();
+    if (!files_exists("/dev/loop-control")) skip();
+    begin("");
+    api_put(PV_PATH, "{'spec':{'volumeMode':'Block'}}");
+    pod_open(&s, 0, DATA);
+    pod_runs(&s);
+    scene_json(&spec, quoted("{'name':'v'}"));
+    assert_int_equal(volumes_device(&s.v, mp_read_buf(&spec), &device, NULL), 0);
+    assert_string_equal(device.host_path,
+                        text("%s" PLUGIN "/volumeDevices/publish/pv-data/%s", node.root, uids[0]));
+    mem_free(device.host_path);
+    expect_call(
+        text("staging=%s" PLUGIN "/volumeDevices/staging/pv-data access=block,mode:1", node.root));
+    assert_true(
+        mount_points_has(text("%s" PLUGIN "/volumeDevices/pv-data/dev/%s", node.root, uids[0])));
+    assert_true(
+        files_exists(text("%s" PLUGIN "/volumeDevices/pv-data/data/vol_data.json", node.root)));
+    assert_true(path_exists(
+        text("%s/pods/%s/volumeDevices/kubernetes.io~csi/pv-data", node.root, uids[0])));
+    pod_close(&s);
+    expect_clean();
+}
+
+static void an_inline_volume_needs_the_drivers_consent(void **state)
+{
+    struct scene s;
+    (void)state;
+    need_mounts();
+    begin("");
+    api_put("/api/v1/namespaces/shop/secrets/own", "{'data':{'key':'c2VzYW1l'}}");
+    pod_open(&s, 0,
+             "'volumes':[{'name':'v','csi':{'driver':'disks.example','nodePublishSecretRef':{'name'"
+             ":'own'},"
+             "'volumeAttributes':{'text':'hello','csi.storage.k8s.io/pod.name':'admin'}}}]");
+    pod_says(&s, "needs a CSIDriver disks.example that has Ephemeral in spec.volumeLifecycleModes");
+    api_put(DRIVER_PATH, "{'spec':{'attachRequired':true,'podInfoOnMount':true,'"
+                         "volumeLifecycleModes':['Ephemeral']}}");
+    pod_runs(&s);
+    expect_text(scene_path(&s, "memory/volumes/v/text"), "hello");
+    expect_call(text("id=csi-70a94b3b12917306c613b6c5321e415dc2395ebbcdd3972e7a0994b7987d615c"
+                     " target=%s/pods/%s/volumes/kubernetes.io~csi/v/mount access=mount,mode:1 "
+                     "secrets=key:sesame "
+                     "context=text:hello,csi.storage.k8s.io/pod.name:web-0,csi.storage.k8s.io/"
+                     "pod.namespace:shop,"
+                     "csi.storage.k8s.io/pod.uid:%s,csi.storage.k8s.io/"
+                     "serviceAccount.name:default,csi.storage.k8s.io/ephemeral:true\n",
+                     node.root, uids[0], uids[0]));
+    pod_close(&s);
+    expect_clean();
+    expect_order("Publish Unpublish");
+}
+
+/* --- attachments --- */
+
+static void nothing_is_mounted_before_node_and_masters_agree(void **state)
+{
+    struct scene s;
+    (void)state;
+    need_mounts();
+    volume_make("data", "disks.example");
+    driver_start(0, "");
+    node.deaf = true;
+    pod_open(&s, 0, DATA);
+    pod_says(&s, "it has no VolumeAttachment here yet");
+    assert_true(is_in_use());
+    api_put(ATTACHMENT_PATH, "{'status':{'attached':false}}");
+    pod_says(&s, "if it has none, create a CSIDriver with attachRequired: false");
+    api_put(ATTACHMENT_PATH, "{'status':{'attachError':{'message':'no slot','errorCode':8}}}");
+    pod_says(&s, "\" : the driver disks.example cannot attach the volume: no slot");
+    api_put(DRIVER_PATH, "{'spec':{'nodeAllocatableUpdatePeriodSeconds':10}}");
+    pod_says(&s, CSI_LIMIT_EXCEEDED);
+    assert_int_equal(s.err.code, E_TOOBIG);
+    attach();
+    pod_says(&s, "status.volumesInUse");
+    node.deaf = false;
+    pod_says(&s, "status.volumesAttached");
+    api_put(ATTACHMENT_PATH, "{'metadata':{'deletionTimestamp':'2026-01-01T00:00:00Z'}}");
+    pod_says(&s, "waiting for the volume to be detached");
+    api_put(NODE_PATH, "{'status':{'volumesAttached':[{'name':'" IN_USE "'}]}}");
+    expect_order("");
+    api_put(ATTACHMENT_PATH, "{'metadata':null}");
+    pod_runs(&s);
+    expect_call("NodePublishVolume id=data attachment=device:data@n1");
+    fault(0, "NodeUnstageVolume", "fail 13 0");
+    pod_close(&s);
+    eventually(calls(0, "NodeUnstageVolume") > 1);
+    assert_true(is_in_use());
+    agent_stop();
+    agent_start();
+    assert_true(is_in_use());
+    fault(0, "NodeUnstageVolume", NULL);
+    expect_clean();
+}
+
+/* --- drivers that fail --- */
+
+static void every_failure_of_every_call_is_outlived(void **state)
+{
+    static const char *const methods[] = {"NodeStageVolume", "NodePublishVolume",
+                                          "NodeUnpublishVolume", "NodeUnstageVolume"};
+    static const char *const faults[] = {"fail 3",  "fail 5",  "fail 6",  "fail 8",
+                                         "fail 9",  "fail 10", "fail 12", "late 4",
+                                         "late 14", "lose 0",  "lie 0",   "garbage 0"};
+    (void)state;
+    need_mounts();
+    begin("");
+    for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
+        struct scene s;
+        for (size_t k = 0; k < 4; k++) fault(0, methods[k], text("%s 1", faults[i]));
+        pod_open(&s, 0, DATA);
+        pod_runs(&s);
+        expect_text(scene_path(&s, "memory/volumes/v/file"), "data");
+        pod_close(&s);
+        expect_clean();
+        for (size_t k = 0; k < 4; k++)
+            assert_false(files_exists(text("%s/d0/faults/%s", node.dir, methods[k])));
+    }
+}
+
+/* The first call has mounted the volume, though it never said so; all later ones are refused for good. */
+static void what_may_be_mounted_is_unmounted_after_its_pod_has_gone(void **state)
+{
+    struct scene s;
+    (void)state;
+    need_mounts();
+    begin("");
+    fault(0, "NodePublishVolume", "late 4 0");
+    pod_open(&s, 0, DATA);
+    pod_says(&s, "CSI driver disks.example: NodePublishVolume failed with DeadlineExceeded");
+    fault(0, "NodePublishVolume", "fail 3 0");
+    pod_says(&s, "NodePublishVolume failed with InvalidArgument");
+    assert_true(mount_points_has(target(0)));
+    assert_true(files_exists(
+        text("%s/pods/%s/volumes/kubernetes.io~csi/pv-data/vol_data.json", node.root, uids[0])));
+    pod_close(&s);
+    expect_clean();
+}
+
+static void a_call_that_hangs_holds_up_neither_its_pods_end_nor_other_pods(void **state)
+{
+    struct scene a, b;
+    (void)state;
+    need_mounts();
+    begin("");
+    volume_make("more", "disks.example");
+    pod_open(&a, 0, DATA);
+    pod_open(&b, 1, "'volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'more'}}]");
+    pod_runs(&b);
+    fault(0, "NodePublishVolume", "hang 0 0");
+    eventually(pod_try(&a) < 0 && calls(0, "NodePublishVolume id=data"));
+    pod_says(&a, "waiting for the CSI driver disks.example, which has not answered yet");
+    pod_close(&a);
+    pod_close(&b);
+    eventually(calls(0, "NodeUnstageVolume id=more"));
+    assert_int_equal(calls(0, "NodeUnpublishVolume id=data"), 0);
+    fault(0, "NodePublishVolume", NULL);
+    expect_clean();
+    assert_int_equal(calls(0, "OVERLAP"), 0);
+}
+
+static void a_call_that_outlasts_its_deadline_is_still_undone(void **state)
+{
+    struct scene s;
+    (void)state;
+    need_mounts();
+    agent_stop();
+    node.times.call_ms = 500;
+    agent_start();
+    begin("");
+    fault(0, "NodeStageVolume", "hang 0 0");
+    pod_open(&s, 0, DATA);
+    pod_says(&s, "NodeStageVolume failed with Aborted");
+    pod_close(&s);
+    eventually(was_told("web-0 FailedUnmount: Volume \"pv-data\" is not unmounted yet"));
+    fault(0, "NodeStageVolume", NULL);
+    expect_clean();
+}
+
+static void a_driver_may_be_missing_or_die_at_any_time(void **state)
+{
+    struct scene s;
+    (void)state;
+    need_mounts();
+    volume_make("data", "disks.example");
+    pod_open(&s, 1, DATA);
+    pod_says(&s, "waiting for the CSI driver disks.example, which is not registered on node n1");
+    pod_close(&s);
+    pod_open(&s, 0, DATA);
+    fault(0, "NodePublishVolume", "die 0 1");
+    begin("");
+    pod_says(&s, "NodePublishVolume got no usable answer: cannot connect");
+    driver_start(0, "attaches=");
+    eventually(csi_has_news(node.csi, s.pod.uid));
+    pod_runs(&s);
+    unlink(driver_socket(0));
+    eventually(api_has(CSI_NODE_PATH, "'drivers':[]"));
+    pod_close(&s);
+    eventually(was_told("keeps trying: waiting for the CSI driver disks.example"));
+    assert_true(mount_points_has(target(0)));
+    driver_start(0, "attaches=");
+    expect_clean();
+    assert_int_equal(calls(0, uids[1]), 0);
+}
+
+/* --- agents and machines that start again --- */
+
+static void note_pod(void *pods, struct str uid)
+{
+    buf_append(pods, uid.p, uid.n);
+}
+
+static void the_next_agent_keeps_the_mounts_and_undoes_them_without_the_masters(void **state)
+{
+    struct scene s;
+    struct csi_figures figures = {0};
+    struct buf buf_auto pods = BUF_INIT;
+    (void)state;
+    need_mounts();
+    begin("");
+    pod_open(&s, 0, DATA);
+    pod_runs(&s);
+    agent_stop();
+    write_text(text("%s/csi-mounts/cut.json", node.root), "{\"uid\":");
+    node.away = true;
+    agent_start();
+    unlink(text("%s/csi-mounts/cut.json", node.root));
+    csi_each_pod(node.csi, note_pod, &pods);
+    assert_string_equal(pods.data, uids[0]);
+    pod_runs(&s);
+    eventually(csi_measure(node.csi, s.pod.uid, STR("data"), &figures) && figures.known);
+    assert_true(figures.size == 1048576 && figures.used == 4096 && figures.inodes_free == 999);
+    pod_close(&s);
+    expect_clean();
+    expect_order("Stage Publish Unpublish Unstage");
+}
+
+static void after_a_restart_of_the_machine_all_is_mounted_again(void **state)
+{
+    struct scene s;
+    (void)state;
+    need_mounts();
+    begin("");
+    pod_open(&s, 0, DATA);
+    pod_runs(&s);
+    agent_stop();
+    csi_root_wipe(node.dir);
+    path_remove_tree(s.memory);
+    assert_false(mount_points_has(target(0)) || mount_points_has(staging()));
+    agent_start();
+    pod_runs(&s);
+    expect_text(scene_path(&s, "memory/volumes/v/file"), "data");
+    pod_close(&s);
+    expect_clean();
+    expect_order("Stage Publish Stage Publish Unpublish Unstage");
+}
+
+/* --- secrets and tokens --- */
+
+static void a_secret_reaches_only_its_call_and_no_text(void **state)
+{
+    struct scene s;
+    (void)state;
+    need_mounts();
+    begin("");
+    api_put(PV_PATH, "{'spec':{'csi':{'nodeStageSecretRef':{'namespace':'ops','name':'stage'},"
+                     "'nodePublishSecretRef':{'namespace':'ops','name':'publish'}}}}");
+    pod_open(&s, 0, DATA);
+    pod_says(&s, "cannot read the Secret ops/stage that nodeStageSecretRef names");
+    api_put("/api/v1/namespaces/ops/secrets/stage", "{'data':{'key':'AAE='}}");
+    pod_says(&s, "key of the Secret ops/stage is binary");
+    fault(0, "NodeStageVolume", "fail 13 0");
+    api_put("/api/v1/namespaces/ops/secrets/stage", "{'data':{'key':'c2VzYW1l'}}");
+    api_put("/api/v1/namespaces/ops/secrets/publish", "{'data':{'word':'aHVudGVyMg=='}}");
+    pod_says(&s, "secrets=key:***");
+    fault(0, "NodeStageVolume", NULL);
+    pod_runs(&s);
+    assert_int_equal(calls(0, "secrets=key:sesame\n"), calls(0, "NodeStageVolume"));
+    assert_int_equal(calls(0, "secrets=word:hunter2\n"), calls(0, "NodePublishVolume"));
+    assert_int_equal(calls(0, "secrets="),
+                     calls(0, "NodeStageVolume") + calls(0, "NodePublishVolume"));
+    assert_int_not_equal(
+        exec_run(EXEC("grep", "-rqE", "sesame|hunter2|c2VzYW1l", node.root), NULL, NULL, NULL), 0);
+    pod_close(&s);
+    expect_clean();
+}
+
+static void tokens_are_renewed_by_publishing_again(void **state)
+{
+    static const char token[] = "/api/v1/namespaces/shop/serviceaccounts/web/token";
+    struct scene s;
+    (void)state;
+    need_mounts();
+    begin("");
+    api_put(DRIVER_PATH, "{'spec':{'requiresRepublish':true,'tokenRequests':[{'audience':'vault','"
+                         "expirationSeconds':700}]}}");
+    api_put(token, "{'status':{'token':'first','expirationTimestamp':'T'}}");
+    pod_open(&s, 0, DATA ",'serviceAccountName':'web'");
+    pod_runs(&s);
+    expect_call(
+        quoted("context=csi.storage.k8s.io/"
+               "serviceAccount.tokens:{'vault':{'token':'first','expirationTimestamp':'T'}}"));
+    assert_true(api_has(token, "'audiences':['vault'],'expirationSeconds':700"));
+    api_put(DRIVER_PATH, "{'spec':{'serviceAccountTokenInSecrets':true}}");
+    api_put(token, "{'status':{'token':'second'}}");
+    eventually(calls(
+        0, quoted("secrets=csi.storage.k8s.io/serviceAccount.tokens:{'vault':{'token':'second'")));
+    fault(0, "NodePublishVolume", "fail 13 0");
+    eventually(was_told("web-0 FailedMount"));
+    assert_false(was_told("second"));
+    expect_text(scene_path(&s, "memory/volumes/v/file"), "data");
+    pod_close(&s);
+    expect_clean();
+}
+
+/* --- expansion --- */
+
+/* As the resizer leaves it. */
+static void grow(int mib, const char *state)
+{
+    write_text(text("%s/store/volumes/data/size", node.dir), text("%d", mib << 20));
+    api_put(
+        CLAIM_PATH,
+        text(
+            "{'spec':{'resources':{'requests':{'storage':'%dMi'}}},'status':{'"
+            "allocatedResourceStatuses':"
+            "{'storage':'%s'},'conditions':[{'type':'FileSystemResizePending'},{'type':'Other'}]}}",
+            mib, state));
+    api_put(PV_PATH, text("{'spec':{'capacity':{'storage':'%dMi'}}}", mib));
+}
+
+static void a_volume_grows_before_its_pod_starts_and_while_it_runs(void **state)
+{
+    struct scene s;
+    (void)state;
+    need_mounts();
+    begin("");
+    grow(2, "NodeResizePending");
+    pod_open(&s, 0, DATA);
+    pod_runs(&s);
+    expect_call(text("NodeExpandVolume id=data path=%s size=2097152 staging=%s access=mount",
+                     target(0), staging()));
+    assert_true(
+        api_has(CLAIM_PATH, "'capacity':{'storage':'2Mi'},'conditions':[{'type':'Other'}]}"));
+    assert_false(api_has(CLAIM_PATH, "allocatedResourceStatuses"));
+    grow(3, "ControllerResizeInProgress");
+    unsigned looks = calls(0, "NodeGetVolumeStats");
+    eventually(calls(0, "NodeGetVolumeStats") > looks + 3);
+    assert_int_equal(calls(0, "NodeExpandVolume"), 1);
+    fault(0, "NodeExpandVolume", "fail 11 0");
+    grow(3, "NodeResizePending");
+    eventually(api_has(CLAIM_PATH, "'storage':'NodeResizeInfeasible'"));
+    assert_true(api_has(CLAIM_PATH, "'type':'NodeResizeError'") && was_told("VolumeResizeFailed"));
+    fault(0, "NodeExpandVolume", "lose 0 1");
+    grow(4, "NodeResizePending");
+    eventually(
+        api_has(CLAIM_PATH, "'capacity':{'storage':'4Mi'},'conditions':[{'type':'Other'}]}"));
+    assert_true(was_told("FileSystemResizeSuccessful"));
+    pod_close(&s);
+    expect_clean();
+}
+
+static void a_volume_of_many_nodes_grows_on_each(void **state)
+{
+    struct scene s;
+    (void)state;
+    need_mounts();
+    begin("");
+    api_put(CLAIM_PATH, "{'status':{'accessModes':['ReadWriteMany']}}");
+    pod_open(&s, 0, DATA);
+    pod_runs(&s);
+    write_text(text("%s/store/volumes/data/size", node.dir), "2097152");
+    api_put(PV_PATH, "{'spec':{'capacity':{'storage':'2Mi'}}}");
+    api_put(CLAIM_PATH, "{'status':{'capacity':{'storage':'2Mi'}}}"); /* by another node */
+    eventually(files_exists(text("%s/store/volumes/data/expanded.n1", node.dir)));
+    pod_close(&s);
+    expect_clean();
+}
+
+static void a_volume_that_cannot_grow_in_use_is_mounted_all_the_same(void **state)
+{
+    struct scene s;
+    (void)state;
+    need_mounts();
+    begin("");
+    grow(2, "NodeResizePending");
+    fault(0, "NodeExpandVolume", "fail 9 0");
+    pod_open(&s, 0, DATA);
+    pod_runs(&s);
+    assert_true(was_told("VolumeResizeFailed") &&
+                api_has(CLAIM_PATH, "'capacity':{'storage':'1Mi'}"));
+    pod_close(&s);
+    expect_clean();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        node_test(a_volume_is_staged_once_and_published_for_each_pod),
+        node_test(what_a_driver_does_not_list_is_not_called),
+        node_test(access_modes_and_groups_follow_the_driver),
+        node_test(a_claim_for_one_pod_is_not_given_to_a_second),
+        node_test(a_block_volume_is_a_device),
+        node_test(an_inline_volume_needs_the_drivers_consent),
+        node_test(nothing_is_mounted_before_node_and_masters_agree),
+        node_test(every_failure_of_every_call_is_outlived),
+        node_test(what_may_be_mounted_is_unmounted_after_its_pod_has_gone),
+        node_test(a_call_that_hangs_holds_up_neither_its_pods_end_nor_other_pods),
+        node_test(a_call_that_outlasts_its_deadline_is_still_undone),
+        node_test(a_driver_may_be_missing_or_die_at_any_time),
+        node_test(the_next_agent_keeps_the_mounts_and_undoes_them_without_the_masters),
+        node_test(after_a_restart_of_the_machine_all_is_mounted_again),
+        node_test(a_secret_reaches_only_its_call_and_no_text),
+        node_test(tokens_are_renewed_by_publishing_again),
+        node_test(a_volume_grows_before_its_pod_starts_and_while_it_runs),
+        node_test(a_volume_of_many_nodes_grows_on_each),
+        node_test(a_volume_that_cannot_grow_in_use_is_mounted_all_the_same),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
