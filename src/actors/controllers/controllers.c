@@ -56,6 +56,7 @@ static const struct controller *const all_controllers[] = {
     &ephemeral_claims_controller,
     &default_class_controller,
     &certificate_signing_controller,
+    &attach_controller,
 };
 #define SCHEDULER "scheduler"
 enum { CONTROLLER_COUNT = sizeof all_controllers / sizeof all_controllers[0] };

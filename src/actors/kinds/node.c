@@ -76,10 +76,20 @@ static struct doc *with_extended(struct doc *status, const char *map, struct mp 
     return next;
 }
 
+/* Agents report the whole status, but know nothing of this list, which the masters keep. */
+static struct doc *with_attached_volumes(const struct object *node, struct doc *reported)
+{
+    struct mp kept = mp_get(doc_root(status_doc(node->status)), "volumesAttached");
+    if (!kept.count || doc_path(reported, "volumesAttached").type != MP_END)
+        return doc_ref(reported);
+    return edit_doc(reported, "volumesAttached", kept.raw);
+}
+
 static struct doc *status_complete(const struct actor *a, const struct command *c)
 {
-    struct doc *status = doc_ref(c->status);
     bool by_agent = str_starts(istr_str(c->who), "system:node:");
+    struct doc *status =
+        by_agent ? with_attached_volumes(a->object, c->status) : doc_ref(c->status);
     struct mp extended =
         by_agent ? status_path(a->object->status, "capacity") : doc_path(c->status, "capacity");
     if (extended.type != MP_MAP) return status;

@@ -13,6 +13,7 @@ static void needs_name(const struct reference_walk *w, const struct kind *kind, 
 static void needs_volume(const struct reference_walk *w, struct mp volume)
 {
     needs_name(w, kind_secret, mp_path(volume, "secret.secretName"));
+    needs_name(w, kind_secret, mp_path(volume, "csi.nodePublishSecretRef.name"));
     needs_name(w, kind_configmap, mp_path(volume, "configMap.name"));
     for (struct mp_iter it = mp_items(mp_path(volume, "projected.sources")); mp_iter_next(&it);) {
         needs_name(w, kind_secret, mp_path(it.value, "secret.name"));

@@ -38,6 +38,7 @@ struct volume_source pending_volume_source(struct scheduler *s)
 {
     return (struct volume_source){.world = system_world(s->system),
                                   .index = &s->volumes,
+                                  .drivers = &s->drivers,
                                   .users = system_claim_users(s->system),
                                   .queue = &s->queue,
                                   .now_ms = controller_now_ms(s->system)};
@@ -56,12 +57,20 @@ static void pending_find_volumes(struct scheduler *s, struct pending *p)
     p->with_claims = pod_with_claims_new(&from, pod->object, view);
 }
 
+void pod_count_volumes(struct scheduler *s, istr node, istr ns, struct str name, struct doc *body,
+                       int sign)
+{
+    if (driver_index_use(&s->drivers, node, ns, name, doc_path(body, "spec"), sign))
+        node_table_renew(&s->placer.nodes, node);
+}
+
 void pending_assume(struct scheduler *s, struct pending *p, istr node)
 {
     assert(!p->group && !p->assumed && !p->nominated);
     struct resident one = pending_resident(s, p, RESIDENT_STAYS);
     preemption_add(&s->preemption, node, &one);
     p->assumed = node;
+    if (p->with_claims) pod_count_volumes(s, node, p->ns, str_of(p->with_claims->name), p->body, 1);
 }
 
 void pending_unassume(struct scheduler *s, struct pending *p)
@@ -69,6 +78,8 @@ void pending_unassume(struct scheduler *s, struct pending *p)
     if (!p->assumed) return;
     struct resident like = pending_resident(s, p, RESIDENT_STAYS);
     preemption_remove(&s->preemption, p->assumed, &like);
+    if (p->with_claims)
+        pod_count_volumes(s, p->assumed, p->ns, str_of(p->with_claims->name), p->body, -1);
     p->assumed = NULL;
     s->helped = true;
 }

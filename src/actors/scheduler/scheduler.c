@@ -46,6 +46,8 @@ static void pod_count(struct scheduler *s, const struct object *pod)
     struct resident one = pod_resident(s, pod);
     preemption_add(&s->preemption, pod->node, &one);
     preemption_guard(&s->preemption, pod->node, &one, pod->id->ns, object_labels(pod));
+    if (one.pod->claims)
+        pod_count_volumes(s, pod->node, pod->id->ns, object_name(pod), pod->body, 1);
     if (pod->deleted_s) placer_leave(&s->placer, pod->node, one.pod, 1);
 }
 
@@ -54,6 +56,8 @@ static void pod_uncount(struct scheduler *s, const struct object *pod)
     struct resident like = pod_resident(s, pod);
     if (pod->deleted_s) placer_leave(&s->placer, pod->node, like.pod, -1);
     preemption_remove(&s->preemption, pod->node, &like);
+    if (like.pod->claims)
+        pod_count_volumes(s, pod->node, pod->id->ns, object_name(pod), pod->body, -1);
     nominated_wake(s, pod->node);
 }
 
@@ -132,6 +136,13 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
     } else if (kind == kind_pvc || kind == kind_pv || kind == kind_storageclass) {
         volume_index_changed(&s->volumes, c);
         s->helped = s->claims_changed = true;
+    } else if (kind == s->drivers.kinds.node || kind == s->drivers.kinds.capacity) {
+        driver_index_changed(&s->drivers, c);
+        if (kind == s->drivers.kinds.node)
+            node_table_renew(&s->placer.nodes, istr_get(object_name(change_object(c))));
+        s->helped = true;
+    } else if (kind == s->drivers.kinds.driver) {
+        s->helped = true;
     } else if (kind == s->kind_budget) {
         budget_changed(s, c->before, c->after);
     }
@@ -150,6 +161,7 @@ static void scheduler_restored(struct subscriber *sub)
     struct world *w = system_world(s->system);
     scheduler_forget(s);
     volume_index_restored(&s->volumes, w);
+    driver_index_restored(&s->drivers, w);
     for (struct actor *a = world_first(w, s->kind_budget, NULL); a; a = world_next(a, NULL))
         preemption_budget_changed(&s->preemption, NULL, a->object);
     for (struct actor *a = world_first(w, kind_namespace, NULL); a; a = world_next(a, NULL))
@@ -198,6 +210,7 @@ void scheduler_free(struct scheduler *s)
     list_remove(&s->subscriber.link);
     scheduler_forget(s);
     volume_index_free(&s->volumes);
+    driver_index_free(&s->drivers);
     placer_free(&s->placer);
     recorder_free(s->recorder);
     mem_free(s);

@@ -29,6 +29,7 @@ struct scheduler {
     struct rate_limit work;     /* nodes that may be looked at */
     struct rate_limit commands; /* reports that may be sent */
     struct volume_index volumes;
+    struct driver_index drivers;
     bool claims_changed; /* a claim or volume changed since the claims of pods were checked */
     uint64_t claims_checked_ms;
     struct recorder *recorder;
@@ -56,6 +57,9 @@ bool pending_moves(struct scheduler *s, struct pending *p);
 void pending_enter(struct scheduler *s, struct pending *p, const struct object *pod);
 /* The pod has changed: moves it if it belongs elsewhere now. */
 void pending_follow(struct scheduler *s, struct pending *p, const struct object *pod);
+/* The pod's volumes count against the node's limits (sign 1), or no longer (-1). */
+void pod_count_volumes(struct scheduler *s, istr node, istr ns, struct str name, struct doc *body,
+                       int sign);
 /* The pod as a resident of its node. */
 struct resident pod_resident(struct scheduler *s, const struct object *pod);
 

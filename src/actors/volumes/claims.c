@@ -185,10 +185,16 @@ bool volume_is_block(const struct object *volume)
     return is_block(volume);
 }
 
+struct str attributes_class_of(const struct object *o)
+{
+    return mp_str(doc_path(o->body, "spec.volumeAttributesClassName"));
+}
+
 struct claim_wish claim_wish_of(const struct object *claim)
 {
     struct mp spec = doc_path(claim->body, "spec"), selector = mp_get(spec, "selector");
     struct claim_wish w = {.class = storage_class_name(doc_root(claim->body)),
+                           .attributes = attributes_class_of(claim),
                            .bytes = bytes_of(mp_path(spec, "resources.requests.storage")),
                            .access_modes = access_modes_of(spec),
                            .block = is_block(claim),
@@ -208,6 +214,8 @@ const char *claim_wish_unmet(const struct claim_wish *w, const struct object *vo
     if (volume_bytes(volume) < w->bytes) return "requested PV is too small";
     if (!str_eq(storage_class_name(doc_root(volume->body)), w->class))
         return "storageClassName does not match";
+    if (!str_eq(attributes_class_of(volume), w->attributes))
+        return "volumeAttributesClassName does not match";
     if (volume_is_block(volume) != w->block) return "incompatible volumeMode";
     if (w->access_modes & ~access_modes_of(doc_path(volume->body, "spec")))
         return "incompatible accessMode";

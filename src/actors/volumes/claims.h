@@ -45,7 +45,8 @@ bool volume_reaches(const struct object *volume, const struct object *node);
 
 /* What a claim asks of a volume. */
 struct claim_wish {
-    struct str class; /* points into the claim */
+    struct str class;      /* points into the claim */
+    struct str attributes; /* the name of its VolumeAttributesClass; likewise */
     int64_t bytes;
     unsigned access_modes; /* a set of bits */
     bool block;            /* volumeMode Block */
@@ -60,6 +61,9 @@ enum { ACCESS_MODES = 4, ONE_POD = 1 << 3 /* ReadWriteOncePod */ };
 unsigned access_modes_of(struct mp spec);
 int64_t volume_bytes(const struct object *volume);
 bool volume_is_block(const struct object *volume);
+
+/* The VolumeAttributesClass of a claim or volume; empty: none. */
+struct str attributes_class_of(const struct object *o);
 
 /* Why a volume cannot serve the claim that names it, in Kubernetes' words; or NULL. */
 const char *claim_wish_unmet(const struct claim_wish *w, const struct object *volume);

@@ -231,6 +231,7 @@ static struct object *group_search(const struct volume_group *g, const struct vo
     for (struct tree_node *n = tree_ceiling(&g->by_size, &least); n; n = tree_next(n)) {
         struct indexed_volume *v = indexed_of(n);
         if (v->held_until_ms > s->now_ms) continue;
+        if (!str_eq(attributes_class_of(v->volume), s->wish->attributes)) continue;
         if (s->wish->selects &&
             (!s->wish->selector || !selector_matches(s->wish->selector, object_labels(v->volume))))
             continue;

@@ -1,5 +1,6 @@
 #include "api/auth/authorizer.h"
 
+#include "actors/volumes/drivers.h"
 #include "api/auth/nodes/node_rights.h"
 #include "api/server/core_access.h"
 #include "base/mem.h"
@@ -58,6 +59,7 @@ static void rbac_on_core(struct gate_query *a, struct system *s)
                                         kind_clusterrole,
                                         kind_binding,
                                         kind_clusterbinding,
+                                        driver_kinds().attachment,
                                         kind_pod,
                                         kind_pv,
                                         kind_node,

@@ -106,6 +106,35 @@ static void check_mirror(struct str node, struct mp pod, struct buf *why)
     }
 }
 
+static bool differs_beside(struct mp one, struct mp other, const char *const *free_fields)
+{
+    for (struct mp_iter it = mp_items(one); mp_iter_next(&it);) {
+        const char *const *field = free_fields;
+        while (*field && !str_is(it.key, *field)) field++;
+        if (!*field && !mp_same(it.value, mp_get_str(other, it.key))) return true;
+    }
+    return false;
+}
+
+static bool changes_beside(struct mp old, struct mp next, const char *part,
+                           const char *const *free_fields)
+{
+    return differs_beside(mp_get(old, part), mp_get(next, part), free_fields) ||
+           differs_beside(mp_get(next, part), mp_get(old, part), free_fields);
+}
+
+/* A node finishes the expansion of its volumes, and nothing else. */
+static void check_claim_status(struct mp old, struct mp next, struct buf *why)
+{
+    static const char *const status[] = {"capacity", "conditions", "allocatedResources",
+                                         "allocatedResourceStatuses", NULL};
+    static const char *const metadata[] = {"managedFields", "resourceVersion", NULL};
+    if (changes_beside(old, next, "status", status) ||
+        changes_beside(old, next, "metadata", metadata))
+        buf_puts(why, "is not allowed to update fields other than status.capacity, "
+                      "status.conditions and status.allocatedResources");
+}
+
 /* Updates of other names were refused before. */
 static bool names_itself(const struct kind *kind, struct str node, struct str name, struct buf *why)
 {
@@ -123,6 +152,7 @@ bool node_restriction_check(struct request *r, struct mp old, struct mp next)
     buf_auto struct buf why = BUF_INIT, text = BUF_INIT;
     if (!node.n) return true;
     if (names_itself(kind, node, name, &why) && kind == kind_node) check_node(old, next, &why);
+    if (kind == kind_pvc) check_claim_status(old, next, &why);
     if (kind == kind_pod && old.type == MP_END)
         check_mirror(node, next, &why);
     else if (kind == kind_pod && !same_list(old, next, "metadata.labels"))

@@ -13,7 +13,6 @@ static find_fn find_always, find_built_in_api, find_conversion, find_volume_type
 
 #define HINTS       "use spec.trafficDistribution"
 #define FIXED_LEVEL "the masters have priority levels of their own, for administrators, users, "
-#define NO_DRIVERS  "nodes run no CSI drivers yet"
 #define NO_DEVICES  "devices are not allocated yet: pods that use claims are refused"
 
 /* Each line is about a field, or has a function that finds more. */
@@ -72,16 +71,6 @@ static const struct part {
      .message = "spec.parameters are kept, but the controller {} does not read them"},
     {"persistentvolumes", .find = find_volume_type,
      .message = "nodes have no driver for {} volumes: pods that use this volume do not start"},
-    {"csidrivers.storage.k8s.io", "", "spec",
-     .message = "the driver is kept, but " NO_DRIVERS ": pods that use its volumes do not start"},
-    {"csinodes.storage.k8s.io", "spec", "drivers",
-     .message = "the drivers are kept, but " NO_DRIVERS},
-    {"volumeattachments.storage.k8s.io", "", "spec",
-     .message = "the attachment is kept, but " NO_DRIVERS ": no volume is attached"},
-    {"csistoragecapacities.storage.k8s.io", "", "storageClassName",
-     .message = "the capacity is kept, but " NO_DRIVERS ": nodes are chosen without it"},
-    {"volumeattributesclasses.storage.k8s.io", "", "driverName",
-     .message = "the class is kept, but " NO_DRIVERS ": claims that name it are refused"},
     {"ipaddresses.networking.k8s.io", "spec", "parentRef",
      .message = "the address is kept, but stays free for Services: the masters record those of "
                 "Services themselves"},

@@ -364,8 +364,8 @@ static void what_no_node_can_do_is_refused(void **state)
     assert_non_null(strstr(
         refusal(s, kind_pod,
                 "{'metadata':{'name':'p'},'spec':{'containers':[],'hostUsers':false,'volumes':[{"
-                "'name':'a','csi':{'driver':'d'}},{'name':'b','csi':{'driver':'d'}},{'name':'c',"
-                "'csi':{'driver':'d'}}]}}"),
+                "'name':'a','rbd':{'image':'d'}},{'name':'b','rbd':{'image':'d'}},{'name':'c',"
+                "'rbd':{'image':'d'}}]}}"),
         " more"));
     fixture_create(s, kind_pod, POD("q", ""));
     assert_int_equal(fixture_edit(s, kind_pod, "q", "spec.ephemeralContainers",

@@ -150,6 +150,7 @@ static void check(struct chaos *c)
         struct fixture *s = c->sched.fixture;
         struct volume_source from = {.world = w,
                                      .index = &none,
+                                     .drivers = &c->sched.scheduler->drivers,
                                      .users = system_claim_users(s->system),
                                      .queue = &c->sched.scheduler->queue};
         struct pod_volumes volumes;

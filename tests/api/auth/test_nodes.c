@@ -358,6 +358,63 @@ static void a_node_writes_nothing_that_makes_it_look_trusted(void **state)
     }
 }
 
+static void make_from_json(struct local_cluster *c, const char *kind, const char *ns,
+                           const char *name, const char *json)
+{
+    buf_auto struct buf doc = BUF_INIT, status = BUF_INIT;
+    assert_int_equal(json_parse(json, strlen(json), &doc, NULL), 0);
+    mp_put_map(&status, 1);
+    mp_put_z(&status, "phase");
+    mp_put_z(&status, "Bound");
+    local_create(c, kind_by_key(str_of(kind)), ns, name, doc_from_buf(&doc), doc_from_buf(&status));
+}
+
+static int patch_claim(struct local_cluster *c, const char *target, const char *body)
+{
+    request_with(c, "PATCH", target,
+                 "Authorization: Bearer n1\r\nContent-Type: application/merge-patch+json\r\n",
+                 str_of(body));
+    return last_response->status;
+}
+
+static void a_node_has_what_the_drivers_of_its_volumes_need_and_no_more(void **state)
+{
+#define ATTACHMENTS "volumeattachments.storage.k8s.io"
+#define SECRET_REF(field, name)                                                                    \
+    "\"" field "SecretRef\":{\"namespace\":\"ops\",\"name\":\"" name "\"}"
+    static const char grown[] = "{\"status\":{\"capacity\":{\"storage\":\"2Gi\"}}}";
+    struct local_cluster *c = *state;
+    make_from_json(
+        c, "persistentvolumes", NULL, "disk",
+        "{\"spec\":{\"claimRef\":{\"namespace\":\"default\",\"name\":\"used\"},\"csi\":"
+        "{" SECRET_REF("nodeStage", "stage") "," SECRET_REF("controllerPublish", "admin") "}}}");
+    make_from_json(c, "persistentvolumes", NULL, "theirs",
+                   "{\"spec\":{\"claimRef\":{\"namespace\":\"default\",\"name\":\"unused\"},"
+                   "\"csi\":{" SECRET_REF("nodeStage", "theirs") "}}}");
+    make_from_json(c, "persistentvolumeclaims", "default", "used",
+                   "{\"spec\":{\"accessModes\":[\"ReadWriteOnce\"],\"volumeMode\":\"Filesystem\","
+                   "\"resources\":{\"requests\":{\"storage\":\"1Gi\"}}}}");
+    make_from_json(c, ATTACHMENTS, NULL, "mine", "{\"spec\":{\"nodeName\":\"n1\"}}");
+    make_from_json(c, ATTACHMENTS, NULL, "other", "{\"spec\":{\"nodeName\":\"n2\"}}");
+    assert_int_equal(status_of(c, "n1", "GET", "/api/v1/namespaces/ops/secrets/stage"), 404);
+    assert_int_equal(status_of(c, "n1", "GET", "/api/v1/namespaces/ops/secrets/admin"), 403);
+    assert_int_equal(status_of(c, "n1", "GET", "/api/v1/namespaces/ops/secrets/theirs"), 403);
+    assert_int_equal(status_of(c, "n1", "GET", SECRETS "/stage"), 403);
+    assert_int_equal(status_of(c, "n1", "GET", "/apis/storage.k8s.io/v1/volumeattachments/mine"),
+                     200);
+    assert_int_equal(status_of(c, "n1", "GET", "/apis/storage.k8s.io/v1/volumeattachments/other"),
+                     403);
+    assert_int_equal(status_of(c, "n1", "GET", "/apis/storage.k8s.io/v1/volumeattachments"), 403);
+    assert_int_equal(patch_claim(c, CLAIMS "/used/status", grown), 200);
+    assert_int_equal(patch_claim(c, CLAIMS "/unused/status", grown), 403);
+    assert_int_equal(patch_claim(c, CLAIMS "/used", grown), 403);
+    assert_int_equal(patch_claim(c, CLAIMS "/used/status", "{\"status\":{\"phase\":\"Lost\"}}"),
+                     403);
+    assert_int_equal(patch_claim(c, CLAIMS "/used/status", LABEL("a")), 403);
+    ask(c, "root", "DELETE", PODS "/web?gracePeriodSeconds=0", NULL);
+    assert_int_equal(status_of(c, "n1", "GET", "/api/v1/namespaces/ops/secrets/stage"), 403);
+}
+
 static void a_node_gets_tokens_for_its_pods_only(void **state)
 {
     struct local_cluster *c = *state;
@@ -452,6 +509,7 @@ int main(void)
         TEST(volumes_are_listed_by_their_node),
         TEST(a_review_goes_by_the_node_that_is_selected),
         TEST(a_node_writes_nothing_that_makes_it_look_trusted),
+        TEST(a_node_has_what_the_drivers_of_its_volumes_need_and_no_more),
         TEST(a_node_gets_tokens_for_its_pods_only),
         TEST(tokens_go_by_the_clock_of_the_majority),
         TEST(a_token_for_a_pod_of_another_node_is_refused),

@@ -47,7 +47,7 @@ static void each_refusal_names_the_field(void **state)
         {POD(GOOD ",'initContainers':[{'name':'i','restartPolicy':'Never'}]"),
          "spec.initContainers[0].restartPolicy|"},
         {POD_V("'gitRepo':{'repository':'a'}"), "spec.volumes[0].gitRepo|"},
-        {POD_V("'csi':{'driver':'a'}"), "spec.volumes[0].csi|"},
+        {POD_V("'flocker':{'datasetName':'a'}"), "spec.volumes[0].flocker|"},
         {POD_V("'emptyDir':{'medium':'HugePages'}"), "spec.volumes[0].emptyDir.medium|"},
         {POD_V("'projected':{'sources':[{'podCertificate':{'keyPath':'a'}}]}"),
          "spec.volumes[0].projected.sources[0].podCertificate|"},

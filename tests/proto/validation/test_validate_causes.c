@@ -218,7 +218,9 @@ static void registered_storage_drivers_are_immutable(void **state)
     assert_cause(nodes, DRIVERS("'name':'a','topologyKeys':['k','k']"), NULL,
                  "spec.drivers[0]|FieldValueDuplicate|Duplicate value: \"k\"");
     assert_causes(nodes, DRIVERS("'name':'b'"), DRIVERS("'name':'a'"), "");
-    assert_cause(nodes, DRIVERS("'name':'a','allocatable':{'count':3}"), DRIVERS("'name':'a'"),
+    assert_causes(nodes, DRIVERS("'name':'a','allocatable':{'count':3}"), DRIVERS("'name':'a'"),
+                  "");
+    assert_cause(nodes, DRIVERS("'name':'a','topologyKeys':['k']"), DRIVERS("'name':'a'"),
                  "CSINodeDriver|FieldValueInvalid");
     assert_causes(attached, M ATTACHES("Big.example.com"), NULL, "");
     assert_cause(attached, M ATTACHES("a b"), NULL, "spec.attacher|FieldValueInvalid");

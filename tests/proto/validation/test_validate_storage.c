@@ -31,15 +31,33 @@ static void claims_without_the_newer_field_can_be_updated(void **state)
                  "spec|FieldValueForbidden");
 }
 
+static void a_bound_claim_may_ask_for_another_size_and_other_attributes(void **state)
+{
+#define BOUND(size, class)                                                                         \
+    META "'spec':{'accessModes':['ReadWriteOnce'],'resources':{'requests':{'storage':'" size       \
+         "'}},"                                                                                    \
+         "'volumeAttributesClassName':'" class "'},'status':{'phase':'Bound','capacity':{'"        \
+                                               "storage':'1Gi'},"                                  \
+                                               "'currentVolumeAttributesClassName':'slow'}}"
+    static const char claims[] = "persistentvolumeclaims";
+    (void)state;
+    assert_cause(claims, BOUND("2Gi", "fast"), BOUND("9Gi", "slow"), "");
+    assert_cause(claims, BOUND("1Gi", "slow"), BOUND("9Gi", "slow"),
+                 "spec.resources.requests.storage|FieldValueForbidden|Forbidden: field can not be "
+                 "less than status.capacity");
+    assert_cause(claims, BOUND("1Gi", ""), BOUND("1Gi", "slow"),
+                 "spec.volumeAttributesClassName|FieldValueForbidden");
+    assert_cause(claims, CLAIM(",'volumeAttributesClassName':'fast'"), CLAIM(""),
+                 "spec|FieldValueForbidden");
+}
+
 static void attributes_of_volumes_need_a_driver(void **state)
 {
 #define VOLUME(more)                                                                               \
     META "'spec':{'accessModes':['ReadWriteOnce'],'capacity':{'storage':'1Gi'}," more "}}"
 #define CSI "'csi':{'driver':'a.b','volumeHandle':'v'}"
     (void)state;
-    assert_cause("persistentvolumeclaims", CLAIM(",'volumeAttributesClassName':'fast'"), NULL,
-                 "spec.volumeAttributesClassName|FieldValueForbidden|Forbidden: nothing sets "
-                 "attributes of volumes yet; leave it out");
+    assert_cause("persistentvolumeclaims", CLAIM(",'volumeAttributesClassName':'fast'"), NULL, "");
     assert_cause("persistentvolumeclaims", CLAIM(",'volumeAttributesClassName':''"), NULL, "");
     assert_cause("persistentvolumes", VOLUME(CSI ",'volumeAttributesClassName':'fast'"), NULL, "");
     assert_cause("persistentvolumes", VOLUME(CSI ",'volumeAttributesClassName':'fast'"),
@@ -96,6 +114,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_claim_names_one_source_of_its_data),
         cmocka_unit_test(claims_without_the_newer_field_can_be_updated),
+        cmocka_unit_test(a_bound_claim_may_ask_for_another_size_and_other_attributes),
         cmocka_unit_test(attributes_of_volumes_need_a_driver),
         cmocka_unit_test(a_driver_changes_what_does_not_concern_mounted_volumes),
         cmocka_unit_test(free_capacity_is_about_one_class),

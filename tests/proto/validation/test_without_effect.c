@@ -71,8 +71,9 @@ static void annotations_of_an_ingress_count_for_its_own_controller(void **state)
 static void volumes_that_nodes_cannot_mount_are_named(void **state)
 {
     (void)state;
-    assert_told("persistentvolumes", "{'spec':{'csi':{'driver':'a.example'}}}",
-                "nodes have no driver for csi volumes: pods that use this volume do not start\n");
+    assert_told("persistentvolumes", "{'spec':{'csi':{'driver':'a.example'}}}", "");
+    assert_told("persistentvolumes", "{'spec':{'rbd':{'image':'a'}}}",
+                "nodes have no driver for rbd volumes: pods that use this volume do not start\n");
     assert_told("persistentvolumes", "{'spec':{'nfs':{'server':'a'}}}", "");
     assert_told("persistentvolumes", "{'spec':{'local':{'path':'/a'}}}", "");
 }
@@ -101,12 +102,7 @@ static void every_other_part_without_effect_is_found(void **state)
         {"ingresses.networking.k8s.io", "{'spec':{'defaultBackend':{'resource':{'kind':'B'}}}}"},
         {"ingressclasses.networking.k8s.io",
          "{'spec':{'controller':'logship.io/ingress','parameters':{'kind':'A'}}}"},
-        {"csidrivers.storage.k8s.io", "{'spec':{'attachRequired':true}}"},
-        {"csinodes.storage.k8s.io", "{'spec':{'drivers':[{'name':'a'}]}}"},
-        {"volumeattachments.storage.k8s.io", "{'spec':{'attacher':'a'}}"},
         {"nodes", "{'spec':{'configSource':{'configMap':{}}}}"},
-        {"csistoragecapacities.storage.k8s.io", "{'storageClassName':'a'}"},
-        {"volumeattributesclasses.storage.k8s.io", "{'driverName':'a'}"},
         {"ipaddresses.networking.k8s.io", "{'spec':{'parentRef':{'name':'a'}}}"},
         {"servicecidrs.networking.k8s.io", "{'spec':{'cidrs':['10.0.0.0/24']}}"},
     };

@@ -37,6 +37,7 @@ struct controller {
 /* Each is defined in the file that bears its name, and listed in controllers.c. */
 extern const struct controller apiservice_check_controller;
 extern const struct controller apiservice_controller;
+extern const struct controller attach_controller;
 extern const struct controller autoscaler_controller;
 extern const struct controller bootstrap_controller;
 extern const struct controller certificate_signing_controller;

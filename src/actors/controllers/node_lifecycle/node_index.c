@@ -2,6 +2,7 @@
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
+#include "actors/volumes/drivers.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
 
@@ -78,6 +79,11 @@ void node_heard(struct watched_node *n, uint64_t now_ms)
     if (was_silent) node_enqueue(n, 0);
 }
 
+static bool is_abandoned(const struct watched_node *n)
+{
+    return n->object && !n->ready && node_out_of_service(n->object).type == MP_MAP;
+}
+
 void node_pod_changed(struct node_lifecycle *l, const struct object *before, struct object *after,
                       uint64_t revision)
 {
@@ -85,7 +91,9 @@ void node_pod_changed(struct node_lifecycle *l, const struct object *before, str
         struct watched_node *n = node_find_or_make(l, after->node);
         bool is_new = map_put(&n->pods, &after->id->uid, sizeof after->id->uid, after) == NULL;
         if (is_new && !n->object && !n->since_ms) n->since_ms = controller_now_ms(l->system);
-        if (is_new && (!n->object || n->since_ms)) node_enqueue(n, revision);
+        bool is_deleted = after->deleted_s && before && !before->deleted_s;
+        if ((is_new && (!n->object || n->since_ms)) || ((is_new || is_deleted) && is_abandoned(n)))
+            node_enqueue(n, revision);
     } else if (!after && before->node) {
         struct watched_node *n = node_find_or_make(l, before->node);
         map_del(&n->pods, &before->id->uid, sizeof before->id->uid);

@@ -8,6 +8,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
+#include "actors/volumes/drivers.h"
 #include "base/mem.h"
 
 enum { NODES_PER_TURN = 1000, STANDSTILL_MS = 500 };
@@ -68,6 +69,7 @@ static void reconcile(struct watched_node *n)
     if (n->object) {
         update_node(n);
         if (n->in_flight == 1 && n->marks_pods) node_mark_pods(n);
+        if (n->in_flight == 1) node_abandon_pods(n);
         if (n->in_flight == 1 && node_has_no_execute(n->object)) node_evict_pods(n);
     } else if (n->pods.count) {
         node_delete_pods(n);
@@ -136,9 +138,10 @@ static void lifecycle_turn(struct subscriber *s, uint64_t now_ms)
     }
 }
 
+/* What the masters write about a node is no sign of its life. */
 static bool is_own_write(const struct node_lifecycle *l, const struct change *c)
 {
-    return str_eq(c->txn->user, istr_str(l->user));
+    return str_eq(c->txn->user, istr_str(l->user)) || str_is(c->txn->user, ATTACH_USER);
 }
 
 static void lifecycle_changed(struct subscriber *s, const struct change *c)

@@ -99,6 +99,7 @@ void node_lease_end(const struct watched_node *n);  /* writes down when it was l
 /* pod_eviction.c */
 void node_mark_pods(struct watched_node *n);
 void node_evict_pods(struct watched_node *n);
-void node_delete_pods(struct watched_node *n); /* of a node that does not exist */
+void node_abandon_pods(struct watched_node *n); /* if it is out of service */
+void node_delete_pods(struct watched_node *n);  /* of a node that does not exist */
 
 #endif

@@ -2,8 +2,10 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
+#include "actors/volumes/drivers.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
+#include "proto/selector/taints.h"
 
 enum { RETRY_MS = 1000 };
 
@@ -75,6 +77,26 @@ void node_evict_pods(struct watched_node *n)
             delay_queue_add_at(&l->queue, &n->queue_item, l->now_ms + RETRY_MS / 10);
             return;
         }
+    }
+}
+
+/* No agent will confirm that these pods have ended, and their volumes are needed elsewhere. */
+void node_abandon_pods(struct watched_node *n)
+{
+    if (status_condition_is_true(n->object->status, "Ready")) return;
+    struct mp taint = node_out_of_service(n->object);
+    if (taint.type != MP_MAP) return;
+    size_t count;
+    mem_auto struct object **pods = node_pods(n, &count);
+    for (size_t i = 0; i < count; i++) {
+        bool stays = pods[i]->deleted_s
+                         ? !pods[i]->grace_s /* only finalizers keep it */
+                         : taints_tolerated(doc_path(pods[i]->body, "spec.tolerations"), taint);
+        if (stays) continue;
+        struct command *c =
+            delete_command(n, pods[i], "DeletionByPodGC", "PodGC: node is out of service");
+        c->grace_s = 0;
+        node_send(n, c);
     }
 }
 

@@ -1,6 +1,7 @@
 /* One claim: finds its volume and completes the binding, step by step. */
 #include "actors/controllers/volumes/binder.h"
 
+#include "actors/volumes/drivers.h"
 #include "base/mem.h"
 #include "proto/node/local_path.h"
 #include "proto/object/edit.h"
@@ -11,20 +12,24 @@ enum { HOLD_MS = 1000 };
 
 /* --- the claim's status --- */
 
-static void set_phase(const struct binder_work *w, const char *phase, struct mp access_modes,
-                      struct mp capacity)
+/* volume: what the claim shows as its own, or NULL. */
+static void set_phase(const struct binder_work *w, const char *phase, const struct object *volume)
 {
+    struct mp spec = volume ? doc_path(volume->body, "spec") : (struct mp){0};
     buf_auto struct buf text = BUF_INIT, all = BUF_INIT;
     mp_put_z(&text, phase);
     const struct edit edits[] = {
-        {"phase", buf_str(&text)}, {"accessModes", access_modes.raw}, {"capacity", capacity.raw}};
-    edit_map(doc_root(status_doc(w->object->status)), edits, 3, &all);
+        {"phase", buf_str(&text)},
+        {"accessModes", mp_get(spec, "accessModes").raw},
+        {"capacity", mp_get(spec, "capacity").raw},
+        {"currentVolumeAttributesClassName", mp_get(spec, "volumeAttributesClassName").raw}};
+    edit_map(doc_root(status_doc(w->object->status)), edits, 4, &all);
     binder_set_status(w, doc_from_buf(&all));
 }
 
 static void claim_is_pending(const struct binder_work *w)
 {
-    set_phase(w, "Pending", (struct mp){0}, (struct mp){0});
+    set_phase(w, "Pending", NULL);
     binder_wait(w);
 }
 
@@ -32,7 +37,7 @@ static void claim_is_lost(const struct binder_work *w, const char *reason, const
 {
     if (mp_is(status_path(w->object->status, "phase"), "Lost")) return;
     binder_tell(w, "Warning", reason, "%s", why);
-    set_phase(w, "Lost", (struct mp){0}, (struct mp){0});
+    set_phase(w, "Lost", NULL);
 }
 
 /* --- binding --- */
@@ -74,9 +79,17 @@ static void claim_expand(const struct binder_work *w, const struct object *volum
         binder_update(w, volume, edit_doc(volume->body, "spec.capacity.storage", wanted.raw));
     } else {
         binder_tell(w, "Normal", "VolumeResizeSuccessful", "Resize volume succeeded");
-        set_phase(w, "Bound", doc_path(volume->body, "spec.accessModes"),
-                  doc_path(volume->body, "spec.capacity"));
+        set_phase(w, "Bound", volume);
     }
+}
+
+/* A driver's resizer changes the attributes of its volumes. Nobody does so for others. */
+static void claim_check_attributes(const struct binder_work *w, const struct object *volume)
+{
+    if (attributes_class_of(w->object).n && !volume_driver(volume).n)
+        binder_tell(w, "Warning", "VolumeModifyFailed",
+                    "volumeAttributesClassName has no effect: only volumes of CSI drivers have "
+                    "attributes");
 }
 
 /* The next step that is missing. After its answer the claim is looked at again. */
@@ -93,9 +106,9 @@ static void claim_bind(const struct binder_work *w, const struct object *volume)
                !str_eq(mp_str(doc_path(claim->body, "spec.volumeName")), object_name(volume))) {
         binder_update(w, claim, claim_bound_body(claim, volume));
     } else if (!claim_is_bound(claim)) {
-        set_phase(w, "Bound", doc_path(volume->body, "spec.accessModes"),
-                  doc_path(volume->body, "spec.capacity"));
+        set_phase(w, "Bound", volume);
     } else {
+        claim_check_attributes(w, volume);
         claim_expand(w, volume);
     }
 }

@@ -79,6 +79,14 @@ void node_table_touch(struct node_table *t, uint32_t index)
     t->changed[t->sequence++ & (NODE_LOG - 1)] = index;
 }
 
+void node_table_renew(struct node_table *t, istr name)
+{
+    int64_t index = node_table_index(t, name);
+    if (index < 0) return;
+    t->rows[index].version = ++t->versions;
+    node_table_touch(t, (uint32_t)index);
+}
+
 /* Frees the row when there is no node of this name and no pod on it. */
 static void node_table_settle(struct node_table *t, uint32_t index)
 {

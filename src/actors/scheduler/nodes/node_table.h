@@ -61,6 +61,8 @@ void node_table_drop(struct node_table *t, istr name);
 void node_table_use(struct node_table *t, istr node, const struct pod_view *pod, int sign);
 /* Whatever is derived from this row has to look at it again. */
 void node_table_touch(struct node_table *t, uint32_t index);
+/* The same, and also at what depends on the version: the node's volumes or drivers have changed. */
+void node_table_renew(struct node_table *t, istr name);
 /* So many more of the pods with this view are being deleted. They still take room. */
 void node_table_leave(struct node_table *t, uint32_t index, const struct pod_view *pod, int more);
 struct same_pods *node_row_same(const struct node_row *row, const struct pod_view *pod);

@@ -49,7 +49,10 @@ bool delayed_claim_read(const struct volume_source *from, const struct object *c
         add_candidate(out, reserved);
         return true;
     }
-    if (!node.n && provisions && !doc_path(class->body, "allowedTopologies").count) return false;
+    if (!node.n && provisions && driver_tells_room(from->drivers, class))
+        out->rooms = from->drivers;
+    if (!node.n && provisions && !out->rooms && !doc_path(class->body, "allowedTopologies").count)
+        return false;
     if (node.n) out->node = istr_get(node);
     if (provisions) out->class = object_ref(class);
     if (node.n) return true;
@@ -69,8 +72,10 @@ void delayed_claim_free(struct delayed_claim *c)
 struct digest delayed_claim_digest(const struct delayed_claim *c)
 {
     struct digest class = c->class ? c->class->digest : (struct digest){0};
-    struct digest_part parts[] = {{&c->node, sizeof c->node}, {&class, sizeof class}};
-    struct digest sum = digest_of_parts(parts, 2);
+    uint64_t room[2] = {c->rooms ? c->rooms->rooms_version : 0, c->rooms ? (uint64_t)c->bytes : 0};
+    struct digest_part parts[] = {
+        {&c->node, sizeof c->node}, {&class, sizeof class}, {room, sizeof room}};
+    struct digest sum = digest_of_parts(parts, 3);
     for (uint32_t i = 0; i < c->count; i++) {
         const struct ident *id = c->candidates[i].volume->id;
         struct digest_part more[] = {
@@ -108,11 +113,18 @@ static const struct object *take_of_host(const struct delayed_claim *c, struct s
     return NULL;
 }
 
+bool delayed_claim_lacks_room(const struct delayed_claim *c, const struct object *node)
+{
+    return c->rooms && storage_class_allows(c->class, node) &&
+           !driver_has_room(c->rooms, c->class, c->bytes, node);
+}
+
 static bool claim_allows(const struct delayed_claim *c, const struct object **taken,
                          uint32_t taken_count, const struct object *node)
 {
     struct str host = mp_str(mp_get(object_labels(node), HOSTNAME_LABEL));
-    bool makes = c->class && storage_class_allows(c->class, node);
+    bool makes =
+        c->class && storage_class_allows(c->class, node) && !delayed_claim_lacks_room(c, node);
     taken[taken_count] = NULL;
     if (c->node) return makes && str_eq(istr_str(c->node), object_name(node));
     const struct object *volume = host.n ? take_of_host(c, host, taken, taken_count, node) : NULL;

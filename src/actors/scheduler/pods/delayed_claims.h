@@ -3,6 +3,7 @@
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_DELAYED_CLAIMS_H
 #define LOGSHIP_ACTORS_SCHEDULER_PODS_DELAYED_CLAIMS_H
 
+#include "actors/scheduler/pods/driver_index.h"
 #include "actors/volumes/volume_index.h"
 
 /* A volume that nobody has claimed. Most volumes of one node name it by its label: they are found
@@ -19,6 +20,7 @@ struct delayed_claim {
     int64_t bytes;
     istr node;                           /* a volume is being made here; NULL: nowhere yet */
     struct object *class;                /* a reference, if volumes can be made; else NULL */
+    const struct driver_index *rooms;    /* if its driver says where it has room; else NULL */
     struct volume_candidate *candidates; /* by host and rank */
     uint32_t count, cap;
 };
@@ -27,6 +29,7 @@ struct delayed_claim {
 struct volume_source {
     struct world *world;
     const struct volume_index *index;
+    const struct driver_index *drivers;
     const struct claim_users *users;
     const struct queue *queue;
     uint64_t now_ms;
@@ -40,6 +43,8 @@ void delayed_claim_free(struct delayed_claim *c);
  * volumes. */
 bool delayed_claims_allow(const struct delayed_claim *claims, uint32_t count,
                           const struct object **taken, const struct object *node);
+/* The class could make the claim's volume for this node, if its driver had room there. */
+bool delayed_claim_lacks_room(const struct delayed_claim *c, const struct object *node);
 struct digest delayed_claim_digest(const struct delayed_claim *c);
 
 #endif

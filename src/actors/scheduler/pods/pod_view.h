@@ -30,7 +30,7 @@ struct pod_view {
     bool ours;     /* its schedulerName is this scheduler's */
     bool gated;    /* it has scheduling gates: not yet */
     bool preempts; /* it may evict pods of lower priority */
-    bool claims;   /* it uses PersistentVolumeClaims */
+    bool claims;   /* it uses PersistentVolumeClaims, or CSI drivers */
     /* Where their volumes are. NULL: anywhere, or not looked up yet, because that depends on the
      * pod's namespace */
     const struct pod_volumes *volumes;

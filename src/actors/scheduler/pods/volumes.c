@@ -11,7 +11,8 @@ bool volumes_claimed(struct mp pod_spec)
 {
     char name[CLAIM_NAME];
     for (struct mp_iter it = mp_items(mp_get(pod_spec, "volumes")); mp_iter_next(&it);)
-        if (pod_claim_name(STR(""), it.value, name)) return true;
+        if (pod_claim_name(STR(""), it.value, name) || mp_get(it.value, "csi").type == MP_MAP)
+            return true;
     return false;
 }
 
@@ -89,6 +90,39 @@ static bool is_taken(const struct volume_source *from, const struct object *pod,
     return taken;
 }
 
+static struct driver_need *add_driver(struct pod_volumes *v, struct str name)
+{
+    if (!name.n || name.n >= sizeof v->drivers->name) return NULL;
+    for (uint32_t i = 0; i < v->driver_count; i++)
+        if (str_is(name, v->drivers[i].name)) return &v->drivers[i];
+    v->drivers = mem_resize(v->drivers, (v->driver_count + 1) * sizeof *v->drivers);
+    struct driver_need *need = &v->drivers[v->driver_count++];
+    *need = (struct driver_need){.somewhere = driver_is_registered(v->index, name)};
+    memcpy(need->name, name.p, name.n);
+    return need;
+}
+
+static bool is_named_earlier(const struct object *pod, struct mp volume, const char *claim)
+{
+    char name[CLAIM_NAME];
+    struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes"));
+    while (mp_iter_next(&it) && it.value.raw.p != volume.raw.p)
+        if (pod_claim_name(object_name(pod), it.value, name) && strcmp(name, claim) == 0)
+            return true;
+    return false;
+}
+
+static void add_driver_of(const struct volume_source *from, struct pod_volumes *v,
+                          struct object *claim)
+{
+    struct driver_need *need = add_driver(v, driver_of_claim(v->index, claim));
+    if (!need) return;
+    need->claims++;
+    if (!claim_users_any_placed(from->users, claim->id->ns, object_name(claim))) return;
+    need->shared = mem_resize(need->shared, (need->shared_count + 1) * sizeof(struct object *));
+    need->shared[need->shared_count++] = object_ref(claim);
+}
+
 static void add_claim(const struct volume_source *from, struct pod_volumes *v,
                       const struct object *pod, const struct object *claim)
 {
@@ -111,9 +145,11 @@ static void add_volume(const struct volume_source *from, struct pod_volumes *v,
                        const struct object *pod, struct mp volume)
 {
     char name[CLAIM_NAME];
+    add_driver(v, mp_str(mp_path(volume, "csi.driver")));
     if (!pod_claim_name(object_name(pod), volume, name)) return;
     bool own = mp_get(volume, "ephemeral").type == MP_MAP;
-    const struct object *claim = world_get(from->world, kind_pvc, pod->id->ns, str_of(name));
+    struct object *claim = world_get(from->world, kind_pvc, pod->id->ns, str_of(name));
+    if (claim && !is_named_earlier(pod, volume, name)) add_driver_of(from, v, claim);
     if (!claim && own)
         volumes_trouble(v,
                         "waiting for ephemeral volume controller to create the "
@@ -126,6 +162,20 @@ static void add_volume(const struct volume_source *from, struct pod_volumes *v,
                         pod->id->ns, name, pod->id->ns, pod->id->name);
     else
         add_claim(from, v, pod, claim);
+}
+
+static struct digest need_digest(struct digest sum, const struct driver_need *need)
+{
+    struct digest_part parts[] = {{&sum, sizeof sum},
+                                  {need->name, sizeof need->name},
+                                  {&need->somewhere, sizeof need->somewhere},
+                                  {&need->claims, sizeof need->claims}};
+    sum = digest_of_parts(parts, 4);
+    for (uint32_t i = 0; i < need->shared_count; i++) {
+        parts[1] = (struct digest_part){&need->shared[i]->id->uid, sizeof(struct uid)};
+        sum = digest_of_parts(parts, 2);
+    }
+    return sum;
 }
 
 static struct digest volumes_digest(const struct pod_volumes *v)
@@ -142,13 +192,14 @@ static struct digest volumes_digest(const struct pod_volumes *v)
         struct digest_part parts[] = {{&sum, sizeof sum}, {&one, sizeof one}};
         sum = digest_of_parts(parts, 2);
     }
+    for (uint32_t i = 0; i < v->driver_count; i++) sum = need_digest(sum, &v->drivers[i]);
     return sum;
 }
 
 void volumes_read(const struct volume_source *from, const struct object *pod,
                   struct pod_volumes *out)
 {
-    *out = (struct pod_volumes){0};
+    *out = (struct pod_volumes){.index = from->drivers};
     for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
         add_volume(from, out, pod, it.value);
     out->digest = volumes_digest(out);
@@ -158,6 +209,12 @@ void volumes_free(struct pod_volumes *v)
 {
     for (uint32_t i = 0; i < v->count; i++) doc_unref(v->places[i]);
     for (uint32_t i = 0; i < v->delayed_count; i++) delayed_claim_free(&v->delayed[i]);
+    for (uint32_t i = 0; i < v->driver_count; i++) {
+        for (uint32_t k = 0; k < v->drivers[i].shared_count; k++)
+            object_unref(v->drivers[i].shared[k]);
+        mem_free(v->drivers[i].shared);
+    }
+    mem_free(v->drivers);
     mem_free(v->places);
     mem_free(v->delayed);
     mem_free(v->taken);
@@ -178,6 +235,17 @@ bool volumes_allow_affinity(const struct pod_volumes *v, const struct object *no
 bool volumes_allow_delayed(const struct pod_volumes *v, const struct object *node)
 {
     return delayed_claims_allow(v->delayed, v->delayed_count, v->taken, node);
+}
+
+enum driver_obstacle volumes_driver_obstacle(const struct pod_volumes *v, const struct object *node,
+                                             const char **driver)
+{
+    for (uint32_t i = 0; i < v->driver_count; i++) {
+        enum driver_obstacle obstacle = driver_obstacle(v->index, &v->drivers[i], node);
+        if (driver) *driver = v->drivers[i].name;
+        if (obstacle != DRIVER_FITS) return obstacle;
+    }
+    return DRIVER_FITS;
 }
 
 /* A label of the node; its newer form counts too. */
@@ -220,10 +288,13 @@ bool volumes_allow_zone(const struct pod_volumes *v, const struct object *node)
 struct pod_with_claims *pod_with_claims_new(const struct volume_source *from,
                                             const struct object *pod, const struct pod_view *view)
 {
-    struct pod_with_claims *c = mem_new(struct pod_with_claims);
+    struct pod_with_claims *c = mem_zalloc(sizeof *c + pod->id->name_len + 1);
+    memcpy(c->name, pod->id->name, pod->id->name_len);
     c->view = *view;
     volumes_read(from, pod, &c->volumes);
-    if (!c->volumes.trouble && !c->volumes.count && !c->volumes.delayed_count) return c;
+    if (!c->volumes.trouble && !c->volumes.count && !c->volumes.delayed_count &&
+        !c->volumes.driver_count)
+        return c;
     struct digest_part parts[] = {{&view->shape, sizeof view->shape},
                                   {&c->volumes.digest, sizeof c->volumes.digest}};
     c->view.shape = digest_of_parts(parts, 2);

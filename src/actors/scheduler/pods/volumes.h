@@ -16,10 +16,13 @@ struct pod_volumes {
     struct delayed_claim *delayed; /* the smallest first; without those that any node can serve */
     uint32_t delayed_count;
     const struct object **taken; /* scratch space for delayed_claims_allow */
-    struct digest digest;        /* of all this */
+    struct driver_need *drivers;
+    uint32_t driver_count;
+    const struct driver_index *index;
+    struct digest digest; /* of all this */
 };
 
-bool volumes_claimed(struct mp pod_spec); /* some volume comes from a claim */
+bool volumes_claimed(struct mp pod_spec); /* some volume comes from a claim, or a CSI driver */
 void volumes_read(const struct volume_source *from, const struct object *pod,
                   struct pod_volumes *out);
 void volumes_free(struct pod_volumes *v);
@@ -28,16 +31,20 @@ void volumes_free(struct pod_volumes *v);
 bool volumes_allow_affinity(const struct pod_volumes *v, const struct object *node);
 bool volumes_allow_zone(const struct pod_volumes *v, const struct object *node);
 bool volumes_allow_delayed(const struct pod_volumes *v, const struct object *node);
+/* What keeps the first of their drivers from the node; *driver: its name. */
+enum driver_obstacle volumes_driver_obstacle(const struct pod_volumes *v, const struct object *node,
+                                             const char **driver);
 static inline bool volumes_allow(const struct pod_volumes *v, const struct object *node)
 {
     return volumes_allow_affinity(v, node) && volumes_allow_zone(v, node) &&
-           volumes_allow_delayed(v, node);
+           volumes_allow_delayed(v, node) && volumes_driver_obstacle(v, node, NULL) == DRIVER_FITS;
 }
 
 /* What is known of a pod with claims. */
 struct pod_with_claims {
     struct pod_view view; /* with its volumes, which are part of its shape */
     struct pod_volumes volumes;
+    char name[]; /* of the pod, which is part of the names of its ephemeral claims */
 };
 struct pod_with_claims *pod_with_claims_new(const struct volume_source *from,
                                             const struct object *pod, const struct pod_view *view);

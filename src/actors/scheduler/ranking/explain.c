@@ -27,6 +27,27 @@ static void reason_taint(struct reasons *r, struct str key, struct str value)
                 STR_ARGS(key) ? key.p : "", STR_ARGS(value) ? value.p : "");
 }
 
+static bool reasons_of_storage(struct reasons *r, const struct pod_volumes *v,
+                               const struct object *node)
+{
+    const char *driver = "";
+    enum driver_obstacle obstacle = volumes_driver_obstacle(v, node, &driver);
+    bool lacks_room = false;
+    if (obstacle == DRIVER_OLD_AGENT)
+        reasons_add(r, "node(s) had an agent that is too old for CSI volumes");
+    else if (obstacle == DRIVER_MISSING)
+        reasons_add(r, "node(s) did not have the CSI driver %s", driver);
+    else if (obstacle == DRIVER_FULL)
+        reasons_add(r, "node(s) exceed max volume count");
+    if (obstacle != DRIVER_FITS) return true;
+    if (volumes_allow_delayed(v, node)) return false;
+    for (uint32_t i = 0; i < v->delayed_count; i++)
+        lacks_room |= delayed_claim_lacks_room(&v->delayed[i], node);
+    reasons_add(r, lacks_room ? "node(s) did not have enough free storage"
+                              : "node(s) didn't find available persistent volumes to bind");
+    return true;
+}
+
 /* Who is looked for, and where. */
 struct question {
     const struct node_table *nodes;
@@ -61,10 +82,7 @@ static void reasons_of_node(struct reasons *r, const struct question *q, uint32_
         reasons_add(r, "node(s) had no available volume zone");
         return;
     }
-    if (p->volumes && !volumes_allow_delayed(p->volumes, row->object)) {
-        reasons_add(r, "node(s) didn't find available persistent volumes to bind");
-        return;
-    }
+    if (p->volumes && reasons_of_storage(r, p->volumes, row->object)) return;
     struct mp taint = taints_repelling(doc_path(row->object->body, "spec.taints"), p->tolerations);
     if (taint.type != MP_END)
         reason_taint(r, mp_str(mp_get(taint, "key")), mp_str(mp_get(taint, "value")));

@@ -12,9 +12,11 @@ struct node_pods {
 };
 
 struct node_index {
-    struct map nodes;     /* name -> node_pods */
-    struct map volumes;   /* name -> the latest version */
-    struct map proxies;   /* name -> the Node, if it is a proxy for Ingresses */
+    struct map nodes;       /* name -> node_pods */
+    struct map volumes;     /* name -> the latest version */
+    struct map claims;      /* "namespace/claim" -> claimed_volume, if that is a CSI volume */
+    struct map attachments; /* name -> the latest version */
+    struct map proxies;     /* name -> the Node, if it is a proxy for Ingresses */
     struct map ingresses; /* uid -> the latest version, of those with certificates; Gateways, too */
     struct map grants;    /* uid -> the latest version of the ReferenceGrant */
     struct map certificates; /* "namespace/secret" -> certificate_use; " namespace" after it: of a
@@ -24,6 +26,11 @@ struct node_index {
 /* A Secret that Ingresses or Gateways name as their certificate. */
 struct certificate_use {
     unsigned count;
+    char key[];
+};
+
+struct claimed_volume {
+    const struct object *volume; /* its reference is that of `volumes` */
     char key[];
 };
 
@@ -51,6 +58,10 @@ void node_index_clear(struct node_index *x)
     for (size_t i = 0; (n = map_next(&x->nodes, &i));) node_pods_free(n);
     map_free(&x->nodes);
     objects_clear(&x->volumes);
+    objects_clear(&x->attachments);
+    struct claimed_volume *claimed;
+    for (size_t i = 0; (claimed = map_next(&x->claims, &i));) mem_free(claimed);
+    map_free(&x->claims);
     objects_clear(&x->proxies);
     objects_clear(&x->ingresses);
     objects_clear(&x->grants);
@@ -66,12 +77,17 @@ void node_index_free(struct node_index *x)
     mem_free(x);
 }
 
+static bool is_attachment(const struct object *o)
+{
+    return !o->id->ns && strcmp(o->id->kind->key, "volumeattachments.storage.k8s.io") == 0;
+}
+
 bool node_index_holds(const struct object *o)
 {
     const struct kind *k = o->id->kind;
     enum gateway_kind gateway = gateway_kind_of(k);
     return (k == kind_pod && o->node) || k == kind_pv || k == kind_node || k == kind_ingress ||
-           gateway == GATEWAY_GATEWAY || gateway == GATEWAY_GRANT;
+           gateway == GATEWAY_GATEWAY || gateway == GATEWAY_GRANT || is_attachment(o);
 }
 
 static struct node_pods *pods_of(const struct node_index *x, struct str node)
@@ -84,6 +100,68 @@ static struct node_pods *pods_of(const struct node_index *x, struct str node)
 static void objects_put(struct map *m, const void *key, size_t n, struct object *o)
 {
     object_unref(map_put(m, key, n, object_ref(o)));
+}
+
+/* --- volumes --- */
+
+/* NULL: it is not a CSI volume that is bound. */
+static char *claim_key_of(const struct object *volume)
+{
+    struct mp ref = doc_path(volume->body, "spec.claimRef");
+    struct str ns = mp_str(mp_get(ref, "namespace")), name = mp_str(mp_get(ref, "name"));
+    bool counts = ns.n && name.n && doc_path(volume->body, "spec.csi").type == MP_MAP &&
+                  mp_is(status_path(volume->status, "phase"), "Bound");
+    return counts ? mem_printf("%.*s/%.*s", STR_ARGS(ns), STR_ARGS(name)) : NULL;
+}
+
+static void volume_remove(struct node_index *x, struct str name)
+{
+    struct object *old = map_del(&x->volumes, name.p, name.n);
+    mem_auto char *key = old ? claim_key_of(old) : NULL;
+    const struct claimed_volume *claimed = key ? map_get(&x->claims, key, strlen(key)) : NULL;
+    if (claimed && claimed->volume == old) mem_free(map_del(&x->claims, key, strlen(key)));
+    object_unref(old);
+}
+
+static void volume_put(struct node_index *x, struct object *o)
+{
+    mem_auto char *key = claim_key_of(o);
+    volume_remove(x, object_name(o));
+    objects_put(&x->volumes, o->id->name, o->id->name_len, o);
+    if (!key) return;
+    size_t n = strlen(key);
+    struct claimed_volume *claimed = mem_alloc(sizeof *claimed + n);
+    claimed->volume = o;
+    memcpy(claimed->key, key, n);
+    mem_free(map_del(&x->claims, key, n));
+    map_put(&x->claims, claimed->key, n, claimed);
+}
+
+/* The Secrets for a driver's controller are none of the node's business. */
+static bool volume_names_secret(const struct object *volume, struct str ns, struct str name)
+{
+    static const char *const fields[] = {"nodeStageSecretRef", "nodePublishSecretRef",
+                                         "nodeExpandSecretRef"};
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        struct mp ref = mp_get(doc_path(volume->body, "spec.csi"), fields[i]);
+        if (str_eq(mp_str(mp_get(ref, "name")), name) &&
+            str_eq(mp_str(mp_get(ref, "namespace")), ns))
+            return true;
+    }
+    return false;
+}
+
+static bool volumes_name_secret(const struct node_index *x, const struct object *pod, struct str ns,
+                                struct str name)
+{
+    char claim[CLAIM_NAME];
+    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);) {
+        if (!pod_claim_name(object_name(pod), it.value, claim)) continue;
+        mem_auto char *key = mem_printf("%s/%s", pod->id->ns, claim);
+        const struct claimed_volume *claimed = map_get(&x->claims, key, strlen(key));
+        if (claimed && volume_names_secret(claimed->volume, ns, name)) return true;
+    }
+    return false;
 }
 
 /* --- certificates of Ingresses and Gateways --- */
@@ -204,8 +282,12 @@ void node_index_put(struct node_index *x, struct object *o)
         objects_put(&x->grants, o->id->uid.bytes, sizeof o->id->uid.bytes, o);
         return;
     }
+    if (is_attachment(o)) {
+        objects_put(&x->attachments, o->id->name, o->id->name_len, o);
+        return;
+    }
     if (o->id->kind != kind_pod) {
-        objects_put(&x->volumes, o->id->name, o->id->name_len, o);
+        volume_put(x, o);
         return;
     }
     struct node_pods *n = pods_of(x, istr_str(o->node));
@@ -232,8 +314,12 @@ void node_index_remove(struct node_index *x, const struct object *o)
         object_unref(map_del(&x->grants, o->id->uid.bytes, sizeof o->id->uid.bytes));
         return;
     }
+    if (is_attachment(o)) {
+        object_unref(map_del(&x->attachments, o->id->name, o->id->name_len));
+        return;
+    }
     if (o->id->kind != kind_pod) {
-        object_unref(map_del(&x->volumes, o->id->name, o->id->name_len));
+        volume_remove(x, object_name(o));
         return;
     }
     struct node_pods *n = pods_of(x, istr_str(o->node));
@@ -292,9 +378,18 @@ bool node_index_uses(const struct node_index *x, struct str node, const struct k
 {
     const struct node_pods *n = pods_of(x, node);
     const struct object *pod;
-    for (size_t i = 0; n && name.n && (pod = map_next(&n->pods, &i));)
+    for (size_t i = 0; n && name.n && (pod = map_next(&n->pods, &i));) {
         if (str_eq(istr_str(pod->id->ns), ns) && pod_uses(pod, kind, name)) return true;
+        if (kind == kind_secret && x->claims.count && volumes_name_secret(x, pod, ns, name))
+            return true;
+    }
     return name.n && kind == kind_secret && proxy_uses(x, node, ns, name);
+}
+
+bool node_index_is_attached(const struct node_index *x, struct str node, struct str attachment)
+{
+    const struct object *o = map_get(&x->attachments, attachment.p, attachment.n);
+    return o && str_eq(mp_str(doc_path(o->body, "spec.nodeName")), node);
 }
 
 const struct object *node_index_volume(const struct node_index *x, struct str name)

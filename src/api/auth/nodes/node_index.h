@@ -1,4 +1,5 @@
-/* What the pods of each node use: an index of the pods that are bound to nodes, and of the persistent volumes. Nodes
+/* What the pods of each node use: an index of the pods that are bound to nodes, of the persistent volumes and
+ * of their attachments. A pod also uses the Secrets that its CSI volumes name for calls on the node. Nodes
  * that are proxies for Ingresses also use the certificates that these name. The rights of nodes (node_rights.h) depend
  * on it.
  *
@@ -24,6 +25,7 @@ const struct object *node_index_pod(const struct node_index *x, struct str node,
 /* Does the node, or a pod of it, use this Secret, ConfigMap, ServiceAccount or PersistentVolumeClaim? */
 bool node_index_uses(const struct node_index *x, struct str node, const struct kind *kind,
                      struct str ns, struct str name);
+bool node_index_is_attached(const struct node_index *x, struct str node, struct str attachment);
 const struct object *node_index_volume(const struct node_index *x, struct str name); /* or NULL */
 
 #endif

@@ -10,6 +10,7 @@ enum scope {
     USED,        /* by one of its pods */
     VOLUME,      /* used by one of its pods, or on the node */
     OVER_VOLUME, /* on the node, and no longer needed */
+    ATTACHMENT,  /* of a volume to the node */
 };
 
 #define READ  "get,list,watch"
@@ -44,6 +45,8 @@ static const struct node_right {
     {"", "secrets", READ, USED, NULL},
     {"", "configmaps", READ, USED, NULL},
     {"", "persistentvolumeclaims", READ, USED, NULL},
+    {"", "persistentvolumeclaims/status", "get," WRITE, USED, NULL},
+    {"storage.k8s.io", "volumeattachments", "get", ATTACHMENT, NULL},
     {"", "serviceaccounts", READ, USED, NULL},
     {"", "serviceaccounts/token", "create", USED, NULL},
     {"", "persistentvolumes", READ, VOLUME, NULL},
@@ -113,6 +116,7 @@ bool node_allows(const struct node_index *x, struct str node, const struct rbac_
     if (!a->name.n) /* a list of what belongs to the node */
         return (r->scope == BOUND_POD || r->scope == VOLUME) && str_eq(a->of_node, node);
     if (r->scope == BOUND_POD) return node_index_pod(x, node, a->ns, a->name) != NULL;
+    if (r->scope == ATTACHMENT) return node_index_is_attached(x, node, a->name);
     if (r->scope != USED) return allows_volume(x, node, a, r->scope == OVER_VOLUME);
     return node_index_uses(x, node, kind_by_key(a->resource), a->ns, a->name);
 }

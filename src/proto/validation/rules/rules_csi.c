@@ -51,7 +51,14 @@ static void driver_keys(struct checker *c, unsigned i, struct mp keys)
     map_free(&seen);
 }
 
-/* The entry of a registered driver is immutable; it can only be removed. */
+static bool driver_is_same(struct mp old, struct mp now)
+{
+    struct mp was = mp_get(old, "topologyKeys"), is = mp_get(now, "topologyKeys");
+    return str_eq(mp_str(mp_get(old, "nodeID")), mp_str(mp_get(now, "nodeID"))) &&
+           ((!was.count && !is.count) || mp_same(was, is));
+}
+
+/* The entry of a registered driver is immutable but for its limit; it can be removed. */
 static void drivers_immutable(struct checker *c, struct mp old, struct mp now)
 {
     struct map names = {0};
@@ -65,7 +72,7 @@ static void drivers_immutable(struct checker *c, struct mp old, struct mp now)
     for (struct mp_iter it = mp_items(now); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name"));
         const struct mp *registered = name.n ? map_get(&names, name.p, name.n) : NULL;
-        if (registered && !mp_same(*registered, it.value))
+        if (registered && !driver_is_same(*registered, it.value))
             causes_add(c->causes, "FieldValueInvalid", "CSINodeDriver",
                        "Invalid value: %s: field is immutable", check_format_value(c, it.value));
     }
@@ -76,12 +83,12 @@ static void drivers_immutable(struct checker *c, struct mp old, struct mp now)
 check_fn check_node_drivers;
 void check_node_drivers(struct checker *c, const struct check_scope *at)
 {
-    enum { NODE_ID_MAX = 128 };
+    enum { NODE_ID_MAX = 256 };
     unsigned i = 0;
     for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it); i++) {
         struct mp id = mp_get(it.value, "nodeID");
         mem_auto char *sub = mem_printf("drivers[%u].nodeID", i);
-        if (mp_str(id).n > NODE_ID_MAX) check_invalid(c, sub, id, "must be 128 characters or less");
+        if (mp_str(id).n > NODE_ID_MAX) check_invalid(c, sub, id, "must be 256 characters or less");
         driver_keys(c, i, mp_get(it.value, "topologyKeys"));
     }
     drivers_immutable(c, mp_get(at->old, "drivers"), at->value);

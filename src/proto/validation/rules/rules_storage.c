@@ -103,9 +103,24 @@ static void claim_check_amount(struct checker *c, const struct check_scope *at)
     struct mp now = mp_get(mp_get(check_get(at, "resources"), "requests"), "storage");
     int64_t least = 0, amount = 0;
     if (!quantity_milli(mp_str(before), &least)) return;
-    if (!quantity_milli(mp_str(now), &amount) || amount < least)
+    if (quantity_milli(mp_str(now), &amount) && amount >= least) return;
+    /* A request that could not be met may be taken back in part. */
+    if (!quantity_milli(mp_str(mp_path(c->old_root, "status.capacity.storage")), &least))
         check_forbidden(c, "resources.requests.storage",
                         "field can not be less than previous value");
+    else if (amount <= least)
+        check_forbidden(c, "resources.requests.storage",
+                        "field can not be less than status.capacity");
+}
+
+static void claim_check_attributes_class(struct checker *c, const struct check_scope *at)
+{
+    if (!check_empty(mp_get(at->old, "volumeAttributesClassName")) &&
+        check_empty(check_get(at, "volumeAttributesClassName")) &&
+        !check_empty(mp_path(c->old_root, "status.currentVolumeAttributesClassName")))
+        check_forbidden(c, "volumeAttributesClassName",
+                        "update to nil or an empty string is forbidden when "
+                        "status.currentVolumeAttributesClassName is not nil");
 }
 
 /* The old value of a claim's field. Claims of earlier releases, and those that controllers made,
@@ -119,20 +134,23 @@ static struct mp claim_before(struct mp old, const char *field)
 }
 
 /* The spec of a claim is immutable, with two exceptions: volumeName can be set once, and a bound
- * claim can request more storage. */
+ * claim can request another size or other attributes. */
 static void claim_check_update(struct checker *c, const struct check_scope *at)
 {
     bool bound = mp_is(mp_path(c->old_root, "status.phase"), "Bound");
     claim_check_amount(c, at);
+    claim_check_attributes_class(c, at);
     for (unsigned i = 0; i < at->type->field_count; i++) {
         const char *field = at->type->fields[i].name;
         struct mp before = claim_before(at->old, field), now = at->values[i];
         bool named = !strcmp(field, "volumeName") && check_empty(before);
         if (named || (before.type == MP_END && now.type == MP_END)) continue;
-        if ((bound && !strcmp(field, "resources")) || mp_same(before, now)) continue;
+        bool may_change =
+            !strcmp(field, "resources") || !strcmp(field, "volumeAttributesClassName");
+        if ((bound && may_change) || mp_same(before, now)) continue;
         check_forbidden(c, "",
-                        "spec is immutable after creation except resources.requests for bound "
-                        "claims");
+                        "spec is immutable after creation except resources.requests and "
+                        "volumeAttributesClassName for bound claims");
         return;
     }
 }
@@ -168,9 +186,6 @@ check_fn check_claim;
 void check_claim(struct checker *c, const struct check_scope *at)
 {
     claim_check_data_sources(c, at);
-    if (!check_empty(check_get(at, "volumeAttributesClassName")))
-        check_forbidden(c, "volumeAttributesClassName",
-                        "nothing sets attributes of volumes yet; leave it out");
     storage_check_modes(c, check_get(at, "accessModes"));
     struct mp storage = mp_get(mp_get(check_get(at, "resources"), "requests"), "storage");
     int64_t bytes = 0;

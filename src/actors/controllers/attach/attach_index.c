@@ -1,0 +1,230 @@
+/* The controller's indexes, and which change concerns which volume or node. */
+#include "actors/controllers/attach/attach_internal.h"
+
+#include "actors/volumes/claim_users.h"
+#include "base/mem.h"
+#include "proto/object/pod.h"
+
+#include <assert.h>
+
+/* --- attachments by node and by volume --- */
+
+const struct attachment_set *attachments_of(const struct map *index, struct str key)
+{
+    static const struct attachment_set none;
+    const struct attachment_set *set = key.n ? map_get(index, key.p, key.n) : NULL;
+    return set ? set : &none;
+}
+
+/* Where it is, or belongs. */
+static size_t set_position(const struct attachment_set *set, struct str name)
+{
+    size_t low = 0, high = set->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (str_cmp(object_name(set->items[middle]), name) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static void set_put(struct map *index, struct str key, struct object *o)
+{
+    struct attachment_set *set = map_get(index, key.p, key.n);
+    if (!set) {
+        set = mem_zalloc(sizeof *set + key.n);
+        memcpy(set->key, key.p, key.n);
+        map_put(index, set->key, key.n, set);
+    }
+    size_t at = set_position(set, object_name(o));
+    set->items = mem_resize(set->items, (set->count + 1) * sizeof(struct object *));
+    memmove(set->items + at + 1, set->items + at, (set->count++ - at) * sizeof(struct object *));
+    set->items[at] = object_ref(o);
+}
+
+static void set_remove(struct map *index, struct str key, const struct object *o)
+{
+    struct attachment_set *set = map_get(index, key.p, key.n);
+    size_t at = set ? set_position(set, object_name(o)) : 0;
+    if (!set || at == set->count || !str_eq(object_name(set->items[at]), object_name(o))) return;
+    object_unref(set->items[at]);
+    memmove(set->items + at, set->items + at + 1, (--set->count - at) * sizeof(struct object *));
+    if (set->count) return;
+    map_del(index, key.p, key.n);
+    mem_free(set->items);
+    mem_free(set);
+}
+
+static void sets_free(struct map *index)
+{
+    struct attachment_set *set;
+    for (size_t i = 0; (set = map_next(index, &i));) {
+        for (size_t k = 0; k < set->count; k++) object_unref(set->items[k]);
+        mem_free(set->items);
+        mem_free(set);
+    }
+    map_free(index);
+    *index = (struct map){0};
+}
+
+/* Its spec never changes. */
+static void index_change(struct attacher *a, const struct object *before, struct object *after)
+{
+    const struct object *any = after ? after : before;
+    assert(any);
+    struct map *const indexes[] = {&a->by_node, &a->by_volume};
+    const struct str keys[] = {attachment_node(any), attachment_volume(any)};
+    for (size_t i = 0; i < 2 && keys[0].n && keys[1].n; i++) {
+        if (before) set_remove(indexes[i], keys[i], before);
+        if (after) set_put(indexes[i], keys[i], after);
+    }
+}
+
+/* --- changes --- */
+
+static struct attacher *attacher_of(struct reconciler *r)
+{
+    return container_of(r, struct attacher, reconciler);
+}
+
+struct attach_change {
+    struct attacher *attacher;
+    uint64_t revision;
+    istr node; /* of the pod that has changed; NULL: it concerns all nodes of the volume */
+};
+
+static void add_node(const struct attach_change *c, struct str node)
+{
+    work_queue_add(&c->attacher->reconciler.queue, kind_node, NULL, node, c->revision);
+}
+
+static void add_attached(const struct attach_change *c, struct str volume)
+{
+    const struct attachment_set *set = attachments_of(&c->attacher->by_volume, volume);
+    work_queue_add(&c->attacher->reconciler.queue, kind_pv, NULL, volume, c->revision);
+    if (c->node && set->count) add_node(c, istr_str(c->node));
+    for (size_t i = 0; !c->node && i < set->count; i++) add_node(c, attachment_node(set->items[i]));
+}
+
+static void add_volume_of(void *ctx, istr ns, struct str name)
+{
+    const struct attach_change *c = ctx;
+    struct world *w = c->attacher->reconciler.world;
+    const struct object *claim = world_get(w, kind_pvc, ns, name);
+    const struct object *volume = claim ? volume_of_claim(w, claim) : NULL;
+    if (volume && volume_driver(volume).n) add_attached(c, object_name(volume));
+}
+
+/* A pod needs its volumes from its binding to its end. */
+static void attach_pod_changed(struct attach_change *c, const struct change *change)
+{
+    const struct object *before = change->before, *after = change->after;
+    struct change moved = *change;
+    c->node = change_object(change)->node;
+    if (!c->node || !world_count(c->attacher->reconciler.world, kind_pv)) return;
+    if (before && after && pod_is_finished(after) && !pod_is_finished(before)) moved.after = NULL;
+    claim_users_moved(system_claim_users(c->attacher->reconciler.system), &moved, add_volume_of, c);
+}
+
+static void attach_add_volumes(struct attach_change *c, struct str driver)
+{
+    for (struct actor *v = world_first(c->attacher->reconciler.world, kind_pv, NULL); v;
+         v = world_next(v, NULL)) {
+        struct str own = volume_driver(v->object);
+        if (own.n && (!driver.n || str_eq(own, driver))) add_attached(c, actor_name(v));
+    }
+}
+
+static void attach_changed(struct reconciler *r, const struct change *change)
+{
+    struct attach_change c = {attacher_of(r), change->revision, NULL};
+    const struct object *any = change_object(change);
+    const struct kind *kind = any->id->kind;
+    if (kind == kind_pod) {
+        attach_pod_changed(&c, change);
+    } else if (kind == kind_node) {
+        if (attachments_of(&c.attacher->by_node, object_name(any))->count)
+            add_node(&c, object_name(any));
+    } else if (kind == kind_pvc) {
+        add_volume_of(&c, any->id->ns, object_name(any));
+    } else if (kind == kind_pv) {
+        if (volume_driver(any).n) add_attached(&c, object_name(any));
+    } else if (kind == c.attacher->kinds.driver) {
+        attach_add_volumes(&c, object_name(any));
+    } else if (kind == c.attacher->kinds.attachment) {
+        index_change(c.attacher, change->before, change->after);
+        if (!attachment_node(any).n || !attachment_volume(any).n) return;
+        add_node(&c, attachment_node(any));
+        work_queue_add(&r->queue, kind_pv, NULL, attachment_volume(any), c.revision);
+    }
+}
+
+/* --- the reconciler --- */
+
+static void attach_restored(struct reconciler *r)
+{
+    struct attacher *a = attacher_of(r);
+    sets_free(&a->by_node);
+    sets_free(&a->by_volume);
+    for (struct actor *at = world_first(r->world, a->kinds.attachment, NULL); at;
+         at = world_next(at, NULL))
+        index_change(a, NULL, at->object);
+}
+
+static void attach_add_all(struct reconciler *r)
+{
+    struct attach_change c = {attacher_of(r), 0, NULL};
+    attach_add_volumes(&c, (struct str){0});
+    for (struct actor *at = world_first(r->world, c.attacher->kinds.attachment, NULL); at;
+         at = world_next(at, NULL))
+        if (attachment_node(at->object).n) add_node(&c, attachment_node(at->object));
+}
+
+static void attach_reconcile(struct reconciler *r, struct work_item *item)
+{
+    if (item->kind == kind_node) {
+        detach_from_node(attacher_of(r), item);
+        return;
+    }
+    const struct object *volume = world_get(r->world, kind_pv, NULL, work_item_name(item));
+    if (volume_driver(volume).n) attach_volume(attacher_of(r), item, volume);
+}
+
+static void attach_answered(struct reconciler *r, struct work_item *item,
+                            const struct command *command, const struct result *result)
+{
+    (void)item;
+    if (command->kind == kind_node && result->http < 400 && command->held && result->object)
+        detach_listed(attacher_of(r), command->held, result->object);
+}
+
+static void attach_init(struct reconciler *r, const struct controller_times *times)
+{
+    (void)times;
+    attacher_of(r)->kinds = driver_kinds();
+    attacher_of(r)->recorder = recorder_new(r->system, "attachdetach-controller", r->queue.user);
+}
+
+static void attach_free(struct reconciler *r)
+{
+    sets_free(&attacher_of(r)->by_node);
+    sets_free(&attacher_of(r)->by_volume);
+    recorder_free(attacher_of(r)->recorder);
+}
+
+static const struct reconciler_type attach_type = {.name = "attachments",
+                                                   .user = ATTACH_USER,
+                                                   .size = sizeof(struct attacher),
+                                                   .items_per_turn = 200,
+                                                   .respects_budget = true,
+                                                   .init = attach_init,
+                                                   .free = attach_free,
+                                                   .changed = attach_changed,
+                                                   .restored = attach_restored,
+                                                   .add_all = attach_add_all,
+                                                   .reconcile = attach_reconcile,
+                                                   .answered = attach_answered};
+const struct controller attach_controller = {.duties = {"attachdetach"},
+                                             .reconciler = &attach_type};
