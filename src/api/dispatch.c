@@ -302,12 +302,21 @@ static void dispatch(struct request *r)
 {
     if (r->plain && r->plain->open) {
         dispatch_audit(r, NULL, true);
-        r->plain->serve(r);
+        plain_path_handler(r->api, r->plain)(r);
         return;
     }
     struct str token = auth_bearer_token(http_header(r->x, "Authorization"));
     if (r->user || !account_identify(r, token, (struct mp){0}, dispatch_authenticated))
         dispatch_authenticated(r, NULL);
+}
+
+static bool dispatch_takes_any_body(const struct api *a, struct http_exchange *x)
+{
+    enum { OPEN_BODY_MAX = 16 * 1024 };
+    const struct plain_path *plain = plain_path_find(a, http_path(x));
+    uint64_t length;
+    return plain && plain->takes_body && str_to_u64(http_header(x, "Content-Length"), &length) &&
+           length <= OPEN_BODY_MAX;
 }
 
 int dispatch_admit(void *ctx, struct http_exchange *x)
@@ -317,7 +326,8 @@ int dispatch_admit(void *ctx, struct http_exchange *x)
     bool masters;
     if (!a->options.tls ||
         auth_user(a->auth, http_peer(x), authorization, gate_wall_s(a->options.gate), &masters) ||
-        account_token_is_signed(a, auth_bearer_token(authorization)))
+        account_token_is_signed(a, auth_bearer_token(authorization)) ||
+        dispatch_takes_any_body(a, x))
         return 0;
     dispatch_audit(request_new(a, x), NULL, false); /* it ends with the exchange */
     return 401;

@@ -169,3 +169,10 @@ int files_numbers(const char *dir, const char *suffix, uint64_t **out, size_t *o
     *out_count = count;
     return 0;
 }
+
+int files_update(const char *path, struct str content, unsigned mode, struct error *err)
+{
+    buf_auto struct buf old = BUF_INIT;
+    if (!files_read_all(path, &old, NULL) && str_eq(buf_str(&old), content)) return 0;
+    return files_replace(path, content.p, content.n, mode, true, err);
+}

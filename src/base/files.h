@@ -24,6 +24,8 @@ int files_read_all(const char *path, struct buf *out, struct error *err);
 /* Writes PATH.tmp and renames it. With sync, both the content and the name are durable on return. */
 int files_replace(const char *path, const void *bytes, size_t n, unsigned mode, bool sync,
                   struct error *err);
+/* The same, durably, unless the file holds this already. */
+int files_update(const char *path, struct str content, unsigned mode, struct error *err);
 int files_write_at(int fd, const void *bytes, size_t n, uint64_t offset); /* 0 or -errno */
 int files_remove(const char *path, struct error *err); /* 0 also when there is no such file */
 

@@ -13,9 +13,10 @@
 #include <sys/prctl.h>
 
 static const struct verb *const verbs[] = {
-    &verb_up,        &verb_down,   &verb_status, &verb_log,      &verb_past, &verb_ui,
-    &verb_replay,    &verb_verify, &verb_backup, &verb_restore,  &verb_fork, &verb_bench,
-    &verb_preflight, &verb_master, &verb_node,   &verb_simnodes,
+    &verb_up,     &verb_down,   &verb_init,     &verb_join, &verb_token, &verb_keys,
+    &verb_move,   &verb_status, &verb_log,      &verb_past, &verb_ui,    &verb_replay,
+    &verb_verify, &verb_backup, &verb_restore,  &verb_fork, &verb_bench, &verb_preflight,
+    &verb_master, &verb_node,   &verb_simnodes,
 };
 
 static int usage(FILE *out)
@@ -26,7 +27,10 @@ static int usage(FILE *out)
         fprintf(out, "  %-10s %s\n", verbs[i]->name, verbs[i]->summary);
     fprintf(out, "\n'logship VERB --help' explains a verb. To start a first cluster:\n"
                  "    logship up --dir /tmp/ship --detach\n"
-                 "    kubectl --kubeconfig /tmp/ship/kubeconfig get nodes\n");
+                 "    kubectl --kubeconfig /tmp/ship/kubeconfig get nodes\n"
+                 "For a cluster of several machines:\n"
+                 "    logship init                   on the first one; it prints the next line\n"
+                 "    logship join TOKEN@ADDRESS     on each other one\n");
     return out == stdout ? 0 : 2;
 }
 

@@ -82,7 +82,8 @@ struct core_options {
     /* Can this master decrypt the Secret? NULL: keys are not compared. */
     bool (*opens_secret)(void *ctx, struct object *secret);
     void *opens_ctx;
-    struct inbox *inbox; /* of the core's thread, which drains it */
+    uint64_t sealed_since; /* earlier states may have Secrets whose key was retired */
+    struct inbox *inbox;   /* of the core's thread, which drains it */
     struct disk *disk;
     struct quorum_net *net;
     struct bulk *bulk;

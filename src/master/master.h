@@ -28,6 +28,10 @@ struct master_options {
     const char *join_token_file;  /* with which nodes join */
     const char *seal_key_file;    /* encrypts Secrets: 32 bytes */
     const char *account_key_file; /* RSA, signs tokens of service accounts; NULL: none */
+    bool manages_keys;            /* see keys/keyring.h */
+    bool learns_addresses;        /* of the API: from the other masters, not from --api-of */
+    const char *admin_kubeconfig; /* that it keeps fresh, or NULL */
+    const char *const *shared; /* options that a master which joins takes over; NULL-terminated */
 };
 
 /* Runs until SIGTERM or SIGINT. */

@@ -16,8 +16,10 @@ struct node_options {
     const char *name;
     /* Addresses "host:port" where the masters listen for nodes; NULL-terminated. */
     const char *const *masters;
-    const char *token;         /* the join token; NULL: read it from token_file */
-    const char *token_file;    /* its first token counts; it is read before each join */
+    const char *token;      /* the join token; NULL: read it from token_file */
+    const char *token_file; /* its first token counts; it is read before each join */
+    /* In the place of `masters` and the token: what `logship join` has written (identity/identity.h). */
+    const char *certificate_file, *masters_file;
     const char *ca_file;       /* certificate of the cluster's CA */
     const char *const *labels; /* "key=value", NULL-terminated, may be NULL */
     const char *driver;        /* "oci" (default) or "sim" */
@@ -57,7 +59,7 @@ struct simnodes_options {
     const char *prefix; /* the nodes are called PREFIX0, PREFIX1 ...; NULL: "sim-" */
     unsigned first;     /* number of the first node */
     const char *const *masters;
-    const char *token, *token_file, *ca_file;
+    const char *token, *token_file, *ca_file, *certificate_file, *masters_file;
     const char *const *labels;
     const char *cpu, *memory;           /* NULL: 32 and 64Gi */
     unsigned pods;                      /* 0: 110 */

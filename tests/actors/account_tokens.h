@@ -28,7 +28,7 @@ static inline struct str fake_root_ca(const struct token_issuer *m)
     return STR("the CA");
 }
 
-static const struct token_issuer fake = {fake_mint, fake_root_ca, NULL};
+static const struct token_issuer fake = {fake_mint, fake_root_ca, NULL, NULL};
 
 static inline struct fixture *open_fixture(void)
 {

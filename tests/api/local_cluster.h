@@ -207,6 +207,7 @@ static inline struct local_cluster *local_cluster_new(void)
 {
     struct local_cluster *c = mem_new(struct local_cluster);
     schema_init();
+    c->seal_key.count = 1;
     c->host = (struct host){local_monotonic_ms, local_wall_ms, local_random};
     c->gate = (struct gate){.query = local_gate_query,
                             .command = local_command,
@@ -241,7 +242,7 @@ static inline int local_cluster_listen(struct local_cluster *c, const char *addr
                             .address = address,
                             .cluster = c->world->cluster,
                             .master = "m1",
-                            .seal_key = c->seal_key,
+                            .seal_key = &c->seal_key,
                             .node_tls = c->node_tls,
                             .tls = c->tls,
                             .tokens_file = c->tokens_file,

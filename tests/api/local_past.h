@@ -4,6 +4,7 @@
 
 #include "actors/system/gate.h"
 #include "api/api.h"
+#include "api/encoding/seal.h"
 #include "base/mem.h"
 
 #include <stdlib.h>
@@ -37,7 +38,7 @@ struct local_cluster {
     bool leaderless; /* linearizable reads fail */
     bool lags;       /* the feed brings changes only at linearizable reads */
     struct api *api;
-    unsigned char seal_key[API_SEAL_KEY_BYTES];
+    struct seal_keys seal_key;
     struct tls_config *node_tls, *tls, *client_tls; /* each may be NULL */
     const char *tokens_file;
     const struct jwt_key *account_key; /* or NULL */

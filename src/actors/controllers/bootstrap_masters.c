@@ -72,7 +72,7 @@ struct doc *masters_service(const struct bootstrap_facts *f, unsigned number)
 {
     struct master_address first;
     (void)number;
-    if (!f->options->api_count || !split_address(f->options->api_addresses[0], &first)) return NULL;
+    if (!group_begin(f->options, 0, &first)) return NULL;
     buf_auto struct buf b = BUF_INIT;
     mp_put_map(&b, 2);
     mp_put_z(&b, "metadata");

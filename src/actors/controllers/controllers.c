@@ -159,6 +159,17 @@ void controllers_set_masters_gone(struct controllers *c, uint32_t gone)
     if (c->bootstrap) bootstrap_set_masters_gone(c->bootstrap, gone);
 }
 
+void controllers_look_again(struct controllers *c)
+{
+    for (unsigned i = 0; i < CONTROLLER_COUNT; i++) {
+        const struct controller *type = all_controllers[i];
+        bool concerned = type == &bootstrap_controller || type == &root_ca_controller ||
+                         type == &serviceaccount_token_controller;
+        if (concerned && c->started[i] && c->started[i]->leads)
+            type->reconciler->add_all(container_of(c->started[i], struct reconciler, subscriber));
+    }
+}
+
 /* Those that work off a queue; *at goes on from 0. */
 static const struct reconciler *next_reconciler(const struct controllers *c, unsigned *at)
 {

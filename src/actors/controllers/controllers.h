@@ -78,5 +78,7 @@ void controllers_node_heartbeat(struct controllers *c, istr node, uint64_t now_m
 /* Masters that do not answer: bit k for the master at system_options.api_addresses[k]. Pods are no
  * longer led to them. */
 void controllers_set_masters_gone(struct controllers *c, uint32_t gone);
+/* The issuer's keys or certificates have changed, or system_options.api_addresses. */
+void controllers_look_again(struct controllers *c);
 
 #endif

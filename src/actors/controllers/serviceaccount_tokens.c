@@ -153,14 +153,16 @@ static void fill_token(struct reconciler *r, struct work_item *item, const struc
 
 static void reconcile_token(struct reconciler *r, struct work_item *item)
 {
-    const struct object *secret = world_get(r->world, kind_secret, item->ns, work_item_name(item));
+    const struct token_issuer *issuer = system_token_issuer(r->system);
+    struct object *secret = world_get(r->world, kind_secret, item->ns, work_item_name(item));
     if (!secret || secret->deleted_s || !token_is_secret(secret)) return;
     struct mp named = mp_get(doc_path(secret->body, "metadata.annotations"), TOKEN_ACCOUNT_ID);
     const struct object *account =
         world_get(r->world, kind_serviceaccount, item->ns, token_account(secret));
     if (!account || (named.type != MP_END && !token_is_of(secret, account)))
         work_item_send(item, command_on(COMMAND_DELETE, secret, r->queue.user, item->cause));
-    else if (named.type == MP_END || !is_filled(secret))
+    else if (named.type == MP_END || !is_filled(secret) ||
+             (issuer->is_outdated && issuer->is_outdated(issuer, secret)))
         fill_token(r, item, account, secret);
 }
 

@@ -6,13 +6,14 @@
 #include "proto/object/object.h"
 
 struct gate;
+struct seal_keys;
 
 struct encoder {
     const struct kind_version *version;
     struct form form;
-    const unsigned char *seal_key; /* NULL: sealed objects stay sealed */
-    int64_t now_s;                 /* by which ages are counted; 0: the gate's clock */
-    struct gate *gate;             /* NULL: no ages are shown */
+    const struct seal_keys *seal_key; /* NULL: sealed objects stay sealed */
+    int64_t now_s;                    /* by which ages are counted; 0: the gate's clock */
+    struct gate *gate;                /* NULL: no ages are shown */
 };
 
 /* One object. `columns`: with the column definitions, if it is a table. E_CORRUPT: it cannot be

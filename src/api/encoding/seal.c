@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "proto/object/edit.h"
 
+#include <pthread.h>
 #include <sodium.h>
 
 #define APPLIED "kubectl.kubernetes.io/last-applied-configuration"
@@ -12,27 +13,54 @@ enum {
     OVERHEAD = crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES,
 };
 
-static void seal_box(const unsigned char *key, const struct buf *plain, struct buf *out)
+/* One for all keys: only seal_keys_replace writes, a few times in a cluster's life. */
+static pthread_rwlock_t seal_lock = PTHREAD_RWLOCK_INITIALIZER;
+
+void seal_keys_replace(struct seal_keys *in_use, const struct seal_keys *fresh)
+{
+    pthread_rwlock_wrlock(&seal_lock);
+    *in_use = *fresh;
+    pthread_rwlock_unlock(&seal_lock);
+}
+
+static void seal_box(const struct seal_keys *key, const struct buf *plain, struct buf *out)
 {
     unsigned char *box = mem_alloc(OVERHEAD + plain->len);
     randombytes_buf(box, NONCE);
-    crypto_secretbox_easy(box + NONCE, (const unsigned char *)plain->data, plain->len, box, key);
+    pthread_rwlock_rdlock(&seal_lock);
+    crypto_secretbox_easy(box + NONCE, (const unsigned char *)plain->data, plain->len, box,
+                          key->keys[0]);
+    pthread_rwlock_unlock(&seal_lock);
     mp_put_bin(out, box, OVERHEAD + plain->len);
     mem_free(box);
 }
 
-/* Decrypts into `plain`; false: the body is not sealed, or with another key, or it is damaged. */
-static bool seal_unbox(const unsigned char *key, struct mp body, struct buf *plain)
+/* Decrypts into `plain`, and returns the place of the key. -1: the body is not sealed, or with another
+ * key, or it is damaged. */
+static int seal_unbox(const struct seal_keys *key, struct mp body, struct buf *plain)
 {
     struct str box = mp_str(mp_get(body, "sealed"));
-    if (box.n < OVERHEAD) return false;
+    if (box.n < OVERHEAD) return -1;
     size_t n = box.n - OVERHEAD;
     const unsigned char *bytes = (const unsigned char *)box.p;
-    char *to = buf_reserve(plain, n);
-    if (crypto_secretbox_open_easy((unsigned char *)to, bytes + NONCE, box.n - NONCE, bytes, key))
-        return false;
-    plain->len += n;
-    return mp_valid(plain->data, plain->len);
+    unsigned char *to = (unsigned char *)buf_reserve(plain, n);
+    int place = -1;
+    pthread_rwlock_rdlock(&seal_lock);
+    for (unsigned i = 0; place < 0 && i < key->count; i++)
+        if (!crypto_secretbox_open_easy(to, bytes + NONCE, box.n - NONCE, bytes, key->keys[i]))
+            place = (int)i;
+    pthread_rwlock_unlock(&seal_lock);
+    if (place >= 0) plain->len += n;
+    return place >= 0 && mp_valid(plain->data, plain->len) ? place : -1;
+}
+
+bool seal_is_old(const struct seal_keys *key, const struct object *o)
+{
+    buf_auto struct buf plain = BUF_INIT;
+    if (!key || o->id->kind != kind_secret) return false;
+    bool old = seal_unbox(key, doc_root(o->body), &plain) > 0;
+    if (plain.len) sodium_memzero(plain.data, plain.len);
+    return old;
 }
 
 /* Appends {"data": ..., "applied": ...} with those that exist; false: neither does. */
@@ -61,15 +89,15 @@ static void seal_metadata(struct mp metadata, struct str applied, struct buf *ou
     edit_map(metadata, &edit, 1, out);
 }
 
-struct doc *seal_close(const unsigned char *key, struct doc *body, const struct object *before)
+struct doc *seal_close(const struct seal_keys *key, struct doc *body, const struct object *before)
 {
     buf_auto struct buf plain = BUF_INIT, sealed = BUF_INIT, metadata = BUF_INIT, out = BUF_INIT;
     buf_auto struct buf old = BUF_INIT;
     struct mp root = doc_root(body), meta = mp_get(root, "metadata");
     if (!seal_plain(mp_get(root, "data"), mp_get(mp_get(meta, "annotations"), APPLIED), &plain))
         return body;
-    bool same = before && seal_unbox(key, doc_root(before->body), &old) && old.len == plain.len &&
-                sodium_memcmp(old.data, plain.data, plain.len) == 0;
+    bool same = before && seal_unbox(key, doc_root(before->body), &old) == 0 &&
+                old.len == plain.len && sodium_memcmp(old.data, plain.data, plain.len) == 0;
     if (same)
         mp_put(&sealed, mp_get(doc_root(before->body), "sealed"));
     else
@@ -107,12 +135,12 @@ static void seal_explain(const struct object *o, struct error *err)
               STR_ARGS(ns), STR_ARGS(name));
 }
 
-struct object *seal_open(const unsigned char *key, struct object *o, struct error *err)
+struct object *seal_open(const struct seal_keys *key, struct object *o, struct error *err)
 {
     buf_auto struct buf plain = BUF_INIT;
     if (!key || o->id->kind != kind_secret || doc_path(o->body, "sealed").type == MP_END)
         return object_ref(o);
-    if (!seal_unbox(key, doc_root(o->body), &plain)) {
+    if (seal_unbox(key, doc_root(o->body), &plain) < 0) {
         seal_explain(o, err);
         return NULL;
     }

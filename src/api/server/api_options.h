@@ -13,6 +13,7 @@ struct inbox;
 struct jwt_key;
 struct request;
 struct request_metrics;
+struct seal_keys;
 struct tls_config;
 struct uv_loop_s;
 
@@ -29,10 +30,11 @@ enum master_handler {
     MASTER_TIMELINE,
     MASTER_ERASE,
     MASTER_QUESTION,
+    MASTER_KEYS,
+    MASTER_JOIN,
+    MASTER_JOIN_TOKENS,
     MASTER_HANDLERS
 };
-
-enum { API_SEAL_KEY_BYTES = 32 };
 
 /* What the pointers refer to must live until api_free. */
 struct api_options {
@@ -49,7 +51,7 @@ struct api_options {
     const char *tokens_file;           /* CSV: token,user,uid,"group1,group2"; NULL: none */
     const char *cluster;               /* the cluster's id */
     const char *master;                /* this master's name */
-    const unsigned char *seal_key;     /* API_SEAL_KEY_BYTES, for Secrets; NULL: they stay sealed */
+    const struct seal_keys *seal_key;  /* for Secrets; NULL: they stay sealed */
     const struct jwt_key *account_key; /* signs service accounts' tokens; NULL: there are none */
     struct tls_config *node_tls;       /* for calls to nodes; NULL: logs are not served */
     const struct derived_ca *front_proxy; /* for aggregated APIs; NULL: they are not served */

@@ -16,6 +16,7 @@ struct plain_path {
     bool open;     /* also for clients that are not authenticated */
     bool
         checks_rights; /* the handler shows what the client may list: no right on the path is needed */
+    bool takes_body;           /* if it is open: a small one from them, too */
     bool shows_objects;        /* refused while this master does not serve its state */
     bool streams;              /* the answer goes on for long, and does not begin with a list */
     bool has_past;             /* also below /logship/at/MOMENT */

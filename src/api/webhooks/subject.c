@@ -52,7 +52,7 @@ static int put_whole(const struct subject *s, struct object *o, bool new, struct
     return 0;
 }
 
-int subject_open(struct subject *s, const struct review *r, const unsigned char *seal_key,
+int subject_open(struct subject *s, const struct review *r, const struct seal_keys *seal_key,
                  struct error *err)
 {
     *s = (struct subject){.review = r, .seal_key = seal_key};

@@ -6,9 +6,11 @@
 #include "actors/command/review.h"
 #include "proto/crd/definition.h"
 
+struct seal_keys;
+
 struct subject {
     const struct review *review;
-    const unsigned char *seal_key;               /* for Secrets; NULL: they stay sealed */
+    const struct seal_keys *seal_key;            /* for Secrets; NULL: they stay sealed */
     struct definition *definition;               /* of a custom kind, or NULL */
     const struct kind *kind;                     /* with its versions */
     const struct kind_version **versions, *used; /* served; the one that the client used */
@@ -16,7 +18,7 @@ struct subject {
     struct buf now, old; /* whole documents in the stored form; empty: there is none */
     bool changed;
 };
-int subject_open(struct subject *s, const struct review *r, const unsigned char *seal_key,
+int subject_open(struct subject *s, const struct review *r, const struct seal_keys *seal_key,
                  struct error *err);
 void subject_close(struct subject *s);
 

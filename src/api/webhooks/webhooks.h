@@ -12,13 +12,14 @@
 struct service_dialer;
 struct uv_loop_s;
 struct webhooks;
+struct seal_keys;
 
 struct webhooks_options {
     struct uv_loop_s *loop;
     struct inbox *home; /* of this thread */
     struct gate *gate;
-    struct service_dialer *dialer; /* NULL: only webhooks with a URL can be called */
-    const unsigned char *seal_key; /* for Secrets */
+    struct service_dialer *dialer;    /* NULL: only webhooks with a URL can be called */
+    const struct seal_keys *seal_key; /* for Secrets */
 };
 struct webhooks *webhooks_new(const struct webhooks_options *options);
 void webhooks_free(struct webhooks *w); /* no review is under way */

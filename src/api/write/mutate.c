@@ -145,7 +145,7 @@ static struct command *mutate_command(struct request *r, struct attempt *a, stru
     /* A status that was removed becomes an empty one. */
     if (m->target == TARGET_STATUS && !parts.status && a->old->status.form)
         parts.status = doc_empty();
-    if (mutate_is_same(m, a, &parts)) {
+    if (mutate_is_same(m, a, &parts) && !seal_is_old(r->api->options.seal_key, sealed)) {
         doc_unref(parts.body);
         doc_unref(parts.status);
         struct result same = {.http = 200, .object = sealed};

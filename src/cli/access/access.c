@@ -10,7 +10,8 @@
 #include <strings.h>
 #include <unistd.h>
 
-#define POD_ACCOUNT "/var/run/secrets/kubernetes.io/serviceaccount/"
+#define MASTER_KUBECONFIG "/etc/logship/admin.conf" /* of `logship init` */
+#define POD_ACCOUNT       "/var/run/secrets/kubernetes.io/serviceaccount/"
 
 static int add_file(struct kubeconfig *files, const char *path, struct error *err)
 {
@@ -51,7 +52,8 @@ static int add_files(const struct access_options *o, struct kubeconfig *files, u
     }
     if (list && *list) return add_listed(files, list, count, err);
     mem_auto char *path = default_path();
-    return add_listed(files, path, count, err);
+    bool on_master = !files_exists(path) && !o->server && access(MASTER_KUBECONFIG, R_OK) == 0;
+    return add_listed(files, on_master ? MASTER_KUBECONFIG : path, count, err);
 }
 
 /* The service account of the pod that this process runs in. */

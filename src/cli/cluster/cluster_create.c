@@ -13,7 +13,7 @@
 
 enum { CERTIFICATE_DAYS = 3650, TOKEN_BYTES = 24 };
 
-static void make_uuid(char out[37])
+void cluster_make_id(char out[37])
 {
     unsigned char b[16];
     randombytes_buf(b, sizeof b);
@@ -159,7 +159,7 @@ int cluster_create_account_key(const struct cluster_dir *d, struct error *err)
 int cluster_create(struct cluster_dir *d, struct error *err)
 {
     static const char *const folders[] = {"pki", "logs"};
-    if (!d->settings.id[0]) make_uuid(d->settings.id);
+    if (!d->settings.id[0]) cluster_make_id(d->settings.id);
     int rc = 0;
     for (size_t i = 0; !rc && i < sizeof folders / sizeof folders[0]; i++) {
         mem_auto char *path = cluster_file(d, "%s", folders[i]);

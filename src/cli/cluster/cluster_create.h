@@ -12,5 +12,6 @@ int cluster_create_certificate(const struct cluster_dir *d, unsigned long long i
 int cluster_create_kubeconfig(const struct cluster_dir *d, struct error *err);
 /* The key that signs service accounts' tokens, unless it exists: older directories lack it. */
 int cluster_create_account_key(const struct cluster_dir *d, struct error *err);
+void cluster_make_id(char out[37]); /* a random UUID */
 
 #endif

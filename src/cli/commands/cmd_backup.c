@@ -8,6 +8,7 @@
 #include "cli/cluster/cluster_status.h"
 #include "cli/commands/backup_from_server.h"
 #include "cli/commands/log_source.h"
+#include "cli/machine/master_setup.h"
 #include "cli/past/text/local_time.h"
 #include "master/backup/backup_reader.h"
 #include "master/backup/backup_source.h"
@@ -23,6 +24,7 @@ static const char about[] =
     "Makes a backup of a cluster, running or not: its state at one revision, and the log before\n"
     "it. PATH is a new directory, which 'logship restore', 'log', 'replay' and 'verify' read. It\n"
     "is checked while it is written, and complete when it exists.\n"
+    "  logship backup --to /mnt/monday          on a master of 'logship init'\n"
     "  logship backup --dir /tmp/ship --to /mnt/monday\n"
     "  logship backup --server https://192.0.2.1:6443 --ca ca.crt --cert admin.crt --key "
     "admin.key\\\n"
@@ -110,6 +112,20 @@ static int backup_run(const struct backup_args *w, struct error *err)
     return 0;
 }
 
+/* On a master of `logship init`, that one is asked. */
+static void backup_find_master(struct backup_args *w)
+{
+    static struct machine m;
+    machine_open(&m, NULL);
+    const char *api = master_setup_option(&m, "--api");
+    if (!api || !master_setup_option(&m, "--manage-keys")) return;
+    mem_auto char *server = mem_printf("https://%s", api);
+    w->server = istr_of(server);
+    if (!w->ca) w->ca = master_setup_option(&m, "--ca");
+    if (!w->cert) w->cert = master_setup_option(&m, "--cert");
+    if (!w->key) w->key = master_setup_option(&m, "--key");
+}
+
 static int cmd_backup(int argc, char **argv)
 {
     struct backup_args w = {0};
@@ -129,6 +145,7 @@ static int cmd_backup(int argc, char **argv)
     };
     int rc = OPTIONS_PARSE("backup", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
+    if (!w.dir && !w.server) backup_find_master(&w);
     if ((!w.dir && !w.server) || (w.since && w.no_history)) {
         fputs(w.since && w.no_history
                   ? "logship backup: --since and --no-history exclude each other\n"

@@ -20,7 +20,8 @@ static const char about_list[] =
     "  logship master list\n"
     "  logship master list --dir /tmp/ship";
 static const char about_add[] =
-    "Adds a master to a running cluster. Nothing is restarted, and writes go on.\n"
+    "Adds a master to a running cluster. Nothing is restarted, and writes go on. In a cluster of\n"
+    "'logship init', 'logship join' with a master's token does all that.\n"
     "  logship master add 192.0.2.4:6543       the address at which the others will reach it\n"
     "  logship master add --dir /tmp/ship      one more process of a local cluster\n"
     "\n"

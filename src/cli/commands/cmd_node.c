@@ -23,10 +23,18 @@ static int cmd_node(int argc, char **argv)
         {"dir", OPTION_TEXT, &o.dir, "DIR  directory for its files; created if it does not exist",
          true},
         {"master", OPTION_LIST, &masters,
-         "ADDR  address at which a master accepts nodes; give it for each", true},
+         "ADDR  address at which a master accepts nodes; give it for each", false},
         {"token", OPTION_TEXT, &o.token, "TOKEN  join token", false},
         {"token-file", OPTION_TEXT, &o.token_file,
          "FILE  file with the join token in its first line", false},
+        {"certificate", OPTION_IN(o.certificate_file),
+         "FILE  its own certificate and key from 'logship join', in the place of a token; it "
+         "renews them, and --ca",
+         false},
+        {"masters-file", OPTION_IN(o.masters_file),
+         "FILE  with --certificate, in the place of --master: the masters' addresses, which it "
+         "keeps up to date",
+         false},
         {"ca", OPTION_TEXT, &o.ca_file, "FILE  certificate of the cluster's CA", true},
         {"label", OPTION_LIST, &labels, "KEY=VALUE  a label of the node; may be repeated", false},
         {"driver", OPTION_TEXT, &o.driver, "NAME  oci (containers, the default) or sim (simulated)",
@@ -67,6 +75,10 @@ static int cmd_node(int argc, char **argv)
     };
     int rc = OPTIONS_PARSE("node", about_node, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
+    if (!masters.count && !o.masters_file) {
+        fputs("logship node: option --master is required\nTry 'logship node --help'.\n", stderr);
+        return 2;
+    }
     o.masters = masters.items;
     o.labels = labels.items;
     struct error err = {0};

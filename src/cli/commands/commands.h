@@ -14,6 +14,8 @@ extern const struct verb verb_up, verb_down, verb_status, verb_master, verb_node
     verb_log, verb_past, verb_ui, verb_backup, verb_restore, verb_fork, verb_replay, verb_verify,
     verb_bench, verb_preflight;
 
+extern const struct verb verb_init, verb_join, verb_token, verb_keys, verb_move;
+
 int cmd_master_replace(int argc, char **argv); /* logship master replace */
 int cmd_masters(int argc, char **argv);        /* logship master list, add, remove, move */
 bool cmd_masters_knows(const char *verb);

@@ -152,11 +152,17 @@ static const struct option_row rows[] = {
     {"audit-webhook-batch-buffer-size", OPTION_IN(w.audit.webhook_buffer),
      "N  events that wait for it at most, others are lost (default: 10000)", false},
     {"join-tokens", OPTION_IN(o.join_token_file),
-     "FILE  tokens with which nodes may join, one a line", true},
+     "FILE  tokens with which nodes may join, one a line; required without --manage-keys", false},
     {"seal-key", OPTION_IN(o.seal_key_file),
      "FILE  key that encrypts Secrets: 32 bytes, the same for all masters", true},
     {"account-key", OPTION_IN(o.account_key_file),
      "FILE  RSA key that signs tokens of service accounts", false},
+    {"manage-keys", OPTION_IN(o.manages_keys),
+     "renew its certificates, let machines in by 'logship join', and change its key files for "
+     "'logship keys'; needs --ca-key and --account-key",
+     false},
+    {"admin-kubeconfig", OPTION_IN(o.admin_kubeconfig),
+     "FILE  an administrator's kubeconfig that it writes and renews; needs --manage-keys", false},
     {"edges", OPTION_IN(o.edges), "N  threads for clients and nodes (default: 1)", false},
     {"heartbeat-ms", OPTION_IN(o.core.heartbeat_ms), "MS  Raft heartbeat (default: 100)", false},
     {"election-ms", OPTION_IN(o.core.election_ms), "MS  Raft election timeout (default: 1000)",
@@ -230,8 +236,40 @@ static bool id_is_valid(void)
     return false;
 }
 
+static bool key_options_are_valid(void)
+{
+    if (!o.manages_keys && !o.join_token_file) {
+        fputs("logship master: option --join-tokens is required\nTry 'logship master --help'.\n",
+              stderr);
+        return false;
+    }
+    if (o.manages_keys ? o.ca_key_file && o.account_key_file : !o.admin_kubeconfig) return true;
+    fputs(o.manages_keys ? "logship master: --manage-keys needs --ca-key and --account-key\n"
+                         : "logship master: --admin-kubeconfig needs --manage-keys\n",
+          stderr);
+    return false;
+}
+
+/* What should be the same on all masters, and names no file. */
+static const char *const *shared_options(void)
+{
+    static const char *const names[] = {
+        "cluster-cidr",  "service-cluster-ip-range", "authorization",     "audit",
+        "controllers",   "scoring-strategy",         "heartbeat-ms",      "election-ms",
+        "node-grace-ms", "kubernetes-version",       "autoscaler-sync-ms"};
+    static struct arg_list shared;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const char *value = option_text(options_find(master_rows, str_of(names[i])));
+        if (value) arg_list_add(&shared, mem_printf("--%s", names[i]), value);
+    }
+    return shared.words.items;
+}
+
 bool master_args_complete(void)
 {
+    if (!key_options_are_valid()) return false;
+    o.shared = shared_options();
+    o.learns_addresses = o.manages_keys && !w.api_addresses.count;
     if (!id_is_valid() || !read_pod_ranges() || !audit_args_read(&w.audit, &o.audit_log))
         return false;
     if (w.debug) trace_level = TRACE_DEBUG;

@@ -31,5 +31,7 @@ int backup_writer_save_state(struct backup_writer *w, struct error *err);
 /* Closes the store and removes the files that only a running master needs. */
 int backup_writer_close(struct backup_writer *w, struct error *err);
 void backup_writer_free(struct backup_writer *w);
+/* Before the last state is saved: masters that are made from this copy begin as a single one. */
+int backup_writer_keep_one_master(struct backup_writer *w, struct error *err);
 
 #endif

@@ -64,6 +64,15 @@ static int writer_list(struct backup_writer *w, const struct member_list *l, uin
     return w->masters ? 0 : error_set(err, E_CORRUPT, "a list without masters in the log");
 }
 
+int backup_writer_keep_one_master(struct backup_writer *w, struct error *err)
+{
+    struct member_list l = {
+        .slots[0] = {.id = w->members[0], .role = MEMBER_VOTER, .address = "restored"}};
+    for (unsigned i = 0; i < w->masters; i++)
+        if (w->members[i] > l.last_id) l.last_id = w->members[i];
+    return writer_list(w, &l, w->configuration_index, err);
+}
+
 /* Which masters there are. libraft's configuration never changes, so a later one only repeats it. */
 static int writer_configuration(struct backup_writer *w, struct str bytes, uint64_t index,
                                 struct error *err)

@@ -21,6 +21,7 @@ struct restore_result {
 struct restore_options {
     const char *into;     /* gets m4, m5 and so on */
     unsigned masters;     /* how many there must be; 0: as many as there were */
+    bool alone;           /* only one master, whatever there were; others can be added later */
     uint64_t last_master; /* the highest id that is taken, besides those that the source knows */
     int64_t now_ms;
 };

@@ -15,6 +15,7 @@ enum {
 static enum key_evidence evidence_of_secrets(struct core *core)
 {
     unsigned tried = 0, opened = 0;
+    if (core->world->revision < core->options.sealed_since) return EVIDENCE_NONE;
     struct actor *a = world_first(core->world, kind_secret, NULL);
     for (; a && tried < SAMPLE; a = world_next(a, NULL)) {
         if (!a->object || doc_path(a->object->body, "sealed").type == MP_END) continue;

@@ -15,7 +15,9 @@ struct endpoints {
     struct past_thread *past;
     uv_loop_t *loop;
     struct inbox *home;
-    struct gate *gate; /* the core's, and its clock */
+    struct gate *gate;          /* the core's, and its clock */
+    struct keyring *keyring;    /* for master/keys and master/join, which have handlers, too */
+    struct rate_limit *joining; /* how many machines may ask to join */
 };
 /* Lets an instance of the API use them. `e` has to stay. */
 void endpoints_attach(struct endpoints *e, struct api_options *options);

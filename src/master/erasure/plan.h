@@ -9,6 +9,8 @@
 #include "master/past/past_log.h"
 #include "proto/log/erasure.h"
 
+struct seal_keys;
+
 struct erasure_plan {
     const struct kind *kind;
     struct str ns, name;
@@ -18,7 +20,7 @@ struct erasure_plan {
     int64_t now_ms;
     uint64_t after;    /* the revision of the erasure before */
     uint64_t at_least; /* a revision that has to be on the disk */
-    const unsigned char *seal_key;
+    const struct seal_keys *seal_key;
     /* The result. */
     struct doc *body;    /* an erasure */
     struct buf versions; /* struct plan_version: what loses a document */

@@ -59,7 +59,7 @@ static bool copy_is_outdated(const struct object *o)
     return is_outdated_text(mp_get(copy, "stringData"), mp_get(now, "data"));
 }
 
-int present_check(struct object *present, const unsigned char *seal_key, struct error *err)
+int present_check(struct object *present, const struct seal_keys *seal_key, struct error *err)
 {
     struct object *open = present ? seal_open(seal_key, present, NULL) : NULL;
     bool outdated = open && copy_is_outdated(open);

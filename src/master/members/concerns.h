@@ -19,6 +19,7 @@ enum concern {
     CONCERN_CERTIFICATE,       /* its certificate expires soon */
     CONCERN_AUTHORITY,         /* or that of the authority that signed it */
     CONCERN_CERTIFICATE_FILES, /* renewed ones cannot be used */
+    CONCERN_RENEWAL,           /* it cannot renew them itself */
     CONCERN_AUDIT,             /* nor can a changed audit policy, or events cannot be written */
     CONCERN_COUNT
 };

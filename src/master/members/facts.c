@@ -32,6 +32,13 @@ bool fingerprint_is_set(const struct fingerprint *f)
     return !fingerprint_equal(f, &none);
 }
 
+int facts_find_key(const struct facts *f, enum key_kind kind, const struct fingerprint *key)
+{
+    for (int i = 0; i < FACTS_KEYS && fingerprint_is_set(key); i++)
+        if (fingerprint_equal(&f->keys[kind][i], key)) return i;
+    return -1;
+}
+
 static void put_name(struct buf *out, const char *name, uint32_t *count)
 {
     mp_put_z(out, name);
@@ -88,6 +95,10 @@ void facts_write(const struct facts *f, struct buf *out)
     mp_put_bool(out, f->member_lists);
     put_name(out, "nodeAddress", &count);
     mp_put_z(out, f->node_address);
+    put_name(out, "apiAddress", &count);
+    mp_put_z(out, f->api_address);
+    put_name(out, "keys", &count);
+    mp_put_bin(out, f->keys, sizeof f->keys);
     mp_end_map(out, mark, count);
 }
 
@@ -136,6 +147,8 @@ bool facts_read(struct str message, struct facts *out)
     read_text(facts, "build", out->build, sizeof out->build);
     read_text(facts, "concerns", out->concerns, sizeof out->concerns);
     read_text(facts, "nodeAddress", out->node_address, sizeof out->node_address);
+    read_text(facts, "apiAddress", out->api_address, sizeof out->api_address);
+    read_bytes(facts, "keys", out->keys, sizeof out->keys);
     read_bytes(facts, "sealKey", &out->seal_key, sizeof out->seal_key);
     read_bytes(facts, "accountKey", &out->account_key, sizeof out->account_key);
     read_bytes(facts, "digest", &out->digest, sizeof out->digest);

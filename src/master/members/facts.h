@@ -17,6 +17,9 @@ struct fingerprint {
     unsigned char bytes[FINGERPRINT_BYTES];
 };
 
+enum key_kind { KEYS_AUTHORITY, KEYS_ACCOUNT, KEYS_SEAL, KEY_KINDS };
+enum { FACTS_KEYS = 8 };
+
 /* A fact that the sender does not know, or that its build does not have, is 0. */
 struct facts {
     char build[64];  /* "0.9.0 (commit 1a2b3c4d)" */
@@ -41,12 +44,17 @@ struct facts {
     char concerns[FACTS_CONCERNS]; /* what is wrong with it: a line for each (concerns.h) */
     bool member_lists; /* it reads entries that list the masters (raft/wire/member_list.h) */
     char node_address[FACTS_ADDRESS_MAX]; /* at which it accepts nodes */
+    char api_address[FACTS_ADDRESS_MAX];
+    /* All keys that it accepts, that which it uses first. The CA's only with --manage-keys. */
+    struct fingerprint keys[KEY_KINDS][FACTS_KEYS];
 };
 
 /* `salt`: the cluster's id, so that one key has other fingerprints in other clusters. */
 struct fingerprint fingerprint_of(struct str key, const char *salt);
 bool fingerprint_equal(const struct fingerprint *a, const struct fingerprint *b);
 bool fingerprint_is_set(const struct fingerprint *f);
+/* The place of the key in its list, or -1. */
+int facts_find_key(const struct facts *f, enum key_kind kind, const struct fingerprint *key);
 
 void facts_write(const struct facts *f, struct buf *out);
 /* False: another message, or damaged. */

@@ -4,18 +4,20 @@ struct tally {
     unsigned same, differ, silent; /* masters, this one among the same */
 };
 
-static const struct fingerprint *seal_key(const struct facts *f)
+static const struct fingerprint *key_in_use(const struct facts *f, enum key_kind kind)
 {
-    return &f->seal_key;
+    return kind == KEYS_SEAL ? &f->seal_key : &f->account_key;
 }
 
-static const struct fingerprint *account_key(const struct facts *f)
+/* While a key is changed, masters use different ones, and each accepts that of the other. */
+static bool keys_agree(const struct facts *a, const struct facts *b, enum key_kind kind)
 {
-    return &f->account_key;
+    return fingerprint_equal(key_in_use(a, kind), key_in_use(b, kind)) ||
+           (facts_find_key(a, kind, key_in_use(b, kind)) >= 0 &&
+            facts_find_key(b, kind, key_in_use(a, kind)) >= 0);
 }
 
-static struct tally key_tally(struct key_check *k, const struct members *m,
-                              const struct fingerprint *(*key)(const struct facts *f),
+static struct tally key_tally(struct key_check *k, const struct members *m, enum key_kind kind,
                               uint64_t now_ms)
 {
     struct tally t = {.same = 1};
@@ -25,7 +27,7 @@ static struct tally key_tally(struct key_check *k, const struct members *m,
         if (i + 1 == m->self || !p->up) continue;
         if (!p->known) {
             t.silent += member_is_silent(p, now_ms);
-        } else if (fingerprint_equal(key(&p->facts), key(&m->own))) {
+        } else if (keys_agree(&p->facts, &m->own, kind)) {
             t.same++;
         } else {
             t.differ++;
@@ -48,7 +50,7 @@ static enum key_verdict key_judge(struct key_check *k, const struct members *m, 
 enum key_verdict key_check_seal(struct key_check *k, const struct members *m,
                                 enum key_evidence evidence, uint64_t now_ms)
 {
-    struct tally t = key_tally(k, m, seal_key, now_ms);
+    struct tally t = key_tally(k, m, KEYS_SEAL, now_ms);
     if (evidence == EVIDENCE_OPENS) k->proved = true;
     if (evidence == EVIDENCE_NONE) return key_judge(k, m, t);
     return evidence == EVIDENCE_OPENS ? KEY_RIGHT : KEY_WRONG;
@@ -56,5 +58,17 @@ enum key_verdict key_check_seal(struct key_check *k, const struct members *m,
 
 enum key_verdict key_check_account(struct key_check *k, const struct members *m, uint64_t now_ms)
 {
-    return key_judge(k, m, key_tally(k, m, account_key, now_ms));
+    return key_judge(k, m, key_tally(k, m, KEYS_ACCOUNT, now_ms));
+}
+
+unsigned key_check_who_lacks(const struct members *m, enum key_kind kind,
+                             const struct fingerprint *key, bool first)
+{
+    for (unsigned i = 0; i < m->count; i++) {
+        const struct member *p = &m->slots[i];
+        if (i + 1 == m->self || m->vacant >> i & 1) continue;
+        int place = p->up && p->known ? facts_find_key(&p->facts, kind, key) : -1;
+        if (place < 0 || (first && place > 0)) return i + 1;
+    }
+    return 0;
 }

@@ -36,5 +36,9 @@ struct key_check {
 enum key_verdict key_check_seal(struct key_check *k, const struct members *m,
                                 enum key_evidence evidence, uint64_t now_ms);
 enum key_verdict key_check_account(struct key_check *k, const struct members *m, uint64_t now_ms);
+/* The slot of another master that is not connected, does not accept the key or, with `first`, does not use it. 0: there
+ * is none. */
+unsigned key_check_who_lacks(const struct members *m, enum key_kind kind,
+                             const struct fingerprint *key, bool first);
 
 #endif

@@ -17,14 +17,24 @@ static void put_token(const struct node_link *nl, struct buf *out)
     jwt_sign(nl->gateway->options.account_key, buf_str(&json), out);
 }
 
+static unsigned generation_of(const struct node_gateway_options *o)
+{
+    return o->generation ? atomic_load(o->generation) : 0;
+}
+
 void node_access_grant(struct node_link *nl)
 {
     const struct node_gateway_options *o = &nl->gateway->options;
     buf_auto struct buf token = BUF_INIT, addresses = BUF_INIT;
     if (!nl->wants_api || !o->account_key) return;
+    nl->generation = generation_of(o);
     put_token(nl, &token);
-    mp_put_array(&addresses, o->api_count);
-    for (unsigned i = 0; i < o->api_count; i++) mp_put_z(&addresses, o->api_addresses[i]);
+    if (o->put_api_addresses) {
+        o->put_api_addresses(o->addresses_ctx, &addresses);
+    } else {
+        mp_put_array(&addresses, o->api_count);
+        for (unsigned i = 0; i < o->api_count; i++) mp_put_z(&addresses, o->api_addresses[i]);
+    }
     struct node_message m = {.type = NODE_MESSAGE_API_ACCESS,
                              .token = {token.data, token.len},
                              .addresses = {addresses.data, addresses.len}};
@@ -34,5 +44,6 @@ void node_access_grant(struct node_link *nl)
 
 void node_access_renew(struct node_link *nl, uint64_t now_ms)
 {
-    if (nl->renew_ms && now_ms >= nl->renew_ms && !nl->closing) node_access_grant(nl);
+    bool due = now_ms >= nl->renew_ms || nl->generation != generation_of(&nl->gateway->options);
+    if (nl->renew_ms && due && !nl->closing) node_access_grant(nl);
 }

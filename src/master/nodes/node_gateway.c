@@ -208,7 +208,7 @@ int node_gateway_start(struct node_gateway **out, const struct node_gateway_opti
     list_init(&g->links);
     list_init(&g->beating);
     g->edge = (struct remote_edge){.home = options->home, .deliver = gateway_deliver};
-    int rc = join_tokens_open(&g->tokens, options->tokens_file, err);
+    int rc = options->tokens_file ? join_tokens_open(&g->tokens, options->tokens_file, err) : 0;
     if (rc == 0) {
         struct link_options link = {
             .tls = options->tls,

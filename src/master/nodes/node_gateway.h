@@ -1,6 +1,6 @@
 /* Accepts the connections of nodes on an edge thread.
  *
- * It checks the join token, turns frames into reports for the core, and the core's messages into
+ * It checks the join token or the certificate, turns frames into reports for the core, and the core's messages into
  * frames. It also does work that the core need not do: checking and copying documents, decrypting
  * Secrets. Reports go to the core in batches, when the loop's turn ends. If the core is slow, reports
  * wait here, and nodes that share connections are asked for fewer. A node with its own that sends
@@ -25,7 +25,7 @@ struct node_gateway_options {
     const char *address;     /* host:port */
     bool reuse_port;
     struct tls_config *tls;
-    const char *tokens_file;
+    const char *tokens_file; /* or NULL */
     /* Decrypts a Secret: *out is a new reference to its body. On an error the node does not get the
      * Secret. NULL: Secrets are not encrypted. */
     int (*unseal)(void *ctx, const struct object *secret, struct doc **out, struct error *err);
@@ -34,6 +34,12 @@ struct node_gateway_options {
     const struct jwt_key *account_key;
     const char *const *api_addresses; /* of the masters' API servers */
     unsigned api_count;
+    /* If they change: appends them as a msgpack array. Else NULL. */
+    void (*put_api_addresses)(void *ctx, struct buf *packed);
+    void *addresses_ctx;
+    /* When it grows, addresses or keys have changed, and nodes get their access anew. May be NULL. */
+    const atomic_uint *generation;
+    bool takes_certificates; /* a node with a certificate for its name needs no token */
 };
 int node_gateway_start(struct node_gateway **out, const struct node_gateway_options *options,
                        struct error *err);

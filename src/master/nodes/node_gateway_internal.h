@@ -25,6 +25,7 @@ struct node_link {
     bool wants_api, closing;
     struct rate_limit refusals; /* of single reports, that both logs tell of */
     uint64_t renew_ms;          /* when it needs a new token for the API; 0: it has none */
+    unsigned generation;        /* of its access */
 };
 
 /* A Secret that was decrypted recently: many pods of one service account need the same one. Dropped

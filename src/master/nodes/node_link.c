@@ -2,6 +2,7 @@
 
 #include "base/trace.h"
 #include "master/nodes/node_check.h"
+#include "proto/node/invitation.h"
 #include "proto/scalar/names.h"
 
 enum { LINK_QUEUE_MAX = 32 * 1024 * 1024 }; /* bytes that a node has not read yet */
@@ -62,13 +63,28 @@ static void node_joins(struct node_link *nl, const struct node_message *m)
         report->flaw = mem_strdup(err.text);
 }
 
+static bool node_is_certified(const struct node_link *nl, struct str name)
+{
+    const struct tls_peer *peer =
+        nl->gateway->options.takes_certificates ? link_peer(nl->link) : NULL;
+    if (!peer || peer->organization_count != 1 || strcmp(peer->organizations[0], NODE_GROUP) != 0)
+        return false;
+    return str_starts(str_of(peer->common_name), NODE_USER_PREFIX) &&
+           str_is(name, peer->common_name + strlen(NODE_USER_PREFIX));
+}
+
 static void node_hello(struct node_link *nl, const struct node_message *m)
 {
     struct node_gateway *g = nl->gateway;
     if (m->version != NODE_MESSAGE_VERSION) {
         link_refuse(nl, E_UNSUPPORTED, "this master speaks another version of the node protocol");
-    } else if (!join_tokens_allow(g->tokens, m->token)) {
-        link_refuse(nl, E_DENIED, "the join token is wrong");
+    } else if (!node_is_certified(nl, m->name) &&
+               !(g->tokens && join_tokens_allow(g->tokens, m->token))) {
+        link_refuse(
+            nl, E_DENIED,
+            m->token.n || !link_peer(nl->link)
+                ? "the join token is wrong"
+                : "its certificate is for another name, or this master lacks --manage-keys");
     } else if (name_check_dns_subdomain(m->name)) {
         link_refuse(nl, E_INVALID, "the node's name is not a DNS subdomain");
     } else {

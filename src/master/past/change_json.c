@@ -72,7 +72,7 @@ static void put_without_copy(struct mp object, struct buf *out)
 }
 
 /* Appends the object as its users know it; false: a Secret that cannot be decrypted. */
-static bool open_object(struct object *o, const unsigned char *seal_key, struct buf *out)
+static bool open_object(struct object *o, const struct seal_keys *seal_key, struct buf *out)
 {
     buf_auto struct buf doc = BUF_INIT;
     struct object *open = o ? seal_open(seal_key, o, NULL) : NULL;
@@ -95,7 +95,7 @@ static bool is_status_erased(const struct object *o)
 }
 
 struct record_list changed_fields(struct object *before, struct object *after,
-                                  const unsigned char *seal_key, bool show_secrets)
+                                  const struct seal_keys *seal_key, bool show_secrets)
 {
     buf_auto struct buf old = BUF_INIT, new = BUF_INIT;
     const struct kind *kind = before || after ? (after ? after : before)->id->kind : NULL;
@@ -138,8 +138,8 @@ static const char *change_name(enum event_type type)
     return type == EVENT_REMOVED ? "Deleted" : event_type_name(type);
 }
 
-bool change_put_json(const struct past_change *c, const unsigned char *seal_key, bool show_secrets,
-                     struct buf *json)
+bool change_put_json(const struct past_change *c, const struct seal_keys *seal_key,
+                     bool show_secrets, struct buf *json)
 {
     const struct past_event *e = c->event;
     const struct past_reference object =

@@ -5,6 +5,8 @@
 #include "master/history/moment_fields.h"
 #include "master/past/past_event.h"
 
+struct seal_keys;
+
 struct past_change {
     const struct past_event *event;
     struct object *before, *after; /* NULL: it did not exist */
@@ -12,11 +14,11 @@ struct past_change {
 };
 
 /* `show_secrets`: else the values of a Secret are "(hidden)". False: no field was changed. */
-bool change_put_json(const struct past_change *c, const unsigned char *seal_key, bool show_secrets,
-                     struct buf *json);
+bool change_put_json(const struct past_change *c, const struct seal_keys *seal_key,
+                     bool show_secrets, struct buf *json);
 /* The fields alone, as JSON. The caller frees the list. */
 struct record_list changed_fields(struct object *before, struct object *after,
-                                  const unsigned char *seal_key, bool show_secrets);
+                                  const struct seal_keys *seal_key, bool show_secrets);
 
 struct past_reference { /* points into the object or the event */
     const char *resource;

@@ -5,6 +5,8 @@
 
 #include "master/past/past_index.h"
 
+struct seal_keys;
+
 /* The parameters of a question; NULL: not given. Moments are as in proto/scalar/moment.h. */
 #define PAST_PARAMS(X)                                                                             \
     X(resource, "resource")                                                                        \
@@ -34,7 +36,7 @@ enum past_right {
 struct past_reader {
     bool (*may)(struct past_reader *r, enum past_right right, const struct kind *kind,
                 struct str ns, struct str name);
-    const unsigned char *seal_key; /* for Secrets */
+    const struct seal_keys *seal_key; /* for Secrets */
 };
 
 struct past_question {

@@ -4,9 +4,12 @@
 #include "api/api.h"
 #include "api/encoding/seal.h"
 #include "base/mem.h"
+#include "base/rate_limit.h"
 #include "base/trace.h"
 #include "master/audit/master_audit.h"
 #include "master/endpoints/endpoints.h"
+#include "master/join/join_endpoint.h"
+#include "master/keys/keys_endpoint.h"
 #include "master/nodes/node_gateway.h"
 #include "net/tls/tls.h"
 
@@ -22,6 +25,7 @@ struct edge {
     struct api *api;
     struct node_gateway *gateway;
     struct endpoints endpoints;
+    struct rate_limit joining;
     uv_sem_t started;
     int status;
     struct error err;
@@ -50,14 +54,20 @@ static int edge_open_api(struct edge *e)
     options.audit_trail = master_audit_trail(e->m->audit);
     options.cluster = o->core.cluster;
     options.master = o->core.name;
-    options.seal_key = e->m->seal_key;
-    options.account_key = e->m->account_key;
+    options.seal_key = &e->m->keys.seal;
+    options.account_key = e->m->keys.account;
     options.node_tls = e->m->node_client_tls;
     options.front_proxy = &e->m->front_proxy;
     options.metrics = e->m->request_metrics;
-    e->endpoints =
-        (struct endpoints){&e->m->core, e->m->store, e->m->past, &e->loop, &e->inbox, options.gate};
+    e->endpoints = (struct endpoints){&e->m->core, e->m->store,  e->m->past,  &e->loop,
+                                      &e->inbox,   options.gate, &e->m->keys, &e->joining};
     endpoints_attach(&e->endpoints, &options);
+    if (o->manages_keys) {
+        e->joining = rate_limit_full(JOINS_A_SECOND, JOINS_AT_ONCE);
+        options.master_handlers[MASTER_KEYS] = keys_endpoint_serve;
+        options.master_handlers[MASTER_JOIN] = join_endpoint_serve;
+        options.master_handlers[MASTER_JOIN_TOKENS] = token_endpoint_serve;
+    }
     return api_start(&e->api, &options, &e->err);
 }
 
@@ -69,6 +79,11 @@ static int edge_unseal(void *ctx, const struct object *secret, struct doc **out,
     *out = doc_ref(opened->body);
     object_unref(opened);
     return 0;
+}
+
+static void edge_put_api_addresses(void *keys, struct buf *packed)
+{
+    keyring_put_api_addresses(keys, packed);
 }
 
 static int edge_open(struct edge *e)
@@ -86,10 +101,14 @@ static int edge_open(struct edge *e)
         .tls = e->m->node_tls,
         .tokens_file = o->join_token_file,
         .unseal = edge_unseal,
-        .unseal_ctx = e->m->seal_key,
-        .account_key = e->m->account_key,
+        .unseal_ctx = &e->m->keys.seal,
+        .account_key = e->m->keys.account,
         .api_addresses = o->core.api_addresses,
         .api_count = o->core.api_count,
+        .put_api_addresses = o->learns_addresses ? edge_put_api_addresses : NULL,
+        .addresses_ctx = &e->m->keys,
+        .generation = &e->m->keys.generation,
+        .takes_certificates = o->manages_keys,
     };
     rc = node_gateway_start(&e->gateway, &options, &e->err);
     return rc ? error_wrap(&e->err, rc, "node port at %s", o->node_address) : 0;

@@ -13,11 +13,11 @@
 #include "master/audit/master_audit.h"
 #include "master/past/past_thread.h"
 #include "master/process/review_thread.h"
-#include "master/process/seal_key.h"
 #include "master/real_host.h"
-#include "net/tls/jwt.h"
+#include "net/tls/csr.h"
 #include "net/tls/tls.h"
 #include "proto/aggregation/api_service.h"
+#include "proto/node/invitation.h"
 #include "raft/transport/peers.h"
 #include "store/lifecycle/committer.h"
 #include "version.h"
@@ -52,6 +52,7 @@ static void loop_heartbeat(uv_timer_t *timer)
 {
     struct master *m = container_of(timer, struct master, heartbeat);
     core_tick(&m->core);
+    keyring_tick(&m->keys);
     certificate_files_tick(&m->certificates, &m->core);
     master_audit_tick(m->audit, &m->core);
     data_size_tick(&m->data_size, &m->bulk);
@@ -136,15 +137,6 @@ static int loop_open_store(struct master *m, struct error *err)
     return 0;
 }
 
-/* A master whose id is beyond the list replaces another one, and joins a cluster that exists. */
-static int loop_read_seal_key(struct master *m, struct error *err)
-{
-    const struct master_options *o = &m->options;
-    mem_auto char *identity = mem_printf("%s/identity", o->dir);
-    bool in_use = files_exists(identity) || o->core.id > o->core.server_count || o->core.joins;
-    return seal_key_read(o->seal_key_file, in_use, m->seal_key, err);
-}
-
 static int loop_open_mint(struct master *m, struct error *err)
 {
     const struct master_options *o = &m->options;
@@ -152,10 +144,19 @@ static int loop_open_mint(struct master *m, struct error *err)
                                                              o->ca_key_file, err)
                             : 0;
     if (rc || !o->account_key_file) return rc;
-    rc = jwt_key_load(&m->account_key, o->account_key_file, err);
-    return rc ? rc
-              : master_token_issuer_open(&m->token_issuer, m->account_key, m->seal_key, o->ca_file,
-                                         err);
+    return master_token_issuer_open(&m->token_issuer, m->keys.account, &m->keys.seal, o->ca_file,
+                                    err);
+}
+
+static void loop_keys_changed(struct keyring *k)
+{
+    struct master *m = container_of(k, struct master, keys);
+    csr_ca_free(m->certificate_issuer.ca);
+    m->certificate_issuer.ca = csr_ca_of(&k->authority);
+    buf_clear(&m->token_issuer.ca);
+    key_list_put_certificates(&k->authority.trusted, &m->token_issuer.ca);
+    m->certificates.due_ms = 0;
+    certificate_files_tick(&m->certificates, &m->core);
 }
 
 static int loop_open_tls(struct master *m, struct error *err)
@@ -176,7 +177,6 @@ static int loop_open_tls(struct master *m, struct error *err)
                              TLS_PEER_NONE, err);
     m->certificates = (struct certificate_files){
         .configs = {m->peer_tls, m->api_tls, m->node_tls, m->node_client_tls}};
-    if (!rc) rc = loop_read_seal_key(m, err);
     return rc ? rc : loop_open_mint(m, err);
 }
 
@@ -184,7 +184,7 @@ static int loop_open_tls(struct master *m, struct error *err)
 static int loop_open_extensions(struct master *m, struct error *err)
 {
     int rc = derived_ca_make(&m->front_proxy,
-                             (struct str){(const char *)m->seal_key, sizeof m->seal_key},
+                             (struct str){(const char *)m->keys.seal.keys[0], SEAL_KEY_BYTES},
                              "logship front-proxy-ca", FRONT_PROXY_NAME, err);
     if (rc) return rc;
     m->reviewer =
@@ -192,7 +192,7 @@ static int loop_open_extensions(struct master *m, struct error *err)
                                                           .core_inbox = &m->inbox,
                                                           .gate = &m->core.gate.gate,
                                                           .node_tls = m->node_client_tls,
-                                                          .seal_key = m->seal_key,
+                                                          .seal_key = &m->keys.seal,
                                                           .front_proxy = &m->front_proxy});
     return 0;
 }
@@ -207,19 +207,20 @@ static bool loop_opens_secret(void *key, struct object *secret)
 
 static struct facts loop_facts(const struct master *m)
 {
-    const char *cluster = m->options.core.cluster;
     struct facts f = {0};
     snprintf(f.build, sizeof f.build, "%s (commit %.8s)", LOGSHIP_VERSION, LOGSHIP_COMMIT);
     const struct master_options *o = &m->options;
     uint64_t place = quorum_slot_of(o->core.id, o->core.server_count) - 1;
     snprintf(f.node_address, sizeof f.node_address, "%s", o->core.node_addresses[place]);
-    f.seal_key =
-        fingerprint_of((struct str){(const char *)m->seal_key, sizeof m->seal_key}, cluster);
-    if (m->account_key) {
-        buf_auto struct buf public = BUF_INIT;
-        jwt_put_public(m->account_key, &public);
-        f.account_key = fingerprint_of((struct str){public.data, public.len}, cluster);
-    }
+    /* One that listens on all addresses is reached at the same one as by nodes. */
+    struct str host = address_host(o->api.address);
+    const char *port = strrchr(o->api.address, ':');
+    bool anywhere = port && (!host.n || str_is(host, "0.0.0.0") || str_is(host, "::"));
+    mem_auto char *api =
+        anywhere ? address_join(address_host(f.node_address), (unsigned)strtoul(port + 1, NULL, 10))
+                 : mem_strdup(o->api.address);
+    snprintf(f.api_address, sizeof f.api_address, "%s", api);
+    keyring_put_facts(&m->keys, &f);
     return f;
 }
 
@@ -237,14 +238,19 @@ static int loop_open_core(struct master *m, struct error *err)
     if (rc) return rc;
     struct core_options core = o->core;
     core.host = &m->host;
-    core.token_issuer = m->account_key ? &m->token_issuer.base : NULL;
+    core.token_issuer = m->keys.account ? &m->token_issuer.base : NULL;
     core.default_class = true;
     core.certificate_issuer = o->ca_key_file ? &m->certificate_issuer.base : NULL;
     core.facts = loop_facts(m);
     core.reviewer = m->reviewer;
     core.api_caller = review_thread_caller(m->reviewer);
     core.opens_secret = loop_opens_secret;
-    core.opens_ctx = m->seal_key;
+    core.opens_ctx = &m->keys.seal;
+    core.sealed_since = m->keys.sealed_since;
+    if (o->learns_addresses) {
+        core.api_addresses = m->keys.serving;
+        core.api_count = GATE_MEMBERS_MAX;
+    }
     core.inbox = &m->inbox;
     core.disk = m->disk;
     core.net = peers_net(m->peers);
@@ -253,7 +259,11 @@ static int loop_open_core(struct master *m, struct error *err)
     rc = core_open(&m->core, &core, err);
     if (rc) return rc;
     peers_attach(m->peers, m->core.quorum);
-    return core_start(&m->core, err);
+    rc = core_start(&m->core, err);
+    m->keys.core = &m->core;
+    m->keys.changed = loop_keys_changed;
+    if (!rc) keyring_tick(&m->keys);
+    return rc;
 }
 
 static int loop_open_edges(struct master *m, struct error *err)
@@ -273,7 +283,8 @@ static int loop_open_edges(struct master *m, struct error *err)
 static int loop_open(struct master *m, struct error *err)
 {
     loop_open_handles(m);
-    int rc = loop_open_tls(m, err);
+    int rc = keyring_open(&m->keys, &m->options, err);
+    if (!rc) rc = loop_open_tls(m, err);
     if (!rc) rc = loop_open_extensions(m, err);
     if (!rc) rc = master_audit_open(&m->audit, &m->options.audit_log, err);
     if (!rc) rc = loop_open_store(m, err);

@@ -3,11 +3,11 @@
 #define LOGSHIP_MASTER_PROCESS_MASTER_INTERNAL_H
 
 #include "master/core.h"
+#include "master/keys/keyring.h"
 #include "master/master.h"
 #include "master/process/certificate_files.h"
 #include "master/process/certificate_issuer.h"
 #include "master/process/data_size.h"
-#include "master/process/seal_key.h"
 #include "master/process/spare_memory.h"
 #include "master/process/token_issuer.h"
 #include "net/tls/derived_ca.h"
@@ -43,8 +43,7 @@ struct master {
     unsigned edge_count;
     struct certificate_files certificates;
     struct tls_config *peer_tls, *api_tls, *node_tls, *node_client_tls;
-    unsigned char seal_key[SEAL_KEY_BYTES];
-    struct jwt_key *account_key; /* or NULL */
+    struct keyring keys;
     struct derived_ca front_proxy;
     struct reviewer *reviewer;
     struct master_token_issuer token_issuer;

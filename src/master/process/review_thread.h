@@ -9,13 +9,14 @@
 struct core;
 struct derived_ca;
 struct tls_config;
+struct seal_keys;
 
 struct review_thread_options {
     struct core *core;
     struct inbox *core_inbox;
     struct gate *gate;
     struct tls_config *node_tls; /* for webhooks that run on nodes */
-    const unsigned char *seal_key;
+    const struct seal_keys *seal_key;
     const struct derived_ca *front_proxy;
 };
 /* Never freed: it ends with the process. */

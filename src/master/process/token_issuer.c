@@ -95,10 +95,26 @@ static bool has_certificate(const struct token_issuer *base, struct object *secr
     return good;
 }
 
+/* A token that names none of our keys was put there by somebody else, and stays. */
+static bool is_outdated(const struct token_issuer *base, struct object *secret)
+{
+    const struct master_token_issuer *m = container_of(base, struct master_token_issuer, base);
+    buf_auto struct buf token = BUF_INIT, ca = BUF_INIT;
+    struct object *open = seal_open(m->seal_key, secret, NULL);
+    if (!open) return false;
+    struct mp data = doc_path(open->body, "data");
+    base64_decode(mp_str(mp_get(data, "token")), &token);
+    base64_decode(mp_str(mp_get(data, "ca.crt")), &ca);
+    object_unref(open);
+    int place = jwt_key_place(m->key, buf_str(&token));
+    return place > 0 || (place == 0 && !str_eq(buf_str(&ca), buf_str(&m->ca)));
+}
+
 int master_token_issuer_open(struct master_token_issuer *m, const struct jwt_key *key,
-                             const unsigned char *seal_key, const char *ca_file, struct error *err)
+                             const struct seal_keys *seal_key, const char *ca_file,
+                             struct error *err)
 {
     *m = (struct master_token_issuer){
-        .base = {issue, root_ca, has_certificate}, .key = key, .seal_key = seal_key};
+        .base = {issue, root_ca, has_certificate, is_outdated}, .key = key, .seal_key = seal_key};
     return text_file_read(ca_file, &m->ca, err);
 }

@@ -7,16 +7,18 @@
 #include "base/buf.h"
 
 struct jwt_key;
+struct seal_keys;
 
 struct master_token_issuer {
     struct token_issuer base;
     const struct jwt_key *key;
-    const unsigned char *seal_key;
+    const struct seal_keys *seal_key;
     struct buf ca; /* PEM */
 };
 
 /* Reads the CA's certificate. The keys must outlive the issuer. */
 int master_token_issuer_open(struct master_token_issuer *m, const struct jwt_key *key,
-                             const unsigned char *seal_key, const char *ca_file, struct error *err);
+                             const struct seal_keys *seal_key, const char *ca_file,
+                             struct error *err);
 
 #endif

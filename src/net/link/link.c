@@ -165,7 +165,7 @@ void *link_data(struct link *l)
 
 const struct tls_peer *link_peer(const struct link *l)
 {
-    return conn_peer(l->conn);
+    return l->conn ? conn_peer(l->conn) : NULL;
 }
 
 uint64_t link_heard_ms(const struct link *l)

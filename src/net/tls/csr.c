@@ -1,6 +1,7 @@
 #include "net/tls/csr.h"
 
 #include "base/mem.h"
+#include "net/tls/authority.h"
 #include "net/tls/pem.h"
 #include "net/tls/pki_internal.h"
 #include "net/tls/tls_internal.h"
@@ -47,7 +48,7 @@ static int no_password(char *out, int size, int writes, void *ctx)
 
 static X509_REQ *parse(struct str pem)
 {
-    BIO *in = BIO_new_mem_buf(pem.p, (int)pem.n);
+    BIO *in = BIO_new_mem_buf(pem.n ? pem.p : "", (int)pem.n);
     assert(in);
     X509_REQ *request = PEM_read_bio_X509_REQ(in, NULL, no_password, NULL);
     BIO_free(in);
@@ -103,21 +104,56 @@ int csr_read(struct str pem, struct csr **out, struct error *err)
         return rc;
     }
     read_alternative_names(c);
+    key_list_id(key, c->facts.key_id);
     ERR_clear_error();
     *out = c;
     return 0;
 }
 
+int csr_make(const struct key_list *holder, const char *common_name, const char *organization,
+             struct buf *pem, struct error *err)
+{
+    X509_REQ *request = X509_REQ_new();
+    X509_NAME *name = pki_name_new(common_name, (const char *const[]){organization, NULL});
+    BIO *memory = BIO_new(BIO_s_mem());
+    char *text;
+    bool good = name && holder->key_count && X509_REQ_set_subject_name(request, name) &&
+                X509_REQ_set_pubkey(request, holder->keys[0]) &&
+                X509_REQ_sign(request, holder->keys[0], EVP_sha256()) &&
+                PEM_write_bio_X509_REQ(memory, request);
+    if (good) {
+        long n = BIO_get_mem_data(memory, &text);
+        buf_append(pem, text, (size_t)n);
+    }
+    BIO_free(memory);
+    X509_NAME_free(name);
+    X509_REQ_free(request);
+    return good ? 0 : tls_error(err, E_INVALID, "no request for a certificate can be made");
+}
+
 /* --- the CA --- */
+
+struct csr_ca *csr_ca_of(const struct authority *a)
+{
+    struct csr_ca *ca = mem_new(struct csr_ca);
+    *ca = (struct csr_ca){a->trusted.certificates[0], a->signing.keys[0]};
+    X509_up_ref(ca->cert);
+    EVP_PKEY_up_ref(ca->key);
+    return ca;
+}
 
 int csr_ca_load(struct csr_ca **out, const char *cert_file, const char *key_file, struct error *err)
 {
     struct csr_ca *ca = mem_new(struct csr_ca);
+    key_list_auto struct key_list trusted = {0};
     int rc = pem_read(cert_file, &ca->cert, NULL, err);
     if (!rc) rc = pem_read(key_file, NULL, &ca->key, err);
-    if (!rc && X509_check_private_key(ca->cert, ca->key) != 1) {
-        ERR_clear_error();
-        rc = error_set(err, E_INVALID, "%s is not the key of %s", key_file, cert_file);
+    if (!rc && X509_check_private_key(ca->cert, ca->key) != 1) { /* the file may list several */
+        key_list_load(&trusted, cert_file, NULL);
+        int at = key_list_find_certificate(&trusted, ca->key);
+        X509_free(ca->cert);
+        ca->cert = at < 0 ? NULL : X509_dup(trusted.certificates[at]);
+        if (at < 0) rc = error_set(err, E_INVALID, "%s is not the key of %s", key_file, cert_file);
     }
     if (rc)
         csr_ca_free(ca);

@@ -3,6 +3,7 @@
 #define LOGSHIP_NET_TLS_CSR_H
 
 #include "base/buf.h"
+#include "net/tls/key_list.h"
 #include "net/tls/tls.h"
 
 /* What a request asks for. */
@@ -10,6 +11,7 @@ struct csr_facts {
     struct tls_peer subject;
     /* Subject alternative names; `others` are email addresses, URIs and the like. */
     unsigned dns_names, ip_addresses, others;
+    char key_id[KEY_ID_TEXT];
 };
 
 struct csr;
@@ -17,11 +19,16 @@ struct csr;
 int csr_read(struct str pem, struct csr **out, struct error *err);
 void csr_free(struct csr *c);
 const struct csr_facts *csr_facts(const struct csr *c);
+/* Appends a request for these names, signed with the first key. */
+int csr_make(const struct key_list *holder, const char *common_name, const char *organization,
+             struct buf *pem, struct error *err);
 
 /* A CA's certificate with its key: immutable, for all threads. */
 struct csr_ca;
 int csr_ca_load(struct csr_ca **out, const char *cert_file, const char *key_file,
                 struct error *err);
+struct authority;
+struct csr_ca *csr_ca_of(const struct authority *a); /* the one that signs now */
 void csr_ca_free(struct csr_ca *ca);
 
 struct csr_grant {

@@ -1,6 +1,7 @@
 #include "net/tls/jwt.h"
 
 #include "base/mem.h"
+#include "net/tls/key_list.h"
 #include "net/tls/pem.h"
 #include "net/tls/tls_internal.h"
 
@@ -12,6 +13,7 @@
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
+#include <pthread.h>
 #include <sodium.h>
 #include <unistd.h>
 
@@ -22,11 +24,19 @@ enum {
     BASE64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING,
 };
 
-struct jwt_key {
+struct jwt_pair {
     EVP_PKEY *pair;
     struct buf id;     /* a digest of the public key; verifiers choose between keys by it ("kid") */
     struct buf header; /* the encoded header of all tokens */
 };
+
+struct jwt_key {
+    struct jwt_pair pairs[KEY_LIST_KEYS];
+    unsigned count;
+};
+
+/* One for all keys: only jwt_key_reload writes, a few times in a cluster's life. */
+static pthread_rwlock_t jwt_lock = PTHREAD_RWLOCK_INITIALIZER;
 
 static void base64url_encode(const void *bytes, size_t n, struct buf *out)
 {
@@ -56,7 +66,7 @@ int jwt_key_make(const char *file, struct error *err)
     return error_set(err, E_IO, "%s: %s", file, fd < 0 ? strerror(errno) : "cannot be written");
 }
 
-static void make_header(struct jwt_key *k)
+static void make_header(struct jwt_pair *k)
 {
     unsigned char *der = NULL, digest[EVP_MAX_MD_SIZE];
     unsigned size = 0;
@@ -72,32 +82,61 @@ static void make_header(struct jwt_key *k)
     base64url_encode(text.data, text.len, &k->header);
 }
 
+static int read_pairs(struct jwt_key *k, const char *file, struct error *err)
+{
+    key_list_auto struct key_list list = {0};
+    int rc = key_list_load(&list, file, err);
+    if (rc == E_FULL) return rc;
+    if (rc || !list.key_count) { /* pem_read says best what is wrong with a file */
+        key_list_free(&list);
+        rc = pem_read(file, NULL, &list.keys[0], err);
+        if (rc) return rc;
+        list.key_count = 1;
+    }
+    for (unsigned i = 0; i < list.key_count; i++)
+        if (!EVP_PKEY_is_a(list.keys[i], "RSA") || EVP_PKEY_get_size(list.keys[i]) > SIGNATURE_MAX)
+            return error_set(err, E_INVALID, "%s: not an RSA key, or too large", file);
+    for (k->count = 0; k->count < list.key_count; k->count++) {
+        EVP_PKEY_up_ref(list.keys[k->count]);
+        k->pairs[k->count].pair = list.keys[k->count];
+        make_header(&k->pairs[k->count]);
+    }
+    return 0;
+}
+
 int jwt_key_load(struct jwt_key **out, const char *file, struct error *err)
 {
-    EVP_PKEY *pair = NULL;
-    int result = pem_read(file, NULL, &pair, err);
-    if (result != 0) return result;
-    if (!EVP_PKEY_is_a(pair, "RSA") || EVP_PKEY_get_size(pair) > SIGNATURE_MAX) {
-        EVP_PKEY_free(pair);
-        return error_set(err, E_INVALID, "%s: not an RSA key, or too large", file);
-    }
-    struct jwt_key *k = mem_new(struct jwt_key);
-    k->pair = pair;
-    make_header(k);
-    *out = k;
+    struct jwt_key read = {0};
+    int rc = read_pairs(&read, file, err);
+    if (!rc) *out = mem_copy(&read, sizeof read);
+    return rc;
+}
+
+int jwt_key_reload(struct jwt_key *k, const char *file, struct error *err)
+{
+    struct jwt_key *other = NULL;
+    int rc = jwt_key_load(&other, file, err);
+    if (rc) return rc;
+    pthread_rwlock_wrlock(&jwt_lock);
+    struct jwt_key before = *k;
+    *k = *other;
+    *other = before;
+    pthread_rwlock_unlock(&jwt_lock);
+    jwt_key_free(other);
     return 0;
 }
 
 void jwt_key_free(struct jwt_key *k)
 {
-    if (!k) return;
-    EVP_PKEY_free(k->pair);
-    buf_free(&k->header);
-    buf_free(&k->id);
+    for (unsigned i = 0; k && i < k->count; i++) {
+        EVP_PKEY_free(k->pairs[i].pair);
+        buf_free(&k->pairs[i].header);
+        buf_free(&k->pairs[i].id);
+    }
     mem_free(k);
 }
 
-static void put_key_parameter(const struct jwt_key *k, const char *which, struct buf *json)
+static void put_key_parameter(const struct jwt_pair *k, const char *which, struct buf *json)
 {
     unsigned char bytes[SIGNATURE_MAX]; /* big-endian; at most as long as a signature */
     BIGNUM *number = NULL;
@@ -107,7 +146,7 @@ static void put_key_parameter(const struct jwt_key *k, const char *which, struct
     BN_free(number);
 }
 
-void jwt_put_public(const struct jwt_key *k, struct buf *json)
+static void pair_put_public(const struct jwt_pair *k, struct buf *json)
 {
     buf_puts(json, "{\"use\":\"sig\",\"kty\":\"RSA\",\"kid\":\"");
     buf_append(json, k->id.data, k->id.len);
@@ -118,7 +157,7 @@ void jwt_put_public(const struct jwt_key *k, struct buf *json)
     buf_puts(json, "\"}");
 }
 
-void jwt_sign(const struct jwt_key *k, struct str claims, struct buf *out)
+static void pair_sign(const struct jwt_pair *k, struct str claims, struct buf *out)
 {
     size_t begin = out->len, n = SIGNATURE_MAX;
     unsigned char signature[SIGNATURE_MAX];
@@ -135,7 +174,7 @@ void jwt_sign(const struct jwt_key *k, struct str claims, struct buf *out)
     base64url_encode(signature, n, out);
 }
 
-bool jwt_verify(const struct jwt_key *k, struct str token, struct buf *claims)
+static bool pair_verify(const struct jwt_pair *k, struct str token, struct buf *claims)
 {
     struct str rest = token, header, payload, last;
     if (token.n > TOKEN_MAX || !str_split(&rest, '.', &header) || !rest.p ||
@@ -151,4 +190,52 @@ bool jwt_verify(const struct jwt_key *k, struct str token, struct buf *claims)
                                  (const unsigned char *)token.p, header.n + 1 + payload.n) == 1;
     EVP_MD_CTX_free(ctx);
     return good && base64url_decode(payload, claims);
+}
+
+bool jwt_put_public_at(const struct jwt_key *k, unsigned i, struct buf *json)
+{
+    pthread_rwlock_rdlock(&jwt_lock);
+    bool exists = i < k->count;
+    if (exists) pair_put_public(&k->pairs[i], json);
+    pthread_rwlock_unlock(&jwt_lock);
+    return exists;
+}
+
+void jwt_put_public(const struct jwt_key *k, struct buf *json)
+{
+    pthread_rwlock_rdlock(&jwt_lock);
+    for (unsigned i = 0; i < k->count; i++) {
+        if (i) buf_putc(json, ',');
+        pair_put_public(&k->pairs[i], json);
+    }
+    pthread_rwlock_unlock(&jwt_lock);
+}
+
+void jwt_sign(const struct jwt_key *k, struct str claims, struct buf *out)
+{
+    pthread_rwlock_rdlock(&jwt_lock);
+    pair_sign(&k->pairs[0], claims, out);
+    pthread_rwlock_unlock(&jwt_lock);
+}
+
+bool jwt_verify(const struct jwt_key *k, struct str token, struct buf *claims)
+{
+    bool good = false;
+    pthread_rwlock_rdlock(&jwt_lock);
+    for (unsigned i = 0; !good && i < k->count; i++)
+        good = pair_verify(&k->pairs[i], token, claims);
+    pthread_rwlock_unlock(&jwt_lock);
+    return good;
+}
+
+int jwt_key_place(const struct jwt_key *k, struct str token)
+{
+    struct str header = {0};
+    int place = -1;
+    str_split(&token, '.', &header);
+    pthread_rwlock_rdlock(&jwt_lock);
+    for (unsigned i = 0; i < k->count; i++)
+        if (str_eq(header, buf_str(&k->pairs[i].header))) place = (int)i;
+    pthread_rwlock_unlock(&jwt_lock);
+    return place;
 }

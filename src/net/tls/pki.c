@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 enum {
-    PKI_CA_DAYS = 3650,
     PKI_BACKDATE_S = 300, /* since clocks of other machines may be behind */
     PKI_NAME_MAX = 255,   /* the size in struct tls_peer */
     DAY_S = 24 * 3600,
@@ -28,7 +27,7 @@ static const struct pki_extension pki_ca_extensions[] = {
     {NID_basic_constraints, "critical,CA:TRUE"},
     {NID_key_usage, "critical,digitalSignature,keyEncipherment,keyCertSign,cRLSign"},
     {NID_subject_key_identifier, "hash"},
-    {NID_authority_key_identifier, "keyid:always"},
+    {NID_authority_key_identifier, "keyid"},
 };
 
 static const struct pki_extension pki_leaf_extensions[] = {
@@ -39,7 +38,7 @@ static const struct pki_extension pki_leaf_extensions[] = {
 };
 
 static const struct pki_extension pki_issued_extensions[] = {
-    {NID_authority_key_identifier, "keyid:always"},
+    {NID_authority_key_identifier, "keyid"},
 };
 
 #define PKI_COUNT(table) (sizeof(table) / sizeof(table)[0])
@@ -101,7 +100,7 @@ bool pki_add_extensions(X509 *cert, X509 *issuer, const struct pki_extension *ta
     return true;
 }
 
-static bool pki_add_alternative_name(GENERAL_NAMES *all, const char *name)
+bool pki_add_alternative_name(GENERAL_NAMES *all, const char *name)
 {
     unsigned char ip[16];
     int size = inet_pton(AF_INET, name, ip) == 1 ? 4 : inet_pton(AF_INET6, name, ip) == 1 ? 16 : 0;
@@ -112,18 +111,6 @@ static bool pki_add_alternative_name(GENERAL_NAMES *all, const char *name)
                                 size ? size : (int)strlen(name)) == 1;
     GENERAL_NAME_set0_value(one, size ? GEN_IPADD : GEN_DNS, value);
     return good && sk_GENERAL_NAME_push(all, one) > 0;
-}
-
-static bool pki_set_alternative_names(X509 *cert, const char *const *names)
-{
-    if (!names || !names[0]) return true;
-    GENERAL_NAMES *all = GENERAL_NAMES_new();
-    assert(all);
-    bool good = true;
-    for (; *names; names++) good = good && pki_add_alternative_name(all, *names);
-    good = good && X509_add1_ext_i2d(cert, NID_subject_alt_name, all, 0, 0) == 1;
-    GENERAL_NAMES_free(all);
-    return good;
 }
 
 X509 *pki_cert_new(EVP_PKEY *key, unsigned days)
@@ -145,17 +132,63 @@ static int pki_write_pair(const char *cert_file, X509 *cert, const char *key_fil
     return result == 0 ? pki_write(cert_file, cert, NULL, err) : result;
 }
 
+X509_NAME *pki_name_new(const char *common_name, const char *const *organizations)
+{
+    X509_NAME *name = X509_NAME_new();
+    assert(name);
+    bool good = pki_add_name(name, NID_commonName, common_name);
+    for (const char *const *o = organizations; o && *o; o++)
+        good = good && pki_add_name(name, NID_organizationName, *o);
+    if (!good) X509_NAME_free(name);
+    return good ? name : NULL;
+}
+
+static bool pki_set_names(X509 *cert, const X509_NAME *subject, X509 *issuer)
+{
+    return subject && X509_set_subject_name(cert, subject) &&
+           X509_set_issuer_name(cert, issuer ? X509_get_subject_name(issuer) : subject);
+}
+
+static X509 *pki_signed(X509 *cert, bool good, EVP_PKEY *issuer_key)
+{
+    if (good && X509_sign(cert, issuer_key, EVP_sha256())) return cert;
+    X509_free(cert);
+    return NULL;
+}
+
+X509 *pki_ca_new(const X509_NAME *subject, EVP_PKEY *key, X509 *issuer, EVP_PKEY *issuer_key)
+{
+    X509 *cert = pki_cert_new(key, PKI_CA_DAYS);
+    bool good = pki_set_names(cert, subject, issuer) &&
+                pki_add_extensions(cert, issuer ? issuer : cert, pki_ca_extensions,
+                                   PKI_COUNT(pki_ca_extensions));
+    return pki_signed(cert, good, issuer_key);
+}
+
+X509 *pki_leaf_new(const X509_NAME *subject, GENERAL_NAMES *names, EVP_PKEY *key, unsigned days,
+                   X509 *issuer, EVP_PKEY *issuer_key)
+{
+    X509 *cert = pki_cert_new(key, days);
+    bool good = pki_set_names(cert, subject, issuer) &&
+                pki_add_extensions(cert, issuer ? issuer : cert, pki_leaf_extensions,
+                                   PKI_COUNT(pki_leaf_extensions));
+    if (issuer)
+        good = good && pki_add_extensions(cert, issuer, pki_issued_extensions,
+                                          PKI_COUNT(pki_issued_extensions));
+    if (sk_GENERAL_NAME_num(names) > 0)
+        good = good && X509_add1_ext_i2d(cert, NID_subject_alt_name, names, 0, 0) == 1;
+    return pki_signed(cert, good, issuer_key);
+}
+
 int pki_make_ca(const char *cert_file, const char *key_file, const char *common_name,
                 struct error *err)
 {
     pki_key_auto EVP_PKEY *key = EVP_EC_gen("P-256");
     if (!key) return tls_error(err, E_INVALID, "cannot create a key");
-    pki_cert_auto X509 *cert = pki_cert_new(key, PKI_CA_DAYS);
-    X509_NAME *name = X509_get_subject_name(cert);
-    if (!pki_add_name(name, NID_commonName, common_name) || !X509_set_issuer_name(cert, name) ||
-        !pki_add_extensions(cert, cert, pki_ca_extensions, PKI_COUNT(pki_ca_extensions)) ||
-        !X509_sign(cert, key, EVP_sha256()))
-        return tls_error(err, E_INVALID, "cannot create the CA certificate");
+    X509_NAME *name = pki_name_new(common_name, NULL);
+    pki_cert_auto X509 *cert = pki_ca_new(name, key, NULL, key);
+    X509_NAME_free(name);
+    if (!cert) return tls_error(err, E_INVALID, "cannot create the CA certificate");
     return pki_write_pair(cert_file, cert, key_file, key, err);
 }
 
@@ -165,20 +198,16 @@ static int pki_make_leaf(X509 *ca, EVP_PKEY *ca_key, const struct pki_request *r
 {
     pki_key_auto EVP_PKEY *key = EVP_EC_gen("P-256");
     if (!key) return tls_error(err, E_INVALID, "cannot create a key");
-    pki_cert_auto X509 *cert = pki_cert_new(key, request->days);
-    X509_NAME *name = X509_get_subject_name(cert);
-    bool good = pki_add_name(name, NID_commonName, request->common_name);
-    const char *const *o = request->organizations;
-    for (; o && *o; o++) good = good && pki_add_name(name, NID_organizationName, *o);
-    good = good && X509_set_issuer_name(cert, ca ? X509_get_subject_name(ca) : name);
-    good = good && pki_add_extensions(cert, ca ? ca : cert, pki_leaf_extensions,
-                                      PKI_COUNT(pki_leaf_extensions));
-    if (ca)
-        good = good && pki_add_extensions(cert, ca, pki_issued_extensions,
-                                          PKI_COUNT(pki_issued_extensions));
-    good = good && pki_set_alternative_names(cert, request->names);
-    good = good && X509_sign(cert, ca ? ca_key : key, EVP_sha256());
-    if (!good) return tls_error(err, E_INVALID, request->common_name);
+    X509_NAME *name = pki_name_new(request->common_name, request->organizations);
+    GENERAL_NAMES *names = GENERAL_NAMES_new();
+    bool good = true;
+    for (const char *const *n = request->names; n && *n; n++)
+        good = good && pki_add_alternative_name(names, *n);
+    pki_cert_auto X509 *cert =
+        good ? pki_leaf_new(name, names, key, request->days, ca, ca ? ca_key : key) : NULL;
+    GENERAL_NAMES_free(names);
+    X509_NAME_free(name);
+    if (!cert) return tls_error(err, E_INVALID, request->common_name);
     return pki_write_pair(cert_file, cert, key_file, key, err);
 }
 

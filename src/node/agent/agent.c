@@ -67,6 +67,17 @@ void agent_send_node_status_unchanged(struct agent *a)
     master_link_say(&a->link, &m);
 }
 
+/* The masters sign with another key, and may soon retire the old one. */
+static void agent_renew_tokens(struct agent *a)
+{
+    struct agent_pod *p;
+    for (size_t i = 0; (p = map_next(&a->pods, &i));) {
+        if (!p->renew_s) continue;
+        p->refresh = true;
+        agent_pod_step_soon(p);
+    }
+}
+
 static void agent_on_message(struct master_link *l, const struct node_message *m)
 {
     static const struct uid zero;
@@ -86,7 +97,7 @@ static void agent_on_message(struct master_link *l, const struct node_message *m
         csi_announce(a->csi);
         break;
     case NODE_MESSAGE_API_ACCESS:
-        node_api_welcome(a->api, m->addresses, m->token);
+        if (node_api_welcome(a->api, m->addresses, m->token)) agent_renew_tokens(a);
         break;
     case NODE_MESSAGE_RESEND_STATUS:
         if (about_node) {
@@ -180,7 +191,9 @@ static int agent_prepare(struct agent *a, struct error *err)
     a->dir = mem_strdup(o->dir);
     a->pods_dir = mem_printf("%s/state", o->dir);
     a->logs_dir = mem_printf("%s/logs", o->dir);
-    const struct masters_access masters = {o->masters, o->token, o->token_file, o->ca_file};
+    const struct masters_access masters = {o->masters,     o->token, o->token_file,
+                                           o->ca_file,     o->name,  o->certificate_file,
+                                           o->masters_file};
     int rc = eviction_limits_parse(o->eviction_hard, &a->limits, err);
     if (rc == 0) rc = agent_dir_open(a, err);
     if (rc == 0) rc = agent_masters_load(a, err);
@@ -246,6 +259,8 @@ static int node_run_sim(const struct node_options *o, struct error *err)
         .token = o->token,
         .token_file = o->token_file,
         .ca_file = o->ca_file,
+        .certificate_file = o->certificate_file,
+        .masters_file = o->masters_file,
         .labels = o->labels,
         .cpu = o->cpu,
         .memory = o->memory,

@@ -237,6 +237,7 @@ struct agent_pod *agent_pod_add(struct agent *a, const struct uid *uid, struct s
 /* Begins the pod's next step if one is due, and its probes; reports and saves changes. May free the
  * pod. */
 void agent_pod_step(struct agent_pod *p);
+void agent_pod_step_soon(struct agent_pod *p); /* in a later turn of the loop */
 void agent_pod_free(struct agent_pod *p);
 /* container NULL: the directory of the whole pod. mem_free. */
 char *agent_log_dir(const struct agent_pod *p, const char *container);

@@ -170,6 +170,11 @@ static void pod_wake_at(struct agent_pod *p, uint64_t wake_ms)
     if (wake_ms) uv_timer_start(&p->wake, pod_on_wake, wake_ms > now_ms ? wake_ms - now_ms : 1, 0);
 }
 
+void agent_pod_step_soon(struct agent_pod *p)
+{
+    if (!p->agent->stopping) uv_timer_start(&p->wake, pod_on_wake, 0, 0);
+}
+
 void agent_pod_step(struct agent_pod *p)
 {
     struct agent *a = p->agent;

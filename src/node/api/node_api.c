@@ -11,6 +11,7 @@ struct node_api {
     pthread_mutex_t lock; /* guards the rest */
     struct buf addresses; /* an encoded array; empty: no access yet */
     struct buf headers;   /* the line with the token */
+    struct buf signer;    /* the first part of the token, which names the key */
     uint32_t first;       /* the index of the address to try first */
 };
 
@@ -34,17 +35,39 @@ void node_api_free(struct node_api *api)
     pthread_mutex_destroy(&api->lock);
     buf_free(&api->addresses);
     buf_free(&api->headers);
+    buf_free(&api->signer);
     mem_free(api);
 }
 
-void node_api_welcome(struct node_api *api, struct str addresses, struct str token)
+static struct str signer_of(struct str token)
 {
+    struct str header = {0};
+    str_split(&token, '.', &header);
+    return token.p ? header : (struct str){0};
+}
+
+bool node_api_finds_outdated(struct node_api *api, struct str token)
+{
+    struct str signer = signer_of(token);
     pthread_mutex_lock(&api->lock);
+    bool outdated = signer.n && api->signer.len && !str_eq(signer, buf_str(&api->signer));
+    pthread_mutex_unlock(&api->lock);
+    return outdated;
+}
+
+bool node_api_welcome(struct node_api *api, struct str addresses, struct str token)
+{
+    struct str signer = signer_of(token);
+    pthread_mutex_lock(&api->lock);
+    bool is_new = !str_eq(signer, buf_str(&api->signer));
+    buf_clear(&api->signer);
+    buf_append(&api->signer, signer.p, signer.n);
     buf_clear(&api->addresses);
     buf_append(&api->addresses, addresses.p, addresses.n);
     buf_clear(&api->headers);
     buf_printf(&api->headers, "Authorization: Bearer %.*s\r\n", STR_ARGS(token));
     pthread_mutex_unlock(&api->lock);
+    return is_new;
 }
 
 static struct access access_copy(struct node_api *api)

@@ -20,8 +20,11 @@ struct tls_config;
 struct node_api *node_api_new(struct tls_config *tls);
 void node_api_free(struct node_api *api); /* after the last call */
 
-/* New access. `addresses` is an encoded array of texts "host:port". */
-void node_api_welcome(struct node_api *api, struct str addresses, struct str token);
+/* New access. `addresses` is an encoded array of texts "host:port". True: the token is the first one, or is signed with
+ * another key than the one before. */
+bool node_api_welcome(struct node_api *api, struct str addresses, struct str token);
+/* Is this token of a service account signed with another key than the masters use now? */
+bool node_api_finds_outdated(struct node_api *api, struct str token);
 
 /* Makes a call, such as ("GET", "/api/v1/services", (struct str){0}, 5000, &answer, &err), and
  * returns the HTTP status. The answer, appended as msgpack, is the object, or the Status that says

@@ -17,6 +17,22 @@ enum {
     USAGE_MS = 10 * 1000,  /* heartbeats carry the use of CPU and memory, so they are not rarer */
 };
 
+struct known_addresses {
+    struct known_masters masters;
+    const char *list[KNOWN_MASTERS_MAX + 1];
+};
+
+static void masters_learn(struct masters *m)
+{
+    if (!m->identity) return;
+    if (!m->known) m->known = mem_new(struct known_addresses);
+    node_identity_masters(m->identity, &m->known->masters);
+    m->addresses = m->known->list;
+    m->address_count = m->known->masters.count;
+    for (unsigned i = 0; i < m->address_count; i++) m->known->list[i] = m->known->masters.node[i];
+    m->known->list[m->address_count] = NULL;
+}
+
 static void masters_read_boot_id(char *out, size_t n)
 {
     out[0] = '\0';
@@ -26,6 +42,22 @@ static void masters_read_boot_id(char *out, size_t n)
     (void)fclose(f);
 }
 
+static int masters_init_certified(struct masters *m, const struct masters_access *a,
+                                  struct error *err)
+{
+    const struct node_identity_files files = {a->name, a->certificate_file, a->ca_file,
+                                              a->masters_file};
+    if (!a->certificate_file || !a->masters_file || m->address_count || a->token || a->token_file)
+        return error_set(err, E_INVALID,
+                         "--certificate and --masters-file go together, and in the place of "
+                         "--master and a token");
+    int rc = tls_config_load(&m->tls, files.certificate, files.certificate, files.ca,
+                             TLS_PEER_REQUIRED, err);
+    if (!rc) rc = node_identity_start(&m->identity, &files, m->tls, err);
+    masters_learn(m);
+    return rc;
+}
+
 int masters_init(struct masters *m, uv_loop_t *loop, const struct masters_access *access,
                  struct error *err)
 {
@@ -33,15 +65,19 @@ int masters_init(struct masters *m, uv_loop_t *loop, const struct masters_access
     *m = (struct masters){.loop = loop, .addresses = addresses};
     list_init(&m->waiting);
     while (addresses && addresses[m->address_count]) m->address_count++;
+    masters_read_boot_id(m->boot, sizeof m->boot);
+    if (access->certificate_file || access->masters_file)
+        return masters_init_certified(m, access, err);
     if (m->address_count == 0)
         return error_set(err, E_INVALID, "give the address of a master (--master)");
-    masters_read_boot_id(m->boot, sizeof m->boot);
     int rc = join_token_open(&m->token, access->token, access->token_file, err);
     return rc ? rc : tls_config_client(&m->tls, access->ca_file, err);
 }
 
 void masters_free(struct masters *m)
 {
+    node_identity_stop(m->identity);
+    mem_free(m->known);
     link_pool_free(m->pool);
     if (m->tls) tls_config_free(m->tls);
     mem_free(m->leader);
@@ -95,6 +131,8 @@ static void master_link_on_open(struct link *link)
         .boot = str_of(l->masters->boot),
     };
     l->events->hello(l, &hello);
+    if (l->masters->identity)
+        hello.wants_api = true; /* which is sent anew when masters or keys change */
     master_link_say(l, &hello);
 }
 
@@ -126,6 +164,7 @@ static void master_link_welcomed(struct master_link *l, const struct node_messag
     uint64_t period = l->heartbeat_ms < USAGE_MS ? l->heartbeat_ms : USAGE_MS;
     uint64_t first = (uint64_t)rand() % period; // NOLINT: only spreads load
     uv_timer_start(&l->timer, master_link_on_heartbeat, first, period);
+    node_identity_wake(l->masters->identity);
     l->events->welcome(l, m);
 }
 
@@ -166,6 +205,7 @@ static void master_link_on_frame(struct link *link, const void *bytes, size_t n)
                        STR_ARGS(m.text));
         break;
     default:
+        if (m.type == NODE_MESSAGE_API_ACCESS) node_identity_wake(l->masters->identity);
         if (l->welcomed) l->events->message(l, &m);
         break;
     }
@@ -216,6 +256,7 @@ static void master_link_failed(struct master_link *l, const char *address, const
     struct masters *m = l->masters;
     trace_debug("node", "%s: master %s: %s", l->name, address, why->text);
     if (l->refused || l->stopping || why->code == E_NOTLEADER) return;
+    node_identity_wake(m->identity);
     if (++l->failures >= m->address_count)
         link_trouble_say(&m->trouble, l->name, address, why, uv_now(m->loop));
 }
@@ -256,6 +297,7 @@ static void master_link_connect(struct master_link *l)
                                    .unacked_ms = UNACKED_MS,
                                    .pool = m->pool,
                                    .events = events};
+    masters_learn(m);
     const char *address = m->leader ? m->leader : m->addresses[l->turn++ % m->address_count];
     l->counted = true;
     m->connecting++;

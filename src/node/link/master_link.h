@@ -8,6 +8,7 @@
 
 #include "base/list.h"
 #include "net/link/link.h"
+#include "node/identity/identity.h"
 #include "node/link/join_token.h"
 #include "node/link/link_trouble.h"
 #include "proto/node/node_message.h"
@@ -22,6 +23,9 @@ struct masters {
     unsigned address_count;
     struct join_token token;
     struct tls_config *tls;
+    struct node_identity
+        *identity; /* of a node with a certificate, which has the addresses; or NULL */
+    struct known_addresses *known; /* what `addresses` points into then */
     struct link_pool *pool; /* simulated nodes share connections; NULL: each node has its own */
     char *leader;           /* address of the leader, as far as known; NULL: unknown */
     char boot[40];          /* the machine's boot id */
@@ -34,6 +38,7 @@ struct masters {
 struct masters_access {
     const char *const *addresses;
     const char *token, *token_file, *ca_file;
+    const char *name, *certificate_file, *masters_file; /* instead of addresses and token */
 };
 int masters_init(struct masters *m, uv_loop_t *loop, const struct masters_access *access,
                  struct error *err);

@@ -257,7 +257,9 @@ int simnodes_run(const struct simnodes_options *options, struct error *err)
     }
     const struct simnodes_options *o = &sim->options;
     uv_loop_init(&sim->loop);
-    const struct masters_access masters = {o->masters, o->token, o->token_file, o->ca_file};
+    const struct masters_access masters = {o->masters,     o->token,  o->token_file,
+                                           o->ca_file,     o->prefix, o->certificate_file,
+                                           o->masters_file};
     rc = masters_init(&sim->masters, &sim->loop, &masters, err);
     if (rc == 0) {
         (void)signal(SIGPIPE, SIG_IGN);

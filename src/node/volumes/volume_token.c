@@ -78,13 +78,15 @@ int volume_token(const struct volumes *v, struct str volume, unsigned index, str
     struct token t = {0};
     int64_t now = time(NULL);
     bool known = files_read_all(path, &file, NULL) == 0 && token_parse(&file, &t);
-    if (!known || now >= t.renew_s) {
+    if (!known || now >= t.renew_s || (v->api && node_api_finds_outdated(v->api, t.text))) {
         int rc = token_request(v, source, &file, err);
         if (rc == 0) {
             rc = path_make_dir(dir, 0700, err);
             if (rc == 0) rc = path_replace(path, buf_str(&file), 0600, err);
             if (rc < 0) return rc;
             token_parse(&file, &t);
+            /* While the key is changed, one master may sign with the old one and another with the new. */
+            if (node_api_finds_outdated(v->api, t.text)) t.renew_s = now + RETRY_S;
         } else if (!known || now >= t.expires_s) {
             return error_wrap(err, rc, "failed to fetch token");
         } else {

@@ -47,7 +47,8 @@ int stale_disk_start(struct quorum *q, struct error *err)
         return error_set(
             err, E_CORRUPT,
             "m%llu was removed from the cluster, so this data is not used any more. To "
-            "add this machine again: 'logship master add', with an empty directory",
+            "add this machine again: 'logship join', or 'logship master add' with an empty "
+            "directory",
             (unsigned long long)q->member);
     if (old.refused)
         return error_set(

@@ -123,7 +123,7 @@ static void malformed_certificates_are_told(void **state)
                                "ResolvedRefs=True ResolvedRefs, Programmed=True Programmed";
     static const char bad[] = "Accepted=True Accepted, Conflicted=False NoConflicts, "
                               "ResolvedRefs=False InvalidCertificateRef, Programmed=False Invalid";
-    const struct token_issuer issuer = {fake_mint, fake_root_ca, holds_pair};
+    const struct token_issuer issuer = {fake_mint, fake_root_ca, holds_pair, NULL};
     struct fixture *s = fixture_open_with(&fixture_times, &issuer);
     fixture_advance(s, 2000);
     fixture_create(s, gateway_kind(GATEWAY_GATEWAY),

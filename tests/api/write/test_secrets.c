@@ -104,7 +104,7 @@ static void with_another_key_a_secret_is_an_error_and_never_changes(void **state
 {
     struct local_cluster *c = *state;
     request(c, "POST", SECRETS, "{\"metadata\":{\"name\":\"s\"},\"stringData\":{\"a\":\"1\"}}");
-    c->seal_key[0] ^= 1;
+    c->seal_key.keys[0][0] ^= 1;
     assert_refused_for_key(c, "GET", SECRETS "/s", NULL);
     assert_refused_for_key(c, "GET", SECRETS, NULL);
     assert_refused_for_key(c, "GET", SECRETS "?resourceVersion=2&resourceVersionMatch=Exact", NULL);
@@ -120,7 +120,7 @@ static void with_another_key_a_secret_is_an_error_and_never_changes(void **state
     watch_wait(c, w, 1);
     assert_text(watch_event(w, 0), "type", "ERROR");
     response_free(c, w);
-    c->seal_key[0] ^= 1;
+    c->seal_key.keys[0][0] ^= 1;
     struct mp doc = request(c, "GET", SECRETS "/s", NULL);
     assert_text(doc, "data.a", "MQ==");
     assert_text(doc, "metadata.resourceVersion", "2");
@@ -130,7 +130,7 @@ static void one_with_a_foreign_key_can_be_deleted(void **state)
 {
     struct local_cluster *c = *state;
     request(c, "POST", SECRETS, "{\"metadata\":{\"name\":\"s\"},\"stringData\":{\"a\":\"1\"}}");
-    c->seal_key[0] ^= 1;
+    c->seal_key.keys[0][0] ^= 1;
     request(c, "DELETE", SECRETS "/s", NULL);
     assert_int_equal(last_response->status, 200);
     request(c, "GET", SECRETS, NULL);

@@ -78,12 +78,52 @@ static void a_master_that_was_right_is_stopped_by_a_majority_only(void **state)
     assert_int_equal(k.others, 6);
 }
 
+/* Master 1 of 3 uses 'A'. Each text lists the seal keys of a master. */
+static struct members members_changing(const char *own, const char *second, const char *third)
+{
+    struct members m = members_with(3, (char[]){second[0], third[0], 0});
+    const char *const lists[] = {own, second, third};
+    for (unsigned i = 0; i < 3; i++)
+        for (unsigned k = 0; lists[i][k]; k++)
+            (i ? &m.slots[i].facts : &m.own)->keys[KEYS_SEAL][k].bytes[0] =
+                (unsigned char)lists[i][k];
+    return m;
+}
+
+static void masters_agree_while_each_accepts_what_the_other_uses(void **state)
+{
+    (void)state;
+    struct members both = members_changing("AB", "BA", "BA"),
+                   theirs = members_changing("AB", "B", "B"),
+                   ours = members_changing("A", "BA", "BA");
+    assert_int_equal(key_check_seal(&(struct key_check){0}, &both, EVIDENCE_NONE, NOW), KEY_RIGHT);
+    assert_int_equal(key_check_seal(&(struct key_check){0}, &theirs, EVIDENCE_NONE, NOW),
+                     KEY_WRONG);
+    assert_int_equal(key_check_seal(&(struct key_check){0}, &ours, EVIDENCE_NONE, NOW), KEY_WRONG);
+}
+
+static void a_step_of_a_change_needs_every_master(void **state)
+{
+    (void)state;
+    const struct fingerprint a = {{'A'}}, b = {{'B'}};
+    struct members m = members_changing("AB", "BA", "A");
+    assert_int_equal(key_check_who_lacks(&m, KEYS_SEAL, &a, false), 0);
+    assert_int_equal(key_check_who_lacks(&m, KEYS_SEAL, &a, true), 2);
+    assert_int_equal(key_check_who_lacks(&m, KEYS_SEAL, &b, false), 3);
+    m.slots[2].up = false;
+    assert_int_equal(key_check_who_lacks(&m, KEYS_SEAL, &a, false), 3);
+    members_change(&m, 3, 1u << 2, 2);
+    assert_int_equal(key_check_who_lacks(&m, KEYS_SEAL, &b, false), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_majority_decides_while_there_are_no_secrets),
         cmocka_unit_test(the_cluster_s_secrets_outweigh_all_masters),
         cmocka_unit_test(a_master_that_was_right_is_stopped_by_a_majority_only),
+        cmocka_unit_test(masters_agree_while_each_accepts_what_the_other_uses),
+        cmocka_unit_test(a_step_of_a_change_needs_every_master),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static const unsigned char seal_key[32] = {7};
+static const struct seal_keys seal_key[1] = {{1, {{7}}}};
 
 struct place {
     char dir[40];
@@ -127,7 +127,7 @@ static void a_token_names_its_account_and_secret(void **state)
 static void a_secret_that_cannot_be_decrypted_stays_as_it_is(void **state)
 {
     (void)state;
-    static const unsigned char other[32] = {8};
+    static const struct seal_keys other[1] = {{1, {{8}}}};
     struct place p = place_open();
     struct object *account = account_named("robot");
     struct doc *sealed =

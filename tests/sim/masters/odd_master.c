@@ -8,9 +8,8 @@
 #include "api/encoding/seal.h"
 #include "proto/object/edit.h"
 
-enum { KEY_BYTES = 32 };
-static const unsigned char seal_keys[][KEY_BYTES] = {"the same for all masters of all",
-                                                     "the file of some other cluster "};
+static const struct seal_keys seal_keys[] = {{1, {"the same for all masters of all"}},
+                                             {1, {"the file of some other cluster "}}};
 
 /* The first start is the wrong one; the next corrects it. */
 static bool starts_as(const struct sim_master *m, enum odd_start start)
@@ -19,10 +18,10 @@ static bool starts_as(const struct sim_master *m, enum odd_start start)
     return g && g->odd_start == start && m->incarnations == 1;
 }
 
-const unsigned char *odd_master_seal_key(const struct sim_master *m)
+const struct seal_keys *odd_master_seal_key(const struct sim_master *m)
 {
     bool odd = starts_as(m, ODD_SEAL_KEY) && m->sim->seed % m->sim->master_count == m->position;
-    return seal_keys[odd];
+    return &seal_keys[odd];
 }
 
 /* Tokens without signatures: controllers need some token, but nothing verifies it here. */
@@ -58,12 +57,14 @@ static bool odd_master_opens(void *key, struct object *secret)
 void odd_master_options(struct master_process *proc, struct core_options *o)
 {
     const struct scenario *g = proc->m->sim->scenario;
-    proc->issuer = (struct sim_token_issuer){{odd_master_issue, odd_master_root_ca, NULL}, proc->m};
+    proc->issuer = (struct sim_token_issuer){
+        {.issue = odd_master_issue, .root_ca = odd_master_root_ca}, proc->m};
     o->token_issuer = &proc->issuer.base;
     if (starts_as(proc->m, ODD_BUILD)) o->facts.format = LOG_FORMAT_FIRST;
     if (!g || g->odd_start != ODD_SEAL_KEY) return;
-    const unsigned char *key = odd_master_seal_key(proc->m);
-    o->facts.seal_key = fingerprint_of((struct str){(const char *)key, KEY_BYTES}, o->cluster);
+    const struct seal_keys *key = odd_master_seal_key(proc->m);
+    o->facts.seal_key =
+        fingerprint_of((struct str){(const char *)key->keys[0], SEAL_KEY_BYTES}, o->cluster);
     o->opens_secret = odd_master_opens;
     o->opens_ctx = (void *)key;
 }
@@ -71,7 +72,7 @@ void odd_master_options(struct master_process *proc, struct core_options *o)
 void odd_master_check(struct sim *s, const struct change *c)
 {
     if (!c->after || c->after->id->kind != kind_secret) return;
-    if (!odd_master_opens((void *)seal_keys[0], c->after))
+    if (!odd_master_opens((void *)&seal_keys[0], c->after))
         sim_fail(s, "Secret %s is sealed with another key", c->after->id->name);
 }
 

@@ -114,7 +114,7 @@ bool sim_committer_drain(struct sim_committer *d, bool answers); /* false: the d
 
 /* --- odd_master.c: masters with another key, or of another build --- */
 void odd_master_options(struct master_process *proc, struct core_options *o);
-const unsigned char *odd_master_seal_key(const struct sim_master *m);
+const struct seal_keys *odd_master_seal_key(const struct sim_master *m);
 struct change;
 void odd_master_check(struct sim *s, const struct change *c);
 /* After each entry. True: the state is wrong on purpose. */

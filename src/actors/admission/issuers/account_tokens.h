@@ -25,6 +25,9 @@ struct token_issuer {
     /* Does the Secret hold a certificate and its private key in PEM? The core cannot decrypt it. True
      * also if nobody can tell. */
     bool (*has_certificate)(const struct token_issuer *i, struct object *secret);
+    /* Was this Secret's token issued with a key that does not sign any more, or beside other certificates of the
+     * CA? May be NULL. */
+    bool (*is_outdated)(const struct token_issuer *i, struct object *secret);
 };
 
 static inline bool token_is_secret(const struct object *o)

@@ -1,7 +1,7 @@
 /* The file with the key that encrypts Secrets. */
 #include "base/files.h"
 #include "base/trace.h"
-#include "master/process/seal_key.h"
+#include "master/keys/seal_key.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,7 +17,10 @@ static const char text[] = "a text of 49 characters, which nobody would guess";
 static int key_read(size_t size, bool in_use, unsigned char key[SEAL_KEY_BYTES], struct error *err)
 {
     assert_int_equal(files_replace(file, text, size, 0600, false, err), 0);
-    return seal_key_read(file, in_use, key, err);
+    struct seal_file read = {0};
+    int rc = seal_key_read(file, in_use, &read, err);
+    memcpy(key, read.keys.keys[0], SEAL_KEY_BYTES);
+    return rc;
 }
 
 static void a_key_has_exactly_32_bytes(void **state)
@@ -34,7 +37,8 @@ static void a_key_has_exactly_32_bytes(void **state)
     assert_int_equal(key[0], 0);
     assert_int_equal(key_read(32, false, key, &err), 0);
     assert_memory_equal(key, text, sizeof key);
-    assert_int_equal(seal_key_read("/nowhere/key", false, key, &err), E_NOTFOUND);
+    assert_int_equal(seal_key_read("/nowhere/key", false, &(struct seal_file){0}, &err),
+                     E_NOTFOUND);
     assert_non_null(strstr(err.text, "/nowhere/key"));
 }
 

@@ -1,0 +1,228 @@
+/* logship join: this machine becomes a node or a master of a cluster. logship move: it has another address. */
+#include "cli/commands/commands.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/text_file.h"
+#include "cli/access/session.h"
+#include "cli/machine/joining.h"
+#include "cli/machine/master_setup.h"
+#include "cli/machine/service.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+static const char about_join[] =
+    "Makes this machine a member of a cluster, and starts what it needs for that:\n"
+    "  logship join TOKEN@ADDRESS\n"
+    "'logship init' and 'logship token create' print this line. With - in its place, it is read\n"
+    "from standard input. The token says what the machine becomes:\n"
+    "  node.*     a node, which runs pods. It gets a certificate of its own, and renews it\n"
+    "  master.*   a master, which gets the keys and the data of the cluster, and a node beside "
+    "it.\n"
+    "             At the address of a master that has lost its disk, it takes that one's place\n"
+    "\n"
+    "The token is only sent to a master of the CA that it names. If the command is interrupted,\n"
+    "repeat it. A node that was set up by hand keeps its name, options and pods.";
+static const char about_move[] =
+    "Run it on a machine of 'logship init' or 'join' that has got another address. Its master "
+    "gets\n"
+    "a certificate for that address, the other masters and the nodes learn it, and master and\n"
+    "node agent of this machine are restarted. It can be repeated.";
+
+/* What is there is of a master that was removed, or from before a restore. */
+static int join_clear_dir(const struct machine *m, uint64_t id, struct error *err)
+{
+    const char *dir = master_setup_dir(m, id), *old = master_setup_option(m, "--dir");
+    mem_auto char *identity = mem_printf("%s/identity", dir),
+                  *aside = mem_printf("%s.before-%lld", dir, (long long)time(NULL));
+    if (files_exists(identity)) {
+        if (rename(dir, aside)) return files_errno(err, "rename", dir);
+        old = aside;
+    }
+    if (old && old != dir && files_exists(old))
+        printf("  %s is not used any more, and can be deleted\n", old);
+    return 0;
+}
+
+static void join_take_options(struct machine *m, struct mp answer, bool is_new)
+{
+    struct option_list words = {0};
+    bool has_peers = false; /* it replaces one of masters that still go by their first list */
+    for (struct mp_iter it = mp_items(mp_get(answer, "options")); is_new && mp_iter_next(&it);) {
+        option_list_add(&words, istr_get(mp_str(it.value)));
+        has_peers = has_peers || mp_is(it.value, "--peer");
+    }
+    options_file_merge(&m->master.options, &words);
+    if (is_new && !has_peers) options_file_set(&m->master.options, "--join", NULL);
+    options_file_merge(&m->master.options, &m->master_words);
+    mem_free((void *)words.items);
+}
+
+static int join_start_master(struct machine *m, struct mp answer, struct error *err)
+{
+    uint64_t id = (uint64_t)mp_i64(mp_get(answer, "id"), 0);
+    int64_t replaced = mp_i64(mp_get(answer, "replaces"), 0);
+    bool is_new = mp_bool(mp_get(answer, "new"), false);
+    if (replaced) printf("  m%" PRIu64 " takes the place of m%" PRId64 "\n", id, replaced);
+    int rc = is_new ? service_stop(m, &m->master, err) : 0;
+    if (!rc && is_new) rc = join_clear_dir(m, id, err);
+    if (rc) return rc;
+    if (is_new) master_setup_member(m, istr_get(mp_str(mp_get(answer, "cluster"))), id);
+    master_setup_address(m);
+    master_setup_files(m);
+    join_take_options(m, answer, is_new);
+    /* One that runs changes its keys itself. */
+    if (!service_runs(m, &m->master)) rc = master_setup_take_keys(m, mp_get(answer, "keys"), err);
+    if (!rc) rc = master_setup_certify(m, is_new, err);
+    return rc ? rc : master_setup_start(m, false, err);
+}
+
+/* Before the token is used up, and the cluster waits for a master that cannot start. */
+static int join_check_master(const struct machine *m, struct error *err)
+{
+    struct machine trial = *m;
+    trial.master.options = (struct options_file){.variable = m->master.options.variable};
+    master_setup_member(&trial, "trial", 1);
+    master_setup_files(&trial);
+    options_file_merge(&trial.master.options, &m->master_words);
+    int rc = master_setup_check(&trial, err);
+    options_file_free(&trial.master.options);
+    return rc ? rc : master_setup_check_ports(m, err);
+}
+
+static int join_run(struct machine *m, const struct invitation *token, struct error *err)
+{
+    buf_auto struct buf answer = BUF_INIT;
+    struct joining j = {token->address, NULL, token, token->master, !m->no_node};
+    if (!token->master && (m->no_node || m->names.count || m->master_words.count || m->api_port))
+        return error_set(
+            err, E_INVALID,
+            "--no-node, --api-port, --tls-san and --master-arg are for masters, and this is a "
+            "node's token. 'logship token create --master' prints one for a master");
+    int rc = machine_open(m, err);
+    if (!rc) rc = joining_trust(token, &j.tls, err);
+    if (!rc) rc = machine_find_address(m, token->address, err);
+    if (!rc && token->master) rc = join_check_master(m, err);
+    if (!rc) rc = machine_lock(m, err);
+    if (!rc) rc = joining_ask(m, &j, &answer, err);
+    if (!rc && token->master) rc = join_start_master(m, mp_read_buf(&answer), err);
+    if (!rc && j.as_node) rc = joining_start_node(m, &j, mp_read_buf(&answer), err);
+    if (!rc) printf("%s has joined the cluster.\n", m->name);
+    tls_config_free(j.tls);
+    return rc;
+}
+
+static int cmd_join(int argc, char **argv)
+{
+    static struct machine m;
+    buf_auto struct buf text = BUF_INIT;
+    struct invitation token;
+    struct error err = {0};
+    int words = 0;
+    const struct option_row rows[] = {MACHINE_OPTIONS(m)};
+    int rc = OPTIONS_PARSE("join", about_join, rows, argc, argv, &words);
+    if (rc) return rc > 0 ? 0 : 2;
+    if (words == 1 && strcmp(argv[1], "-") == 0)
+        rc = text_file_read("/dev/stdin", &text, &err);
+    else if (words == 1)
+        buf_puts(&text, argv[1]);
+    struct str given = text_trim(buf_str(&text));
+    if (str_starts(given, "logship join ")) given = (struct str){given.p + 13, given.n - 13};
+    if (!rc && given.n) rc = invitation_parse(given, &token, &err);
+    if (!rc && (!given.n || !token.address[0]))
+        rc = error_set(&err, E_INVALID,
+                       "give TOKEN@ADDRESS, as 'logship token create' prints it on a master");
+    if (rc) return cli_fail("join", &err) + 1;
+    return join_run(&m, &token, &err) ? cli_fail("join", &err) : 0;
+}
+
+/* --- logship move --- */
+
+/* The API addresses of the other masters, from the kubeconfig that this one has kept up to date. */
+static int move_find_others(const struct machine *m, struct option_list *others, struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    const char *file = master_setup_option(m, "--admin-kubeconfig"), *name;
+    if (!file)
+        return error_set(err, E_INVALID,
+                         "this master was set up by hand: 'logship init --adopt' first");
+    mem_auto char *own = mem_printf("m%s", master_setup_option(m, "--id"));
+    struct kubeconfig *files = kubeconfig_new();
+    int rc = text_file_read(file, &text, err);
+    if (!rc) rc = kubeconfig_add(files, buf_str(&text), file, err);
+    for (size_t i = 0; !rc && (name = kubeconfig_context(files, i)); i++) {
+        struct kube_access access;
+        struct server_url url;
+        if (strcmp(name, own) != 0 &&
+            !kubeconfig_choose(files, &(struct kube_choice){.context = name}, &access, NULL) &&
+            access.server && !server_url_parse(access.server, &url, NULL))
+            option_list_add(others, istr_of(url.address));
+    }
+    kubeconfig_free(files);
+    return rc;
+}
+
+static int move_announce(const struct machine *m, const char *master, struct error *err)
+{
+    buf_auto struct buf answer = BUF_INIT;
+    struct joining j = {.master = master, .as_master = true};
+    int rc = master_setup_tls(m, &j.tls, err);
+    if (!rc) rc = joining_ask(m, &j, &answer, err);
+    tls_config_free(j.tls);
+    return rc;
+}
+
+static int move_master(struct machine *m, struct error *err)
+{
+    static struct option_list others;
+    int rc = move_find_others(m, &others, err);
+    if (!rc) rc = machine_find_address(m, others.count ? others.items[0] : NULL, err);
+    if (rc) return rc;
+    master_setup_address(m);
+    rc = master_setup_certify(m, false, err);
+    if (!rc) rc = service_start(m, &m->master, false, err);
+    if (rc) return rc;
+    rc = E_CLOSED;
+    for (size_t i = 0; rc == E_CLOSED && i < others.count; i++)
+        rc = move_announce(m, others.items[i], err);
+    if (!rc || !others.count) rc = master_setup_start(m, false, err);
+    if (rc || others.count) return rc;
+    printf("  this is the only master, so other nodes cannot ask for its address: 'logship join' "
+           "on each again\n");
+    return move_announce(m, master_setup_api(m), err);
+}
+
+static int move_run(struct machine *m, struct error *err)
+{
+    int rc = machine_open(m, err);
+    if (!rc && !m->master.exists && !m->node.exists)
+        return error_set(err, E_NOTFOUND, "this machine belongs to no cluster: %s has no options",
+                         m->config_dir);
+    if (!rc) rc = machine_lock(m, err);
+    if (!rc) rc = m->master.exists ? move_master(m, err) : machine_find_address(m, NULL, err);
+    if (rc || !m->node.exists) return rc;
+    if (m->address_is_given || options_file_get(&m->node.options, "--address"))
+        options_file_set(&m->node.options, "--address", m->address);
+    return m->master.exists ? joining_own_node(m, err) : service_start(m, &m->node, true, err);
+}
+
+static int cmd_move(int argc, char **argv)
+{
+    static struct machine m;
+    struct error err = {0};
+    const struct option_row rows[] = {
+        {"address", OPTION_IN(m.address), "IP  the new one (default: found by its routes)", false},
+        MACHINE_DIR_OPTIONS(m)};
+    int rc = OPTIONS_PARSE("move", about_move, rows, argc, argv, NULL);
+    if (rc) return rc > 0 ? 0 : 2;
+    if (move_run(&m, &err)) return cli_fail("move", &err);
+    printf("%s is at %s now.\n", m.name, m.address);
+    return 0;
+}
+
+const struct verb verb_join = {"join", "makes this machine a node or a master of a cluster",
+                               cmd_join};
+const struct verb verb_move = {"move", "tells the cluster that this machine has another address",
+                               cmd_move};

@@ -1,0 +1,286 @@
+#include "cli/machine/master_setup.h"
+
+#include "actors/admission/addresses/service_range.h"
+#include "base/files.h"
+#include "base/mem.h"
+#include "cli/machine/service.h"
+#include "cli/master/master_args.h"
+#include "master/keys/key_change.h"
+#include "master/keys/renewal.h"
+#include "net/http_client/http_client.h"
+#include "node/identity/join_call.h"
+#include "proto/node/invitation.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+enum { MASTER_CALL_MS = 5000, MASTER_START_S = 600 };
+
+const char *master_setup_option(const struct machine *m, const char *name)
+{
+    const char *value = options_file_get(&m->master.options, name);
+    return value ? istr_of(value) : NULL;
+}
+
+static const char *at_port(const struct machine *m, unsigned port)
+{
+    mem_auto char *address = address_join(str_of(m->address), port);
+    return istr_of(address);
+}
+
+const char *master_setup_api(const struct machine *m)
+{
+    return at_port(m, m->api_port);
+}
+
+const char *master_setup_dir(const struct machine *m, uint64_t id)
+{
+    mem_auto char *dir = mem_printf("%s/m%" PRIu64, m->data_dir, id);
+    return istr_of(dir);
+}
+
+uint64_t master_setup_id(const struct machine *m)
+{
+    const char *dir = master_setup_option(m, "--dir");
+    mem_auto char *identity = mem_printf("%s/identity", dir ? dir : "");
+    uint64_t id = 0;
+    if (dir && files_exists(identity)) str_to_u64(str_of(master_setup_option(m, "--id")), &id);
+    return id;
+}
+
+const char *master_setup_peer(const struct machine *m)
+{
+    const struct option_list *words = &m->master.options.words;
+    for (size_t i = 0; i + 1 < words->count; i++)
+        if (strcmp(words->items[i], "--peer") == 0 &&
+            str_is(address_host(words->items[i + 1]), m->address))
+            return istr_of(words->items[i + 1]);
+    return at_port(m, MACHINE_PEER_PORT);
+}
+
+void master_setup_files(struct machine *m)
+{
+    static const char *const files[][2] = {{"--ca", "ca.crt"},
+                                           {"--ca-key", "ca.key"},
+                                           {"--cert", "master.pem"},
+                                           {"--key", "master.pem"},
+                                           {"--seal-key", "seal.key"},
+                                           {"--account-key", "accounts.key"},
+                                           {"--admin-kubeconfig", "admin.conf"}};
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+        options_file_set(&m->master.options, files[i][0],
+                         machine_file_of(m, &m->master, files[i][0], files[i][1]));
+    options_file_set(&m->master.options, "--manage-keys", NULL);
+    options_file_remove(&m->master.options, "--api-of"); /* the masters tell each other */
+}
+
+void master_setup_member(struct machine *m, const char *cluster, uint64_t id)
+{
+    struct options_file *o = &m->master.options;
+    mem_auto char *number = mem_printf("%" PRIu64, id);
+    options_file_set(o, "--cluster", cluster);
+    options_file_set(o, "--id", number);
+    options_file_remove(o, "--name");
+    options_file_remove(o, "--join");
+    options_file_set(o, "--dir", master_setup_dir(m, id));
+    options_file_set(o, "--peer", master_setup_peer(m));
+    options_file_set(o, "--node-port-of", at_port(m, MACHINE_NODE_PORT));
+    options_file_set(o, "--node", at_port(m, MACHINE_NODE_PORT));
+    options_file_set(o, "--api", master_setup_api(m));
+}
+
+void master_setup_address(struct machine *m)
+{
+    struct option_list *words = &m->master.options.words;
+    const char *node = master_setup_option(m, "--node");
+    struct str old = address_host(node ? node : "");
+    if (str_is(old, "0.0.0.0") || str_is(old, "::")) return;
+    for (size_t i = 1; i < words->count; i++) {
+        const char *word = words->items[i], *port = strrchr(word, ':');
+        if (!port || !str_eq(address_host(word), old)) continue;
+        words->items[i] = address_join(str_of(m->address), (unsigned)strtoul(port + 1, NULL, 10));
+        mem_free((char *)word);
+    }
+}
+
+int master_setup_check(const struct machine *m, struct error *err)
+{
+    static struct option_list words; /* the master's options point into it */
+    buf_auto struct buf text = BUF_INIT;
+    int rc = options_file_put(&m->master.options, &text, err);
+    if (rc) return rc;
+    option_list_add(&words, "master");
+    for (size_t i = 0; i < m->master.options.words.count; i++)
+        option_list_add(&words, istr_of(m->master.options.words.items[i]));
+    if (!options_parse("master", "", master_rows.items, master_rows.count, (int)words.count,
+                       (char **)words.items, NULL) &&
+        master_args_complete())
+        return 0;
+    return error_set(err, E_INVALID, "the master would not start with these options");
+}
+
+int master_setup_check_ports(const struct machine *m, struct error *err)
+{
+    if (service_runs(m, &m->master)) return 0;
+    int rc = machine_check_port(m, m->api_port, err);
+    if (!rc) rc = machine_check_port(m, MACHINE_PEER_PORT, err);
+    return rc ? rc : machine_check_port(m, MACHINE_NODE_PORT, err);
+}
+
+/* --- Keys --- */
+
+static int save_seal_keys(const struct machine *m, struct str text, struct error *err)
+{
+    struct seal_file seal;
+    int rc = seal_list_parse(text, &seal, err);
+    return rc ? rc : seal_key_save(master_setup_option(m, "--seal-key"), &seal, err);
+}
+
+static int save_account_keys(const struct machine *m, struct str text, struct error *err)
+{
+    return files_update(master_setup_option(m, "--account-key"), text, 0600, err);
+}
+
+static int save_authority(const struct machine *m, struct str trusted, struct str signing,
+                          struct error *err)
+{
+    int rc = files_update(master_setup_option(m, "--ca"), trusted, 0644, err);
+    return rc ? rc : files_update(master_setup_option(m, "--ca-key"), signing, 0600, err);
+}
+
+static int make_authority(const struct machine *m, struct str text, struct error *err)
+{
+    key_list_auto struct key_list made = {0};
+    buf_auto struct buf certificate = BUF_INIT, key = BUF_INIT;
+    int rc = key_list_read(&made, text, err);
+    key_list_put_certificates(&made, &certificate);
+    key_list_put_keys(&made, &key);
+    return rc ? rc : save_authority(m, buf_str(&certificate), buf_str(&key), err);
+}
+
+int master_setup_make_keys(const struct machine *m, struct error *err)
+{
+    static const struct {
+        const char *option;
+        int (*save)(const struct machine *m, struct str text, struct error *err);
+    } kinds[KEY_KINDS] = {[KEYS_AUTHORITY] = {"--ca-key", make_authority},
+                          [KEYS_ACCOUNT] = {"--account-key", save_account_keys},
+                          [KEYS_SEAL] = {"--seal-key", save_seal_keys}};
+    int rc = 0;
+    for (unsigned kind = 0; !rc && kind < KEY_KINDS; kind++) {
+        buf_auto struct buf text = BUF_INIT;
+        if (files_exists(master_setup_option(m, kinds[kind].option))) continue;
+        key_change_make((enum key_kind)kind, &text);
+        rc = kinds[kind].save(m, buf_str(&text), err);
+    }
+    return rc;
+}
+
+int master_setup_take_keys(const struct machine *m, struct mp keys, struct error *err)
+{
+    int rc = save_seal_keys(m, mp_str(mp_get(keys, "seal")), err);
+    if (!rc) rc = save_account_keys(m, mp_str(mp_get(keys, "account")), err);
+    return rc ? rc
+              : save_authority(m, mp_str(mp_get(keys, "authority")), mp_str(mp_get(keys, "ca")),
+                               err);
+}
+
+static int issue_first(const struct machine *m, const struct authority *a, struct key_list *own,
+                       struct error *err)
+{
+    static const char *const groups[] = {"system:masters", NULL};
+    static const char *const usual[] = {"localhost",
+                                        "127.0.0.1",
+                                        "kubernetes",
+                                        "kubernetes.default",
+                                        "kubernetes.default.svc",
+                                        "kubernetes.default.svc.cluster.local"};
+    const char *given = master_setup_option(m, "--service-cluster-ip-range");
+    struct ip_range ranges[2] = {service_range_default};
+    char services[2][IP_TEXT];
+    unsigned count = 1;
+    struct option_list names = {0};
+    if (given) service_ranges_parse(str_of(given), ranges, &count);
+    option_list_add(&names, m->address);
+    option_list_add(&names, m->name);
+    for (size_t i = 0; i < m->names.count; i++) option_list_add(&names, m->names.items[i]);
+    for (size_t i = 0; i < sizeof usual / sizeof *usual; i++) option_list_add(&names, usual[i]);
+    for (unsigned i = 0; i < count; i++)
+        option_list_add(&names,
+                        ip_text(ip_range_at(ranges[i], SERVICE_PLACE_MASTERS), services[i]));
+    mem_auto char *name = mem_printf("logship-master-%s", master_setup_option(m, "--id"));
+    int rc = authority_issue(a, &(struct pki_request){name, groups, names.items, 0}, own, err);
+    mem_free((void *)names.items);
+    return rc;
+}
+
+int master_setup_certify(const struct machine *m, bool anew, struct error *err)
+{
+    authority_auto struct authority a = {0};
+    key_list_auto struct key_list own = {0};
+    const char *cert = master_setup_option(m, "--cert"), *key = master_setup_option(m, "--key");
+    int rc =
+        authority_load(&a, master_setup_option(m, "--ca"), master_setup_option(m, "--ca-key"), err);
+    if (rc) return rc;
+    if (anew || holder_load(&own, cert, key, NULL)) {
+        rc = issue_first(m, &a, &own, err);
+    } else {
+        if (!pki_names_ip(cert, m->address)) rc = authority_issue_again(&a, &own, m->address, err);
+        for (size_t i = 0; !rc && i < m->names.count; i++)
+            rc = authority_issue_again(&a, &own, m->names.items[i], err);
+    }
+    return rc ? rc : holder_save(&own, cert, key, err);
+}
+
+/* --- The start --- */
+
+int master_setup_tls(const struct machine *m, struct tls_config **out, struct error *err)
+{
+    return tls_config_load(out, master_setup_option(m, "--cert"), master_setup_option(m, "--key"),
+                           master_setup_option(m, "--ca"), TLS_PEER_REQUIRED, err);
+}
+
+static bool master_is_ready(const struct machine *m, struct error *why)
+{
+    buf_auto struct buf answer = BUF_INIT;
+    struct tls_config *tls = NULL;
+    const char *api = master_setup_api(m);
+    int rc = master_setup_tls(m, &tls, why);
+    if (!rc)
+        rc = join_call(api, tls, "/logship/masters", (struct str){0}, MASTER_CALL_MS, &answer, why);
+    if (!rc && !mp_bool(mp_get(mp_read_buf(&answer), "votes"), false))
+        rc = error_set(why, E_BUSY, "it does not have the data of the other masters yet");
+    /* Answered only by a master that serves, has a leader, and is in its state up to now. */
+    if (!rc)
+        rc = join_call(api, tls, "/api/v1/namespaces/" JOIN_NAMESPACE, (struct str){0},
+                       MASTER_CALL_MS, &answer, why);
+    tls_config_free(tls);
+    return !rc && files_exists(master_setup_option(m, "--admin-kubeconfig"));
+}
+
+/* A link, so that kubectl gets the renewed certificates, too. */
+static void show_kubeconfig(const struct machine *m)
+{
+    const char *file = master_setup_option(m, "--admin-kubeconfig"), *home = getenv("HOME");
+    mem_auto char *dir = mem_printf("%s/.kube", home ? home : ""),
+                  *link = mem_printf("%s/config", dir);
+    mem_auto char *target = NULL;
+    if (home && *home && strcmp(m->config_dir, MACHINE_CONFIG_DIR) == 0 &&
+        !files_make_dir(dir, NULL) &&
+        (!symlink(file, link) || ((target = realpath(link, NULL)) && strcmp(target, file) == 0)))
+        printf("  kubectl finds the cluster: %s leads to %s\n", link, file);
+    else
+        printf("  for kubectl:  export KUBECONFIG=%s\n", file);
+}
+
+int master_setup_start(struct machine *m, bool anew, struct error *err)
+{
+    int rc = service_start(m, &m->master, anew, err);
+    if (!rc) rc = service_await(m, &m->master, MASTER_START_S, master_is_ready, err);
+    if (rc) return rc;
+    printf("  master m%s serves the API at https://%s\n", master_setup_option(m, "--id"),
+           master_setup_api(m));
+    show_kubeconfig(m);
+    return 0;
+}

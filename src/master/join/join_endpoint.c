@@ -1,0 +1,339 @@
+/* A request goes through these steps, each if the plan has it: decide (core), mark the token, record the node's key,
+ * change the masters (core), and make the answer (core). What is done stays if a later step fails, and the next
+ * request finds it so. */
+#include "master/join/join_endpoint.h"
+
+#include "api/auth/caller.h"
+#include "api/server/core_access.h"
+#include "api/server/reply.h"
+#include "base/mem.h"
+#include "base/rate_limit.h"
+#include "base/trace.h"
+#include "master/endpoints/endpoints.h"
+#include "master/join/join_rules.h"
+#include "master/keys/keyring.h"
+#include "master/keys/keys_endpoint.h"
+#include "master/nodes/join_tokens.h"
+#include "net/tls/csr.h"
+#include "proto/codec/json.h"
+#include "proto/object/edit.h"
+#include "proto/record/record.h"
+#include "proto/scalar/names.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <uv.h>
+
+struct join_job {
+    struct gate_query query;
+    struct inbox_task task;
+    struct keyring *keyring;
+    struct request *request; /* owns the job */
+    struct buf body;         /* what `asked` points into */
+    struct csr *csr;
+    struct invitation invitation;
+    struct join_request asked;
+    struct join_plan plan;
+    struct object *token, *holder;
+    struct member_request change;
+    struct buf json;
+    struct error err;
+};
+
+static void join_job_free(void *state)
+{
+    struct join_job *j = state;
+    if (j->json.len) sodium_memzero(j->json.data, j->json.len);
+    buf_free(&j->json);
+    buf_free(&j->body);
+    csr_free(j->csr);
+    object_unref(j->token);
+    object_unref(j->holder);
+    mem_free(j->change.address);
+    mem_free(j);
+}
+
+static void join_end(struct join_job *j)
+{
+    struct request *r = j->request;
+    if (r->x && (j->err.code == E_DENIED || j->err.code == E_CONFLICT))
+        trace_warn("api", "%s may not join: %s", http_peer_address(r->x), j->err.text);
+    if (r->x) keys_reply(r, &j->json, &j->err);
+    request_unref(r);
+}
+
+/* --- The answer, on the core's thread --- */
+
+/* A master that is added takes part in each later change of keys, so these are read after it was added. */
+static int put_keys(const struct keyring *k, struct buf *packed, struct error *err)
+{
+    buf_auto struct buf trusted = BUF_INIT, signing = BUF_INIT, accounts = BUF_INIT,
+                        seal = BUF_INIT;
+    key_list_auto struct key_list list = {0};
+    int rc = key_list_load(&list, k->options->account_key_file, err);
+    key_list_put_keys(&list, &accounts);
+    key_list_put_certificates(&k->authority.trusted, &trusted);
+    key_list_put_certificates(&k->authority.signing, &signing);
+    key_list_put_keys(&k->authority.signing, &signing);
+    seal_list_put(&(struct seal_file){k->seal, k->sealed_since}, &seal);
+    record_write(packed, RECORD(FIELD_TEXT("authority", &trusted), FIELD_TEXT("ca", &signing),
+                                FIELD_TEXT("account", &accounts), FIELD_TEXT("seal", &seal)));
+    return rc ? E_IO : 0;
+}
+
+/* Until masters are added or removed, a successor goes by the same lists as the others. */
+static void add_first_lists(const struct keyring *k, struct record_list *options)
+{
+    const struct core_options *o = &k->options->core;
+    if (quorum_stored_slot(k->core->store, o->id, false)) return;
+    for (unsigned i = 0; i < o->server_count; i++) {
+        const char *const words[] = {"--peer", o->servers[i].address, "--node-port-of",
+                                     o->node_addresses[i]};
+        for (unsigned w = 0; w < 4; w++) record_list_add(options, FIELD_TEXT(NULL, words[w]));
+    }
+}
+
+static int join_put_answer(struct join_job *j, struct error *err)
+{
+    static const struct csr_grant grant = {.valid_s = AUTHORITY_ISSUES_DAYS * 24L * 3600};
+    const struct keyring *k = j->keyring;
+    buf_auto struct buf certificate = BUF_INIT, keys = BUF_INIT;
+    record_list_auto struct record_list options = {0};
+    bool gets_keys = j->asked.token && j->asked.token->master;
+    struct csr_ca *ca = csr_ca_of(&k->authority);
+    int rc = j->asked.wants_node ? csr_sign(ca, j->csr, &grant, &certificate, err) : 0;
+    csr_ca_free(ca);
+    if (!rc && gets_keys) rc = put_keys(k, &keys, err);
+    if (rc) return rc;
+    for (const char *const *word = k->options->shared; word && *word; word++)
+        record_list_add(&options, FIELD_TEXT(NULL, *word));
+    if (j->plan.verb == MEMBER_REPLACE) add_first_lists(k, &options);
+    record_write_json(
+        &j->json,
+        RECORD(OMIT_EMPTY(FIELD_TEXT("certificate", &certificate)),
+               OMIT_EMPTY(FIELD_UINT("id", j->plan.verb ? j->change.member : j->plan.id)),
+               FIELD_IF(j->plan.verb == MEMBER_REPLACE, FIELD_UINT("replaces", j->plan.id)),
+               FIELD_IF(gets_keys,
+                        FIELD_GROUP(FIELD_TEXT("cluster", k->options->core.cluster),
+                                    FIELD_BOOL("new", j->plan.verb == MEMBER_ADD ||
+                                                          j->plan.verb == MEMBER_REPLACE),
+                                    FIELD_LIST("options", &options), FIELD_VALUE("keys", &keys)))));
+    return 0;
+}
+
+static void join_answered(struct inbox_task *task)
+{
+    join_end(container_of(task, struct join_job, task));
+}
+
+static void join_changed(struct member_request *change)
+{
+    struct join_job *j = container_of(change, struct join_job, change);
+    struct error err = change->err;
+    int rc = change->status ? change->status : join_put_answer(j, &err);
+    if (rc == E_FULL) rc = E_CONFLICT; /* too many masters */
+    if (rc) error_set(&j->err, rc, "%s", err.text);
+    j->task.run = join_answered;
+    inbox_post(j->query.home, &j->task);
+}
+
+static void join_change_on_core(struct inbox_task *task)
+{
+    struct join_job *j = container_of(task, struct join_job, task);
+    j->change.done = join_changed;
+    j->change.verb = j->plan.verb;
+    j->change.named = j->plan.id;
+    if (j->plan.verb == MEMBER_ADD || j->plan.verb == MEMBER_MOVE)
+        j->change.address = mem_strndup(j->asked.peer.p, j->asked.peer.n);
+    if (j->plan.verb)
+        member_request_start(j->keyring->core, &j->change);
+    else
+        join_changed(&j->change);
+}
+
+/* --- What is recorded --- */
+
+static void join_go_on(struct join_job *j);
+
+static void join_recorded(struct command *c, const struct result *result)
+{
+    struct request *r = c->data;
+    struct join_job *j = r->state;
+    request_unref(r); /* the command's reference; the job has another one */
+    /* A conflict: another request was quicker, and the next decision sees that. */
+    if (result->http >= 300)
+        error_set(&j->err, result->http == 403 ? E_DENIED : E_CLOSED, "%s", result->message);
+    join_go_on(j);
+}
+
+static void join_write(struct join_job *j, const struct object *old, struct str name,
+                       struct doc *body)
+{
+    struct command *c = command_new(old ? COMMAND_UPDATE : COMMAND_CREATE, kind_secret,
+                                    istr_of(JOIN_NAMESPACE), name, j->request->user);
+    c->body = body;
+    c->revision = old ? old->revision : 0;
+    request_send_command(j->request, c, join_recorded);
+}
+
+static void join_mark_token(struct join_job *j)
+{
+    buf_auto struct buf annotations = BUF_INIT, key = BUF_INIT, user = BUF_INIT;
+    mem_auto char *machine =
+        mem_printf("%.*s at %.*s", STR_ARGS(j->asked.name), STR_ARGS(j->asked.peer));
+    mp_put_str(&key, j->asked.key);
+    mp_put_z(&user, machine);
+    const struct edit edits[] = {{JOIN_KEY, buf_str(&key)}, {JOIN_USED_BY, buf_str(&user)}};
+    edit_map(doc_path(j->token->body, "metadata.annotations"), edits, 2, &annotations);
+    trace_info("api", "%s uses the master's token %s", machine, j->invitation.id);
+    join_write(j, j->token, object_name(j->token),
+               edit_doc(j->token->body, "metadata.annotations", buf_str(&annotations)));
+}
+
+static void join_hold_name(struct join_job *j)
+{
+    buf_auto struct buf body = BUF_INIT;
+    mem_auto char *name = mem_printf(JOIN_HOLDER_PREFIX "%.*s", STR_ARGS(j->asked.name));
+    record_write(&body, RECORD(FIELD_MAP("metadata", FIELD_MAP("annotations",
+                                                               FIELD_TEXT(JOIN_KEY, j->asked.key))),
+                               FIELD_TEXT("type", JOIN_HOLDER_TYPE)));
+    join_write(j, j->holder, str_of(name), doc_from_buf(&body));
+}
+
+static void join_go_on(struct join_job *j)
+{
+    if (j->err.code || !j->request->x) {
+        join_end(j);
+    } else if (j->plan.uses_token) {
+        j->plan.uses_token = false;
+        join_mark_token(j);
+    } else if (j->plan.holds_name) {
+        j->plan.holds_name = false;
+        join_hold_name(j);
+    } else {
+        j->task.run = join_change_on_core;
+        inbox_post(j->keyring->core->inbox, &j->task);
+    }
+}
+
+/* --- The decision --- */
+
+static struct object *find_secret(struct world *w, const char *prefix, struct str name)
+{
+    mem_auto char *whole = mem_printf("%s%.*s", prefix, STR_ARGS(name));
+    struct object *o = world_get(w, kind_secret, istr_of(JOIN_NAMESPACE), str_of(whole));
+    return o ? object_ref(o) : NULL;
+}
+
+static void join_decide_on_core(struct gate_query *q, struct system *s)
+{
+    struct join_job *j = container_of(q, struct join_job, query);
+    struct core *core = j->keyring->core;
+    struct world *w = system_world(s);
+    struct master_places masters;
+    master_places_take(core, &masters);
+    if (j->asked.token) j->token = find_secret(w, JOIN_TOKEN_PREFIX, str_of(j->invitation.id));
+    j->holder = find_secret(w, JOIN_HOLDER_PREFIX, j->asked.name);
+    const struct join_state state = {.cluster = core->options.cluster,
+                                     .now_s = gate_wall_s(&core->gate.gate),
+                                     .keys = &j->keyring->seal,
+                                     .token = j->token,
+                                     .holder = j->holder,
+                                     .node = world_get(w, kind_node, NULL, j->asked.name),
+                                     .masters = &masters};
+    join_decide(&j->asked, &state, &j->plan, &j->err);
+}
+
+static void join_decided(struct gate_query *q, int status)
+{
+    struct join_job *j = container_of(q, struct join_job, query);
+    struct request *r = j->request;
+    if (status)
+        error_set(&j->err, E_TIMEOUT, "the masters have no quorum now: start those that are down");
+    if (r->x && !j->err.code && j->asked.token) {
+        mem_auto char *user = mem_printf("system:bootstrap:%s", j->invitation.id);
+        r->user = istr_of(user);
+    }
+    if (r->x && !j->err.code && r->user) caller_record(r, STR("join"));
+    join_go_on(j);
+}
+
+/* --- The request --- */
+
+static int join_read_subject(struct join_job *j, struct str pem, struct error *err)
+{
+    int rc = csr_read(pem, &j->csr, err);
+    if (rc) return rc;
+    const struct csr_facts *f = csr_facts(j->csr);
+    const char *user = f->subject.common_name;
+    if (!str_starts(str_of(user), NODE_USER_PREFIX) || f->subject.organization_count != 1 ||
+        strcmp(f->subject.organizations[0], NODE_GROUP) != 0 || f->dns_names || f->ip_addresses ||
+        f->others)
+        return error_set(err, E_INVALID,
+                         "the request must be for " NODE_USER_PREFIX "NAME in " NODE_GROUP
+                         ", and for nothing else");
+    j->asked.name = str_of(user + strlen(NODE_USER_PREFIX));
+    j->asked.key = str_of(f->key_id);
+    const char *why = name_check_dns_subdomain(j->asked.name);
+    return why ? error_set(err, E_INVALID, "this cannot be a node's name: %s", why) : 0;
+}
+
+static bool is_listed_token(const struct keyring *k, struct str token)
+{
+    struct join_tokens *tokens = NULL;
+    if (!token.n || !k->options->join_token_file ||
+        join_tokens_open(&tokens, k->options->join_token_file, NULL))
+        return false;
+    bool listed = join_tokens_allow(tokens, token);
+    join_tokens_close(tokens);
+    return listed;
+}
+
+static int join_read(struct join_job *j, struct str json, struct error *err)
+{
+    int rc = json_parse(json.n ? json.p : "", json.n, &j->body, err);
+    struct mp body = mp_read_buf(&j->body);
+    struct str token = mp_str(mp_get(body, "token"));
+    if (!rc) rc = join_read_subject(j, mp_str(mp_get(body, "request")), err);
+    if (!rc && token.n) rc = invitation_parse(token, &j->invitation, err);
+    if (rc) return E_INVALID;
+    j->asked.token = token.n ? &j->invitation : NULL;
+    j->asked.administrator = j->request->masters;
+    j->asked.has_listed_token = is_listed_token(j->keyring, mp_str(mp_get(body, "listedToken")));
+    j->asked.wants_node = mp_bool(mp_get(body, "node"), false);
+    j->asked.cluster = mp_str(mp_get(body, "cluster"));
+    j->asked.peer = mp_str(mp_get(body, "peer"));
+    j->asked.id = (uint64_t)mp_i64(mp_get(body, "id"), 0);
+    if (j->asked.peer.n < FACTS_ADDRESS_MAX) return 0;
+    return error_set(err, E_INVALID, "the address is too long");
+}
+
+void join_endpoint_serve(struct request *r)
+{
+    const struct endpoints *e = endpoints_of(r);
+    if (str_is(http_method(r->x), "GET")) {
+        buf_auto struct buf json = BUF_INIT;
+        keyring_put_public(e->keyring, &json);
+        keys_reply(r, &json, &(struct error){0});
+    } else if (!str_is(http_method(r->x), "POST")) {
+        reply_no_such_method(r);
+    } else if (!rate_limit_take(e->joining, uv_now(r->api->options.loop))) {
+        reply_error(r, 429, NULL, "too many machines join at once; try again");
+    } else if (atomic_load(&r->api->options.gate->not_serving)) {
+        reply_error(r, 503, NULL, "this master does not serve now: 'logship status' says why");
+    } else {
+        struct join_job *j = mem_new(struct join_job);
+        struct error err = {0};
+        j->query = (struct gate_query){.on_core = join_decide_on_core, .done = join_decided};
+        j->keyring = e->keyring;
+        j->request = request_ref(r);
+        r->state = j;
+        r->state_free = join_job_free;
+        if (!join_read(j, http_body(r->x), &err)) {
+            api_query(r->api, &j->query, FRESH_LINEARIZABLE);
+            return;
+        }
+        error_set(&j->err, E_INVALID, "%s", err.text);
+        join_end(j);
+    }
+}

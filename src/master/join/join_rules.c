@@ -1,0 +1,157 @@
+#include "master/join/join_rules.h"
+
+#include "proto/record/record.h"
+#include "proto/scalar/timefmt.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+
+enum { DIGEST_TEXT = 2 * crypto_generichash_BYTES + 1 };
+
+static struct str annotation(const struct object *o, const char *name)
+{
+    return o ? mp_str(mp_get(doc_path(o->body, "metadata.annotations"), name)) : (struct str){0};
+}
+
+static void token_digest(const struct invitation *t, struct str expires, const unsigned char *key,
+                         char out[DIGEST_TEXT])
+{
+    buf_auto struct buf text = BUF_INIT;
+    unsigned char digest[crypto_generichash_BYTES];
+    buf_printf(&text, "logship join token %d %s %s ", t->master, t->id, t->secret);
+    buf_append(&text, expires.p, expires.n);
+    crypto_generichash(digest, sizeof digest, (unsigned char *)text.data, text.len, key,
+                       SEAL_KEY_BYTES);
+    sodium_bin2hex(out, DIGEST_TEXT, digest, sizeof digest);
+}
+
+struct doc *join_token_body(const struct invitation *token, int64_t expires_s,
+                            const struct seal_keys *keys)
+{
+    char expires[TIME_TEXT] = "", digest[DIGEST_TEXT];
+    buf_auto struct buf body = BUF_INIT;
+    if (expires_s) time_format_s(expires_s, expires);
+    token_digest(token, str_of(expires), keys->keys[0], digest);
+    record_write(
+        &body, RECORD(FIELD_MAP("metadata",
+                                FIELD_MAP("annotations",
+                                          FIELD_TEXT(JOIN_ROLE, token->master ? "master" : "node"),
+                                          OMIT_EMPTY(FIELD_TEXT(JOIN_EXPIRES, expires)),
+                                          FIELD_TEXT(JOIN_DIGEST, digest))),
+                      FIELD_TEXT("type", JOIN_TOKEN_TYPE)));
+    return doc_from_buf(&body);
+}
+
+static bool token_is_known(const struct invitation *t, const struct join_state *s)
+{
+    struct str stored = annotation(s->token, JOIN_DIGEST);
+    char digest[DIGEST_TEXT];
+    if (stored.n != DIGEST_TEXT - 1 || s->token->deleted_s) return false;
+    for (unsigned i = 0; i < s->keys->count; i++) {
+        token_digest(t, annotation(s->token, JOIN_EXPIRES), s->keys->keys[i], digest);
+        if (sodium_memcmp(digest, stored.p, stored.n) == 0) return true;
+    }
+    return false;
+}
+
+static int decide_token(const struct join_request *q, const struct join_state *s,
+                        struct join_plan *plan, struct error *err)
+{
+    const struct invitation *t = q->token;
+    const char *option = t->master ? " --master" : "";
+    struct str expires = annotation(s->token, JOIN_EXPIRES), key = annotation(s->token, JOIN_KEY),
+               user = annotation(s->token, JOIN_USED_BY);
+    if (!token_is_known(t, s))
+        return error_set(err, E_DENIED,
+                         "token %s is wrong, or was revoked. 'logship token create%s' on a master "
+                         "prints a new one",
+                         t->id, option);
+    if (expires.n && time_parse_s(expires) <= s->now_s)
+        return error_set(
+            err, E_DENIED,
+            "token %s has expired at %.*s. 'logship token create%s' on a master prints "
+            "a new one",
+            t->id, STR_ARGS(expires), option);
+    if (t->master != (q->peer.n > 0))
+        return error_set(err, E_DENIED, "token %s is for %s only", t->id,
+                         t->master ? "a master" : "nodes");
+    if (t->master && key.n && !str_eq(key, q->key))
+        return error_set(err, E_DENIED,
+                         "token %s works once, and was used by %.*s. 'logship token create "
+                         "--master' on a master prints a new one",
+                         t->id, (int)user.n, user.n ? user.p : "");
+    plan->uses_token = t->master && !key.n;
+    return 0;
+}
+
+/* *heir: the machine takes the place of a master that is down. */
+static int decide_master(const struct join_request *q, const struct join_state *s,
+                         struct join_plan *plan, bool *heir, struct error *err)
+{
+    const struct master_place *own = NULL, *there = NULL;
+    for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) {
+        const struct master_place *p = &s->masters->slots[i];
+        if (p->id && p->id == q->id) own = p;
+        if (p->id && str_is(q->peer, p->peer)) there = p;
+    }
+    /* With a token, the data may be from before a restore, and the id that of another machine by now. */
+    if (own && (own == there || !q->token || !own->up)) {
+        plan->id = own->id;
+        plan->verb = own == there ? 0 : MEMBER_MOVE;
+        return 0;
+    }
+    if (!q->token)
+        return error_set(err, E_DENIED,
+                         "m%" PRIu64
+                         " is no master of this cluster any more. To join as a new one, "
+                         "give a token of 'logship token create --master'",
+                         q->id);
+    if (there && there->up)
+        return error_set(err, E_CONFLICT,
+                         "m%" PRIu64 " runs at %s already: give this machine's own --address",
+                         there->id, there->peer);
+    *heir = there != NULL;
+    plan->verb = there && there->votes ? MEMBER_REPLACE : MEMBER_ADD;
+    plan->id = plan->verb == MEMBER_REPLACE ? there->id : 0;
+    return 0;
+}
+
+static int decide_name(const struct join_request *q, const struct join_state *s, bool heir,
+                       struct join_plan *plan, struct error *err)
+{
+    bool invited = q->token || q->administrator;
+    bool holds = str_eq(annotation(s->holder, JOIN_KEY), q->key);
+    if (!invited && (!holds || !s->node))
+        return error_set(
+            err, E_DENIED,
+            "the cluster has no node %.*s with this key: it was deleted, or has joined "
+            "since the backup that was restored. 'logship join' with a new token lets "
+            "it in again",
+            STR_ARGS(q->name));
+    bool may_take = heir || (!s->holder && (q->has_listed_token || q->administrator));
+    if (!holds && s->node && !may_take)
+        return error_set(
+            err, E_CONFLICT,
+            "the cluster has a node %.*s already. Give this one another --name; or, if "
+            "it takes the place of that one: kubectl delete node %.*s",
+            STR_ARGS(q->name), STR_ARGS(q->name));
+    plan->holds_name = !holds;
+    return 0;
+}
+
+int join_decide(const struct join_request *q, const struct join_state *s, struct join_plan *out,
+                struct error *err)
+{
+    struct join_plan plan = {0};
+    bool heir = false;
+    int rc = q->token ? decide_token(q, s, &plan, err) : 0;
+    if (!rc && !q->token && !q->administrator && (q->peer.n || !q->wants_node))
+        rc = error_set(err, E_DENIED, "this needs a token");
+    if (!rc && q->cluster.n && !str_is(q->cluster, s->cluster))
+        rc = error_set(err, E_CONFLICT, "this machine has the files of another cluster, %.*s",
+                       STR_ARGS(q->cluster));
+    if (!rc && q->peer.n) rc = decide_master(q, s, &plan, &heir, err);
+    if (!rc && q->wants_node) rc = decide_name(q, s, heir, &plan, err);
+    if (!rc) *out = plan;
+    return rc;
+}

@@ -1,0 +1,187 @@
+#include "master/keys/keyring.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "master/keys/renewal.h"
+#include "net/tls/jwt.h"
+#include "proto/record/record.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+enum { RENEWAL_LOOK_MS = 60 * 1000 };
+static_assert((int)FACTS_KEYS == (int)SEAL_KEYS_MAX && (int)FACTS_KEYS == (int)KEY_LIST_KEYS,
+              "facts name every key");
+
+static int keyring_read(struct keyring *k, bool in_use, struct error *err)
+{
+    const struct master_options *o = k->options;
+    authority_auto struct authority authority = {0};
+    struct seal_file seal;
+    int rc = seal_key_read(o->seal_key_file, in_use, &seal, err);
+    if (!rc && o->manages_keys) rc = authority_load(&authority, o->ca_file, o->ca_key_file, err);
+    if (!rc && o->account_key_file)
+        rc = k->account ? jwt_key_reload(k->account, o->account_key_file, err)
+                        : jwt_key_load(&k->account, o->account_key_file, err);
+    if (rc) return rc;
+    seal_keys_replace(&k->seal, &seal.keys);
+    k->sealed_since = seal.since;
+    struct authority before = k->authority;
+    k->authority = authority;
+    authority = before;
+    return 0;
+}
+
+void keyring_put_facts(const struct keyring *k, struct facts *f)
+{
+    const char *cluster = k->options->core.cluster;
+    char id[KEY_ID_TEXT];
+    memset(f->keys, 0, sizeof f->keys);
+    for (unsigned i = 0; i < FACTS_KEYS; i++) {
+        buf_auto struct buf public = BUF_INIT;
+        if (i < k->seal.count)
+            f->keys[KEYS_SEAL][i] = fingerprint_of(
+                (struct str){(const char *)k->seal.keys[i], SEAL_KEY_BYTES}, cluster);
+        if (k->account && jwt_put_public_at(k->account, i, &public))
+            f->keys[KEYS_ACCOUNT][i] = fingerprint_of(buf_str(&public), cluster);
+        if (i >= k->authority.signing.key_count) continue;
+        key_list_id(k->authority.signing.keys[i], id);
+        f->keys[KEYS_AUTHORITY][i] = fingerprint_of(str_of(id), cluster);
+    }
+    f->seal_key = f->keys[KEYS_SEAL][0];
+    f->account_key = f->keys[KEYS_ACCOUNT][0];
+}
+
+/* True: it differs from before. */
+static bool keyring_publish(struct keyring *k)
+{
+    buf_auto struct buf pem = BUF_INIT, json = BUF_INIT, packed = BUF_INIT;
+    record_list_auto struct record_list masters = {0}, apis = {0};
+    key_list_put_certificates(&k->authority.trusted, &pem);
+    for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) {
+        const struct master_place *p = &k->places.slots[i];
+        if (!master_place_is_listed(p)) continue;
+        record_list_add(&masters, RECORD(FIELD_TEXT("api", p->api), FIELD_TEXT("node", p->node)));
+        record_list_add(&apis, FIELD_TEXT(NULL, p->api));
+    }
+    record_write_json(&json,
+                      RECORD(FIELD_TEXT("authority", &pem), FIELD_LIST("masters", &masters)));
+    record_write(&packed, FIELD_LIST(NULL, &apis));
+    if (str_eq(buf_str(&json), buf_str(&k->public_json))) return false;
+    pthread_mutex_lock(&k->lock);
+    buf_clear(&k->public_json);
+    buf_append(&k->public_json, json.data, json.len);
+    buf_clear(&k->api_addresses);
+    buf_append(&k->api_addresses, packed.data, packed.len);
+    pthread_mutex_unlock(&k->lock);
+    atomic_fetch_add(&k->generation, 1);
+    return true;
+}
+
+void keyring_put_public(struct keyring *k, struct buf *json)
+{
+    pthread_mutex_lock(&k->lock);
+    buf_append(json, k->public_json.data, k->public_json.len);
+    pthread_mutex_unlock(&k->lock);
+}
+
+void keyring_put_api_addresses(struct keyring *k, struct buf *packed)
+{
+    pthread_mutex_lock(&k->lock);
+    buf_append(packed, k->api_addresses.data, k->api_addresses.len);
+    pthread_mutex_unlock(&k->lock);
+}
+
+int keyring_open(struct keyring *k, const struct master_options *o, struct error *err)
+{
+    /* A master whose id is beyond the list replaces another one, and joins a cluster that exists. */
+    mem_auto char *identity = mem_printf("%s/identity", o->dir);
+    bool in_use = files_exists(identity) || o->core.id > o->core.server_count || o->core.joins;
+    bool renewed;
+    k->options = o;
+    pthread_mutex_init(&k->lock, NULL);
+    for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) k->serving[i] = k->serving_texts[i];
+    int rc = keyring_read(k, in_use, err);
+    return rc || !o->manages_keys ? rc : renewal_of_master(o, &k->authority, &renewed, err);
+}
+
+static void keyring_announce(struct keyring *k)
+{
+    k->changed(k);
+    controllers_look_again(k->core->controllers);
+}
+
+static int keyring_renew(struct keyring *k, bool *renewed, struct error *err)
+{
+    int rc = renewal_of_master(k->options, &k->authority, renewed, err);
+    if (!rc && k->options->admin_kubeconfig)
+        rc = renewal_of_administrator(k->options->admin_kubeconfig, &k->authority, &k->places,
+                                      (unsigned)k->core->members.self, err);
+    if (rc)
+        concern_raise(&k->core->concerns, CONCERN_RENEWAL, CONCERN_NOTED,
+                      "it cannot renew its certificates, and tries again every minute: %s",
+                      err->text);
+    else
+        concern_clear(&k->core->concerns, CONCERN_RENEWAL);
+    k->due_ms = core_now_ms(k->core) + RENEWAL_LOOK_MS;
+    return rc;
+}
+
+/* The other masters learn of a new first CA only when this one has a certificate of it. */
+int keyring_reload(struct keyring *k, struct error *err)
+{
+    bool renewed;
+    int rc = keyring_read(k, true, err);
+    if (!rc) rc = keyring_renew(k, &renewed, err);
+    if (rc) return rc;
+    keyring_announce(k);
+    keyring_put_facts(k, &k->core->members.own);
+    members_changed(&k->core->members);
+    if (!keyring_publish(k)) atomic_fetch_add(&k->generation, 1);
+    return 0;
+}
+
+/* Pods are led to the masters that answer. */
+static void keyring_note_serving(struct keyring *k)
+{
+    uint32_t gone = members_gone(&k->core->members, core_now_ms(k->core));
+    bool differs = false;
+    for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) {
+        const struct master_place *p = &k->places.slots[i];
+        const char *address = master_place_is_listed(p) && !(gone >> i & 1) ? p->api : "";
+        differs = differs || strcmp(address, k->serving_texts[i]) != 0;
+        snprintf(k->serving_texts[i], sizeof k->serving_texts[i], "%s", address);
+    }
+    if (differs) controllers_look_again(k->core->controllers);
+}
+
+/* Nodes hear of changes from the leader, but may ask another master, which changes later. */
+static void keyring_note_signers(struct keyring *k)
+{
+    for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) {
+        const struct member *other = members_get(&k->core->members, i + 1);
+        if (!other || fingerprint_equal(&k->signers[i], &other->facts.keys[KEYS_AUTHORITY][0]))
+            continue;
+        k->signers[i] = other->facts.keys[KEYS_AUTHORITY][0];
+        atomic_fetch_add(&k->generation, 1);
+    }
+}
+
+void keyring_tick(struct keyring *k)
+{
+    struct master_places now;
+    struct error err = {0};
+    bool renewed = false;
+    if (!k->options->manages_keys) return;
+    master_places_take(k->core, &now);
+    /* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison): both were zeroed whole */
+    bool moved = memcmp(&now, &k->places, sizeof now) != 0;
+    memcpy(&k->places, &now, sizeof now);
+    keyring_note_serving(k);
+    keyring_note_signers(k);
+    if (!(moved && keyring_publish(k)) && core_now_ms(k->core) < k->due_ms) return;
+    keyring_renew(k, &renewed, &err);
+    if (!renewed) return;
+    keyring_announce(k);
+    keyring_publish(k);
+}

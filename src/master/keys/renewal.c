@@ -1,0 +1,100 @@
+#include "master/keys/renewal.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/trace.h"
+#include "proto/codec/base64.h"
+
+#include <inttypes.h>
+#include <time.h>
+
+int holder_load(struct key_list *holder, const char *cert_file, const char *key_file,
+                struct error *err)
+{
+    int rc = key_list_load(holder, cert_file, err);
+    if (!rc && !holder->key_count) key_list_load(holder, key_file, NULL);
+    return rc;
+}
+
+/* After a crash between the two files the key does not fit, so the next start renews both. */
+int holder_save(const struct key_list *holder, const char *cert_file, const char *key_file,
+                struct error *err)
+{
+    buf_auto struct buf certificates = BUF_INIT, key = BUF_INIT;
+    if (strcmp(cert_file, key_file) == 0) return key_list_save(holder, cert_file, err);
+    key_list_put_certificates(holder, &certificates);
+    key_list_put_keys(holder, &key);
+    int rc = files_update(key_file, buf_str(&key), 0600, err);
+    return rc ? rc : files_update(cert_file, buf_str(&certificates), 0644, err);
+}
+
+int renewal_of_master(const struct master_options *o, struct authority *a, bool *renewed,
+                      struct error *err)
+{
+    key_list_auto struct key_list own = {0};
+    *renewed = authority_renew(a, time(NULL));
+    int rc = *renewed ? authority_save(a, o->ca_file, o->ca_key_file, err) : 0;
+    if (!rc && *renewed) trace_info("core", "has renewed the certificate of the CA");
+    if (!rc) rc = holder_load(&own, o->cert_file, o->key_file, err);
+    if (rc || !authority_finds_due(&a->trusted, &own, time(NULL))) return rc;
+    rc = authority_issue_again(a, &own, NULL, err);
+    if (!rc) rc = holder_save(&own, o->cert_file, o->key_file, err);
+    if (rc) return error_wrap(err, rc, "renewing %s", o->cert_file);
+    trace_info("core", "has renewed its certificate");
+    *renewed = true;
+    return 0;
+}
+
+static void put_embedded(struct buf *out, const char *field, const struct key_list *l,
+                         void (*put)(const struct key_list *l, struct buf *pem))
+{
+    buf_auto struct buf pem = BUF_INIT;
+    put(l, &pem);
+    buf_printf(out, "    %s-data: ", field);
+    base64_encode(buf_str(&pem), out);
+    buf_putc(out, '\n');
+}
+
+static void put_kubeconfig(struct buf *out, const struct authority *a, const struct key_list *admin,
+                           const struct master_places *places, unsigned own_slot)
+{
+    buf_auto struct buf contexts = BUF_INIT;
+    buf_printf(out,
+               "# The master of this machine writes this file anew when something in it changes.\n"
+               "apiVersion: v1\nkind: Config\ncurrent-context: m%" PRIu64 "\nclusters:\n",
+               places->slots[own_slot - 1].id);
+    for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) {
+        const struct master_place *p = &places->slots[i];
+        if (i + 1 != own_slot && !master_place_is_listed(p)) continue;
+        buf_printf(out, "- name: m%" PRIu64 "\n  cluster:\n    server: https://%s\n", p->id,
+                   p->api);
+        put_embedded(out, "certificate-authority", &a->trusted, key_list_put_certificates);
+        buf_printf(&contexts,
+                   "- name: m%" PRIu64 "\n  context: {cluster: m%" PRIu64 ", user: admin}\n", p->id,
+                   p->id);
+    }
+    buf_printf(out, "contexts:\n%susers:\n- name: admin\n  user:\n", contexts.data);
+    put_embedded(out, "client-certificate", admin, key_list_put_certificates);
+    put_embedded(out, "client-key", admin, key_list_put_keys);
+}
+
+int renewal_of_administrator(const char *kubeconfig, const struct authority *a,
+                             const struct master_places *places, unsigned own_slot,
+                             struct error *err)
+{
+    static const char *const groups[] = {"system:masters", NULL};
+    static const struct pki_request request = {.common_name = "kubernetes-admin",
+                                               .organizations = groups};
+    key_list_auto struct key_list admin = {0};
+    buf_auto struct buf text = BUF_INIT;
+    mem_auto char *file = mem_printf("%s.pem", kubeconfig);
+    int rc = 0;
+    if (key_list_load(&admin, file, NULL) || authority_finds_due(&a->trusted, &admin, time(NULL))) {
+        rc = authority_issue(a, &request, &admin, err);
+        if (!rc) rc = key_list_save(&admin, file, err);
+        if (!rc) trace_info("core", "has made a new certificate for %s", kubeconfig);
+    }
+    if (rc || !own_slot || !places->slots[own_slot - 1].id) return rc;
+    put_kubeconfig(&text, a, &admin, places, own_slot);
+    return files_update(kubeconfig, buf_str(&text), 0600, err);
+}

@@ -1,0 +1,198 @@
+#include "net/tls/authority.h"
+
+#include "net/tls/pki_internal.h"
+#include "net/tls/tls_internal.h"
+
+#include <assert.h>
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
+#include <stdio.h>
+
+enum { CROSS_CERTIFICATES_MAX = 4, SECONDS_A_DAY = 24 * 3600, LAST_DAYS = 45 };
+
+/* Puts the certificate of the first key first. False: there is none. */
+static bool order_trusted(struct authority *a)
+{
+    int at = key_list_find_certificate(&a->trusted, a->signing.keys[0]);
+    if (at <= 0) return at == 0;
+    X509 *first = a->trusted.certificates[at];
+    X509_up_ref(first);
+    key_list_drop_certificate(&a->trusted, (unsigned)at);
+    key_list_insert_certificate(&a->trusted, 0, first);
+    return true;
+}
+
+int authority_load(struct authority *a, const char *cert_file, const char *key_file,
+                   struct error *err)
+{
+    int rc = key_list_load(&a->trusted, cert_file, err);
+    if (!rc) rc = key_list_load(&a->signing, key_file, err);
+    if (!rc && !a->signing.key_count)
+        return error_set(err, E_INVALID, "%s has no private key in PEM form", key_file);
+    if (!rc && !order_trusted(a))
+        return error_set(err, E_INVALID, "%s is not the key of %s", key_file, cert_file);
+    return rc;
+}
+
+/* A certificate is never in its file without its key in the other one: retiring would not find it. */
+int authority_save(const struct authority *a, const char *cert_file, const char *key_file,
+                   struct error *err)
+{
+    int rc = a->signing.key_count > 1 ? key_list_save(&a->signing, key_file, err) : 0;
+    if (!rc) rc = key_list_save(&a->trusted, cert_file, err);
+    return rc ? rc : key_list_save(&a->signing, key_file, err);
+}
+
+void authority_free(struct authority *a)
+{
+    key_list_free(&a->trusted);
+    key_list_free(&a->signing);
+}
+
+void authority_make(struct buf *pem)
+{
+    key_list_auto struct key_list made = {0};
+    char id[KEY_ID_TEXT], name[32];
+    key_list_make_key(&made, KEY_EC);
+    key_list_id(made.keys[0], id);
+    /* Some clients choose between CAs by their names alone. */
+    snprintf(name, sizeof name, "logship-ca-%.8s", id);
+    X509_NAME *subject = pki_name_new(name, NULL);
+    X509 *certificate = pki_ca_new(subject, made.keys[0], NULL, made.keys[0]);
+    assert(certificate);
+    X509_NAME_free(subject);
+    key_list_insert_certificate(&made, 0, certificate);
+    key_list_put_certificates(&made, pem);
+    key_list_put_keys(&made, pem);
+}
+
+int authority_add(struct authority *a, struct str pem, struct error *err)
+{
+    key_list_auto struct key_list given = {0};
+    buf_auto struct buf key = BUF_INIT, certificate = BUF_INIT;
+    int rc = key_list_read(&given, pem, err);
+    if (rc) return rc;
+    if (given.key_count != 1 || given.certificate_count != 1 ||
+        key_list_find_certificate(&given, given.keys[0]) < 0 ||
+        !X509_check_ca(given.certificates[0]))
+        return error_set(err, E_INVALID, "this is not the certificate of a CA with its key");
+    key_list_put_keys(&given, &key);
+    key_list_put_certificates(&given, &certificate);
+    rc = key_list_read(&a->signing, buf_str(&key), err);
+    if (rc || key_list_find_certificate(&a->trusted, given.keys[0]) >= 0) return rc;
+    return key_list_read(&a->trusted, buf_str(&certificate), err);
+}
+
+int authority_put_first(struct authority *a, unsigned key, struct error *err)
+{
+    struct key_list *s = &a->signing;
+    if (!key) return 0;
+    int at = key_list_find_certificate(&a->trusted, s->keys[key]);
+    if (at < 0) return error_set(err, E_NOTFOUND, "the certificate of this key is missing");
+    X509 *cross = pki_ca_new(X509_get_subject_name(a->trusted.certificates[at]), s->keys[key],
+                             a->trusted.certificates[0], s->keys[0]);
+    if (!cross) return tls_error(err, E_INVALID, "the old CA cannot sign the new one");
+    while (s->certificate_count >= CROSS_CERTIFICATES_MAX)
+        key_list_drop_certificate(s, s->certificate_count - 1);
+    key_list_insert_certificate(s, 0, cross);
+    key_list_put_first(s, key);
+    order_trusted(a);
+    return 0;
+}
+
+void authority_retire(struct authority *a)
+{
+    for (unsigned i = 1; i < a->signing.key_count; i++)
+        for (int at; (at = key_list_find_certificate(&a->trusted, a->signing.keys[i])) >= 0;)
+            key_list_drop_certificate(&a->trusted, (unsigned)at);
+    key_list_keep_first(&a->signing);
+}
+
+static bool is_near_its_end(const X509 *certificate, int64_t now_s)
+{
+    int days = 0, seconds = 0;
+    ASN1_TIME_diff(&days, &seconds, X509_get0_notBefore(certificate),
+                   X509_get0_notAfter(certificate));
+    int64_t left_days = (tls_expires(certificate) - now_s) / SECONDS_A_DAY;
+    return left_days < days / 3 || left_days < LAST_DAYS;
+}
+
+bool authority_renew(struct authority *a, int64_t now_s)
+{
+    X509 *old = a->trusted.certificates[0];
+    EVP_PKEY *key = a->signing.keys[0];
+    if (!is_near_its_end(old, now_s) || !(X509_get_extension_flags(old) & EXFLAG_SS)) return false;
+    /* A copy keeps what others have put into it, such as the id by which its certificates name it. */
+    X509 *fresh = X509_dup(old);
+    assert(fresh);
+    X509_gmtime_adj(X509_getm_notAfter(fresh), (long)PKI_CA_DAYS * SECONDS_A_DAY);
+    X509_gmtime_adj(X509_getm_notBefore(fresh), -SECONDS_A_DAY);
+    if (!X509_sign(fresh, key, EVP_sha256())) {
+        X509_free(fresh);
+        ERR_clear_error();
+        return false;
+    }
+    key_list_drop_certificate(&a->trusted, 0);
+    key_list_insert_certificate(&a->trusted, 0, fresh);
+    return true;
+}
+
+static int issue_for(const struct authority *a, const X509_NAME *subject, GENERAL_NAMES *names,
+                     struct key_list *holder, struct error *err)
+{
+    key_list_auto struct key_list made = {0};
+    key_list_make_key(&made, KEY_EC);
+    X509 *certificate = pki_leaf_new(subject, names, made.keys[0], AUTHORITY_ISSUES_DAYS,
+                                     a->trusted.certificates[0], a->signing.keys[0]);
+    if (!certificate) return tls_error(err, E_INVALID, "the certificate cannot be made");
+    key_list_insert_certificate(&made, 0, certificate);
+    for (unsigned i = 0; i < a->signing.certificate_count && i < CROSS_CERTIFICATES_MAX; i++) {
+        X509_up_ref(a->signing.certificates[i]);
+        key_list_insert_certificate(&made, i + 1, a->signing.certificates[i]);
+    }
+    struct key_list before = *holder;
+    *holder = made;
+    made = before;
+    return 0;
+}
+
+int authority_issue(const struct authority *a, const struct pki_request *request,
+                    struct key_list *holder, struct error *err)
+{
+    X509_NAME *subject = pki_name_new(request->common_name, request->organizations);
+    GENERAL_NAMES *names = GENERAL_NAMES_new();
+    bool good = subject != NULL;
+    for (const char *const *name = request->names; name && *name; name++)
+        good = good && pki_add_alternative_name(names, *name);
+    int rc = good ? issue_for(a, subject, names, holder, err)
+                  : tls_error(err, E_INVALID, request->common_name);
+    GENERAL_NAMES_free(names);
+    X509_NAME_free(subject);
+    return rc;
+}
+
+int authority_issue_again(const struct authority *a, struct key_list *holder, const char *another,
+                          struct error *err)
+{
+    if (!holder->certificate_count) return error_set(err, E_INVALID, "there is no certificate");
+    X509 *old = holder->certificates[0];
+    GENERAL_NAMES *names = X509_get_ext_d2i(old, NID_subject_alt_name, NULL, NULL);
+    if (!names) names = GENERAL_NAMES_new();
+    if (another && X509_check_ip_asc(old, another, 0) != 1)
+        pki_add_alternative_name(names, another);
+    int rc = issue_for(a, X509_get_subject_name(old), names, holder, err);
+    GENERAL_NAMES_free(names);
+    return rc;
+}
+
+bool authority_finds_due(const struct key_list *trusted, const struct key_list *holder,
+                         int64_t now_s)
+{
+    if (!trusted->certificate_count || !holder->key_count ||
+        key_list_find_certificate(holder, holder->keys[0]) != 0)
+        return true;
+    X509 *own = holder->certificates[0], *ca = trusted->certificates[0];
+    bool is_signed = X509_verify(own, X509_get0_pubkey(ca)) == 1;
+    ERR_clear_error();
+    return !is_signed || (is_near_its_end(own, now_s) && tls_expires(ca) > tls_expires(own));
+}

@@ -1,0 +1,171 @@
+#include "node/identity/identity.h"
+
+#include "base/mem.h"
+#include "base/trace.h"
+#include "net/tls/authority.h"
+#include "net/tls/csr.h"
+#include "proto/node/invitation.h"
+#include "proto/record/record.h"
+
+#include <time.h>
+#include <uv.h>
+
+enum {
+    IDENTITY_CALL_MS = 3000,
+    IDENTITY_PAUSE_MS = 500, /* at least, between two rounds; it doubles while they fail */
+    IDENTITY_PAUSE_MAX_MS = 16 * 1000,
+    IDENTITY_PERIOD_MS = 3600 * 1000,
+};
+
+struct node_identity {
+    struct node_identity_files files;
+    struct tls_config *tls;
+    uv_thread_t thread;
+    unsigned turn;     /* the master that answered last */
+    char trouble[400]; /* that was logged last */
+    uv_mutex_t lock;   /* guards the rest */
+    uv_cond_t changed;
+    bool woken, stopping;
+    struct known_masters masters;
+};
+
+static int identity_renew(struct node_identity *i, const char *address, struct tls_config *tls,
+                          struct error *err)
+{
+    key_list_auto struct key_list trusted = {0}, own = {0};
+    buf_auto struct buf request = BUF_INIT, json = BUF_INIT, answer = BUF_INIT;
+    mem_auto char *user = mem_printf(NODE_USER_PREFIX "%s", i->files.name);
+    int rc = key_list_load(&trusted, i->files.ca, err);
+    if (!rc) rc = key_list_load(&own, i->files.certificate, err);
+    if (rc || !authority_finds_due(&trusted, &own, time(NULL))) return rc;
+    rc = csr_make(&own, user, NODE_GROUP, &request, err);
+    record_write_json(&json, RECORD(FIELD_TEXT("request", &request), FIELD_BOOL("node", true)));
+    if (!rc)
+        rc = join_call(address, tls, JOIN_PATH, buf_str(&json), IDENTITY_CALL_MS, &answer, err);
+    if (!rc) rc = join_save_certificate(&own, mp_read_buf(&answer), i->files.certificate, err);
+    if (!rc) trace_info("node", "%s has renewed its certificate", i->files.name);
+    return rc;
+}
+
+static int identity_ask(struct node_identity *i, const char *address, struct error *err)
+{
+    buf_auto struct buf answer = BUF_INIT;
+    struct tls_config *tls = NULL;
+    int rc = tls_config_client(&tls, i->files.ca, err);
+    if (!rc)
+        rc = join_call(address, tls, JOIN_PATH, (struct str){0}, IDENTITY_CALL_MS, &answer, err);
+    if (!rc) rc = join_save_authority(mp_read_buf(&answer), i->files.ca, err);
+    if (!rc) rc = join_save_masters(mp_read_buf(&answer), i->files.masters, err);
+    if (!rc) rc = identity_renew(i, address, tls, err);
+    tls_config_free(tls);
+    return rc;
+}
+
+/* Also what people have written into the file counts. False: the node stops. */
+static bool identity_load_masters(struct node_identity *i, struct known_masters *masters)
+{
+    bool good = known_masters_load(masters, i->files.masters, NULL) == 0;
+    uv_mutex_lock(&i->lock);
+    if (good)
+        i->masters = *masters;
+    else
+        *masters = i->masters;
+    bool runs = !i->stopping;
+    uv_mutex_unlock(&i->lock);
+    return runs;
+}
+
+static int identity_round(struct node_identity *i)
+{
+    struct known_masters masters;
+    struct error err = {0};
+    int rc = E_CLOSED;
+    for (unsigned tries = 0; identity_load_masters(i, &masters) && rc && tries < masters.count;
+         tries++) {
+        rc = identity_ask(i, masters.api[i->turn % masters.count], &err);
+        if (rc) i->turn++;
+    }
+    struct error unusable = {0};
+    if (tls_config_refresh(i->tls, &unusable) < 0) err = unusable, rc = E_INVALID;
+    /* The link tells of masters that do not answer. */
+    if (rc && rc != E_CLOSED && rc != E_BUSY && strcmp(i->trouble, err.text) != 0) {
+        trace_error("node", "%s cannot renew its certificate: %s", i->files.name, err.text);
+        memcpy(i->trouble, err.text, sizeof i->trouble);
+    }
+    if (!rc) i->trouble[0] = '\0';
+    return rc;
+}
+
+/* False: the node stops. */
+static bool identity_wait(struct node_identity *i, uint64_t ms, bool until_woken)
+{
+    uint64_t end_ns = uv_hrtime() + ms * 1000000, now_ns;
+    uv_mutex_lock(&i->lock);
+    while (!i->stopping && !(until_woken && i->woken) && (now_ns = uv_hrtime()) < end_ns)
+        uv_cond_timedwait(&i->changed, &i->lock, end_ns - now_ns);
+    if (until_woken) i->woken = false;
+    bool runs = !i->stopping;
+    uv_mutex_unlock(&i->lock);
+    return runs;
+}
+
+static void identity_main(void *arg)
+{
+    struct node_identity *i = arg;
+    uint64_t pause_ms = IDENTITY_PAUSE_MS;
+    for (bool runs = true; runs;) {
+        bool failed = identity_round(i) != 0;
+        if (!failed) pause_ms = IDENTITY_PAUSE_MS;
+        runs = identity_wait(i, pause_ms, false) &&
+               identity_wait(i, failed ? 0 : IDENTITY_PERIOD_MS, true);
+        if (failed && pause_ms < IDENTITY_PAUSE_MAX_MS) pause_ms *= 2;
+    }
+}
+
+int node_identity_start(struct node_identity **out, const struct node_identity_files *files,
+                        struct tls_config *tls, struct error *err)
+{
+    struct node_identity *i = mem_new(struct node_identity);
+    int rc = known_masters_load(&i->masters, files->masters, err);
+    if (rc) {
+        mem_free(i);
+        return rc;
+    }
+    i->files = *files;
+    i->tls = tls;
+    uv_mutex_init(&i->lock);
+    uv_cond_init(&i->changed);
+    uv_thread_create(&i->thread, identity_main, i);
+    *out = i;
+    return 0;
+}
+
+static void identity_raise(struct node_identity *i, bool *flag)
+{
+    uv_mutex_lock(&i->lock);
+    *flag = true;
+    uv_cond_signal(&i->changed);
+    uv_mutex_unlock(&i->lock);
+}
+
+void node_identity_stop(struct node_identity *i)
+{
+    if (!i) return;
+    identity_raise(i, &i->stopping);
+    uv_thread_join(&i->thread);
+    uv_cond_destroy(&i->changed);
+    uv_mutex_destroy(&i->lock);
+    mem_free(i);
+}
+
+void node_identity_wake(struct node_identity *i)
+{
+    if (i) identity_raise(i, &i->woken);
+}
+
+void node_identity_masters(struct node_identity *i, struct known_masters *out)
+{
+    uv_mutex_lock(&i->lock);
+    *out = i->masters;
+    uv_mutex_unlock(&i->lock);
+}

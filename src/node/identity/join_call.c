@@ -1,0 +1,82 @@
+#include "node/identity/join_call.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/text_file.h"
+#include "net/http_client/http_client.h"
+#include "proto/codec/json.h"
+
+#include <stdio.h>
+
+int join_call(const char *address, struct tls_config *tls, const char *path, struct str json,
+              unsigned timeout_ms, struct buf *answer, struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    struct error why = {0};
+    int status = http_fetch(address, tls, json.n ? "POST" : "GET", path,
+                            json.n ? "Content-Type: application/json\r\n" : NULL, json.p, json.n,
+                            timeout_ms, &text, &why);
+    if (status == E_DENIED) return error_set(err, E_CORRUPT, "%s: %s", address, why.text);
+    if (status < 0) return error_set(err, E_CLOSED, "%s does not answer: %s", address, why.text);
+    buf_clear(answer);
+    if (status == 401 || status == 404 || !text.len ||
+        json_parse(text.data, text.len, answer, NULL))
+        return error_set(err, E_INVALID,
+                         "%s lets nobody join this way. If its cluster was not made by 'logship "
+                         "init', run 'logship init --adopt' on each of its masters first",
+                         address);
+    if (status == 200) return 0;
+    struct mp refusal = mp_read_buf(answer);
+    struct str message = mp_str(mp_get(refusal, "message"));
+    bool passes = status == 429 || status == 503 || mp_is(mp_get(refusal, "reason"), "Busy");
+    return error_set(err, passes ? E_BUSY : E_DENIED, "%.*s", (int)message.n,
+                     message.n ? message.p : "");
+}
+
+int join_save_certificate(struct key_list *holder, struct mp answer, const char *file,
+                          struct error *err)
+{
+    while (holder->certificate_count) key_list_drop_certificate(holder, 0);
+    int rc = key_list_read(holder, mp_str(mp_get(answer, "certificate")), err);
+    if (!rc && key_list_find_certificate(holder, holder->keys[0]) != 0)
+        rc = error_set(err, E_INVALID, "the master has sent no certificate for this machine's key");
+    return rc ? rc : key_list_save(holder, file, err);
+}
+
+int join_save_authority(struct mp answer, const char *ca_file, struct error *err)
+{
+    key_list_auto struct key_list trusted = {0};
+    int rc = key_list_read(&trusted, mp_str(mp_get(answer, "authority")), err);
+    if (!rc && (!trusted.certificate_count || trusted.key_count))
+        rc = error_set(err, E_INVALID, "the master has sent no certificate of its CA");
+    return rc ? rc : key_list_save(&trusted, ca_file, err);
+}
+
+int join_save_masters(struct mp answer, const char *masters_file, struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    for (struct mp_iter it = mp_items(mp_get(answer, "masters")); mp_iter_next(&it);) {
+        struct str api = mp_str(mp_get(it.value, "api")), node = mp_str(mp_get(it.value, "node"));
+        if (api.n && node.n) buf_printf(&text, "%.*s %.*s\n", STR_ARGS(api), STR_ARGS(node));
+    }
+    return text.len ? files_update(masters_file, buf_str(&text), 0644, err) : 0;
+}
+
+int known_masters_load(struct known_masters *out, const char *file, struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    int rc = text_file_read(file, &text, err);
+    struct str rest = buf_str(&text), line;
+    out->count = 0;
+    while (!rc && out->count < KNOWN_MASTERS_MAX && text_line(&rest, &line)) {
+        mem_auto char *copy = mem_strndup(line.p, line.n);
+        if (!line.n || *copy == '#') continue;
+        if (sscanf(copy, "%271s %271s", out->api[out->count], out->node[out->count]) != 2)
+            return error_set(err, E_INVALID,
+                             "%s: each line must have a master's addresses for the API and for "
+                             "nodes, such as 192.0.2.1:6443 192.0.2.1:7100",
+                             file);
+        out->count++;
+    }
+    return rc || out->count ? rc : error_set(err, E_INVALID, "%s names no master", file);
+}

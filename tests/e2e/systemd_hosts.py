@@ -1,0 +1,179 @@
+"""Machines with a network, processes, mounts, a host name and a systemd of their own. Needs root.
+
+They share this machine's programs. /etc and /var/lib are overlays, so nothing that a host writes there is seen outside.
+Its systemd knows no unit but Logship's, as they are packaged, and has a control group of its own."""
+import http.client
+import os
+import pathlib
+import shlex
+import shutil
+import subprocess
+import tempfile
+
+import hosts
+from cluster import HERE, LOGSHIP, until
+from machines import exchange, tls_of
+from system import die_with_parent, shell
+
+SYSTEMD = "/lib/systemd/systemd"
+CGROUPS = pathlib.Path("/sys/fs/cgroup")
+UNIFIED = (CGROUPS / "cgroup.controllers").exists()
+# Where systemd keeps track of processes. Those of containers are found by the runtime itself.
+HIERARCHIES = [CGROUPS] if UNIFIED else [p for p in (CGROUPS / "systemd", CGROUPS / "unified") if p.exists()]
+
+BOOT = """
+set -e
+mount --bind -o ro /proc/sys/fs /proc/sys/fs  # systemd would raise limits of the whole machine
+for dir in etc var/lib; do
+  mkdir -p {dir}/upper/$dir {dir}/work/$dir
+  mount -t overlay overlay -o lowerdir=/$dir,upperdir={dir}/upper/$dir,workdir={dir}/work/$dir /$dir
+done
+rm -f /etc/hostname; echo {name} >/etc/hostname
+mkdir -p /etc/logship /var/lib/logship
+mount --bind {dir}/etc /etc/logship
+mount --bind {dir}/lib /var/lib/logship
+mount --bind {dir}/enabled /etc/systemd/system
+mount -t tmpfs none /run
+{cgroups}
+exec env -i container=test SYSTEMD_UNIT_PATH=/etc/systemd/system:{units} {systemd} --system --unit=multi-user.target \
+  --log-target=null --show-status=no
+"""
+
+
+def missing():
+    """Why no such hosts can run here, or None."""
+    if not os.path.exists(SYSTEMD) or not HIERARCHIES:
+        return "systemd is not installed, or there are no control groups for it"
+    if "overlay" not in pathlib.Path("/proc/filesystems").read_text():
+        return "the kernel has no overlays"
+    return hosts.missing()
+
+
+def mount_cgroups():
+    """Commands that show a host its own part of the hierarchies as if that were all."""
+    for _, path, kind, options, *_ in map(str.split, pathlib.Path("/proc/mounts").read_text().splitlines()):
+        if kind in ("cgroup", "cgroup2") and path.startswith(str(CGROUPS)):
+            yield f"umount -l {path}; mount -t {kind} -o {options} cgroup {path}"
+
+
+def own_cgroups():
+    """The directories of this process's control groups."""
+    for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines():
+        _, controllers, path = line.split(":", 2)
+        top = CGROUPS if UNIFIED else CGROUPS / (controllers.removeprefix("name=") or "unified")
+        if top.exists():
+            yield top / path.lstrip("/")
+
+
+class Host:
+    def __init__(self, network, name):
+        self.network, self.name, self.dir, self.init = network, name, network.dir / name, None
+        network.hosts.add(name)
+        self.address = network.hosts.addresses[name]
+        self.config, self.data = self.dir / "etc", self.dir / "lib"
+        self.cgroups = [parent / f"{network.dir.name}-{name}" for parent in own_cgroups()]
+        for cgroup in self.cgroups:
+            cgroup.mkdir()
+            for file in ("cpuset.cpus", "cpuset.mems"):
+                if not UNIFIED and (cgroup / file).exists():
+                    (cgroup / file).write_text((cgroup.parent / file).read_text())
+
+    def boot(self):
+        def prepare():
+            die_with_parent()
+            for cgroup in self.cgroups:
+                (cgroup / "cgroup.procs").write_text("0")
+        for path in (self.config, self.data, self.dir / "home", self.dir / "enabled"):
+            path.mkdir(parents=True, exist_ok=True)
+        script = BOOT.format(name=self.name, dir=self.dir, units=self.network.units, systemd=SYSTEMD,
+                             cgroups="\n".join(mount_cgroups()))
+        command = ["unshare", "--mount", "--pid", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child",
+                   "--mount-proc", "sh", "-c", script]
+        with open(self.dir / "boot.log", "ab") as log:
+            self.init = subprocess.Popen(self.network.hosts.command(self.name, command), stdin=subprocess.DEVNULL,
+                                         stdout=log, stderr=log, preexec_fn=prepare)
+        children = pathlib.Path(f"/proc/{self.init.pid}/task/{self.init.pid}/children")
+        self.pid = until(lambda: int(children.read_text()), every=0.01)
+        until(lambda: os.path.exists(f"/proc/{self.pid}/root/run/systemd/private")
+              and self.run("systemctl", "is-system-running", check=False).stdout.strip() in ("running", "degraded"))
+
+    def power_off(self):
+        if self.init:
+            os.kill(self.pid, 9)  # and with it every process of the host
+            self.init.wait()
+            self.init = None
+
+    def lose_disk(self):
+        self.power_off()
+        shutil.rmtree(self.dir)
+
+    def run(self, *args, check=True, stdin=None):
+        """Runs a command as root does on this host. `logship` is the program under test."""
+        command = ["nsenter", "--target", self.pid, "--all", "env", "-i", f"HOME={self.dir}/home",
+                   "PATH=/usr/sbin:/usr/bin:/sbin:/bin", LOGSHIP if args[0] == "logship" else args[0], *args[1:]]
+        done = shell(*command, stdin=stdin, check=False)
+        if check and done.returncode:
+            raise AssertionError(f"{self.name}: {shlex.join(map(str, args))}: {done.stdout}{done.stderr}")
+        return done
+
+    def connect(self, connection):
+        with hosts.inside(self.network.hosts.namespace(self.name)):
+            connection.connect()
+        return connection
+
+    def call(self, method, path, body=None):
+        """Asks this host's master as the administrator."""
+        tls = tls_of((self.config / "admin.conf").read_text(), self.network.dir)
+        connection = http.client.HTTPSConnection(self.address, 6443, context=tls, timeout=30)
+        return exchange(self.connect(connection), method, path, body)
+
+    def get(self, path):
+        status, answer = self.call("GET", path)
+        assert status == 200, answer
+        return answer
+
+    def close(self):
+        self.power_off()
+        for cgroup in self.cgroups:
+            def removed():
+                for path, _, _ in os.walk(cgroup, topdown=False):
+                    os.rmdir(path)
+                return True
+            until(removed)
+
+
+class Network:
+    """Hosts h1, h2 and so on, which have booted, with an image `busybox` for their nodes in `images`."""
+
+    def __init__(self, count):
+        self.dir = pathlib.Path(tempfile.mkdtemp(prefix="logship-e2e-"))
+        self.hosts, self.all = hosts.Hosts(), []
+        self.units, self.images = self.dir / "units", self.dir / "images"
+        try:
+            self.write_units()
+            shell(HERE.parent.parent / "scripts/make-image", self.images, "busybox")
+            for number in range(1, count + 1):
+                self.all.append(Host(self, f"h{number}"))
+                self.all[-1].boot()
+        except BaseException:
+            self.close()
+            raise
+
+    def write_units(self):
+        self.units.mkdir()
+        for target in ("multi-user", "basic", "sysinit", "network-online", "shutdown"):
+            (self.units / f"{target}.target").write_text("[Unit]\nDescription=Nothing\nDefaultDependencies=no\n")
+        for verb in ("master", "node"):
+            text = (HERE.parent.parent / f"packaging/logship-{verb}.service.in").read_text()
+            text = text.replace("@CMAKE_INSTALL_FULL_BINDIR@/logship", os.path.abspath(LOGSHIP))
+            log = f"[Service]\nStandardOutput=append:/var/lib/logship/{verb}.log\n"  # there is no journal
+            (self.units / f"logship-{verb}.service").write_text(text + log)
+
+    def close(self):
+        for host in self.all:
+            host.close()
+        self.hosts.close()
+        if os.environ.get("KEEP"):
+            print("kept", self.dir)
+        else:
+            shutil.rmtree(self.dir, ignore_errors=True)

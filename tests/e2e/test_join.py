@@ -1,0 +1,243 @@
+"""`logship init`, `join`, `token` and `move`: tokens, masters that come and go, a cluster made by hand."""
+import re
+import shutil
+import socket
+import ssl
+import subprocess
+import unittest
+
+from cluster import until
+from machines import Machines, join_lines
+
+SECRETS = "/api/v1/namespaces/kube-system/secrets"
+
+
+def masters_of(machine):
+    return {m["name"]: m["address"] for m in machine.get("/logship/masters")["members"] if m["votes"] and m["up"]}
+
+
+def api_endpoints(machine):
+    subsets = machine.get("/api/v1/namespaces/default/endpoints/kubernetes")["subsets"]
+    return {a["ip"] for s in subsets for a in s["addresses"]}
+
+
+class MachinesTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.machines = Machines()
+        cls.addClassCleanup(cls.machines.close)
+
+    def assert_refused(self, done, text):
+        self.assertNotEqual(done.returncode, 0, done.stdout)
+        self.assertIn(text, done.stderr)
+
+
+class Tokens(MachinesTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.first, cls.node = cls.machines.add("first"), cls.machines.add("node")
+        cls.token, = join_lines(cls.first.set_up("init").stdout)
+        cls.node.set_up("join", cls.token)
+
+    def test_init_refuses_a_machine_with_data(self):
+        for machine in (self.first, self.node):
+            before = {f: f.read_bytes() for f in machine.config.iterdir()}
+            self.assert_refused(machine.set_up("init", check=False), "has data of a cluster")
+            self.assertEqual({f: f.read_bytes() for f in machine.config.iterdir()}, before)
+
+    def test_mistakes_of_init_leave_nothing(self):
+        machine = self.machines.add("mistaken")
+        self.assert_refused(machine.set_up("init", "--cluster-cidr", "10.96.0.0/16", check=False), "must not overlap")
+        self.assert_refused(machine.set_up("init", "--master-arg=--fast", check=False), "--fast")
+        self.assert_refused(machine.run("init", *machine.dirs, "--address", "first", check=False), "no IP address")
+        with socket.create_server((machine.address, 7100)):
+            self.assert_refused(machine.set_up("init", check=False), "port 7100")
+        self.assertFalse(machine.config.parent.exists())
+
+    def test_an_init_that_failed_can_be_repeated(self):
+        machine = self.machines.add("repeated")
+        failed = machine.set_up("init", "--node-arg=--cpu=much", check=False)
+        self.assert_refused(failed, "is not an amount")
+        authority = (machine.config / "ca.crt").read_text()
+        machine.set_up("init", "--node-arg=--cpu=2")
+        self.assertEqual((machine.config / "ca.crt").read_text(), authority)
+        self.assert_refused(machine.set_up("join", self.token, check=False), "files of another cluster")
+        foreign = self.token.split("@")[0] + "@" + machine.address
+        self.assert_refused(self.machines.add("misled").set_up("join", foreign, check=False), "token was not sent")
+        machine.kill()
+
+    def test_a_node_has_its_own_certificate_and_no_key_of_the_cluster(self):
+        files = {f.name: f.read_text() for f in self.node.config.iterdir()}
+        self.assertEqual([name for name, text in files.items() if "PRIVATE KEY" in text], ["node.pem"])
+        self.assertNotIn(self.token.split(".")[2], "".join(files.values()))
+        tls = self.first.anonymous()
+        tls.load_cert_chain(self.node.config / "node.pem")
+        self.assertEqual(self.first.call("GET", "/api/v1/nodes/node", tls=tls)[0], 200)
+        for method, path in (("GET", SECRETS), ("GET", "/logship/keys"), ("POST", "/logship/join-tokens?role=master")):
+            self.assertEqual(self.first.call(method, path, tls=tls)[0], 403)
+
+    def test_a_node_token_makes_no_master(self):
+        machine = self.machines.add("ambitious")
+        self.assert_refused(machine.set_up("join", self.token.replace("node.", "master."), check=False), "is wrong")
+        self.assert_refused(machine.set_up("join", self.token, "--no-node", check=False), "are for masters")
+        self.assertEqual(list(masters_of(self.first)), ["m1"])
+
+    def test_a_name_belongs_to_its_node_until_that_is_deleted(self):
+        holder, other = self.machines.add("holder"), self.machines.add("other")
+        other.name = "holder"
+        holder.set_up("join", self.token)
+        pid = holder.pid("node")
+        holder.set_up("join", "-", stdin=f"logship join {self.token}\r\n")
+        self.assertEqual(holder.pid("node"), pid)
+        self.assert_refused(other.set_up("join", self.token, check=False), "kubectl delete node holder")
+        holder.kill()
+        self.first.call("DELETE", "/api/v1/nodes/holder")
+        other.set_up("join", self.token)
+
+    def test_tokens_are_listed_expire_and_are_revoked(self):
+        brief, revoked = self.first.token("--ttl", "1s"), self.first.token("--ttl", "0")
+        name = revoked.split(".")[1]
+        self.assertRegex(self.first.admin("token", "list").stdout, rf"{name} +node +never")
+        self.assertNotIn(revoked.split(".")[2], str(self.first.get(SECRETS)))
+        self.first.admin("token", "revoke", name)
+        self.assertNotIn(name, self.first.admin("token", "list").stdout)
+        self.assert_refused(self.first.admin("token", "revoke", name, check=False), "there is no token")
+        machine = self.machines.add("late")
+        self.assert_refused(machine.set_up("join", revoked, check=False), "was revoked")
+        until(lambda: re.search(brief.split(".")[1] + " +node +expired", self.first.admin("token", "list").stdout))
+        self.assert_refused(machine.set_up("join", brief, check=False), "has expired")
+        self.assert_refused(self.first.admin("token", "create", "--master", "--ttl", "0", check=False), "an hour")
+
+    def test_bad_requests(self):
+        tls = self.first.anonymous()
+        self.assertEqual(set(self.first.call("GET", "/logship/join", tls=tls)[1]), {"authority", "masters"})
+        for body in ("", "[", "[]", {"request": 1}, {"request": "x", "token": self.token}):
+            self.assertEqual(self.first.call("POST", "/logship/join", body, tls=tls)[0], 400, body)
+        self.assertEqual(self.first.call("POST", "/logship/join", " " * 20000, tls=tls)[0], 401)
+        self.assertEqual(self.first.call("POST", "/logship/keys?add=ca", "x", tls=tls)[0], 401)
+        for query in ("add=ca", "add=account", "add=seal", "add=other", "use=ca&key=zz"):
+            self.assertEqual(self.first.call("POST", f"/logship/keys?{query}", "x")[0], 400, query)
+        self.assert_refused(self.machines.add("cut").set_up("join", self.token[:60], check=False), "only a part")
+
+
+class Masters(MachinesTest):
+    def test_masters_come_move_and_go(self):
+        a, b, c, node = (self.machines.add(name) for name in ("a", "b", "c", "node"))
+        for_nodes, for_b, for_c = join_lines(a.set_up("init", "--masters", 3, "--cluster-cidr", "10.50.0.0/16").stdout)
+        node.set_up("join", for_nodes)
+
+        # A join that is cut off after the cluster has added the master.
+        (b.config / "accounts.key").mkdir(parents=True)
+        self.assert_refused(b.set_up("join", for_b, check=False), "accounts.key")
+        (b.config / "accounts.key").rmdir()
+        self.assert_refused(c.set_up("join", for_b, check=False), f"was used by b at {b.address}:7000")
+        b.set_up("join", for_b)
+        pid = b.pid("master")
+        b.set_up("join", for_b)
+        self.assertEqual(b.pid("master"), pid)
+        c.set_up("join", for_c)
+        self.assertEqual(masters_of(c), {f"m{i + 1}": f"{m.address}:7000" for i, m in enumerate((a, b, c))})
+        self.assertIn("--cluster-cidr 10.50.0.0/16", (c.config / "master").read_text())
+        self.assertIn(f"system:bootstrap:{for_b.split('.')[1]}", a.admin("log", "--kind", "secrets").stdout)
+        until(lambda: api_endpoints(a) == {a.address, b.address, c.address})
+
+        # The node has joined when there was one master only.
+        until(lambda: c.address in (node.config / "masters").read_text())
+        a.lose_disk()
+        node.kill()
+        until(lambda: b.call("DELETE", "/api/v1/nodes/node")[0] in (200, 404))
+        node.start("node")
+        until(lambda: b.get("/api/v1/nodes/node"))
+        until(lambda: api_endpoints(b) == {b.address, c.address})
+        self.assertIn("m4 takes the place of m1", a.set_up("join", b.token("--master")).stdout)
+
+        c.address = self.machines.new_address()
+        for _ in range(2):
+            c.run("move", *c.dirs, "--address", c.address)
+        until(lambda: masters_of(b)["m3"] == f"{c.address}:7000" and c.address in api_endpoints(c))
+
+        b.admin("master", "remove", "m3")
+        until(lambda: not c.pid("master"))
+        c.set_up("join", b.token("--master"))
+        until(lambda: set(masters_of(a)) == {"m2", "m4", "m5"})
+        until(lambda: b.admin("status", check=False).returncode == 0)
+
+        # Two of three are lost, and there is no backup.
+        self.assertEqual(b.call("POST", "/api/v1/namespaces", {"metadata": {"name": "kept"}})[0], 201)
+        a.lose_disk()
+        c.kill("master")
+        _, for_a, for_c = join_lines(b.set_up("init", "--restore", b.data / "m2", "--masters", 3).stdout)
+        b.call("DELETE", "/api/v1/nodes/a")
+        a.set_up("join", for_a)
+        c.set_up("join", for_c)
+        self.assertEqual(len(masters_of(c)), 3)
+        a.get("/api/v1/namespaces/kept")
+
+
+class MadeByHand(MachinesTest):
+    def make_keys(self, masters):
+        """As docs/install.md says."""
+        script = """
+            openssl ecparam -name prime256v1 -genkey -noout -out ca.key
+            openssl req -x509 -new -key ca.key -days 3650 -subj /CN=logship-ca \
+              -addext keyUsage=critical,keyCertSign,cRLSign -out ca.crt
+            head -c 32 /dev/urandom >seal.key; openssl genrsa -out accounts.key 2048; openssl rand -hex 24 >join-tokens
+            for address; do
+              n=$((n + 1))
+              openssl ecparam -name prime256v1 -genkey -noout -out m$n.key
+              openssl req -new -key m$n.key -subj /O=system:masters/CN=logship-master-$n | openssl x509 -req \
+                -CA ca.crt -CAkey ca.key -days 3650 -out m$n.crt -extfile <(echo subjectAltName=IP:$address)
+            done"""
+        subprocess.run(["bash", "-ec", script, "bash", *(m.address for m in masters)], cwd=self.machines.dir,
+                       check=True, capture_output=True)
+
+    def start(self, machine, verb, files, options):
+        machine.config.mkdir(parents=True)
+        machine.data.mkdir()
+        for name in files:
+            shutil.copy(self.machines.dir / name, machine.config)
+        (machine.config / verb).write_text(f'# by hand\n{verb.upper()}_OPTIONS="--dir {machine.data}/{verb} \\\n'
+                                           f'  --ca {machine.config}/ca.crt {options}"\n')
+        machine.start(verb)
+
+    def test_it_moves_to_the_new_way(self):
+        masters, node = [self.machines.add(name) for name in "abc"], self.machines.add("node")
+        a, b, c = masters
+        self.make_keys(masters)
+        lists = " ".join(f"--peer {m.address}:7000 --node-port-of {m.address}:7100 --api-of {m.address}:6443"
+                         for m in masters)
+        for n, m in enumerate(masters, 1):
+            self.start(m, "master", ["ca.crt", "seal.key", "accounts.key", "join-tokens", f"m{n}.crt", f"m{n}.key"],
+                       f"--id {n} --cluster 5b0c1a52-7d1e-4c63-9a55-0d4f6f0e2a11 {lists} --api {m.address}:6443 "
+                       f"--node {m.address}:7100 --cert {m.config}/m{n}.crt --key {m.config}/m{n}.key "
+                       f"--join-tokens {m.config}/join-tokens --seal-key {m.config}/seal.key "
+                       f"--account-key {m.config}/accounts.key")
+        self.start(node, "node", ["ca.crt", "join-tokens"],
+                   f"--name node --driver sim --label old=yes --token-file {node.config}/join-tokens "
+                   + " ".join(f"--master {m.address}:7100" for m in masters))
+        old = a.anonymous()
+        old.load_cert_chain(self.machines.dir / "m1.crt", self.machines.dir / "m1.key")
+        uid = until(lambda: a.call("GET", "/api/v1/nodes/node", tls=old)[1]["metadata"]["uid"])
+
+        self.assert_refused(a.run("init", "--adopt", *a.dirs, check=False), "ca.key is missing")
+        for m in masters:
+            shutil.copy(self.machines.dir / "ca.key", m.config)
+            m.run("init", "--adopt", *m.dirs)
+            if m is a:
+                self.assert_refused(a.admin("keys", "rotate", "seal", check=False), "logship init --adopt")
+        self.assertTrue((a.config / "master").read_text().startswith("# by hand\n"))
+        node.set_up("join", a.token())
+        self.assertIn("--label old=yes", (node.config / "node").read_text())
+        self.assertNotIn("--token-file", (node.config / "node").read_text())
+        self.assertEqual(b.get("/api/v1/nodes/node")["metadata"]["uid"], uid)
+
+        c.lose_disk()
+        until(lambda: len(masters_of(a)) == 2)
+        self.assertIn("m6 takes the place of m3", c.set_up("join", until(lambda: a.token("--master"))).stdout)
+        for verb in ("rotate", "retire"):
+            a.admin("keys", verb, "ca")
+        with self.assertRaises((ssl.SSLError, ConnectionError)):
+            b.call("GET", "/api/v1/nodes", tls=old)
+        self.machines.add("d").set_up("join", c.token("--master"), "--no-node")
+        self.assertEqual(len(masters_of(b)), 4)

@@ -1,0 +1,160 @@
+"""Certificates that renew themselves, and `logship keys`: each key is changed to the end while clients write."""
+import base64
+import glob
+import itertools
+import ssl
+import subprocess
+import threading
+import unittest
+
+from cluster import LOGSHIP, until
+from machines import Machines, join_lines, tls_of
+
+DEFAULT = "/api/v1/namespaces/default"
+FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+
+
+def openssl(*args):
+    return subprocess.run(["openssl", *map(str, args)], capture_output=True, text=True)
+
+
+def lasts(file, days):
+    return openssl("x509", "-in", file, "-checkend", days * 86400).returncode == 0
+
+
+def is_signed(file, authority):
+    return openssl("verify", "-CAfile", authority, file).returncode == 0
+
+
+class Changes(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.machines = Machines()
+        cls.addClassCleanup(cls.machines.close)
+        cls.masters = [cls.machines.add(name) for name in ("one", "two", "three")]
+        cls.one, cls.two, cls.three = cls.masters
+        cls.node = cls.machines.add("node")
+        tokens = join_lines(cls.one.set_up("init", "--masters", 3, "--no-node").stdout)
+        cls.node.set_up("join", tokens[0])
+        cls.two.set_up("join", tokens[1], "--no-node")
+        cls.three.set_up("join", tokens[2], "--no-node")
+
+    def keys(self, verb, kind):
+        """Meanwhile a client writes a Secret at one master and reads it at the next. No master restarts."""
+        stop, failures, pids = threading.Event(), [], [m.pid("master") for m in self.masters]
+
+        def write():
+            for n in itertools.count():
+                secret = {"metadata": {"generateName": "load-"}, "stringData": {"n": str(n)}}
+                try:
+                    made = self.masters[n % 3].call("POST", f"{DEFAULT}/secrets", secret)[1]
+                    self.masters[(n + 1) % 3].get(f"{DEFAULT}/secrets/{made['metadata']['name']}")
+                except (AssertionError, OSError, KeyError) as e:
+                    failures.append(repr(e))
+                if stop.wait(0.02):
+                    return
+        writer = threading.Thread(target=write)
+        writer.start()
+        try:
+            self.two.admin("keys", verb, kind)
+        finally:
+            stop.set()
+            writer.join()
+        self.assertEqual(failures, [])
+        self.assertEqual([m.pid("master") for m in self.masters], pids)
+
+    def test_authority(self):
+        old, old_ca = tls_of(self.one.kubeconfig.read_text(), self.machines.dir), self.one.anonymous()
+        off = self.machines.add("off")
+        off.set_up("join", self.one.token())
+        off.kill()
+        for _ in range(2):
+            self.keys("rotate", "ca")
+        self.assertEqual(self.three.call("GET", DEFAULT, tls=old)[0], 200)
+        self.keys("retire", "ca")
+        for master in self.masters:
+            self.assertEqual((master.config / "ca.crt").read_text().count("BEGIN"), 1)
+            self.assertEqual((master.config / "ca.key").read_text().count("BEGIN PRIVATE"), 1)
+            with self.assertRaises((ssl.SSLError, ConnectionError)):
+                master.call("GET", DEFAULT, tls=old)
+            self.assertEqual(master.call("GET", "/version", tls=old_ca)[0], 200)  # as pods that have not reloaded
+        authority = self.one.config / "ca.crt"
+        published = f"{DEFAULT}/configmaps/kube-root-ca.crt"
+        until(lambda: self.one.get(published)["data"]["ca.crt"] == authority.read_text())
+        until(lambda: is_signed(self.node.config / "node.pem", authority))
+
+        self.assertFalse(is_signed(off.config / "node.pem", authority))
+        off.start("node")
+        until(lambda: is_signed(off.config / "node.pem", authority))
+        self.assertEqual((off.config / "node-ca.crt").read_text(), authority.read_text())
+        pod = {"metadata": {"name": "back"}, "spec": {"nodeName": "off", "containers": [{"name": "c", "image": "i"}]}}
+        self.assertEqual(self.one.call("POST", f"{DEFAULT}/pods", pod)[0], 201)
+        until(lambda: self.one.get(f"{DEFAULT}/pods/back")["status"]["phase"] == "Running")
+
+    def test_account_key(self):
+        def stored():
+            name = self.one.get(f"{DEFAULT}/serviceaccounts/default")["secrets"][0]["name"]
+            return base64.b64decode(self.one.get(f"{DEFAULT}/secrets/{name}")["data"]["token"]).decode()
+
+        def statuses(token):
+            return {m.call("GET", "/api", tls=m.anonymous(), token=token)[0] for m in self.masters}
+        old = until(stored)
+        self.keys("rotate", "account")
+        new = until(lambda: stored() != old and stored())
+        self.assertEqual((statuses(old), statuses(new)), ({200}, {200}))
+        self.assertEqual(len(self.three.get("/openid/v1/jwks")["keys"]), 2)
+        self.keys("retire", "account")
+        self.assertEqual((statuses(old), statuses(new)), ({401}, {200}))
+        self.assertEqual(len(self.three.get("/openid/v1/jwks")["keys"]), 1)
+
+    def test_seal_key(self):
+        secret = {"metadata": {"name": "fixed"}, "immutable": True, "data": {"password": "c2VzYW1l"}}
+        self.assertEqual(self.one.call("POST", f"{DEFAULT}/secrets", secret)[0], 201)
+        old = (self.one.config / "seal.key").read_bytes()
+        self.keys("rotate", "seal")
+        self.assertRegex(self.three.admin("keys", "list").stdout, r"m3 +seal +\w{8} +\w{8} *\n")
+        self.keys("retire", "seal")
+        for master in self.masters:
+            self.assertNotIn(base64.b64encode(old), (master.config / "seal.key").read_bytes())
+            master.kill()
+        # They start from states whose Secrets only the old key opens.
+        for master in self.masters:
+            master.start("master")
+        for master in self.masters:
+            self.assertEqual(until(lambda: master.get(f"{DEFAULT}/secrets/fixed"))["data"], secret["data"])
+        until(lambda: self.one.admin("keys", "list").stdout.count("down") == 0)
+
+    def test_a_step_waits_for_all_masters(self):
+        key = "logship seal keys\nkey " + base64.b64encode(bytes(range(32))).decode()
+        status, added = self.one.call("POST", "/logship/keys?add=seal", key)
+        self.assertEqual(status, 200)
+        self.assertEqual(self.one.call("POST", f"/logship/keys?use=seal&key={added['key']}")[0], 409)
+        self.three.kill()
+        until(lambda: "down" in self.one.admin("keys", "list").stdout)
+        self.assertIn("m3 is down", self.one.admin("keys", "rotate", "seal", check=False).stderr)
+        until(lambda: self.one.call("POST", "/logship/keys?retire=seal")[0] == 409)
+        self.three.start("master")
+        until(lambda: self.one.admin("keys", "retire", "seal"))
+        until(lambda: added["key"][:8] not in self.two.admin("keys", "list").stdout)
+        until(lambda: self.three.get(DEFAULT))
+
+
+@unittest.skipUnless(FAKETIME, "libfaketime is not installed")
+class Years(unittest.TestCase):
+    def test_machines_that_were_off_for_years_renew_everything(self):
+        machines = Machines()
+        self.addCleanup(machines.close)
+        master, node = machines.add("master"), machines.add("node")
+        node.set_up("join", *join_lines(master.set_up("init", "--no-node").stdout))
+        files = [master.config / "master.pem", master.config / "admin.conf.pem", node.config / "node.pem"]
+        for days in (250, 3000):  # in the last third of the certificates; after their end, and in that of the CA
+            self.assertEqual([f for f in files if lasts(f, days + 300)], [])
+            later = ["env", f"LD_PRELOAD={FAKETIME[0]}", f"FAKETIME=+{days}d", "DONT_FAKE_MONOTONIC=1"]
+            master.kill()
+            node.kill()
+            master.start("master", later)
+            node.start("node", later)
+            until(lambda: all(lasts(f, days + 300) for f in files))
+        self.assertTrue(lasts(master.config / "ca.crt", 6000) and lasts(node.config / "node-ca.crt", 6000))
+        until(lambda: subprocess.run([*later, LOGSHIP, "status", "--kubeconfig", master.kubeconfig],
+                                     capture_output=True).returncode == 0)

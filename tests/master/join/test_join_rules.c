@@ -1,0 +1,179 @@
+/* Who may join as what (master/join/join_rules.h). */
+#include "master/join/join_rules.h"
+#include "proto/object/edit.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+enum { NOW_S = 1800000000 };
+
+static const struct seal_keys keys = {1, {{1}}};
+static const struct master_places masters = {{{1, true, true, "a:7000", "", ""},
+                                              {2, true, false, "b:7000", "", ""},
+                                              {3, false, false, "c:7000", "", ""}}};
+
+struct scene {
+    struct invitation token;
+    struct object *stored, *other; /* the second stands for a holder, and for a Node */
+    struct join_request q;
+    struct join_state s;
+    struct join_plan plan;
+    struct error err;
+};
+
+static void annotate(struct object *o, const char *name, const char *value)
+{
+    buf_auto struct buf text = BUF_INIT, all = BUF_INIT;
+    mp_put_z(&text, value);
+    edit_map(doc_path(o->body, "metadata.annotations"), &(struct edit){name, buf_str(&text)}, 1,
+             &all);
+    struct doc *body = edit_doc(o->body, "metadata.annotations", buf_str(&all));
+    doc_unref(o->body);
+    o->body = body;
+}
+
+static struct object *token_secret(const struct invitation *token)
+{
+    return object_new(ident_new(kind_secret, istr_of(JOIN_NAMESPACE), STR("t")),
+                      join_token_body(token, NOW_S + 60, &keys), NULL);
+}
+
+static void scene_open(struct scene *c, bool master)
+{
+    *c = (struct scene){.token = {.master = master, .id = "0123abcd", .secret = "secret"}};
+    c->stored = token_secret(&c->token);
+    c->other = token_secret(&c->token);
+    c->q = (struct join_request){.token = &c->token,
+                                 .key = STR("key"),
+                                 .name = STR("n"),
+                                 .wants_node = true,
+                                 .peer = str_of(master ? "d:7000" : NULL)};
+    c->s = (struct join_state){"cluster", NOW_S, &keys, c->stored, NULL, NULL, &masters};
+}
+
+static void scene_close(struct scene *c)
+{
+    object_unref(c->stored);
+    object_unref(c->other);
+}
+
+static int decide(struct scene *c)
+{
+    return join_decide(&c->q, &c->s, &c->plan, &c->err);
+}
+
+static void a_token_is_good_as_it_was_made(void **state)
+{
+    (void)state;
+    struct scene c;
+    scene_open(&c, false);
+    assert_int_equal(decide(&c), 0);
+    assert_true(c.plan.holds_name && !c.plan.uses_token && !c.plan.verb);
+    c.s.keys = &(struct seal_keys){2, {{2}, {1}}};
+    assert_int_equal(decide(&c), 0);
+    c.s.keys = &(struct seal_keys){1, {{2}}};
+    assert_int_equal(decide(&c), E_DENIED);
+    c.s.keys = &keys;
+    c.q.peer = STR("d:7000");
+    assert_int_equal(decide(&c), E_DENIED);
+    c.token.master = true;
+    annotate(c.stored, JOIN_ROLE, "master");
+    assert_int_equal(decide(&c), E_DENIED);
+    scene_close(&c);
+
+    scene_open(&c, false);
+    c.s.now_s += 60;
+    assert_int_equal(decide(&c), E_DENIED);
+    assert_non_null(strstr(c.err.text, "has expired"));
+    annotate(c.stored, JOIN_EXPIRES, "2099-01-01T00:00:00Z");
+    assert_int_equal(decide(&c), E_DENIED);
+    c.s.token = NULL;
+    assert_int_equal(decide(&c), E_DENIED);
+    scene_close(&c);
+}
+
+static void a_master_s_token_belongs_to_the_first_key(void **state)
+{
+    (void)state;
+    struct scene c;
+    scene_open(&c, true);
+    assert_int_equal(decide(&c), 0);
+    assert_true(c.plan.uses_token && c.plan.verb == MEMBER_ADD);
+    annotate(c.stored, JOIN_KEY, "key");
+    assert_int_equal(decide(&c), 0);
+    assert_false(c.plan.uses_token);
+    c.q.key = STR("another");
+    assert_int_equal(decide(&c), E_DENIED);
+    scene_close(&c);
+}
+
+static void address_and_data_say_which_master_it_is(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *peer;
+        uint64_t data;
+        bool token;
+        int rc;
+        enum member_verb verb;
+        uint64_t id;
+    } cases[] = {{"a:7000", 0, true, E_CONFLICT, 0, 0},     {"a:7000", 1, true, 0, 0, 1},
+                 {"b:7000", 0, true, 0, MEMBER_REPLACE, 2}, {"c:7000", 0, true, 0, MEMBER_ADD, 0},
+                 {"d:7000", 2, true, 0, MEMBER_MOVE, 2},    {"d:7000", 1, true, 0, MEMBER_ADD, 0},
+                 {"d:7000", 9, true, 0, MEMBER_ADD, 0},     {"d:7000", 1, false, 0, MEMBER_MOVE, 1},
+                 {"d:7000", 9, false, E_DENIED, 0, 0},      {"b:7000", 0, false, E_DENIED, 0, 0}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct scene c;
+        scene_open(&c, true);
+        c.q.peer = str_of(cases[i].peer);
+        c.q.id = cases[i].data;
+        if (!cases[i].token) {
+            c.q.token = NULL;
+            assert_int_equal(decide(&c), E_DENIED);
+            c.q.administrator = true;
+        }
+        if (decide(&c) != cases[i].rc || c.plan.verb != cases[i].verb || c.plan.id != cases[i].id)
+            fail_msg("case %zu: %s", i, c.err.text);
+        scene_close(&c);
+    }
+}
+
+static void a_name_belongs_to_a_key_while_its_node_exists(void **state)
+{
+    (void)state;
+    struct scene c;
+    scene_open(&c, false);
+    c.s.node = c.other; /* set up by hand */
+    assert_int_equal(decide(&c), E_CONFLICT);
+    c.q.has_listed_token = true;
+    assert_int_equal(decide(&c), 0);
+    c.s.holder = c.other;
+    annotate(c.other, JOIN_KEY, "another");
+    assert_int_equal(decide(&c), E_CONFLICT);
+    c.s.node = NULL;
+    assert_int_equal(decide(&c), 0);
+
+    c.q.token = NULL;
+    c.s.node = c.other;
+    assert_int_equal(decide(&c), E_DENIED);
+    c.q.key = STR("another");
+    assert_int_equal(decide(&c), 0);
+    assert_false(c.plan.holds_name);
+    c.s.node = NULL;
+    assert_int_equal(decide(&c), E_DENIED);
+    scene_close(&c);
+}
+
+int main(void)
+{
+    schema_init();
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_token_is_good_as_it_was_made),
+        cmocka_unit_test(a_master_s_token_belongs_to_the_first_key),
+        cmocka_unit_test(address_and_data_say_which_master_it_is),
+        cmocka_unit_test(a_name_belongs_to_a_key_while_its_node_exists),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
