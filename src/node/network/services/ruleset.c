@@ -53,8 +53,9 @@ static const char chains_text[] =
     "  }\n"
     "  chain services$F {\n"
     "    meta mark and 0x1000 != 0 $ip saddr != @own$F $ip daddr @cluster-ips$F return\n"
+    /* For `meta l4proto` in a key of ranges, nft 1.0.6 swaps the bytes of one byte, and newer kernels refuse that. */
     "    $ip daddr . meta l4proto . th dport @guarded$F"
-    " $ip saddr . $ip daddr . meta l4proto . th dport != @admitted$F drop\n"
+    " $ip saddr . $ip daddr . ct protocol . th dport != @admitted$F drop\n"
     "    $ip saddr != @pods$F fib saddr type != local"
     " $ip daddr . meta l4proto . th dport vmap @outside$F\n"
     "    $ip daddr . meta l4proto . th dport vmap @inside$F\n"
