@@ -111,9 +111,16 @@ class Changes(unittest.TestCase):
         secret = {"metadata": {"name": "fixed"}, "immutable": True, "data": {"password": "c2VzYW1l"}}
         self.assertEqual(self.one.call("POST", f"{DEFAULT}/secrets", secret)[0], 201)
         old = (self.one.config / "seal.key").read_bytes()
+
+        def front_proxy():
+            path = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
+            return self.one.get(path)["data"]["requestheader-client-ca-file"]
+        derived = until(lambda: front_proxy().count("BEGIN") == 1 and front_proxy())
         self.keys("rotate", "seal")
+        until(lambda: front_proxy().count("BEGIN") == 2 and derived in front_proxy())
         self.assertRegex(self.three.admin("keys", "list").stdout, r"m3 +seal +\w{8} +\w{8} *\n")
         self.keys("retire", "seal")
+        until(lambda: derived not in front_proxy())
         for master in self.masters:
             self.assertNotIn(base64.b64encode(old), (master.config / "seal.key").read_bytes())
             master.kill()

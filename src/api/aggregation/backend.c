@@ -16,9 +16,14 @@ enum {
     ANSWER_MAX = 32 * 1024 * 1024, /* bytes */
 };
 
+struct backend_key {
+    struct doc *body; /* of the APIService */
+    const struct derived_ca *front_proxy;
+};
+
 struct backend {
     struct backends *all;
-    struct doc *body; /* of the APIService: the key */
+    struct backend_key key;
     struct tls_config *tls;
     struct backend_lease idle[IDLE_MAX];
     unsigned idle_count, leases;
@@ -29,7 +34,7 @@ struct backends {
     uv_timer_t timer;
     struct service_dialer *dialer;
     const struct derived_ca *front_proxy;
-    struct map by_body;
+    struct map by_key;
     void (*closed)(void *arg); /* not NULL: it is being closed */
     void *closed_arg;
 };
@@ -59,7 +64,7 @@ static void backends_on_closed(uv_handle_t *handle)
     struct backends *all = container_of((uv_timer_t *)handle, struct backends, timer);
     all->closed(all->closed_arg);
     service_dialer_free(all->dialer);
-    map_free(&all->by_body);
+    map_free(&all->by_key);
     mem_free(all);
 }
 
@@ -67,15 +72,15 @@ static void backends_sweep(uv_timer_t *timer)
 {
     struct backends *all = container_of(timer, struct backends, timer);
     struct backend *b;
-    for (size_t i = 0; (b = map_next(&all->by_body, &i));) {
+    for (size_t i = 0; (b = map_next(&all->by_key, &i));) {
         close_worn(b);
         if (b->leases || (!all->closed && uv_now(timer->loop) < b->used_ms + UNUSED_MS)) continue;
-        map_del(&all->by_body, &b->body, sizeof(struct doc *));
+        map_del(&all->by_key, &b->key, sizeof b->key);
         tls_config_free(b->tls);
-        doc_unref(b->body);
+        doc_unref(b->key.body);
         mem_free(b);
     }
-    if (all->by_body.count) return;
+    if (all->by_key.count) return;
     uv_timer_stop(timer);
     if (all->closed) uv_close((uv_handle_t *)timer, backends_on_closed);
 }
@@ -98,7 +103,7 @@ void backends_close(struct backends *all, void (*closed)(void *arg), void *arg)
 }
 
 /* Without a caBundle, the system's authorities count. */
-static int load_tls(const struct backends *all, struct mp spec, struct tls_config **out,
+static int load_tls(const struct derived_ca *front_proxy, struct mp spec, struct tls_config **out,
                     struct error *err)
 {
     buf_auto struct buf pem = BUF_INIT;
@@ -107,8 +112,8 @@ static int load_tls(const struct backends *all, struct mp spec, struct tls_confi
         return error_set(err, E_INVALID, "spec.caBundle is no Base64");
     const struct tls_client_texts texts = {
         .ca = buf_str(&pem),
-        .cert = buf_str(&all->front_proxy->certificate),
-        .key = buf_str(&all->front_proxy->key),
+        .cert = buf_str(&front_proxy->certificate),
+        .key = buf_str(&front_proxy->key),
         .insecure = mp_bool(mp_get(spec, "insecureSkipTLSVerify"), false)};
     int rc = tls_config_from_texts(out, &texts, err);
     return rc ? error_wrap(err, rc, "spec.caBundle") : 0;
@@ -116,13 +121,14 @@ static int load_tls(const struct backends *all, struct mp spec, struct tls_confi
 
 static struct backend *backend_get(struct backends *all, struct doc *body, struct error *err)
 {
-    struct backend *b = map_get(&all->by_body, &body, sizeof(struct doc *));
+    const struct backend_key key = {body, derived_ca_latest(all->front_proxy)};
+    struct backend *b = map_get(&all->by_key, &key, sizeof key);
     struct tls_config *tls = NULL;
-    if (b || load_tls(all, doc_path(body, "spec"), &tls, err)) return b;
+    if (b || load_tls(key.front_proxy, doc_path(body, "spec"), &tls, err)) return b;
     b = mem_new(struct backend);
-    *b = (struct backend){.all = all, .body = doc_ref(body), .tls = tls};
-    if (!all->by_body.count) uv_timer_start(&all->timer, backends_sweep, 1000, 1000);
-    map_put(&all->by_body, &b->body, sizeof(struct doc *), b);
+    *b = (struct backend){.all = all, .key = {doc_ref(body), key.front_proxy}, .tls = tls};
+    if (!all->by_key.count) uv_timer_start(&all->timer, backends_sweep, 1000, 1000);
+    map_put(&all->by_key, &b->key, sizeof b->key, b);
     return b;
 }
 

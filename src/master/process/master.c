@@ -4,6 +4,7 @@
  * the new events, and its subscribers act. The loop sleeps only when a turn left no work. */
 #include "master/process/master_internal.h"
 
+#include "actors/system/api_call.h"
 #include "api/encoding/seal.h"
 #include "api/server/request_metrics.h"
 #include "base/files.h"
@@ -148,9 +149,32 @@ static int loop_open_mint(struct master *m, struct error *err)
                                     err);
 }
 
+/* It follows the seal keys, so that a retired one is of no use at aggregated servers either. */
+static int loop_derive_front_proxy(struct master *m, struct error *err)
+{
+    buf_clear(&m->front_proxy_authorities);
+    for (unsigned i = 0; i < m->keys.seal.count; i++) {
+        struct derived_ca ca = {0}, *last = (struct derived_ca *)derived_ca_latest(&m->front_proxy);
+        struct str secret = {(const char *)m->keys.seal.keys[i], SEAL_KEY_BYTES};
+        int rc = derived_ca_make(&ca, secret, "logship front-proxy-ca", FRONT_PROXY_NAME, err);
+        if (rc) return rc;
+        buf_append(&m->front_proxy_authorities, ca.authority.data, ca.authority.len);
+        if (i || str_eq(buf_str(&ca.authority), buf_str(&last->authority)))
+            derived_ca_free(&ca);
+        else if (last->authority.len)
+            last->successor = mem_copy(&ca, sizeof ca);
+        else
+            *last = ca;
+    }
+    return 0;
+}
+
 static void loop_keys_changed(struct keyring *k)
 {
     struct master *m = container_of(k, struct master, keys);
+    struct error err = {0};
+    if (loop_derive_front_proxy(m, &err)) trace_error("core", "%s", err.text);
+    review_thread_caller(m->reviewer)->authority = buf_str(&m->front_proxy_authorities);
     csr_ca_free(m->certificate_issuer.ca);
     m->certificate_issuer.ca = csr_ca_of(&k->authority);
     buf_clear(&m->token_issuer.ca);
@@ -183,9 +207,7 @@ static int loop_open_tls(struct master *m, struct error *err)
 /* The front proxy's authority follows from the key that all masters share already. */
 static int loop_open_extensions(struct master *m, struct error *err)
 {
-    int rc = derived_ca_make(&m->front_proxy,
-                             (struct str){(const char *)m->keys.seal.keys[0], SEAL_KEY_BYTES},
-                             "logship front-proxy-ca", FRONT_PROXY_NAME, err);
+    int rc = loop_derive_front_proxy(m, err);
     if (rc) return rc;
     m->reviewer =
         review_thread_new(&(struct review_thread_options){.core = &m->core,
@@ -194,6 +216,7 @@ static int loop_open_extensions(struct master *m, struct error *err)
                                                           .node_tls = m->node_client_tls,
                                                           .seal_key = &m->keys.seal,
                                                           .front_proxy = &m->front_proxy});
+    review_thread_caller(m->reviewer)->authority = buf_str(&m->front_proxy_authorities);
     return 0;
 }
 

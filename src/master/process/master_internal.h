@@ -44,7 +44,8 @@ struct master {
     struct certificate_files certificates;
     struct tls_config *peer_tls, *api_tls, *node_tls, *node_client_tls;
     struct keyring keys;
-    struct derived_ca front_proxy;
+    struct derived_ca front_proxy;      /* of the first seal key */
+    struct buf front_proxy_authorities; /* of all, which aggregated servers trust */
     struct reviewer *reviewer;
     struct master_token_issuer token_issuer;
     struct master_certificate_issuer certificate_issuer;

@@ -1,5 +1,6 @@
 #include "net/tls/derived_ca.h"
 
+#include "base/mem.h"
 #include "net/tls/pki_internal.h"
 #include "net/tls/tls_internal.h"
 
@@ -80,6 +81,10 @@ int derived_ca_make(struct derived_ca *out, struct str secret, const char *name,
 
 void derived_ca_free(struct derived_ca *ca)
 {
+    struct derived_ca *next = ca->successor;
+    ca->successor = NULL;
+    if (next) derived_ca_free(next);
+    mem_free(next);
     if (ca->key.len) OPENSSL_cleanse(ca->key.data, ca->key.len);
     buf_free(&ca->authority);
     buf_free(&ca->certificate);

@@ -11,7 +11,14 @@
 /* In PEM. */
 struct derived_ca {
     struct buf authority, certificate, key;
+    /* Set once, when the secret was changed; other threads may still use this one. It is freed with it. */
+    struct derived_ca *_Atomic successor;
 };
+static inline const struct derived_ca *derived_ca_latest(const struct derived_ca *ca)
+{
+    while (ca->successor) ca = ca->successor;
+    return ca;
+}
 /* `name`: of the authority; another name gives another key. Neither tells anything about the secret. */
 int derived_ca_make(struct derived_ca *out, struct str secret, const char *name, const char *client,
                     struct error *err);
