@@ -120,7 +120,8 @@ static int put_request(const struct machine *m, const struct joining *j, struct 
         json, RECORD(FIELD_TEXT("request", &request), FIELD_BOOL("node", j->as_node),
                      OMIT_EMPTY(FIELD_TEXT("token", &token)),
                      OMIT_EMPTY(FIELD_TEXT("listedToken", listed.text)),
-                     OMIT_EMPTY(FIELD_TEXT("cluster", cluster ? cluster : seen.cluster)),
+                     OMIT_EMPTY(FIELD_TEXT("cluster", cluster)),
+                     OMIT_EMPTY(FIELD_TEXT("seen", seen.cluster)),
                      FIELD_IF(j->as_master, FIELD_GROUP(FIELD_TEXT("peer", master_setup_peer(m)),
                                                         FIELD_UINT("id", master_setup_id(m))))));
     return 0;

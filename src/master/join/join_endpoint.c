@@ -231,6 +231,9 @@ static void join_decide_on_core(struct gate_query *q, struct system *s)
     struct core *core = j->keyring->core;
     struct world *w = system_world(s);
     struct master_places masters;
+    const struct object *system = world_get(w, kind_namespace, NULL, STR(JOIN_NAMESPACE));
+    char uid[UID_TEXT] = "";
+    if (system) uid_text(&system->id->uid, uid);
     master_places_take(core, &masters);
     if (j->asked.token) j->token = find_secret(w, JOIN_TOKEN_PREFIX, str_of(j->invitation.id));
     j->holder = find_secret(w, JOIN_HOLDER_PREFIX, j->asked.name);
@@ -240,7 +243,8 @@ static void join_decide_on_core(struct gate_query *q, struct system *s)
                                      .token = j->token,
                                      .holder = j->holder,
                                      .node = world_get(w, kind_node, NULL, j->asked.name),
-                                     .masters = &masters};
+                                     .masters = &masters,
+                                     .system_uid = uid};
     join_decide(&j->asked, &state, &j->plan, &j->err);
 }
 
@@ -302,6 +306,7 @@ static int join_read(struct join_job *j, struct str json, struct error *err)
     j->asked.has_listed_token = is_listed_token(j->keyring, mp_str(mp_get(body, "listedToken")));
     j->asked.wants_node = mp_bool(mp_get(body, "node"), false);
     j->asked.cluster = mp_str(mp_get(body, "cluster"));
+    j->asked.seen = mp_str(mp_get(body, "seen"));
     j->asked.peer = mp_str(mp_get(body, "peer"));
     j->asked.id = (uint64_t)mp_i64(mp_get(body, "id"), 0);
     if (j->asked.peer.n < FACTS_ADDRESS_MAX) return 0;

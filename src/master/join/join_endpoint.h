@@ -3,9 +3,9 @@
  * /logship/join is open to everybody:
  *   GET    {"authority": PEM, "masters": [{"api", "node"}]}: the CA's certificates, that which signs first
  *   POST   {"request": a signed request for the certificate of system:node:NAME, "node": whether it wants that,
- *           "token", "listedToken", "cluster", "peer", "id"}, as in join_rules.h. The answer has "certificate" for a
- *          node, and "id" for a master. Only for a master's token it has "cluster", "options", "keys" and "new".
- *          After 409 with the reason "Busy", 429 and 503, the request is worth repeating
+ *           "token", "listedToken", "cluster", "seen", "peer", "id"}, as in join_rules.h. The answer has
+ *          "certificate" for a node, and "id" for a master. Only for a master's token it has "cluster", "options",
+ *          "keys" and "new". After 409 with the reason "Busy", 429 and 503, the request is worth repeating
  *
  * /logship/join-tokens is for the group system:masters:
  *   POST ?role=node&seconds=N   {"token", "address"}: a new token, which lasts so long; 0: for ever

@@ -150,6 +150,10 @@ int join_decide(const struct join_request *q, const struct join_state *s, struct
     if (!rc && q->cluster.n && !str_is(q->cluster, s->cluster))
         rc = error_set(err, E_CONFLICT, "this machine has the files of another cluster, %.*s",
                        STR_ARGS(q->cluster));
+    if (!rc && q->seen.n && !str_is(q->seen, s->system_uid))
+        rc = error_set(err, E_CONFLICT,
+                       "this machine's node has the files of another cluster. To begin anew, stop "
+                       "it, restart the machine to end its pods, and delete its options and data");
     if (!rc && q->peer.n) rc = decide_master(q, s, &plan, &heir, err);
     if (!rc && q->wants_node) rc = decide_name(q, s, heir, &plan, err);
     if (!rc) *out = plan;

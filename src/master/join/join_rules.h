@@ -25,8 +25,9 @@ struct join_request {
     bool administrator;             /* it comes from a member of system:masters */
     bool has_listed_token; /* it knows a line of --join-tokens, which is good for any name */
     struct str key;        /* the id of the machine's key */
-    struct str cluster;    /* of which the machine has files; n == 0: none */
-    struct str name;       /* of the machine's node */
+    struct str cluster;    /* of which its master has files; n == 0: none */
+    struct str seen; /* likewise of its node, which knows a cluster by the uid of kube-system */
+    struct str name; /* of the machine's node */
     bool wants_node;
     struct str peer; /* its address for other masters; n == 0: it is to be no master */
     uint64_t id;     /* of the master whose data it has, or 0 */
@@ -38,6 +39,7 @@ struct join_state {
     const struct seal_keys *keys;
     const struct object *token, *holder, *node; /* or NULL */
     const struct master_places *masters;
+    const char *system_uid;
 };
 
 struct join_plan {

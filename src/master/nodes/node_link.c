@@ -63,13 +63,17 @@ static void node_joins(struct node_link *nl, const struct node_message *m)
         report->flaw = mem_strdup(err.text);
 }
 
+static bool node_shows_certificate(const struct node_link *nl)
+{
+    const struct tls_peer *peer = link_peer(nl->link);
+    return peer && str_starts(str_of(peer->common_name), NODE_USER_PREFIX);
+}
+
 static bool node_is_certified(const struct node_link *nl, struct str name)
 {
-    const struct tls_peer *peer =
-        nl->gateway->options.takes_certificates ? link_peer(nl->link) : NULL;
-    if (!peer || peer->organization_count != 1 || strcmp(peer->organizations[0], NODE_GROUP) != 0)
-        return false;
-    return str_starts(str_of(peer->common_name), NODE_USER_PREFIX) &&
+    const struct tls_peer *peer = link_peer(nl->link);
+    return nl->gateway->options.takes_certificates && node_shows_certificate(nl) &&
+           peer->organization_count == 1 && strcmp(peer->organizations[0], NODE_GROUP) == 0 &&
            str_is(name, peer->common_name + strlen(NODE_USER_PREFIX));
 }
 
@@ -82,7 +86,7 @@ static void node_hello(struct node_link *nl, const struct node_message *m)
                !(g->tokens && join_tokens_allow(g->tokens, m->token))) {
         link_refuse(
             nl, E_DENIED,
-            m->token.n || !link_peer(nl->link)
+            m->token.n || !node_shows_certificate(nl)
                 ? "the join token is wrong"
                 : "its certificate is for another name, or this master lacks --manage-keys");
     } else if (name_check_dns_subdomain(m->name)) {

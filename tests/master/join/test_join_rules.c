@@ -50,7 +50,7 @@ static void scene_open(struct scene *c, bool master)
                                  .name = STR("n"),
                                  .wants_node = true,
                                  .peer = str_of(master ? "d:7000" : NULL)};
-    c->s = (struct join_state){"cluster", NOW_S, &keys, c->stored, NULL, NULL, &masters};
+    c->s = (struct join_state){"cluster", NOW_S, &keys, c->stored, NULL, NULL, &masters, "uid"};
 }
 
 static void scene_close(struct scene *c)
@@ -166,6 +166,22 @@ static void a_name_belongs_to_a_key_while_its_node_exists(void **state)
     scene_close(&c);
 }
 
+static void a_machine_stays_with_its_cluster(void **state)
+{
+    (void)state;
+    struct scene c;
+    scene_open(&c, false);
+    c.q.cluster = STR("cluster");
+    c.q.seen = STR("uid");
+    assert_int_equal(decide(&c), 0);
+    c.q.seen = STR("another");
+    assert_int_equal(decide(&c), E_CONFLICT);
+    c.q.seen = STR("");
+    c.q.cluster = STR("another");
+    assert_int_equal(decide(&c), E_CONFLICT);
+    scene_close(&c);
+}
+
 int main(void)
 {
     schema_init();
@@ -174,6 +190,7 @@ int main(void)
         cmocka_unit_test(a_master_s_token_belongs_to_the_first_key),
         cmocka_unit_test(address_and_data_say_which_master_it_is),
         cmocka_unit_test(a_name_belongs_to_a_key_while_its_node_exists),
+        cmocka_unit_test(a_machine_stays_with_its_cluster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
