@@ -148,6 +148,42 @@ unsigned evict_for(struct scheduler *s, struct pending *p)
     return sent + 1;
 }
 
+/* The pod could run on the node if `holder` were not there. */
+static bool fits_in_place_of(struct scheduler *s, const struct pod_view *pod, uint32_t node,
+                             const struct pod_view *holder)
+{
+    const struct node_table *t = &s->placer.nodes;
+    const struct demands *d = topology_demands(&s->placer.topology, pod);
+    struct node_row row = t->rows[node];
+    struct pod_volumes freed = *pod->volumes;
+    struct pod_view then = *pod;
+    freed.trouble = NULL;
+    then.volumes = &freed;
+    row.pods--;
+    for (unsigned i = 0; i < t->names.count; i++) row.used.amount[i] -= holder->requests.amount[i];
+    return fit_allowed(&row, &then) && fit_room(t, &row, &then) &&
+           !(d && demands_obstacle(d, node));
+}
+
+unsigned evict_holder(struct scheduler *s, struct pending *p)
+{
+    const struct pod_view *pod = pending_view(s, p);
+    struct object *holder =
+        pod->volumes && pod->volumes->holder ? object_of(s, pod->volumes->holder) : NULL;
+    if (!holder || !holder->node || !pod->preempts) return 0;
+    uint32_t node = (uint32_t)node_table_index(&s->placer.nodes, holder->node);
+    struct resident like = pod_resident(s, holder);
+    struct resident *victim = residents_find(&s->preemption.residents, node, &like);
+    if (victim->state != RESIDENT_RUNS || like.pod->priority >= pod->priority ||
+        !fits_in_place_of(s, pod, node, like.pod))
+        return 0;
+    preemption_choose(&s->preemption, node, victim);
+    object_ref(holder);
+    victim_evict(s, holder, p, holder->node);
+    object_unref(holder);
+    return 1;
+}
+
 unsigned evict_again(struct scheduler *s, struct pending *p)
 {
     const struct pod_view *pod = pending_view(s, p);

@@ -80,7 +80,7 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
     s->counts.unschedulable++;
     queue_block(&s->queue, group);
     report_queue_group(s, group);
-    return 0;
+    return evict_holder(s, p);
 }
 
 static void schedule_retry(struct scheduler *s, uint64_t now_ms)
@@ -94,8 +94,9 @@ static void schedule_retry(struct scheduler *s, uint64_t now_ms)
     s->placer.helped = false;
     /* Blocked groups wait until every ready group was tried: else the last ones might never be. */
     bool again = s->helped && !queue_first(&s->queue);
-    if (now_ms < s->woken_ms + (again ? WAIT_MS : RETRY_MS)) return;
-    s->helped = false;
+    /* The pod that has preempted for a claim must be tried before its victim's successor. */
+    if (!s->claim_freed && now_ms < s->woken_ms + (again ? WAIT_MS : RETRY_MS)) return;
+    s->helped = s->claim_freed = false;
     s->woken_ms = now_ms;
     queue_wake(&s->queue);
 }

@@ -3,6 +3,7 @@
 
 #include "actors/controllers/common/controller.h"
 #include "base/mem.h"
+#include "proto/object/condition.h"
 #include "proto/object/pod.h"
 
 #include <assert.h>
@@ -58,6 +59,9 @@ static void pod_uncount(struct scheduler *s, const struct object *pod)
     preemption_remove(&s->preemption, pod->node, &like);
     if (like.pod->claims)
         pod_count_volumes(s, pod->node, pod->id->ns, object_name(pod), pod->body, -1);
+    s->claim_freed |= like.pod->claims &&
+                      mp_is(mp_get(status_condition(pod->status, "DisruptionTarget"), "reason"),
+                            "PreemptionByScheduler");
     nominated_wake(s, pod->node);
 }
 

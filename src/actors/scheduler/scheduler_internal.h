@@ -30,6 +30,7 @@ struct scheduler {
     struct rate_limit commands; /* reports that may be sent */
     struct volume_index volumes;
     struct driver_index drivers;
+    bool claim_freed;    /* a pod with claims was preempted, and has gone */
     bool claims_changed; /* a claim or volume changed since the claims of pods were checked */
     uint64_t claims_checked_ms;
     struct recorder *recorder;
@@ -66,6 +67,8 @@ struct resident pod_resident(struct scheduler *s, const struct object *pod);
 /* Makes room for the first pod of a group that fits nowhere: evicts pods of lower priority. Returns
  * how many commands were sent; 0: that does not help. */
 unsigned evict_for(struct scheduler *s, struct pending *p);
+/* The same for a pod that lacks only a ReadWriteOncePod claim: evicts the less important pod that has it. */
+unsigned evict_holder(struct scheduler *s, struct pending *p);
 /* The same for a pod for which room was made before: gives it a node, or lets it wait. */
 unsigned evict_again(struct scheduler *s, struct pending *p);
 

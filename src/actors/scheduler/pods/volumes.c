@@ -74,20 +74,24 @@ static void add_delayed(const struct volume_source *from, struct pod_volumes *v,
     v->delayed[at] = one;
 }
 
-/* A claim for one pod only (ReadWriteOncePod) has one on a node, or on its way there. */
-static bool is_taken(const struct volume_source *from, const struct object *pod,
-                     const struct object *claim)
+#define TAKEN                                                                                      \
+    "node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode"
+
+/* A claim for one pod only (ReadWriteOncePod) may have one on a node, or on its way there. */
+static void add_holders(const struct volume_source *from, struct pod_volumes *v,
+                        const struct object *pod, const struct object *claim)
 {
-    if (!(access_modes_of(doc_path(claim->body, "spec")) & ONE_POD)) return false;
+    if (!(access_modes_of(doc_path(claim->body, "spec")) & ONE_POD)) return;
     size_t count;
-    bool taken = false;
     mem_auto struct object **pods =
         claim_users_pods(from->users, claim->id->ns, object_name(claim), &count);
-    for (size_t i = 0; i < count && !taken; i++) {
+    for (size_t i = 0; i < count; i++) {
         const struct pending *p = queue_find(from->queue, &pods[i]->id->uid);
-        taken = pods[i] != pod && !pod_is_finished(pods[i]) && (pods[i]->node || (p && p->assumed));
+        if (pods[i] == pod || pod_is_finished(pods[i]) || !(pods[i]->node || (p && p->assumed)))
+            continue;
+        if (v->holder && v->holder != pods[i]->id->created_revision) volumes_trouble(v, TAKEN);
+        v->holder = pods[i]->id->created_revision;
     }
-    return taken;
 }
 
 static struct driver_need *add_driver(struct pod_volumes *v, struct str name)
@@ -128,11 +132,9 @@ static void add_claim(const struct volume_source *from, struct pod_volumes *v,
 {
     const char *name = claim->id->name;
     bool named = mp_str(doc_path(claim->body, "spec.volumeName")).n > 0;
+    add_holders(from, v, pod, claim);
     if (claim->deleted_s)
         volumes_trouble(v, "persistentvolumeclaim \"%s\" is being deleted", name);
-    else if (is_taken(from, pod, claim))
-        volumes_trouble(v, "node has pod using PersistentVolumeClaim with the same name and "
-                           "ReadWriteOncePod access mode");
     else if (claim_is_bound(claim) || mp_is(status_path(claim->status, "phase"), "Lost"))
         add_bound(from->world, v, claim);
     else if (!named && storage_class_waits(storage_class_of(from->world, claim)))
@@ -182,6 +184,10 @@ static struct digest volumes_digest(const struct pod_volumes *v)
 {
     struct digest sum =
         digest_of(v->trouble ? v->trouble : "", v->trouble ? strlen(v->trouble) : 0);
+    if (v->holder) {
+        struct digest_part parts[] = {{&sum, sizeof sum}, {&v->holder, sizeof v->holder}};
+        sum = digest_of_parts(parts, 2);
+    }
     for (uint32_t i = 0; i < v->count; i++) {
         struct digest_part parts[] = {{&sum, sizeof sum},
                                       {doc_digest(v->places[i]), sizeof(struct digest)}};
@@ -202,6 +208,8 @@ void volumes_read(const struct volume_source *from, const struct object *pod,
     *out = (struct pod_volumes){.index = from->drivers};
     for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
         add_volume(from, out, pod, it.value);
+    if (out->trouble) out->holder = 0;
+    if (out->holder) volumes_trouble(out, TAKEN);
     out->digest = volumes_digest(out);
 }
 

@@ -187,6 +187,32 @@ static void a_new_volume_goes_where_its_driver_has_room(void **state)
     sched_close(&p);
 }
 
+static void a_more_important_pod_takes_a_claim_for_one_pod(void **state)
+{
+    (void)state;
+    struct sched_fixture p = sched_open();
+    add_node(&p, "n1");
+    register_driver(&p, "n1", 1);
+    fixture_create(p.fixture, kind_priorityclass, "{'metadata':{'name':'high'},'value':9}");
+    add_bound_claim(&p, "one", "disks.example", "ReadWriteOncePod");
+    add_pod(&p, "low", "one", "");
+    sched_advance(&p, 500);
+    add_pod(&p, "equal", "one", "");
+    add_pod(&p, "elsewhere", "one", "'priorityClassName':'high','nodeSelector':{'rack':'n2'},");
+    sched_advance(&p, 2000);
+    assert_false(fixture_get(p.fixture, kind_pod, "low")->deleted_s);
+    add_pod(&p, "high", "one", "'priorityClassName':'high',");
+    sched_advance(&p, 3000);
+    assert_int_equal(sched_count_events(&p, "low", "Preempted"), 1);
+    assert_string_equal(sched_node_of(&p, "high"), ""); /* its containers may still run */
+    remove_pod(&p, "low");
+    add_pod(&p, "low", "one", "");
+    sched_advance(&p, 100);
+    assert_string_equal(sched_node_of(&p, "high"), "n1");
+    assert_int_equal(fixture_count_pods(p.fixture, "n1", false), 1);
+    sched_close(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -194,6 +220,7 @@ int main(void)
         cmocka_unit_test(a_node_takes_as_many_volumes_as_its_driver_allows),
         cmocka_unit_test(volumes_that_are_being_made_count_too),
         cmocka_unit_test(a_new_volume_goes_where_its_driver_has_room),
+        cmocka_unit_test(a_more_important_pod_takes_a_claim_for_one_pod),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
