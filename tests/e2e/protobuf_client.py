@@ -155,6 +155,8 @@ class Client:
         self.warnings += answer.headers.get_all("Warning", [])
         if answer.status in allow:
             return None
+        if answer.status == 409:  # `until` tries again, as the sidecars do
+            raise ValueError(f"{method} {path}: {data!r}")
         if answer.status >= 300:
             raise RuntimeError(f"{method} {path}: {answer.status} {data!r}")
         return json.loads(data) if custom else decode_object(data)

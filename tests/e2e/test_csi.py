@@ -186,6 +186,7 @@ class Storage(unittest.TestCase):
         self.assertIn("secrets=key:***", c.kubectl("describe", "pod", "app").stdout)
         driver.fault("NodeStageVolume", None)
         self.printed("app", "runs\n")
+        forced = self.drivers["n1"].calls().count("FORCED")
         driver.kill()
         c.kubectl("drain", "n2", "--force", "--timeout=100s")
         self.told("app", "is not unmounted yet, and the node keeps trying")
@@ -193,4 +194,17 @@ class Storage(unittest.TestCase):
         self.assertNotIn("deletionTimestamp", attachment["metadata"])
         driver.start()
         self.wait(lambda: not c.get(ATTACHMENTS)["items"])
+        self.assertEqual(self.drivers["n1"].calls().count("FORCED"), forced)
         self.patch("/api/v1/nodes/n2", {"spec": {"unschedulable": None}})
+
+    def test_what_a_drivers_container_mounts_reaches_the_machine(self):
+        """Real drivers run in pods, with the directory of pods as their manifests mount it."""
+        pods, = self.cluster.dir.glob("**/n1/kubelet/pods")
+        script = "mkdir /pods/x; mount -t tmpfs none /pods/x; echo seen >/pods/x/file; echo mounted"
+        spec = pod_spec(script, {"name": "pods", "hostPath": {"path": str(pods), "type": "Directory"}},
+                        securityContext={"privileged": True},
+                        volumeMounts=[{"name": "pods", "mountPath": "/pods", "mountPropagation": "Bidirectional"}])
+        self.create("Pod", "driver", {**spec, "nodeName": "n1"})
+        self.printed("driver", "mounted\n")
+        self.assertEqual((pods / "x/file").read_text(), "seen\n")
+        subprocess.run(["umount", pods / "x"], check=True)

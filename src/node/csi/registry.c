@@ -245,7 +245,9 @@ static void plugin_renew(void *arg)
 {
     struct csi_plugin *p = arg;
     struct csi *c = p->csi;
+    pthread_mutex_lock(&c->lock);
     struct csi_driver d = p->driver;
+    pthread_mutex_unlock(&c->lock);
     struct doc *topology = NULL;
     struct buf buf_auto settings = BUF_INIT;
     mem_auto char *path = mem_printf("/apis/storage.k8s.io/v1/csidrivers/%s", d.name);

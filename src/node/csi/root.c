@@ -53,6 +53,8 @@ static int root_move(const char *dir, const char *own, const char *wanted, struc
 {
     char real[PATH_MAX];
     struct stat st;
+    if (same_place(dir, wanted)) /* both have a directory "pods" */
+        return error_set(err, E_INVALID, "--kubelet-dir must be another directory than --dir");
     if (root_has_mounts(own))
         return error_set(err, E_BUSY,
                          "--kubelet-dir cannot change while pods have volumes below %s: start "

@@ -9,7 +9,7 @@
 typedef bool find_fn(struct mp doc, struct buf *shown);
 
 static find_fn find_always, find_built_in_api, find_conversion, find_volume_type,
-    find_foreign_annotations, find_class_parameters;
+    find_foreign_annotations, find_class_parameters, find_selinux_mount;
 
 #define HINTS       "use spec.trafficDistribution"
 #define FIXED_LEVEL "the masters have priority levels of their own, for administrators, users, "
@@ -71,6 +71,10 @@ static const struct part {
      .message = "spec.parameters are kept, but the controller {} does not read them"},
     {"persistentvolumes", .find = find_volume_type,
      .message = "nodes have no driver for {} volumes: pods that use this volume do not start"},
+    {"csidrivers.storage.k8s.io", .find = find_selinux_mount,
+     .message =
+         "spec.seLinuxMount is kept, but volumes are not mounted with the label of their pod: "
+         "on nodes with SELinux, put a context= into the class's mountOptions"},
     {"ipaddresses.networking.k8s.io", "spec", "parentRef",
      .message = "the address is kept, but stays free for Services: the masters record those of "
                 "Services themselves"},
@@ -113,6 +117,12 @@ static bool find_conversion(struct mp doc, struct buf *shown)
         if (mp_bool(mp_get(it.value, "storage"), false)) stored = mp_str(mp_get(it.value, "name"));
     buf_append(shown, stored.p, stored.n);
     return true;
+}
+
+static bool find_selinux_mount(struct mp doc, struct buf *shown)
+{
+    (void)shown;
+    return mp_bool(mp_path(doc, "spec.seLinuxMount"), false);
 }
 
 /* A volume that pods cannot have themselves is none that they can claim. */

@@ -128,6 +128,7 @@ static void each_node_has_a_root_of_its_own_and_keeps_it(void **state)
     expect_root("/var/lib/b", NULL, "/var/lib/b/kubelet");
     expect_root("/var/lib/a", NULL, "/var/lib/kubelet");
     expect_root("/var/lib/b", "/var/lib/kubelet", "belongs to the node in /var/lib/a");
+    expect_root("/var/lib/b", "/var/lib/b", "another directory than --dir");
     expect_root("/var/lib/b", "/var/lib/other", "/var/lib/other");
     expect_root("/var/lib/b", NULL, "/var/lib/other");
     assert_int_equal(mkdir("/var/lib/other/csi-mounts", 0755), 0);

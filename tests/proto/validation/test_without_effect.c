@@ -102,6 +102,7 @@ static void every_other_part_without_effect_is_found(void **state)
         {"ingresses.networking.k8s.io", "{'spec':{'defaultBackend':{'resource':{'kind':'B'}}}}"},
         {"ingressclasses.networking.k8s.io",
          "{'spec':{'controller':'logship.io/ingress','parameters':{'kind':'A'}}}"},
+        {"csidrivers.storage.k8s.io", "{'spec':{'seLinuxMount':true}}"},
         {"nodes", "{'spec':{'configSource':{'configMap':{}}}}"},
         {"ipaddresses.networking.k8s.io", "{'spec':{'parentRef':{'name':'a'}}}"},
         {"servicecidrs.networking.k8s.io", "{'spec':{'cidrs':['10.0.0.0/24']}}"},
