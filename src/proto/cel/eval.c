@@ -175,6 +175,9 @@ static struct cel_value eval_call(struct cel_run *run, const struct cel_node *n)
     }
     const struct cel_overload *o = choose(n, args);
     if (!o) return cel_fail(run, "no such overload");
+    /* Even size() reads a whole text, though it costs one unit. */
+    for (uint32_t i = 0; i < n->count; i++)
+        if (args[i].kind == CEL_STRING && !cel_work(run, args[i].s.n / 64)) return stopped(run);
     struct cel_value result = o->row->run(run, args, n->count);
     if (run->stopped) return stopped(run);
     if (!n->is_free) cel_pay(run, cel_call_cost(run, o->row->cost, args, n->count, result));

@@ -4,11 +4,24 @@
 #include "proto/cel/regex.h"
 #include "proto/cel/utf8.h"
 
+/* False: no match, or the evaluation has stopped. `hit` may be NULL. */
+static bool search(struct cel_run *run, const struct regex *r, struct str text, size_t at,
+                   struct str *hit)
+{
+    uint64_t worst = regex_worst_steps(r, text.n - at);
+    if ((!hit || worst > CEL_WORK_MAX) && !cel_work(run, worst)) return false;
+    if (!hit) return regex_matches(r, text);
+    bool found = regex_find(r, text, at, hit);
+    size_t end = found ? (size_t)(hit->p - text.p) + hit->n : text.n;
+    return cel_work(run, regex_worst_steps(r, end - at)) && found;
+}
+
 static struct cel_value string_matches(CEL_CALL)
 {
     struct cel_value wrong;
     const struct regex *r = cel_regex(run, args[1], &wrong);
-    return r && cel_work(run, args[0].s.n / 4) ? cel_bool(regex_matches(r, args[0].s)) : wrong;
+    if (!r) return wrong;
+    return cel_bool(cel_work(run, args[0].s.n / 4) && search(run, r, args[0].s, 0, NULL));
 }
 
 static struct cel_value string_find(CEL_CALL)
@@ -17,7 +30,7 @@ static struct cel_value string_find(CEL_CALL)
     struct str hit;
     const struct regex *r = cel_regex(run, args[1], &wrong);
     if (!r) return wrong;
-    return regex_find(r, args[0].s, 0, &hit) ? cel_string(hit) : cel_string((struct str){0});
+    return search(run, r, args[0].s, 0, &hit) ? cel_string(hit) : cel_string((struct str){0});
 }
 
 static struct cel_value string_find_all(CEL_CALL)
@@ -32,7 +45,7 @@ static struct cel_value string_find_all(CEL_CALL)
      * time. */
     for (size_t at = 0, last = SIZE_MAX;
          hits.count != limit && at <= s.n && cel_work(run, 10 + (s.n - at) / 64);) {
-        if (!regex_find(r, s, at, &hit)) break;
+        if (!search(run, r, s, at, &hit)) break;
         size_t start = (size_t)(hit.p - s.p), end = start + hit.n;
         if (hit.n || start != last) cel_add(run, &hits, cel_string(hit));
         last = end;

@@ -49,3 +49,9 @@ bool regex_find(const struct regex *r, struct str text, size_t at, struct str *o
     *out = {hit.data(), hit.size()};
     return true;
 }
+
+uint64_t regex_worst_steps(const struct regex *r, size_t n)
+{
+    constexpr unsigned INSTRUCTIONS_A_STEP = 32;
+    return uint64_t{n} * reinterpret_cast<const RE2 *>(r)->ProgramSize() / INSTRUCTIONS_A_STEP;
+}

@@ -8,6 +8,7 @@
 #include "base/str.h"
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct regex;
 
@@ -17,5 +18,10 @@ void regex_free(void *regex); /* takes a struct regex or NULL; the type fits are
 bool regex_matches(const struct regex *r, struct str text);
 /* The first and leftmost match from the byte `at` on; it points into the text. */
 bool regex_find(const struct regex *r, struct str text, size_t at, struct str *out);
+
+/* Most searches take a nanosecond for a byte. But where RE2's automaton grows too large, it gives that up, and
+ * each byte may then cost as much as the pattern has instructions, which `(a{1,30}){1,30}` has two thousand
+ * of. This is that worst case for a text of n bytes, in steps of up to 0.5 us. Callers count them as work. */
+uint64_t regex_worst_steps(const struct regex *r, size_t n);
 
 #endif

@@ -16,13 +16,20 @@ static int64_t rune_count(struct str s)
 }
 
 /* Of the length and the pattern, only the first that fails is reported. */
+/* Also true if no work is left, which is an error of its own. The largest request passes with a pattern of a
+ * hundred instructions. */
+static bool fits_pattern(struct structural_walk *w, const struct regex *pattern, struct str text)
+{
+    return !structural_spend(w, regex_worst_steps(pattern, text.n)) || regex_matches(pattern, text);
+}
+
 static void check_text(struct structural_walk *w, const struct structural_rules *r, struct mp v)
 {
     if (r->max_length >= 0 && rune_count(v.s) > r->max_length)
         report_too_long(w, r->max_length);
     else if (r->min_length >= 0 && rune_count(v.s) < r->min_length)
         report_invalid(w, v, "should be at least %" PRId64 " chars long", r->min_length);
-    else if (structural_spend(w, v.s.n / 16) && r->pattern && !regex_matches(r->pattern, v.s))
+    else if (structural_spend(w, v.s.n / 16) && r->pattern && !fits_pattern(w, r->pattern, v.s))
         report_invalid(w, v, "should match '%.*s'", STR_ARGS(r->pattern_text));
 }
 

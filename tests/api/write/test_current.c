@@ -226,6 +226,34 @@ static void an_object_that_breaks_a_new_rule_can_lose_its_finalizers(void **stat
     assert_says(patch(c, LAMPS "/no-key", "{'other':'o'}", 422), "no such key: color");
 }
 
+/* Each of these texts would hold the thread for many seconds. */
+static void a_pattern_that_is_slow_on_a_long_text_is_given_up(void **state)
+{
+    struct local_cluster *c = *state;
+    buf_auto struct buf lamp = BUF_INIT;
+    buf_puts(&lamp, "{'metadata':{'name':'long'},'spec':{'color':'");
+    for (unsigned i = 0; i < 100000; i++) buf_puts(&lamp, "aaaaaaaaaa");
+    buf_puts(&lamp, "'}}");
+    define(c, ",'x-kubernetes-validations':[{'rule':'self.matches(\\'(a{1,30}){1,30}b\\')'}]", "",
+           201);
+    assert_says(post(c, LAMPS, lamp.data, 422), "evaluation takes too long");
+    define(c, ",'pattern':'(a{1,30}){1,30}b'", "", 200);
+    assert_says(post(c, LAMPS, lamp.data, 422), "needs more checks than are allowed");
+    post(c, LAMPS, "{'metadata':{'name':'short'},'spec':{'color':'aab'}}", 201);
+    define(c, ",'pattern':'^([a-z0-9+/]{4})*=*$'", "", 200);
+    post(c, LAMPS, lamp.data, 201);
+}
+
+static void a_loop_that_reads_a_long_text_each_time_is_given_up(void **state)
+{
+    struct local_cluster *c = *state;
+    mem_auto char *lamp =
+        mem_printf("{'metadata':{'name':'long'},'spec':{'color':'%01000000d'}}", 0);
+    define(c, ",'x-kubernetes-validations':[{'rule':'lists.range(50000).all(i, size(self) > 0)'}]",
+           "", 201);
+    assert_says(post(c, LAMPS, lamp, 422), "evaluation takes too long");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, local_setup, local_teardown)
 
 int main(void)
@@ -239,6 +267,8 @@ int main(void)
         TEST(a_repeated_key_of_yaml_is_an_error_only_if_the_client_is_strict),
         TEST(openapi_says_how_lists_merge_and_what_is_required),
         TEST(custom_objects_are_selected_by_keys_of_maps_and_by_later_defaults),
+        TEST(a_pattern_that_is_slow_on_a_long_text_is_given_up),
+        TEST(a_loop_that_reads_a_long_text_each_time_is_given_up),
         TEST(a_default_must_keep_the_rules),
         TEST(an_object_that_breaks_a_new_rule_can_lose_its_finalizers),
     };
