@@ -3,6 +3,7 @@
 #include "actors/command/review.h"
 
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -68,48 +69,34 @@ void result_refuse(struct result *r, int http, const char *reason, const char *f
 }
 
 /* Fields that came later stand at the end: masters of older builds skip or lack them. */
-enum { COMMAND_WIRE = 1, COMMAND_FIELDS = 22, COMMAND_FIELDS_NOW = 24 };
+enum { COMMAND_WIRE = 1, COMMAND_FIELDS = 22 };
 
-static void put_doc(struct buf *out, const struct doc *d)
+static struct record_field doc_or_null(const struct doc *d)
 {
-    if (d)
-        mp_put_bin(out, d->bytes, d->len);
-    else
-        mp_put_nil(out);
+    return d ? FIELD_BYTES(NULL, d->bytes, d->len) : FIELD_NULL(NULL);
 }
 
-static void put_text(struct buf *out, const char *z)
+static struct record_field text_or_null(const char *z)
 {
-    if (z)
-        mp_put_z(out, z);
-    else
-        mp_put_nil(out);
+    return z ? FIELD_TEXT(NULL, z) : FIELD_NULL(NULL);
 }
 
 void command_encode(const struct command *c, struct buf *out)
 {
-    mp_put_array(out, COMMAND_FIELDS_NOW);
-    mp_put_int(out, COMMAND_WIRE);
-    mp_put_int(out, c->op);
-    mp_put_z(out, c->kind->key);
-    put_text(out, c->ns);
-    mp_put_z(out, c->name);
-    mp_put_z(out, c->who);
-    mp_put_bin(out, &c->request, sizeof c->request);
-    mp_put_uint(out, c->cause);
-    put_doc(out, c->body);
-    put_doc(out, c->status);
-    put_text(out, c->node);
-    for (int i = 0; i < 4; i++) put_text(out, c->condition.all[i]);
-    mp_put_bin(out, &c->uid, c->has_uid ? sizeof c->uid : 0);
-    mp_put_uint(out, c->revision);
-    mp_put_int(out, c->grace_s);
-    mp_put_int(out, c->propagation);
-    mp_put_bool(out, c->dry_run);
-    mp_put_bool(out, c->merges_finalizers);
-    mp_put_int(out, c->created_s);
-    put_doc(out, c->client);
-    put_text(out, c->api_version);
+    char *const *condition = c->condition.all;
+    record_write(
+        out,
+        FIELD_ARRAY(NULL, FIELD_INT(NULL, COMMAND_WIRE), FIELD_INT(NULL, c->op),
+                    FIELD_TEXT(NULL, c->kind->key), text_or_null(c->ns), FIELD_TEXT(NULL, c->name),
+                    FIELD_TEXT(NULL, c->who), FIELD_BYTES(NULL, &c->request, sizeof c->request),
+                    FIELD_UINT(NULL, c->cause), doc_or_null(c->body), doc_or_null(c->status),
+                    text_or_null(c->node), text_or_null(condition[0]), text_or_null(condition[1]),
+                    text_or_null(condition[2]), text_or_null(condition[3]),
+                    FIELD_BYTES(NULL, &c->uid, c->has_uid ? sizeof c->uid : 0),
+                    FIELD_UINT(NULL, c->revision), FIELD_INT(NULL, c->grace_s),
+                    FIELD_INT(NULL, c->propagation), FIELD_BOOL(NULL, c->dry_run),
+                    FIELD_BOOL(NULL, c->merges_finalizers), FIELD_INT(NULL, c->created_s),
+                    doc_or_null(c->client), text_or_null(c->api_version)));
 }
 
 static struct mp take(struct mp_iter *it)
@@ -193,17 +180,12 @@ int command_decode(struct str bytes, struct command **out, struct error *err)
 
 void result_encode(const struct result *r, struct buf *out)
 {
-    mp_put_array(out, 10);
-    mp_put_int(out, r->http);
-    mp_put_z(out, r->reason ? r->reason : "");
-    mp_put_z(out, r->message);
-    mp_put_uint(out, r->revision);
-    mp_put_bool(out, r->removed);
-    mp_put_uint(out, r->retry_after_s);
-    mp_put_z(out, r->cause.reason ? r->cause.reason : "");
-    mp_put_z(out, r->cause.field ? r->cause.field : "");
-    mp_put_z(out, r->cause.message);
-    put_doc(out, r->notes);
+    record_write(out,
+                 FIELD_ARRAY(NULL, FIELD_INT(NULL, r->http), FIELD_TEXT(NULL, r->reason),
+                             FIELD_TEXT(NULL, r->message), FIELD_UINT(NULL, r->revision),
+                             FIELD_BOOL(NULL, r->removed), FIELD_UINT(NULL, r->retry_after_s),
+                             FIELD_TEXT(NULL, r->cause.reason), FIELD_TEXT(NULL, r->cause.field),
+                             FIELD_TEXT(NULL, r->cause.message), doc_or_null(r->notes)));
 }
 
 static void result_decode_cause(struct mp_iter *it, struct result_cause *out)

@@ -1,6 +1,7 @@
 #include "actors/command/review.h"
 
 #include "base/mem.h"
+#include "proto/object/object_fields.h"
 
 void review_free(struct review *r)
 {
@@ -30,34 +31,17 @@ void command_review_free(struct command_review *v)
     mem_free(v);
 }
 
-/* Appends the items of both, a list or a map. */
-static void put_joined(struct mp a, struct mp b, bool map, struct buf *out)
-{
-    uint32_t count = 0;
-    size_t mark = mp_begin(out);
-    for (int i = 0; i < 2; i++)
-        for (struct mp_iter it = mp_items(i ? b : a); mp_iter_next(&it); count++) {
-            if (map) mp_put_str(out, it.key);
-            mp_put(out, it.value);
-        }
-    if (map)
-        mp_end_map(out, mark, count);
-    else
-        mp_end_array(out, mark, count);
-}
-
 void command_review_note(struct command_review *v, struct doc *notes)
 {
     if (!notes || !v->notes) {
         if (notes) v->notes = doc_ref(notes);
         return;
     }
-    buf_auto struct buf both = BUF_INIT;
-    mp_put_map(&both, 2);
-    mp_put_z(&both, "warnings");
-    put_joined(doc_path(v->notes, "warnings"), doc_path(notes, "warnings"), false, &both);
-    mp_put_z(&both, "annotations");
-    put_joined(doc_path(v->notes, "annotations"), doc_path(notes, "annotations"), true, &both);
+    struct doc *both =
+        RECORD_DOC(FIELD_ARRAY("warnings", FIELD_ITEMS_OF(doc_path(v->notes, "warnings")),
+                               FIELD_ITEMS_OF(doc_path(notes, "warnings"))),
+                   FIELD_MAP("annotations", FIELD_ITEMS_OF(doc_path(v->notes, "annotations")),
+                             FIELD_ITEMS_OF(doc_path(notes, "annotations"))));
     doc_unref(v->notes);
-    v->notes = doc_from_buf(&both);
+    v->notes = both;
 }

@@ -1,7 +1,7 @@
 /* The objects by which pods find the masters. */
 #include "actors/controllers/bootstrap_objects.h"
 
-#include "actors/controllers/common/object_body.h"
+#include "proto/object/object_fields.h"
 
 enum { HTTPS_PORT = 443 };
 
@@ -56,119 +56,58 @@ static struct str reachable_host(const struct bootstrap_facts *f, struct str hos
     return hidden ? f->node_address : host;
 }
 
-static void put_port(struct buf *b, uint64_t port, uint64_t target)
-{
-    mp_put_map(b, target ? 4 : 3);
-    body_put_text(b, "name", STR("https"));
-    mp_put_z(b, "port");
-    mp_put_uint(b, port);
-    body_put_text(b, "protocol", STR("TCP"));
-    if (!target) return;
-    mp_put_z(b, "targetPort");
-    mp_put_uint(b, target);
-}
+#define FIELD_LABEL(key, value) FIELD_MAP("metadata", FIELD_MAP("labels", FIELD_TEXT(key, value)))
+#define FIELD_HTTPS_PORT(port, target)                                                             \
+    FIELD_ARRAY("ports", RECORD(FIELD_TEXT("name", "https"), FIELD_UINT("port", port),             \
+                                FIELD_TEXT("protocol", "TCP"),                                     \
+                                OMIT_EMPTY(FIELD_UINT("targetPort", target))))
 
 struct doc *masters_service(const struct bootstrap_facts *f, unsigned number)
 {
     struct master_address first;
     (void)number;
     if (!group_begin(f->options, 0, &first)) return NULL;
-    buf_auto struct buf b = BUF_INIT;
-    mp_put_map(&b, 2);
-    mp_put_z(&b, "metadata");
-    mp_put_map(&b, 1);
-    mp_put_z(&b, "labels");
-    mp_put_map(&b, 2);
-    body_put_text(&b, "component", STR("apiserver"));
-    body_put_text(&b, "provider", STR("kubernetes"));
-    mp_put_z(&b, "spec");
-    mp_put_map(&b, 3);
-    mp_put_z(&b, "ports");
-    mp_put_array(&b, 1);
-    put_port(&b, HTTPS_PORT, first.port);
-    body_put_text(&b, "sessionAffinity", STR("None"));
-    body_put_text(&b, "type", STR("ClusterIP"));
-    return doc_from_buf(&b);
-}
-
-static void put_label(struct buf *b, const char *key, const char *value)
-{
-    mp_put_z(b, "metadata");
-    mp_put_map(b, 1);
-    mp_put_z(b, "labels");
-    mp_put_map(b, 1);
-    body_put_text(b, key, str_of(value));
-}
-
-/* False: no master of the group answers. */
-static bool put_subset(struct buf *b, const struct bootstrap_facts *f, uint64_t port)
-{
-    struct master_address master;
-    uint32_t addresses = 0;
-    unsigned at = 0;
-    size_t start = b->len;
-    mp_put_map(b, 2);
-    mp_put_z(b, "addresses");
-    size_t mark = mp_begin(b);
-    for (; group_next(f, port, &at, &master); addresses++) {
-        mp_put_map(b, 1);
-        mp_put_z(b, "ip");
-        mp_put_str(b, reachable_host(f, master.host));
-    }
-    mp_end_array(b, mark, addresses);
-    mp_put_z(b, "ports");
-    mp_put_array(b, 1);
-    put_port(b, port, 0);
-    if (!addresses) b->len = start;
-    return addresses;
+    return RECORD_DOC(
+        FIELD_MAP("metadata", FIELD_MAP("labels", FIELD_TEXT("component", "apiserver"),
+                                        FIELD_TEXT("provider", "kubernetes"))),
+        FIELD_MAP("spec", FIELD_HTTPS_PORT(HTTPS_PORT, first.port),
+                  FIELD_TEXT("sessionAffinity", "None"), FIELD_TEXT("type", "ClusterIP")));
 }
 
 /* Masters that serve at the same port share a subset. */
 struct doc *masters_endpoints(const struct bootstrap_facts *f, unsigned number)
 {
-    buf_auto struct buf b = BUF_INIT;
-    struct master_address first;
-    uint32_t subsets = 0;
+    record_list_auto struct record_list subsets = {0};
+    struct master_address first, master;
     (void)number;
     if (!f->options->api_count) return NULL;
-    mp_put_map(&b, 2);
-    put_label(&b, "endpointslice.kubernetes.io/skip-mirror", "true"); /* see masters_slice */
-    mp_put_z(&b, "subsets");
-    size_t all = mp_begin(&b);
-    for (unsigned i = 0; group_begin(f->options, i, &first); i++)
-        subsets += put_subset(&b, f, first.port);
-    mp_end_array(&b, all, subsets);
-    return doc_from_buf(&b);
+    for (unsigned i = 0; group_begin(f->options, i, &first); i++) {
+        record_list_auto struct record_list addresses = {0};
+        for (unsigned at = 0; group_next(f, first.port, &at, &master);)
+            record_list_add(&addresses, RECORD(FIELD_TEXT("ip", reachable_host(f, master.host))));
+        if (!addresses.count) continue;
+        record_list_add(
+            &subsets, RECORD(FIELD_LIST("addresses", &addresses), FIELD_HTTPS_PORT(first.port, 0)));
+    }
+    /* masters_slice makes the slices. */
+    return RECORD_DOC(FIELD_LABEL("endpointslice.kubernetes.io/skip-mirror", "true"),
+                      FIELD_LIST("subsets", &subsets));
 }
 
 /* All endpoints of an EndpointSlice share its ports, so each port needs a slice of its own, which
  * stays while none of its masters answers. */
 struct doc *masters_slice(const struct bootstrap_facts *f, unsigned number)
 {
+    record_list_auto struct record_list endpoints = {0};
     struct master_address first, master;
-    uint32_t count = 0;
-    unsigned at = 0;
     if (!group_begin(f->options, number, &first)) return NULL;
     bool six = memchr(first.host.p, ':', first.host.n);
-    buf_auto struct buf b = BUF_INIT;
-    mp_put_map(&b, 4);
-    put_label(&b, "kubernetes.io/service-name", "kubernetes");
-    body_put_text(&b, "addressType", six ? STR("IPv6") : STR("IPv4"));
-    mp_put_z(&b, "endpoints");
-    size_t mark = mp_begin(&b);
-    for (; group_next(f, first.port, &at, &master); count++) {
-        mp_put_map(&b, 2);
-        mp_put_z(&b, "addresses");
-        mp_put_array(&b, 1);
-        mp_put_str(&b, reachable_host(f, master.host));
-        mp_put_z(&b, "conditions");
-        mp_put_map(&b, 1);
-        mp_put_z(&b, "ready");
-        mp_put_bool(&b, true);
-    }
-    mp_end_array(&b, mark, count);
-    mp_put_z(&b, "ports");
-    mp_put_array(&b, 1);
-    put_port(&b, first.port, 0);
-    return doc_from_buf(&b);
+    for (unsigned at = 0; group_next(f, first.port, &at, &master);)
+        record_list_add(
+            &endpoints,
+            RECORD(FIELD_ARRAY("addresses", FIELD_TEXT(NULL, reachable_host(f, master.host))),
+                   FIELD_MAP("conditions", FIELD_BOOL("ready", true))));
+    return RECORD_DOC(FIELD_LABEL("kubernetes.io/service-name", "kubernetes"),
+                      FIELD_TEXT("addressType", six ? "IPv6" : "IPv4"),
+                      FIELD_LIST("endpoints", &endpoints), FIELD_HTTPS_PORT(first.port, 0));
 }

@@ -2,38 +2,29 @@
 
 #include "actors/admission/addresses/service_range.h"
 #include "actors/admission/issuers/account_tokens.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/system/api_call.h"
 #include "base/mem.h"
 #include "proto/aggregation/api_service.h"
-#include "proto/object/edit.h"
-
-/* By these the servers of aggregated APIs know the masters, and the users that they speak for. */
-static void put_front_proxy(const struct api_caller *caller, struct buf *b)
-{
-    body_put_text(b, "requestheader-allowed-names", STR("[\"" FRONT_PROXY_NAME "\"]"));
-    body_put_text(b, "requestheader-client-ca-file", caller->authority);
-    body_put_text(b, "requestheader-extra-headers-prefix", STR("[\"" FRONT_PROXY_EXTRA "\"]"));
-    body_put_text(b, "requestheader-group-headers", STR("[\"" FRONT_PROXY_GROUP "\"]"));
-    body_put_text(b, "requestheader-uid-headers", STR("[\"" FRONT_PROXY_UID "\"]"));
-    body_put_text(b, "requestheader-username-headers", STR("[\"" FRONT_PROXY_USER "\"]"));
-}
+#include "proto/object/object_fields.h"
 
 static struct doc *client_ca(const struct bootstrap_facts *f, unsigned number)
 {
     (void)number;
     const struct token_issuer *issuer = f->options->token_issuer;
+    const struct api_caller *caller = f->options->api_caller;
     if (!issuer) return NULL;
-    buf_auto struct buf b = BUF_INIT;
-    mp_put_map(&b, 2);
-    mp_put_z(&b, "metadata");
-    mp_put_map(&b, 0);
-    mp_put_z(&b, "data");
-    mp_put_map(&b, f->options->api_caller ? 7 : 1);
-    mp_put_z(&b, "client-ca-file");
-    mp_put_str(&b, issuer->root_ca(issuer));
-    if (f->options->api_caller) put_front_proxy(f->options->api_caller, &b);
-    return doc_from_buf(&b);
+    /* By these the servers of aggregated APIs know the masters, and the users that they speak for. */
+    struct record_field front_proxy = FIELD_IF(
+        caller,
+        FIELD_GROUP(FIELD_TEXT("requestheader-allowed-names", "[\"" FRONT_PROXY_NAME "\"]"),
+                    FIELD_TEXT("requestheader-client-ca-file", caller->authority),
+                    FIELD_TEXT("requestheader-extra-headers-prefix", "[\"" FRONT_PROXY_EXTRA "\"]"),
+                    FIELD_TEXT("requestheader-group-headers", "[\"" FRONT_PROXY_GROUP "\"]"),
+                    FIELD_TEXT("requestheader-uid-headers", "[\"" FRONT_PROXY_UID "\"]"),
+                    FIELD_TEXT("requestheader-username-headers", "[\"" FRONT_PROXY_USER "\"]")));
+    return RECORD_DOC(
+        FIELD_MAP("metadata", FIELD_NONE),
+        FIELD_MAP("data", FIELD_TEXT("client-ca-file", issuer->root_ca(issuer)), front_proxy));
 }
 
 /* Names in the table are "NAME" or "NAMESPACE/NAME". */
@@ -96,21 +87,15 @@ const struct bootstrap_object *bootstrap_objects_find(const struct bootstrap_obj
 static struct doc *with_addresses(struct doc *service, const struct system_options *options,
                                   unsigned place)
 {
-    buf_auto struct buf first = BUF_INIT, all = BUF_INIT;
+    record_list_auto struct record_list all = {0};
     bool dual = doc_path(service, "spec.ipFamilyPolicy").type == MP_STR;
-    unsigned count = dual ? options->service_range_count : 1;
-    mp_put_array(&all, count);
-    for (unsigned i = 0; i < count; i++) {
+    for (unsigned i = 0; i < (dual ? options->service_range_count : 1); i++) {
         char text[IP_TEXT];
         ip_text(ip_range_at(options->service_ranges[i], place), text);
-        if (!i) mp_put_z(&first, text);
-        mp_put_z(&all, text);
+        if (!i) service = replace_field(service, FIELD_TEXT("spec.clusterIP", text));
+        record_list_add(&all, FIELD_TEXT(NULL, text));
     }
-    struct doc *half = edit_doc(service, "spec.clusterIP", buf_str(&first)),
-               *whole = edit_doc(half, "spec.clusterIPs", buf_str(&all));
-    doc_unref(half);
-    doc_unref(service);
-    return whole;
+    return replace_field(service, FIELD_LIST("spec.clusterIPs", &all));
 }
 
 struct doc *bootstrap_object_body(const struct bootstrap_object *o, const struct bootstrap_facts *f)

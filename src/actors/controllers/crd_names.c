@@ -2,6 +2,7 @@
 
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
+#include "proto/record/record.h"
 
 #include <stdio.h>
 
@@ -78,25 +79,20 @@ static struct mp choose_short_names(struct naming *n)
     return wanted;
 }
 
-static void put_name(struct buf *out, uint32_t *pairs, const char *key, struct mp value)
-{
-    if (value.type == MP_END) return;
-    mp_put_z(out, key);
-    mp_put(out, value);
-    ++*pairs;
-}
-
+/* The order of the choices decides which conflict is reported. */
 static void put_names(struct naming *n, struct buf *out)
 {
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(out);
-    put_name(out, &pairs, "plural", choose_name(n, "plural", "PluralConflict", false));
-    put_name(out, &pairs, "singular", choose_name(n, "singular", "SingularConflict", false));
-    put_name(out, &pairs, "shortNames", choose_short_names(n));
-    put_name(out, &pairs, "kind", choose_name(n, "kind", "KindConflict", true));
-    put_name(out, &pairs, "listKind", choose_name(n, "listKind", "ListKindConflict", true));
-    put_name(out, &pairs, "categories", mp_get(n->wanted, "categories"));
-    mp_end_map(out, mark, pairs);
+    struct mp plural = choose_name(n, "plural", "PluralConflict", false);
+    struct mp singular = choose_name(n, "singular", "SingularConflict", false);
+    struct mp short_names = choose_short_names(n);
+    struct mp kind = choose_name(n, "kind", "KindConflict", true);
+    struct mp list_kind = choose_name(n, "listKind", "ListKindConflict", true);
+    record_write(out, RECORD(OMIT_EMPTY(FIELD_VALUE("plural", plural)),
+                             OMIT_EMPTY(FIELD_VALUE("singular", singular)),
+                             OMIT_EMPTY(FIELD_VALUE("shortNames", short_names)),
+                             OMIT_EMPTY(FIELD_VALUE("kind", kind)),
+                             OMIT_EMPTY(FIELD_VALUE("listKind", list_kind)),
+                             FIELD_COPY("categories", n->wanted)));
 }
 
 struct doc *crd_names_status(struct world *w, const struct object *crd, int64_t now_s)

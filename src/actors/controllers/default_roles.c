@@ -1,7 +1,7 @@
 /* Roles come from the table schema_role_rules; here are the bindings, and how both become objects. */
 #include "actors/controllers/default_roles.h"
 
-#include "actors/controllers/common/object_body.h"
+#include "proto/object/object_fields.h"
 
 #include <stdio.h>
 
@@ -76,67 +76,47 @@ void default_roles_each(default_role_fn *fn, void *ctx)
     }
 }
 
-static void put_list(struct buf *b, const char *key, const char *text)
+/* Texts that commas separate; "core" is the group without a name. */
+static struct record_field split_list(const char *key, const char *text, struct record_list *list)
 {
-    struct str rest = str_of(text);
-    uint32_t count = 0;
-    mp_put_z(b, key);
-    size_t mark = mp_begin(b);
-    for (; rest.n; count++) {
+    for (struct str rest = str_of(text); rest.n;) {
         struct str one = cut(&rest, ',');
-        mp_put_str(b, str_is(one, "core") ? STR("") : one);
+        record_list_add(list, FIELD_TEXT(NULL, str_is(one, "core") ? STR("") : one));
     }
-    mp_end_array(b, mark, count);
+    return FIELD_LIST(key, list);
 }
 
-/* The label of roles that are a part of this aggregated role, with its value. */
-static void put_aggregate_label(struct buf *b, struct str aggregated)
+/* The label of roles that are a part of this aggregated role, if there is one. */
+enum { LABEL_MAX = 80 };
+static struct record_field aggregate_label(struct str aggregated, char label[LABEL_MAX])
 {
-    char label[80];
-    int n = snprintf(label, sizeof label, API_GROUP "/aggregate-to-%.*s", STR_ARGS(aggregated));
-    mp_put_str(b, (struct str){label, (size_t)n});
-    mp_put_z(b, "true");
+    if (!aggregated.n) return FIELD_NONE;
+    snprintf(label, LABEL_MAX, API_GROUP "/aggregate-to-%.*s", STR_ARGS(aggregated));
+    return FIELD_TEXT(label, "true");
 }
 
-/* part_of: the aggregated role to which this one adds its rules, if any. */
-static void put_metadata(struct buf *b, struct str part_of)
-{
-    mp_put_z(b, "metadata");
-    mp_put_map(b, 2);
-    mp_put_z(b, "labels");
-    mp_put_map(b, 1 + (part_of.n > 0));
-    body_put_text(b, "kubernetes.io/bootstrapping", STR("rbac-defaults"));
-    if (part_of.n) put_aggregate_label(b, part_of);
-    mp_put_z(b, "annotations");
-    mp_put_map(b, 1);
-    body_put_text(b, "rbac.authorization.kubernetes.io/autoupdate", STR("true"));
-}
+#define FIELD_ROLE_METADATA(label)                                                                 \
+    FIELD_MAP(                                                                                     \
+        "metadata",                                                                                \
+        FIELD_MAP("labels", FIELD_TEXT("kubernetes.io/bootstrapping", "rbac-defaults"), label),    \
+        FIELD_MAP("annotations",                                                                   \
+                  FIELD_TEXT("rbac.authorization.kubernetes.io/autoupdate", "true")))
 
-static void put_rule(struct buf *b, const struct schema_role_rule *r)
+static void add_rule(struct record_list *rules, const struct schema_role_rule *r)
 {
     bool paths = !strcmp(r->groups, "-");
-    mp_put_map(b, paths ? 2 : *r->names ? 4 : 3);
-    put_list(b, "verbs", r->verbs);
-    if (!paths) put_list(b, "apiGroups", r->groups);
-    put_list(b, paths ? "nonResourceURLs" : "resources", r->resources);
-    if (!paths && *r->names) put_list(b, "resourceNames", r->names);
+    record_list_auto struct record_list verbs = {0}, groups = {0}, resources = {0}, names = {0};
+    record_list_add(
+        rules,
+        RECORD(split_list("verbs", r->verbs, &verbs),
+               FIELD_IF(!paths, split_list("apiGroups", r->groups, &groups)),
+               split_list(paths ? "nonResourceURLs" : "resources", r->resources, &resources),
+               FIELD_IF(!paths && *r->names, split_list("resourceNames", r->names, &names))));
 }
 
-static void put_aggregation_rule(struct buf *b, struct str aggregated)
+static struct doc *role_body(istr ns, struct str name)
 {
-    mp_put_z(b, "aggregationRule");
-    mp_put_map(b, 1);
-    mp_put_z(b, "clusterRoleSelectors");
-    mp_put_array(b, 1);
-    mp_put_map(b, 1);
-    mp_put_z(b, "matchLabels");
-    mp_put_map(b, 1);
-    put_aggregate_label(b, aggregated);
-}
-
-static void put_role(struct buf *b, istr ns, struct str name)
-{
-    uint32_t count = 0;
+    char own_label[LABEL_MAX], parts_label[LABEL_MAX];
     bool aggregated = false; /* its rules are those of other roles */
     struct str part_of = {0};
     if (str_starts(name, AGGREGATE))
@@ -145,68 +125,52 @@ static void put_role(struct buf *b, istr ns, struct str name)
         part_of = STR("view");
     else if (!ns && (str_is(name, "edit") || str_is(name, "view")))
         part_of = str_is(name, "edit") ? STR("admin") : STR("edit");
-    buf_auto struct buf rules = BUF_INIT;
-    size_t mark = mp_begin(&rules);
+    record_list_auto struct record_list rules = {0};
     for (unsigned i = 0; i < schema_role_rule_count; i++) {
         istr where;
         if (!str_eq(split_name(schema_role_rules[i].role, &where), name) || where != ns) continue;
         aggregated = !*schema_role_rules[i].verbs;
         if (aggregated) break;
-        put_rule(&rules, &schema_role_rules[i]);
-        count++;
+        add_rule(&rules, &schema_role_rules[i]);
     }
-    mp_end_array(&rules, mark, count);
-    mp_put_map(b, aggregated ? 3 : 2);
-    put_metadata(b, part_of);
-    if (aggregated) put_aggregation_rule(b, name);
-    mp_put_z(b, "rules");
-    mp_put(b, mp_read_buf(&rules));
+    return RECORD_DOC(
+        FIELD_ROLE_METADATA(aggregate_label(part_of, own_label)),
+        FIELD_IF(aggregated,
+                 FIELD_MAP("aggregationRule",
+                           FIELD_ARRAY("clusterRoleSelectors",
+                                       RECORD(FIELD_MAP("matchLabels",
+                                                        aggregate_label(name, parts_label)))))),
+        FIELD_LIST("rules", &rules));
 }
 
-static void put_subject(struct buf *b, struct str subject)
+static struct doc *binding_body(istr ns, struct str role, struct str subjects)
 {
-    struct str kind = cut(&subject, ' ');
-    bool account = str_is(kind, "ServiceAccount");
-    mp_put_map(b, 3);
-    body_put_text(b, "kind", kind);
-    body_put_text(b, account ? "namespace" : "apiGroup",
-                  account ? STR("kube-system") : STR(API_GROUP));
-    body_put_text(b, "name", subject);
-}
-
-static void put_binding(struct buf *b, istr ns, struct str role, struct str subjects)
-{
-    uint32_t count = 0;
-    mp_put_map(b, subjects.n ? 3 : 2);
-    put_metadata(b, (struct str){0});
-    mp_put_z(b, "roleRef");
-    mp_put_map(b, 3);
-    body_put_text(b, "apiGroup", STR(API_GROUP));
-    body_put_text(b, "kind", ns ? STR("Role") : STR("ClusterRole"));
-    body_put_text(b, "name", role);
-    if (!subjects.n) return;
-    mp_put_z(b, "subjects");
-    size_t mark = mp_begin(b);
-    for (; subjects.n; count++) put_subject(b, cut(&subjects, ','));
-    mp_end_array(b, mark, count);
+    record_list_auto struct record_list list = {0};
+    while (subjects.n) {
+        struct str name = cut(&subjects, ','), kind = cut(&name, ' ');
+        record_list_add(&list, RECORD(FIELD_TEXT("kind", kind),
+                                      str_is(kind, "ServiceAccount")
+                                          ? FIELD_TEXT("namespace", "kube-system")
+                                          : FIELD_TEXT("apiGroup", API_GROUP),
+                                      FIELD_TEXT("name", name)));
+    }
+    return RECORD_DOC(FIELD_ROLE_METADATA(FIELD_NONE),
+                      FIELD_MAP("roleRef", FIELD_TEXT("apiGroup", API_GROUP),
+                                FIELD_TEXT("kind", ns ? "Role" : "ClusterRole"),
+                                FIELD_TEXT("name", role)),
+                      OMIT_EMPTY(FIELD_LIST("subjects", &list)));
 }
 
 struct doc *default_role_body(const struct kind *kind, istr ns, struct str name)
 {
-    buf_auto struct buf b = BUF_INIT;
-    if (kind == kind_role || kind == kind_clusterrole) {
-        put_role(&b, ns, name);
-        return doc_from_buf(&b);
-    }
+    if (kind == kind_role || kind == kind_clusterrole) return role_body(ns, name);
     for (unsigned i = 0; i < BINDING_COUNT; i++) {
         istr where;
         if (!str_eq(split_name(bindings[i].name, &where), name) || where != ns) continue;
-        put_binding(&b, ns, str_of(bindings[i].role), str_of(bindings[i].subjects));
-        return doc_from_buf(&b);
+        return binding_body(ns, str_of(bindings[i].role), str_of(bindings[i].subjects));
     }
     char account[128];
     int n = snprintf(account, sizeof account, "ServiceAccount %.*s",
                      (int)(name.n - strlen(CONTROLLERS)), name.p + strlen(CONTROLLERS));
-    put_binding(&b, ns, name, (struct str){account, (size_t)n});
-    return doc_from_buf(&b);
+    return binding_body(ns, name, (struct str){account, (size_t)n});
 }

@@ -7,7 +7,7 @@
 #include "actors/controllers/namespace_conditions.h"
 #include "actors/controllers/namespace_sweep.h"
 #include "base/mem.h"
-#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 #include "proto/object/pod.h"
 
 enum { RETRY_MS = 200, DEFAULTS_EVERY_MS = 1000, STATUS_EVERY_MS = 2000 };
@@ -170,16 +170,10 @@ static void finalize(struct deletion *d, const struct object *ns)
 {
     struct namespace_controller *c = d->controller;
     struct command *command = command_on_version(COMMAND_UPDATE, ns, c->user, d->cause);
-    buf_auto struct buf others = BUF_INIT;
-    size_t mark = mp_begin(&others);
-    uint32_t count = 0;
-    for (struct mp_iter it = mp_items(doc_path(ns->body, "spec.finalizers")); mp_iter_next(&it);) {
-        if (is_own_finalizer(it.value)) continue;
-        mp_put(&others, it.value);
-        count++;
-    }
-    mp_end_array(&others, mark, count);
-    command->body = edit_doc(ns->body, "spec.finalizers", buf_str(&others));
+    record_list_auto struct record_list others = {0};
+    for (struct mp_iter it = mp_items(doc_path(ns->body, "spec.finalizers")); mp_iter_next(&it);)
+        if (!is_own_finalizer(it.value)) record_list_add(&others, FIELD_VALUE(NULL, it.value));
+    command->body = edit_field(ns->body, FIELD_LIST("spec.finalizers", &others));
     command->merges_finalizers = true;
     deletion_send(d, command);
 }

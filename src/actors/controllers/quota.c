@@ -6,6 +6,7 @@
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/common/delay_queue.h"
 #include "base/mem.h"
+#include "proto/object/object_fields.h"
 
 enum { QUOTAS_PER_TURN = 500, RETRY_MS = 1000 };
 
@@ -37,27 +38,18 @@ static struct quota_controller *controller_of(struct subscriber *s)
 
 static struct doc *status_now(const struct quota *q)
 {
-    buf_auto struct buf b = BUF_INIT, text = BUF_INIT;
+    record_list_auto struct record_list used = {0};
+    buf_auto struct buf text = BUF_INIT;
     struct mp hard = doc_path(q->object->body, "spec.hard");
-    uint32_t known = 0;
-    bool limits = hard.type == MP_MAP;
-    mp_put_map(&b, limits ? 2 : 0);
-    if (!limits) return doc_from_buf(&b);
-    mp_put_z(&b, "hard");
-    mp_put(&b, hard);
-    mp_put_z(&b, "used");
-    size_t mark = mp_begin(&b);
+    if (hard.type != MP_MAP) return doc_empty();
     for (unsigned i = 0; i < q->count; i++) {
         const struct quota_entry *entry = &q->entries[i];
         if (!measure_is_known(&entry->measure)) continue;
         buf_clear(&text);
         quota_put_amount(&text, entry->used, entry->like);
-        mp_put_str(&b, entry->name);
-        mp_put_str(&b, buf_str(&text));
-        known++;
+        record_list_add_pair(&used, entry->name, FIELD_TEXT(NULL, &text));
     }
-    mp_end_map(&b, mark, known);
-    return doc_from_buf(&b);
+    return RECORD_DOC(FIELD_VALUE("hard", hard), FIELD_MAP("used", FIELD_PAIRS(&used)));
 }
 
 static struct report *report_of(struct quota_controller *c, const struct quota *q)

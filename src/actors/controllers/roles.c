@@ -10,6 +10,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "proto/object/edit.h"
+#include "proto/record/record.h"
 #include "proto/selector/selector.h"
 
 #include <stdlib.h>
@@ -18,14 +19,15 @@
 
 struct rule_list {
     struct map seen; /* encoded rules, in the roles that have them */
-    struct buf rules;
+    struct record_list rules;
 };
 
 static void add_rules(struct rule_list *l, const struct object *role)
 {
     struct mp rules = doc_path(role->body, "rules");
     for (struct mp_iter it = mp_items(rules); mp_iter_next(&it);) {
-        if (!map_put(&l->seen, it.value.raw.p, it.value.raw.n, l)) mp_put(&l->rules, it.value);
+        if (!map_put(&l->seen, it.value.raw.p, it.value.raw.n, l))
+            record_list_add(&l->rules, FIELD_VALUE(NULL, it.value));
     }
 }
 
@@ -55,7 +57,7 @@ static void aggregate_role(struct work_item *item, struct object *role, struct o
     static const char user[] =
         "system:serviceaccount:kube-system:clusterrole-aggregation-controller";
     enum { RULES_MAX = 1024 * 1024 }; /* bytes; a role that would get more stays as it is */
-    struct rule_list l = {.rules = BUF_INIT};
+    struct rule_list l = {0};
     struct mp selectors = doc_path(role->body, "aggregationRule.clusterRoleSelectors");
     for (struct mp_iter it = mp_items(selectors); mp_iter_next(&it);) {
         struct selector *selector;
@@ -66,8 +68,7 @@ static void aggregate_role(struct work_item *item, struct object *role, struct o
         selector_free(selector);
     }
     buf_auto struct buf rules = BUF_INIT;
-    mp_put_array(&rules, (uint32_t)l.seen.count);
-    buf_append(&rules, l.rules.data, l.rules.len);
+    record_write(&rules, FIELD_LIST(NULL, &l.rules));
     if (rules.len <= RULES_MAX && !mp_same(mp_read_buf(&rules), doc_path(role->body, "rules"))) {
         struct command *update =
             command_on_version(COMMAND_UPDATE, role, istr_of(user), item->cause);
@@ -75,7 +76,7 @@ static void aggregate_role(struct work_item *item, struct object *role, struct o
         work_item_send(item, update);
     }
     map_free(&l.seen);
-    buf_free(&l.rules);
+    record_list_free(&l.rules);
 }
 
 static void reconcile_aggregated_roles(struct reconciler *r, struct work_item *item)

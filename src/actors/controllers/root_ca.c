@@ -3,22 +3,13 @@
 #include "actors/admission/issuers/account_tokens.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
-#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 
 /* `body` with the certificate as its only data; NULL: a new body. */
 static struct doc *with_certificate(const struct token_issuer *issuer, const struct doc *body)
 {
-    buf_auto struct buf data = BUF_INIT, out = BUF_INIT;
-    mp_put_map(&data, 1);
-    mp_put_z(&data, "ca.crt");
-    mp_put_str(&data, issuer->root_ca(issuer));
-    if (body) return edit_doc(body, "data", buf_str(&data));
-    mp_put_map(&out, 2);
-    mp_put_z(&out, "metadata");
-    mp_put_map(&out, 0);
-    mp_put_z(&out, "data");
-    mp_put_raw(&out, buf_str(&data));
-    return doc_from_buf(&out);
+    struct record_field data = FIELD_MAP("data", FIELD_TEXT("ca.crt", issuer->root_ca(issuer)));
+    return body ? edit_field(body, data) : RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE), data);
 }
 
 /* The item is a namespace. */

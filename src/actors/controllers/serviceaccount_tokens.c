@@ -4,7 +4,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
-#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 
 #include <stdio.h>
 
@@ -36,18 +36,11 @@ static void token_prefix(const struct object *account, char *out, size_t size)
 
 static struct doc *token_body(const struct object *account)
 {
-    char uid[UID_TEXT];
-    uid_text(&account->id->uid, uid);
-    buf_auto struct buf b = BUF_INIT;
-    mp_put_map(&b, 2);
-    mp_put_z(&b, "metadata");
-    mp_put_map(&b, 1);
-    mp_put_z(&b, "annotations");
-    mp_put_map(&b, 2);
-    body_put_text(&b, TOKEN_ACCOUNT, object_name(account));
-    body_put_text(&b, TOKEN_ACCOUNT_ID, str_of(uid));
-    body_put_text(&b, "type", STR(TOKEN_TYPE));
-    return doc_from_buf(&b);
+    return RECORD_DOC(
+        FIELD_MAP("metadata",
+                  FIELD_MAP("annotations", FIELD_TEXT(TOKEN_ACCOUNT, object_name(account)),
+                            FIELD_UID(TOKEN_ACCOUNT_ID, &account->id->uid))),
+        FIELD_TEXT("type", TOKEN_TYPE));
 }
 
 /* The account's body with one more Secret, and without generated ones that no longer exist. */
@@ -56,21 +49,15 @@ static struct doc *account_with_secret(struct world *w, const struct object *acc
 {
     char prefix[256];
     token_prefix(account, prefix, sizeof prefix);
-    buf_auto struct buf list = BUF_INIT;
-    uint32_t count = 1;
-    size_t mark = mp_begin(&list);
+    record_list_auto struct record_list list = {0};
     struct mp old = doc_path(account->body, "secrets");
     for (struct mp_iter it = mp_items(old); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (str_starts(name, prefix) && !world_get(w, kind_secret, account->id->ns, name)) continue;
-        mp_put(&list, it.value);
-        count++;
+        record_list_add(&list, FIELD_VALUE(NULL, it.value));
     }
-    mp_put_map(&list, 1);
-    mp_put_z(&list, "name");
-    mp_put_z(&list, secret);
-    mp_end_array(&list, mark, count);
-    return edit_doc(account->body, "secrets", buf_str(&list));
+    record_list_add(&list, RECORD(FIELD_TEXT("name", secret)));
+    return edit_field(account->body, FIELD_LIST("secrets", &list));
 }
 
 /* Secret and account are written in one entry. If one is refused, the account names a token that
@@ -129,20 +116,11 @@ static void fill_token(struct reconciler *r, struct work_item *item, const struc
                        const struct object *secret)
 {
     const struct token_issuer *issuer = system_token_issuer(r->system);
-    char uid[UID_TEXT];
-    uid_text(&account->id->uid, uid);
-    buf_auto struct buf annotations = BUF_INIT;
     struct mp old = doc_path(secret->body, "metadata.annotations");
-    mp_put_map(&annotations, old.count + 1);
-    for (struct mp_iter it = mp_items(old); mp_iter_next(&it);) {
-        mp_put_str(&annotations, it.key);
-        mp_put(&annotations, it.value);
-    }
-    body_put_text(&annotations, TOKEN_ACCOUNT_ID, str_of(uid));
+    struct record_field annotations =
+        FIELD_EDIT("metadata.annotations", old, FIELD_UID(TOKEN_ACCOUNT_ID, &account->id->uid));
     bool named = mp_get(old, TOKEN_ACCOUNT_ID).type != MP_END;
-    struct doc *plain = named
-                            ? doc_ref(secret->body)
-                            : edit_doc(secret->body, "metadata.annotations", buf_str(&annotations));
+    struct doc *plain = named ? doc_ref(secret->body) : edit_field(secret->body, annotations);
     struct doc *body = issuer->issue(issuer, account, object_name(secret), plain);
     doc_unref(plain);
     if (!body) return;

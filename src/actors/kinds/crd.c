@@ -4,8 +4,8 @@
 
 #include "actors/kinds/kinds_internal.h"
 #include "proto/object/condition.h"
-#include "proto/object/edit.h"
 #include "proto/object/finalizers.h"
+#include "proto/object/object_fields.h"
 
 static struct str storage_version(const struct doc *body)
 {
@@ -18,17 +18,10 @@ static struct str storage_version(const struct doc *body)
 /* The status with this version in storedVersions; a new reference. */
 static struct doc *status_with_stored(struct doc *status, struct str version)
 {
-    buf_auto struct buf list = BUF_INIT;
-    uint32_t count = 0;
     struct mp stored = doc_path(status, "storedVersions");
-    size_t mark = mp_begin(&list);
-    for (struct mp_iter it = mp_items(stored); mp_iter_next(&it); count++) {
-        if (str_eq(mp_str(it.value), version)) return doc_ref(status);
-        mp_put(&list, it.value);
-    }
-    mp_put_str(&list, version);
-    mp_end_array(&list, mark, count + 1);
-    return edit_doc(status, "storedVersions", buf_str(&list));
+    if (mp_list_has(stored, version)) return doc_ref(status);
+    return edit_field(
+        status, FIELD_ARRAY("storedVersions", FIELD_ITEMS_OF(stored), FIELD_TEXT(NULL, version)));
 }
 
 /* No names are accepted yet. The fields are there all the same, since clients read them without
@@ -36,20 +29,9 @@ static struct doc *status_with_stored(struct doc *status, struct str version)
 static struct doc *initial_status(const struct command *c, const struct doc *body)
 {
     (void)c;
-    buf_auto struct buf b = BUF_INIT;
-    mp_put_map(&b, 2);
-    mp_put_z(&b, "acceptedNames");
-    mp_put_map(&b, 2);
-    mp_put_z(&b, "kind");
-    mp_put_z(&b, "");
-    mp_put_z(&b, "plural");
-    mp_put_z(&b, "");
-    mp_put_z(&b, "conditions");
-    mp_put_array(&b, 0);
-    struct doc *empty = doc_from_buf(&b);
-    struct doc *status = status_with_stored(empty, storage_version(body));
-    doc_unref(empty);
-    return status;
+    return RECORD_DOC(FIELD_MAP("acceptedNames", FIELD_TEXT("kind", ""), FIELD_TEXT("plural", "")),
+                      FIELD_ARRAY("conditions", FIELD_NONE),
+                      FIELD_ARRAY("storedVersions", FIELD_TEXT(NULL, storage_version(body))));
 }
 
 static void decide_delete(const struct actor *a, int64_t now_ms, struct decision *out)

@@ -3,6 +3,7 @@
 #include "actors/kinds/kinds_internal.h"
 #include "proto/object/edit.h"
 #include "proto/object/namespace_labels.h"
+#include "proto/object/object_fields.h"
 
 static const char *const permanent[] = {"default", "kube-system", "kube-public"};
 
@@ -10,9 +11,7 @@ static struct doc *initial_status(const struct command *c, const struct doc *bod
 {
     (void)c;
     (void)body;
-    buf_auto struct buf value = BUF_INIT;
-    mp_put_z(&value, "Active");
-    return edit_doc(NULL, "phase", buf_str(&value));
+    return RECORD_DOC(FIELD_TEXT("phase", "Active"));
 }
 
 /* Takes over the reference. */
@@ -27,26 +26,14 @@ static struct doc *with_name_label(const struct actor *a, struct doc *body)
     return labelled;
 }
 
-/* Those that were given, and that of the controller, which empties the namespace. */
-static void put_finalizers(struct mp given, struct buf *out)
-{
-    bool own = false;
-    uint32_t count = 0;
-    size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it); count++) {
-        own |= mp_is(it.value, "kubernetes");
-        mp_put(out, it.value);
-    }
-    if (!own) mp_put_z(out, "kubernetes");
-    mp_end_array(out, mark, count + !own);
-}
-
 static void decide_create(struct world *w, const struct actor *a, const struct command *c,
                           struct decision *out)
 {
-    buf_auto struct buf list = BUF_INIT;
-    put_finalizers(doc_path(c->body, "spec.finalizers"), &list);
-    struct doc *body = edit_doc(c->body, "spec.finalizers", buf_str(&list));
+    struct mp given = doc_path(c->body, "spec.finalizers");
+    struct str own = STR("kubernetes"); /* of the controller, which empties the namespace */
+    struct doc *body =
+        edit_field(c->body, FIELD_ARRAY("spec.finalizers", FIELD_ITEMS_OF(given),
+                                        FIELD_IF(!mp_list_has(given, own), FIELD_TEXT(NULL, own))));
     object_decide_create(w, a, c, with_name_label(a, body), initial_status, out);
 }
 

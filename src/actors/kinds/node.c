@@ -3,7 +3,7 @@
  * capacity, where they stay, and the node offers all of them to pods. */
 #include "actors/kinds/kinds_internal.h"
 #include "proto/object/condition.h"
-#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 
 static const char not_ready[] = "node.kubernetes.io/not-ready";
 
@@ -17,17 +17,9 @@ static struct doc *with_not_ready_taint(struct doc *body)
     struct mp old = doc_path(body, "spec.taints");
     for (struct mp_iter it = mp_items(old); mp_iter_next(&it);)
         if (mp_is(mp_get(it.value, "key"), not_ready)) return doc_ref(body);
-    buf_auto struct buf list = BUF_INIT;
-    uint32_t count = 1;
-    size_t mark = mp_begin(&list);
-    for (struct mp_iter it = mp_items(old); mp_iter_next(&it); count++) mp_put(&list, it.value);
-    mp_put_map(&list, 2);
-    mp_put_z(&list, "key");
-    mp_put_z(&list, not_ready);
-    mp_put_z(&list, "effect");
-    mp_put_z(&list, "NoSchedule");
-    mp_end_array(&list, mark, count);
-    return edit_doc(body, "spec.taints", buf_str(&list));
+    return edit_field(body, FIELD_ARRAY("spec.taints", FIELD_ITEMS_OF(old),
+                                        RECORD(FIELD_TEXT("key", not_ready),
+                                               FIELD_TEXT("effect", "NoSchedule"))));
 }
 
 static struct doc *initial_status(const struct command *c, const struct doc *body)
@@ -50,30 +42,21 @@ static bool any_extended(struct mp resources)
     return false;
 }
 
-static uint32_t put_some(struct mp resources, bool extended, struct buf *out)
+static void add_some(struct record_list *all, struct mp resources, bool extended)
 {
-    uint32_t count = 0;
-    for (struct mp_iter it = mp_items(resources); mp_iter_next(&it);) {
-        if (resource_is_extended(it.key) != extended) continue;
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-        count++;
-    }
-    return count;
+    for (struct mp_iter it = mp_items(resources); mp_iter_next(&it);)
+        if (resource_is_extended(it.key) == extended)
+            record_list_add_pair(all, it.key, FIELD_VALUE(NULL, it.value));
 }
 
 /* The status with these extended resources instead of its own, in one of its maps. Takes over the
  * reference. */
 static struct doc *with_extended(struct doc *status, const char *map, struct mp extended)
 {
-    buf_auto struct buf all = BUF_INIT;
-    size_t mark = mp_begin(&all);
-    uint32_t count = put_some(doc_path(status, map), false, &all);
-    count += put_some(extended, true, &all);
-    mp_end_map(&all, mark, count);
-    struct doc *next = edit_doc(status, map, buf_str(&all));
-    doc_unref(status);
-    return next;
+    record_list_auto struct record_list all = {0};
+    add_some(&all, doc_path(status, map), false);
+    add_some(&all, extended, true);
+    return replace_field(status, FIELD_MAP(map, FIELD_PAIRS(&all)));
 }
 
 /* Agents report the whole status, but know nothing of this list, which the masters keep. */
@@ -82,7 +65,7 @@ static struct doc *with_attached_volumes(const struct object *node, struct doc *
     struct mp kept = mp_get(doc_root(status_doc(node->status)), "volumesAttached");
     if (!kept.count || doc_path(reported, "volumesAttached").type != MP_END)
         return doc_ref(reported);
-    return edit_doc(reported, "volumesAttached", kept.raw);
+    return edit_field(reported, FIELD_VALUE("volumesAttached", kept));
 }
 
 static struct doc *status_complete(const struct actor *a, const struct command *c)

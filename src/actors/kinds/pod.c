@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 #include "proto/patch/patch.h"
 
 #include <stdio.h>
@@ -74,17 +75,11 @@ static struct doc *with_condition_of(const struct object *pod, const char *type,
 {
     struct mp kept = status_condition(pod->status, type);
     if (kept.type == MP_END || doc_condition(status, type).type != MP_END) return status;
-    buf_auto struct buf list = BUF_INIT;
-    uint32_t count = 1;
-    size_t mark = mp_begin(&list);
-    struct mp conditions = doc_path(status, "conditions");
-    for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it); count++)
-        mp_put(&list, it.value);
-    status_fill(pod->status, kept, &list);
-    mp_end_array(&list, mark, count);
-    struct doc *more = edit_doc(status, "conditions", buf_str(&list));
-    doc_unref(status);
-    return more;
+    buf_auto struct buf whole = BUF_INIT;
+    status_fill(pod->status, kept, &whole);
+    return replace_field(status,
+                         FIELD_ARRAY("conditions", FIELD_ITEMS_OF(doc_path(status, "conditions")),
+                                     FIELD_VALUE(NULL, &whole)));
 }
 
 static struct doc *with_qos_class(const struct object *pod, struct doc *status)
@@ -123,35 +118,17 @@ static void decide_confirm_gone(const struct actor *a, const struct command *c, 
     object_decide_delete(a, &at_once, 0, PROPAGATION_DEFAULT, now_ms, out);
 }
 
-/* In place of the scheduler's word, which does not look at such a pod. */
-static void put_gated(struct buf *b)
-{
-    static const char *const texts[][2] = {
-        {"type", "PodScheduled"},
-        {"status", "False"},
-        {"reason", "SchedulingGated"},
-        {"message", "Scheduling is blocked due to non-empty scheduling gates"}};
-    mp_put_z(b, "conditions");
-    mp_put_array(b, 1);
-    mp_put_map(b, 4);
-    for (unsigned i = 0; i < 4; i++) {
-        mp_put_z(b, texts[i][0]);
-        mp_put_z(b, texts[i][1]);
-    }
-}
-
+/* A pod with gates has a condition in place of the scheduler's word, which does not look at it. */
 static struct doc *initial_status(const struct command *c, const struct doc *body)
 {
     (void)c;
-    buf_auto struct buf b = BUF_INIT;
-    bool gated = pod_is_gated(doc_path(body, "spec"));
-    mp_put_map(&b, gated ? 3 : 2);
-    mp_put_z(&b, "phase");
-    mp_put_z(&b, "Pending");
-    mp_put_z(&b, "qosClass");
-    mp_put_z(&b, pod_qos_class(doc_path(body, "spec")));
-    if (gated) put_gated(&b);
-    return doc_from_buf(&b);
+    struct mp spec = doc_path(body, "spec");
+    struct record_field gated =
+        RECORD(FIELD_TEXT("type", "PodScheduled"), FIELD_TEXT("status", "False"),
+               FIELD_TEXT("reason", "SchedulingGated"),
+               FIELD_TEXT("message", "Scheduling is blocked due to non-empty scheduling gates"));
+    return RECORD_DOC(FIELD_TEXT("phase", "Pending"), FIELD_TEXT("qosClass", pod_qos_class(spec)),
+                      FIELD_IF(pod_is_gated(spec), FIELD_ARRAY("conditions", gated)));
 }
 
 static struct doc *with_kept_status(const struct object *pod, struct doc *status)

@@ -1,15 +1,12 @@
 /* ReplicaSets: the controller writes their status, by events of their own type. */
 #include "actors/kinds/kinds_internal.h"
+#include "proto/object/object_fields.h"
 
 static struct doc *initial_status(const struct command *c, const struct doc *body)
 {
     (void)c;
     (void)body;
-    buf_auto struct buf b = BUF_INIT;
-    mp_put_map(&b, 1);
-    mp_put_z(&b, "replicas");
-    mp_put_int(&b, 0);
-    return doc_from_buf(&b);
+    return RECORD_DOC(FIELD_INT("replicas", 0));
 }
 
 void replicas_decide(struct world *w, const struct actor *a, const struct command *c,

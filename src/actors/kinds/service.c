@@ -1,7 +1,7 @@
 /* Services: one that stops being a load balancer loses its external addresses. (Admission allocates
  * addresses and ports.) */
 #include "actors/kinds/kinds_internal.h"
-#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 
 static bool is_load_balancer(const struct doc *body)
 {
@@ -11,9 +11,8 @@ static bool is_load_balancer(const struct doc *body)
 static void clear_load_balancer(const struct actor *a, struct decision *out)
 {
     if (mp_get(status_path(a->object->status, "loadBalancer"), "ingress").type == MP_END) return;
-    buf_auto struct buf none = BUF_INIT;
-    mp_put_map(&none, 0);
-    struct doc *status = edit_doc(status_doc(a->object->status), "loadBalancer", buf_str(&none));
+    struct doc *status =
+        edit_field(status_doc(a->object->status), FIELD_MAP("loadBalancer", FIELD_NONE));
     object_decide_status(a, status, EVENT_STATUS, out);
 }
 

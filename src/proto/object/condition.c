@@ -1,7 +1,6 @@
 #include "proto/object/condition.h"
 
-#include "proto/object/edit.h"
-#include "proto/scalar/timefmt.h"
+#include "proto/object/object_fields.h"
 
 struct mp condition_find(struct mp conditions, struct str type)
 {
@@ -15,59 +14,47 @@ bool condition_is_true(struct mp conditions, struct str type)
     return mp_is(mp_get(condition_find(conditions, type), "status"), "True");
 }
 
-static void put_field(struct buf *out, uint32_t *pairs, const char *key, struct str text)
+/* A second time of a condition: now if it is the one that `stamp` names, else as it was. */
+static struct record_field stamp_field(const char *name, struct mp old, const char *stamp,
+                                       int64_t now_s)
 {
-    if (!text.n) return;
-    mp_put_z(out, key);
-    mp_put_str(out, text);
-    ++*pairs;
+    if (stamp && !strcmp(stamp, name)) return FIELD_TIME(name, now_s);
+    return OMIT_EMPTY(FIELD_TEXT(name, mp_get(old, name)));
 }
 
-static void put_condition(struct buf *out, struct mp old, const char *type, struct str value,
-                          struct str reason, struct str message, const char *now, const char *stamp)
+static void add_condition(struct record_list *list, struct mp old, union condition_texts c,
+                          int64_t now_s, const char *stamp)
 {
-    static const char *const stamps[] = {"lastHeartbeatTime", "lastProbeTime", "lastUpdateTime"};
     struct str since = mp_str(mp_get(old, "lastTransitionTime"));
-    if (!since.n || !str_eq(mp_str(mp_get(old, "status")), value)) since = str_of(now);
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(out);
-    put_field(out, &pairs, "type", str_of(type));
-    put_field(out, &pairs, "status", value);
-    for (unsigned i = 0; i < sizeof stamps / sizeof *stamps; i++)
-        put_field(out, &pairs, stamps[i],
-                  stamp && !strcmp(stamp, stamps[i]) ? str_of(now)
-                                                     : mp_str(mp_get(old, stamps[i])));
-    put_field(out, &pairs, "lastTransitionTime", since);
-    put_field(out, &pairs, "reason", reason);
-    put_field(out, &pairs, "message", message);
-    mp_end_map(out, mark, pairs);
+    bool same = since.n && str_eq(mp_str(mp_get(old, "status")), c.status);
+    record_list_add(list, RECORD(OMIT_EMPTY(FIELD_TEXT("type", c.type)),
+                                 OMIT_EMPTY(FIELD_TEXT("status", c.status)),
+                                 stamp_field("lastHeartbeatTime", old, stamp, now_s),
+                                 stamp_field("lastProbeTime", old, stamp, now_s),
+                                 stamp_field("lastUpdateTime", old, stamp, now_s),
+                                 same ? FIELD_TEXT("lastTransitionTime", since)
+                                      : FIELD_TIME("lastTransitionTime", now_s),
+                                 OMIT_EMPTY(FIELD_TEXT("reason", c.reason)),
+                                 OMIT_EMPTY(FIELD_TEXT("message", c.message))));
 }
 
 struct doc *status_with_condition(struct doc *status, const char *type, struct str value,
                                   struct str reason, struct str message, int64_t now_s,
                                   const char *stamp)
 {
-    char now[TIME_TEXT];
-    time_format_s(now_s, now);
-    buf_auto struct buf list = BUF_INIT;
-    uint32_t count = 0;
+    record_list_auto struct record_list list = {0};
+    union condition_texts texts = {.all = {str_of(type), value, reason, message}};
     bool found = false;
-    size_t mark = mp_begin(&list);
-    struct mp conditions = doc_path(status, "conditions");
-    for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it); count++) {
+    for (struct mp_iter it = mp_items(doc_path(status, "conditions")); mp_iter_next(&it);) {
         if (mp_is(mp_get(it.value, "type"), type)) {
-            put_condition(&list, it.value, type, value, reason, message, now, stamp);
+            add_condition(&list, it.value, texts, now_s, stamp);
             found = true;
         } else {
-            mp_put(&list, it.value);
+            record_list_add(&list, FIELD_VALUE(NULL, it.value));
         }
     }
-    if (!found) {
-        put_condition(&list, (struct mp){0}, type, value, reason, message, now, stamp);
-        count++;
-    }
-    mp_end_array(&list, mark, count);
-    return edit_doc(status, "conditions", buf_str(&list));
+    if (!found) add_condition(&list, (struct mp){0}, texts, now_s, stamp);
+    return edit_field(status, FIELD_LIST("conditions", &list));
 }
 
 struct doc *status_update_condition(struct doc *status, const char *type, struct str value,
@@ -85,18 +72,11 @@ struct doc *status_update_condition(struct doc *status, const char *type, struct
 
 struct doc *status_without_condition(struct doc *status, const char *type)
 {
-    buf_auto struct buf list = BUF_INIT;
-    uint32_t count = 0;
-    size_t mark = mp_begin(&list);
+    record_list_auto struct record_list list = {0};
     struct mp conditions = doc_path(status, "conditions");
     if (condition_find(conditions, str_of(type)).type == MP_END) return status;
-    for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it);) {
-        if (mp_is(mp_get(it.value, "type"), type)) continue;
-        mp_put(&list, it.value);
-        count++;
-    }
-    mp_end_array(&list, mark, count);
-    struct doc *next = edit_doc(status, "conditions", count ? buf_str(&list) : (struct str){0});
-    doc_unref(status);
-    return next;
+    for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it);)
+        if (!mp_is(mp_get(it.value, "type"), type))
+            record_list_add(&list, FIELD_VALUE(NULL, it.value));
+    return replace_field(status, OMIT_EMPTY(FIELD_LIST("conditions", &list)));
 }

@@ -11,8 +11,8 @@
  * A record that we also read is a struct with a layout: layout.h.
  *
  * Fields are written in the order of the table. A field points to its texts and lists, and a nested
- * table lives until the end of the enclosing block: a function may return a field, but no FIELD_MAP
- * or FIELD_ARRAY. C evaluates the values of a table in any order, so they must not have effects
+ * table lives until the end of the enclosing block: a function may return a field, but none with
+ * a table in it. C evaluates the values of a table in any order, so they must not have effects
  * on each other. The items of an array have the name NULL. */
 #ifndef LOGSHIP_PROTO_RECORD_RECORD_H
 #define LOGSHIP_PROTO_RECORD_RECORD_H
@@ -40,6 +40,7 @@ enum record_type {
     RECORD_JSON,
     RECORD_MAP,
     RECORD_ARRAY,
+    RECORD_EDIT,
     RECORD_LIST,
     RECORD_STRUCT,
     RECORD_STRUCTS,
@@ -47,6 +48,7 @@ enum record_type {
     RECORD_GROUP,
     RECORD_PAIRS,
     RECORD_ITEMS_OF,
+    RECORD_OTHERS,
 };
 
 /* Empty are: false, 0, "", a FIELD_VALUE without a value, and a map, array or list in which nothing
@@ -58,17 +60,19 @@ struct record_field {
     uint8_t type;     /* enum record_type */
     uint8_t empty;    /* enum record_empty */
     uint8_t decimals; /* of a double in JSON; 0: as many as it needs */
-    uint32_t count;   /* of structs */
+    uint32_t count;   /* of structs; of the bytes of the map that is edited */
     union {
         int64_t i;
         uint64_t u;
         double d;
         struct str s;
-        const struct record_field *fields;
         const struct record_list *list;
         struct {
-            const struct record_layout *layout;
-            const void *at;
+            union {
+                const struct record_field *fields;
+                const struct record_layout *layout;
+            };
+            const void *at; /* the structs, or the map that is edited */
         };
     };
 };
@@ -91,7 +95,7 @@ void record_write_json(struct buf *out, struct record_field record); /* compact,
 #define FIELD_DECIMAL(name, value, places)                                                         \
     RECORD_FIELD(name, DOUBLE, .decimals = (places), .d = (value))
 /* A number as a text, like a resourceVersion. */
-#define FIELD_DIGITS(name, value) RECORD_FIELD(name, DIGITS, .u = (uint64_t)(value))
+#define FIELD_DIGITS(name, value) RECORD_FIELD(name, DIGITS, .i = (int64_t)(value))
 /* Texts in the form of RFC 3339, from the time since 1970. */
 #define FIELD_TIME(name, unix_s)     RECORD_FIELD(name, TIME_S, .i = (unix_s))
 #define FIELD_TIME_MS(name, unix_ms) RECORD_FIELD(name, TIME_MS, .i = (unix_ms))
@@ -118,6 +122,14 @@ void record_write_json(struct buf *out, struct record_field record); /* compact,
 #define FIELD_PAIRS(pointer) RECORD_FIELD(NULL, PAIRS, .list = (pointer))
 /* In a map, the pairs of this msgpack map; in an array, the items of this array. */
 #define FIELD_ITEMS_OF(value) RECORD_FIELD(NULL, ITEMS_OF, .s = RECORD_BYTES_OF(value))
+/* The pairs of this msgpack map, but for those that the table names itself. */
+#define FIELD_OTHERS(map) RECORD_FIELD(NULL, OTHERS, .s = RECORD_BYTES_OF(map))
+/* The field of this name in a msgpack map, if it has one. */
+#define FIELD_COPY(name, map) OMIT_EMPTY(FIELD_VALUE(name, mp_get((map), (name))))
+/* A msgpack map in which these fields take the places of those with their names; new ones go last,
+ * and those that are omitted as empty are removed. Anything but a map counts as {}. */
+#define FIELD_EDIT(name, map, ...) record_edit((name), (map), RECORD_TABLE(__VA_ARGS__))
+#define FIELD_REMOVED(name)        OMIT_EMPTY(FIELD_NULL(name))
 /* The field is evaluated only if the condition holds. */
 #define FIELD_IF(condition, field) ((condition) ? (field) : FIELD_NONE)
 #define OMIT_EMPTY(field)          record_if_empty((field), RECORD_EMPTY_OMITTED)
@@ -145,6 +157,12 @@ static inline struct record_field record_if_empty(struct record_field f, enum re
 {
     f.empty = (uint8_t)empty;
     return f;
+}
+static inline struct record_field record_edit(const char *name, struct mp map,
+                                              const struct record_field *fields)
+{
+    uint32_t size = map.type == MP_MAP ? (uint32_t)map.raw.n : 0;
+    return RECORD_FIELD(name, EDIT, .count = size, .fields = fields, .at = map.raw.p);
 }
 static inline struct str record_str_of_str(struct str s)
 {

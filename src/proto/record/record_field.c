@@ -4,11 +4,27 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static bool table_is_empty(const struct record_field *f)
+const struct record_field *record_find(const struct record_field *table, struct str name)
 {
-    for (; f->type != RECORD_END; f++) {
-        bool adds_fields = f->type >= RECORD_GROUP;
-        if (adds_fields ? !record_is_empty(f) : !record_is_left_out(f)) return false;
+    for (const struct record_field *f = table; name.n && f->type != RECORD_END; f++)
+        if (f->name && f->name[0] == name.p[0] && str_is(name, f->name)) return f;
+    return NULL;
+}
+
+static bool has_others(const struct record_field *table, struct str map)
+{
+    for (struct mp_iter it = mp_items(mp_whole(map.p, map.n)); it.map && mp_iter_next(&it);)
+        if (!record_find(table, it.key)) return true;
+    return false;
+}
+
+static bool table_is_empty(const struct record_field *table)
+{
+    for (const struct record_field *f = table; f->type != RECORD_END; f++) {
+        bool shows = f->type == RECORD_OTHERS  ? has_others(table, f->s)
+                     : f->type >= RECORD_GROUP ? !record_is_empty(f)
+                                               : !record_is_left_out(f);
+        if (shows) return false;
     }
     return true;
 }
@@ -46,6 +62,8 @@ bool record_is_empty(const struct record_field *f)
     case RECORD_ARRAY:
     case RECORD_GROUP:
         return table_is_empty(f->fields);
+    case RECORD_EDIT:
+        return table_is_empty(f->fields) && !has_others(f->fields, (struct str){f->at, f->count});
     case RECORD_LIST:
     case RECORD_PAIRS:
         return !f->list->count;
@@ -67,7 +85,7 @@ const char *record_text(const struct record_field *f, char out[TIME_TEXT])
     else if (f->type == RECORD_TIME_US)
         time_format_us(f->i, out);
     else
-        snprintf(out, TIME_TEXT, "%" PRIu64, f->u);
+        snprintf(out, TIME_TEXT, "%" PRId64, f->i);
     return out;
 }
 

@@ -15,6 +15,8 @@ static inline bool record_is_null(const struct record_field *f)
 {
     return f->type == RECORD_NULL || (f->empty == RECORD_EMPTY_NULL && record_is_empty(f));
 }
+/* The field of this name in the table, or NULL. */
+const struct record_field *record_find(const struct record_field *table, struct str name);
 /* The text of a time or of digits. */
 const char *record_text(const struct record_field *f, char out[TIME_TEXT]);
 

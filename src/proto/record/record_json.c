@@ -19,10 +19,13 @@ static void json_put_member(struct buf *out, struct str key, const struct record
     buf_putc(out, ',');
 }
 
-static void json_put_items(struct buf *out, struct mp_iter it, bool map)
+/* `except`: a table whose names are passed over, or NULL. */
+static void json_put_items(struct buf *out, struct mp_iter it, bool map,
+                           const struct record_field *except)
 {
     while (it.map == map && mp_iter_next(&it))
-        json_put_member(out, it.key, &FIELD_VALUE(NULL, it.value), map);
+        if (!except || !record_find(except, it.key))
+            json_put_member(out, it.key, &FIELD_VALUE(NULL, it.value), map);
 }
 
 static void json_put_list(struct buf *out, const struct record_list *list, bool map)
@@ -32,16 +35,17 @@ static void json_put_list(struct buf *out, const struct record_list *list, bool 
     if (list->json)
         buf_append(out, list->items.data, list->items.len);
     else
-        json_put_items(out, (struct mp_iter){.c = all, .left = list->count, .map = map}, map);
+        json_put_items(out, (struct mp_iter){.c = all, .left = list->count, .map = map}, map, NULL);
 }
 
-static void json_put_table(struct buf *out, const struct record_field *f, bool map)
+static void json_put_table(struct buf *out, const struct record_field *table, bool map)
 {
-    for (; f->type != RECORD_END; f++) {
+    for (const struct record_field *f = table; f->type != RECORD_END; f++) {
         if (f->type == RECORD_GROUP)
             json_put_table(out, f->fields, map);
-        else if (f->type == RECORD_ITEMS_OF)
-            json_put_items(out, mp_items(mp_whole(f->s.p, f->s.n)), map);
+        else if (f->type == RECORD_ITEMS_OF || f->type == RECORD_OTHERS)
+            json_put_items(out, mp_items(mp_whole(f->s.p, f->s.n)), map,
+                           f->type == RECORD_OTHERS ? table : NULL);
         else if (f->type == RECORD_PAIRS)
             json_put_list(out, f->list, true);
         else if (!record_is_left_out(f))
@@ -80,14 +84,10 @@ static void json_put_container(struct buf *out, const struct record_field *f)
     buf_putc(out, map ? '}' : ']');
 }
 
-static void json_put_double(struct buf *out, const struct record_field *f)
+static void json_put_converted(struct buf *out, const struct record_field *f)
 {
-    if (f->decimals && isfinite(f->d)) {
-        buf_printf(out, "%.*f", f->decimals, f->d);
-        return;
-    }
     buf_auto struct buf packed = BUF_INIT;
-    mp_put_double(&packed, f->d);
+    record_write(&packed, record_if_empty(*f, RECORD_EMPTY_WRITTEN));
     json_write(mp_read_buf(&packed), out);
 }
 
@@ -108,7 +108,11 @@ static void json_put_value(struct buf *out, const struct record_field *f)
         buf_put_uint(out, f->u);
         break;
     case RECORD_DOUBLE:
-        json_put_double(out, f);
+    case RECORD_EDIT:
+        if (f->decimals && isfinite(f->d))
+            buf_printf(out, "%.*f", f->decimals, f->d);
+        else
+            json_put_converted(out, f);
         break;
     case RECORD_DIGITS:
     case RECORD_TIME_S:

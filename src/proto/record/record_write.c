@@ -5,6 +5,15 @@
 
 static void put_value(struct buf *out, const struct record_field *f);
 
+/* False: it is left out. */
+static inline bool put_field(struct buf *out, const struct record_field *f, bool named)
+{
+    if (record_is_left_out(f)) return false;
+    if (named) mp_put_z(out, f->name);
+    put_value(out, f);
+    return true;
+}
+
 static uint32_t put_items_of(struct buf *out, struct str container, bool map)
 {
     if (!container.n) return 0;
@@ -15,24 +24,60 @@ static uint32_t put_items_of(struct buf *out, struct str container, bool map)
     return head.count;
 }
 
-/* Returns how many pairs or items it has written. */
-static uint32_t put_table(struct buf *out, const struct record_field *f, bool map)
+static uint32_t put_others(struct buf *out, const struct record_field *table, struct str map)
 {
     uint32_t count = 0;
-    for (; f->type != RECORD_END; f++) {
-        if (f->type == RECORD_GROUP) {
+    for (struct mp_iter it = mp_items(mp_whole(map.p, map.n)); it.map && mp_iter_next(&it);) {
+        if (record_find(table, it.key)) continue;
+        mp_put_str(out, it.key);
+        mp_put(out, it.value);
+        count++;
+    }
+    return count;
+}
+
+/* Returns how many pairs or items it has written. */
+static uint32_t put_table(struct buf *out, const struct record_field *table, bool map)
+{
+    uint32_t count = 0;
+    for (const struct record_field *f = table; f->type != RECORD_END; f++) {
+        if (f->type < RECORD_GROUP) {
+            count += put_field(out, f, map);
+        } else if (f->type == RECORD_GROUP) {
             count += put_table(out, f->fields, map);
         } else if (f->type == RECORD_ITEMS_OF) {
             count += put_items_of(out, f->s, map);
-        } else if (f->type == RECORD_PAIRS) {
+        } else if (f->type == RECORD_OTHERS) {
+            count += put_others(out, table, f->s);
+        } else {
             mp_put_raw(out, buf_str(&f->list->items));
             count += f->list->count;
-        } else if (!record_is_left_out(f)) {
-            if (map) mp_put_z(out, f->name);
-            put_value(out, f);
-            count++;
         }
     }
+    return count;
+}
+
+/* Runs of unchanged pairs are copied in one piece. */
+static uint32_t put_edited(struct buf *out, const struct record_field *table, struct mp map)
+{
+    uint64_t done = 0; /* a bit for each field */
+    uint32_t count = 0;
+    struct mp_iter it = mp_items(map);
+    const char *same = it.c.p, *pair = same;
+    buf_reserve(out, map.raw.n + 64);
+    for (; mp_iter_next(&it); pair = it.c.p) {
+        const struct record_field *f = record_find(table, it.key);
+        count += !f;
+        if (!f) continue;
+        assert(f - table < 64);
+        done |= (uint64_t)1 << (f - table);
+        mp_put_raw(out, (struct str){same, (size_t)(pair - same)});
+        count += put_field(out, f, true);
+        same = it.c.p;
+    }
+    mp_put_raw(out, (struct str){same, (size_t)(pair - same)});
+    for (const struct record_field *f = table; f->type != RECORD_END; f++, done >>= 1)
+        if (!(done & 1)) count += put_field(out, f, true);
     return count;
 }
 
@@ -59,6 +104,9 @@ static void put_container(struct buf *out, const struct record_field *f)
         mp_put_array(out, f->count);
         for (uint32_t i = 0; i < f->count; i++)
             put_struct(out, f->layout, record_struct_at(f, i).at);
+    } else if (f->type == RECORD_EDIT) {
+        size_t mark = mp_begin(out);
+        mp_end_map(out, mark, put_edited(out, f->fields, mp_whole(f->at, f->count)));
     } else if (f->type == RECORD_LIST) {
         assert(!f->list->json);
         mp_put_array(out, f->list->count);
@@ -112,14 +160,12 @@ static void put_value(struct buf *out, const struct record_field *f)
 
 void record_write(struct buf *out, struct record_field record)
 {
-    if (!record_is_left_out(&record)) put_value(out, &record);
+    put_field(out, &record, false);
 }
 
 void record_list_add(struct record_list *list, struct record_field item)
 {
-    if (record_is_left_out(&item)) return;
-    put_value(&list->items, &item);
-    list->count++;
+    list->count += put_field(&list->items, &item, false);
 }
 
 void record_list_add_pair(struct record_list *list, struct str key, struct record_field value)

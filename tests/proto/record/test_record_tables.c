@@ -78,6 +78,26 @@ static void lists_groups_and_pairs_join_a_table(void **state)
         "{\"a\":[1,2,3,4,5,6,7,8,9,1,2,3,4,5,6,7],\"p\":1,\"l\":1,\"b\":[1,2,{\"l\":1}]}");
 }
 
+static void maps_are_copied_with_changes(void **state)
+{
+    (void)state;
+    buf_auto struct buf b = BUF_INIT;
+    struct mp map = parsed_record("{\"a\":1,\"b\":2,\"c\":3}", &b);
+    expect_record(FIELD_EDIT(NULL, map, FIELD_INT("d", 4), FIELD_REMOVED("c"), FIELD_INT("a", 0),
+                             FIELD_IF(false, FIELD_INT("b", 0)), FIELD_REMOVED("e")),
+                  "{\"a\":0,\"b\":2,\"d\":4}");
+    expect_record(
+        RECORD(FIELD_OTHERS(map), FIELD_COPY("a", map), FIELD_COPY("e", map), FIELD_REMOVED("b")),
+        "{\"c\":3,\"a\":1}");
+    const struct record_field a = FIELD_REMOVED("a"), c = FIELD_REMOVED("c"),
+                              all = FIELD_OTHERS(map);
+    expect_record(RECORD(OMIT_EMPTY(FIELD_EDIT("w", map, a, c, FIELD_REMOVED("b"))),
+                         OMIT_EMPTY(FIELD_MAP("x", all, a, c, FIELD_REMOVED("b"))),
+                         OMIT_EMPTY(FIELD_EDIT("y", map, a, c)),
+                         OMIT_EMPTY(FIELD_MAP("z", all, a, c))),
+                  "{\"y\":{\"b\":2},\"z\":{\"b\":2}}");
+}
+
 static void json_takes_json_text_and_fixed_decimals(void **state)
 {
     (void)state;
@@ -189,6 +209,7 @@ int main(void)
         cmocka_unit_test(every_type_is_written),
         cmocka_unit_test(empty_fields_are_written_omitted_or_null),
         cmocka_unit_test(lists_groups_and_pairs_join_a_table),
+        cmocka_unit_test(maps_are_copied_with_changes),
         cmocka_unit_test(json_takes_json_text_and_fixed_decimals),
         cmocka_unit_test(an_array_lacks_only_empty_members_at_its_end),
         cmocka_unit_test(the_reader_names_the_first_problem_and_reads_the_rest),

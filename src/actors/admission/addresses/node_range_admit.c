@@ -2,6 +2,7 @@
 #include "actors/admission/addresses/node_ranges.h"
 #include "actors/admission/addresses/service_allocations.h"
 #include "actors/admission/plugins/plugin.h"
+#include "proto/record/record.h"
 
 static bool refuse(struct admission_request *r, struct str text, const char *why, const char *owner)
 {
@@ -30,18 +31,15 @@ static bool is_free(struct admission_request *r, struct str text)
 static void give_ranges(struct admission_request *r)
 {
     struct node_ranges *n = r->node_ranges;
-    buf_auto struct buf first = BUF_INIT, list = BUF_INIT;
-    mp_put_array(&list, n->cluster_count);
+    record_list_auto struct record_list list = {0};
     for (unsigned i = 0; i < n->cluster_count; i++) {
         struct ip_range range;
         char text[IP_RANGE_TEXT];
         if (!node_ranges_choose(n, i, &range)) return;
-        ip_range_text(range, text);
-        mp_put_z(&list, text);
-        if (!i) mp_put_z(&first, text);
+        record_list_add(&list, FIELD_TEXT(NULL, ip_range_text(range, text)));
     }
-    admission_set(r, "spec.podCIDR", &first);
-    admission_set(r, "spec.podCIDRs", &list);
+    admission_set_field(r, OMIT_EMPTY(FIELD_VALUE("spec.podCIDR", mp_read_buf(&list.items))));
+    admission_set_field(r, FIELD_LIST("spec.podCIDRs", &list));
 }
 
 bool admit_node_ranges(struct admission_request *r)

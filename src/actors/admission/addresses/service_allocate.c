@@ -2,6 +2,8 @@
  * to be had. As Kubernetes' API server does it, in its words. */
 #include "actors/admission/addresses/service_allocate.h"
 
+#include "proto/record/record.h"
+
 #include <stdio.h>
 
 /* Anywhere, but the same whenever this is decided again. */
@@ -128,11 +130,12 @@ static void write_addresses(struct allocation *n)
     const struct service_families *f = &n->families;
     buf_auto struct buf first = BUF_INIT, all = BUF_INIT, policy = BUF_INIT, families = BUF_INIT;
     if (mp_is(mp_get(n->spec, "type"), "ExternalName")) return;
-    mp_put_array(&all, f->ip_count);
-    for (unsigned i = 0; i < f->ip_count; i++) mp_put_str(&all, f->ips[i]);
-    mp_put_array(&families, f->family_count);
-    for (unsigned i = 0; i < f->family_count; i++)
-        mp_put_z(&families, service_family_name(f->families[i]));
+    record_write(&all, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, f->ips[0]),
+                                   FIELD_IF(f->ip_count > 1, FIELD_TEXT(NULL, f->ips[1]))));
+    record_write(&families,
+                 FIELD_ARRAY(NULL, FIELD_TEXT(NULL, service_family_name(f->families[0])),
+                             FIELD_IF(f->family_count > 1,
+                                      FIELD_TEXT(NULL, service_family_name(f->families[1])))));
     mp_put_str(&first, f->ips[0]);
     mp_put_str(&policy, f->policy);
     /* From here on the texts of f may have moved. */
@@ -144,12 +147,9 @@ static void write_addresses(struct allocation *n)
 
 static void write_allocation(struct allocation *n)
 {
-    buf_auto struct buf health = BUF_INIT;
     write_addresses(n);
     if (n->list.len) admission_set(n->r, "spec.ports", &n->list);
-    if (!n->health) return;
-    mp_put_int(&health, n->health);
-    admission_set(n->r, "spec.healthCheckNodePort", &health);
+    if (n->health) admission_set_field(n->r, FIELD_INT("spec.healthCheckNodePort", n->health));
 }
 
 bool admit_service_allocation(struct admission_request *r)

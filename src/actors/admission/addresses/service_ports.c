@@ -1,6 +1,6 @@
 /* Allocates node ports of Services. */
 #include "actors/admission/addresses/service_allocate.h"
-#include "proto/object/edit.h"
+#include "proto/record/record.h"
 
 #include <stdio.h>
 
@@ -89,21 +89,18 @@ static int64_t shared_port(const struct allocation *n, struct mp port)
 
 static bool admit_missing_ports(struct allocation *n, struct mp ports)
 {
-    buf_auto struct buf number = BUF_INIT;
-    mp_put_array(&n->list, ports.count);
+    record_list_auto struct record_list list = {0};
     for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
-        if (mp_i64(mp_get(it.value, "nodePort"), 0)) {
-            mp_put(&n->list, it.value);
-            continue;
+        int64_t port = mp_i64(mp_get(it.value, "nodePort"), 0);
+        if (!port) {
+            port = shared_port(n, it.value);
+            if (!port) port = any_port(n);
+            if (!port) return allocation_refuse(n, "failed to allocate a nodePort: range is full");
+            may_share(n, it.value, port);
         }
-        int64_t port = shared_port(n, it.value);
-        if (!port) port = any_port(n);
-        if (!port) return allocation_refuse(n, "failed to allocate a nodePort: range is full");
-        may_share(n, it.value, port);
-        buf_clear(&number);
-        mp_put_int(&number, port);
-        edit_put(&n->list, it.value, "nodePort", buf_str(&number));
+        record_list_add(&list, FIELD_EDIT(NULL, it.value, FIELD_INT("nodePort", port)));
     }
+    record_write(&n->list, FIELD_LIST(NULL, &list));
     return true;
 }
 

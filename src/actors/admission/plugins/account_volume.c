@@ -3,6 +3,7 @@
 #include "actors/admission/issuers/account_tokens.h"
 #include "proto/codec/json.h"
 #include "proto/object/condition.h"
+#include "proto/record/record.h"
 
 #include <stdio.h>
 
@@ -58,25 +59,15 @@ static bool put_mounts(void *ctx, struct mp container, struct buf *out)
 {
     const char *volume = ctx;
     struct mp mounts = mp_get(container, "volumeMounts");
-    buf_auto struct buf list = BUF_INIT;
-    uint32_t count = 1;
-    size_t mark = mp_begin(&list);
-    for (struct mp_iter it = mp_items(mounts); mp_iter_next(&it); count++) {
-        if (mp_is(mp_get(it.value, "mountPath"), TOKEN_MOUNT)) { /* the container mounts its own */
-            mp_put(out, container);
-            return false;
-        }
-        mp_put(&list, it.value);
+    for (struct mp_iter it = mp_items(mounts); mp_iter_next(&it);) {
+        if (!mp_is(mp_get(it.value, "mountPath"), TOKEN_MOUNT)) continue;
+        mp_put(out, container); /* it mounts its own */
+        return false;
     }
-    mp_put_map(&list, 3);
-    mp_put_z(&list, "name");
-    mp_put_z(&list, volume);
-    mp_put_z(&list, "readOnly");
-    mp_put_bool(&list, true);
-    mp_put_z(&list, "mountPath");
-    mp_put_z(&list, TOKEN_MOUNT);
-    mp_end_array(&list, mark, count);
-    admission_put_with(out, container, "volumeMounts", &list);
+    struct record_field mount = RECORD(FIELD_TEXT("name", volume), FIELD_BOOL("readOnly", true),
+                                       FIELD_TEXT("mountPath", TOKEN_MOUNT));
+    record_write(out, RECORD(FIELD_OTHERS(container),
+                             FIELD_ARRAY("volumeMounts", FIELD_ITEMS_OF(mounts), mount)));
     return true;
 }
 
@@ -89,20 +80,9 @@ static bool mount_in_containers(struct admission_request *r, char *volume)
 /* `source`: a map with the one key that says what the volume holds. */
 static void add_volume(struct admission_request *r, const char *name, struct mp source)
 {
-    struct mp volumes = mp_path(r->body, "spec.volumes");
-    buf_auto struct buf list = BUF_INIT;
-    uint32_t count = 1;
-    size_t mark = mp_begin(&list);
-    for (struct mp_iter it = mp_items(volumes); mp_iter_next(&it); count++) mp_put(&list, it.value);
-    mp_put_map(&list, 1 + source.count);
-    mp_put_z(&list, "name");
-    mp_put_z(&list, name);
-    for (struct mp_iter it = mp_items(source); mp_iter_next(&it);) {
-        mp_put_str(&list, it.key);
-        mp_put(&list, it.value);
-    }
-    mp_end_array(&list, mark, count);
-    admission_set(r, "spec.volumes", &list);
+    admission_set_field(r, FIELD_ARRAY("spec.volumes",
+                                       FIELD_ITEMS_OF(mp_path(r->body, "spec.volumes")),
+                                       RECORD(FIELD_TEXT("name", name), FIELD_ITEMS_OF(source))));
 }
 
 /* --- bound tokens --- */
@@ -173,13 +153,8 @@ static void name_secret(struct mp volumes, struct str secret, char name[VOLUME_N
 static void put_secret_source(struct str secret, struct buf *out)
 {
     enum { VOLUME_MODE = 0644 };
-    mp_put_map(out, 1);
-    mp_put_z(out, "secret");
-    mp_put_map(out, 2);
-    mp_put_z(out, "secretName");
-    mp_put_str(out, secret);
-    mp_put_z(out, "defaultMode");
-    mp_put_int(out, VOLUME_MODE);
+    record_write(out, RECORD(FIELD_MAP("secret", FIELD_TEXT("secretName", secret),
+                                       FIELD_INT("defaultMode", VOLUME_MODE))));
 }
 
 static bool mount_secret(struct admission_request *r, const struct object *account)

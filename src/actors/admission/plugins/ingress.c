@@ -1,5 +1,6 @@
 /* An ingress that names no class gets the default one. */
 #include "actors/admission/plugins/plugin.h"
+#include "proto/record/record.h"
 
 static bool names_class(struct mp ingress)
 {
@@ -31,8 +32,6 @@ bool admit_ingress_class(struct admission_request *r)
                                 "only 1 allowed",
                                 found);
     if (!found) return true;
-    buf_auto struct buf value = BUF_INIT;
-    mp_put_str(&value, name);
-    admission_set(r, "spec.ingressClassName", &value);
+    admission_set_field(r, FIELD_TEXT("spec.ingressClassName", name));
     return true;
 }

@@ -2,6 +2,7 @@
  * namespace. */
 #include "actors/admission/plugins/plugin.h"
 
+#include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 
 #include <stdlib.h>
@@ -26,23 +27,15 @@ static int by_name(const void *a, const void *b)
     return str_cmp(*(const struct str *)a, *(const struct str *)b);
 }
 
-/* Appends `have`, completed from the defaults. */
-static void put_filled(struct buf *out, struct mp have, struct mp defaults, struct added *added)
+/* The defaults that `have` lacks. */
+static void list_missing(struct record_list *out, struct mp have, struct mp defaults,
+                         struct added *added)
 {
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(have); mp_iter_next(&it); pairs++) {
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-    }
     for (struct mp_iter it = mp_items(defaults); mp_iter_next(&it);) {
         if (mp_get_str(have, it.key).type != MP_END || added->count == NAMES_MAX) continue;
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
+        record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
         added->names[added->count++] = it.key;
-        pairs++;
     }
-    mp_end_map(out, mark, pairs);
     qsort(added->names, added->count, sizeof *added->names, by_name);
 }
 
@@ -63,21 +56,19 @@ static bool fill_container(void *ctx, struct mp container, struct buf *out)
               old_requests = mp_get(resources, "requests");
     struct str name = mp_str(mp_get(container, "name"));
     struct added limits = {.count = 0}, requests = {.count = 0};
-    buf_auto struct buf filled = BUF_INIT, all = BUF_INIT, with = BUF_INIT;
-    put_filled(&filled, old_limits, f->limits, &limits);
-    if (limits.count)
-        admission_put_with(&with, resources, "limits", &filled);
-    else if (resources.type == MP_MAP)
-        mp_put(&with, resources);
-    else
-        mp_put_map(&with, 0);
-    buf_clear(&filled);
-    put_filled(&filled, old_requests, f->requests, &requests);
-    if (requests.count) admission_put_with(&all, mp_read_buf(&with), "requests", &filled);
+    record_list_auto struct record_list new_limits = {0}, new_requests = {0};
+    list_missing(&new_limits, old_limits, f->limits, &limits);
+    list_missing(&new_requests, old_requests, f->requests, &requests);
+    struct record_field filled = FIELD_MAP(
+        "resources", FIELD_OTHERS(resources),
+        FIELD_IF(limits.count,
+                 FIELD_MAP("limits", FIELD_ITEMS_OF(old_limits), FIELD_PAIRS(&new_limits))),
+        FIELD_IF(requests.count,
+                 FIELD_MAP("requests", FIELD_ITEMS_OF(old_requests), FIELD_PAIRS(&new_requests))));
     report(f, &requests, "request", name);
     report(f, &limits, "limit", name);
     if (limits.count + requests.count)
-        admission_put_with(out, container, "resources", requests.count ? &all : &with);
+        record_write(out, RECORD(FIELD_OTHERS(container), filled));
     else
         mp_put(out, container);
     return limits.count + requests.count > 0;
@@ -85,11 +76,9 @@ static bool fill_container(void *ctx, struct mp container, struct buf *out)
 
 static void annotate(struct admission_request *r, const struct buf *message)
 {
-    buf_auto struct buf value = BUF_INIT, annotations = BUF_INIT;
-    mp_put_str(&value, buf_str(message));
-    admission_put_with(&annotations, mp_path(r->body, "metadata.annotations"), LIMIT_RANGER,
-                       &value);
-    admission_set(r, "metadata.annotations", &annotations);
+    struct mp given = mp_path(r->body, "metadata.annotations");
+    admission_set_field(r, FIELD_MAP("metadata.annotations", FIELD_OTHERS(given),
+                                     FIELD_TEXT(LIMIT_RANGER, message)));
 }
 
 /* A default limit may be below the request of the container. Such a pod would fail the validation

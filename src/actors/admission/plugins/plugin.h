@@ -4,6 +4,7 @@
 #define LOGSHIP_ACTORS_ADMISSION_PLUGINS_PLUGIN_H
 
 #include "actors/command/decision.h"
+#include "proto/record/record.h"
 
 struct node_ranges;
 struct service_allocations;
@@ -29,6 +30,8 @@ typedef bool admission_fn(struct admission_request *r);
 
 /* Sets the value at the dotted path; NULL removes it. */
 void admission_set(struct admission_request *r, const char *path, const struct buf *value);
+void admission_set_field(struct admission_request *r,
+                         struct record_field field); /* named by its path */
 /* Appends `map` with this key (which may hold dots) set to the value. */
 void admission_put_with(struct buf *out, struct mp map, const char *key, const struct buf *value);
 /* Replaces every container of the pod's list ("spec.containers") by what `one` appends for it.

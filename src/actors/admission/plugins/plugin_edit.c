@@ -3,6 +3,7 @@
 #include "actors/admission/plugins/plugin.h"
 
 #include "proto/object/edit.h"
+#include "proto/record/record.h"
 
 static struct mp page_root(const struct buf *page)
 {
@@ -25,17 +26,14 @@ void admission_set(struct admission_request *r, const char *path, const struct b
 
 void admission_put_with(struct buf *out, struct mp map, const char *key, const struct buf *value)
 {
-    uint32_t pairs = 1;
-    size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
-        if (str_is(it.key, key)) continue;
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-        pairs++;
-    }
-    mp_put_z(out, key);
-    mp_put_raw(out, buf_str(value));
-    mp_end_map(out, mark, pairs);
+    record_write(out, RECORD(FIELD_OTHERS(map), FIELD_VALUE(key, value)));
+}
+
+void admission_set_field(struct admission_request *r, struct record_field field)
+{
+    buf_auto struct buf value = BUF_INIT;
+    record_write(&value, field);
+    admission_set(r, field.name, &value);
 }
 
 bool admission_each_container(struct admission_request *r, const char *list, container_fn *one,

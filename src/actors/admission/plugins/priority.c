@@ -1,5 +1,6 @@
 /* Priority: sets the number that belongs to the named PriorityClass. */
 #include "actors/admission/plugins/plugin.h"
+#include "proto/record/record.h"
 
 struct class
 {
@@ -27,13 +28,6 @@ static struct class class_default(struct world *w)
     return chosen;
 }
 
-static void set_str(struct admission_request *r, const char *path, struct str text)
-{
-    buf_auto struct buf value = BUF_INIT;
-    mp_put_str(&value, text);
-    admission_set(r, path, &value);
-}
-
 bool admit_priority(struct admission_request *r)
 {
     struct mp spec = mp_get(r->body, "spec"), given = mp_get(spec, "priority");
@@ -56,13 +50,11 @@ bool admit_priority(struct admission_request *r)
                                 "given PriorityClass name",
                                 STR_ARGS(policy), STR_ARGS(c.preemption));
     bool bare = given.type == MP_END, silent = !policy.n; /* admission_set moves the spec */
-    if (!named.n && c.name.n) set_str(r, "spec.priorityClassName", c.name);
+    if (!named.n && c.name.n) admission_set_field(r, FIELD_TEXT("spec.priorityClassName", c.name));
     if (bare) {
-        buf_auto struct buf value = BUF_INIT;
-        mp_put_int(&value, c.value);
-        admission_set(r, "spec.priority", &value);
+        admission_set_field(r, FIELD_INT("spec.priority", c.value));
     }
-    if (silent) set_str(r, "spec.preemptionPolicy", c.preemption);
+    if (silent) admission_set_field(r, FIELD_TEXT("spec.preemptionPolicy", c.preemption));
     return true;
 }
 

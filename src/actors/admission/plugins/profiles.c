@@ -3,13 +3,13 @@
 #include "actors/admission/plugins/plugin.h"
 #include "base/mem.h"
 #include "proto/defaults/seccomp.h"
+#include "proto/record/record.h"
 
 struct added_annotations {
     struct admission_request *request;
     const char *field, *prefix; /* in a security context; of a container's annotation */
     struct mp of_pod;           /* the profile of containers without one; or MP_END */
-    struct buf pairs;           /* annotations to be added */
-    uint32_t count;
+    struct record_list pairs;   /* annotations to be added */
 };
 
 /* True: `out` is the security context with the profile of the annotation. */
@@ -22,9 +22,7 @@ static bool complete(struct added_annotations *added, const char *key, struct mp
     buf_auto struct buf other = BUF_INIT;
     if (profile.type == MP_MAP && annotation.type == MP_END &&
         seccomp_to_annotation(profile, &other)) {
-        mp_put_z(&added->pairs, key);
-        mp_put_str(&added->pairs, buf_str(&other));
-        added->count++;
+        record_list_add_pair(&added->pairs, str_of(key), FIELD_TEXT(NULL, &other));
     } else if (own.type != MP_MAP && seccomp_from_annotation(mp_str(annotation), &other) &&
                !mp_same(mp_read_buf(&other), profile)) {
         admission_put_with(out, context, added->field, &other);
@@ -49,22 +47,16 @@ static bool complete_container(void *ctx, struct mp container, struct buf *out)
 static void add_annotations(struct admission_request *r, const struct added_annotations *added)
 {
     struct mp given = mp_path(r->body, "metadata.annotations");
-    buf_auto struct buf all = BUF_INIT;
-    mp_put_map(&all, given.count + added->count);
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
-        mp_put_str(&all, it.key);
-        mp_put(&all, it.value);
-    }
-    buf_append(&all, added->pairs.data, added->pairs.len);
-    admission_set(r, "metadata.annotations", &all);
+    admission_set_field(
+        r, FIELD_MAP("metadata.annotations", FIELD_ITEMS_OF(given), FIELD_PAIRS(&added->pairs)));
 }
 
 static void complete_containers(struct admission_request *r, struct added_annotations *added)
 {
     admission_each_container(r, "spec.initContainers", complete_container, added);
     admission_each_container(r, "spec.containers", complete_container, added);
-    if (added->count) add_annotations(r, added);
-    buf_free(&added->pairs);
+    if (added->pairs.count) add_annotations(r, added);
+    record_list_free(&added->pairs);
 }
 
 bool admit_seccomp(struct admission_request *r)

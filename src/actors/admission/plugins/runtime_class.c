@@ -1,5 +1,6 @@
 /* RuntimeClass: adds the overhead, the node selector and the tolerations of the class. */
 #include "actors/admission/plugins/plugin.h"
+#include "proto/record/record.h"
 
 static bool overhead_agrees(struct admission_request *r, const struct object *class)
 {
@@ -13,22 +14,14 @@ static bool overhead_agrees(struct admission_request *r, const struct object *cl
     if (given.count)
         return admission_forbid(
             r, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
-    buf_auto struct buf value = BUF_INIT;
-    mp_put(&value, wanted);
-    admission_set(r, "spec.overhead", &value);
+    admission_set_field(r, FIELD_VALUE("spec.overhead", wanted));
     return true;
 }
 
 static bool selector_merged(struct admission_request *r, struct mp wanted)
 {
     struct mp given = mp_path(r->body, "spec.nodeSelector");
-    buf_auto struct buf value = BUF_INIT;
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(&value);
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it); pairs++) {
-        mp_put_str(&value, it.key);
-        mp_put(&value, it.value);
-    }
+    record_list_auto struct record_list added = {0};
     for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);) {
         struct mp same = mp_get_str(given, it.key);
         struct str mine = mp_str(it.value), theirs = mp_str(same);
@@ -38,13 +31,11 @@ static bool selector_merged(struct admission_request *r, struct mp wanted)
                                     "pod.spec.nodeSelector[%.*s] = %.*s",
                                     STR_ARGS(it.key), STR_ARGS(mine), STR_ARGS(it.key),
                                     STR_ARGS(theirs));
-        if (same.type != MP_END) continue;
-        mp_put_str(&value, it.key);
-        mp_put(&value, it.value);
-        pairs++;
+        if (same.type == MP_END) record_list_add_pair(&added, it.key, FIELD_VALUE(NULL, it.value));
     }
-    mp_end_map(&value, mark, pairs);
-    if (wanted.count) admission_set(r, "spec.nodeSelector", &value);
+    if (wanted.count)
+        admission_set_field(
+            r, FIELD_MAP("spec.nodeSelector", FIELD_ITEMS_OF(given), FIELD_PAIRS(&added)));
     return true;
 }
 
@@ -81,21 +72,15 @@ static void tolerations_merged(struct admission_request *r, struct mp wanted)
 {
     enum { PAIRED_MAX = 100 };
     struct mp given = mp_path(r->body, "spec.tolerations");
-    buf_auto struct buf both = BUF_INIT, list = BUF_INIT;
+    buf_auto struct buf both = BUF_INIT;
+    record_list_auto struct record_list list = {0};
     if (!wanted.count) return;
-    mp_put_array(&both, given.count + wanted.count);
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) mp_put(&both, it.value);
-    for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);) mp_put(&both, it.value);
+    record_write(&both, FIELD_ARRAY(NULL, FIELD_ITEMS_OF(given), FIELD_ITEMS_OF(wanted)));
     struct mp all = mp_read_buf(&both);
-    uint32_t count = 0;
-    size_t mark = mp_begin(&list);
-    for (struct mp_iter it = mp_items(all); mp_iter_next(&it);) {
-        if (all.count <= PAIRED_MAX && is_covered(all, it.value)) continue;
-        mp_put(&list, it.value);
-        count++;
-    }
-    mp_end_array(&list, mark, count);
-    admission_set(r, "spec.tolerations", &list);
+    for (struct mp_iter it = mp_items(all); mp_iter_next(&it);)
+        if (all.count > PAIRED_MAX || !is_covered(all, it.value))
+            record_list_add(&list, FIELD_VALUE(NULL, it.value));
+    admission_set_field(r, FIELD_LIST("spec.tolerations", &list));
 }
 
 bool admit_runtime_class(struct admission_request *r)

@@ -3,6 +3,7 @@
 #include "actors/admission/plugins/plugin.h"
 
 #include "actors/volumes/claims.h"
+#include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 
 bool admit_storage_class(struct admission_request *r)
@@ -21,16 +22,9 @@ bool admit_protection(struct admission_request *r)
     struct str mine = r->actor->kind == kind_pvc ? STR("kubernetes.io/pvc-protection")
                                                  : STR("kubernetes.io/pv-protection");
     struct mp given = mp_path(r->body, "metadata.finalizers");
-    buf_auto struct buf list = BUF_INIT;
-    uint32_t count = 1;
-    size_t mark = mp_begin(&list);
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it); count++) {
-        if (str_eq(mp_str(it.value), mine)) return true;
-        mp_put(&list, it.value);
-    }
-    mp_put_str(&list, mine);
-    mp_end_array(&list, mark, count);
-    admission_set(r, "metadata.finalizers", &list);
+    if (mp_list_has(given, mine)) return true;
+    admission_set_field(
+        r, FIELD_ARRAY("metadata.finalizers", FIELD_ITEMS_OF(given), FIELD_TEXT(NULL, mine)));
     return true;
 }
 

@@ -1,11 +1,10 @@
 #include "actors/controllers/common/recorder.h"
 
 #include "actors/controllers/common/controller.h"
-#include "actors/controllers/common/object_body.h"
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/rate_limit.h"
-#include "proto/scalar/timefmt.h"
+#include "proto/object/object_fields.h"
 
 #include <stdio.h>
 
@@ -49,44 +48,19 @@ void recorder_free(struct recorder *r)
     mem_free(r);
 }
 
-static void put_involved_object(struct buf *b, const struct object *o)
-{
-    char uid[UID_TEXT], revision[24];
-    uid_text(&o->id->uid, uid);
-    snprintf(revision, sizeof revision, "%llu", (unsigned long long)o->revision);
-    mp_put_z(b, "involvedObject");
-    mp_put_map(b, o->id->ns ? 6 : 5);
-    body_put_text(b, "kind", str_of(o->id->kind->kind));
-    if (o->id->ns) body_put_text(b, "namespace", istr_str(o->id->ns));
-    body_put_text(b, "name", object_name(o));
-    body_put_text(b, "uid", str_of(uid));
-    body_put_text(b, "apiVersion", str_of(o->id->kind->versions[0].api_version));
-    body_put_text(b, "resourceVersion", str_of(revision));
-}
-
 static struct doc *event_body(const struct recorder *r, const struct recent_event *recent,
                               const struct object *about, const char *type, const char *reason,
                               const char *message, int64_t now_s)
 {
-    char first[TIME_TEXT], last[TIME_TEXT];
-    time_format_s(recent->first_s, first);
-    time_format_s(now_s, last);
-    buf_auto struct buf b = BUF_INIT;
-    mp_put_map(&b, 9);
-    mp_put_z(&b, "metadata");
-    mp_put_map(&b, 0);
-    put_involved_object(&b, about);
-    body_put_text(&b, "reason", str_of(reason));
-    body_put_text(&b, "message", str_of(message));
-    mp_put_z(&b, "source");
-    mp_put_map(&b, 1);
-    body_put_text(&b, "component", str_of(r->component));
-    body_put_text(&b, "firstTimestamp", str_of(first));
-    body_put_text(&b, "lastTimestamp", str_of(last));
-    mp_put_z(&b, "count");
-    mp_put_int(&b, recent->count);
-    body_put_text(&b, "type", str_of(type));
-    return doc_from_buf(&b);
+    return RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE),
+                      FIELD_MAP("involvedObject", FIELD_IDENTITY(about),
+                                FIELD_TEXT("apiVersion", about->id->kind->versions[0].api_version),
+                                FIELD_DIGITS("resourceVersion", about->revision)),
+                      FIELD_TEXT("reason", reason), FIELD_TEXT("message", message),
+                      FIELD_MAP("source", FIELD_TEXT("component", r->component)),
+                      FIELD_TIME("firstTimestamp", recent->first_s),
+                      FIELD_TIME("lastTimestamp", now_s), FIELD_INT("count", recent->count),
+                      FIELD_TEXT("type", type));
 }
 
 static struct digest event_key(const struct object *about, const char *reason, const char *message)

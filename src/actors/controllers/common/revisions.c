@@ -4,7 +4,7 @@
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pod_template.h"
 #include "base/mem.h"
-#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,48 +72,25 @@ static int by_number(const void *left, const void *right)
 
 /* --- new revisions --- */
 
-/* {"spec": {"template": {"$patch": "replace", ...}}}: a strategic merge patch for the owner.
- * Kubernetes' controller of DaemonSets compares the text: so the form is exactly its own. */
-static void put_data(struct buf *b, struct mp template)
-{
-    buf_auto struct buf plain = BUF_INIT;
-    pod_template_plain(template, &plain);
-    struct mp all = mp_read_buf(&plain);
-    mp_put_map(b, 1);
-    mp_put_z(b, "spec");
-    mp_put_map(b, 1);
-    mp_put_z(b, "template");
-    mp_put_map(b, all.count + 1);
-    body_put_text(b, "$patch", STR("replace"));
-    for (struct mp_iter it = mp_items(all); mp_iter_next(&it);) {
-        mp_put_str(b, it.key);
-        mp_put(b, it.value);
-    }
-}
-
+/* `data` is a strategic merge patch for the owner. Kubernetes' controller of DaemonSets compares its
+ * text: so the form is exactly its own. The annotations hold kubernetes.io/change-cause. */
 static struct doc *revision_body(const struct object *owner, const char *hash, int64_t number)
 {
-    static const struct edit own = {.key = "kubectl.kubernetes.io/last-applied-configuration"};
     bool of_daemons = owner->id->kind == kind_daemonset;
+    const char *label = of_daemons ? REVISION_LABEL : "controller.kubernetes.io/hash";
     struct mp template = doc_path(owner->body, "spec.template");
-    buf_auto struct buf b = BUF_INIT, text = BUF_INIT;
-    mp_put_z(&text, hash);
-    const struct edit label = {of_daemons ? REVISION_LABEL : "controller.kubernetes.io/hash",
-                               buf_str(&text)};
-    mp_put_map(&b, 3);
-    mp_put_z(&b, "metadata");
-    mp_put_map(&b, 3);
-    mp_put_z(&b, "labels");
-    edit_map(mp_path(template, "metadata.labels"), &label, 1, &b);
-    mp_put_z(&b, "annotations"); /* such as kubernetes.io/change-cause */
-    edit_map(doc_path(owner->body, "metadata.annotations"), &own, 1, &b);
-    mp_put_z(&b, "ownerReferences");
-    mp_put_array(&b, 1);
-    body_put_owner(&b, owner);
-    mp_put_z(&b, "data");
-    put_data(&b, template);
-    body_put_number(&b, "revision", number);
-    return doc_from_buf(&b);
+    buf_auto struct buf plain = BUF_INIT;
+    pod_template_plain(template, &plain);
+    return RECORD_DOC(
+        FIELD_MAP(
+            "metadata",
+            FIELD_EDIT("labels", mp_path(template, "metadata.labels"), FIELD_TEXT(label, hash)),
+            FIELD_EDIT("annotations", doc_path(owner->body, "metadata.annotations"),
+                       FIELD_REMOVED("kubectl.kubernetes.io/last-applied-configuration")),
+            FIELD_OWNERS(owner)),
+        FIELD_MAP("data", FIELD_MAP("spec", FIELD_MAP("template", FIELD_TEXT("$patch", "replace"),
+                                                      FIELD_ITEMS_OF(&plain)))),
+        FIELD_INT("revision", number));
 }
 
 /* The name follows from the template. If another object has it, status.collisionCount leads to
@@ -130,20 +107,17 @@ static void revision_create(struct work_item *item, const struct object *owner, 
                                               revision_body(owner, hash, number)));
         return;
     }
-    buf_auto struct buf count = BUF_INIT;
-    mp_put_int(&count, mp_i64(status_path(owner->status, "collisionCount"), 0) + 1);
+    int64_t collisions = mp_i64(status_path(owner->status, "collisionCount"), 0);
     struct command *c = command_on_version(COMMAND_STATUS, owner, item->queue->user, item->cause);
-    c->status = edit_doc(status_doc(owner->status), "collisionCount", buf_str(&count));
+    c->status = edit_field(status_doc(owner->status), FIELD_INT("collisionCount", collisions + 1));
     work_item_send(item, c);
 }
 
 static void revision_renumber(struct work_item *item, const struct object *revision, int64_t number)
 {
-    buf_auto struct buf b = BUF_INIT;
-    mp_put_int(&b, number);
     struct command *c =
         command_on_version(COMMAND_UPDATE, revision, item->queue->user, item->cause);
-    c->body = edit_doc(revision->body, "revision", buf_str(&b));
+    c->body = edit_field(revision->body, FIELD_INT("revision", number));
     work_item_send(item, c);
 }
 

@@ -9,7 +9,7 @@
 #include "actors/controllers/cronjob/cronjob_internal.h"
 #include "base/mem.h"
 #include "proto/defaults/defaults.h"
-#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
 
 #include <stdlib.h>
@@ -136,25 +136,14 @@ static char *run_text(const struct time_zone *zone, int64_t run_s)
 static struct doc *job_body(const struct object *o, const struct schedule *s, int64_t run_s)
 {
     struct mp template = doc_path(o->body, "spec.jobTemplate"),
-              metadata = mp_get(template, "metadata"), labels = mp_get(metadata, "labels");
+              metadata = mp_get(template, "metadata");
     mem_auto char *time = run_text(s->zone, run_s);
-    struct buf buf_auto b = BUF_INIT, text = BUF_INIT, whole = BUF_INIT;
-    mp_put_z(&text, time);
-    mp_put_map(&b, 2);
-    mp_put_z(&b, "metadata");
-    mp_put_map(&b, labels.type == MP_MAP ? 3 : 2);
-    if (labels.type == MP_MAP) {
-        mp_put_z(&b, "labels");
-        mp_put(&b, labels);
-    }
-    mp_put_z(&b, "annotations");
-    edit_map(mp_get(metadata, "annotations"), &(struct edit){CRON_TIME_ANNOTATION, buf_str(&text)},
-             1, &b);
-    mp_put_z(&b, "ownerReferences");
-    mp_put_array(&b, 1);
-    body_put_owner(&b, o);
-    mp_put_z(&b, "spec");
-    mp_put(&b, mp_get(template, "spec"));
+    struct buf buf_auto b = BUF_INIT, whole = BUF_INIT;
+    record_write(&b, RECORD(FIELD_MAP("metadata", FIELD_COPY("labels", metadata),
+                                      FIELD_EDIT("annotations", mp_get(metadata, "annotations"),
+                                                 FIELD_TEXT(CRON_TIME_ANNOTATION, time)),
+                                      FIELD_OWNERS(o)),
+                            FIELD_COPY("spec", template)));
     defaults_apply(kind_job, mp_read_buf(&b), &whole);
     return doc_from_buf(&whole);
 }

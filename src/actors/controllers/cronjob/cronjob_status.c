@@ -1,8 +1,7 @@
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/cronjob/cronjob_internal.h"
 #include "proto/object/condition.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
-#include <stdio.h>
 
 int64_t cronjob_run_of(const struct object *job)
 {
@@ -29,20 +28,6 @@ static bool is_listed(struct mp active, const struct object *job)
     return false;
 }
 
-static void put_reference(struct buf *b, const struct object *job)
-{
-    char uid[UID_TEXT], revision[24];
-    uid_text(&job->id->uid, uid);
-    snprintf(revision, sizeof revision, "%llu", (unsigned long long)job->id->created_revision);
-    mp_put_map(b, 6);
-    body_put_text(b, "kind", str_of(job->id->kind->kind));
-    body_put_text(b, "namespace", istr_str(job->id->ns));
-    body_put_text(b, "name", object_name(job));
-    body_put_text(b, "uid", str_of(uid));
-    body_put_text(b, "apiVersion", str_of(job->id->kind->versions[0].api_version));
-    body_put_text(b, "resourceVersion", str_of(revision));
-}
-
 static void report_missing(const struct object *cronjob, struct mp active,
                            const struct object_list *jobs, struct recorder *recorder)
 {
@@ -59,12 +44,10 @@ static void report_missing(const struct object *cronjob, struct mp active,
 }
 
 /* A job that somebody made by hand is not listed, and does not keep others from starting. */
-static uint32_t put_active(struct buf *b, const struct object *cronjob,
-                           const struct object_list *jobs, struct recorder *recorder)
+static void list_active(struct record_list *active, const struct object *cronjob,
+                        const struct object_list *jobs, struct recorder *recorder)
 {
     struct mp before = status_path(cronjob->status, "active");
-    uint32_t count = 0;
-    size_t mark = mp_begin(b);
     for (size_t i = 0; i < jobs->count; i++) {
         const struct object *job = jobs->at[i];
         const char *end = cronjob_end_of(job);
@@ -73,12 +56,12 @@ static uint32_t put_active(struct buf *b, const struct object *cronjob,
             recorder_event(recorder, cronjob, "Normal", "SawCompletedJob",
                            "Saw completed job: %s, condition: %s", job->id->name, end);
         if (end || (!listed && !cronjob_run_of(job))) continue;
-        put_reference(b, job);
-        count++;
+        record_list_add(active,
+                        RECORD(FIELD_IDENTITY(job),
+                               FIELD_TEXT("apiVersion", job->id->kind->versions[0].api_version),
+                               FIELD_DIGITS("resourceVersion", job->id->created_revision)));
     }
-    mp_end_array(b, mark, count);
     report_missing(cronjob, before, jobs, recorder);
-    return count;
 }
 
 /* --- times --- */
@@ -88,19 +71,10 @@ int64_t cronjob_status_s(const struct object *o, const char *field)
     return time_parse_s(mp_str(status_path(o->status, field)));
 }
 
-static uint32_t put_time(struct buf *b, const char *key, int64_t at_s)
-{
-    char text[TIME_TEXT];
-    if (!at_s) return 0;
-    time_format_s(at_s, text);
-    body_put_text(b, key, str_of(text));
-    return 1;
-}
-
 struct doc *cronjob_status(const struct object *cronjob, const struct object_list *jobs,
                            struct recorder *recorder)
 {
-    struct buf buf_auto b = BUF_INIT, active = BUF_INIT;
+    record_list_auto struct record_list active = {0};
     int64_t started_s = cronjob_status_s(cronjob, "lastScheduleTime"),
             succeeded_s = cronjob_status_s(cronjob, "lastSuccessfulTime");
     for (size_t i = 0; i < jobs->count; i++) {
@@ -109,15 +83,8 @@ struct doc *cronjob_status(const struct object *cronjob, const struct object_lis
         if (run_s > started_s) started_s = run_s;
         if (done_s > succeeded_s) succeeded_s = done_s;
     }
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(&b);
-    if (put_active(&active, cronjob, jobs, recorder)) {
-        mp_put_z(&b, "active");
-        mp_put_raw(&b, buf_str(&active));
-        pairs++;
-    }
-    pairs += put_time(&b, "lastScheduleTime", started_s);
-    pairs += put_time(&b, "lastSuccessfulTime", succeeded_s);
-    mp_end_map(&b, mark, pairs);
-    return doc_from_buf(&b);
+    list_active(&active, cronjob, jobs, recorder);
+    return RECORD_DOC(OMIT_EMPTY(FIELD_LIST("active", &active)),
+                      OMIT_EMPTY(FIELD_TIME("lastScheduleTime", started_s)),
+                      OMIT_EMPTY(FIELD_TIME("lastSuccessfulTime", succeeded_s)));
 }

@@ -1,5 +1,5 @@
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/daemonset/daemonset_internal.h"
+#include "proto/record/record.h"
 #include "proto/selector/affinity.h"
 #include "proto/selector/taints.h"
 
@@ -32,22 +32,16 @@ static bool is_automatic(struct mp toleration)
 static void put_tolerations(struct buf *out, struct mp spec)
 {
     bool host_network = mp_bool(mp_get(spec, "hostNetwork"), false);
-    uint32_t count = 0;
-    size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(mp_get(spec, "tolerations")); mp_iter_next(&it);) {
-        if (is_automatic(it.value)) continue;
-        mp_put(out, it.value);
-        count++;
-    }
+    record_list_auto struct record_list list = {0};
+    for (struct mp_iter it = mp_items(mp_get(spec, "tolerations")); mp_iter_next(&it);)
+        if (!is_automatic(it.value)) record_list_add(&list, FIELD_VALUE(NULL, it.value));
     for (unsigned i = 0; i < AUTOMATIC; i++) {
         if (automatic[i].host_network && !host_network) continue;
-        mp_put_map(out, 3);
-        body_put_text(out, "key", str_of(automatic[i].key));
-        body_put_text(out, "operator", STR("Exists"));
-        body_put_text(out, "effect", str_of(automatic[i].effect));
-        count++;
+        record_list_add(&list, RECORD(FIELD_TEXT("key", automatic[i].key),
+                                      FIELD_TEXT("operator", "Exists"),
+                                      FIELD_TEXT("effect", automatic[i].effect)));
     }
-    mp_end_array(out, mark, count);
+    record_write(out, FIELD_LIST(NULL, &list));
 }
 
 void daemon_rules_free(struct daemon_rules *r)

@@ -1,9 +1,9 @@
 /* The controller of DaemonSets: a pod on each node that fits. */
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/daemonset/daemonset_internal.h"
 #include "base/mem.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/int_or_percent.h"
 
 enum { SETS_PER_TURN = 500, COMMANDS_PER_TURN = 500, EVENTS_PER_TURN = 10 };
@@ -105,36 +105,16 @@ static void roll(struct daemon_turn *t)
 static struct doc *status_now(const struct daemon_turn *t)
 {
     const struct daemon_counts *n = &t->set->counts;
-    const struct {
-        const char *key;
-        int64_t count;
-        bool always;
-    } fields[] = {{"currentNumberScheduled", n->current, true},
-                  {"numberMisscheduled", n->misscheduled, true},
-                  {"desiredNumberScheduled", n->desired, true},
-                  {"numberReady", n->ready, true},
-                  {"observedGeneration", t->object->generation, true},
-                  {"updatedNumberScheduled", n->updated, false},
-                  {"numberAvailable", n->available, false},
-                  {"numberUnavailable", n->desired - n->available, false}};
-    static const char *const kept[] = {"collisionCount", "conditions"};
-    buf_auto struct buf b = BUF_INIT;
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(&b);
-    for (unsigned i = 0; i < sizeof fields / sizeof *fields; i++) {
-        if (!fields[i].count && !fields[i].always) continue;
-        body_put_number(&b, fields[i].key, fields[i].count);
-        pairs++;
-    }
-    for (unsigned i = 0; i < 2; i++) {
-        struct mp old = status_path(t->object->status, kept[i]);
-        if (old.type == MP_END) continue;
-        mp_put_z(&b, kept[i]);
-        mp_put(&b, old);
-        pairs++;
-    }
-    mp_end_map(&b, mark, pairs);
-    return doc_from_buf(&b);
+    struct mp old = doc_root(status_doc(t->object->status));
+    return RECORD_DOC(FIELD_INT("currentNumberScheduled", n->current),
+                      FIELD_INT("numberMisscheduled", n->misscheduled),
+                      FIELD_INT("desiredNumberScheduled", n->desired),
+                      FIELD_INT("numberReady", n->ready),
+                      FIELD_INT("observedGeneration", t->object->generation),
+                      OMIT_EMPTY(FIELD_INT("updatedNumberScheduled", n->updated)),
+                      OMIT_EMPTY(FIELD_INT("numberAvailable", n->available)),
+                      OMIT_EMPTY(FIELD_INT("numberUnavailable", n->desired - n->available)),
+                      FIELD_COPY("collisionCount", old), FIELD_COPY("conditions", old));
 }
 
 static void write_status(struct daemon_turn *t)

@@ -1,7 +1,7 @@
 /* The status of a deployment: sums over its replica sets, and conditions. */
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/deployment/deployment_internal.h"
 #include "proto/object/condition.h"
+#include "proto/object/object_fields.h"
 
 struct doc *deployment_condition(struct doc *status, const char *type, const char *value,
                                  struct str reason, struct str message, int64_t now_s)
@@ -27,14 +27,18 @@ static int64_t sum(const struct rollout *r, const char *field)
 
 /* Unknown while a replica set does not say how many of its pods are being deleted: one without a
  * status, or of an earlier release. */
-static bool terminating(const struct rollout *r, int64_t *n)
+static bool knows_terminating(const struct rollout *r)
 {
     for (size_t i = 0; i < r->count; i++) {
         const struct object *set = r->sets[i].object;
         if (set && status_path(set->status, "terminatingReplicas").type == MP_END) return false;
     }
-    *n = sum(r, "terminatingReplicas");
     return true;
+}
+
+static struct record_field positive(const char *name, int64_t n)
+{
+    return FIELD_IF(n > 0, FIELD_INT(name, n));
 }
 
 static struct doc *status_counts(const struct object *deployment, const struct rollout *r)
@@ -42,39 +46,18 @@ static struct doc *status_counts(const struct object *deployment, const struct r
     const struct object *current = rollout_current(r)->object;
     int64_t unavailable = -sum(r, "availableReplicas");
     for (size_t i = 0; i < r->count; i++) unavailable += r->sets[i].size;
-    const struct {
-        const char *field;
-        int64_t n;
-    } counts[] = {
-        {"observedGeneration", deployment->generation},
-        {"replicas", sum(r, "replicas")},
-        {"updatedReplicas", current ? mp_i64(status_path(current->status, "replicas"), 0) : 0},
-        {"readyReplicas", sum(r, "readyReplicas")},
-        {"availableReplicas", sum(r, "availableReplicas")},
-        {"unavailableReplicas", unavailable},
-        {"collisionCount", mp_i64(status_path(deployment->status, "collisionCount"), 0)},
-    };
-    struct mp conditions = status_path(deployment->status, "conditions");
-    int64_t ending;
-    buf_auto struct buf b = BUF_INIT;
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(&b);
-    for (unsigned i = 0; i < sizeof counts / sizeof *counts; i++) {
-        if (counts[i].n <= 0) continue;
-        body_put_number(&b, counts[i].field, counts[i].n);
-        pairs++;
-    }
-    if (terminating(r, &ending)) {
-        body_put_number(&b, "terminatingReplicas", ending);
-        pairs++;
-    }
-    if (conditions.type == MP_ARRAY) {
-        mp_put_z(&b, "conditions");
-        mp_put(&b, conditions);
-        pairs++;
-    }
-    mp_end_map(&b, mark, pairs);
-    return doc_from_buf(&b);
+    int64_t updated = current ? mp_i64(status_path(current->status, "replicas"), 0) : 0;
+    struct mp old = doc_root(status_doc(deployment->status));
+    return RECORD_DOC(positive("observedGeneration", deployment->generation),
+                      positive("replicas", sum(r, "replicas")),
+                      positive("updatedReplicas", updated),
+                      positive("readyReplicas", sum(r, "readyReplicas")),
+                      positive("availableReplicas", sum(r, "availableReplicas")),
+                      positive("unavailableReplicas", unavailable),
+                      positive("collisionCount", mp_i64(mp_get(old, "collisionCount"), 0)),
+                      FIELD_IF(knows_terminating(r),
+                               FIELD_INT("terminatingReplicas", sum(r, "terminatingReplicas"))),
+                      FIELD_COPY("conditions", old));
 }
 
 /* --- conditions --- */

@@ -3,19 +3,10 @@
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/deployment/deployment_internal.h"
 #include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 #include "proto/patch/patch.h"
 
-#include <stdio.h>
-
 enum { HISTORY_MAX_LEN = 2000 };
-
-static void put_number(struct buf *b, uint32_t *pairs, const char *key, int64_t n)
-{
-    char text[24];
-    snprintf(text, sizeof text, "%lld", (long long)n);
-    body_put_text(b, key, str_of(text));
-    ++*pairs;
-}
 
 /* The current replica set has the highest number. */
 static int64_t current_revision(const struct rollout *r)
@@ -27,17 +18,15 @@ static int64_t current_revision(const struct rollout *r)
 }
 
 /* The revisions that the set had before, with the last one. The oldest go when it gets too long. */
-static void put_history(struct buf *out, uint32_t *pairs, const struct doc *body)
+static struct str revision_history(const struct doc *body, struct buf *all)
 {
-    buf_auto struct buf all = BUF_INIT;
     struct str history = body_annotation(body, REVISION_HISTORY_ANNOTATION), first;
     struct str last = body_annotation(body, REVISION_ANNOTATION);
-    if (history.n) buf_printf(&all, "%.*s,", STR_ARGS(history));
-    buf_append(&all, last.p, last.n);
-    struct str rest = {all.data, all.len};
+    if (history.n) buf_printf(all, "%.*s,", STR_ARGS(history));
+    buf_append(all, last.p, last.n);
+    struct str rest = buf_str(all);
     while (rest.n > HISTORY_MAX_LEN && str_split(&rest, ',', &first)) continue;
-    body_put_text(out, REVISION_HISTORY_ANNOTATION, rest);
-    ++*pairs;
+    return rest;
 }
 
 static void merge(struct buf *out, struct mp map, const struct buf *more)
@@ -65,78 +54,57 @@ static void put_copied(struct buf *out, struct mp annotations, const struct obje
 static void put_annotations(struct buf *out, const struct object *deployment,
                             const struct rollout *r, const struct rollout_set *s)
 {
-    buf_auto struct buf copied = BUF_INIT, own = BUF_INIT;
+    buf_auto struct buf copied = BUF_INIT, own = BUF_INIT, history = BUF_INIT;
     const struct doc *body = s->object ? s->object->body : NULL;
     struct mp annotations = doc_path(body, "metadata.annotations");
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(&own);
+    int64_t revision = s->revision;
     if (s == rollout_current(r)) {
-        int64_t revision = current_revision(r);
+        revision = current_revision(r);
         put_copied(&copied, annotations, deployment);
         annotations = mp_read_buf(&copied);
-        if (revision != s->revision) put_number(&own, &pairs, REVISION_ANNOTATION, revision);
-        if (revision != s->revision && s->revision) put_history(&own, &pairs, body);
     }
-    if (s->resized) {
-        put_number(&own, &pairs, DESIRED_REPLICAS_ANNOTATION, r->replicas);
-        put_number(&own, &pairs, MAX_REPLICAS_ANNOTATION, r->replicas + r->surge);
-    }
-    mp_end_map(&own, mark, pairs);
+    bool renumbered = revision != s->revision;
+    record_write(
+        &own,
+        RECORD(
+            FIELD_IF(renumbered, FIELD_DIGITS(REVISION_ANNOTATION, revision)),
+            FIELD_IF(renumbered && s->revision,
+                     FIELD_TEXT(REVISION_HISTORY_ANNOTATION, revision_history(body, &history))),
+            FIELD_IF(s->resized, FIELD_DIGITS(DESIRED_REPLICAS_ANNOTATION, r->replicas)),
+            FIELD_IF(s->resized, FIELD_DIGITS(MAX_REPLICAS_ANNOTATION, r->replicas + r->surge))));
     merge(out, annotations, &own);
 }
 
 struct doc *replica_set_next(const struct object *deployment, const struct rollout *r,
                              const struct rollout_set *s)
 {
-    buf_auto struct buf annotations = BUF_INIT, size = BUF_INIT;
+    buf_auto struct buf annotations = BUF_INIT;
     put_annotations(&annotations, deployment, r, s);
-    mp_put_int(&size, s->wanted);
-    struct doc *annotated =
-        edit_doc(s->object->body, "metadata.annotations", buf_str(&annotations));
-    struct doc *sized = edit_doc(annotated, "spec.replicas", buf_str(&size));
-    doc_unref(annotated);
-    if (s != rollout_current(r)) return sized;
-    struct mp min_ready = doc_path(deployment->body, "spec.minReadySeconds");
-    struct doc *whole = edit_doc(sized, "spec.minReadySeconds", min_ready.raw);
-    doc_unref(sized);
-    return whole;
+    struct doc *body =
+        edit_field(s->object->body, FIELD_VALUE("metadata.annotations", &annotations));
+    return replace_field(
+        body,
+        FIELD_EDIT("spec", doc_path(body, "spec"), FIELD_INT("replicas", s->wanted),
+                   FIELD_IF(s == rollout_current(r),
+                            FIELD_COPY("minReadySeconds", doc_path(deployment->body, "spec")))));
 }
 
 /* With the hash, the selectors of a deployment's replica sets do not overlap. */
-static void put_spec(struct buf *b, const struct object *deployment, const struct rollout *r,
-                     struct str hash)
-{
-    struct mp spec = doc_path(deployment->body, "spec"),
-              min_ready = mp_get(spec, "minReadySeconds");
-    mp_put_map(b, min_ready.type == MP_END ? 3 : 4);
-    body_put_number(b, "replicas", rollout_current(r)->wanted);
-    if (min_ready.type != MP_END) {
-        mp_put_z(b, "minReadySeconds");
-        mp_put(b, min_ready);
-    }
-    mp_put_z(b, "selector");
-    edit_put(b, mp_get(spec, "selector"), "matchLabels." TEMPLATE_HASH_LABEL, hash);
-    mp_put_z(b, "template");
-    edit_put(b, mp_get(spec, "template"), "metadata.labels." TEMPLATE_HASH_LABEL, hash);
-}
-
 struct doc *replica_set_new(const struct object *deployment, const struct rollout *r,
                             const char *hash)
 {
-    buf_auto struct buf b = BUF_INIT, text = BUF_INIT;
-    mp_put_z(&text, hash);
-    struct mp labels = doc_path(deployment->body, "spec.template.metadata.labels");
-    mp_put_map(&b, 2);
-    mp_put_z(&b, "metadata");
-    mp_put_map(&b, 3);
-    mp_put_z(&b, "labels");
-    edit_put(&b, labels, TEMPLATE_HASH_LABEL, buf_str(&text));
-    mp_put_z(&b, "annotations");
-    put_annotations(&b, deployment, r, rollout_current(r));
-    mp_put_z(&b, "ownerReferences");
-    mp_put_array(&b, 1);
-    body_put_owner(&b, deployment);
-    mp_put_z(&b, "spec");
-    put_spec(&b, deployment, r, buf_str(&text));
-    return doc_from_buf(&b);
+    buf_auto struct buf annotations = BUF_INIT;
+    struct mp spec = doc_path(deployment->body, "spec"), selector = mp_get(spec, "selector");
+    struct mp template = mp_get(spec, "template"), metadata = mp_get(template, "metadata");
+    struct record_field label = FIELD_TEXT(TEMPLATE_HASH_LABEL, hash);
+    struct record_field labels = FIELD_EDIT("labels", mp_get(metadata, "labels"), label);
+    put_annotations(&annotations, deployment, r, rollout_current(r));
+    return RECORD_DOC(
+        FIELD_MAP("metadata", labels, FIELD_VALUE("annotations", &annotations),
+                  FIELD_OWNERS(deployment)),
+        FIELD_MAP("spec", FIELD_INT("replicas", rollout_current(r)->wanted),
+                  FIELD_COPY("minReadySeconds", spec),
+                  FIELD_EDIT("selector", selector,
+                             FIELD_EDIT("matchLabels", mp_get(selector, "matchLabels"), label)),
+                  FIELD_EDIT("template", template, FIELD_EDIT("metadata", metadata, labels))));
 }

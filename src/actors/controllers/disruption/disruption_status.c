@@ -1,8 +1,8 @@
 /* The status of a budget: how many of its pods may be evicted now. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/disruption/disruption_internal.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/int_or_percent.h"
 #include "proto/scalar/timefmt.h"
 
@@ -33,13 +33,11 @@ static bool budget_expect(const struct budget *b, struct budget_counts *out, con
     return true;
 }
 
-/* Writes the evictions that were granted and are not done yet. Their pods no longer count as
+/* Lists the evictions that were granted and are not done yet. Their pods no longer count as
  * healthy. */
-static uint32_t put_granted(struct budget *b, struct buf *out, int64_t *healthy)
+static void list_granted(struct budget *b, struct record_list *out, int64_t *healthy)
 {
     struct disruption *c = b->controller;
-    uint32_t count = 0;
-    size_t mark = mp_begin(out);
     struct mp granted = status_path(b->object->status, "disruptedPods");
     for (struct mp_iter it = mp_items(granted); mp_iter_next(&it);) {
         int64_t at_us = 0;
@@ -56,57 +54,37 @@ static uint32_t put_granted(struct budget *b, struct buf *out, int64_t *healthy)
             continue;
         }
         delay_queue_add_at(&c->queue, &b->queue_item, c->now_ms + (uint64_t)left_s * 1000);
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
+        record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
         if (pod_is_healthy(pod)) --*healthy;
-        count++;
     }
-    mp_end_map(out, mark, count);
-    return count;
 }
 
 static struct doc *status_of(struct budget *b, struct budget_counts *counts)
 {
-    buf_auto struct buf out = BUF_INIT, granted = BUF_INIT;
+    record_list_auto struct record_list granted = {0};
     counts->healthy = b->healthy;
     b->reported = false;
-    uint32_t count = put_granted(b, &granted, &counts->healthy);
+    list_granted(b, &granted, &counts->healthy);
     counts->allowed = counts->healthy - counts->desired;
     if (counts->expected <= 0 || counts->allowed < 0) counts->allowed = 0;
-    mp_put_map(&out, count ? 6 : 5);
-    body_put_number(&out, "currentHealthy", counts->healthy);
-    body_put_number(&out, "desiredHealthy", counts->desired);
-    if (count) {
-        mp_put_z(&out, "disruptedPods");
-        mp_put_raw(&out, buf_str(&granted));
-    }
-    body_put_number(&out, "disruptionsAllowed", counts->allowed);
-    body_put_number(&out, "expectedPods", counts->expected);
-    body_put_number(&out, "observedGeneration", b->object->generation);
-    return doc_from_buf(&out);
+    return RECORD_DOC(FIELD_INT("currentHealthy", counts->healthy),
+                      FIELD_INT("desiredHealthy", counts->desired),
+                      OMIT_EMPTY(FIELD_MAP("disruptedPods", FIELD_PAIRS(&granted))),
+                      FIELD_INT("disruptionsAllowed", counts->allowed),
+                      FIELD_INT("expectedPods", counts->expected),
+                      FIELD_INT("observedGeneration", b->object->generation));
 }
 
 /* While the number of expected pods is unknown, no pod may be evicted. */
 static struct doc *status_unknown(struct budget *b, const char *why)
 {
-    buf_auto struct buf out = BUF_INIT;
-    struct mp old = doc_root(status_doc(b->object->status));
-    uint32_t pairs = 1;
     if (!b->reported)
         recorder_event(b->controller->recorder, b->object, "Warning",
                        "CalculateExpectedPodCountFailed",
                        "Failed to calculate the number of expected pods: %s", why);
     b->reported = true;
-    size_t mark = mp_begin(&out);
-    body_put_number(&out, "disruptionsAllowed", 0);
-    for (struct mp_iter it = mp_items(old); mp_iter_next(&it);) {
-        if (str_is(it.key, "disruptionsAllowed")) continue;
-        mp_put_str(&out, it.key);
-        mp_put(&out, it.value);
-        pairs++;
-    }
-    mp_end_map(&out, mark, pairs);
-    return doc_from_buf(&out);
+    return RECORD_DOC(FIELD_INT("disruptionsAllowed", 0),
+                      FIELD_OTHERS(doc_root(status_doc(b->object->status))));
 }
 
 static void on_answer(struct command *command, const struct result *r)

@@ -95,7 +95,6 @@ struct endpoint_list endpoints_collect(const struct service *s, uint8_t family,
 bool endpoint_list_truncate(struct endpoint_list *l, size_t max);
 void endpoint_list_free(struct endpoint_list *l);
 struct str endpoint_ports(const struct endpoint_list *l, const struct endpoint *e);
-void endpoint_put_target(struct buf *b, const struct endpoint *e); /* targetRef, key and value */
 
 /* endpoints_body.c: the body that the service's Endpoints must have; `old` (or NULL) keeps its
  * annotations. A new reference. */

@@ -1,28 +1,15 @@
 /* The endpoints that the mirror of an Endpoints object must contain. */
 #include "actors/controllers/endpoints/mirror_internal.h"
+#include "proto/record/record.h"
 
 enum { ADDRESSES_PER_SUBSET = 1000 }; /* more are left out, as in Kubernetes */
 
 static void put_endpoint(struct buf *b, struct mp address, bool ready)
 {
-    static const char *const fields[] = {"hostname", "nodeName", "targetRef"};
-    uint32_t pairs = 2;
-    size_t mark = mp_begin(b);
-    mp_put_z(b, "addresses");
-    mp_put_array(b, 1);
-    mp_put(b, mp_get(address, "ip"));
-    mp_put_z(b, "conditions");
-    mp_put_map(b, 1);
-    mp_put_z(b, "ready");
-    mp_put_bool(b, ready);
-    for (unsigned i = 0; i < 3; i++) {
-        struct mp value = mp_get(address, fields[i]);
-        if (value.type == MP_END) continue;
-        mp_put_z(b, fields[i]);
-        mp_put(b, value);
-        pairs++;
-    }
-    mp_end_map(b, mark, pairs);
+    record_write(b, RECORD(FIELD_ARRAY("addresses", FIELD_VALUE(NULL, mp_get(address, "ip"))),
+                           FIELD_MAP("conditions", FIELD_BOOL("ready", ready)),
+                           FIELD_COPY("hostname", address), FIELD_COPY("nodeName", address),
+                           FIELD_COPY("targetRef", address)));
 }
 
 static void add_addresses(struct slice_content *content, struct mp addresses, bool ready,

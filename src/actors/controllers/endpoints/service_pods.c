@@ -1,9 +1,9 @@
 /* The pods of a service as endpoints: what Endpoints and EndpointSlices have in common. */
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
+#include "proto/record/record.h"
 #include "proto/scalar/address.h"
 
 static int endpoint_compare(const void *left, const void *right)
@@ -47,8 +47,7 @@ static int64_t target_port(struct mp port, const struct object *pod, struct str 
 /* The service's ports on this pod. A target port that the pod does not name is left out. */
 static void put_ports(struct buf *b, const struct object *service, const struct object *pod)
 {
-    uint32_t count = 0;
-    size_t mark = mp_begin(b);
+    record_list_auto struct record_list list = {0};
     struct mp ports = doc_path(service->body, "spec.ports");
     for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name")),
@@ -56,15 +55,12 @@ static void put_ports(struct buf *b, const struct object *service, const struct 
         if (!protocol.n) protocol = STR("TCP");
         int64_t number = target_port(it.value, pod, protocol);
         if (number <= 0) continue;
-        struct str app = mp_str(mp_get(it.value, "appProtocol"));
-        mp_put_map(b, 2 + (name.n > 0) + (app.n > 0));
-        if (app.n) body_put_text(b, "appProtocol", app);
-        if (name.n) body_put_text(b, "name", name);
-        body_put_number(b, "port", number);
-        body_put_text(b, "protocol", protocol);
-        count++;
+        record_list_add(
+            &list, RECORD(OMIT_EMPTY(FIELD_TEXT("appProtocol", mp_get(it.value, "appProtocol"))),
+                          OMIT_EMPTY(FIELD_TEXT("name", name)), FIELD_INT("port", number),
+                          FIELD_TEXT("protocol", protocol)));
     }
-    mp_end_array(b, mark, count);
+    record_write(b, FIELD_LIST(NULL, &list));
 }
 
 /* A pod whose subdomain is this service has a name in the service's domain. */
@@ -157,16 +153,4 @@ void endpoint_list_free(struct endpoint_list *l)
 struct str endpoint_ports(const struct endpoint_list *l, const struct endpoint *e)
 {
     return (struct str){l->arena.data + e->ports, e->ports_len};
-}
-
-void endpoint_put_target(struct buf *b, const struct endpoint *e)
-{
-    char uid[UID_TEXT];
-    uid_text(&e->pod->id->uid, uid);
-    mp_put_z(b, "targetRef");
-    mp_put_map(b, 4);
-    body_put_text(b, "kind", STR("Pod"));
-    body_put_text(b, "namespace", istr_str(e->pod->id->ns));
-    body_put_text(b, "name", object_name(e->pod));
-    body_put_text(b, "uid", str_of(uid));
 }

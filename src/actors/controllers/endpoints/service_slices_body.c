@@ -1,7 +1,7 @@
 /* The endpoints that a service's EndpointSlices must contain, in the form of
  * discovery.k8s.io/v1. */
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
+#include "proto/object/object_fields.h"
 
 /* The zone of the pod's node, or empty. */
 static struct str zone_of(struct world *w, const struct object *pod)
@@ -9,28 +9,6 @@ static struct str zone_of(struct world *w, const struct object *pod)
     const struct object *node = world_get(w, kind_node, NULL, istr_str(pod->node));
     if (!node) return (struct str){0};
     return mp_str(mp_get(object_labels(node), "topology.kubernetes.io/zone"));
-}
-
-/* What is left out: it serves if it is ready, and does not terminate. */
-static void put_conditions(struct buf *b, const struct endpoint *e)
-{
-    mp_put_z(b, "conditions");
-    mp_put_map(b, e->terminating ? 3 : 1);
-    mp_put_z(b, "ready");
-    mp_put_bool(b, e->ready);
-    if (!e->terminating) return;
-    mp_put_z(b, "serving");
-    mp_put_bool(b, e->serving);
-    mp_put_z(b, "terminating");
-    mp_put_bool(b, true);
-}
-
-static void put_hint(struct buf *b, const char *key, struct str name)
-{
-    mp_put_z(b, key);
-    mp_put_array(b, 1);
-    mp_put_map(b, 1);
-    body_put_text(b, "name", name);
 }
 
 /* Whose clients should take this endpoint, by spec.trafficDistribution. */
@@ -42,26 +20,24 @@ static enum distribution distribution_of(const struct object *service)
     return !wanted.n ? ANYWHERE : str_is(wanted, "PreferSameNode") ? SAME_NODE : SAME_ZONE;
 }
 
+/* Without further conditions it serves if it is ready, and does not terminate. */
 static void put_endpoint(struct buf *b, const struct endpoint *e, struct str zone,
                          enum distribution distribution)
 {
     bool same_node = e->ready && distribution == SAME_NODE;
     bool same_zone = e->ready && distribution != ANYWHERE && zone.n;
-    mp_put_map(b, 4u + (same_node || same_zone) + (e->hostname.n > 0) + (zone.n > 0));
-    mp_put_z(b, "addresses");
-    mp_put_array(b, 1);
-    mp_put_str(b, e->ip);
-    put_conditions(b, e);
-    if (same_node || same_zone) {
-        mp_put_z(b, "hints");
-        mp_put_map(b, same_node + same_zone);
-        if (same_node) put_hint(b, "forNodes", istr_str(e->pod->node));
-        if (same_zone) put_hint(b, "forZones", zone);
-    }
-    if (e->hostname.n) body_put_text(b, "hostname", e->hostname);
-    body_put_text(b, "nodeName", istr_str(e->pod->node));
-    endpoint_put_target(b, e);
-    if (zone.n) body_put_text(b, "zone", zone);
+    struct record_field hints = FIELD_MAP(
+        "hints",
+        FIELD_IF(same_node, FIELD_ARRAY("forNodes", RECORD(FIELD_TEXT("name", e->pod->node)))),
+        FIELD_IF(same_zone, FIELD_ARRAY("forZones", RECORD(FIELD_TEXT("name", zone)))));
+    record_write(b, RECORD(FIELD_ARRAY("addresses", FIELD_TEXT(NULL, e->ip)),
+                           FIELD_MAP("conditions", FIELD_BOOL("ready", e->ready),
+                                     FIELD_IF(e->terminating, FIELD_BOOL("serving", e->serving)),
+                                     OMIT_EMPTY(FIELD_BOOL("terminating", e->terminating))),
+                           OMIT_EMPTY(hints), OMIT_EMPTY(FIELD_TEXT("hostname", e->hostname)),
+                           FIELD_TEXT("nodeName", e->pod->node),
+                           FIELD_MAP("targetRef", FIELD_IDENTITY(e->pod)),
+                           OMIT_EMPTY(FIELD_TEXT("zone", zone))));
 }
 
 static void add_family(const struct service *s, uint8_t family, struct slice_content *content)

@@ -1,5 +1,6 @@
 #include "actors/controllers/endpoints/slices.h"
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 #include <arpa/inet.h>
 
@@ -33,24 +34,13 @@ const char *slice_address_type(struct str address)
 
 struct slice_span slice_content_put_ports(struct slice_content *c, struct mp ports)
 {
-    struct buf *b = &c->arena;
-    size_t start = b->len;
-    mp_put_array(b, ports.type == MP_ARRAY ? ports.count : 0);
-    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
-        static const char *const fields[] = {"appProtocol", "port", "protocol"};
-        struct str name = mp_str(mp_get(it.value, "name"));
-        uint32_t pairs = 1;
-        size_t mark = mp_begin(b);
-        mp_put_z(b, "name");
-        mp_put_str(b, name.p ? name : STR(""));
-        for (unsigned i = 0; i < 3; i++) {
-            struct mp value = mp_get(it.value, fields[i]);
-            if (value.type == MP_END) continue;
-            mp_put_z(b, fields[i]);
-            mp_put(b, value);
-            pairs++;
-        }
-        mp_end_map(b, mark, pairs);
-    }
-    return (struct slice_span){start, b->len - start};
+    record_list_auto struct record_list list = {0};
+    size_t start = c->arena.len;
+    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);)
+        record_list_add(&list,
+                        RECORD(FIELD_TEXT("name", mp_get(it.value, "name")),
+                               FIELD_COPY("appProtocol", it.value), FIELD_COPY("port", it.value),
+                               FIELD_COPY("protocol", it.value)));
+    record_write(&c->arena, FIELD_LIST(NULL, &list));
+    return (struct slice_span){start, c->arena.len - start};
 }

@@ -3,116 +3,55 @@
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/endpoints/slices.h"
 #include "base/mem.h"
-#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 
 enum { NAME_BASE_MAX = 57 }; /* a dash and five random characters follow: 63 in all */
 
 static const char trigger_key[] = "endpoints.kubernetes.io/last-change-trigger-time",
                   applied_key[] = "kubectl.kubernetes.io/last-applied-configuration";
 
-static void put_labels(struct buf *b, const struct slice_job *job)
-{
-    static const char named[] = "kubernetes.io/service-name",
-                      managed[] = "endpointslice.kubernetes.io/managed-by",
-                      headless[] = "service.kubernetes.io/headless";
-    uint32_t count = 2;
-    size_t mark = mp_begin(b);
-    for (struct mp_iter it = mp_items(object_labels(job->owner)); mp_iter_next(&it);) {
-        if (str_is(it.key, named) || str_is(it.key, managed) || str_is(it.key, headless)) continue;
-        mp_put_str(b, it.key);
-        mp_put(b, it.value);
-        count++;
-    }
-    body_put_text(b, named, object_name(job->owner));
-    body_put_text(b, managed, job->manager);
-    if (job->headless) {
-        body_put_text(b, headless, STR(""));
-        count++;
-    }
-    mp_end_map(b, mark, count);
-}
-
-/* The owner's annotations if they are copied, and the trigger time that the slice has already. */
-static uint32_t put_annotations(struct buf *b, const struct slice_job *job,
-                                const struct object *existing)
-{
-    uint32_t count = 0;
-    struct mp of_owner = doc_path(job->owner->body, "metadata.annotations"),
-              of_slice =
-                  existing ? doc_path(existing->body, "metadata.annotations") : (struct mp){0};
-    size_t start = b->len, mark;
-    mp_put_z(b, "annotations");
-    mark = mp_begin(b);
-    for (struct mp_iter it = mp_items(of_owner); job->copies_annotations && mp_iter_next(&it);) {
-        if (str_is(it.key, trigger_key) || str_is(it.key, applied_key)) continue;
-        mp_put_str(b, it.key);
-        mp_put(b, it.value);
-        count++;
-    }
-    struct mp since = mp_get(of_slice, trigger_key);
-    if (since.type == MP_STR) {
-        body_put_text(b, trigger_key, since.s);
-        count++;
-    }
-    mp_end_map(b, mark, count);
-    if (!count) b->len = start;
-    return count > 0;
-}
-
+/* Annotations: the owner's if they are copied, and the trigger time that the slice has already. */
 static void put_metadata(struct buf *b, const struct slice_job *job, const struct object *existing)
 {
+    static const char headless[] = "service.kubernetes.io/headless";
     struct str name = object_name(job->owner);
     mem_auto char *generate =
         mem_printf("%.*s-", name.n < NAME_BASE_MAX ? (int)name.n : NAME_BASE_MAX, name.p);
-    size_t mark = mp_begin(b);
-    uint32_t pairs = 3 + put_annotations(b, job, existing);
-    body_put_text(b, "generateName", str_of(generate));
-    mp_put_z(b, "labels");
-    put_labels(b, job);
-    mp_put_z(b, "ownerReferences");
-    mp_put_array(b, 1);
-    body_put_owner(b, job->owner);
-    mp_end_map(b, mark, pairs);
+    struct mp of_owner = doc_path(job->owner->body, "metadata.annotations");
+    struct mp of_slice = doc_path(existing ? existing->body : NULL, "metadata.annotations");
+    struct record_field annotations =
+        FIELD_MAP("annotations", FIELD_IF(job->copies_annotations, FIELD_OTHERS(of_owner)),
+                  FIELD_REMOVED(applied_key), FIELD_COPY(trigger_key, of_slice));
+    struct record_field labels =
+        FIELD_MAP("labels", FIELD_OTHERS(object_labels(job->owner)),
+                  FIELD_TEXT("kubernetes.io/service-name", name),
+                  FIELD_TEXT("endpointslice.kubernetes.io/managed-by", job->manager),
+                  job->headless ? FIELD_TEXT(headless, "") : FIELD_REMOVED(headless));
+    record_write(b, RECORD(OMIT_EMPTY(annotations), FIELD_TEXT("generateName", generate), labels,
+                           FIELD_OWNERS(job->owner)));
 }
 
 static struct doc *slice_doc(const struct slice_job *job, const struct slice_plan *p,
                              const struct slice_plan_slice *s)
 {
-    buf_auto struct buf b = BUF_INIT;
+    buf_auto struct buf metadata = BUF_INIT;
+    record_list_auto struct record_list endpoints = {0};
     const struct slice_plan_group *g = &p->groups[s->group];
-    mp_put_map(&b, g->ports.n ? 4 : 3);
-    mp_put_z(&b, "metadata");
-    put_metadata(&b, job, s->existing);
-    body_put_text(&b, "addressType", str_of(g->type));
-    mp_put_z(&b, "endpoints");
-    mp_put_array(&b, s->count);
+    put_metadata(&metadata, job, s->existing);
     for (size_t i = s->first; i; i = job->wanted->items[i - 1].next)
-        mp_put_raw(&b, slice_content_bytes(job->wanted, job->wanted->items[i - 1].doc));
-    if (g->ports.n) {
-        mp_put_z(&b, "ports");
-        mp_put_raw(&b, g->ports);
-    }
-    return doc_from_buf(&b);
+        record_list_add(
+            &endpoints,
+            FIELD_VALUE(NULL, slice_content_bytes(job->wanted, job->wanted->items[i - 1].doc)));
+    return RECORD_DOC(FIELD_VALUE("metadata", &metadata), FIELD_TEXT("addressType", g->type),
+                      FIELD_LIST("endpoints", &endpoints),
+                      OMIT_EMPTY(FIELD_VALUE("ports", g->ports)));
 }
 
 struct doc *slice_with_trigger_time(struct doc *d, struct str when)
 {
-    buf_auto struct buf annotations = BUF_INIT;
     struct mp old = doc_path(d, "metadata.annotations");
-    uint32_t count = when.n ? 1 : 0;
-    size_t mark = mp_begin(&annotations);
-    for (struct mp_iter it = mp_items(old); mp_iter_next(&it);) {
-        if (str_is(it.key, trigger_key)) continue;
-        mp_put_str(&annotations, it.key);
-        mp_put(&annotations, it.value);
-        count++;
-    }
-    if (when.n) body_put_text(&annotations, trigger_key, when);
-    mp_end_map(&annotations, mark, count);
-    struct doc *out =
-        edit_doc(d, "metadata.annotations", count ? buf_str(&annotations) : (struct str){0});
-    doc_unref(d);
-    return out;
+    return replace_field(d, OMIT_EMPTY(FIELD_MAP("metadata.annotations", FIELD_OTHERS(old),
+                                                 OMIT_EMPTY(FIELD_TEXT(trigger_key, when)))));
 }
 
 static void slice_create(struct slice_job *job, struct doc *body)

@@ -8,8 +8,8 @@
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/garbage_collector/garbage_collector_internal.h"
 #include "base/mem.h"
-#include "proto/object/edit.h"
 #include "proto/object/finalizers.h"
+#include "proto/object/object_fields.h"
 
 enum { OWNERS_PER_TURN = 2000, RETRY_MS = 100 };
 
@@ -50,7 +50,7 @@ struct owner_summary { /* of all owners of one dependent */
     unsigned keeping;  /* owners that exist and stay, or that have orphaned the dependent */
     unsigned removed;  /* references to owners that are gone, or that wait for this dependent */
     bool foreground;   /* one of them waits */
-    struct buf kept;   /* the encoded references to owners that stay */
+    struct record_list kept; /* the references to owners that stay */
 };
 
 static struct owner_summary summarize_owners(const struct collector *c,
@@ -58,7 +58,6 @@ static struct owner_summary summarize_owners(const struct collector *c,
 {
     struct owner_summary sum = {0};
     struct mp list = doc_path(dependent->body, "metadata.ownerReferences");
-    mp_begin(&sum.kept);
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
         struct uid uid;
         struct object *owner = NULL;
@@ -68,7 +67,7 @@ static struct owner_summary summarize_owners(const struct collector *c,
             owner && owner->deleted_s && body_has_finalizer(owner->body, "foregroundDeletion");
         bool stays = owner ? !waits && !orphans : !owner_is_gone(c, dependent, it.value);
         if (stays) {
-            mp_put(&sum.kept, it.value);
+            record_list_add(&sum.kept, FIELD_VALUE(NULL, it.value));
             sum.keeping++;
         } else {
             sum.removed++;
@@ -82,12 +81,9 @@ static struct owner_summary summarize_owners(const struct collector *c,
 static void remove_references(struct collector *c, const struct owner *by, const struct object *o,
                               struct owner_summary *sum)
 {
-    struct mp list = doc_path(o->body, "metadata.ownerReferences");
-    uint32_t kept = list.count - sum->removed;
-    mp_end_array(&sum->kept, 0, kept);
     struct command *command = command_on_version(COMMAND_UPDATE, o, c->user, by->cause);
     command->body =
-        edit_doc(o->body, "metadata.ownerReferences", kept ? buf_str(&sum->kept) : (struct str){0});
+        edit_field(o->body, OMIT_EMPTY(FIELD_LIST("metadata.ownerReferences", &sum->kept)));
     send(c, by, o, command);
 }
 
@@ -129,7 +125,7 @@ static bool settle_dependent(struct collector *c, const struct owner *by, const 
     bool breaks_cycle = sum.foreground && !strips && !deletes && ownership_cycle_suspected(c, o);
     if (deletes) delete_dependent(c, by, o, sum.foreground);
     if (breaks_cycle) break_cycle(c, by, o);
-    buf_free(&sum.kept);
+    record_list_free(&sum.kept);
     return strips || deletes || breaks_cycle;
 }
 

@@ -2,8 +2,8 @@
  * Kubernetes, an object that waits for another waiting one is taken for a part of a cycle and stops
  * blocking its owners; that can also happen to an object that is in no cycle. */
 #include "actors/controllers/garbage_collector/garbage_collector_internal.h"
-#include "proto/object/edit.h"
 #include "proto/object/finalizers.h"
+#include "proto/object/object_fields.h"
 
 static bool waits_in_foreground(const struct object *o)
 {
@@ -32,13 +32,9 @@ bool ownership_cycle_suspected(const struct collector *c, const struct object *o
 
 struct doc *ownership_cycle_broken(const struct object *o)
 {
-    buf_auto struct buf list = BUF_INIT, no = BUF_INIT;
-    mp_put_bool(&no, false);
-    size_t mark = mp_begin(&list);
-    uint32_t count = 0;
+    record_list_auto struct record_list list = {0};
     struct mp references = doc_path(o->body, "metadata.ownerReferences");
-    for (struct mp_iter it = mp_items(references); mp_iter_next(&it); count++)
-        edit_put(&list, it.value, "blockOwnerDeletion", buf_str(&no));
-    mp_end_array(&list, mark, count);
-    return edit_doc(o->body, "metadata.ownerReferences", buf_str(&list));
+    for (struct mp_iter it = mp_items(references); mp_iter_next(&it);)
+        record_list_add(&list, FIELD_EDIT(NULL, it.value, FIELD_BOOL("blockOwnerDeletion", false)));
+    return edit_field(o->body, FIELD_LIST("metadata.ownerReferences", &list));
 }

@@ -2,9 +2,9 @@
  * name, and makes the GatewayClass `logship`. The rules are in proto/gateway; the nodes that are
  * proxies follow them, too (node/network/ingress). */
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "base/mem.h"
+#include "proto/object/object_fields.h"
 
 #define CLASS_NAME "logship"
 
@@ -59,15 +59,10 @@ static void write_status(struct work_item *item, const struct object *o, const s
 
 static void create_class(struct work_item *item)
 {
-    buf_auto struct buf b = BUF_INIT;
-    mp_put_map(&b, 2);
-    mp_put_z(&b, "metadata");
-    mp_put_map(&b, 0);
-    mp_put_z(&b, "spec");
-    mp_put_map(&b, 1);
-    body_put_text(&b, "controllerName", STR(GATEWAY_CONTROLLER));
-    struct command *create =
-        work_item_create(item, item->kind, NULL, work_item_name(item), doc_from_buf(&b));
+    struct doc *body =
+        RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE),
+                   FIELD_MAP("spec", FIELD_TEXT("controllerName", GATEWAY_CONTROLLER)));
+    struct command *create = work_item_create(item, item->kind, NULL, work_item_name(item), body);
     create->status = doc_empty();
     work_item_send(item, create);
 }

@@ -5,6 +5,7 @@
 #include "actors/controllers/common/proxy_nodes.h"
 #include "actors/controllers/common/reconciler.h"
 #include "proto/gateway/gateway.h"
+#include "proto/object/object_fields.h"
 
 struct gateway_controller {
     struct reconciler reconciler;
@@ -40,21 +41,16 @@ void gateway_facts_init(struct gateway_controller *c);
 const struct object *gateway_served(const struct gateway_controller *c, istr ns, struct str name);
 bool gateway_class_is_ours(const struct object *class);
 
-/* conditions.c: writes a list of conditions, where a time stays as long as the condition's status
- * does. */
-struct condition_writer {
-    struct buf *out;
+/* conditions.c: a new list of conditions, where a time stays as long as the condition's status does. */
+struct gateway_conditions {
+    const struct object *object;
     struct mp old; /* the conditions so far */
-    int64_t generation;
     int64_t now_s;
-    size_t mark;
-    uint32_t count;
+    struct record_list list;
 };
-void conditions_begin(struct condition_writer *w); /* with the fields above the line set */
 /* True with `good` as the reason, or False with the fault. */
-void conditions_put(struct condition_writer *w, const char *type, const char *good,
+void conditions_add(struct gateway_conditions *c, const char *type, const char *good,
                     const struct gateway_fault *fault);
-void conditions_end(struct condition_writer *w);
 
 /* status_*.c: the new statuses, as encoded maps. */
 void gateway_class_status(const struct object *class, int64_t now_s, struct buf *out);

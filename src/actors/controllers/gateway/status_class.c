@@ -1,5 +1,5 @@
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/gateway/gateway_internal.h"
+#include "proto/record/record.h"
 
 /* In the standard's words and order. */
 static const char *const features[] = {
@@ -35,19 +35,13 @@ void gateway_class_status(const struct object *class, int64_t now_s, struct buf 
     if (doc_path(class->body, "spec.parametersRef").type != MP_END)
         fault = (struct gateway_fault){
             "InvalidParameters", "this controller takes no parametersRef", {0}};
-    mp_put_map(out, 2);
-    mp_put_z(out, "conditions");
-    struct condition_writer w = {.out = out,
-                                 .old = status_path(class->status, "conditions"),
-                                 .generation = object_generation(class),
-                                 .now_s = now_s};
-    conditions_begin(&w);
-    conditions_put(&w, "Accepted", "Accepted", &fault);
-    conditions_end(&w);
-    mp_put_z(out, "supportedFeatures");
-    mp_put_array(out, FEATURES);
-    for (unsigned i = 0; i < FEATURES; i++) {
-        mp_put_map(out, 1);
-        body_put_text(out, "name", str_of(features[i]));
-    }
+    struct gateway_conditions conditions = {
+        .object = class, .old = status_path(class->status, "conditions"), .now_s = now_s};
+    record_list_auto struct record_list supported = {0};
+    conditions_add(&conditions, "Accepted", "Accepted", &fault);
+    for (unsigned i = 0; i < FEATURES; i++)
+        record_list_add(&supported, RECORD(FIELD_TEXT("name", features[i])));
+    record_write(out, RECORD(FIELD_LIST("conditions", &conditions.list),
+                             FIELD_LIST("supportedFeatures", &supported)));
+    record_list_free(&conditions.list);
 }

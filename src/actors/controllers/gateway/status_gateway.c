@@ -1,6 +1,6 @@
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 struct gateway_summary {
     struct gateway_listener listeners[GATEWAY_LISTENERS_MAX];
@@ -44,16 +44,6 @@ static struct gateway_summary *summarize(const struct gateway_controller *c,
     return s;
 }
 
-static void put_kinds(struct buf *out, bool takes_routes)
-{
-    mp_put_z(out, "supportedKinds");
-    mp_put_array(out, takes_routes);
-    if (!takes_routes) return;
-    mp_put_map(out, 2);
-    body_put_text(out, "group", STR(GATEWAY_GROUP));
-    body_put_text(out, "kind", STR("HTTPRoute"));
-}
-
 static struct mp old_conditions(const struct object *gateway, struct str listener)
 {
     struct mp listeners = status_path(gateway->status, "listeners");
@@ -64,34 +54,35 @@ static struct mp old_conditions(const struct object *gateway, struct str listene
 }
 
 /* The condition Conflicted is the only one that is False when all is well. */
-static void put_conflict(struct condition_writer *w, const struct gateway_fault *conflict)
+static void add_conflict(struct gateway_conditions *c, const struct gateway_fault *conflict)
 {
     struct gateway_fault none = {"NoConflicts", "", {0}};
     if (conflict->reason)
-        conditions_put(w, "Conflicted", conflict->reason,
+        conditions_add(c, "Conflicted", conflict->reason,
                        &(struct gateway_fault){.text = conflict->text});
     else
-        conditions_put(w, "Conflicted", NULL, &none);
+        conditions_add(c, "Conflicted", NULL, &none);
 }
 
-static void put_listener(struct condition_writer *w, const struct object *gateway,
-                         const struct gateway_listener *l, uint32_t routes)
+static void add_listener(struct record_list *listeners, const struct object *gateway,
+                         const struct gateway_listener *l, uint32_t routes, int64_t now_s)
 {
+    struct gateway_conditions c = {
+        .object = gateway, .old = old_conditions(gateway, l->name), .now_s = now_s};
     struct gateway_fault programmed = {0};
     if (!listener_is_served(l))
         programmed = (struct gateway_fault){"Invalid", "see the other conditions", {0}};
-    mp_put_map(w->out, 4);
-    body_put_text(w->out, "name", l->name);
-    put_kinds(w->out, l->takes_routes);
-    body_put_number(w->out, "attachedRoutes", routes);
-    mp_put_z(w->out, "conditions");
-    w->old = old_conditions(gateway, l->name);
-    conditions_begin(w);
-    conditions_put(w, "Accepted", "Accepted", l->accepted.reason ? &l->accepted : &l->conflict);
-    put_conflict(w, &l->conflict);
-    conditions_put(w, "ResolvedRefs", "ResolvedRefs", &l->refs);
-    conditions_put(w, "Programmed", "Programmed", &programmed);
-    conditions_end(w);
+    conditions_add(&c, "Accepted", "Accepted", l->accepted.reason ? &l->accepted : &l->conflict);
+    add_conflict(&c, &l->conflict);
+    conditions_add(&c, "ResolvedRefs", "ResolvedRefs", &l->refs);
+    conditions_add(&c, "Programmed", "Programmed", &programmed);
+    struct record_field kind =
+        RECORD(FIELD_TEXT("group", GATEWAY_GROUP), FIELD_TEXT("kind", "HTTPRoute"));
+    record_list_add(listeners,
+                    RECORD(FIELD_TEXT("name", l->name),
+                           FIELD_ARRAY("supportedKinds", FIELD_IF(l->takes_routes, kind)),
+                           FIELD_INT("attachedRoutes", routes), FIELD_LIST("conditions", &c.list)));
+    record_list_free(&c.list);
 }
 
 /* --- addresses --- */
@@ -122,31 +113,25 @@ static struct gateway_fault check_addresses(struct mp wanted, const struct str *
 }
 
 /* Those that it asks for, or all. */
-static void put_addresses(struct buf *out, struct mp wanted, const struct str *texts,
-                          uint32_t count)
+static void list_addresses(struct record_list *out, struct mp wanted, const struct str *texts,
+                           uint32_t count)
 {
-    size_t mark = 0;
-    uint32_t n = 0, named = 0;
+    uint32_t named = 0;
     for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);)
         named += mp_str(mp_get(it.value, "value")).n > 0;
-    mp_put_z(out, "addresses");
-    mark = mp_begin(out);
-    for (uint32_t i = 0; i < count && n < 16; i++) {
+    for (uint32_t i = 0; i < count && out->count < 16; i++) {
         bool asked = !named;
         for (struct mp_iter it = mp_items(wanted); !asked && mp_iter_next(&it);)
             asked = str_eq(mp_str(mp_get(it.value, "value")), texts[i]);
-        if (!asked) continue;
-        mp_put_map(out, 2);
-        body_put_text(out, "type", STR("IPAddress"));
-        body_put_text(out, "value", texts[i]);
-        n++;
+        if (asked)
+            record_list_add(out,
+                            RECORD(FIELD_TEXT("type", "IPAddress"), FIELD_TEXT("value", texts[i])));
     }
-    mp_end_array(out, mark, n);
 }
 
 /* --- the whole --- */
 
-static void put_conditions(struct condition_writer *w, const struct gateway_summary *s,
+static void add_conditions(struct gateway_conditions *c, const struct gateway_summary *s,
                            struct gateway_fault accepted, struct gateway_fault programmed)
 {
     const char *good = "Accepted";
@@ -160,11 +145,8 @@ static void put_conditions(struct condition_writer *w, const struct gateway_summ
     if (!programmed.reason && (accepted.reason || !s->served))
         programmed = (struct gateway_fault){
             "Invalid", "no listener can be served; see their conditions", {0}};
-    mp_put_z(w->out, "conditions");
-    conditions_begin(w);
-    conditions_put(w, "Accepted", good, &accepted);
-    conditions_put(w, "Programmed", "Programmed", &programmed);
-    conditions_end(w);
+    conditions_add(c, "Accepted", good, &accepted);
+    conditions_add(c, "Programmed", "Programmed", &programmed);
 }
 
 void gateway_status(const struct gateway_controller *c, const struct object *gateway, int64_t now_s,
@@ -183,17 +165,17 @@ void gateway_status(const struct gateway_controller *c, const struct object *gat
                                             "no ready node is a proxy; kubectl label node NAME "
                                             "node-restriction.kubernetes.io/ingress=true",
                                             {0}};
-    struct condition_writer w = {.out = out,
-                                 .old = status_path(gateway->status, "conditions"),
-                                 .generation = object_generation(gateway),
-                                 .now_s = now_s};
-    mp_put_map(out, 3);
-    put_addresses(out, wanted, texts, count);
-    put_conditions(&w, s, accepted, programmed);
-    mp_put_z(out, "listeners");
-    mp_put_array(out, s->count);
+    struct gateway_conditions conditions = {
+        .object = gateway, .old = status_path(gateway->status, "conditions"), .now_s = now_s};
+    record_list_auto struct record_list addresses = {0}, listeners = {0};
+    list_addresses(&addresses, wanted, texts, count);
+    add_conditions(&conditions, s, accepted, programmed);
     for (unsigned i = 0; i < s->count; i++)
-        put_listener(&w, gateway, &s->listeners[i], s->routes[i]);
+        add_listener(&listeners, gateway, &s->listeners[i], s->routes[i], now_s);
+    record_write(out, RECORD(FIELD_LIST("addresses", &addresses),
+                             FIELD_LIST("conditions", &conditions.list),
+                             FIELD_LIST("listeners", &listeners)));
+    record_list_free(&conditions.list);
     mem_free(s);
     mem_free(texts);
 }

@@ -1,6 +1,6 @@
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 static const struct object *gateway_of(const struct gateway_controller *c,
                                        const struct object *route, struct mp parent_ref)
@@ -36,19 +36,6 @@ static struct mp old_conditions(const struct object *route, struct mp parent_ref
     return (struct mp){0};
 }
 
-/* What other controllers say of their Gateways stays. */
-static uint32_t put_others(const struct object *route, struct buf *out)
-{
-    struct mp parents = status_path(route->status, "parents");
-    uint32_t n = 0;
-    for (struct mp_iter it = mp_items(parents); mp_iter_next(&it);) {
-        if (mp_is(mp_get(it.value, "controllerName"), GATEWAY_CONTROLLER)) continue;
-        mp_put(out, it.value);
-        n++;
-    }
-    return n;
-}
-
 void gateway_route_status(struct gateway_controller *c, const struct object *route, int64_t now_s,
                           struct buf *out)
 {
@@ -56,27 +43,23 @@ void gateway_route_status(struct gateway_controller *c, const struct object *rou
     struct gateway_fault values = route_check(spec);
     if (!values.reason) values = path_matches_check(c, route);
     struct gateway_fault refs = route_check_refs(&c->facts, istr_str(route->id->ns), spec);
-    struct condition_writer w = {
-        .out = out, .generation = object_generation(route), .now_s = now_s};
-    mp_put_map(out, 1);
-    mp_put_z(out, "parents");
-    size_t mark = mp_begin(out);
-    uint32_t count = put_others(route, out);
+    record_list_auto struct record_list parents = {0};
+    /* What other controllers say of their Gateways stays. */
+    for (struct mp_iter it = mp_items(status_path(route->status, "parents")); mp_iter_next(&it);)
+        if (!mp_is(mp_get(it.value, "controllerName"), GATEWAY_CONTROLLER))
+            record_list_add(&parents, FIELD_VALUE(NULL, it.value));
     for (struct mp_iter it = mp_items(mp_get(spec, "parentRefs")); mp_iter_next(&it);) {
         const struct object *gateway = gateway_of(c, route, it.value);
         if (!gateway) continue;
         struct gateway_fault parent = check_parent(c, gateway, route, it.value);
-        mp_put_map(out, 3);
-        mp_put_z(out, "parentRef");
-        mp_put(out, it.value);
-        body_put_text(out, "controllerName", STR(GATEWAY_CONTROLLER));
-        mp_put_z(out, "conditions");
-        w.old = old_conditions(route, it.value);
-        conditions_begin(&w);
-        conditions_put(&w, "Accepted", "Accepted", parent.reason ? &parent : &values);
-        conditions_put(&w, "ResolvedRefs", "ResolvedRefs", &refs);
-        conditions_end(&w);
-        count++;
+        struct gateway_conditions conditions = {
+            .object = route, .old = old_conditions(route, it.value), .now_s = now_s};
+        conditions_add(&conditions, "Accepted", "Accepted", parent.reason ? &parent : &values);
+        conditions_add(&conditions, "ResolvedRefs", "ResolvedRefs", &refs);
+        record_list_add(&parents, RECORD(FIELD_VALUE("parentRef", it.value),
+                                         FIELD_TEXT("controllerName", GATEWAY_CONTROLLER),
+                                         FIELD_LIST("conditions", &conditions.list)));
+        record_list_free(&conditions.list);
     }
-    mp_end_array(out, mark, count);
+    record_write(out, RECORD(FIELD_LIST("parents", &parents)));
 }

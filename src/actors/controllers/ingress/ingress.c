@@ -12,6 +12,7 @@
 #include "proto/apply/managed.h"
 #include "proto/network/network_record.h"
 #include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 
 static struct ingress_controller *controller_of(struct reconciler *r)
 {
@@ -19,16 +20,13 @@ static struct ingress_controller *controller_of(struct reconciler *r)
 }
 
 /* [{"ip": ...}] */
-static void put_addresses(const struct ingress_controller *c, struct buf *out)
+static void put_addresses(const struct ingress_controller *c, bool ours, struct buf *out)
 {
+    record_list_auto struct record_list list = {0};
     uint32_t n = 0;
-    struct str *texts = proxy_nodes_addresses(&c->proxies, &n);
-    mp_put_array(out, n);
-    for (uint32_t i = 0; i < n; i++) {
-        mp_put_map(out, 1);
-        mp_put_z(out, "ip");
-        mp_put_str(out, texts[i]);
-    }
+    struct str *texts = ours ? proxy_nodes_addresses(&c->proxies, &n) : NULL;
+    for (uint32_t i = 0; i < n; i++) record_list_add(&list, RECORD(FIELD_TEXT("ip", texts[i])));
+    record_write(out, FIELD_LIST(NULL, &list));
     mem_free(texts);
 }
 
@@ -97,9 +95,7 @@ static void write_addresses(struct work_item *item, const struct object *o,
 {
     int64_t now_s = controller_wall_s(item->queue->system);
     struct command *c = command_on_version(COMMAND_STATUS, o, item->queue->user, item->cause);
-    buf_auto struct buf status = BUF_INIT;
-    edit_put(&status, doc_root(status_doc(o->status)), "loadBalancer.ingress", buf_str(addresses));
-    c->status = doc_from_buf(&status);
+    c->status = edit_field(status_doc(o->status), FIELD_VALUE("loadBalancer.ingress", addresses));
     c->body = body_with_note(o, ours, now_s);
     work_item_send(item, c);
 }
@@ -113,10 +109,7 @@ static void ingress_status_reconcile(struct reconciler *r, struct work_item *ite
     ingress_send_events(c, o, item);
     bool ours = ingress_is_ours(c, o), noted = has_our_addresses(o);
     if (!ours && !noted) return;
-    if (ours)
-        put_addresses(c, &addresses);
-    else
-        mp_put_array(&addresses, 0);
+    put_addresses(c, ours, &addresses);
     struct mp now = status_path(o->status, "loadBalancer.ingress");
     struct mp wanted = mp_read_buf(&addresses);
     bool same = mp_same(now, wanted) || (now.type == MP_END && !wanted.count);

@@ -1,8 +1,6 @@
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/job/job_internal.h"
 #include "base/mem.h"
-#include "proto/object/edit.h"
-#include "proto/scalar/timefmt.h"
+#include "proto/object/object_fields.h"
 
 /* Enough for the ends that happen between two looks, and the status stays small. */
 enum { UNCOUNTED_MAX = 500 };
@@ -38,30 +36,20 @@ bool job_pod_is_free(const struct job_view *v, const struct job_outcome *o, cons
 }
 
 struct ends { /* the uids that the status lists, and indexes that are complete */
-    struct buf succeeded, failed;
-    uint32_t succeeded_count, failed_count;
+    struct record_list succeeded, failed;
     int32_t *indexes;
     size_t index_count;
     bool left_out; /* there are more */
 };
-
-static void list_uid(struct buf *list, uint32_t *count, const struct object *pod)
-{
-    char text[UID_TEXT];
-    uid_text(&pod->id->uid, text);
-    mp_put_z(list, text);
-    ++*count;
-}
 
 static void list_end(struct ends *e, const struct job_view *v, const struct job_pod *p,
                      enum pod_end end)
 {
     if (end == END_SUCCESS && v->indexed)
         e->indexes[e->index_count++] = p->index;
-    else if (end == END_SUCCESS)
-        list_uid(&e->succeeded, &e->succeeded_count, p->object);
     else
-        list_uid(&e->failed, &e->failed_count, p->object);
+        record_list_add(end == END_SUCCESS ? &e->succeeded : &e->failed,
+                        FIELD_UID(NULL, &p->object->id->uid));
 }
 
 static struct ends list_ends(const struct job_view *v, const struct job_outcome *o)
@@ -72,72 +60,13 @@ static struct ends list_ends(const struct job_view *v, const struct job_outcome 
             const struct job_pod *p = &v->pods[i];
             enum pod_end end = p->tracked ? end_of(v, o, p) : END_OPEN;
             if (p->recorded != recorded || (end != END_SUCCESS && end != END_FAILURE)) continue;
-            size_t listed = e.succeeded_count + e.failed_count + e.index_count;
+            size_t listed = e.succeeded.count + e.failed.count + e.index_count;
             if (listed < UNCOUNTED_MAX || recorded)
                 list_end(&e, v, p, end);
             else
                 e.left_out = true;
         }
     return e;
-}
-
-/* --- fields --- */
-
-struct fields {
-    struct buf *b;
-    uint32_t pairs;
-};
-
-static void put_number(struct fields *f, const char *key, int64_t n, bool also_zero)
-{
-    if (!n && !also_zero) return;
-    body_put_number(f->b, key, n);
-    f->pairs++;
-}
-
-static void put_text(struct fields *f, const char *key, struct str text)
-{
-    body_put_text(f->b, key, text);
-    f->pairs++;
-}
-
-static void put_ranges(struct fields *f, const char *key, const struct index_ranges *ranges,
-                       bool also_empty)
-{
-    struct buf buf_auto text = BUF_INIT;
-    index_ranges_put(ranges, &text);
-    if (text.len || also_empty)
-        put_text(f, key, (struct str){text.data ? text.data : "", text.len});
-}
-
-static void put_list(struct fields *f, const char *key, const struct buf *items, uint32_t count)
-{
-    if (!count) return;
-    mp_put_z(f->b, key);
-    mp_put_array(f->b, count);
-    buf_append(f->b, items->data, items->len);
-    f->pairs++;
-}
-
-static void put_uncounted(struct fields *f, const struct ends *e)
-{
-    mp_put_z(f->b, JOB_UNCOUNTED);
-    struct fields lists = {f->b, 0};
-    size_t mark = mp_begin(f->b);
-    put_list(&lists, "succeeded", &e->succeeded, e->succeeded_count);
-    put_list(&lists, "failed", &e->failed, e->failed_count);
-    mp_end_map(f->b, mark, lists.pairs);
-    f->pairs++;
-}
-
-/* The time for activeDeadlineSeconds begins anew when a suspended job is resumed. */
-static void put_start(struct fields *f, const struct job_view *v, bool resumes)
-{
-    char now[TIME_TEXT];
-    struct str before = mp_str(mp_get(v->status, "startTime"));
-    if (v->suspended && !before.n) return;
-    time_format_s(v->now_s, now);
-    put_text(f, "startTime", before.n && !resumes ? before : str_of(now));
 }
 
 /* --- conditions --- */
@@ -157,8 +86,8 @@ static struct doc *with_condition(const struct job_view *v, struct doc *status, 
 
 static bool is_over(const struct job_view *v, const struct job_plan *plan, const struct ends *e)
 {
-    bool waits = v->active || v->stopping || plan->creates || e->left_out || e->succeeded_count ||
-                 e->failed_count;
+    bool waits = v->active || v->stopping || plan->creates || e->left_out || e->succeeded.count ||
+                 e->failed.count;
     for (size_t i = 0; !waits && i < v->count; i++) waits = v->pods[i].tracked;
     return !waits;
 }
@@ -169,45 +98,42 @@ static struct doc *with_end(const struct job_view *v, const struct job_outcome *
     bool fails = job_outcome_fails(o);
     status =
         with_condition(v, status, fails ? "Failed" : "Complete", "True", o->reason, o->message);
-    if (fails) return status;
-    char now[TIME_TEXT];
-    time_format_s(v->now_s, now);
-    struct buf buf_auto text = BUF_INIT;
-    mp_put_z(&text, now);
-    struct doc *next = edit_doc(status, "completionTime", buf_str(&text));
-    doc_unref(status);
-    return next;
+    return fails ? status : replace_field(status, FIELD_TIME("completionTime", v->now_s));
 }
 
 /* --- the whole --- */
 
+/* The time for activeDeadlineSeconds begins anew when a suspended job is resumed. */
+static struct record_field start_time(const struct job_view *v, bool resumes)
+{
+    struct str before = mp_str(mp_get(v->status, "startTime"));
+    if (v->suspended && !before.n) return FIELD_NONE;
+    return before.n && !resumes ? FIELD_TEXT("startTime", before)
+                                : FIELD_TIME("startTime", v->now_s);
+}
+
 static struct doc *counts(const struct job_view *v, const struct job_plan *plan,
                           const struct ends *e, bool resumes, bool rests)
 {
-    struct buf buf_auto b = BUF_INIT;
-    struct fields f = {&b, 0};
-    size_t mark = mp_begin(&b);
+    struct buf buf_auto completed_text = BUF_INIT, failed_text = BUF_INIT;
     index_ranges_auto completed = {0};
     index_ranges_add_all(&completed, &v->completed_before);
     index_ranges_add(&completed, e->indexes, e->index_count);
-    struct mp conditions = mp_get(v->status, "conditions");
-    if (conditions.type == MP_ARRAY) {
-        mp_put_z(&b, "conditions");
-        mp_put(&b, conditions);
-        f.pairs++;
-    }
-    if (!rests) put_start(&f, v, resumes);
-    put_number(&f, "active", v->active - plan->deleted, false);
+    if (v->indexed) index_ranges_put(&completed, &completed_text);
+    if (v->backoff_per_index >= 0) index_ranges_put(&v->failed_indexes, &failed_text);
     int64_t succeeded = mp_i64(mp_get(v->status, "succeeded"), 0) + v->gone_succeeded;
-    put_number(&f, "succeeded", v->indexed ? index_ranges_total(&completed) : succeeded, false);
-    put_number(&f, "failed", mp_i64(mp_get(v->status, "failed"), 0) + v->gone_failed, false);
-    if (v->indexed) put_ranges(&f, "completedIndexes", &completed, false);
-    if (v->backoff_per_index >= 0) put_ranges(&f, "failedIndexes", &v->failed_indexes, true);
-    put_uncounted(&f, e);
-    put_number(&f, "ready", v->ready - plan->deleted_ready, true);
-    put_number(&f, "terminating", v->stopping + plan->deleted_running, true);
-    mp_end_map(&b, mark, f.pairs);
-    return doc_from_buf(&b);
+    int64_t failed = mp_i64(mp_get(v->status, "failed"), 0) + v->gone_failed;
+    return RECORD_DOC(
+        FIELD_COPY("conditions", v->status), FIELD_IF(!rests, start_time(v, resumes)),
+        OMIT_EMPTY(FIELD_INT("active", v->active - plan->deleted)),
+        OMIT_EMPTY(FIELD_INT("succeeded", v->indexed ? index_ranges_total(&completed) : succeeded)),
+        OMIT_EMPTY(FIELD_INT("failed", failed)),
+        OMIT_EMPTY(FIELD_TEXT("completedIndexes", &completed_text)),
+        FIELD_IF(v->backoff_per_index >= 0, FIELD_TEXT("failedIndexes", &failed_text)),
+        FIELD_MAP(JOB_UNCOUNTED, OMIT_EMPTY(FIELD_LIST("succeeded", &e->succeeded)),
+                  OMIT_EMPTY(FIELD_LIST("failed", &e->failed))),
+        FIELD_INT("ready", v->ready - plan->deleted_ready),
+        FIELD_INT("terminating", v->stopping + plan->deleted_running));
 }
 
 static struct doc *with_suspension(const struct job_view *v, struct doc *status, bool was)
@@ -237,8 +163,8 @@ struct doc *job_status_next(const struct job_view *v, const struct job_plan *pla
     if (manages) status = with_suspension(v, status, was);
     if (o.condition) status = with_condition(v, status, o.condition, "True", o.reason, o.message);
     if (o.condition && is_over(v, plan, &e)) status = with_end(v, &o, status);
-    buf_free(&e.succeeded);
-    buf_free(&e.failed);
+    record_list_free(&e.succeeded);
+    record_list_free(&e.failed);
     mem_free(e.indexes);
     return status;
 }

@@ -3,13 +3,12 @@
  * (node/network/announce). Without this ConfigMap, and for Services with a spec.loadBalancerClass,
  * the status is left to others. */
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
 #include "actors/controllers/load_balancer/address_pool.h"
 #include "proto/network/network_record.h"
 #include "proto/object/condition.h"
-#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 
 #define POOL_NAME      "load-balancer"
 #define POOL_NAMESPACE "kube-system"
@@ -188,17 +187,14 @@ static const char *choose(const struct load_balancer *b, const struct object *se
 static struct doc *status_with(const struct object *service, const struct addresses *a,
                                int64_t now_s)
 {
-    buf_auto struct buf list = BUF_INIT, status = BUF_INIT;
+    record_list_auto struct record_list list = {0};
     char text[IP_TEXT];
-    mp_put_array(&list, a->count);
-    for (unsigned i = 0; i < a->count; i++) {
-        mp_put_map(&list, 2);
-        body_put_text(&list, "ip", str_of(ip_text(a->ips[i], text)));
-        body_put_text(&list, "ipMode", STR("VIP"));
-    }
-    edit_put(&status, doc_root(status_doc(service->status)), "loadBalancer.ingress",
-             buf_str(&list));
-    return status_update_condition(doc_from_buf(&status), LOAD_BALANCER_CONDITION, STR("True"),
+    for (unsigned i = 0; i < a->count; i++)
+        record_list_add(
+            &list, RECORD(FIELD_TEXT("ip", ip_text(a->ips[i], text)), FIELD_TEXT("ipMode", "VIP")));
+    struct doc *status =
+        edit_field(status_doc(service->status), FIELD_LIST("loadBalancer.ingress", &list));
+    return status_update_condition(status, LOAD_BALANCER_CONDITION, STR("True"),
                                    STR("AddressFromPool"), STR("nodes announce the address"),
                                    now_s);
 }

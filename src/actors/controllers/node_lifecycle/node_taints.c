@@ -1,11 +1,8 @@
 /* From a node's conditions to its taints, and from its taints to how long pods may stay. Pure. */
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
 #include "proto/object/condition.h"
-#include "proto/object/edit.h"
-#include "proto/scalar/timefmt.h"
+#include "proto/object/object_fields.h"
 #include "proto/selector/taints.h"
-
-#include <stdio.h>
 
 #define TAINT(name) "node.kubernetes.io/" name
 
@@ -64,17 +61,6 @@ bool taint_is_by_readiness(struct mp taint)
            mp_is(mp_get(taint, "key"), TAINT("unreachable"));
 }
 
-static void put_taint(struct buf *b, unsigned rule, const char *now)
-{
-    mp_put_map(b, 3);
-    mp_put_z(b, "key");
-    mp_put_z(b, taint_rules[rule].key);
-    mp_put_z(b, "effect");
-    mp_put_z(b, taint_rules[rule].effect);
-    mp_put_z(b, "timeAdded");
-    mp_put_z(b, now);
-}
-
 static bool has_taint(struct mp taints, unsigned rule)
 {
     for (struct mp_iter it = mp_items(taints); mp_iter_next(&it);)
@@ -98,13 +84,9 @@ bool node_lacks_no_execute(const struct object *node)
 
 struct doc *node_tainted_body(const struct object *node, bool no_execute, int64_t now_s)
 {
-    char now[TIME_TEXT];
-    time_format_s(now_s, now);
     struct mp taints = doc_path(node->body, "spec.taints");
-    buf_auto struct buf list = BUF_INIT;
-    uint32_t count = 0;
+    record_list_auto struct record_list list = {0};
     bool changed = false;
-    size_t mark = mp_begin(&list);
     for (struct mp_iter it = mp_items(taints); mp_iter_next(&it);) {
         int rule = rule_of(it.value, node);
         if (rule >= 0 &&
@@ -112,19 +94,17 @@ struct doc *node_tainted_body(const struct object *node, bool no_execute, int64_
             changed = true;
             continue;
         }
-        mp_put(&list, it.value);
-        count++;
+        record_list_add(&list, FIELD_VALUE(NULL, it.value));
     }
     for (unsigned i = 0; i < TAINT_RULES; i++) {
         if (!rule_applies(i, node) || has_taint(taints, i)) continue;
         if (rule_evicts(i) && !no_execute) continue;
-        put_taint(&list, i, now);
-        count++;
+        record_list_add(&list, RECORD(FIELD_TEXT("key", taint_rules[i].key),
+                                      FIELD_TEXT("effect", taint_rules[i].effect),
+                                      FIELD_TIME("timeAdded", now_s)));
         changed = true;
     }
-    mp_end_array(&list, mark, count);
-    if (!changed) return NULL;
-    return edit_doc(node->body, "spec.taints", count ? buf_str(&list) : (struct str){0});
+    return changed ? edit_field(node->body, OMIT_EMPTY(FIELD_LIST("spec.taints", &list))) : NULL;
 }
 
 struct doc *node_unknown_status(const struct object *node, int64_t now_s)

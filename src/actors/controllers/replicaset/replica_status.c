@@ -1,11 +1,10 @@
 /* The status of a set. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/replicaset/replicaset_internal.h"
 #include "proto/object/condition.h"
-#include "proto/scalar/timefmt.h"
+#include "proto/object/object_fields.h"
 
 /* Counts pods that have been ready for minReadySeconds, and puts the set into the queue for the
  * next one. The wall clock, to compare with logged times. */
@@ -30,69 +29,37 @@ static uint32_t count_available(struct replica_set *s)
     return available;
 }
 
-static void put_count(struct buf *b, uint32_t *pairs, const char *key, uint32_t n)
-{
-    if (!n && strcmp(key, "replicas") != 0) return;
-    body_put_number(b, key, n);
-    ++*pairs;
-}
-
 /* Keeps all conditions but ReplicaFailure: that exists while pods cannot be created, with the first
  * reason. */
-static uint32_t put_conditions(const struct replica_set *s, struct buf *b)
+static void list_conditions(const struct replica_set *s, struct record_list *list)
 {
-    uint32_t count = 0;
     bool has_failure = false;
     struct mp conditions = status_path(s->object->status, "conditions");
-    size_t mark = mp_begin(b);
     for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it);) {
         bool failure = mp_is(mp_get(it.value, "type"), "ReplicaFailure");
         if (failure && s->tried && !s->failure) continue;
         has_failure |= failure;
-        mp_put(b, it.value);
-        count++;
+        record_list_add(list, FIELD_VALUE(NULL, it.value));
     }
-    if (s->failure && !has_failure) {
-        char now[TIME_TEXT];
-        time_format_s(controller_wall_s(s->controller->system), now);
-        const char *const fields[][2] = {{"type", "ReplicaFailure"},
-                                         {"status", "True"},
-                                         {"lastTransitionTime", now},
-                                         {"reason", "FailedCreate"},
-                                         {"message", s->failure}};
-        mp_put_map(b, 5);
-        for (unsigned i = 0; i < 5; i++) {
-            body_put_text(b, fields[i][0], str_of(fields[i][1]));
-        }
-        count++;
-    }
-    mp_end_array(b, mark, count);
-    return count;
+    if (!s->failure || has_failure) return;
+    record_list_add(
+        list, RECORD(FIELD_TEXT("type", "ReplicaFailure"), FIELD_TEXT("status", "True"),
+                     FIELD_TIME("lastTransitionTime", controller_wall_s(s->controller->system)),
+                     FIELD_TEXT("reason", "FailedCreate"), FIELD_TEXT("message", s->failure)));
 }
 
 static struct doc *status_now(struct replica_set *s)
 {
-    buf_auto struct buf b = BUF_INIT;
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(&b);
-    put_count(&b, &pairs, "replicas", s->active);
-    put_count(&b, &pairs, "fullyLabeledReplicas", s->labeled);
-    put_count(&b, &pairs, "readyReplicas", s->ready);
-    put_count(&b, &pairs, "availableReplicas", count_available(s));
-    if (!replica_is_rc(s)) {
-        body_put_number(&b, "terminatingReplicas", s->ending);
-        pairs++;
-    }
-    body_put_number(&b, "observedGeneration", s->object->generation);
-    pairs++;
-    buf_auto struct buf conditions = BUF_INIT;
-    if (put_conditions(s, &conditions)) {
-        mp_put_z(&b, "conditions");
-        mp_put_raw(&b, buf_str(&conditions));
-        pairs++;
-    }
-    mp_end_map(&b, mark, pairs);
-    return doc_from_buf(&b);
+    record_list_auto struct record_list conditions = {0};
+    uint32_t available = count_available(s);
+    list_conditions(s, &conditions);
+    return RECORD_DOC(FIELD_INT("replicas", s->active),
+                      OMIT_EMPTY(FIELD_INT("fullyLabeledReplicas", s->labeled)),
+                      OMIT_EMPTY(FIELD_INT("readyReplicas", s->ready)),
+                      OMIT_EMPTY(FIELD_INT("availableReplicas", available)),
+                      FIELD_IF(!replica_is_rc(s), FIELD_INT("terminatingReplicas", s->ending)),
+                      FIELD_INT("observedGeneration", s->object->generation),
+                      OMIT_EMPTY(FIELD_LIST("conditions", &conditions)));
 }
 
 static void on_answer(struct command *command, const struct result *r)

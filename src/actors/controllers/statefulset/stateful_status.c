@@ -1,6 +1,6 @@
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/statefulset/statefulset_internal.h"
+#include "proto/object/object_fields.h"
 
 struct stateful_counts {
     int64_t replicas, ready, available, current, updated;
@@ -21,13 +21,6 @@ static struct stateful_counts count_pods(const struct stateful_set *s)
     return n;
 }
 
-static void put_count(struct buf *b, uint32_t *pairs, const char *key, int64_t n)
-{
-    if (!n) return;
-    body_put_number(b, key, n);
-    ++*pairs;
-}
-
 struct doc *stateful_status(const struct stateful_set *s)
 {
     struct stateful_counts n = count_pods(s);
@@ -37,25 +30,14 @@ struct doc *stateful_status(const struct stateful_set *s)
         current = latest;
         n.current = n.updated;
     }
-    struct mp collisions = status_path(s->object->status, "collisionCount"),
-              conditions = status_path(s->object->status, "conditions");
-    buf_auto struct buf b = BUF_INIT;
-    uint32_t pairs = 6;
-    size_t mark = mp_begin(&b);
-    body_put_number(&b, "observedGeneration", s->object->generation);
-    body_put_number(&b, "replicas", n.replicas);
-    put_count(&b, &pairs, "readyReplicas", n.ready);
-    put_count(&b, &pairs, "currentReplicas", n.current);
-    put_count(&b, &pairs, "updatedReplicas", n.updated);
-    body_put_text(&b, "currentRevision", object_name(current));
-    body_put_text(&b, "updateRevision", object_name(latest));
-    body_put_number(&b, "collisionCount", mp_i64(collisions, 0));
-    body_put_number(&b, "availableReplicas", n.available);
-    if (conditions.type == MP_ARRAY) {
-        mp_put_z(&b, "conditions");
-        mp_put(&b, conditions);
-        pairs++;
-    }
-    mp_end_map(&b, mark, pairs);
-    return doc_from_buf(&b);
+    struct mp old = doc_root(status_doc(s->object->status));
+    return RECORD_DOC(FIELD_INT("observedGeneration", s->object->generation),
+                      FIELD_INT("replicas", n.replicas),
+                      OMIT_EMPTY(FIELD_INT("readyReplicas", n.ready)),
+                      OMIT_EMPTY(FIELD_INT("currentReplicas", n.current)),
+                      OMIT_EMPTY(FIELD_INT("updatedReplicas", n.updated)),
+                      FIELD_TEXT("currentRevision", object_name(current)),
+                      FIELD_TEXT("updateRevision", object_name(latest)),
+                      FIELD_INT("collisionCount", mp_i64(mp_get(old, "collisionCount"), 0)),
+                      FIELD_INT("availableReplicas", n.available), FIELD_COPY("conditions", old));
 }

@@ -1,33 +1,20 @@
 #include "actors/scheduler/pods/pod_rules.h"
 
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 /* --- peers --- */
 
-static void put_requirement(struct buf *b, struct str key, const char *operator, struct str value)
-{
-    mp_put_map(b, 3);
-    mp_put_z(b, "key");
-    mp_put_str(b, key);
-    mp_put_z(b, "operator");
-    mp_put_z(b, operator);
-    mp_put_z(b, "values");
-    mp_put_array(b, 1);
-    mp_put_str(b, value);
-}
-
 /* Appends a requirement for each of these keys that the pod has as a label. */
-static uint32_t put_label_keys(struct buf *b, struct mp keys, struct mp labels,
-                               const char *operator)
+static void add_label_keys(struct record_list *list, struct mp keys, struct mp labels,
+                           const char *relation)
 {
-    uint32_t count = 0;
     for (struct mp_iter it = mp_items(keys); mp_iter_next(&it);) {
         struct mp value = mp_get_str(labels, mp_str(it.value));
         if (value.type != MP_STR) continue;
-        put_requirement(b, mp_str(it.value), operator, value.s);
-        count++;
+        record_list_add(list, RECORD(FIELD_TEXT("key", it.value), FIELD_TEXT("operator", relation),
+                                     FIELD_ARRAY("values", FIELD_VALUE(NULL, value))));
     }
-    return count;
 }
 
 /* The label selector of a rule, narrowed by matchLabelKeys and mismatchLabelKeys. */
@@ -38,22 +25,14 @@ static struct selector *read_labels(struct mp rule, struct mp labels)
     struct selector *selector = NULL;
     buf_auto struct buf b = BUF_INIT;
     if (given.type == MP_MAP && (match.count || other.count)) {
-        uint32_t count = 0;
-        mp_put_map(&b, 2);
-        mp_put_z(&b, "matchLabels");
-        struct mp equal = mp_get(given, "matchLabels");
-        if (equal.type == MP_MAP)
-            mp_put(&b, equal);
-        else
-            mp_put_map(&b, 0);
-        mp_put_z(&b, "matchExpressions");
-        size_t mark = mp_begin(&b);
-        for (struct mp_iter it = mp_items(mp_get(given, "matchExpressions")); mp_iter_next(&it);
-             count++)
-            mp_put(&b, it.value);
-        count += put_label_keys(&b, match, labels, "In");
-        count += put_label_keys(&b, other, labels, "NotIn");
-        mp_end_array(&b, mark, count);
+        record_list_auto struct record_list all = {0};
+        for (struct mp_iter it = mp_items(mp_get(given, "matchExpressions")); mp_iter_next(&it);)
+            record_list_add(&all, FIELD_VALUE(NULL, it.value));
+        add_label_keys(&all, match, labels, "In");
+        add_label_keys(&all, other, labels, "NotIn");
+        record_write(&b,
+                     RECORD(FIELD_MAP("matchLabels", FIELD_ITEMS_OF(mp_get(given, "matchLabels"))),
+                            FIELD_LIST("matchExpressions", &all)));
         given = mp_read_buf(&b);
     }
     if (selector_from_doc(given, &selector, NULL))
