@@ -1,12 +1,12 @@
 /* Input: the name of an image, a NUL, and the text of a secret with logins for registries. A name that
  * is accepted is complete, stays the same when it is read again, and is safe in paths and arguments.
  * No secret harms. */
-#include "node/pod/map_writer.h"
 #include "node/runtime/image_logins.h"
 #include "node/runtime/image_name.h"
 
 #include "base/mem.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -27,22 +27,11 @@ static void fuzz_name(struct str name)
 static void fuzz_secret(struct str text)
 {
     static const char pod[] = "{\"spec\":{\"imagePullSecrets\":[{\"name\":\"s\"}]}}";
-    static const char *const keys[] = {".dockerconfigjson", ".dockercfg"};
     struct buf buf_auto needs = BUF_INIT, body = BUF_INIT;
-    struct map_writer list = put_begin(&needs), need = put_begin(list.b);
-    list.count++;
-    mp_put_z(need.b, "secrets");
-    mp_put_z(need.b, "s");
-    struct map_writer secret = put_begin(need.b), data = put_map(&secret, "data");
-    for (size_t i = 0; i < 2; i++) {
-        put_key(&data, keys[i]);
-        mp_put_bin(data.b, text.p, text.n);
-    }
-    put_end_map(&data);
-    put_end_map(&secret);
-    need.count = 3;
-    put_end_array(&need);
-    put_end_array(&list);
+    struct record_field data = FIELD_MAP("data", FIELD_BYTES(".dockerconfigjson", text.p, text.n),
+                                         FIELD_BYTES(".dockercfg", text.p, text.n));
+    record_write(&needs, FIELD_ARRAY(NULL, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, "secrets"),
+                                                       FIELD_TEXT(NULL, "s"), RECORD(data))));
     int rc = json_parse(pod, sizeof pod - 1, &body, NULL);
     assert(rc == 0);
     const struct pod_context context = {.body = mp_read(body.data, body.len),

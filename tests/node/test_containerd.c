@@ -7,9 +7,9 @@
 #include "base/mem.h"
 #include "node/host/exec.h"
 #include "node/host/paths.h"
-#include "node/pod/map_writer.h"
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 #include "source_tree.h"
 
 #include <arpa/inet.h>
@@ -66,10 +66,8 @@ static int image_get(struct images *images, const char *name, const char *policy
 {
     static const char spec[] = "{\"spec\":{\"imagePullSecrets\":[{\"name\":\"s\"}]}}";
     struct buf buf_auto container = BUF_INIT, body = BUF_INIT;
-    struct map_writer c = put_begin(&container);
-    put_text(&c, "image", name);
-    put_text(&c, "imagePullPolicy", policy);
-    put_end_map(&c);
+    record_write(&container,
+                 RECORD(FIELD_TEXT("image", name), FIELD_TEXT("imagePullPolicy", policy)));
     assert_int_equal(json_parse(spec, strlen(spec), &body, NULL), 0);
     const struct pod_context pod = {.body = mp_read(body.data, body.len), .needs = needs};
     struct error err = {0};
@@ -257,13 +255,11 @@ static void assert_exec(const char *id, const char *script, enum probe_result re
                         const char *output)
 {
     struct buf buf_auto handler = BUF_INIT, text = BUF_INIT;
-    struct map_writer probe = put_begin(&handler), exec = put_map(&probe, "exec");
-    struct map_writer command = put_map(&exec, "command");
     const char *const words[] = {"sh", "-c", script};
-    for (size_t i = 0; i < 3; i++) mp_put_z(command.b, words[i]), command.count++;
-    put_end_array(&command);
-    put_end_map(&exec);
-    put_end_map(&probe);
+    record_write(&handler,
+                 RECORD(FIELD_MAP("exec", FIELD_ARRAY("command", FIELD_TEXT(NULL, words[0]),
+                                                      FIELD_TEXT(NULL, words[1]),
+                                                      FIELD_TEXT(NULL, words[2])))));
     const struct probe_call call = {.cri = cri,
                                     .container_id = id,
                                     .handler = mp_read(handler.data, handler.len),

@@ -3,8 +3,8 @@
 #include "node/agent/agent.h"
 
 #include "node/api/node_api.h"
-#include "node/pod/map_writer.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 enum { ANSWER_MS = 5000, TRIES = 3 };
 
@@ -49,20 +49,15 @@ static bool review_identify(struct review *r)
     const struct access_question *q = r->question;
     buf_auto struct buf doc = BUF_INIT, answer = BUF_INIT;
     if (!q->token) {
-        struct map_writer user = put_begin(&r->user);
-        put_text(&user, "username", q->user);
-        struct map_writer groups = put_map(&user, "groups");
-        for (size_t i = 0; q->groups[i]; i++, groups.count++) mp_put_z(groups.b, q->groups[i]);
-        mp_put_z(groups.b, "system:authenticated");
-        groups.count++;
-        put_end_array(&groups);
-        put_end_map(&user);
+        record_list_auto struct record_list groups = {0};
+        for (size_t i = 0; q->groups[i]; i++)
+            record_list_add(&groups, FIELD_TEXT(NULL, q->groups[i]));
+        record_list_add(&groups, FIELD_TEXT(NULL, "system:authenticated"));
+        record_write(&r->user,
+                     RECORD(FIELD_TEXT("username", q->user), FIELD_LIST("groups", &groups)));
         return true;
     }
-    struct map_writer root = put_begin(&doc), spec = put_map(&root, "spec");
-    put_text(&spec, "token", q->token);
-    put_end_map(&spec);
-    put_end_map(&root);
+    record_write(&doc, RECORD(FIELD_MAP("spec", FIELD_TEXT("token", q->token))));
     if (!review_ask(r, "/apis/authentication.k8s.io/v1/tokenreviews", &doc, &answer)) return false;
     struct mp status = mp_get(mp_read_buf(&answer), "status");
     struct mp user = mp_get(status, "user");
@@ -75,27 +70,22 @@ static bool review_identify(struct review *r)
     return true;
 }
 
+static struct record_field unless_null(const char *name, struct mp value)
+{
+    return FIELD_IF(value.type != MP_END && value.type != MP_NIL, FIELD_VALUE(name, value));
+}
+
 static void put_access_doc(const struct review *r, const char *subresource, struct buf *doc)
 {
-    static const char *const keys[][2] = {
-        {"username", "user"}, {"uid", "uid"}, {"groups", "groups"}, {"extra", "extra"}};
     struct mp user = mp_read_buf(&r->user);
-    struct map_writer root = put_begin(doc), spec = put_map(&root, "spec");
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        struct mp value = mp_get(user, keys[i][0]);
-        if (value.type == MP_END || value.type == MP_NIL) continue;
-        put_key(&spec, keys[i][1]);
-        mp_put(doc, value);
-    }
-    struct map_writer access = put_map(&spec, "resourceAttributes");
-    put_text(&access, "verb", r->question->wish.verb);
-    put_text(&access, "version", "v1");
-    put_text(&access, "resource", "nodes");
-    put_text(&access, "subresource", subresource);
-    put_text(&access, "name", r->agent->options.name);
-    put_end_map(&access);
-    put_end_map(&spec);
-    put_end_map(&root);
+    struct record_field access = FIELD_MAP(
+        "resourceAttributes", FIELD_TEXT("verb", r->question->wish.verb),
+        FIELD_TEXT("version", "v1"), FIELD_TEXT("resource", "nodes"),
+        FIELD_TEXT("subresource", subresource), FIELD_TEXT("name", r->agent->options.name));
+    record_write(doc, RECORD(FIELD_MAP("spec", unless_null("user", mp_get(user, "username")),
+                                       unless_null("uid", mp_get(user, "uid")),
+                                       unless_null("groups", mp_get(user, "groups")),
+                                       unless_null("extra", mp_get(user, "extra")), access)));
 }
 
 static void review_run(uv_work_t *work)

@@ -5,9 +5,9 @@
 #include "actors/scheduler/pods/host_ports.h"
 #include "actors/scheduler/pods/resources.h"
 #include "node/api/node_api.h"
-#include "node/pod/map_writer.h"
 #include "node/runtime/config.h"
 #include "proto/object/pod.h"
+#include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 #include "proto/selector/affinity.h"
 #include "proto/selector/taints.h"
@@ -160,20 +160,8 @@ bool agent_suits_pod(struct agent *a, const struct pod_brief *p)
 
 void agent_put_refusal(const struct agent_pod *p, struct buf *out)
 {
-    static const char *const own[] = {"message", "phase", "reason", "startTime"};
-    struct map_writer status = put_begin(out);
-    for (struct mp_iter it = mp_items(doc_root(p->master_status)); mp_iter_next(&it);) {
-        bool replaced = false;
-        for (unsigned i = 0; i < sizeof(own) / sizeof(own[0]); i++)
-            replaced = replaced || str_is(it.key, own[i]);
-        if (replaced) continue;
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-        status.count++;
-    }
-    put_text(&status, "message", p->refusal.text);
-    put_text(&status, "phase", "Failed");
-    put_text(&status, "reason", p->refusal.reason);
-    put_time(&status, "startTime", p->facts.started_s);
-    put_end_map(&status);
+    record_write(out, RECORD(FIELD_OTHERS(doc_root(p->master_status)),
+                             FIELD_TEXT("message", p->refusal.text), FIELD_TEXT("phase", "Failed"),
+                             FIELD_TEXT("reason", p->refusal.reason),
+                             FIELD_TIME("startTime", p->facts.started_s)));
 }

@@ -1,9 +1,8 @@
 /* What the node's server asks the agent for (node/server/server.h). */
 #include "node/agent/agent.h"
 
-#include "node/pod/map_writer.h"
-#include "proto/codec/json.h"
 #include "proto/node/reach.h"
+#include "proto/record/record.h"
 
 #include <stdio.h>
 
@@ -176,68 +175,43 @@ static int source_pod_address(void *ctx, struct str ns, struct str pod, char ip[
 
 /* --- pages --- */
 
-static void put_pod(const struct agent_pod *p, struct map_writer *list)
+#define POD_NAMES(p)                                                                               \
+    FIELD_TEXT("name", (p)->brief.name), FIELD_TEXT("namespace", (p)->brief.ns),                   \
+        FIELD_TEXT("uid", (p)->brief.uid)
+
+static void add_pod(const struct agent_pod *p, struct record_list *list)
 {
-    struct map_writer pod = put_item(list), metadata = put_map(&pod, "metadata");
-    put_text(&metadata, "name", p->brief.name);
-    put_text(&metadata, "namespace", p->brief.ns);
-    put_text(&metadata, "uid", p->brief.uid);
-    for (struct mp_iter it = mp_items(doc_path(p->brief.body, "metadata")); mp_iter_next(&it);) {
-        mp_put_str(metadata.b, it.key);
-        mp_put(metadata.b, it.value);
-        metadata.count++;
-    }
-    put_end_map(&metadata);
-    put_key(&pod, "spec");
-    mp_put(pod.b, doc_path(p->brief.body, "spec"));
-    if (p->reported.len) {
-        put_key(&pod, "status");
-        mp_put(pod.b, mp_read_buf(&p->reported));
-    }
-    put_end_map(&pod);
+    struct mp body = doc_root(p->brief.body);
+    record_list_add(
+        list, RECORD(FIELD_MAP("metadata", POD_NAMES(p), FIELD_ITEMS_OF(mp_get(body, "metadata"))),
+                     FIELD_COPY("spec", body), OMIT_EMPTY(FIELD_VALUE("status", &p->reported))));
 }
 
 /* As a kubelet has it from the runtime: names and images. */
-static void put_running_pod(const struct agent_pod *p, struct map_writer *list)
+static void add_running_pod(const struct agent_pod *p, struct record_list *list)
 {
-    struct map_writer pod = put_item(list), metadata = put_map(&pod, "metadata");
-    put_text(&metadata, "name", p->brief.name);
-    put_text(&metadata, "namespace", p->brief.ns);
-    put_text(&metadata, "uid", p->brief.uid);
-    put_end_map(&metadata);
-    struct map_writer spec = put_map(&pod, "spec"), containers = put_map(&spec, "containers");
+    record_list_auto struct record_list containers = {0};
     for (unsigned i = 0; i < p->worker.count; i++) {
         const struct worker_container *c = &p->worker.containers[i];
         if (c->state != CONTAINER_RUNNING) continue;
-        struct map_writer item = put_item(&containers);
-        put_text(&item, "name", c->name);
-        put_text(&item, "image", c->image);
-        put_end_map(&item);
+        record_list_add(&containers,
+                        RECORD(FIELD_TEXT("name", c->name), FIELD_TEXT("image", c->image)));
     }
-    put_end_array(&containers);
-    put_end_map(&spec);
-    struct map_writer status = put_map(&pod, "status");
-    put_end_map(&status);
-    put_end_map(&pod);
+    record_list_add(list, RECORD(FIELD_MAP("metadata", POD_NAMES(p)),
+                                 FIELD_MAP("spec", FIELD_LIST("containers", &containers)),
+                                 FIELD_MAP("status", FIELD_NONE)));
 }
 
 static void put_pod_list(struct agent *a, bool running, struct buf *json)
 {
-    buf_auto struct buf doc = BUF_INIT;
-    struct map_writer root = put_begin(&doc);
-    put_text(&root, "kind", "PodList");
-    put_text(&root, "apiVersion", "v1");
-    struct map_writer metadata = put_map(&root, "metadata");
-    put_end_map(&metadata);
-    struct map_writer items = put_map(&root, "items");
+    record_list_auto struct record_list items = {0};
     struct agent_pod *p;
     for (size_t i = 0; (p = map_next(&a->pods, &i));) {
-        if (!running && !p->cleaned_up) put_pod(p, &items);
-        if (running && p->worker.sandbox == SANDBOX_READY) put_running_pod(p, &items);
+        if (!running && !p->cleaned_up) add_pod(p, &items);
+        if (running && p->worker.sandbox == SANDBOX_READY) add_running_pod(p, &items);
     }
-    put_end_array(&items);
-    put_end_map(&root);
-    json_write(mp_read_buf(&doc), json);
+    record_write_json(json, RECORD(FIELD_TEXT("kind", "PodList"), FIELD_TEXT("apiVersion", "v1"),
+                                   FIELD_MAP("metadata", FIELD_NONE), FIELD_LIST("items", &items)));
 }
 
 static void source_put_pods(void *ctx, struct buf *json)

@@ -6,88 +6,59 @@
 
 #include "base/trace.h"
 #include "node/host/paths.h"
-#include "node/pod/map_writer.h"
+#include "proto/record/layout.h"
 
 #include <dirent.h>
 #include <stdio.h>
 
-static void put_end(struct map_writer *m, const char *key, const struct container_end *end)
-{
-    struct map_writer e = put_map(m, key);
-    if (end->known) {
-        put_int(&e, "code", end->code);
-        put_text(&e, "reason", end->reason);
-        put_text(&e, "message", end->message);
-        put_int(&e, "started", end->started_s);
-        put_int(&e, "finished", end->finished_s);
-        put_text(&e, "id", end->id);
-    }
-    put_end_map(&e);
-}
+static const struct record_layout end_layout = LAYOUT_MAP(
+    container_end, MEMBER(container_end, code, "code"), MEMBER(container_end, reason, "reason"),
+    MEMBER(container_end, message, "message"), MEMBER(container_end, started_s, "started"),
+    MEMBER(container_end, finished_s, "finished"), MEMBER(container_end, id, "id"));
 
-static void put_container(struct map_writer *list, const struct worker_container *c)
-{
-    struct map_writer m = put_item(list);
-    put_text(&m, "name", c->name);
-    put_int(&m, "state", c->state);
-    put_int(&m, "restarts", c->restarts);
-    put_text(&m, "id", c->id);
-    put_text(&m, "image", c->image_id);
-    put_text(&m, "image name", c->image);
-    put_int(&m, "started", c->started_s);
-    put_text(&m, "reason", c->reason);
-    put_text(&m, "wanted image", c->wanted);
-    put_bool(&m, "again", c->again);
-    put_int(&m, "backoff", c->backoff_ms);
-    put_bool(&m, "has started", container_has_started(&c->probes));
-    put_bool(&m, "ready", container_is_ready(&c->probes));
-    put_end(&m, "end", &c->end);
-    put_end(&m, "last", &c->last);
-    put_end_map(&m);
-}
+#define CONTAINER(member, name) MEMBER(worker_container, member, name)
+static const struct record_layout container_layout = LAYOUT_MAP(
+    worker_container, CONTAINER(name, "name"), CONTAINER(state, "state"),
+    CONTAINER(restarts, "restarts"), CONTAINER(id, "id"), CONTAINER(image_id, "image"),
+    CONTAINER(image, "image name"), CONTAINER(started_s, "started"), CONTAINER(reason, "reason"),
+    CONTAINER(wanted, "wanted image"), CONTAINER(again, "again"), CONTAINER(backoff_ms, "backoff"));
 
-static void put_condition(struct map_writer *m, const char *key,
-                          const struct pod_condition_state *s)
-{
-    struct map_writer c = put_map(m, key);
-    put_bool(&c, "set", s->set);
-    put_bool(&c, "value", s->value);
-    put_int(&c, "since", s->since_s);
-    put_end_map(&c);
-}
+static const struct record_layout condition_layout = LAYOUT_MAP(
+    pod_condition_state, MEMBER(pod_condition_state, set, "set"),
+    MEMBER(pod_condition_state, value, "value"), MEMBER(pod_condition_state, since_s, "since"));
+
+#define POD(member, name)           MEMBER(agent_pod, member, name)
+#define POD_CONDITION(member, name) MEMBER_STRUCT(agent_pod, facts.member, &condition_layout, name)
+static const struct record_layout pod_layout = LAYOUT_MAP(
+    agent_pod, POD(brief.ip, "ip"), POD(brief.more_ips, "more ips"),
+    POD(brief.sandbox, "sandbox id"), POD(worker.sandboxes, "sandboxes"),
+    POD(worker.initialized, "is initialized"), POD(worker.failed_reason, "failed reason"),
+    POD(worker.failed_message, "failed message"), POD(revision, "revision"),
+    POD(facts.started_s, "started"), POD(worker.sandbox, "sandbox"), POD(ended_elsewhere, "ended"),
+    POD(deletion_requested, "deleted"), POD(is_static, "static"), POD(worker.stopping, "stopping"),
+    POD(worker.grace_ms, "grace"), POD_CONDITION(sandbox, "has sandbox"),
+    POD_CONDITION(disrupted, "disrupted"), POD_CONDITION(initialized, "initialized"),
+    POD_CONDITION(containers_ready, "containers ready"), POD_CONDITION(ready, "ready"));
+
+#define FIELD_END_OF_RUN(name, end)                                                                \
+    FIELD_MAP(name, FIELD_IF((end)->known, FIELD_MEMBERS(&end_layout, end)))
 
 static void put_pod(const struct agent_pod *p, struct buf *out)
 {
-    struct map_writer m = put_begin(out);
-    put_text(&m, "ns", p->brief.ns);
-    put_text(&m, "name", p->brief.name);
-    put_text(&m, "uid", p->brief.uid);
-    put_text(&m, "ip", p->brief.ip);
-    put_text(&m, "more ips", p->brief.more_ips);
-    put_text(&m, "sandbox id", p->brief.sandbox);
-    put_int(&m, "sandboxes", p->worker.sandboxes);
-    put_bool(&m, "is initialized", p->worker.initialized);
-    put_text(&m, "failed reason", p->worker.failed_reason);
-    put_text(&m, "failed message", p->worker.failed_message);
-    put_int(&m, "revision", (int64_t)p->revision);
-    put_int(&m, "started", p->facts.started_s);
-    put_int(&m, "sandbox", p->worker.sandbox);
-    put_bool(&m, "ended", p->ended_elsewhere);
-    put_bool(&m, "deleted", p->deletion_requested);
-    put_bool(&m, "static", p->is_static);
-    put_bool(&m, "stopping", p->worker.stopping);
-    put_int(&m, "grace", p->worker.grace_ms);
-    put_condition(&m, "has sandbox", &p->facts.sandbox);
-    put_condition(&m, "disrupted", &p->facts.disrupted);
-    put_condition(&m, "initialized", &p->facts.initialized);
-    put_condition(&m, "containers ready", &p->facts.containers_ready);
-    put_condition(&m, "ready", &p->facts.ready);
-    put_key(&m, "body");
-    mp_put(out, doc_root(p->brief.body));
-    struct map_writer list = put_map(&m, "containers");
-    for (unsigned i = 0; i < p->worker.count; i++) put_container(&list, &p->worker.containers[i]);
-    put_end_array(&list);
-    put_end_map(&m);
+    record_list_auto struct record_list containers = {0};
+    for (unsigned i = 0; i < p->worker.count; i++) {
+        const struct worker_container *c = &p->worker.containers[i];
+        record_list_add(&containers,
+                        RECORD(FIELD_MEMBERS(&container_layout, c),
+                               FIELD_BOOL("has started", container_has_started(&c->probes)),
+                               FIELD_BOOL("ready", container_is_ready(&c->probes)),
+                               FIELD_END_OF_RUN("end", &c->end),
+                               FIELD_END_OF_RUN("last", &c->last)));
+    }
+    record_write(out, RECORD(FIELD_TEXT("ns", p->brief.ns), FIELD_TEXT("name", p->brief.name),
+                             FIELD_TEXT("uid", p->brief.uid), FIELD_MEMBERS(&pod_layout, p),
+                             FIELD_VALUE("body", doc_root(p->brief.body)),
+                             FIELD_LIST("containers", &containers)));
 }
 
 static char *state_file(const struct agent_pod *p)
@@ -119,46 +90,23 @@ void agent_pod_forget(struct agent_pod *p)
     path_remove_tree(logs);
 }
 
-/* --- loading --- */
-
-static void text_get(struct mp m, const char *key, char *out, size_t n)
-{
-    struct str s = mp_str(mp_get(m, key));
-    snprintf(out, n, "%.*s", (int)s.n, s.n ? s.p : "");
-}
-#define TEXT_GET(m, key, to) text_get((m), (key), (to), sizeof(to))
+/* --- loading: files of earlier releases lack members, so what cannot be read is passed over --- */
 
 static void get_end(struct mp m, struct container_end *end)
 {
     *end = (struct container_end){.known = mp_get(m, "code").type == MP_INT};
-    end->code = (int)mp_i64(mp_get(m, "code"), 0);
-    end->started_s = mp_i64(mp_get(m, "started"), 0);
-    end->finished_s = mp_i64(mp_get(m, "finished"), 0);
-    TEXT_GET(m, "reason", end->reason);
-    TEXT_GET(m, "message", end->message);
-    TEXT_GET(m, "id", end->id);
+    record_read(&end_layout, m, end, NULL);
 }
 
 static void get_container(struct mp m, struct pod_worker *w)
 {
-    char name[64];
-    TEXT_GET(m, "name", name);
     for (unsigned i = 0; i < w->count; i++) {
         struct worker_container *c = &w->containers[i];
-        if (strcmp(c->name, name) != 0) continue;
-        int64_t state = mp_i64(mp_get(m, "state"), CONTAINER_WAITING);
-        c->state = state == CONTAINER_RUNNING || state == CONTAINER_ENDED
-                       ? (enum container_state)state
-                       : CONTAINER_WAITING;
-        c->restarts = (unsigned)mp_i64(mp_get(m, "restarts"), 0);
-        c->started_s = mp_i64(mp_get(m, "started"), 0);
-        c->backoff_ms = (unsigned)mp_i64(mp_get(m, "backoff"), 0);
-        TEXT_GET(m, "id", c->id);
-        TEXT_GET(m, "image", c->image_id);
-        TEXT_GET(m, "image name", c->image);
-        TEXT_GET(m, "reason", c->reason);
-        TEXT_GET(m, "wanted image", c->wanted);
-        c->again = mp_bool(mp_get(m, "again"), false);
+        if (!mp_is(mp_get(m, "name"), c->name)) continue;
+        c->wanted[0] = '\0'; /* unknown, unless the file says it */
+        record_read(&container_layout, m, c, NULL);
+        if (c->state != CONTAINER_RUNNING && c->state != CONTAINER_ENDED)
+            c->state = CONTAINER_WAITING;
         get_end(mp_get(m, "end"), &c->end);
         get_end(mp_get(m, "last"), &c->last);
         container_probes_resume(&c->probes, mp_bool(mp_get(m, "has started"), true),
@@ -166,26 +114,12 @@ static void get_container(struct mp m, struct pod_worker *w)
     }
 }
 
-static void get_condition(struct mp m, struct pod_condition_state *s)
-{
-    s->set = mp_bool(mp_get(m, "set"), false);
-    s->value = mp_bool(mp_get(m, "value"), false);
-    s->since_s = mp_i64(mp_get(m, "since"), 0);
-}
-
-static void load_sandbox(struct agent_pod *p, struct mp m)
+static void load_sandbox(struct agent_pod *p)
 {
     struct pod_worker *w = &p->worker;
-    int64_t sandbox = mp_i64(mp_get(m, "sandbox"), SANDBOX_NONE);
-    TEXT_GET(m, "more ips", p->brief.more_ips);
-    TEXT_GET(m, "more ips", w->more_ips);
-    TEXT_GET(m, "sandbox id", p->brief.sandbox);
-    TEXT_GET(m, "failed reason", w->failed_reason);
-    TEXT_GET(m, "failed message", w->failed_message);
-    w->sandboxes = (unsigned)mp_i64(mp_get(m, "sandboxes"), 0);
-    w->initialized = mp_bool(mp_get(m, "is initialized"), false);
-    w->sandbox = sandbox >= SANDBOX_NONE && sandbox <= SANDBOX_RELEASED ? (enum pod_sandbox)sandbox
-                                                                        : SANDBOX_NONE;
+    snprintf(w->ip, sizeof w->ip, "%s", p->brief.ip);
+    snprintf(w->more_ips, sizeof w->more_ips, "%s", p->brief.more_ips);
+    if (w->sandbox > SANDBOX_RELEASED) w->sandbox = SANDBOX_NONE;
     p->refresh = w->sandbox == SANDBOX_READY;
     /* An agent that used no runtime interface ran it: its containers were ended at the start. */
     if (w->sandbox == SANDBOX_READY && !p->brief.sandbox[0]) pod_worker_sandbox_lost(w);
@@ -201,25 +135,14 @@ static void load_pod(struct agent *a, struct mp m)
         return;
     struct agent_pod *p = agent_pod_add(a, &uid, ns, name, doc_new(body.raw.p, body.raw.n));
     p->told_ms = 0;
-    TEXT_GET(m, "ip", p->brief.ip);
-    TEXT_GET(m, "ip", p->worker.ip);
-    p->revision = (uint64_t)mp_i64(mp_get(m, "revision"), 0);
-    p->facts.started_s = mp_i64(mp_get(m, "started"), 0);
-    p->ended_elsewhere = mp_bool(mp_get(m, "ended"), false);
-    p->deletion_requested = mp_bool(mp_get(m, "deleted"), false);
-    p->is_static = mp_bool(mp_get(m, "static"), false);
-    get_condition(mp_get(m, "has sandbox"), &p->facts.sandbox);
-    get_condition(mp_get(m, "disrupted"), &p->facts.disrupted);
-    get_condition(mp_get(m, "initialized"), &p->facts.initialized);
-    get_condition(mp_get(m, "containers ready"), &p->facts.containers_ready);
-    get_condition(mp_get(m, "ready"), &p->facts.ready);
+    record_read(&pod_layout, m, p, NULL);
+    bool stopping = p->worker.stopping; /* the time of grace begins anew, below */
+    p->worker.stopping = false;
     for (struct mp_iter it = mp_items(mp_get(m, "containers")); mp_iter_next(&it);) {
         get_container(it.value, &p->worker);
     }
-    load_sandbox(p, m);
-    if (mp_bool(mp_get(m, "stopping"), false)) {
-        pod_worker_stop(&p->worker, (unsigned)mp_i64(mp_get(m, "grace"), 0), agent_now_ms(a));
-    }
+    load_sandbox(p);
+    if (stopping) pod_worker_stop(&p->worker, p->worker.grace_ms, agent_now_ms(a));
 }
 
 void agent_load(struct agent *a)

@@ -1,9 +1,8 @@
 /* What the node, its pods and their containers use, in the form of a kubelet's /stats/summary. */
 #include "node/agent/agent.h"
 
-#include "node/pod/map_writer.h"
-#include "proto/codec/json.h"
 #include "proto/node/usage.h"
+#include "proto/record/record.h"
 
 #include <sys/statvfs.h>
 #include <time.h>
@@ -15,39 +14,35 @@ struct amounts {
     bool has_rate;
 };
 
-static void put_amounts(struct map_writer *m, const struct amounts *used, uint64_t memory_total,
-                        int64_t now_s)
+/* `total`: the memory that there is, or 0. */
+#define AMOUNTS(used, total, now_s)                                                                \
+    FIELD_MAP(                                                                                     \
+        "cpu", FIELD_TIME("time", now_s),                                                          \
+        FIELD_IF((used).has_rate, FIELD_INT("usageNanoCores", (int64_t)(used).cpu_rate * 1000)),   \
+        FIELD_INT("usageCoreNanoSeconds", (used).cpu_us * 1000)),                                  \
+        FIELD_MAP("memory", FIELD_TIME("time", now_s), available_memory(total, (used).memory),     \
+                  FIELD_INT("workingSetBytes", (used).memory))
+
+static struct record_field available_memory(uint64_t total, uint64_t used)
 {
-    struct map_writer cpu = put_map(m, "cpu");
-    put_time(&cpu, "time", now_s);
-    if (used->has_rate) put_int(&cpu, "usageNanoCores", (int64_t)used->cpu_rate * 1000);
-    put_int(&cpu, "usageCoreNanoSeconds", (int64_t)used->cpu_us * 1000);
-    put_end_map(&cpu);
-    struct map_writer memory = put_map(m, "memory");
-    put_time(&memory, "time", now_s);
-    if (memory_total > used->memory)
-        put_int(&memory, "availableBytes", (int64_t)(memory_total - used->memory));
-    put_int(&memory, "workingSetBytes", (int64_t)used->memory);
-    put_end_map(&memory);
+    return FIELD_IF(total > used, FIELD_INT("availableBytes", total - used));
 }
 
-static void put_disk(struct map_writer *m, const char *key, const char *dir, int64_t now_s)
+static void put_disk(const char *dir, int64_t now_s, struct buf *out)
 {
     struct statvfs disk;
     if (statvfs(dir, &disk) != 0) return;
-    struct map_writer fs = put_map(m, key);
-    put_time(&fs, "time", now_s);
-    put_int(&fs, "availableBytes", (int64_t)(disk.f_bavail * disk.f_frsize));
-    put_int(&fs, "capacityBytes", (int64_t)(disk.f_blocks * disk.f_frsize));
-    put_int(&fs, "usedBytes", (int64_t)((disk.f_blocks - disk.f_bfree) * disk.f_frsize));
-    put_int(&fs, "inodesFree", (int64_t)disk.f_favail);
-    put_int(&fs, "inodes", (int64_t)disk.f_files);
-    put_int(&fs, "inodesUsed", (int64_t)(disk.f_files - disk.f_ffree));
-    put_end_map(&fs);
+    record_write(out,
+                 RECORD(FIELD_TIME("time", now_s),
+                        FIELD_INT("availableBytes", disk.f_bavail * disk.f_frsize),
+                        FIELD_INT("capacityBytes", disk.f_blocks * disk.f_frsize),
+                        FIELD_INT("usedBytes", (disk.f_blocks - disk.f_bfree) * disk.f_frsize),
+                        FIELD_INT("inodesFree", disk.f_favail), FIELD_INT("inodes", disk.f_files),
+                        FIELD_INT("inodesUsed", disk.f_files - disk.f_ffree)));
 }
 
 static void put_node(const struct agent *a, const struct usage_report *report, int64_t now_s,
-                     struct map_writer *root)
+                     struct buf *out)
 {
     static const struct uid none;
     const struct usage_figure *own;
@@ -58,16 +53,16 @@ static void put_node(const struct agent *a, const struct usage_report *report, i
     struct amounts used = {.cpu_us = machine.cpu_us, .memory = machine.memory};
     used.has_rate = report && usage_find(report, &none, &own);
     if (used.has_rate) used.cpu_rate = own->cpu;
-    struct map_writer node = put_map(root, "node");
-    put_text(&node, "nodeName", a->options.name);
-    put_time(&node, "startTime", now_s - up.tv_sec);
-    put_amounts(&node, &used, machine.memory_total, now_s);
-    put_disk(&node, "fs", a->dir, now_s);
-    put_end_map(&node);
+    buf_auto struct buf disk = BUF_INIT;
+    put_disk(a->dir, now_s, &disk);
+    record_write(out, RECORD(FIELD_TEXT("nodeName", a->options.name),
+                             FIELD_TIME("startTime", now_s - up.tv_sec),
+                             AMOUNTS(used, machine.memory_total, now_s),
+                             OMIT_EMPTY(FIELD_VALUE("fs", &disk))));
 }
 
-static void put_container(const struct agent_pod *p, unsigned i, const struct usage_report *report,
-                          int64_t now_s, struct map_writer *list, struct amounts *pod)
+static void add_container(const struct agent_pod *p, unsigned i, const struct usage_report *report,
+                          int64_t now_s, struct record_list *list, struct amounts *pod)
 {
     const struct worker_container *c = &p->worker.containers[i];
     const struct usage_figure *figures;
@@ -80,48 +75,38 @@ static void put_container(const struct agent_pod *p, unsigned i, const struct us
     for (size_t k = 0; k < count; k++)
         if (figures[k].container == agent_usage_place(&p->worker, i))
             used.cpu_rate = figures[k].cpu, used.has_rate = true;
-    struct map_writer item = put_item(list);
-    put_text(&item, "name", c->name);
-    put_time(&item, "startTime", c->started_s);
-    put_amounts(&item, &used, 0, now_s);
-    put_end_map(&item);
+    record_list_add(list, RECORD(FIELD_TEXT("name", c->name), FIELD_TIME("startTime", c->started_s),
+                                 AMOUNTS(used, 0, now_s)));
     pod->cpu_us += used.cpu_us;
     pod->memory += used.memory;
     pod->cpu_rate += used.cpu_rate;
     pod->has_rate = pod->has_rate || used.has_rate;
 }
 
-static void put_pod(const struct agent_pod *p, const struct usage_report *report, int64_t now_s,
-                    struct map_writer *list)
+static void add_pod(const struct agent_pod *p, const struct usage_report *report, int64_t now_s,
+                    struct record_list *list)
 {
     struct amounts sum = {0};
-    struct map_writer pod = put_item(list), reference = put_map(&pod, "podRef");
-    put_text(&reference, "name", p->brief.name);
-    put_text(&reference, "namespace", p->brief.ns);
-    put_text(&reference, "uid", p->brief.uid);
-    put_end_map(&reference);
-    put_time(&pod, "startTime", p->facts.started_s);
-    struct map_writer containers = put_map(&pod, "containers");
+    record_list_auto struct record_list containers = {0};
     for (unsigned i = 0; i < p->worker.count; i++)
-        put_container(p, i, report, now_s, &containers, &sum);
-    put_end_array(&containers);
-    put_amounts(&pod, &sum, 0, now_s);
-    put_end_map(&pod);
+        add_container(p, i, report, now_s, &containers, &sum);
+    record_list_add(list, RECORD(FIELD_MAP("podRef", FIELD_TEXT("name", p->brief.name),
+                                           FIELD_TEXT("namespace", p->brief.ns),
+                                           FIELD_TEXT("uid", p->brief.uid)),
+                                 FIELD_TIME("startTime", p->facts.started_s),
+                                 FIELD_LIST("containers", &containers), AMOUNTS(sum, 0, now_s)));
 }
 
 void agent_put_stats(struct agent *a, struct buf *json)
 {
-    buf_auto struct buf doc = BUF_INIT;
+    buf_auto struct buf node = BUF_INIT;
+    record_list_auto struct record_list pods = {0};
     struct usage_report *report = usage_read(mp_read_buf(&a->usage));
-    struct map_writer root = put_begin(&doc);
     struct agent_pod *p;
     int64_t now_s = agent_now_s();
-    put_node(a, report, now_s, &root);
-    struct map_writer pods = put_map(&root, "pods");
+    put_node(a, report, now_s, &node);
     for (size_t i = 0; (p = map_next(&a->pods, &i));)
-        if (p->worker.sandbox == SANDBOX_READY) put_pod(p, report, now_s, &pods);
-    put_end_array(&pods);
-    put_end_map(&root);
+        if (p->worker.sandbox == SANDBOX_READY) add_pod(p, report, now_s, &pods);
     usage_report_unref(report);
-    json_write(mp_read_buf(&doc), json);
+    record_write_json(json, RECORD(FIELD_VALUE("node", &node), FIELD_LIST("pods", &pods)));
 }

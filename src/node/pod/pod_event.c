@@ -1,40 +1,24 @@
 #include "node/pod/pod_event.h"
 
 #include "base/mem.h"
-#include "node/pod/map_writer.h"
-
-static void put_involved_object(const struct pod_event *e, struct map_writer *event)
-{
-    struct map_writer o = put_map(event, "involvedObject");
-    put_text(&o, "apiVersion", "v1");
-    if (e->container.n) {
-        mem_auto char *path = mem_printf("spec.containers{%.*s}", STR_ARGS(e->container));
-        put_text(&o, "fieldPath", path);
-    }
-    put_text(&o, "kind", "Pod");
-    put_str(&o, "name", e->pod);
-    put_str(&o, "namespace", e->ns);
-    put_str(&o, "uid", e->uid);
-    put_end_map(&o);
-}
+#include "proto/record/record.h"
 
 void pod_event_put(const struct pod_event *e, struct buf *out)
 {
-    struct map_writer event = put_begin(out);
-    put_int(&event, "count", e->count ? e->count : 1);
-    put_time(&event, "firstTimestamp", e->first_s ? e->first_s : e->at_s);
-    put_involved_object(e, &event);
-    put_time(&event, "lastTimestamp", e->at_s);
-    put_str(&event, "message", e->message);
-    struct map_writer metadata = put_map(&event, "metadata");
-    put_end_map(&metadata);
-    put_text(&event, "reason", e->reason);
-    struct map_writer source = put_map(&event, "source");
-    put_text(&source, "component", "kubelet");
-    put_str(&source, "host", e->host);
-    put_end_map(&source);
-    put_text(&event, "type", e->warning ? "Warning" : "Normal");
-    put_end_map(&event);
+    buf_auto struct buf path = BUF_INIT;
+    if (e->container.n) buf_printf(&path, "spec.containers{%.*s}", STR_ARGS(e->container));
+    struct record_field pod = FIELD_MAP("involvedObject", FIELD_TEXT("apiVersion", "v1"),
+                                        OMIT_EMPTY(FIELD_TEXT("fieldPath", &path)),
+                                        FIELD_TEXT("kind", "Pod"), FIELD_TEXT("name", e->pod),
+                                        FIELD_TEXT("namespace", e->ns), FIELD_TEXT("uid", e->uid));
+    record_write(
+        out,
+        RECORD(FIELD_INT("count", e->count ? e->count : 1),
+               FIELD_TIME("firstTimestamp", e->first_s ? e->first_s : e->at_s), pod,
+               FIELD_TIME("lastTimestamp", e->at_s), FIELD_TEXT("message", e->message),
+               FIELD_MAP("metadata", FIELD_NONE), FIELD_TEXT("reason", e->reason),
+               FIELD_MAP("source", FIELD_TEXT("component", "kubelet"), FIELD_TEXT("host", e->host)),
+               FIELD_TEXT("type", e->warning ? "Warning" : "Normal")));
 }
 
 char *pod_event_name(const struct pod_event *e, uint64_t number)

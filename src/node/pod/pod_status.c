@@ -1,8 +1,8 @@
 #include "node/pod/pod_status.h"
 
 #include "base/mem.h"
-#include "node/pod/map_writer.h"
 #include "proto/object/pod.h"
+#include "proto/record/record.h"
 
 enum { MESSAGES_MAX = 12 * 1024 };
 
@@ -14,18 +14,16 @@ struct condition {
     const char *good_reason; /* why it is true, or NULL */
 };
 
-static void put_condition(struct map_writer *list, const struct condition *c)
+static void add_condition(struct record_list *list, const struct condition *c)
 {
-    struct map_writer m = put_item(list);
-    put_key(&m, "lastProbeTime");
-    mp_put_nil(list->b);
-    put_time(&m, "lastTransitionTime", c->state->since_s);
-    if (!c->state->value && c->message) put_text(&m, "message", c->message);
-    const char *reason = c->state->value ? c->good_reason : c->reason;
-    if (reason) put_text(&m, "reason", reason);
-    put_text(&m, "status", c->state->value ? "True" : "False");
-    put_text(&m, "type", c->type);
-    put_end_map(&m);
+    bool good = c->state->value;
+    const char *reason = good ? c->good_reason : c->reason;
+    record_list_add(list, RECORD(FIELD_NULL("lastProbeTime"),
+                                 FIELD_TIME("lastTransitionTime", c->state->since_s),
+                                 FIELD_IF(!good && c->message, FIELD_TEXT("message", c->message)),
+                                 OMIT_EMPTY(FIELD_TEXT("reason", reason)),
+                                 FIELD_TEXT("status", good ? "True" : "False"),
+                                 FIELD_TEXT("type", c->type)));
 }
 
 static void condition_update(struct pod_condition_state *s, bool value, int64_t now_s)
@@ -75,12 +73,11 @@ static char *closed_gate(struct mp spec, struct mp told)
 }
 
 /* The conditions of `list` that hold a state, then those of the masters that are not in it. */
-static void put_condition_list(struct map_writer *status, const struct condition *list,
-                               unsigned count, struct mp told, int64_t started_s)
+static void add_conditions(struct record_list *conditions, const struct condition *list,
+                           unsigned count, struct mp told, int64_t started_s)
 {
-    struct map_writer conditions = put_map(status, "conditions");
     for (unsigned i = 0; i < count; i++)
-        if (list[i].state->set) put_condition(&conditions, &list[i]);
+        if (list[i].state->set) add_condition(conditions, &list[i]);
     bool scheduled = false;
     for (struct mp_iter it = mp_items(mp_get(told, "conditions")); mp_iter_next(&it);) {
         bool ours = false;
@@ -88,18 +85,16 @@ static void put_condition_list(struct map_writer *status, const struct condition
             ours = ours || (list[i].state->set && mp_is(mp_get(it.value, "type"), list[i].type));
         if (ours) continue;
         scheduled = scheduled || mp_is(mp_get(it.value, "type"), "PodScheduled");
-        mp_put(conditions.b, it.value);
-        conditions.count++;
+        record_list_add(conditions, FIELD_VALUE(NULL, it.value));
     }
     /* The scheduler knows nothing of pods that name their node themselves. */
     struct pod_condition_state here = {true, true, started_s};
     if (!scheduled)
-        put_condition(&conditions, &(struct condition){.type = "PodScheduled", .state = &here});
-    put_end_array(&conditions);
+        add_condition(conditions, &(struct condition){.type = "PodScheduled", .state = &here});
 }
 
-static void put_conditions(struct pod_facts *f, struct map_writer *status, struct mp spec,
-                           struct mp told, int64_t now_s)
+static void list_conditions(struct pod_facts *f, struct record_list *conditions, struct mp spec,
+                            struct mp told, int64_t now_s)
 {
     struct buf buf_auto inits = BUF_INIT, unready = BUF_INIT;
     const struct pod_worker *w = f->worker;
@@ -123,16 +118,15 @@ static void put_conditions(struct pod_facts *f, struct map_writer *status, struc
         {"ContainersReady", why, text, &f->containers_ready, NULL},
         {"DisruptionTarget", NULL, NULL, &f->disrupted, "TerminationByKubelet"},
     };
-    put_condition_list(status, list, sizeof(list) / sizeof(list[0]), told, f->started_s);
+    add_conditions(conditions, list, sizeof(list) / sizeof(list[0]), told, f->started_s);
 }
 
 /* --- containers --- */
 
-static void put_id(const struct pod_facts *f, struct map_writer *m, const char *id)
+static struct record_field container_id(const struct pod_facts *f, const char *id, struct buf *text)
 {
-    if (!id[0]) return;
-    mem_auto char *text = mem_printf("%s://%s", f->runtime, id);
-    put_text(m, "containerID", text);
+    if (id[0]) buf_printf(text, "%s://%s", f->runtime, id);
+    return OMIT_EMPTY(FIELD_TEXT("containerID", text));
 }
 
 /* The containers of a pod share the space for their messages. */
@@ -145,17 +139,16 @@ static struct str end_message(const struct pod_worker *w, const struct container
     return (struct str){text.p, room};
 }
 
-static void put_terminated(const struct pod_facts *f, struct map_writer *state,
-                           const struct container_end *end)
+static void put_terminated(const struct pod_facts *f, const struct container_end *end,
+                           struct buf *state)
 {
-    struct map_writer t = put_map(state, "terminated");
-    put_id(f, &t, end->id);
-    put_int(&t, "exitCode", end->code);
-    put_time(&t, "finishedAt", end->finished_s);
-    if (end->message[0]) put_str(&t, "message", end_message(f->worker, end));
-    put_text(&t, "reason", end->reason);
-    put_time(&t, "startedAt", end->started_s);
-    put_end_map(&t);
+    buf_auto struct buf id = BUF_INIT;
+    record_write(state,
+                 RECORD(FIELD_MAP(
+                     "terminated", container_id(f, end->id, &id), FIELD_INT("exitCode", end->code),
+                     FIELD_TIME("finishedAt", end->finished_s),
+                     FIELD_IF(end->message[0], FIELD_TEXT("message", end_message(f->worker, end))),
+                     FIELD_TEXT("reason", end->reason), FIELD_TIME("startedAt", end->started_s))));
 }
 
 static const char *waiting_reason(const struct pod_worker *w, const struct worker_container *c)
@@ -178,126 +171,111 @@ static bool never_starts(const struct pod_worker *w, const struct worker_contain
            pod_worker_initialized(w);
 }
 
-static void put_never_started(struct map_writer *state)
+static void put_never_started(struct buf *state)
 {
-    struct map_writer t = put_map(state, "terminated");
-    put_int(&t, "exitCode", 137);
-    put_key(&t, "finishedAt");
-    mp_put_nil(t.b);
-    put_text(&t, "message", "The container could not be located when the pod was terminated");
-    put_text(&t, "reason", "ContainerStatusUnknown");
-    put_key(&t, "startedAt");
-    mp_put_nil(t.b);
-    put_end_map(&t);
+    const char *message = "The container could not be located when the pod was terminated";
+    record_write(state, RECORD(FIELD_MAP("terminated", FIELD_INT("exitCode", 137),
+                                         FIELD_NULL("finishedAt"), FIELD_TEXT("message", message),
+                                         FIELD_TEXT("reason", "ContainerStatusUnknown"),
+                                         FIELD_NULL("startedAt"))));
 }
 
 /* "back-off 10s restarting failed container=a pod=web_shop(UID)" */
-static void put_waiting_message(const struct pod_facts *f, const struct worker_container *c,
-                                struct map_writer *waiting)
+static void put_waiting(const struct pod_facts *f, const struct worker_container *c,
+                        struct buf *state)
 {
     bool names_pod = f->full_name && !strcmp(c->reason, "CrashLoopBackOff");
     mem_auto char *text =
         mem_printf("%s%s%s", c->message, names_pod ? " pod=" : "", names_pod ? f->full_name : "");
-    if (text[0]) put_text(waiting, "message", text);
+    record_write(state, RECORD(FIELD_MAP("waiting", OMIT_EMPTY(FIELD_TEXT("message", text)),
+                                         FIELD_TEXT("reason", waiting_reason(f->worker, c)))));
 }
 
 static void put_state(const struct pod_facts *f, const struct worker_container *c,
-                      struct map_writer *out)
+                      struct buf *state)
 {
-    struct map_writer state = put_map(out, "state");
-    if (c->state == CONTAINER_ENDED || shows_last_end(f->worker, c)) {
-        put_terminated(f, &state, c->state == CONTAINER_ENDED ? &c->end : &c->last);
-    } else if (never_starts(f->worker, c)) {
-        put_never_started(&state);
-    } else if (c->state == CONTAINER_RUNNING) {
-        struct map_writer running = put_map(&state, "running");
-        put_time(&running, "startedAt", c->started_s);
-        put_end_map(&running);
-    } else {
-        struct map_writer waiting = put_map(&state, "waiting");
-        put_waiting_message(f, c, &waiting);
-        put_text(&waiting, "reason", waiting_reason(f->worker, c));
-        put_end_map(&waiting);
-    }
-    put_end_map(&state);
+    if (c->state == CONTAINER_ENDED || shows_last_end(f->worker, c))
+        put_terminated(f, c->state == CONTAINER_ENDED ? &c->end : &c->last, state);
+    else if (never_starts(f->worker, c))
+        put_never_started(state);
+    else if (c->state == CONTAINER_RUNNING)
+        record_write(state, RECORD(FIELD_MAP("running", FIELD_TIME("startedAt", c->started_s))));
+    else
+        put_waiting(f, c, state);
 }
 
-static void put_container(const struct pod_facts *f, const struct worker_container *c,
-                          struct str image, struct map_writer *list)
+static void add_container(const struct pod_facts *f, const struct worker_container *c,
+                          struct str image, struct record_list *list)
 {
-    struct map_writer m = put_item(list);
-    put_id(f, &m, c->id);
-    put_str(&m, "image", c->image[0] ? str_of(c->image) : image);
-    put_text(&m, "imageID", c->image_id);
-    struct map_writer last = put_map(&m, "lastState");
-    if (c->last.known && !shows_last_end(f->worker, c)) put_terminated(f, &last, &c->last);
-    put_end_map(&last);
-    put_text(&m, "name", c->name);
-    put_bool(&m, "ready", worker_container_ready(c));
+    buf_auto struct buf id = BUF_INIT;
+    buf_auto struct buf last = BUF_INIT, state = BUF_INIT;
+    if (c->last.known && !shows_last_end(f->worker, c)) put_terminated(f, &c->last, &last);
+    put_state(f, c, &state);
     /* `restarts` already counts the next run; the status counts it only once it has started. */
-    put_int(&m, "restartCount",
-            c->restarts - (c->state == CONTAINER_WAITING && c->last.known ? 1 : 0));
-    if (c->kind != CONTAINER_INIT) put_bool(&m, "started", worker_container_started(c));
-    put_state(f, c, &m);
-    put_end_map(&m);
+    unsigned restarts = c->restarts - (c->state == CONTAINER_WAITING && c->last.known ? 1 : 0);
+    record_list_add(list, RECORD(container_id(f, c->id, &id),
+                                 FIELD_TEXT("image", c->image[0] ? str_of(c->image) : image),
+                                 FIELD_TEXT("imageID", c->image_id),
+                                 FIELD_MAP("lastState", FIELD_ITEMS_OF(&last)),
+                                 FIELD_TEXT("name", c->name),
+                                 FIELD_BOOL("ready", worker_container_ready(c)),
+                                 FIELD_INT("restartCount", restarts),
+                                 FIELD_IF(c->kind != CONTAINER_INIT,
+                                          FIELD_BOOL("started", worker_container_started(c))),
+                                 FIELD_VALUE("state", &state)));
 }
 
-/* Writes one of the three lists: containers `from` to `to`, which `specs` describes in this order. */
-static void put_containers(const struct pod_facts *f, struct map_writer *status, const char *key,
-                           struct mp specs, unsigned from, unsigned to)
+/* One of the three lists: containers `from` to `to`, which `specs` describes in this order. */
+static void list_containers(const struct pod_facts *f, struct mp specs, unsigned from, unsigned to,
+                            struct record_list *list)
 {
-    if (from == to) return;
-    struct map_writer list = put_map(status, key);
     for (unsigned i = from; i < to; i++) {
         struct str image = mp_str(mp_get(mp_at(specs, i - from), "image"));
-        put_container(f, &f->worker->containers[i], image, &list);
+        add_container(f, &f->worker->containers[i], image, list);
     }
-    put_end_array(&list);
 }
 
 /* --- the pod --- */
 
-static void put_ip(struct map_writer *list, struct str ip)
+/* Returns the first one, or NULL. */
+static const char *list_addresses(const struct pod_facts *f, struct mp spec,
+                                  struct record_list *ips)
 {
-    struct map_writer one = put_item(list);
-    put_str(&one, "ip", ip);
-    put_end_map(&one);
-}
-
-static void put_addresses(const struct pod_facts *f, struct mp spec, struct map_writer *status)
-{
-    put_text(status, "hostIP", f->host_ip);
     bool host = mp_bool(mp_get(spec, "hostNetwork"), false);
     const char *ip = host ? f->host_ip : f->worker->ip;
-    if (!ip[0] || (host && f->worker->sandbox == SANDBOX_NONE)) return;
-    put_text(status, "podIP", ip);
-    struct map_writer ips = put_map(status, "podIPs");
-    put_ip(&ips, str_of(ip));
+    if (!ip[0] || (host && f->worker->sandbox == SANDBOX_NONE)) return NULL;
+    record_list_add(ips, RECORD(FIELD_TEXT("ip", ip)));
     struct str more = str_of(host ? "" : f->worker->more_ips), next;
-    while (more.n && str_split(&more, ' ', &next)) put_ip(&ips, next);
-    put_end_array(&ips);
+    while (more.n && str_split(&more, ' ', &next))
+        record_list_add(ips, RECORD(FIELD_TEXT("ip", next)));
+    return ip;
 }
 
 void pod_status_put(struct pod_facts *f, struct mp body, struct mp told, int64_t now_s,
                     struct buf *out)
 {
     const struct pod_worker *w = f->worker;
-    struct mp spec = mp_get(body, "spec");
-    struct map_writer status = put_begin(out);
+    struct mp spec = mp_get(body, "spec"), qos = mp_get(told, "qosClass");
+    record_list_auto struct record_list conditions = {0}, inits = {0}, mains = {0},
+                                        ephemerals = {0}, ips = {0};
     unsigned main = w->init_count, extra = main + w->main_count;
-    put_conditions(f, &status, spec, told, now_s);
-    put_containers(f, &status, "containerStatuses", mp_get(spec, "containers"), main, extra);
-    put_containers(f, &status, "ephemeralContainerStatuses", mp_get(spec, "ephemeralContainers"),
-                   extra, w->count);
-    put_addresses(f, spec, &status);
-    put_containers(f, &status, "initContainerStatuses", mp_get(spec, "initContainers"), 0, main);
+    list_conditions(f, &conditions, spec, told, now_s);
+    list_containers(f, mp_get(spec, "initContainers"), 0, main, &inits);
+    list_containers(f, mp_get(spec, "containers"), main, extra, &mains);
+    list_containers(f, mp_get(spec, "ephemeralContainers"), extra, w->count, &ephemerals);
+    const char *ip = list_addresses(f, spec, &ips);
     bool over = pod_worker_is_over(w);
-    if (over && w->failed_message[0]) put_text(&status, "message", w->failed_message);
-    if (f->generation) put_int(&status, "observedGeneration", (int64_t)f->generation);
-    put_text(&status, "phase", pod_worker_phase(w));
-    struct mp qos = mp_get(told, "qosClass");
-    put_str(&status, "qosClass", qos.type == MP_STR ? qos.s : str_of(pod_qos_class(spec)));
-    if (over && w->failed_reason[0]) put_text(&status, "reason", w->failed_reason);
-    put_time(&status, "startTime", f->started_s);
-    put_end_map(&status);
+    record_write(out, RECORD(FIELD_LIST("conditions", &conditions),
+                             OMIT_EMPTY(FIELD_LIST("containerStatuses", &mains)),
+                             OMIT_EMPTY(FIELD_LIST("ephemeralContainerStatuses", &ephemerals)),
+                             FIELD_TEXT("hostIP", f->host_ip), OMIT_EMPTY(FIELD_TEXT("podIP", ip)),
+                             OMIT_EMPTY(FIELD_LIST("podIPs", &ips)),
+                             OMIT_EMPTY(FIELD_LIST("initContainerStatuses", &inits)),
+                             FIELD_IF(over, OMIT_EMPTY(FIELD_TEXT("message", w->failed_message))),
+                             OMIT_EMPTY(FIELD_INT("observedGeneration", f->generation)),
+                             FIELD_TEXT("phase", pod_worker_phase(w)),
+                             FIELD_TEXT("qosClass",
+                                        qos.type == MP_STR ? qos.s : str_of(pod_qos_class(spec))),
+                             FIELD_IF(over, OMIT_EMPTY(FIELD_TEXT("reason", w->failed_reason))),
+                             FIELD_TIME("startTime", f->started_s)));
 }

@@ -4,9 +4,9 @@
 #include "base/text_file.h"
 #include "node/host/exec.h"
 #include "node/host/paths.h"
-#include "node/pod/map_writer.h"
 #include "node/runtime/image_name.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -117,21 +117,12 @@ int layout_find(const char *layout, const char *full, struct layout_image *out, 
 static void index_write(const struct layout_image *image, const struct buf *raw, struct mp manifest,
                         const char *full, struct buf *json)
 {
-    struct buf buf_auto bytes = BUF_INIT;
     struct str type = mp_str(mp_get(manifest, "mediaType"));
-    struct map_writer index = put_begin(&bytes);
-    put_int(&index, "schemaVersion", 2);
-    struct map_writer list = put_map(&index, "manifests"), entry = put_item(&list);
-    put_str(&entry, "mediaType", type.n ? type : STR(MANIFEST_TYPE));
-    put_text(&entry, "digest", image->manifest);
-    put_int(&entry, "size", (int64_t)raw->len);
-    struct map_writer notes = put_map(&entry, "annotations");
-    put_text(&notes, "io.containerd.image.name", full);
-    put_end_map(&notes);
-    put_end_map(&entry);
-    put_end_array(&list);
-    put_end_map(&index);
-    json_write(mp_read_buf(&bytes), json);
+    struct record_field entry =
+        RECORD(FIELD_TEXT("mediaType", type.n ? type : STR(MANIFEST_TYPE)),
+               FIELD_TEXT("digest", image->manifest), FIELD_INT("size", raw->len),
+               FIELD_MAP("annotations", FIELD_TEXT("io.containerd.image.name", full)));
+    record_write_json(json, RECORD(FIELD_INT("schemaVersion", 2), FIELD_ARRAY("manifests", entry)));
 }
 
 /* The names of the files that make up the image; NULL: one of its digests is none. */

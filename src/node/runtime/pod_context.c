@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "node/api/node_api.h"
+#include "proto/record/record.h"
 
 #include <stdio.h>
 
@@ -58,8 +59,8 @@ void pod_environment_close(struct pod_environment *v)
     buf_free(&v->services);
 }
 
-/* Appends what a GET answers; *count: how many Services that is. */
-static int services_get(struct node_api *api, const char *path, struct buf *out, uint32_t *count,
+/* Adds the Services that a GET answers. */
+static int services_get(struct node_api *api, const char *path, struct record_list *out,
                         struct error *err)
 {
     struct buf buf_auto answer = BUF_INIT;
@@ -71,11 +72,9 @@ static int services_get(struct node_api *api, const char *path, struct buf *out,
         struct str why = mp_str(mp_get(root, "message"));
         return error_set(err, E_IO, "%.*s", (int)why.n, why.n ? why.p : "no answer");
     }
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it); ++*count) mp_put(out, it.value);
-    if (items.type != MP_ARRAY) {
-        mp_put(out, root);
-        ++*count;
-    }
+    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
+        record_list_add(out, FIELD_VALUE(NULL, it.value));
+    if (items.type != MP_ARRAY) record_list_add(out, FIELD_VALUE(NULL, root));
     return 0;
 }
 
@@ -85,15 +84,13 @@ int pod_environment_read_services(const struct runtime_pod *p, struct pod_enviro
     struct node_api *api = p->runtime->api;
     bool links = mp_bool(mp_path(v->context.body, "spec.enableServiceLinks"), true);
     mem_auto char *own = mem_printf("/api/v1/namespaces/%s/services", p->brief->ns);
-    uint32_t count = 0;
-    size_t mark = mp_begin(&v->services);
+    record_list_auto struct record_list services = {0};
     int rc = 0;
-    if (api && links) rc = services_get(api, own, &v->services, &count, err);
+    if (api && links) rc = services_get(api, own, &services, err);
     if (rc == 0 && api && (!links || strcmp(p->brief->ns, "default") != 0)) {
-        rc = services_get(api, "/api/v1/namespaces/default/services/kubernetes", &v->services,
-                          &count, err);
+        rc = services_get(api, "/api/v1/namespaces/default/services/kubernetes", &services, err);
     }
-    mp_end_array(&v->services, mark, count);
+    record_write(&v->services, FIELD_LIST(NULL, &services));
     v->context.services = mp_read_buf(&v->services);
     if (rc == E_BUSY) return 0; /* the masters are older than this interface: go without */
     if (rc < 0) error_wrap(err, rc, "services have not yet been read, cannot construct envvars");

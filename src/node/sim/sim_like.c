@@ -5,6 +5,7 @@
 #include "proto/codec/json.h"
 #include "proto/node/simulated_node.h"
 #include "proto/object/condition.h"
+#include "proto/record/record.h"
 #include "proto/scalar/names.h"
 #include "proto/scalar/quantity.h"
 
@@ -59,30 +60,12 @@ void sim_like_free(struct sim_like *like)
     mem_free(like->nodes);
 }
 
-static void put_if_given(struct buf *out, uint32_t *count, struct mp from, const char *key)
-{
-    struct mp value = mp_get(from, key);
-    if (value.type == MP_END) return;
-    mp_put_z(out, key);
-    mp_put(out, value);
-    ++*count;
-}
-
 /* Of the Node object, unless the masters have it already. */
 void sim_like_put_body(struct mp node, struct buf *out)
 {
-    static const char *const fields[] = {"taints", "unschedulable", "podCIDR", "podCIDRs"};
     struct mp spec = mp_get(node, "spec");
-    uint32_t count = 0;
-    mp_put_map(out, 2);
-    mp_put_z(out, "metadata");
-    size_t mark = mp_begin(out);
-    put_if_given(out, &count, mp_get(node, "metadata"), "labels");
-    mp_end_map(out, mark, count);
-    mp_put_z(out, "spec");
-    mark = mp_begin(out);
-    count = 0;
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
-        put_if_given(out, &count, spec, fields[i]);
-    mp_end_map(out, mark, count);
+    record_write(
+        out, RECORD(FIELD_MAP("metadata", FIELD_COPY("labels", mp_get(node, "metadata"))),
+                    FIELD_MAP("spec", FIELD_COPY("taints", spec), FIELD_COPY("unschedulable", spec),
+                              FIELD_COPY("podCIDR", spec), FIELD_COPY("podCIDRs", spec))));
 }

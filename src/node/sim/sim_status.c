@@ -1,7 +1,7 @@
 /* The status of a simulated pod, and what its annotations say about it. */
 #include "node/sim/sim_internal.h"
 
-#include "node/pod/map_writer.h"
+#include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 
 static unsigned play_ms(struct mp notes, const char *key)
@@ -42,25 +42,9 @@ static void pod_address(const struct sim_pod *pod, char out[16])
     snprintf(out, 16, "%u.%u.%u.%u", n >> 24, n >> 16 & 255, n >> 8 & 255, n & 255);
 }
 
-static void put_condition(struct map_writer *list, const char *type, bool value, int64_t since_s)
-{
-    struct map_writer c = put_item(list);
-    put_time(&c, "lastTransitionTime", since_s);
-    put_text(&c, "status", value ? "True" : "False");
-    put_text(&c, "type", type);
-    put_end_map(&c);
-}
-
-static void put_terminated(const struct sim_pod *pod, int exit_code, unsigned after_ms,
-                           struct map_writer *state)
-{
-    struct map_writer t = put_map(state, "terminated");
-    put_int(&t, "exitCode", exit_code);
-    put_time(&t, "finishedAt", pod->started_s + after_ms / 1000);
-    put_text(&t, "reason", exit_code ? "Error" : "Completed");
-    put_time(&t, "startedAt", pod->started_s);
-    put_end_map(&t);
-}
+#define CONDITION(type, value, since_s)                                                            \
+    RECORD(FIELD_TIME("lastTransitionTime", since_s),                                              \
+           FIELD_TEXT("status", (value) ? "True" : "False"), FIELD_TEXT("type", type))
 
 static bool is_ready(const struct sim_pod *pod, const struct sim_play *play)
 {
@@ -68,56 +52,25 @@ static bool is_ready(const struct sim_pod *pod, const struct sim_play *play)
 }
 
 /* init: it has ended before the others began, or is a sidecar, which runs as long as the pod. */
-static void put_container(const struct sim_pod *pod, const struct sim_play *play,
-                          struct mp container, bool init, struct map_writer *list)
+static void add_container(const struct sim_pod *pod, const struct sim_play *play,
+                          struct mp container, bool init, struct record_list *list)
 {
     bool sidecar = init && mp_is(mp_get(container, "restartPolicy"), "Always");
     bool runs = pod->state == SIM_RUNNING && (!init || sidecar);
-    struct map_writer c = put_item(list);
-    put_str(&c, "image", mp_str(mp_get(container, "image")));
-    put_text(&c, "imageID", "");
-    put_str(&c, "name", mp_str(mp_get(container, "name")));
-    put_bool(&c, "ready", init ? runs || !sidecar : runs && is_ready(pod, play));
-    put_int(&c, "restartCount", init ? 0 : pod->restarts);
-    put_bool(&c, "started", runs);
-    struct map_writer state = put_map(&c, "state");
-    if (runs) {
-        struct map_writer running = put_map(&state, "running");
-        put_time(&running, "startedAt", pod->started_s);
-        put_end_map(&running);
-    } else {
-        put_terminated(pod, init ? 0 : play->exit_code, init && !sidecar ? 0 : play->runs_ms,
-                       &state);
-    }
-    put_end_map(&state);
-    put_end_map(&c);
-}
-
-static void put_containers(const struct sim_pod *pod, const struct sim_play *play, bool init,
-                           struct map_writer *status)
-{
-    struct mp containers = doc_path(pod->body, init ? "spec.initContainers" : "spec.containers");
-    if (init && !containers.count) return;
-    struct map_writer list = put_map(status, init ? "initContainerStatuses" : "containerStatuses");
-    for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);)
-        put_container(pod, play, it.value, init, &list);
-    put_end_array(&list);
-}
-
-static void put_conditions(const struct sim_pod *pod, const struct sim_play *play,
-                           struct map_writer *status)
-{
-    bool ready = pod->state == SIM_RUNNING && is_ready(pod, play);
-    struct map_writer conditions = put_map(status, "conditions");
-    put_condition(&conditions, "Ready", ready,
-                  pod->started_s + (ready ? play->ready_ms / 1000 : 0));
-    if (pod->scheduled) {
-        mp_put(status->b, doc_root(pod->scheduled));
-        conditions.count++;
-    } else {
-        put_condition(&conditions, "PodScheduled", true, pod->started_s);
-    }
-    put_end_array(&conditions);
+    int exit_code = init ? 0 : play->exit_code;
+    int64_t finished_s = pod->started_s + (init && !sidecar ? 0 : play->runs_ms / 1000);
+    struct record_field started = FIELD_TIME("startedAt", pod->started_s);
+    struct record_field state =
+        runs ? FIELD_MAP("running", started)
+             : FIELD_MAP("terminated", FIELD_INT("exitCode", exit_code),
+                         FIELD_TIME("finishedAt", finished_s),
+                         FIELD_TEXT("reason", exit_code ? "Error" : "Completed"), started);
+    record_list_add(
+        list, RECORD(FIELD_TEXT("image", mp_get(container, "image")), FIELD_TEXT("imageID", ""),
+                     FIELD_TEXT("name", mp_get(container, "name")),
+                     FIELD_BOOL("ready", init ? runs || !sidecar : runs && is_ready(pod, play)),
+                     FIELD_INT("restartCount", init ? 0 : pod->restarts),
+                     FIELD_BOOL("started", runs), FIELD_MAP("state", state)));
 }
 
 void sim_pod_put_status(const struct sim_pod *pod, struct buf *out)
@@ -127,20 +80,25 @@ void sim_pod_put_status(const struct sim_pod *pod, struct buf *out)
     bool runs = pod->state == SIM_RUNNING;
     pod_address(pod, ip);
     sim_node_address(pod->node, host_ip);
-    struct map_writer status = put_begin(out);
-    put_conditions(pod, &play, &status);
-    put_containers(pod, &play, false, &status);
-    put_text(&status, "hostIP", host_ip);
-    put_containers(pod, &play, true, &status);
-    if (pod->generation) put_int(&status, "observedGeneration", (int64_t)pod->generation);
-    put_text(&status, "phase", runs ? "Running" : play.exit_code ? "Failed" : "Succeeded");
-    put_text(&status, "podIP", ip);
-    struct map_writer ips = put_map(&status, "podIPs");
-    struct map_writer one = put_item(&ips);
-    put_text(&one, "ip", ip);
-    put_end_map(&one);
-    put_end_array(&ips);
-    if (pod->qos_class) put_text(&status, "qosClass", pod->qos_class);
-    put_time(&status, "startTime", pod->started_s);
-    put_end_map(&status);
+    record_list_auto struct record_list mains = {0}, inits = {0};
+    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.containers")); mp_iter_next(&it);)
+        add_container(pod, &play, it.value, false, &mains);
+    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.initContainers"));
+         mp_iter_next(&it);)
+        add_container(pod, &play, it.value, true, &inits);
+    bool ready = runs && is_ready(pod, &play);
+    struct record_field conditions =
+        FIELD_ARRAY("conditions",
+                    CONDITION("Ready", ready, pod->started_s + (ready ? play.ready_ms / 1000 : 0)),
+                    pod->scheduled ? FIELD_VALUE(NULL, doc_root(pod->scheduled))
+                                   : CONDITION("PodScheduled", true, pod->started_s));
+    const char *phase = runs ? "Running" : play.exit_code ? "Failed" : "Succeeded";
+    record_write(out, RECORD(conditions, FIELD_LIST("containerStatuses", &mains),
+                             FIELD_TEXT("hostIP", host_ip),
+                             OMIT_EMPTY(FIELD_LIST("initContainerStatuses", &inits)),
+                             OMIT_EMPTY(FIELD_INT("observedGeneration", pod->generation)),
+                             FIELD_TEXT("phase", phase), FIELD_TEXT("podIP", ip),
+                             FIELD_ARRAY("podIPs", RECORD(FIELD_TEXT("ip", ip))),
+                             OMIT_EMPTY(FIELD_TEXT("qosClass", pod->qos_class)),
+                             FIELD_TIME("startTime", pod->started_s)));
 }

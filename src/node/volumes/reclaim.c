@@ -4,10 +4,10 @@
 #include "node/api/api_calls.h"
 #include "node/host/paths.h"
 #include "node/host/tree_walk.h"
-#include "node/pod/map_writer.h"
 #include "node/volumes/volumes_internal.h"
 #include "proto/codec/json.h"
 #include "proto/node/local_path.h"
+#include "proto/record/record.h"
 #include "proto/scalar/names.h"
 
 enum { CALL_MS = 10000 };
@@ -29,15 +29,10 @@ static bool has_disk(const char *storage, struct str dir)
 
 static int delete_object(struct node_api *api, const char *path, struct str uid, struct error *err)
 {
-    struct buf buf_auto b = BUF_INIT, json = BUF_INIT, answer = BUF_INIT;
-    struct map_writer root = put_begin(&b);
-    put_text(&root, "apiVersion", "v1");
-    put_text(&root, "kind", "DeleteOptions");
-    struct map_writer only = put_map(&root, "preconditions");
-    put_str(&only, "uid", uid);
-    put_end_map(&only);
-    put_end_map(&root);
-    json_write(mp_read_buf(&b), &json);
+    struct buf buf_auto json = BUF_INIT, answer = BUF_INIT;
+    record_write_json(&json,
+                      RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "DeleteOptions"),
+                             FIELD_MAP("preconditions", FIELD_TEXT("uid", uid))));
     int rc = node_api_call(api, "DELETE", path, buf_str(&json), CALL_MS, &answer, err);
     if (rc < 0) return rc;
     return rc == 404 ? 0 : api_status(rc, 200, &answer, err);

@@ -1,4 +1,6 @@
+#include "base/mem.h"
 #include "proto/network/network_record.h"
+#include "proto/record/layout.h"
 
 #include <netinet/in.h>
 
@@ -42,36 +44,51 @@ int network_record_read(struct str bytes, struct network_record *out, size_t *us
     return 1;
 }
 
+struct ip *network_ips_read(struct mp list, unsigned *count)
+{
+    *count = 0;
+    if (list.type != MP_ARRAY || !list.count) return NULL;
+    struct ip *ips = mem_zalloc(list.count * sizeof *ips);
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+        if (ip_parse(mp_str(it.value), &ips[*count])) ++*count;
+    return ips;
+}
+
+struct ip_range *network_ranges_read(struct mp list, unsigned *count)
+{
+    *count = 0;
+    if (list.type != MP_ARRAY || !list.count) return NULL;
+    struct ip_range *ranges = mem_zalloc(list.count * sizeof *ranges);
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+        if (ip_range_parse(mp_str(it.value), &ranges[*count])) ++*count;
+    return ranges;
+}
+
 bool network_port_read(struct mp port, struct network_port *out)
 {
-    int64_t protocol = mp_i64(mp_at(port, 1), 0), number = mp_i64(mp_at(port, 2), -1);
-    bool known = protocol == IPPROTO_TCP || protocol == IPPROTO_UDP || protocol == IPPROTO_SCTP;
-    if (!known || number < 0 || number > UINT16_MAX) return false;
-    *out = (struct network_port){mp_str(mp_at(port, 0)), (uint8_t)protocol, (uint16_t)number};
-    return true;
+    *out = (struct network_port){0};
+    if (record_read(&network_service_port_layout, port, out, NULL)) return false;
+    bool known = out->protocol == IPPROTO_TCP || out->protocol == IPPROTO_UDP ||
+                 out->protocol == IPPROTO_SCTP;
+    return known && out->port >= 0 && out->port <= UINT16_MAX;
 }
 
 static void slice_next_fact(struct network_slice *s)
 {
-    s->fact = mp_iter_next(&s->facts) ? s->facts.value : (struct mp){0};
+    s->fact = (struct network_endpoint){.index = UINT32_MAX};
+    if (mp_iter_next(&s->facts)) record_read(&network_fact_layout, s->facts.value, &s->fact, NULL);
 }
 
 bool network_slice_read(struct mp body, struct network_slice *out)
 {
-    struct mp names = mp_at(body, 3), packed = mp_at(body, 4), facts = mp_at(body, 5);
-    int64_t size = mp_i64(mp_at(body, 1), 0);
-    if ((size != 4 && size != 16) || names.type != MP_ARRAY || packed.type != MP_BIN ||
-        facts.type != MP_ARRAY || packed.s.n % ((size_t)size + ENDPOINT_EXTRA))
+    *out = (struct network_slice){0};
+    if (record_read(&network_slice_layout, body, out, NULL)) return false;
+    size_t size = (size_t)out->ip_size + ENDPOINT_EXTRA;
+    if ((out->ip_size != 4 && out->ip_size != 16) || out->node_names.type != MP_ARRAY ||
+        out->fact_list.type != MP_ARRAY || out->packed.n % size)
         return false;
-    *out = (struct network_slice){
-        .service = mp_str(mp_at(body, 0)),
-        .ports = mp_at(body, 2),
-        .ip_size = (uint8_t)size,
-        .endpoint_count = (uint32_t)(packed.s.n / ((size_t)size + ENDPOINT_EXTRA)),
-        .packed = packed.s,
-        .node_names = names,
-        .facts = mp_items(facts),
-    };
+    out->endpoint_count = (uint32_t)(out->packed.n / size);
+    out->facts = mp_items(out->fact_list);
     slice_next_fact(out);
     return true;
 }
@@ -81,17 +98,16 @@ bool network_slice_next(struct network_slice *s, struct network_endpoint *out)
     if (s->next == s->endpoint_count) return false;
     const unsigned char *p =
         (const unsigned char *)s->packed.p + (size_t)s->next * (s->ip_size + ENDPOINT_EXTRA);
-    *out = (struct network_endpoint){.ip.size = s->ip_size};
+    *out = (struct network_endpoint){.index = s->next};
+    if (s->fact.index == s->next) {
+        *out = s->fact;
+        slice_next_fact(s);
+    }
+    out->ip.size = s->ip_size;
     memcpy(out->ip.bytes, p, s->ip_size);
     p += s->ip_size;
     out->node = (uint16_t)(p[0] << 8 | p[1]);
     out->flags = p[2];
-    if (s->fact.type == MP_ARRAY && mp_i64(mp_at(s->fact, 0), -1) == s->next) {
-        out->hostname = mp_str(mp_at(s->fact, 1));
-        out->zones = mp_at(s->fact, 2);
-        out->nodes = mp_at(s->fact, 3);
-        slice_next_fact(s);
-    }
     s->next++;
     return true;
 }

@@ -4,34 +4,19 @@
  *
  * A record is its length, 4 bytes, big-endian, and a msgpack array: [type, namespace, name, body].
  * It holds all that nodes need of one object, so it replaces an earlier record of the same type,
- * namespace and name. The body is nil when the object has gone or concerns nodes no more. Bodies:
+ * namespace and name. The body is nil when the object has gone or concerns nodes no more; else it is an
+ * array, one of the structs below, whose layouts stand in network_layouts.c.
  *
- *   NODE       [addresses, ranges of its pods, zone, whether it is a proxy for Ingresses, whether it
- *              is ready]
- *   NAMESPACE  [labels]
- *   SERVICE    [those fields of spec that nodes obey, ports, status.loadBalancer.ingress or nil, whether
- *              nodes announce its addresses]; a port is [name, protocol, port, node port or 0], with
- *              a fifth element, true, if it speaks HTTP/2 without TLS
- *   SLICE      [service, size of an address in bytes, ports, node names, endpoints, further facts]:
- *              a port is [name, protocol, number]; an endpoint, in one binary value for all, is its
- *              address, 2 bytes with the index of its node's name and one with its flags; a fact
- *              is [index of the endpoint, hostname, zones, nodes], the last two for hints
- *   POLICY     [spec]
- *   POD        [labels, addresses, node, named ports]; only of pods that have a network of their
- *              own and have not finished
- *   INGRESS    [class or "", spec]
- *   CLASS      [whether it is ours, whether it is the default]: an IngressClass
- *   GATEWAY_CLASS, GATEWAY, ROUTE, GRANT
- *              [creation time, spec]: the kinds of the Gateway API, where ROUTE is an HTTPRoute
- *   REVISION   an integer; namespace and name are empty. The masters have sent all changes up to
- *              this revision of the cluster. A fifth element is the number of types that the writer
- *              knows: nodes need everything anew when it has grown
+ * The body of REVISION is an integer; namespace and name are empty. The masters have sent all changes
+ * up to this revision of the cluster. A fifth element is the number of types that the writer knows:
+ * nodes need everything anew when it has grown.
  *
  * Pure. Readers take nothing on trust: a record may come from a damaged file. */
 #ifndef LOGSHIP_PROTO_NETWORK_NETWORK_RECORD_H
 #define LOGSHIP_PROTO_NETWORK_NETWORK_RECORD_H
 
 #include "proto/object/object.h"
+#include "proto/record/layout.h"
 #include "proto/scalar/address.h"
 
 enum network_type {
@@ -85,6 +70,42 @@ int network_record_read(struct str bytes, struct network_record *out, size_t *us
                         struct error *err);
 enum { NETWORK_RECORD_MAX = 8 * 1024 * 1024 };
 
+/* --- bodies --- */
+
+struct network_node {
+    struct mp addresses, ranges; /* texts; the ranges are those of its pods */
+    struct str zone;
+    bool is_proxy, is_ready; /* is_proxy: for Ingresses */
+};
+struct network_service {
+    struct mp spec; /* those fields that nodes obey: service_spec.h */
+    struct mp ports;
+    struct mp balancers; /* status.loadBalancer.ingress */
+    bool announced;      /* nodes announce those addresses */
+};
+/* Only of pods that have a network of their own and have not finished. */
+struct network_pod {
+    struct mp labels, addresses, ports; /* the ports that have names */
+    struct str node;
+};
+struct network_class { /* an IngressClass */
+    bool ours, is_default;
+};
+/* Of the other types, each with the members that it needs. ROUTE is an HTTPRoute. */
+struct network_document {
+    struct mp map;     /* the labels of a NAMESPACE, else the spec */
+    struct str class;  /* of an INGRESS, or "" */
+    int64_t created_s; /* of the kinds of the Gateway API */
+};
+extern const struct record_layout network_node_layout, network_service_layout, network_pod_layout,
+    network_class_layout, network_map_layout, network_ingress_layout, network_gateway_layout,
+    network_slice_layout, network_port_layout, network_service_port_layout, network_fact_layout;
+
+/* The addresses or ranges in a list of texts, for mem_free. Other texts are left out: masters have
+ * checked what clients sent. */
+struct ip *network_ips_read(struct mp list, unsigned *count);
+struct ip_range *network_ranges_read(struct mp list, unsigned *count);
+
 /* --- endpoints of a slice --- */
 
 enum network_endpoint_flags {
@@ -99,25 +120,28 @@ struct network_endpoint {
     uint16_t node;          /* its name's index in node_names, or NETWORK_NO_NODE */
     struct str hostname;    /* empty: none */
     struct mp zones, nodes; /* hints: arrays of names, or MP_END */
+    uint32_t index;         /* in its slice */
 };
 struct network_port {
     struct str name;
-    uint8_t protocol; /* IPPROTO_TCP, IPPROTO_UDP, IPPROTO_SCTP */
-    uint16_t port;    /* 0: any */
+    uint8_t protocol;   /* IPPROTO_TCP, IPPROTO_UDP, IPPROTO_SCTP */
+    int64_t port;       /* 0: any; network_port_read refuses what is no port */
+    uint16_t node_port; /* of a Service, or 0 */
+    bool h2c;           /* of a Service: it speaks HTTP/2 without TLS */
 };
 struct network_slice {
     struct str service;
     struct mp ports, node_names;
     uint8_t ip_size;
-    uint32_t endpoint_count;
-    /* For network_slice_next: */
+    /* Of each endpoint its address, 2 bytes with the index of its node's name and one with its flags. */
     struct str packed;
+    struct mp fact_list; /* of those endpoints that have a hostname or hints */
+    /* Set by network_slice_read: */
+    uint32_t endpoint_count, next;
     struct mp_iter facts;
-    struct mp fact; /* the next one; MP_END: none */
-    uint32_t next;
+    struct network_endpoint fact; /* the next one */
 };
 bool network_slice_read(struct mp body, struct network_slice *out);
-/* A port as SLICE and POD have it. */
 bool network_port_read(struct mp port, struct network_port *out);
 bool network_slice_next(struct network_slice *s, struct network_endpoint *out); /* false: the end */
 

@@ -26,6 +26,7 @@ enum member_type {
     MEMBER_IS_TIME_S,
     MEMBER_IS_TIME_MS,
     MEMBER_IS_BYTES,
+    MEMBER_IS_BINARY,
     MEMBER_IS_ENCODED_MAP,
     MEMBER_IS_ENCODED_ARRAY,
     MEMBER_IS_STRUCT,
@@ -38,6 +39,7 @@ struct record_member {
     /* RECORD_EMPTY_OMITTED: it may also be missing. In an array such members stand last, and are
      * left out only if all after them are. RECORD_EMPTY_NULL: it may also be null. */
     enum record_empty empty;
+    bool optional; /* it is always written, but may be missing: earlier releases lack it */
     uint32_t offset, size;
     uint32_t count_offset;              /* of structs */
     const struct record_layout *layout; /* of a struct, or of structs */
@@ -53,13 +55,15 @@ struct record_layout {
 #define LAYOUT_MAP(tag, ...)   LAYOUT_OF(false, tag, __VA_ARGS__)
 #define LAYOUT_ARRAY(tag, ...) LAYOUT_OF(true, tag, __VA_ARGS__)
 
-/* After the member come its name in the record, and `.empty = ...` if needed. */
+/* After the member come its name in the record, and `.empty` or `.optional` if needed. */
 #define MEMBER(tag, member, ...) MEMBER_OF(tag, member, MEMBER_TYPE(tag, member), __VA_ARGS__)
 /* Of an int64_t, as FIELD_TIME and FIELD_TIME_MS. */
 #define MEMBER_TIME(tag, member, ...)    MEMBER_OF(tag, member, MEMBER_IS_TIME_S, __VA_ARGS__)
 #define MEMBER_TIME_MS(tag, member, ...) MEMBER_OF(tag, member, MEMBER_IS_TIME_MS, __VA_ARGS__)
 /* All bytes of the member, as a binary value of exactly this size. */
 #define MEMBER_BYTES(tag, member, ...) MEMBER_OF(tag, member, MEMBER_IS_BYTES, __VA_ARGS__)
+/* A struct str, as a binary value of any size. */
+#define MEMBER_BINARY(tag, member, ...) MEMBER_OF(tag, member, MEMBER_IS_BINARY, __VA_ARGS__)
 /* A struct str with the bytes of a map or an array; no bytes count as an empty one. */
 #define MEMBER_MAP(tag, member, ...)   MEMBER_OF(tag, member, MEMBER_IS_ENCODED_MAP, __VA_ARGS__)
 #define MEMBER_ARRAY(tag, member, ...) MEMBER_OF(tag, member, MEMBER_IS_ENCODED_ARRAY, __VA_ARGS__)
@@ -75,6 +79,10 @@ struct record_layout {
     RECORD_FIELD(name, STRUCT, .layout = (its_layout), .at = (pointer))
 #define FIELD_STRUCTS(name, its_layout, pointer, n)                                                \
     RECORD_FIELD(name, STRUCTS, .count = (uint32_t)(n), .layout = (its_layout), .at = (pointer))
+
+/* The members of a struct, among the other fields of a map. */
+#define FIELD_MEMBERS(its_layout, pointer)                                                         \
+    RECORD_FIELD(NULL, MEMBERS_OF, .layout = (its_layout), .at = (pointer))
 
 /* Sets the members that the value has; the others keep what they hold, and unknown fields are passed
  * over. E_INVALID, like "votes is missing" or "votes has the wrong type", names the first member

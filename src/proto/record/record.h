@@ -49,6 +49,7 @@ enum record_type {
     RECORD_PAIRS,
     RECORD_ITEMS_OF,
     RECORD_OTHERS,
+    RECORD_MEMBERS_OF,
 };
 
 /* Empty are: false, 0, "", a FIELD_VALUE without a value, and a map, array or list in which nothing
@@ -148,6 +149,8 @@ struct record_list {
 void record_list_add(struct record_list *list, struct record_field item);
 void record_list_add_json(struct record_list *list, struct record_field item);
 void record_list_add_pair(struct record_list *list, struct str key, struct record_field value);
+/* The list as a msgpack array, which lives until the list is freed. Nothing else may follow. */
+struct mp record_list_end(struct record_list *list);
 void record_list_free(struct record_list *list);
 #define record_list_auto __attribute__((cleanup(record_list_free)))
 

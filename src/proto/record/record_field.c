@@ -68,6 +68,7 @@ bool record_is_empty(const struct record_field *f)
     case RECORD_PAIRS:
         return !f->list->count;
     case RECORD_STRUCT:
+    case RECORD_MEMBERS_OF:
         return struct_is_empty(f->layout, f->at);
     case RECORD_STRUCTS:
         return !f->count;
@@ -130,6 +131,8 @@ static struct record_field member_value(const struct record_member *m, const cha
         return FIELD_TIME_MS(NULL, *(const int64_t *)at);
     case MEMBER_IS_BYTES:
         return FIELD_BYTES(NULL, at, m->size);
+    case MEMBER_IS_BINARY:
+        return RECORD_FIELD(NULL, BYTES, .s = *(const struct str *)at);
     case MEMBER_IS_ENCODED_MAP:
     case MEMBER_IS_ENCODED_ARRAY:
         return encoded_or_empty(m, *(const struct str *)at);

@@ -38,6 +38,16 @@ static void json_put_list(struct buf *out, const struct record_list *list, bool 
         json_put_items(out, (struct mp_iter){.c = all, .left = list->count, .map = map}, map, NULL);
 }
 
+static void json_put_struct(struct buf *out, const struct record_layout *layout, const void *base)
+{
+    const struct record_member *end = record_members_end(layout, base);
+    for (const struct record_member *m = layout->members; m < end; m++) {
+        struct record_field f = record_member_field(m, base);
+        if (layout->array || !record_is_left_out(&f))
+            json_put_member(out, str_of(f.name), &f, !layout->array);
+    }
+}
+
 static void json_put_table(struct buf *out, const struct record_field *table, bool map)
 {
     for (const struct record_field *f = table; f->type != RECORD_END; f++) {
@@ -46,20 +56,12 @@ static void json_put_table(struct buf *out, const struct record_field *table, bo
         else if (f->type == RECORD_ITEMS_OF || f->type == RECORD_OTHERS)
             json_put_items(out, mp_items(mp_whole(f->s.p, f->s.n)), map,
                            f->type == RECORD_OTHERS ? table : NULL);
+        else if (f->type == RECORD_MEMBERS_OF)
+            json_put_struct(out, f->layout, f->at);
         else if (f->type == RECORD_PAIRS)
             json_put_list(out, f->list, true);
         else if (!record_is_left_out(f))
             json_put_member(out, str_of(f->name), f, map);
-    }
-}
-
-static void json_put_struct(struct buf *out, const struct record_layout *layout, const void *base)
-{
-    const struct record_member *end = record_members_end(layout, base);
-    for (const struct record_member *m = layout->members; m < end; m++) {
-        struct record_field f = record_member_field(m, base);
-        if (layout->array || !record_is_left_out(&f))
-            json_put_member(out, str_of(f.name), &f, !layout->array);
     }
 }
 

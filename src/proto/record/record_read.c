@@ -84,8 +84,10 @@ static bool read_value(struct first_problem *r, const struct record_member *m, s
     case MEMBER_IS_DOUBLE:
         return read_double(v, at);
     case MEMBER_IS_STR:
-        if (v.type == MP_STR) *(struct str *)at = v.s;
-        return v.type == MP_STR;
+    case MEMBER_IS_BINARY:
+        if (v.type != (m->type == MEMBER_IS_STR ? MP_STR : MP_BIN)) return false;
+        *(struct str *)at = v.s;
+        return true;
     case MEMBER_IS_CHARS:
         return read_chars(v, at, m->size);
     case MEMBER_IS_VALUE:
@@ -116,7 +118,7 @@ static bool read_value(struct first_problem *r, const struct record_member *m, s
 static void read_member(struct first_problem *r, const struct record_member *m, struct mp v,
                         char *base)
 {
-    if (v.type == MP_END && m->empty == RECORD_EMPTY_OMITTED) return;
+    if (v.type == MP_END && (m->optional || m->empty == RECORD_EMPTY_OMITTED)) return;
     if (v.type == MP_NIL && m->empty == RECORD_EMPTY_NULL) return;
     if (v.type != MP_END && read_value(r, m, v, base)) return;
     if (!r->problem)

@@ -36,6 +36,18 @@ static uint32_t put_others(struct buf *out, const struct record_field *table, st
     return count;
 }
 
+static uint32_t put_members(struct buf *out, const struct record_layout *layout, const void *base)
+{
+    const struct record_member *end = record_members_end(layout, base);
+    uint32_t count = 0;
+    for (const struct record_member *m = layout->members; m < end; m++) {
+        struct record_field f = record_member_field(m, base);
+        if (layout->array && f.empty == RECORD_EMPTY_OMITTED) f.empty = RECORD_EMPTY_WRITTEN;
+        count += put_field(out, &f, !layout->array);
+    }
+    return count;
+}
+
 /* Returns how many pairs or items it has written. */
 static uint32_t put_table(struct buf *out, const struct record_field *table, bool map)
 {
@@ -47,6 +59,8 @@ static uint32_t put_table(struct buf *out, const struct record_field *table, boo
             count += put_table(out, f->fields, map);
         } else if (f->type == RECORD_ITEMS_OF) {
             count += put_items_of(out, f->s, map);
+        } else if (f->type == RECORD_MEMBERS_OF) {
+            count += put_members(out, f->layout, f->at);
         } else if (f->type == RECORD_OTHERS) {
             count += put_others(out, table, f->s);
         } else {
@@ -83,17 +97,8 @@ static uint32_t put_edited(struct buf *out, const struct record_field *table, st
 
 static void put_struct(struct buf *out, const struct record_layout *layout, const void *base)
 {
-    const struct record_member *end = record_members_end(layout, base);
     size_t mark = mp_begin(out);
-    uint32_t count = 0;
-    for (const struct record_member *m = layout->members; m < end; m++) {
-        struct record_field f = record_member_field(m, base);
-        if (!layout->array && record_is_left_out(&f)) continue;
-        if (!layout->array) mp_put_z(out, f.name);
-        put_value(out, &f);
-        count++;
-    }
-    (layout->array ? mp_end_array : mp_end_map)(out, mark, count);
+    (layout->array ? mp_end_array : mp_end_map)(out, mark, put_members(out, layout, base));
 }
 
 static void put_container(struct buf *out, const struct record_field *f)
@@ -173,6 +178,16 @@ void record_list_add_pair(struct record_list *list, struct str key, struct recor
     if (record_is_left_out(&value)) return;
     mp_put_str(&list->items, key);
     record_list_add(list, value);
+}
+
+struct mp record_list_end(struct record_list *list)
+{
+    struct buf *b = &list->items;
+    size_t size = b->len;
+    buf_putc(b, '\0');
+    memmove(b->data + 1, b->data, size); /* as if mp_begin had come first */
+    mp_end_array(b, 0, list->count);
+    return mp_whole(b->data, b->len);
 }
 
 void record_list_free(struct record_list *list)

@@ -17,7 +17,7 @@ struct sample {
     int64_t large, at_s, at_ms;
     uint64_t revision;
     double share;
-    struct str text, map, array;
+    struct str text, map, array, binary;
     struct mp any;
     unsigned char bytes[4];
     struct sample_part one, parts[3];
@@ -37,7 +37,8 @@ static const struct record_layout sample_layout = LAYOUT_MAP(
     MEMBER(sample, revision, "revision"), MEMBER(sample, share, "share"),
     MEMBER(sample, text, "text"), MEMBER_MAP(sample, map, "map", .empty = RECORD_EMPTY_NULL),
     MEMBER_ARRAY(sample, array, "array"), MEMBER(sample, any, "any"),
-    MEMBER_BYTES(sample, bytes, "bytes"), MEMBER_STRUCT(sample, one, &sample_part_layout, "one"),
+    MEMBER_BINARY(sample, binary, "binary", .optional = true), MEMBER_BYTES(sample, bytes, "bytes"),
+    MEMBER_STRUCT(sample, one, &sample_part_layout, "one"),
     MEMBER_STRUCTS(sample, parts, part_count, &sample_part_layout, "parts"));
 
 #endif

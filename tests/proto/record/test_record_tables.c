@@ -76,6 +76,7 @@ static void lists_groups_and_pairs_join_a_table(void **state)
                FIELD_ITEMS_OF(items),
                FIELD_ARRAY("b", FIELD_ITEMS_OF(items), FIELD_VALUE(NULL, labels))),
         "{\"a\":[1,2,3,4,5,6,7,8,9,1,2,3,4,5,6,7],\"p\":1,\"l\":1,\"b\":[1,2,{\"l\":1}]}");
+    expect_record(FIELD_VALUE(NULL, record_list_end(&list)), "[1,2,3,4,5,6,7,8,9,1,2,3,4,5,6,7]");
 }
 
 static void maps_are_copied_with_changes(void **state)
@@ -115,6 +116,8 @@ static void an_array_lacks_only_empty_members_at_its_end(void **state)
     struct sample_part parts[] = {{1, "a", 0, {0}}, {1, "a", 2, {0}}, {1, "a", 0, STR("z")}};
     expect_record(FIELD_STRUCTS(NULL, &sample_part_layout, parts, 3),
                   "[[1,\"a\"],[1,\"a\",2],[1,\"a\",0,\"z\"]]");
+    expect_record(FIELD_ARRAY(NULL, FIELD_INT(NULL, 0), FIELD_MEMBERS(&sample_part_layout, parts)),
+                  "[0,1,\"a\"]");
 }
 
 static void the_reader_names_the_first_problem_and_reads_the_rest(void **state)
@@ -182,6 +185,7 @@ static void random_structs_are_read_as_they_were_written(void **state)
         a.share = (double)sample_number(&seed) / 7;
         a.text = (struct str){"a\"<\n,and a text of more than 31 bytes", sample_number(&seed) % 37};
         a.map = sample_number(&seed) ? STR("\x81\xa1k\x01") : STR("");
+        a.binary = a.text;
         a.any = mp_read(a.map.p, a.map.n);
         a.bytes[3] = (unsigned char)sample_number(&seed);
         a.one = sample_part_of(&seed);
@@ -193,7 +197,8 @@ static void random_structs_are_read_as_they_were_written(void **state)
         assert_true(a.flag == b.flag && a.small == b.small && a.large == b.large);
         assert_true(a.at_s == b.at_s && a.at_ms == b.at_ms && a.revision == b.revision);
         assert_true(a.share == b.share && str_eq(a.text, b.text) && str_eq(a.map, b.map));
-        assert_true(str_eq(a.array, b.array) && a.any.type == b.any.type);
+        assert_true(str_eq(a.array, b.array) && a.any.type == b.any.type &&
+                    str_eq(a.binary, b.binary));
         assert_memory_equal(a.bytes, b.bytes, sizeof a.bytes);
         expect_same_part(&a.one, &b.one);
         assert_int_equal(a.part_count, b.part_count);

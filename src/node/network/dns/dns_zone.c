@@ -82,7 +82,8 @@ static void host_name(const struct dns_host *h, struct dns_name *out)
 
 static enum outcome answer_alias(struct zone_question *k, const struct view_service *s)
 {
-    if (!dns_name_from(str_of(s->external_name), k->alias) || k->alias->size < 2) return NO_NAME;
+    if (!dns_name_from(str_of(s->spec.external_name), k->alias) || k->alias->size < 2)
+        return NO_NAME;
     dns_answer_put(k->a, DNS_ANSWER, NULL, DNS_CNAME, DNS_TTL_S, k->alias->bytes, k->alias->size);
     return wants(k, DNS_CNAME) ? FOUND : ALIASED;
 }
@@ -130,8 +131,8 @@ static bool answer_ports(struct zone_question *k, const struct view_service *s, 
         if (wants(k, DNS_SRV)) put_target(k, s->ports[i].port, &target);
     }
     for (int i = 0; i < 2 && found && wants(k, DNS_SRV); i++)
-        if (s->cluster_ips[i].size)
-            dns_answer_put_ip(k->a, DNS_ADDITIONAL, &target, DNS_TTL_S, s->cluster_ips[i]);
+        if (s->spec.cluster_ips[i].size)
+            dns_answer_put_ip(k->a, DNS_ADDITIONAL, &target, DNS_TTL_S, s->spec.cluster_ips[i]);
     return found;
 }
 
@@ -187,8 +188,8 @@ static enum outcome answer_service(struct zone_question *k, struct view_service 
     }
     if (s->type == SERVICE_HEADLESS) return answer_headless(k, s);
     for (int i = 0; i < 2; i++)
-        if (wants_ip(k, s->cluster_ips[i]))
-            dns_answer_put_ip(k->a, DNS_ANSWER, NULL, DNS_TTL_S, s->cluster_ips[i]);
+        if (wants_ip(k, s->spec.cluster_ips[i]))
+            dns_answer_put_ip(k->a, DNS_ANSWER, NULL, DNS_TTL_S, s->spec.cluster_ips[i]);
     return FOUND;
 }
 

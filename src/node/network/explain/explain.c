@@ -184,7 +184,7 @@ static int name_to_key(const struct view_service *s, uint8_t protocol, struct fr
 {
     if (s->type == SERVICE_EXTERNAL_NAME)
         return error_set(err, E_INVALID, "Service %s/%s is another name of %s: ask about that one",
-                         s->ns, s->name, s->external_name);
+                         s->ns, s->name, s->spec.external_name);
     if (s->type == SERVICE_HEADLESS)
         return error_set(err, E_INVALID,
                          "Service %s/%s has no address of its own, its name leads to its pods: ask "
@@ -195,7 +195,7 @@ static int name_to_key(const struct view_service *s, uint8_t protocol, struct fr
     if (!key->port)
         return error_set(err, E_INVALID, "Service %s/%s has no %s port", s->ns, s->name,
                          protocol_name(protocol));
-    key->ip = s->cluster_ips[0];
+    key->ip = s->spec.cluster_ips[0];
     return 0;
 }
 

@@ -87,8 +87,8 @@ static unsigned put_addresses(const struct view_service *s, int64_t number, stru
     char text[IP_TEXT];
     const struct view_port *wanted = service_tcp_port(s, number);
     unsigned n = 0;
-    if (s->cluster_ips[0].size) {
-        buf_printf(out, "%s_%" PRId64 " ", ip_text(s->cluster_ips[0], text), number);
+    if (s->spec.cluster_ips[0].size) {
+        buf_printf(out, "%s_%" PRId64 " ", ip_text(s->spec.cluster_ips[0], text), number);
         return 1;
     }
     if (!wanted) return 0;

@@ -46,8 +46,8 @@ static void put_target(struct route_writer *w, struct mp backend, struct buf *ou
     struct view_service *s = view_find_service(w->view, istr_str(w->ingress->ns), name);
     uint16_t port = s ? port_of(s, mp_get(service, "port")) : 0;
     char text[IP_TEXT];
-    if (port && s->cluster_ips[0].size)
-        buf_printf(out, "%s_%u", ip_text(s->cluster_ips[0], text), port);
+    if (port && s->spec.cluster_ips[0].size)
+        buf_printf(out, "%s_%u", ip_text(s->spec.cluster_ips[0], text), port);
     else
         buf_puts(out, "0.0.0.0_0");
 }

@@ -1,6 +1,7 @@
 #include "node/network/policies/groups.h"
 
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 /* Where a pod is a member: view_pod.user. */
 struct places {
@@ -13,30 +14,21 @@ struct places {
 
 /* --- keys: msgpack arrays of all that a group depends on --- */
 
-static void put_selector(struct mp selector, struct buf *out)
+static struct record_field selector_or_null(struct mp selector)
 {
-    if (selector.type == MP_MAP)
-        mp_put(out, selector);
-    else
-        mp_put_nil(out);
+    return selector.type == MP_MAP ? FIELD_VALUE(NULL, selector) : FIELD_NULL(NULL);
 }
 
 void group_key_pods(struct str ns, struct mp namespaces, struct mp pods, struct buf *out)
 {
-    mp_put_array(out, 3);
-    if (namespaces.type == MP_MAP)
-        mp_put_nil(out);
-    else
-        mp_put_str(out, ns);
-    put_selector(namespaces, out);
-    put_selector(pods, out);
+    record_write(
+        out, FIELD_ARRAY(NULL, namespaces.type == MP_MAP ? FIELD_NULL(NULL) : FIELD_TEXT(NULL, ns),
+                         selector_or_null(namespaces), selector_or_null(pods)));
 }
 
 void group_key_port(istr name, uint8_t protocol, struct buf *out)
 {
-    mp_put_array(out, 2);
-    mp_put_z(out, name);
-    mp_put_uint(out, protocol);
+    record_write(out, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, name), FIELD_UINT(NULL, protocol)));
 }
 
 /* --- which pods belong to a group --- */

@@ -128,12 +128,12 @@ static void candidates_add_other_addresses(struct candidates *c)
 {
     const struct view_service *s = c->about.service;
     const struct view_port *port = c->about.port;
-    if (!port->node_port && !s->external_ip_count && !s->balancer_ip_count) return;
+    if (!port->node_port && !s->spec.external_ips.count && !s->balancer_ip_count) return;
     struct frontend_plan *plan = plan_other_address(&c->about);
     candidates_add_ips(c, s->balancer_ips, s->balancer_ip_count, port->port, FRONTEND_BALANCER_IP,
                        plan);
-    candidates_add_ips(c, s->external_ips, s->external_ip_count, port->port, FRONTEND_EXTERNAL_IP,
-                       plan);
+    candidates_add_ips(c, s->spec.external_ips.at, s->spec.external_ips.count, port->port,
+                       FRONTEND_EXTERNAL_IP, plan);
     if (port->node_port)
         candidates_add_ips(c, c->f->node_ips, c->f->node_ip_count, port->node_port,
                            FRONTEND_NODE_PORT, plan);
@@ -157,7 +157,7 @@ static void candidates_add_all(struct candidates *c)
 {
     const struct view_service *s = c->about.service;
     for (unsigned i = 0; i < 2 * s->port_count; i++) {
-        struct ip ip = s->cluster_ips[i % 2];
+        struct ip ip = s->spec.cluster_ips[i % 2];
         if (!ip.size) continue;
         c->about.port = &s->ports[i / 2];
         c->about.ip_size = ip.size;

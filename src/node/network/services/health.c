@@ -86,7 +86,7 @@ static struct health_port *port_open(struct health *h, const struct view_service
     p->key = mem_printf("%s/%s", s->ns, s->name);
     p->ns = s->ns;
     p->name = p->key + strlen(s->ns) + 1;
-    p->port = s->health_port;
+    p->port = s->spec.health_port;
     map_put(&h->ports, p->key, strlen(p->key), p);
     if (!port_listen(h, p, &err))
         trace_info("network", "health checks of %s are not answered here: %s", p->key, err.text);
@@ -95,7 +95,7 @@ static struct health_port *port_open(struct health *h, const struct view_service
 
 void health_put(struct health *h, const struct view_service *s)
 {
-    uint16_t port = s->exists && s->external_local ? s->health_port : 0;
+    uint16_t port = s->exists && s->spec.external_local ? s->spec.health_port : 0;
     if (!port && !h->ports.count) return;
     mem_auto char *key = mem_printf("%s/%s", s->ns, s->name);
     struct health_port *p = map_get(&h->ports, key, strlen(key));

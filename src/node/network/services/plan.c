@@ -27,7 +27,7 @@ static struct frontend_plan *plan_new(const struct plan_question *q)
 {
     struct frontend_plan *p = mem_new(struct frontend_plan);
     p->refs = 1;
-    p->affinity_s = q->service->affinity_s;
+    p->affinity_s = q->service->spec.affinity_s;
     p->targets[PATH_INSIDE] = find(q, TARGETS_CLUSTER);
     p->answers[PATH_INSIDE] = p->targets[PATH_INSIDE].count ? ANSWER_SERVE : ANSWER_REFUSE;
     return p;
@@ -45,7 +45,7 @@ static void plan_restrict(struct frontend_plan *p, enum frontend_path path, stru
 struct frontend_plan *plan_cluster_ip(const struct plan_question *q)
 {
     struct frontend_plan *p = plan_new(q);
-    if (q->service->internal_local) plan_restrict(p, PATH_INSIDE, find(q, TARGETS_NODE));
+    if (q->service->spec.internal_local) plan_restrict(p, PATH_INSIDE, find(q, TARGETS_NODE));
     return p;
 }
 
@@ -65,10 +65,11 @@ struct frontend_plan *plan_master(uint16_t port)
 static void plan_guard(struct frontend_plan *p, const struct view_service *s, uint8_t ip_size)
 {
     struct range_list sources = {0};
-    for (unsigned i = 0; i < s->source_count; i++)
-        if (s->sources[i].first.size == ip_size) ranges_add(&sources, s->sources[i]);
+    for (unsigned i = 0; i < s->spec.sources.count; i++)
+        if (s->spec.sources.at[i].first.size == ip_size)
+            ranges_add(&sources, s->spec.sources.at[i]);
     ranges_tidy(&sources);
-    p->is_guarded = s->source_count && !(sources.count && sources.at[0].bits == 0);
+    p->is_guarded = s->spec.sources.count && !(sources.count && sources.at[0].bits == 0);
     p->sources = sources.at;
     p->source_count = sources.count;
 }
@@ -76,7 +77,7 @@ static void plan_guard(struct frontend_plan *p, const struct view_service *s, ui
 struct frontend_plan *plan_other_address(const struct plan_question *q)
 {
     struct frontend_plan *p = plan_new(q);
-    if (q->service->external_local) plan_restrict(p, PATH_OUTSIDE, find(q, TARGETS_MACHINE));
+    if (q->service->spec.external_local) plan_restrict(p, PATH_OUTSIDE, find(q, TARGETS_MACHINE));
     plan_guard(p, q->service, q->ip_size);
     return p;
 }

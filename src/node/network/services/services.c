@@ -246,7 +246,7 @@ static void on_settled(struct view_listener *l)
     struct view_service *s;
     if (x->own_node_touched) frontends_put_node(&x->frontends);
     for (size_t i = 0; x->nodes_touched && (s = view_next_service(x->view, &i));)
-        if (x->own_node_touched || s->external_local) on_service(l, s);
+        if (x->own_node_touched || s->spec.external_local) on_service(l, s);
     x->own_node_touched = x->nodes_touched = false;
     if (!uv_is_active((uv_handle_t *)&x->write))
         uv_timer_start(&x->write, on_write, *x->table ? GATHER_MS : 0, 0);

@@ -1,21 +1,40 @@
 #include "node/network/view/view_internal.h"
 
 #include "base/mem.h"
+#include "proto/record/layout.h"
 
-static const size_t entry_sizes[NETWORK_TYPES] = {
-    [NETWORK_NODE] = sizeof(struct view_node),
-    [NETWORK_NAMESPACE] = sizeof(struct view_namespace),
-    [NETWORK_SERVICE] = sizeof(struct view_service),
-    [NETWORK_SLICE] = sizeof(struct view_slice),
-    [NETWORK_POLICY] = sizeof(struct view_policy),
-    [NETWORK_POD] = sizeof(struct view_pod),
-    [NETWORK_INGRESS] = sizeof(struct view_ingress),
-    [NETWORK_CLASS] = sizeof(struct view_class),
-    [NETWORK_GATEWAY_CLASS] = sizeof(struct view_gateway),
-    [NETWORK_GATEWAY] = sizeof(struct view_gateway),
-    [NETWORK_ROUTE] = sizeof(struct view_gateway),
-    [NETWORK_GRANT] = sizeof(struct view_gateway),
+/* Where the entries of a type keep their common members; 0: they have none. */
+static const struct entry_form {
+    size_t size, gone, ns, name;
+    bool name_is_interned;
+    /* Of the types whose body is a struct network_document: */
+    const struct record_layout *layout;
+    size_t doc;
+} entry_forms[NETWORK_TYPES] = {
+#define FORM(tag)                                                                                  \
+    .size = sizeof(struct tag), .gone = offsetof(struct tag, gone),                                \
+    .name = offsetof(struct tag, name)
+#define NAMESPACED(tag) FORM(tag), .ns = offsetof(struct tag, ns)
+#define WITH_SPEC(tag, its_layout)                                                                 \
+    NAMESPACED(tag), .layout = &(its_layout), .doc = offsetof(struct tag, spec)
+    [NETWORK_NODE] = {FORM(view_node), .name_is_interned = true},
+    [NETWORK_NAMESPACE] = {FORM(view_namespace), .name_is_interned = true,
+                           .layout = &network_map_layout,
+                           .doc = offsetof(struct view_namespace, labels)},
+    [NETWORK_SERVICE] = {.size = sizeof(struct view_service),
+                         .ns = offsetof(struct view_service, ns),
+                         .name = offsetof(struct view_service, name)},
+    [NETWORK_SLICE] = {.size = sizeof(struct view_slice)},
+    [NETWORK_POLICY] = {WITH_SPEC(view_policy, network_map_layout)},
+    [NETWORK_POD] = {NAMESPACED(view_pod)},
+    [NETWORK_INGRESS] = {WITH_SPEC(view_ingress, network_ingress_layout)},
+    [NETWORK_CLASS] = {FORM(view_class), .name_is_interned = true},
+    [NETWORK_GATEWAY_CLASS] = {WITH_SPEC(view_gateway, network_gateway_layout)},
+    [NETWORK_GATEWAY] = {WITH_SPEC(view_gateway, network_gateway_layout)},
+    [NETWORK_ROUTE] = {WITH_SPEC(view_gateway, network_gateway_layout)},
+    [NETWORK_GRANT] = {WITH_SPEC(view_gateway, network_gateway_layout)},
 };
+#define ENTRY_MEMBER(e, c_type, member) (*(c_type *)((char *)(e) + entry_forms[(e)->type].member))
 
 struct view *view_new(istr own_node)
 {
@@ -71,45 +90,13 @@ struct view_entry *view_entry_find(struct view *v, enum network_type type, struc
 
 static void entry_set_names(struct view_entry *e, struct str ns)
 {
+    const struct entry_form *form = &entry_forms[e->type];
     const char *name = e->key + ns.n + 1;
-    switch (e->type) {
-    case NETWORK_NODE:
-        ((struct view_node *)e)->name = istr_of(name);
-        break;
-    case NETWORK_NAMESPACE:
-        ((struct view_namespace *)e)->name = istr_of(name);
-        break;
-    case NETWORK_SERVICE:
-        ((struct view_service *)e)->ns = istr_get(ns);
-        ((struct view_service *)e)->name = name;
-        list_init(&((struct view_service *)e)->slices);
-        break;
-    case NETWORK_SLICE:
-        list_init(&((struct view_slice *)e)->link);
-        break;
-    case NETWORK_CLASS:
-        ((struct view_class *)e)->name = istr_of(name);
-        break;
-    case NETWORK_INGRESS:
-        ((struct view_ingress *)e)->ns = istr_get(ns);
-        ((struct view_ingress *)e)->name = name;
-        break;
-    case NETWORK_GATEWAY_CLASS:
-    case NETWORK_GATEWAY:
-    case NETWORK_ROUTE:
-    case NETWORK_GRANT:
-        ((struct view_gateway *)e)->ns = istr_get(ns);
-        ((struct view_gateway *)e)->name = name;
-        break;
-    case NETWORK_POLICY:
-        ((struct view_policy *)e)->ns = istr_get(ns);
-        ((struct view_policy *)e)->name = name;
-        break;
-    default:
-        ((struct view_pod *)e)->ns = istr_get(ns);
-        ((struct view_pod *)e)->name = name;
-        break;
-    }
+    if (form->ns) ENTRY_MEMBER(e, istr, ns) = istr_get(ns);
+    if (form->name)
+        ENTRY_MEMBER(e, const char *, name) = form->name_is_interned ? istr_of(name) : name;
+    if (e->type == NETWORK_SERVICE) list_init(&((struct view_service *)e)->slices);
+    if (e->type == NETWORK_SLICE) list_init(&((struct view_slice *)e)->link);
 }
 
 static struct view_entry *entry_need(struct view *v, enum network_type type, struct str ns,
@@ -117,7 +104,7 @@ static struct view_entry *entry_need(struct view *v, enum network_type type, str
 {
     struct view_entry *e = view_entry_find(v, type, ns, name);
     if (e) return e;
-    e = mem_zalloc(entry_sizes[type]);
+    e = mem_zalloc(entry_forms[type].size);
     e->type = type;
     list_init(&e->changed);
     e->key_len = (uint32_t)v->key.len;
@@ -136,37 +123,11 @@ static void entry_changed(struct view *v, struct view_entry *e)
 
 static void entry_clear(struct view *v, struct view_entry *e)
 {
-    switch (e->type) {
-    case NETWORK_NODE:
-        view_node_clear((struct view_node *)e);
-        break;
-    case NETWORK_NAMESPACE:
-        doc_unref(((struct view_namespace *)e)->labels);
-        break;
-    case NETWORK_SERVICE:
-        view_service_clear((struct view_service *)e);
-        break;
-    case NETWORK_SLICE:
-        view_slice_clear((struct view_slice *)e);
-        break;
-    case NETWORK_POLICY:
-        doc_unref(((struct view_policy *)e)->spec);
-        break;
-    case NETWORK_INGRESS:
-        doc_unref(((struct view_ingress *)e)->spec);
-        break;
-    case NETWORK_GATEWAY_CLASS:
-    case NETWORK_GATEWAY:
-    case NETWORK_ROUTE:
-    case NETWORK_GRANT:
-        doc_unref(((struct view_gateway *)e)->spec);
-        break;
-    case NETWORK_CLASS:
-        break;
-    default:
-        view_pod_clear(v, (struct view_pod *)e);
-        break;
-    }
+    if (entry_forms[e->type].doc) doc_unref(ENTRY_MEMBER(e, struct doc *, doc));
+    if (e->type == NETWORK_NODE) view_node_clear((struct view_node *)e);
+    if (e->type == NETWORK_SERVICE) view_service_clear((struct view_service *)e);
+    if (e->type == NETWORK_SLICE) view_slice_clear((struct view_slice *)e);
+    if (e->type == NETWORK_POD) view_pod_clear(v, (struct view_pod *)e);
 }
 
 static void entry_free(struct view *v, struct view_entry *e)
@@ -202,7 +163,7 @@ void view_free(struct view *v)
 static void forget_cluster_ips(struct view *v, const struct view_service *s)
 {
     for (int i = 0; i < 2; i++) {
-        const struct ip *ip = &s->cluster_ips[i];
+        const struct ip *ip = &s->spec.cluster_ips[i];
         if (ip->size && map_get(&v->cluster_ips, ip, sizeof *ip) == s)
             map_del(&v->cluster_ips, ip, sizeof *ip);
     }
@@ -211,7 +172,7 @@ static void forget_cluster_ips(struct view *v, const struct view_service *s)
 static void note_cluster_ips(struct view *v, struct view_service *s)
 {
     for (int i = 0; i < 2; i++) {
-        const struct ip *ip = &s->cluster_ips[i];
+        const struct ip *ip = &s->spec.cluster_ips[i];
         if (!ip->size) continue;
         map_del(&v->cluster_ips, ip, sizeof *ip); /* its key belongs to another service */
         map_put(&v->cluster_ips, ip, sizeof *ip, s);
@@ -248,10 +209,25 @@ static bool put_slice(struct view *v, struct view_slice *s, struct str ns, struc
 
 /* --- records --- */
 
-static void put_doc(struct doc **at, struct mp value)
+static bool put_document(struct view_entry *e, struct mp body)
 {
-    doc_unref(*at);
-    *at = value.type == MP_MAP ? doc_new(value.raw.p, value.raw.n) : doc_empty();
+    struct network_document d = {0};
+    struct doc **doc = &ENTRY_MEMBER(e, struct doc *, doc);
+    int rc = record_read(entry_forms[e->type].layout, body, &d, NULL);
+    doc_unref(*doc);
+    *doc = d.map.type == MP_MAP ? doc_new(d.map.raw.p, d.map.raw.n) : doc_empty();
+    if (e->type == NETWORK_INGRESS) ((struct view_ingress *)e)->class = istr_get(d.class);
+    if (e->type > NETWORK_REVISION) ((struct view_gateway *)e)->created_s = d.created_s;
+    return !rc;
+}
+
+static bool put_class(struct view_class *c, struct mp body)
+{
+    struct network_class class = {0};
+    int rc = record_read(&network_class_layout, body, &class, NULL);
+    c->ours = class.ours;
+    c->is_default = class.is_default;
+    return !rc;
 }
 
 static bool entry_put(struct view *v, struct view_entry *e, const struct network_record *r)
@@ -263,41 +239,13 @@ static bool entry_put(struct view *v, struct view_entry *e, const struct network
         return put_service(v, (struct view_service *)e, r->body);
     case NETWORK_SLICE:
         return put_slice(v, (struct view_slice *)e, r->ns, r->body);
-    case NETWORK_NAMESPACE:
-        put_doc(&((struct view_namespace *)e)->labels, mp_at(r->body, 0));
-        return r->body.type == MP_ARRAY;
-    case NETWORK_POLICY:
-        put_doc(&((struct view_policy *)e)->spec, mp_at(r->body, 0));
-        return r->body.type == MP_ARRAY;
-    case NETWORK_INGRESS:
-        put_doc(&((struct view_ingress *)e)->spec, mp_at(r->body, 1));
-        ((struct view_ingress *)e)->class = istr_get(mp_str(mp_at(r->body, 0)));
-        return r->body.type == MP_ARRAY;
-    case NETWORK_CLASS:
-        ((struct view_class *)e)->ours = mp_bool(mp_at(r->body, 0), false);
-        ((struct view_class *)e)->is_default = mp_bool(mp_at(r->body, 1), false);
-        return r->body.type == MP_ARRAY;
-    case NETWORK_GATEWAY_CLASS:
-    case NETWORK_GATEWAY:
-    case NETWORK_ROUTE:
-    case NETWORK_GRANT:
-        put_doc(&((struct view_gateway *)e)->spec, mp_at(r->body, 1));
-        ((struct view_gateway *)e)->created_s = mp_i64(mp_at(r->body, 0), 0);
-        return r->body.type == MP_ARRAY;
-    default:
+    case NETWORK_POD:
         return view_parse_pod(v, (struct view_pod *)e, r->body);
+    case NETWORK_CLASS:
+        return put_class((struct view_class *)e, r->body);
+    default:
+        return put_document(e, r->body);
     }
-}
-
-static void entry_set_gone(struct view_entry *e)
-{
-    if (e->type == NETWORK_NODE) ((struct view_node *)e)->gone = true;
-    if (e->type == NETWORK_NAMESPACE) ((struct view_namespace *)e)->gone = true;
-    if (e->type == NETWORK_POLICY) ((struct view_policy *)e)->gone = true;
-    if (e->type == NETWORK_POD) ((struct view_pod *)e)->gone = true;
-    if (e->type == NETWORK_INGRESS) ((struct view_ingress *)e)->gone = true;
-    if (e->type == NETWORK_CLASS) ((struct view_class *)e)->gone = true;
-    if (e->type > NETWORK_REVISION) ((struct view_gateway *)e)->gone = true;
 }
 
 /* Services stay while they have slices: the Service itself may come later than these. */
@@ -317,7 +265,7 @@ static void entry_remove(struct view *v, struct view_entry *e)
         entry_free(v, e);
         return;
     }
-    entry_set_gone(e);
+    ENTRY_MEMBER(e, bool, gone) = true;
     entry_changed(v, e);
 }
 

@@ -13,6 +13,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "proto/network/network_record.h"
+#include "proto/network/service_spec.h"
 
 enum view_part { VIEW_CLUSTER, VIEW_PODS, VIEW_PARTS };
 
@@ -77,18 +78,12 @@ struct view_service {
     const char *name;
     /* False: it has gone, or has not come yet; only endpoints are there. Free what `user` holds. */
     bool exists;
-    enum view_service_type type;         /* CLUSTER_IP: also of NodePort and LoadBalancer */
-    bool internal_local, external_local; /* traffic policies */
-    uint32_t affinity_s;                 /* of clients' addresses; 0: none */
-    uint16_t health_port;                /* healthCheckNodePort, or 0 */
-    struct ip cluster_ips[2];
-    struct ip *external_ips, *balancer_ips; /* spec.externalIPs; status.loadBalancer */
-    bool announced;                         /* balancer_ips are to be announced by nodes */
-    struct ip_range *sources;               /* loadBalancerSourceRanges; none: all */
-    unsigned external_ip_count, balancer_ip_count, source_count;
+    enum view_service_type type; /* CLUSTER_IP: also of NodePort and LoadBalancer */
+    struct service_spec spec;
+    struct ip *balancer_ips; /* of status.loadBalancer */
+    bool announced;          /* balancer_ips are to be announced by nodes */
     struct view_port *ports;
-    unsigned port_count;
-    char *external_name;
+    unsigned balancer_ip_count, port_count;
     struct list slices;
     void *user[VIEW_USERS]; /* for the listeners */
 };

@@ -2,37 +2,24 @@
 #include "node/network/view/view_internal.h"
 
 #include "base/mem.h"
-
-enum { AFFINITY_DEFAULT_S = 3 * 60 * 60 };
+#include "proto/record/layout.h"
 
 static uint32_t item_count(struct mp list)
 {
     return list.type == MP_ARRAY ? list.count : 0;
 }
 
-/* Texts that are no addresses are left out: masters have checked what clients sent. `field`: of
- * each item, or NULL. */
-static struct ip *parse_ips(struct mp list, const char *field, unsigned *count)
+/* Those of status.loadBalancer.ingress at which packets arrive unchanged. */
+static struct ip *parse_balancer_ips(struct mp list, unsigned *count)
 {
     *count = 0;
     if (!item_count(list)) return NULL;
     struct ip *ips = mem_zalloc(list.count * sizeof *ips);
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
-        bool proxied = field && mp_is(mp_get(it.value, "ipMode"), "Proxy");
-        struct str text = mp_str(field ? mp_get(it.value, field) : it.value);
-        if (!proxied && ip_parse(text, &ips[*count])) ++*count;
+        bool proxied = mp_is(mp_get(it.value, "ipMode"), "Proxy");
+        if (!proxied && ip_parse(mp_str(mp_get(it.value, "ip")), &ips[*count])) ++*count;
     }
     return ips;
-}
-
-static struct ip_range *parse_ranges(struct mp list, unsigned *count)
-{
-    *count = 0;
-    if (!item_count(list)) return NULL;
-    struct ip_range *ranges = mem_zalloc(list.count * sizeof *ranges);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
-        if (ip_range_parse(mp_str(it.value), &ranges[*count])) ++*count;
-    return ranges;
 }
 
 static struct view_port *parse_ports(struct mp list, unsigned *count)
@@ -43,8 +30,11 @@ static struct view_port *parse_ports(struct mp list, unsigned *count)
     struct view_port *ports = mem_zalloc(list.count * sizeof *ports);
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
         if (network_port_read(it.value, &port))
-            ports[(*count)++] = (struct view_port){
-                .name = istr_get(port.name), .protocol = port.protocol, .port = port.port};
+            ports[(*count)++] = (struct view_port){.name = istr_get(port.name),
+                                                   .protocol = port.protocol,
+                                                   .port = (uint16_t)port.port,
+                                                   .node_port = port.node_port,
+                                                   .h2c = port.h2c};
     return ports;
 }
 
@@ -60,13 +50,14 @@ void view_node_clear(struct view_node *n)
 
 bool view_parse_node(struct view_node *n, struct mp body)
 {
+    struct network_node node = {0};
     view_node_clear(n);
-    if (body.type != MP_ARRAY || body.count < 3) return false;
-    n->ips = parse_ips(mp_at(body, 0), NULL, &n->ip_count);
-    n->ranges = parse_ranges(mp_at(body, 1), &n->range_count);
-    n->zone = istr_get(mp_str(mp_at(body, 2)));
-    n->is_proxy = mp_bool(mp_at(body, 3), false);
-    n->is_ready = mp_bool(mp_at(body, 4), false);
+    if (record_read(&network_node_layout, body, &node, NULL)) return false;
+    n->ips = network_ips_read(node.addresses, &n->ip_count);
+    n->ranges = network_ranges_read(node.ranges, &n->range_count);
+    n->zone = istr_get(node.zone);
+    n->is_proxy = node.is_proxy;
+    n->is_ready = node.is_ready;
     return true;
 }
 
@@ -74,65 +65,27 @@ bool view_parse_node(struct view_node *n, struct mp body)
 
 void view_service_clear(struct view_service *s)
 {
-    mem_free(s->external_ips);
+    service_spec_free(&s->spec);
     mem_free(s->balancer_ips);
-    mem_free(s->sources);
     mem_free(s->ports);
-    mem_free(s->external_name);
-    s->external_ips = s->balancer_ips = NULL;
-    s->sources = NULL, s->ports = NULL, s->external_name = NULL;
-    s->external_ip_count = s->balancer_ip_count = s->source_count = s->port_count = 0;
-    memset(s->cluster_ips, 0, sizeof s->cluster_ips);
+    s->balancer_ips = NULL, s->ports = NULL;
+    s->balancer_ip_count = s->port_count = 0;
     s->exists = false;
-}
-
-static void parse_service_ports(struct view_service *s, struct mp list)
-{
-    struct network_port port;
-    if (!item_count(list)) return;
-    s->ports = mem_zalloc(list.count * sizeof *s->ports);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
-        if (network_port_read(it.value, &port))
-            s->ports[s->port_count++] =
-                (struct view_port){.name = istr_get(port.name),
-                                   .protocol = port.protocol,
-                                   .port = port.port,
-                                   .node_port = (uint16_t)mp_i64(mp_at(it.value, 3), 0),
-                                   .h2c = mp_bool(mp_at(it.value, 4), false)};
-}
-
-static void parse_cluster_ips(struct view_service *s, struct mp spec)
-{
-    unsigned n = 0;
-    for (struct mp_iter it = mp_items(mp_get(spec, "clusterIPs")); n < 2 && mp_iter_next(&it);)
-        if (ip_parse(mp_str(it.value), &s->cluster_ips[n])) n++;
-    if (!n) ip_parse(mp_str(mp_get(spec, "clusterIP")), &s->cluster_ips[0]);
 }
 
 bool view_parse_service(struct view_service *s, struct mp body)
 {
-    struct mp spec = mp_at(body, 0);
+    struct network_service service = {0};
     view_service_clear(s);
-    if (spec.type != MP_MAP) return false;
-    parse_cluster_ips(s, spec);
-    parse_service_ports(s, mp_at(body, 1));
-    if (mp_is(mp_get(spec, "type"), "ExternalName")) {
-        struct str name = mp_str(mp_get(spec, "externalName"));
-        s->type = SERVICE_EXTERNAL_NAME;
-        s->external_name = mem_strndup(name.p ? name.p : "", name.n);
-    } else {
-        s->type = s->cluster_ips[0].size ? SERVICE_CLUSTER_IP : SERVICE_HEADLESS;
-    }
-    s->internal_local = mp_is(mp_get(spec, "internalTrafficPolicy"), "Local");
-    s->external_local = mp_is(mp_get(spec, "externalTrafficPolicy"), "Local");
-    struct mp affinity_s = mp_path(spec, "sessionAffinityConfig.clientIP.timeoutSeconds");
-    bool sticky = mp_is(mp_get(spec, "sessionAffinity"), "ClientIP");
-    s->affinity_s = sticky ? (uint32_t)mp_i64(affinity_s, AFFINITY_DEFAULT_S) : 0;
-    s->health_port = (uint16_t)mp_i64(mp_get(spec, "healthCheckNodePort"), 0);
-    s->external_ips = parse_ips(mp_get(spec, "externalIPs"), NULL, &s->external_ip_count);
-    s->balancer_ips = parse_ips(mp_at(body, 2), "ip", &s->balancer_ip_count);
-    s->announced = mp_bool(mp_at(body, 3), false);
-    s->sources = parse_ranges(mp_get(spec, "loadBalancerSourceRanges"), &s->source_count);
+    if (record_read(&network_service_layout, body, &service, NULL) || service.spec.type != MP_MAP)
+        return false;
+    service_spec_read(service.spec, &s->spec);
+    s->type = s->spec.is_external_name      ? SERVICE_EXTERNAL_NAME
+              : s->spec.cluster_ips[0].size ? SERVICE_CLUSTER_IP
+                                            : SERVICE_HEADLESS;
+    s->ports = parse_ports(service.ports, &s->port_count);
+    s->balancer_ips = parse_balancer_ips(service.balancers, &s->balancer_ip_count);
+    s->announced = service.announced;
     s->exists = true;
     return true;
 }
@@ -241,14 +194,14 @@ void view_pod_clear(struct view *v, struct view_pod *p)
 
 bool view_parse_pod(struct view *v, struct view_pod *p, struct mp body)
 {
-    struct mp ips = mp_at(body, 1);
+    struct network_pod pod = {0};
     unsigned n = 0;
     view_pod_clear(v, p);
-    if (body.type != MP_ARRAY || body.count < 4) return false;
-    p->labels = share_labels(v, mp_at(body, 0));
-    for (struct mp_iter it = mp_items(ips); n < 2 && mp_iter_next(&it);)
+    if (record_read(&network_pod_layout, body, &pod, NULL)) return false;
+    p->labels = share_labels(v, pod.labels);
+    for (struct mp_iter it = mp_items(pod.addresses); n < 2 && mp_iter_next(&it);)
         n += ip_parse(mp_str(it.value), &p->ips[n]);
-    p->node = istr_get(mp_str(mp_at(body, 2)));
-    p->ports = parse_ports(mp_at(body, 3), &p->port_count);
+    p->node = istr_get(pod.node);
+    p->ports = parse_ports(pod.ports, &p->port_count);
     return true;
 }
