@@ -6,9 +6,7 @@
 #include "api/server/request_audit.h"
 #include "base/mem.h"
 #include "base/rate_limit.h"
-#include "proto/scalar/timefmt.h"
-
-#include <stdio.h>
+#include "proto/object/object_fields.h"
 
 enum {
     PERIOD_MS = 5 * 60 * 1000,
@@ -73,42 +71,20 @@ void audit_free(struct audit *t)
 
 /* --- Events --- */
 
-static void put_text(struct buf *b, const char *key, const char *value)
-{
-    mp_put_z(b, key);
-    mp_put_z(b, value);
-}
-
 static struct doc *event_body(const struct audit *t, const struct finding *f)
 {
-    char first[TIME_TEXT], last[TIME_TEXT];
-    buf_auto struct buf b = BUF_INIT, message = BUF_INIT;
-    time_format_s(f->first_s, first);
-    time_format_s(f->last_s, last);
+    buf_auto struct buf message = BUF_INIT;
     buf_puts(&message, f->key);
     if (f->details.len) buf_printf(&message, ": %s", f->details.data);
     if (t->findings.lost) buf_printf(&message, " (%u others were not recorded)", t->findings.lost);
-    mp_put_map(&b, 9);
-    mp_put_z(&b, "metadata");
-    mp_put_map(&b, 0);
-    mp_put_z(&b, "involvedObject");
-    mp_put_map(&b, 4);
-    put_text(&b, "kind", "User");
-    put_text(&b, "namespace", "kube-system");
-    put_text(&b, "name", f->user);
-    put_text(&b, "apiVersion", "rbac.authorization.k8s.io/v1");
-    put_text(&b, "reason", f->reason);
-    mp_put_z(&b, "message");
-    mp_put_str(&b, buf_str(&message));
-    mp_put_z(&b, "source");
-    mp_put_map(&b, 1);
-    put_text(&b, "component", "audit");
-    put_text(&b, "firstTimestamp", first);
-    put_text(&b, "lastTimestamp", last);
-    mp_put_z(&b, "count");
-    mp_put_int(&b, f->count);
-    put_text(&b, "type", f->type);
-    return doc_from_buf(&b);
+    struct record_field user = FIELD_MAP(
+        "involvedObject", FIELD_TEXT("kind", "User"), FIELD_TEXT("namespace", "kube-system"),
+        FIELD_TEXT("name", f->user), FIELD_TEXT("apiVersion", "rbac.authorization.k8s.io/v1"));
+    return RECORD_DOC(
+        FIELD_MAP("metadata", FIELD_NONE), user, FIELD_TEXT("reason", f->reason),
+        FIELD_TEXT("message", &message), FIELD_MAP("source", FIELD_TEXT("component", "audit")),
+        FIELD_TIME("firstTimestamp", f->first_s), FIELD_TIME("lastTimestamp", f->last_s),
+        FIELD_INT("count", f->count), FIELD_TEXT("type", f->type));
 }
 
 /* Its name is the id of the request, which is unique. */

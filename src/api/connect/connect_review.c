@@ -6,42 +6,23 @@
 #include "api/server/reply.h"
 #include "api/write/write.h"
 #include "base/mem.h"
+#include "proto/object/object_fields.h"
 
 struct reviewed_connect {
     void (*serve)(struct request *r);
 };
 
-static uint32_t put_flags(struct request *r, struct buf *out)
+static struct record_field flag_field(struct request *r, const char *name)
 {
-    static const char *const flags[] = {"stdin", "stdout", "stderr", "tty"};
-    uint32_t count = 0;
-    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
-        if (!request_flag(r, flags[i])) continue;
-        mp_put_z(out, flags[i]);
-        mp_put_bool(out, true);
-        count++;
-    }
-    return count;
+    return OMIT_EMPTY(FIELD_BOOL(name, request_flag(r, name)));
 }
 
-static uint32_t put_texts(struct request *r, const char *name, struct buf *out)
+static struct record_field texts_field(struct request *r, const char *name,
+                                       struct record_list *list)
 {
-    uint32_t count = 0;
-    if (!http_param_at(r->x, name, 0).p) return 0;
-    mp_put_z(out, name);
-    size_t mark = mp_begin(out);
-    for (struct str text; (text = http_param_at(r->x, name, count)).p; count++)
-        mp_put_str(out, text);
-    mp_end_array(out, mark, count);
-    return 1;
-}
-
-static uint32_t put_text(const char *name, struct str text, struct buf *out)
-{
-    if (!text.n) return 0;
-    mp_put_z(out, name);
-    mp_put_str(out, text);
-    return 1;
+    for (struct str text; (text = http_param_at(r->x, name, list->count)).p;)
+        record_list_add(list, FIELD_TEXT(NULL, text));
+    return OMIT_EMPTY(FIELD_LIST(name, list));
 }
 
 static const char *options_kind(const struct request *r)
@@ -56,26 +37,17 @@ static const char *options_kind(const struct request *r)
 /* The body of the command. */
 static struct doc *connection_doc(struct request *r)
 {
-    buf_auto struct buf doc = BUF_INIT;
-    struct str rest = str_of(r->route.connect.p + r->route.connect.n);
-    mp_put_map(&doc, 2);
-    mp_put_z(&doc, "subresource");
-    mp_put_str(&doc, r->route.connect);
-    mp_put_z(&doc, "options");
-    size_t mark = mp_begin(&doc);
-    uint32_t fields = 2;
-    mp_put_z(&doc, "kind");
-    mp_put_z(&doc, options_kind(r));
-    mp_put_z(&doc, "apiVersion");
-    mp_put_z(&doc, "v1");
-    if (str_is(r->route.connect, "proxy")) {
-        fields += put_text("path", rest, &doc);
-    } else {
-        fields += put_flags(r, &doc) + put_text("container", http_param(r->x, "container"), &doc);
-        fields += put_texts(r, "command", &doc) + put_texts(r, "ports", &doc);
-    }
-    mp_end_map(&doc, mark, fields);
-    return doc_from_buf(&doc);
+    record_list_auto struct record_list command = {0}, ports = {0};
+    struct record_field options =
+        str_is(r->route.connect, "proxy")
+            ? OMIT_EMPTY(FIELD_TEXT("path", r->route.connect.p + r->route.connect.n))
+            : FIELD_GROUP(flag_field(r, "stdin"), flag_field(r, "stdout"), flag_field(r, "stderr"),
+                          flag_field(r, "tty"),
+                          OMIT_EMPTY(FIELD_TEXT("container", http_param(r->x, "container"))),
+                          texts_field(r, "command", &command), texts_field(r, "ports", &ports));
+    return RECORD_DOC(FIELD_TEXT("subresource", r->route.connect),
+                      FIELD_MAP("options", FIELD_TEXT("kind", options_kind(r)),
+                                FIELD_TEXT("apiVersion", "v1"), options));
 }
 
 static void review_answered(struct request *r, const struct result *result)

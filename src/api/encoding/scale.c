@@ -2,31 +2,10 @@
 
 #include "proto/crd/served.h"
 #include "proto/object/edit.h"
-#include "proto/scalar/timefmt.h"
+#include "proto/object/object_fields.h"
 #include "proto/selector/selector.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-
-static void scale_pair(struct buf *out, const char *key, const char *text)
-{
-    mp_put_z(out, key);
-    mp_put_z(out, text);
-}
-
-static void scale_put_metadata(const struct object *o, struct buf *out)
-{
-    char text[TIME_TEXT], uid[UID_TEXT], revision[24];
-    uid_text(&o->id->uid, uid);
-    time_format_s(o->id->created_s, text);
-    snprintf(revision, sizeof revision, "%" PRIu64, o->revision);
-    mp_put_map(out, o->id->ns ? 5 : 4);
-    scale_pair(out, "name", o->id->name);
-    if (o->id->ns) scale_pair(out, "namespace", o->id->ns);
-    scale_pair(out, "uid", uid);
-    scale_pair(out, "resourceVersion", revision);
-    scale_pair(out, "creationTimestamp", text);
-}
 
 static struct definition_scale scale_paths(const struct kind_version *version)
 {
@@ -45,33 +24,12 @@ static void scale_selector(const struct object *o, struct buf *text)
     if (rc == 0) selector_free(selector);
 }
 
-/* As in Kubernetes, spec.replicas of 0 and an empty selector are left out, status.replicas is
- * not. */
-static void scale_put_numbers(int64_t wanted, int64_t current, struct str selector, struct buf *out)
-{
-    mp_put_z(out, "spec");
-    mp_put_map(out, wanted ? 1 : 0);
-    if (wanted) mp_put_z(out, "replicas");
-    if (wanted) mp_put_int(out, wanted);
-    mp_put_z(out, "status");
-    mp_put_map(out, selector.n ? 2 : 1);
-    mp_put_z(out, "replicas");
-    mp_put_int(out, current);
-    if (selector.n) mp_put_z(out, "selector");
-    if (selector.n) mp_put_str(out, selector);
-}
-
 void scale_put_doc(const struct kind_version *version, const struct object *o, struct buf *out)
 {
     struct definition_scale paths = scale_paths(version);
     buf_auto struct buf whole = BUF_INIT, text = BUF_INIT;
     served_put_doc(o, version, &whole);
     struct mp doc = mp_read_buf(&whole);
-    mp_put_map(out, 5);
-    scale_pair(out, "kind", "Scale");
-    scale_pair(out, "apiVersion", "autoscaling/v1");
-    mp_put_z(out, "metadata");
-    scale_put_metadata(o, out);
     struct str selector = {0};
     if (version->kind->custom) {
         if (paths.selector) selector = mp_str(mp_path(doc, paths.selector));
@@ -79,8 +37,18 @@ void scale_put_doc(const struct kind_version *version, const struct object *o, s
         scale_selector(o, &text);
         selector = buf_str(&text);
     }
-    scale_put_numbers(mp_i64(mp_path(doc, paths.spec_replicas), 0),
-                      mp_i64(mp_path(doc, paths.status_replicas), 0), selector, out);
+    struct record_field metadata = FIELD_MAP(
+        "metadata", FIELD_TEXT("name", o->id->name), OMIT_EMPTY(FIELD_TEXT("namespace", o->id->ns)),
+        FIELD_UID("uid", &o->id->uid), FIELD_DIGITS("resourceVersion", o->revision),
+        FIELD_TIME("creationTimestamp", o->id->created_s));
+    int64_t wanted = mp_i64(mp_path(doc, paths.spec_replicas), 0);
+    int64_t current = mp_i64(mp_path(doc, paths.status_replicas), 0);
+    /* As in Kubernetes, spec.replicas of 0 is left out, status.replicas is not. */
+    record_write(out,
+                 RECORD(FIELD_TEXT("kind", "Scale"), FIELD_TEXT("apiVersion", "autoscaling/v1"),
+                        metadata, FIELD_MAP("spec", OMIT_EMPTY(FIELD_INT("replicas", wanted))),
+                        FIELD_MAP("status", FIELD_INT("replicas", current),
+                                  OMIT_EMPTY(FIELD_TEXT("selector", selector)))));
 }
 
 const char *scale_missing_path(const struct kind_version *version, const struct object *o)

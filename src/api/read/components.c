@@ -5,6 +5,7 @@
 #include "api/read/list.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
+#include "proto/object/object_fields.h"
 
 #include <stdio.h>
 
@@ -12,20 +13,10 @@ enum { COMPONENTS_MAX = GATE_MEMBERS_MAX + 2 };
 
 static struct doc *component_body(const char *error)
 {
-    buf_auto struct buf out = BUF_INIT;
-    mp_put_map(&out, 2);
-    mp_put_z(&out, "metadata");
-    mp_put_map(&out, 0);
-    mp_put_z(&out, "conditions");
-    mp_put_array(&out, 1);
-    mp_put_map(&out, 3);
-    mp_put_z(&out, "type");
-    mp_put_z(&out, "Healthy");
-    mp_put_z(&out, "status");
-    mp_put_z(&out, error ? "False" : "True");
-    mp_put_z(&out, error ? "error" : "message");
-    mp_put_z(&out, error ? error : "ok");
-    return doc_from_buf(&out);
+    struct record_field healthy =
+        RECORD(FIELD_TEXT("type", "Healthy"), FIELD_TEXT("status", error ? "False" : "True"),
+               error ? FIELD_TEXT("error", error) : FIELD_TEXT("message", "ok"));
+    return RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE), FIELD_ARRAY("conditions", healthy));
 }
 
 /* `error`: why it is unhealthy, or NULL. */

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "proto/codec/mp.h"
+#include "proto/record/record.h"
 
 #include <sodium.h>
 
@@ -10,14 +11,9 @@ enum { TOKEN_VARIANT = sodium_base64_VARIANT_URLSAFE_NO_PADDING, TOKEN_MAX = 102
 char *continue_token_encode(const struct continue_token *t)
 {
     buf_auto struct buf b = BUF_INIT;
-    mp_put_array(&b, 4);
-    mp_put_int(&b, 1);
-    mp_put_uint(&b, t->revision);
-    if (t->ns.p)
-        mp_put_str(&b, t->ns);
-    else
-        mp_put_nil(&b);
-    mp_put_str(&b, t->name);
+    record_write(&b, FIELD_ARRAY(NULL, FIELD_INT(NULL, 1), FIELD_UINT(NULL, t->revision),
+                                 t->ns.p ? FIELD_TEXT(NULL, t->ns) : FIELD_NULL(NULL),
+                                 FIELD_TEXT(NULL, t->name)));
     size_t room = sodium_base64_encoded_len(b.len, TOKEN_VARIANT);
     char *text = mem_alloc(room);
     sodium_bin2base64(text, room, (const unsigned char *)b.data, b.len, TOKEN_VARIANT);

@@ -6,8 +6,8 @@
 #include "api/read/list.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/quantity.h"
-#include "proto/scalar/timefmt.h"
 
 #include <stdio.h>
 
@@ -37,35 +37,13 @@ static void reading_free(void *state)
 
 /* --- the objects of the answer --- */
 
-static void put_text(struct buf *out, const char *key, const char *text)
-{
-    mp_put_z(out, key);
-    mp_put_z(out, text);
-}
-
 static void put_usage(struct buf *out, const struct usage_figure *f)
 {
     char cpu[24];
     buf_auto struct buf memory = BUF_INIT;
     snprintf(cpu, sizeof cpu, "%uu", f->cpu);
     quantity_format_like((int64_t)f->memory * 1000, STR("1Ki"), &memory);
-    mp_put_z(out, "usage");
-    mp_put_map(out, 2);
-    put_text(out, "cpu", f->cpu ? cpu : "0");
-    put_text(out, "memory", memory.data);
-}
-
-static void put_containers(struct buf *out, const struct object *pod, const struct usage_figure *f,
-                           size_t count)
-{
-    mp_put_z(out, "containers");
-    mp_put_array(out, (uint32_t)count);
-    for (size_t i = 0; i < count; i++) {
-        mp_put_map(out, 2);
-        mp_put_z(out, "name");
-        mp_put_str(out, usage_container_name(&f[i], pod->body));
-        put_usage(out, &f[i]);
-    }
+    record_write(out, RECORD(FIELD_TEXT("cpu", f->cpu ? cpu : "0"), FIELD_TEXT("memory", &memory)));
 }
 
 /* NULL: there are no figures of this node or pod. */
@@ -77,24 +55,25 @@ static struct object *metrics_new(const struct kind *kind, const struct object *
     const struct usage_figure *f;
     size_t count = r ? usage_find(r, of_pod ? &o->id->uid : &whole_node, &f) : 0;
     if (!count) return NULL;
-    char at[TIME_TEXT], window[32];
-    struct mp labels = object_labels(o);
-    buf_auto struct buf out = BUF_INIT;
-    time_format_s(r->at_ms / 1000, at);
+    char window[32];
+    buf_auto struct buf usage = BUF_INIT;
+    record_list_auto struct record_list containers = {0};
     snprintf(window, sizeof window, "%u.%03us", r->window_ms / 1000, r->window_ms % 1000);
-    mp_put_map(&out, 4);
-    mp_put_z(&out, "metadata");
-    mp_put_map(&out, labels.type == MP_MAP);
-    if (labels.type == MP_MAP) mp_put_z(&out, "labels"), mp_put(&out, labels);
-    put_text(&out, "timestamp", at);
-    put_text(&out, "window", window);
-    if (of_pod)
-        put_containers(&out, o, f, count);
-    else
-        put_usage(&out, f);
+    for (size_t i = 0; of_pod && i < count; i++) {
+        put_usage(&usage, &f[i]);
+        record_list_add(&containers,
+                        RECORD(FIELD_TEXT("name", usage_container_name(&f[i], o->body)),
+                               FIELD_VALUE("usage", &usage)));
+        buf_clear(&usage);
+    }
+    if (!of_pod) put_usage(&usage, f);
+    struct doc *body =
+        RECORD_DOC(FIELD_MAP("metadata", OMIT_EMPTY(FIELD_VALUE("labels", object_labels(o)))),
+                   FIELD_TIME("timestamp", r->at_ms / 1000), FIELD_TEXT("window", window),
+                   of_pod ? FIELD_LIST("containers", &containers) : FIELD_VALUE("usage", &usage));
     struct ident *id = ident_new(kind, o->id->ns, object_name(o));
     id->created_s = r->at_ms / 1000;
-    return object_new(id, doc_from_buf(&out), NULL);
+    return object_new(id, body, NULL);
 }
 
 static void usage_reply(struct request *r, struct usage_reading *u)

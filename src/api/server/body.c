@@ -7,6 +7,7 @@
 #include "proto/codec/yaml.h"
 #include "proto/crd/served.h"
 #include "proto/protobuf/protobuf.h"
+#include "proto/record/record.h"
 
 /* Other faults of a body are unknown fields. */
 #define REPEATED     "FieldValueDuplicate"
@@ -95,7 +96,7 @@ bool body_read(struct request *r, const struct type *type, bool may_be_empty, st
     int rc = body_decode(r, body, type, out, &err);
     if (rc == 0 && mp_read_buf(out).type == MP_NIL) {
         buf_clear(out);
-        mp_put_map(out, 0); /* null stands for an empty object */
+        record_write(out, RECORD(FIELD_NONE)); /* null stands for an empty object */
     }
     if (rc == 0 && mp_read_buf(out).type == MP_MAP) {
         request_audit_body(r, mp_read_buf(out), true);

@@ -2,6 +2,7 @@
 
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 const char *admission_review_version(struct mp versions)
 {
@@ -41,134 +42,71 @@ static struct names names_of(const struct subject *s, const struct kind_version 
     return (struct names){v->group, v->version, s->kind->kind};
 }
 
-static void put_names(struct buf *out, const char *key, const char *group, const char *version,
-                      const char *last_key, const char *last)
-{
-    mp_put_z(out, key);
-    mp_put_map(out, 3);
-    mp_put_z(out, "group");
-    mp_put_z(out, group);
-    mp_put_z(out, "version");
-    mp_put_z(out, version);
-    mp_put_z(out, last_key);
-    mp_put_z(out, last);
-}
+#define FIELD_NAMES(key, group, version, last)                                                     \
+    FIELD_MAP(key, FIELD_TEXT("group", group), FIELD_TEXT("version", version), last)
 
-/* As Kubernetes has it for service accounts, and so for controllers. */
-static void put_account_groups(struct str user, struct buf *out)
-{
-    static const char prefix[] = "system:serviceaccount:";
-    struct str rest = {user.p + strlen(prefix), user.n - strlen(prefix)}, ns;
-    str_split(&rest, ':', &ns);
-    mp_put_array(out, 3);
-    mp_put_z(out, "system:serviceaccounts");
-    mp_put_str_head(out, strlen("system:serviceaccounts:") + ns.n);
-    buf_puts(out, "system:serviceaccounts:");
-    buf_append(out, ns.p, ns.n);
-    mp_put_z(out, "system:authenticated");
-}
-
+/* Without a caller, the groups that Kubernetes has for service accounts, and so for controllers. */
 static void put_user(const struct review *r, struct buf *out)
 {
-    struct str user = istr_str(r->user);
+    static const char prefix[] = "system:serviceaccount:";
+    buf_auto struct buf of_namespace = BUF_INIT;
+    struct str user = istr_str(r->user), ns;
     struct mp groups = doc_path(r->caller, "actingGroups");
     if (groups.type != MP_ARRAY) groups = doc_path(r->caller, "groups");
-    mp_put_z(out, "userInfo");
-    mp_put_map(out, 2);
-    mp_put_z(out, "username");
-    mp_put_str(out, user);
-    mp_put_z(out, "groups");
-    if (groups.type == MP_ARRAY)
-        mp_put(out, groups);
-    else if (str_starts(user, "system:serviceaccount:"))
-        put_account_groups(user, out);
-    else
-        mp_put_array(out, 0);
-}
-
-static void put_options(const struct review *r, struct buf *out)
-{
-    const char *kind = r->operation == RULE_CREATE   ? "CreateOptions"
-                       : r->operation == RULE_UPDATE ? "UpdateOptions"
-                                                     : "DeleteOptions";
-    mp_put_z(out, "options");
-    if (r->operation == RULE_CONNECT) {
-        mp_put_nil(out);
-        return;
+    if (groups.type != MP_ARRAY && str_starts(user, prefix)) {
+        str_split(&(struct str){user.p + strlen(prefix), user.n - strlen(prefix)}, ':', &ns);
+        buf_printf(&of_namespace, "system:serviceaccounts:%.*s", STR_ARGS(ns));
     }
-    mp_put_map(out, r->dry_run ? 3 : 2);
-    mp_put_z(out, "kind");
-    mp_put_z(out, kind);
-    mp_put_z(out, "apiVersion");
-    mp_put_z(out, "meta.k8s.io/v1");
-    if (!r->dry_run) return;
-    mp_put_z(out, "dryRun");
-    mp_put_array(out, 1);
-    mp_put_z(out, "All");
-}
-
-static uint32_t put_facts(const struct subject *s, const struct kind_version *shown,
-                          struct buf *out)
-{
-    const struct review *r = s->review;
-    struct names n = names_of(s, shown), used = names_of(s, s->used);
-    const char *resource = s->kind->resource;
-    uint32_t fields = 8;
-    put_names(out, "kind", n.group, n.version, "kind", n.kind);
-    put_names(out, "resource", shown->group, shown->version, "resource", resource);
-    put_names(out, "requestKind", used.group, used.version, "kind", used.kind);
-    put_names(out, "requestResource", s->used->group, s->used->version, "resource", resource);
-    if (r->subresource) {
-        mp_put_z(out, "subResource");
-        mp_put_z(out, r->subresource);
-        mp_put_z(out, "requestSubResource");
-        mp_put_z(out, r->subresource);
-        fields += 2;
-    }
-    mp_put_z(out, "name");
-    mp_put_z(out, r->name);
-    if (r->ns || r->kind == kind_namespace) {
-        mp_put_z(out, "namespace");
-        mp_put_z(out, r->ns ? r->ns : r->name);
-        fields++;
-    }
-    mp_put_z(out, "operation");
-    mp_put_z(out, rule_operation_name(r->operation));
-    put_user(r, out);
-    mp_put_z(out, "dryRun");
-    mp_put_bool(out, r->dry_run);
-    put_options(r, out);
-    return fields + 1;
+    struct record_field of_account =
+        FIELD_GROUP(FIELD_TEXT(NULL, "system:serviceaccounts"), FIELD_TEXT(NULL, &of_namespace),
+                    FIELD_TEXT(NULL, "system:authenticated"));
+    record_write(
+        out, RECORD(FIELD_TEXT("username", user),
+                    FIELD_ARRAY("groups", of_namespace.len ? of_account : FIELD_ITEMS_OF(groups))));
 }
 
 void admission_request_put(const struct subject *s, const struct kind_version *shown,
                            struct buf *out)
 {
-    size_t mark = mp_begin(out);
-    mp_end_map(out, mark, put_facts(s, shown, out));
+    const struct review *r = s->review;
+    struct names n = names_of(s, shown), used = names_of(s, s->used);
+    const char *options_kind = r->operation == RULE_CREATE   ? "CreateOptions"
+                               : r->operation == RULE_UPDATE ? "UpdateOptions"
+                                                             : "DeleteOptions";
+    struct record_field resource = FIELD_TEXT("resource", s->kind->resource);
+    struct record_field options = FIELD_MAP(
+        "options", FIELD_TEXT("kind", options_kind), FIELD_TEXT("apiVersion", "meta.k8s.io/v1"),
+        FIELD_IF(r->dry_run, FIELD_ARRAY("dryRun", FIELD_TEXT(NULL, "All"))));
+    buf_auto struct buf user = BUF_INIT;
+    put_user(r, &user);
+    record_write(
+        out,
+        RECORD(FIELD_NAMES("kind", n.group, n.version, FIELD_TEXT("kind", n.kind)),
+               FIELD_NAMES("resource", shown->group, shown->version, resource),
+               FIELD_NAMES("requestKind", used.group, used.version, FIELD_TEXT("kind", used.kind)),
+               FIELD_NAMES("requestResource", s->used->group, s->used->version, resource),
+               FIELD_IF(r->subresource, FIELD_TEXT("subResource", r->subresource)),
+               FIELD_IF(r->subresource, FIELD_TEXT("requestSubResource", r->subresource)),
+               FIELD_TEXT("name", r->name),
+               FIELD_IF(r->ns || r->kind == kind_namespace,
+                        FIELD_TEXT("namespace", r->ns ? r->ns : r->name)),
+               FIELD_TEXT("operation", rule_operation_name(r->operation)),
+               FIELD_VALUE("userInfo", &user), FIELD_BOOL("dryRun", r->dry_run),
+               r->operation == RULE_CONNECT ? FIELD_NULL("options") : options));
 }
 
 void admission_review_put(const struct subject *s, const struct kind_version *shown,
                           const char *review_version, const char *uid, struct buf *out)
 {
-    buf_auto struct buf doc = BUF_INIT, version = BUF_INIT;
+    buf_auto struct buf version = BUF_INIT, facts = BUF_INIT, object = BUF_INIT, old = BUF_INIT;
     buf_printf(&version, "admission.k8s.io/%s", review_version);
-    mp_put_map(&doc, 3);
-    mp_put_z(&doc, "kind");
-    mp_put_z(&doc, "AdmissionReview");
-    mp_put_z(&doc, "apiVersion");
-    mp_put_str(&doc, buf_str(&version));
-    mp_put_z(&doc, "request");
-    size_t mark = mp_begin(&doc);
-    mp_put_z(&doc, "uid");
-    mp_put_z(&doc, uid);
-    uint32_t fields = put_facts(s, shown, &doc);
-    mp_put_z(&doc, "object");
-    subject_put(s, shown, false, &doc);
-    mp_put_z(&doc, "oldObject");
-    subject_put(s, shown, true, &doc);
-    mp_end_map(&doc, mark, fields + 3);
-    json_write(mp_read_buf(&doc), out);
+    admission_request_put(s, shown, &facts);
+    subject_put(s, shown, false, &object);
+    subject_put(s, shown, true, &old);
+    record_write_json(
+        out, RECORD(FIELD_TEXT("kind", "AdmissionReview"), FIELD_TEXT("apiVersion", &version),
+                    FIELD_MAP("request", FIELD_TEXT("uid", uid), FIELD_ITEMS_OF(&facts),
+                              FIELD_VALUE("object", &object), FIELD_VALUE("oldObject", &old))));
 }
 
 /* --- the answer --- */

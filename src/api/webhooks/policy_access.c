@@ -1,6 +1,7 @@
 #include "api/auth/roles/rbac.h"
 #include "api/webhooks/policies.h"
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 void role_objects_find(struct role_objects *o, struct world *w)
 {
@@ -40,10 +41,9 @@ static void put_account_groups(struct str ns, struct buf *out)
 {
     buf_auto struct buf of_namespace = BUF_INIT;
     buf_printf(&of_namespace, "system:serviceaccounts:%.*s", STR_ARGS(ns));
-    mp_put_array(out, 3);
-    mp_put_z(out, "system:serviceaccounts");
-    mp_put_str(out, buf_str(&of_namespace));
-    mp_put_z(out, "system:authenticated");
+    record_write(out, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, "system:serviceaccounts"),
+                                  FIELD_TEXT(NULL, &of_namespace),
+                                  FIELD_TEXT(NULL, "system:authenticated")));
 }
 
 struct cel_decision policy_access_decide(void *context, const struct cel_access *access)

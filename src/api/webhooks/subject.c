@@ -8,6 +8,7 @@
 #include "proto/defaults/defaults.h"
 #include "proto/object/edit.h"
 #include "proto/patch/patch.h"
+#include "proto/record/record.h"
 #include "proto/validation/validate.h"
 
 /* --- opening --- */
@@ -88,41 +89,15 @@ struct mp subject_labels(const struct subject *s, bool old)
 
 /* --- as webhooks see it --- */
 
-/* Begins an object of the subresource's own kind, with four fields. */
+/* An object of the subresource's own kind. */
 static void put_small(const struct subject *s, const char *api_version, const char *kind,
-                      struct buf *out)
+                      struct record_field content, struct buf *out)
 {
     const struct review *r = s->review;
-    mp_put_map(out, 4);
-    mp_put_z(out, "apiVersion");
-    mp_put_z(out, api_version);
-    mp_put_z(out, "kind");
-    mp_put_z(out, kind);
-    mp_put_z(out, "metadata");
-    mp_put_map(out, 2);
-    mp_put_z(out, "name");
-    mp_put_z(out, r->name);
-    mp_put_z(out, "namespace");
-    mp_put_z(out, r->ns ? r->ns : "");
-}
-
-static void put_binding(const struct subject *s, struct buf *out)
-{
-    const struct object *next = s->review->next;
-    put_small(s, "v1", "Binding", out);
-    mp_put_z(out, "target");
-    mp_put_map(out, 2);
-    mp_put_z(out, "kind");
-    mp_put_z(out, "Node");
-    mp_put_z(out, "name");
-    mp_put_z(out, next && next->node ? next->node : "");
-}
-
-static void put_eviction(const struct subject *s, struct buf *out)
-{
-    put_small(s, "policy/v1", "Eviction", out);
-    mp_put_z(out, "deleteOptions");
-    mp_put_map(out, 0);
+    record_write(out, RECORD(FIELD_TEXT("apiVersion", api_version), FIELD_TEXT("kind", kind),
+                             FIELD_MAP("metadata", FIELD_TEXT("name", r->name),
+                                       FIELD_TEXT("namespace", r->ns)),
+                             content));
 }
 
 void subject_put(const struct subject *s, const struct kind_version *v, bool old, struct buf *out)
@@ -138,9 +113,10 @@ void subject_put(const struct subject *s, const struct kind_version *v, bool old
     } else if (r->operation == RULE_CONNECT) {
         mp_put(out, doc_path(r->connection, "options"));
     } else if (str_is(sub, "binding")) {
-        put_binding(s, out);
+        struct record_field node = FIELD_TEXT("name", r->next ? r->next->node : NULL);
+        put_small(s, "v1", "Binding", FIELD_MAP("target", FIELD_TEXT("kind", "Node"), node), out);
     } else if (str_is(sub, "eviction")) {
-        put_eviction(s, out);
+        put_small(s, "policy/v1", "Eviction", FIELD_MAP("deleteOptions", FIELD_NONE), out);
     } else if (!o) {
         mp_put_nil(out);
     } else if (str_is(sub, "scale")) {

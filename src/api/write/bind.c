@@ -2,6 +2,7 @@
 #include "api/server/reply.h"
 #include "api/write/handlers.h"
 #include "api/write/write.h"
+#include "proto/object/object_fields.h"
 
 static void bind_answer(struct request *r, const struct result *result)
 {
@@ -15,13 +16,7 @@ static void bind_answer(struct request *r, const struct result *result)
 static struct doc *bind_patch(struct mp annotations)
 {
     if (!annotations.count) return NULL;
-    buf_auto struct buf patch = BUF_INIT;
-    mp_put_map(&patch, 1);
-    mp_put_z(&patch, "metadata");
-    mp_put_map(&patch, 1);
-    mp_put_z(&patch, "annotations");
-    mp_put(&patch, annotations);
-    return doc_from_buf(&patch);
+    return RECORD_DOC(FIELD_MAP("metadata", FIELD_VALUE("annotations", annotations)));
 }
 
 void serve_bind(struct request *r)

@@ -2,6 +2,7 @@
 
 #include "api/routing/definitions.h"
 #include "api/server/api_internal.h"
+#include "proto/object/object_fields.h"
 #include "proto/policy/types/type_check.h"
 
 static const struct kind_version *find_custom(void *context, struct str group, struct str version,
@@ -29,15 +30,13 @@ void policy_types_check(struct request *r, struct command *c, const struct objec
 {
     static const char key[] = "validatingadmissionpolicies.admissionregistration.k8s.io";
     const struct type_check_kinds custom = {r->api->definitions, find_custom};
-    buf_auto struct buf status = BUF_INIT;
+    buf_auto struct buf checked = BUF_INIT;
     if (!c->body || strcmp(r->route.kind->key, key) != 0 || (old && old->deleted_s)) return;
     bool changed = is_new_spec(old, c->body);
     if (!changed && status_path(old->status, "observedGeneration").type != MP_END) return;
-    mp_put_map(&status, 2);
-    mp_put_z(&status, "observedGeneration");
-    mp_put_int(&status, old ? (int64_t)object_generation(old) + changed : 1);
-    mp_put_z(&status, "typeChecking");
-    type_check(doc_path(c->body, "spec"), &custom, &status);
+    type_check(doc_path(c->body, "spec"), &custom, &checked);
     doc_unref(c->status);
-    c->status = doc_from_buf(&status);
+    c->status = RECORD_DOC(
+        FIELD_INT("observedGeneration", old ? (int64_t)object_generation(old) + changed : 1),
+        FIELD_VALUE("typeChecking", &checked));
 }

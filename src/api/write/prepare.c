@@ -2,51 +2,36 @@
 
 #include "proto/codec/base64.h"
 #include "proto/object/edit.h"
-#include "proto/scalar/timefmt.h"
+#include "proto/record/record.h"
 
-/* Appends data, overwritten by stringData. */
-static void prepare_secret_data(struct mp doc, struct buf *out)
+/* Lists data, overwritten by stringData. */
+static void prepare_secret_data(struct mp doc, struct record_list *out)
 {
-    buf_auto struct buf text = BUF_INIT;
     struct mp data = mp_get(doc, "data"), clear = mp_get(doc, "stringData");
-    size_t mark = mp_begin(out);
-    uint32_t pairs = 0;
-    for (struct mp_iter it = mp_items(data); mp_iter_next(&it);) {
-        if (mp_get_str(clear, it.key).type == MP_STR) continue;
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-        pairs++;
-    }
+    buf_auto struct buf text = BUF_INIT;
+    for (struct mp_iter it = mp_items(data); mp_iter_next(&it);)
+        if (mp_get_str(clear, it.key).type != MP_STR)
+            record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
     for (struct mp_iter it = mp_items(clear); mp_iter_next(&it);) {
-        mp_put_str(out, it.key);
         buf_clear(&text);
         base64_encode(mp_str(it.value), &text);
-        mp_put_str(out, buf_str(&text));
-        pairs++;
+        record_list_add_pair(out, it.key, FIELD_TEXT(NULL, &text));
     }
-    mp_end_map(out, mark, pairs);
 }
 
 void prepare_metadata(const struct kind *kind, struct mp doc, struct str name, struct str ns,
                       struct buf *out)
 {
-    buf_auto struct buf n = BUF_INIT, s = BUF_INIT, metadata = BUF_INIT, data = BUF_INIT;
-    if (name.p) mp_put_str(&n, name);
-    if (ns.p) mp_put_str(&s, ns);
-    struct edit in_metadata[] = {{"managedFields", {0}},
-                                 {"selfLink", {0}},
-                                 {"clusterName", {0}},
-                                 {"namespace", buf_str(&s)},
-                                 {"name", buf_str(&n)}};
-    edit_map(mp_get(doc, "metadata"), in_metadata, name.p ? 5 : 4, &metadata);
-    struct edit edits[] = {{"metadata", buf_str(&metadata)}, {"stringData", {0}}, {"data", {0}}};
-    size_t count = 1;
-    if (kind == kind_secret && mp_get(doc, "stringData").type == MP_MAP) {
-        prepare_secret_data(doc, &data);
-        edits[2].value = buf_str(&data);
-        count = 3;
-    }
-    edit_map(doc, edits, count, out);
+    record_list_auto struct record_list data = {0};
+    bool clear = kind == kind_secret && mp_get(doc, "stringData").type == MP_MAP;
+    if (clear) prepare_secret_data(doc, &data);
+    struct record_field metadata =
+        FIELD_EDIT("metadata", mp_get(doc, "metadata"), FIELD_REMOVED("managedFields"),
+                   FIELD_REMOVED("selfLink"), FIELD_REMOVED("clusterName"),
+                   ns.p ? FIELD_TEXT("namespace", ns) : FIELD_REMOVED("namespace"),
+                   FIELD_IF(name.p, FIELD_TEXT("name", name)));
+    record_write(out, FIELD_EDIT(NULL, doc, metadata, FIELD_IF(clear, FIELD_REMOVED("stringData")),
+                                 FIELD_IF(clear, FIELD_MAP("data", FIELD_PAIRS(&data)))));
 }
 
 bool prepare_is_signing_request(const struct kind *kind)
@@ -76,9 +61,7 @@ bool prepare_new(const struct kind *kind, struct mp doc, struct mp user, struct 
         edits[1].value = buf_str(&spec);
     }
     if (kind == kind_service) {
-        mp_put_map(&status, 1);
-        mp_put_z(&status, "loadBalancer");
-        mp_put_map(&status, 0);
+        record_write(&status, RECORD(FIELD_MAP("loadBalancer", FIELD_NONE)));
         edits[0].value = buf_str(&status);
     }
     /* A node is created with its status; other kinds get their first status from their actor. */
@@ -100,23 +83,21 @@ static struct mp prepare_transition_time(struct mp conditions, struct mp one)
 
 void prepare_condition_times(struct mp doc, struct mp old, int64_t now_s, struct buf *out)
 {
-    char text[TIME_TEXT];
-    buf_auto struct buf now = BUF_INIT, list = BUF_INIT;
+    record_list_auto struct record_list list = {0};
     struct mp given = mp_path(doc, "status.conditions"), before = mp_path(old, "status.conditions");
     if (!given.count) {
         mp_put(out, doc);
         return;
     }
-    time_format_s(now_s, text);
-    mp_put_z(&now, text);
-    mp_put_array(&list, given.count);
     for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
-        struct edit times[] = {{"lastUpdateTime", mp_get(it.value, "lastUpdateTime").raw},
-                               {"lastTransitionTime", mp_get(it.value, "lastTransitionTime").raw}};
-        if (!times[0].value.p) times[0].value = buf_str(&now);
-        if (!times[1].value.p) times[1].value = prepare_transition_time(before, it.value).raw;
-        if (!times[1].value.p) times[1].value = buf_str(&now);
-        edit_map(it.value, times, 2, &list);
+        struct mp updated = mp_get(it.value, "lastUpdateTime"),
+                  since = mp_get(it.value, "lastTransitionTime");
+        if (since.type == MP_END) since = prepare_transition_time(before, it.value);
+        record_list_add(
+            &list, FIELD_EDIT(NULL, it.value,
+                              FIELD_IF(updated.type == MP_END, FIELD_TIME("lastUpdateTime", now_s)),
+                              since.type == MP_END ? FIELD_TIME("lastTransitionTime", now_s)
+                                                   : FIELD_VALUE("lastTransitionTime", since)));
     }
-    edit_put(out, doc, "status.conditions", buf_str(&list));
+    edit_put(out, doc, "status.conditions", record_list_end(&list).raw);
 }

@@ -11,6 +11,7 @@
 #include "master/real_host.h"
 #include "proto/codec/json.h"
 #include "proto/object/condition.h"
+#include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>
@@ -83,19 +84,19 @@ static int fork_make_cluster(const struct fork_args *w, struct cluster_dir *out,
 static int fork_write_nodes(const struct cluster_dir *d, struct world *w, struct forked *f,
                             struct error *err)
 {
-    buf_auto struct buf list = BUF_INIT, json = BUF_INIT;
+    buf_auto struct buf node = BUF_INIT, json = BUF_INIT;
+    record_list_auto struct record_list list = {0};
     mem_auto char *path = cluster_file(d, CLUSTER_FORKED_NODES);
-    mp_put_map(&list, 1);
-    mp_put_z(&list, "items");
-    mp_put_array(&list, (uint32_t)world_count(w, kind_node));
     for (struct actor *a = world_first(w, kind_node, NULL); a; a = world_next(a, NULL)) {
-        object_put_doc(a->object, NULL, &list);
+        buf_clear(&node);
+        object_put_doc(a->object, NULL, &node);
+        record_list_add(&list, FIELD_VALUE(NULL, &node));
         bool ready = status_condition_is_true(a->object->status, "Ready");
         f->nodes += ready;
         f->absent += !ready;
     }
     if (!f->nodes) return 0;
-    json_write(mp_read(list.data, list.len), &json);
+    record_write_json(&json, RECORD(FIELD_LIST("items", &list)));
     return files_replace(path, json.data, json.len, 0600, true, err);
 }
 

@@ -9,6 +9,7 @@
 #include "cli/past/text/pager.h"
 #include "cli/past/text/who.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 #include "proto/schema/schema.h"
 
 #include <stdio.h>
@@ -26,9 +27,8 @@ struct drift_args {
     struct option_list files;
     bool recursive;
     struct catalog types;
-    struct buf items; /* the objects that differ */
-    uint32_t count;
-    unsigned seen; /* objects in the files */
+    struct record_list items; /* the objects that differ */
+    unsigned seen;            /* objects in the files */
 };
 
 static int ask(struct drift_args *w, const char *path, struct session_answer *out,
@@ -67,13 +67,10 @@ static int ask_changes(struct drift_args *w, const struct api_type *t, const cha
 static void put_item(struct drift_args *w, const struct api_type *t, const char *ns,
                      const char *name, const char *change, struct str fields)
 {
-    mp_put_map(&w->items, 5);
-    mp_put_z(&w->items, "resource"), mp_put_z(&w->items, t->key);
-    mp_put_z(&w->items, "namespace"), mp_put_z(&w->items, t->namespaced ? ns : "");
-    mp_put_z(&w->items, "name"), mp_put_z(&w->items, name);
-    mp_put_z(&w->items, "change"), mp_put_z(&w->items, change);
-    mp_put_z(&w->items, "fields"), mp_put_raw(&w->items, fields);
-    w->count++;
+    record_list_add(&w->items, RECORD(FIELD_TEXT("resource", t->key),
+                                      FIELD_TEXT("namespace", t->namespaced ? ns : ""),
+                                      FIELD_TEXT("name", name), FIELD_TEXT("change", change),
+                                      FIELD_VALUE("fields", fields)));
 }
 
 /* The object is not there: says who deleted it, if it ever was. */
@@ -82,16 +79,10 @@ static void put_missing(struct drift_args *w, const struct api_type *t, const ch
 {
     buf_auto struct buf fields = BUF_INIT;
     struct mp last = mp_at(changes, 0);
-    mp_put_array(&fields, last.type == MP_MAP);
-    if (last.type == MP_MAP) {
-        struct mp caller = mp_get(last, "caller");
-        mp_put_map(&fields, 4 + (caller.type == MP_MAP));
-        mp_put_z(&fields, "path"), mp_put_z(&fields, "");
-        mp_put_z(&fields, "who"), mp_put(&fields, mp_get(last, "who"));
-        if (caller.type == MP_MAP) mp_put_z(&fields, "caller"), mp_put(&fields, caller);
-        mp_put_z(&fields, "time"), mp_put(&fields, mp_get(last, "time"));
-        mp_put_z(&fields, "revision"), mp_put(&fields, mp_get(last, "revision"));
-    }
+    struct record_field deletion =
+        RECORD(FIELD_TEXT("path", ""), FIELD_COPY("who", last), FIELD_COPY("caller", last),
+               FIELD_COPY("time", last), FIELD_COPY("revision", last));
+    record_write(&fields, FIELD_ARRAY(NULL, FIELD_IF(last.type == MP_MAP, deletion)));
     put_item(w, t, ns, name, last.type == MP_MAP ? "deleted" : "never created", buf_str(&fields));
 }
 
@@ -193,12 +184,9 @@ static int drift_run(struct drift_args *w, struct error *err)
                            w->recursive ? "" : "; with -R, folders below are read too");
     }
     if (rc) return rc;
-    mp_put_map(&all, 2);
-    mp_put_z(&all, "kind"), mp_put_z(&all, "DriftList");
-    mp_put_z(&all, "items"), mp_put_array(&all, w->count);
-    buf_append(&all, w->items.data, w->items.len);
+    record_write(&all, RECORD(FIELD_TEXT("kind", "DriftList"), FIELD_LIST("items", &w->items)));
     if (past_cli_print_document(&w->past, buf_str(&all))) return 0;
-    if (w->count) drift_show(w, mp_get(mp_read_buf(&all), "items"));
+    if (w->items.count) drift_show(w, mp_get(mp_read_buf(&all), "items"));
     return 0;
 }
 
@@ -218,10 +206,11 @@ int past_verb_drift(int argc, char **argv)
     rc = w.files.count ? drift_run(&w, &err)
                        : error_set(&err, E_INVALID, "name the manifests with -f");
     catalog_free(&w.types);
-    buf_free(&w.items);
+    bool differs = w.items.count;
+    record_list_free(&w.items);
     mem_free(w.files.items);
     past_cli_close(&w.past);
-    if (!rc) return w.count > 0;
+    if (!rc) return differs;
     cli_fail("past drift", &err);
     return 2;
 }

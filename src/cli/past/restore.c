@@ -3,6 +3,7 @@
 #include "cli/past/restore/carry_out.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/pager.h"
+#include "proto/record/record.h"
 
 #include <stdio.h>
 
@@ -108,18 +109,15 @@ static void print_manifests(struct restore_args *w, struct restore_run *r,
                             struct restore_plan *plan)
 {
     buf_auto struct buf list = BUF_INIT;
-    uint32_t count = 0;
-    mp_put_map(&list, 3);
-    mp_put_z(&list, "apiVersion"), mp_put_z(&list, "v1");
-    mp_put_z(&list, "kind"), mp_put_z(&list, "List");
-    mp_put_z(&list, "items");
-    size_t mark = mp_begin(&list);
+    record_list_auto struct record_list items = {0};
     for (size_t i = 0; i < plan->count; i++) {
+        buf_auto struct buf manifest = BUF_INIT;
         if (plan->items[i].action > RESTORE_CHANGE) continue;
-        restore_item_manifest(r, &plan->items[i], &list);
-        count++;
+        restore_item_manifest(r, &plan->items[i], &manifest);
+        record_list_add(&items, FIELD_VALUE(NULL, &manifest));
     }
-    mp_end_array(&list, mark, count);
+    record_write(&list, RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "List"),
+                               FIELD_LIST("items", &items)));
     past_cli_print_document(&w->past, buf_str(&list));
 }
 

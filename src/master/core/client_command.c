@@ -9,8 +9,7 @@
 #include "master/core/core_internal.h"
 
 #include "base/mem.h"
-
-#include <stdio.h>
+#include "proto/record/record.h"
 
 enum { COMMAND_TIMEOUT_MS = 15000, RESEND_MS = 1000 };
 
@@ -160,11 +159,9 @@ static void client_command_send(struct client_command *x)
     if (!q.leader_id || q.leader_id == core->options.id) return;
     buf_auto struct buf message = BUF_INIT, inner = BUF_INIT;
     command_encode(x->c, &inner);
-    mp_put_array(&message, 4);
-    mp_put_z(&message, "command");
-    mp_put_uint(&message, x->sequence);
-    mp_put_bin(&message, inner.data, inner.len);
-    mp_put_uint(&message, q.term);
+    record_write(&message,
+                 FIELD_ARRAY(NULL, FIELD_TEXT(NULL, "command"), FIELD_UINT(NULL, x->sequence),
+                             FIELD_BYTES(NULL, inner.data, inner.len), FIELD_UINT(NULL, q.term)));
     x->sent = quorum_send(core->quorum, q.leader_id, buf_str(&message)) == 0;
     x->undecided += x->sent;
     x->sent_to = q.leader_id;

@@ -4,8 +4,7 @@
 
 #include "base/mem.h"
 #include "base/trace.h"
-
-#include <stdio.h>
+#include "proto/record/record.h"
 
 #define QUESTION "change masters"
 #define ANSWER   "masters changed"
@@ -63,12 +62,9 @@ static void change_answer(const struct member_change *c, int status, const char 
     }
     if (!c->from) return;
     buf_auto struct buf message = BUF_INIT;
-    mp_put_array(&message, 5);
-    mp_put_z(&message, ANSWER);
-    mp_put_uint(&message, c->sequence);
-    mp_put_int(&message, status);
-    mp_put_uint(&message, c->member);
-    mp_put_z(&message, text);
+    record_write(&message, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, ANSWER),
+                                       FIELD_UINT(NULL, c->sequence), FIELD_INT(NULL, status),
+                                       FIELD_UINT(NULL, c->member), FIELD_TEXT(NULL, text)));
     quorum_send(c->core->quorum, c->from, (struct str){message.data, message.len});
 }
 
@@ -117,12 +113,9 @@ static void request_try(struct member_request *r)
         return;
     }
     buf_auto struct buf message = BUF_INIT;
-    mp_put_array(&message, 5);
-    mp_put_z(&message, QUESTION);
-    mp_put_uint(&message, r->sequence);
-    mp_put_uint(&message, r->verb);
-    mp_put_uint(&message, r->named);
-    mp_put_z(&message, r->address ? r->address : "");
+    record_write(&message, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, QUESTION),
+                                       FIELD_UINT(NULL, r->sequence), FIELD_UINT(NULL, r->verb),
+                                       FIELD_UINT(NULL, r->named), FIELD_TEXT(NULL, r->address)));
     if (leader && !quorum_send(core->quorum, leader, (struct str){message.data, message.len}))
         return;
     error_set(&r->err, E_NOTLEADER, "the masters have no leader now; try again");

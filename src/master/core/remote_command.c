@@ -13,6 +13,7 @@
 
 #include "actors/command/review.h"
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 enum { REFUSED_MAX = 4096 }; /* refusals that are kept for a term */
 
@@ -46,11 +47,9 @@ bool result_needs_read_point(const struct command *c, const struct result *r)
 static void remote_command_tell(struct core *core, const struct remote_command *e, const char *what)
 {
     buf_auto struct buf message = BUF_INIT;
-    mp_put_array(&message, 4);
-    mp_put_z(&message, what);
-    mp_put_uint(&message, e->sequence);
-    mp_put_bin(&message, e->result.data, e->result.len);
-    mp_put_uint(&message, e->term);
+    record_write(&message, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, what), FIELD_UINT(NULL, e->sequence),
+                                       FIELD_BYTES(NULL, e->result.data, e->result.len),
+                                       FIELD_UINT(NULL, e->term)));
     quorum_send(core->quorum, e->from, buf_str(&message));
 }
 

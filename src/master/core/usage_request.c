@@ -3,6 +3,7 @@
 #include "master/core/core_internal.h"
 
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 #define QUESTION "usage of"
 #define ANSWER   "usage"
@@ -48,11 +49,11 @@ static void request_ask(struct usage_request *u)
     uint64_t leader = quorum_status(core->quorum).leader_id;
     size_t count = q->count - u->known < NODES_MAX ? q->count - u->known : NODES_MAX;
     buf_auto struct buf message = BUF_INIT;
-    mp_put_array(&message, 3);
-    mp_put_z(&message, QUESTION);
-    mp_put_uint(&message, u->sequence);
-    mp_put_array(&message, (uint32_t)count);
-    for (size_t i = 0; i < count; i++) mp_put_z(&message, q->nodes[u->known + i]);
+    record_list_auto struct record_list nodes = {0};
+    for (size_t i = 0; i < count; i++)
+        record_list_add(&nodes, FIELD_TEXT(NULL, q->nodes[u->known + i]));
+    record_write(&message, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, QUESTION),
+                                       FIELD_UINT(NULL, u->sequence), FIELD_LIST(NULL, &nodes)));
     if (!leader || leader == core->options.id ||
         quorum_send(core->quorum, leader, buf_str(&message)))
         request_finish(u, E_NOTLEADER);
@@ -116,18 +117,18 @@ static void request_answered(struct usage_request *u, struct mp reports)
 static void answer(struct core *core, uint64_t from, struct mp sequence, struct mp nodes)
 {
     bool leads = system_leads(core->system);
-    buf_auto struct buf message = BUF_INIT;
-    mp_put_array(&message, 3);
-    mp_put_z(&message, ANSWER);
-    mp_put_int(&message, mp_i64(sequence, 0));
-    mp_put_array(&message, leads && nodes.type == MP_ARRAY ? nodes.count : 0);
+    buf_auto struct buf message = BUF_INIT, figures = BUF_INIT;
+    record_list_auto struct record_list reports = {0};
     for (struct mp_iter it = mp_items(nodes); leads && mp_iter_next(&it);) {
         const struct usage_report *r = report_of(core, istr_find(mp_str(it.value)));
-        mp_put_array(&message, r ? 2 : 0);
-        if (!r) continue;
-        mp_put_int(&message, r->at_ms);
-        usage_write(r->window_ms, r->figures, r->count, &message);
+        buf_clear(&figures);
+        if (r) usage_write(r->window_ms, r->figures, r->count, &figures);
+        record_list_add(&reports, FIELD_ARRAY(NULL, FIELD_IF(r, FIELD_INT(NULL, r->at_ms)),
+                                              OMIT_EMPTY(FIELD_VALUE(NULL, &figures))));
     }
+    record_write(&message,
+                 FIELD_ARRAY(NULL, FIELD_TEXT(NULL, ANSWER), FIELD_INT(NULL, mp_i64(sequence, 0)),
+                             FIELD_LIST(NULL, &reports)));
     quorum_send(core->quorum, from, buf_str(&message));
 }
 

@@ -3,6 +3,7 @@
 
 #include "api/auth/credentials/node_claims.h"
 #include "net/tls/jwt.h"
+#include "proto/record/record.h"
 
 /* A node whose link is lost has this long to find the new leader before it loses access. */
 enum { TOKEN_S = 30 * 60, RENEW_MS = 10 * 60 * 1000 };
@@ -32,8 +33,10 @@ void node_access_grant(struct node_link *nl)
     if (o->put_api_addresses) {
         o->put_api_addresses(o->addresses_ctx, &addresses);
     } else {
-        mp_put_array(&addresses, o->api_count);
-        for (unsigned i = 0; i < o->api_count; i++) mp_put_z(&addresses, o->api_addresses[i]);
+        record_list_auto struct record_list list = {0};
+        for (unsigned i = 0; i < o->api_count; i++)
+            record_list_add(&list, FIELD_TEXT(NULL, o->api_addresses[i]));
+        record_write(&addresses, FIELD_LIST(NULL, &list));
     }
     struct node_message m = {.type = NODE_MESSAGE_API_ACCESS,
                              .token = {token.data, token.len},

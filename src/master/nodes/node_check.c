@@ -2,8 +2,8 @@
 
 #include "base/mem.h"
 #include "proto/defaults/defaults.h"
-#include "proto/object/edit.h"
 #include "proto/object/object.h"
+#include "proto/record/record.h"
 #include "proto/schema/schema_prune.h"
 #include "proto/validation/validate.h"
 
@@ -26,16 +26,12 @@ static int check_valid(const struct kind *kind, struct mp doc, struct error *err
 static int check_object(const struct kind *kind, struct str ns, struct str name, struct mp given,
                         struct object_parts *out, struct error *err)
 {
-    buf_auto struct buf named = BUF_INIT, placed = BUF_INIT, text = BUF_INIT, doc = BUF_INIT;
-    mp_put_str(&text, name);
-    edit_put(&named, given, "metadata.name", buf_str(&text));
+    buf_auto struct buf named = BUF_INIT, doc = BUF_INIT;
+    record_write(&named, FIELD_EDIT(NULL, given,
+                                    FIELD_EDIT("metadata", mp_get(given, "metadata"),
+                                               FIELD_TEXT("name", name),
+                                               FIELD_IF(ns.p, FIELD_TEXT("namespace", ns)))));
     struct mp whole = mp_read_buf(&named);
-    if (ns.p) {
-        buf_clear(&text);
-        mp_put_str(&text, ns);
-        edit_put(&placed, whole, "metadata.namespace", buf_str(&text));
-        whole = mp_read_buf(&placed);
-    }
     int rc = schema_prune(kind->versions[0].type, whole, &doc, NULL, err);
     struct mp pruned = mp_read_buf(&doc);
     if (!rc) rc = check_valid(kind, pruned, err);
@@ -76,9 +72,7 @@ int node_check_status(struct str name, struct str status, struct doc **out, stru
 {
     struct object_parts parts = {0};
     buf_auto struct buf node = BUF_INIT;
-    mp_put_map(&node, 1);
-    mp_put_z(&node, "status");
-    buf_append(&node, status.p, status.n);
+    record_write(&node, RECORD(FIELD_VALUE("status", status)));
     int rc = check_object(kind_node, (struct str){0}, name, mp_read_buf(&node), &parts, err);
     if (rc) return rc;
     doc_unref(parts.body);

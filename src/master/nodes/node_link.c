@@ -3,6 +3,7 @@
 #include "base/trace.h"
 #include "master/nodes/node_check.h"
 #include "proto/node/invitation.h"
+#include "proto/record/record.h"
 #include "proto/scalar/names.h"
 
 enum { LINK_QUEUE_MAX = 32 * 1024 * 1024 }; /* bytes that a node has not read yet */
@@ -210,20 +211,17 @@ static const struct doc *need_open(struct node_gateway *g, struct object *secret
 }
 
 /* False: it cannot be decrypted. */
-static bool need_put(struct node_gateway *g, const struct remote_reference *need, struct buf *out)
+static bool need_put(struct node_gateway *g, const struct remote_reference *need,
+                     struct record_list *out)
 {
     bool sealed = need->object && need->kind == kind_secret && g->options.unseal;
     const struct doc *body = sealed         ? need_open(g, need->object)
                              : need->object ? need->object->body
                                             : NULL;
     if (sealed && !body) return false;
-    mp_put_array(out, 3);
-    mp_put_z(out, need->kind->key);
-    mp_put_str(out, need->name);
-    if (body)
-        mp_put(out, doc_root(body));
-    else
-        mp_put_nil(out);
+    record_list_add(out, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, need->kind->key),
+                                     FIELD_TEXT(NULL, need->name),
+                                     body ? FIELD_VALUE(NULL, doc_root(body)) : FIELD_NULL(NULL)));
     return true;
 }
 
@@ -231,12 +229,10 @@ static bool need_put(struct node_gateway *g, const struct remote_reference *need
  * not take such a Secret for one that does not exist. */
 static void needs_put(struct node_gateway *g, const struct remote_message *message, struct buf *out)
 {
-    mp_put_array(out, (uint32_t)message->reference_count);
-    for (size_t i = 0; i < message->reference_count; i++) {
-        if (need_put(g, &message->references[i], out)) continue;
-        buf_clear(out);
-        return;
-    }
+    record_list_auto struct record_list needs = {0};
+    for (size_t i = 0; i < message->reference_count; i++)
+        if (!need_put(g, &message->references[i], &needs)) return;
+    record_write(out, FIELD_LIST(NULL, &needs));
 }
 
 static void link_send_pod(struct node_link *nl, const struct remote_message *message)

@@ -3,6 +3,7 @@
 #include "proto/apply/arena_copy.h"
 #include "proto/apply/managed_versions.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 #define LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
 
@@ -41,20 +42,9 @@ struct fieldset apply_client_side_fields(struct arena *a, const struct apply *in
     return owned;
 }
 
-/* Appends a copy of `map` in which `key` has this value. */
-static void copy_with_value(struct mp map, const char *key, struct str value, struct buf *out)
-{
-    mp_put_map(out, map.count);
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
-        mp_put_str(out, it.key);
-        mp_put_raw(out, str_is(it.key, key) ? value : it.value.raw);
-    }
-}
-
 void apply_client_side_update(const struct apply *in, struct mp next, struct buf *out)
 {
-    buf_auto struct buf json = BUF_INIT, text = BUF_INIT, annotations = BUF_INIT;
-    buf_auto struct buf metadata = BUF_INIT;
+    buf_auto struct buf json = BUF_INIT;
     struct mp old = last_applied(next);
     bool in_config = last_applied(in->config).type != MP_END;
     if (!applied_by_kubectl(in) || old.type == MP_END || in_config) {
@@ -63,9 +53,8 @@ void apply_client_side_update(const struct apply *in, struct mp next, struct buf
     }
     json_write(in->config, &json);
     buf_putc(&json, '\n');
-    mp_put_str(&text, buf_str(&json));
     struct mp meta = mp_get(next, "metadata");
-    copy_with_value(mp_get(meta, "annotations"), LAST_APPLIED, buf_str(&text), &annotations);
-    copy_with_value(meta, "annotations", buf_str(&annotations), &metadata);
-    copy_with_value(next, "metadata", buf_str(&metadata), out);
+    struct record_field annotations =
+        FIELD_EDIT("annotations", mp_get(meta, "annotations"), FIELD_TEXT(LAST_APPLIED, &json));
+    record_write(out, FIELD_EDIT(NULL, next, FIELD_EDIT("metadata", meta, annotations)));
 }

@@ -1,6 +1,7 @@
 /* PodDisruptionBudgets: an empty selector selects no pod in policy/v1beta1, and every pod in the
  * stable version. Where a version lacks one of the two meanings, it is expressed by a label that no
  * pod has: Exists selects none, DoesNotExist selects all. */
+#include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
 
 static const char label[] = "pdb.kubernetes.io/deprecated-v1beta1-empty-selector-match";
@@ -19,33 +20,21 @@ static bool is_label_expression(struct mp selector, const char *operator)
            mp_is(mp_get(first, "key"), label) && mp_is(mp_get(first, "operator"), operator);
 }
 
-static void put_label_expression(const char *operator, struct buf * out)
-{
-    mp_put_map(out, 1);
-    mp_put_z(out, "matchExpressions");
-    mp_put_array(out, 1);
-    mp_put_map(out, 2);
-    mp_put_z(out, "key");
-    mp_put_z(out, label);
-    mp_put_z(out, "operator");
-    mp_put_z(out, operator);
-}
-
 convert_fn convert_budget_spec;
 void convert_budget_spec(enum conversion how, struct mp object, struct buf *out)
 {
     const char *of_empty = how == TO_STORED ? "Exists" : "DoesNotExist";
     const char *to_empty = how == TO_STORED ? "DoesNotExist" : "Exists";
-    mp_put_map(out, object.count);
-    for (struct mp_iter it = mp_items(object); mp_iter_next(&it);) {
-        mp_put_str(out, it.key);
-        if (!str_is(it.key, "selector"))
-            mp_put(out, it.value);
-        else if (is_empty(it.value))
-            put_label_expression(of_empty, out);
-        else if (is_label_expression(it.value, to_empty))
-            mp_put_map(out, 0);
-        else
-            mp_put(out, it.value);
-    }
+    struct mp selector = mp_get(object, "selector");
+    struct record_field expression =
+        RECORD(FIELD_TEXT("key", label), FIELD_TEXT("operator", of_empty));
+    bool was_empty = selector.type != MP_END && is_empty(selector);
+    bool changes =
+        was_empty || (selector.type != MP_END && is_label_expression(selector, to_empty));
+    record_write(
+        out,
+        FIELD_EDIT(NULL, object,
+                   FIELD_IF(changes, FIELD_MAP("selector",
+                                               FIELD_IF(was_empty, FIELD_ARRAY("matchExpressions",
+                                                                               expression))))));
 }

@@ -1,5 +1,6 @@
 #include "proto/crd/served.h"
 
+#include "proto/record/record.h"
 #include "proto/schema/schema_prune.h"
 #include "proto/structural/structural.h"
 
@@ -12,9 +13,7 @@ static int custom_metadata(struct mp metadata, struct buf *out, struct causes *u
         .name = "metadata", .shape = SHAPE_OBJECT, .type = type_by_name("apis.meta.v1.ObjectMeta")};
     struct type type = {.name = "metadata", .fields = &field, .field_count = 1};
     buf_auto struct buf outer = BUF_INIT;
-    mp_put_map(&outer, 1);
-    mp_put_z(&outer, "metadata");
-    mp_put(&outer, metadata);
+    record_write(&outer, RECORD(FIELD_VALUE("metadata", metadata)));
     return schema_prune(&type, mp_read(outer.data, outer.len), out, unknown, err);
 }
 
@@ -30,16 +29,9 @@ static int custom_prune(const struct definition_version *v, struct mp doc, bool 
     structural_prune(v->structural, doc, applied ? PRUNE_APPLIED : PRUNE_OBJECT, unknown, &pruned);
     struct mp good = mp_get(mp_read(metadata.data, metadata.len), "metadata");
     struct mp whole = mp_read(pruned.data, pruned.len);
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(whole); mp_iter_next(&it);) {
-        bool is_metadata = str_is(it.key, "metadata");
-        if (is_metadata && good.type == MP_END) continue;
-        mp_put_str(out, it.key);
-        mp_put(out, is_metadata ? good : it.value);
-        pairs++;
-    }
-    mp_end_map(out, mark, pairs);
+    record_write(out, FIELD_EDIT(NULL, whole,
+                                 FIELD_IF(mp_get(whole, "metadata").type != MP_END,
+                                          OMIT_EMPTY(FIELD_VALUE("metadata", good)))));
     return 0;
 }
 

@@ -2,6 +2,7 @@
 
 #include "proto/defaults/tolerations.h"
 #include "proto/patch/patch.h"
+#include "proto/record/record.h"
 
 #include <stdio.h>
 
@@ -43,11 +44,7 @@ static uint32_t adjust_daemonset(struct mp doc, struct mp old, struct buf *patch
     number += updates && !mp_same(mp_path(doc, "spec.template"), mp_path(old, "spec.template"));
     snprintf(text, sizeof text, "%llu", (unsigned long long)number);
     mp_put_z(patch, "metadata");
-    mp_put_map(patch, 1);
-    mp_put_z(patch, "annotations");
-    mp_put_map(patch, 1);
-    mp_put_z(patch, count);
-    mp_put_z(patch, text);
+    record_write(patch, RECORD(FIELD_MAP("annotations", FIELD_TEXT(count, text))));
     return 1;
 }
 

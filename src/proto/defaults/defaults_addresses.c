@@ -1,5 +1,6 @@
 /* Fields that exist twice: as one address for old clients, and as a list for new ones. A missing
  * one is filled in from the other. If they differ, the single address wins. */
+#include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
 
 /* The names of both fields. `key` is the field of a list item that holds the address; NULL: the
@@ -36,10 +37,8 @@ static bool address_put_many(const struct address_pair *p, const struct default_
         if (given.type != MP_END) mp_put(out, given);
         return given.type != MP_END;
     }
-    mp_put_array(out, 1);
-    if (p->key) mp_put_map(out, 1);
-    if (p->key) mp_put_z(out, p->key);
-    mp_put_str(out, one);
+    record_write(
+        out, FIELD_ARRAY(NULL, p->key ? RECORD(FIELD_TEXT(p->key, one)) : FIELD_TEXT(NULL, one)));
     return true;
 }
 

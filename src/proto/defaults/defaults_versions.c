@@ -1,4 +1,5 @@
 /* Defaults that only some versions of a kind have, and those of autoscalers. */
+#include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
 
 /* The beta version of certificate requests may leave out the signer. Kubernetes then derives it
@@ -18,20 +19,11 @@ bool default_autoscaler_metrics(const struct default_scope *at, struct mp given,
 {
     (void)at;
     (void)given;
-    mp_put_array(out, 1);
-    mp_put_map(out, 2);
-    mp_put_z(out, "type");
-    mp_put_z(out, "Resource");
-    mp_put_z(out, "resource");
-    mp_put_map(out, 2);
-    mp_put_z(out, "name");
-    mp_put_z(out, "cpu");
-    mp_put_z(out, "target");
-    mp_put_map(out, 2);
-    mp_put_z(out, "type");
-    mp_put_z(out, "Utilization");
-    mp_put_z(out, "averageUtilization");
-    mp_put_int(out, 80);
+    struct record_field target =
+        FIELD_MAP("target", FIELD_TEXT("type", "Utilization"), FIELD_INT("averageUtilization", 80));
+    record_write(
+        out, FIELD_ARRAY(NULL, RECORD(FIELD_TEXT("type", "Resource"),
+                                      FIELD_MAP("resource", FIELD_TEXT("name", "cpu"), target))));
     return true;
 }
 

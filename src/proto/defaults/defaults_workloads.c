@@ -1,12 +1,7 @@
 /* Defaults of workloads, limit ranges, network policies and roles that are computed from other
  * fields. */
+#include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
-
-static void put_pair(struct buf *out, const char *key, const char *text)
-{
-    mp_put_z(out, key);
-    mp_put_z(out, text);
-}
 
 /* Only the strategy RollingUpdate, which is the default, has settings. */
 static bool is_rolling_update(const struct default_scope *at)
@@ -21,9 +16,7 @@ bool default_deployment_rolling_update(const struct default_scope *at, struct mp
 {
     (void)given;
     if (!is_rolling_update(at)) return false;
-    mp_put_map(out, 2);
-    put_pair(out, "maxSurge", "25%");
-    put_pair(out, "maxUnavailable", "25%");
+    record_write(out, RECORD(FIELD_TEXT("maxSurge", "25%"), FIELD_TEXT("maxUnavailable", "25%")));
     return true;
 }
 
@@ -33,11 +26,7 @@ bool default_daemonset_rolling_update(const struct default_scope *at, struct mp 
 {
     (void)given;
     if (!is_rolling_update(at)) return false;
-    mp_put_map(out, 2);
-    mp_put_z(out, "maxSurge");
-    mp_put_int(out, 0);
-    mp_put_z(out, "maxUnavailable");
-    mp_put_int(out, 1);
+    record_write(out, RECORD(FIELD_INT("maxSurge", 0), FIELD_INT("maxUnavailable", 1)));
     return true;
 }
 
@@ -47,9 +36,7 @@ bool default_statefulset_rolling_update(const struct default_scope *at, struct m
 {
     (void)given;
     if (mp_get(at->object, "type").type != MP_END) return false;
-    mp_put_map(out, 1);
-    mp_put_z(out, "partition");
-    mp_put_int(out, 0);
+    record_write(out, RECORD(FIELD_INT("partition", 0)));
     return true;
 }
 
@@ -136,19 +123,15 @@ bool default_job_completions(const struct default_scope *at, struct mp given, st
 /* Appends the pairs of all maps. The first map that has a key decides its value. */
 static bool put_union(const struct mp *maps, size_t count, struct buf *out)
 {
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(out);
+    record_list_auto struct record_list pairs = {0};
     for (size_t i = 0; i < count; i++)
         for (struct mp_iter it = mp_items(maps[i]); mp_iter_next(&it);) {
             size_t before = 0;
             while (before < i && mp_get_str(maps[before], it.key).type == MP_END) before++;
-            if (before < i) continue;
-            mp_put_str(out, it.key);
-            mp_put(out, it.value);
-            pairs++;
+            if (before == i) record_list_add_pair(&pairs, it.key, FIELD_VALUE(NULL, it.value));
         }
-    mp_end_map(out, mark, pairs);
-    return pairs > 0;
+    record_write(out, RECORD(FIELD_PAIRS(&pairs)));
+    return pairs.count > 0;
 }
 
 static bool put_given(struct mp given, struct buf *out)
@@ -181,9 +164,8 @@ bool default_policy_types(const struct default_scope *at, struct mp given, struc
     (void)given;
     struct mp egress = mp_get(at->object, "egress");
     bool both = egress.type == MP_ARRAY && egress.count > 0;
-    mp_put_array(out, both ? 2 : 1);
-    mp_put_z(out, "Ingress");
-    if (both) mp_put_z(out, "Egress");
+    record_write(out, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, "Ingress"),
+                                  FIELD_IF(both, FIELD_TEXT(NULL, "Egress"))));
     return true;
 }
 

@@ -1,6 +1,7 @@
 #include "proto/defaults/seccomp.h"
 
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 static const struct {
     const char *annotation, *type; /* several annotations mean one type; the first is written */
@@ -15,18 +16,14 @@ bool seccomp_from_annotation(struct str annotation, struct buf *profile)
 {
     for (unsigned i = 0; i < PROFILE_COUNT; i++) {
         if (!str_is(annotation, profiles[i].annotation)) continue;
-        mp_put_map(profile, 1);
-        mp_put_z(profile, "type");
-        mp_put_z(profile, profiles[i].type);
+        record_write(profile, RECORD(FIELD_TEXT("type", profiles[i].type)));
         return true;
     }
     size_t head = strlen(SECCOMP_LOCAL_PREFIX);
     if (!str_starts(annotation, SECCOMP_LOCAL_PREFIX) || annotation.n == head) return false;
-    mp_put_map(profile, 2);
-    mp_put_z(profile, "type");
-    mp_put_z(profile, "Localhost");
-    mp_put_z(profile, "localhostProfile");
-    mp_put_str(profile, (struct str){annotation.p + head, annotation.n - head});
+    struct str file = {annotation.p + head, annotation.n - head};
+    record_write(profile,
+                 RECORD(FIELD_TEXT("type", "Localhost"), FIELD_TEXT("localhostProfile", file)));
     return true;
 }
 

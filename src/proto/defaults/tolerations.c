@@ -1,5 +1,7 @@
 #include "proto/defaults/tolerations.h"
 
+#include "proto/record/record.h"
+
 enum { TOLERATION_S = 300, TAINTS = 2 };
 
 static const char *const taints[TAINTS] = {"node.kubernetes.io/not-ready",
@@ -15,27 +17,17 @@ static bool tolerates_no_execute(struct mp tolerations, const char *key)
     return false;
 }
 
-static void put_toleration(struct buf *out, const char *key)
-{
-    mp_put_map(out, 4);
-    mp_put_z(out, "key");
-    mp_put_z(out, key);
-    mp_put_z(out, "operator");
-    mp_put_z(out, "Exists");
-    mp_put_z(out, "effect");
-    mp_put_z(out, "NoExecute");
-    mp_put_z(out, "tolerationSeconds");
-    mp_put_int(out, TOLERATION_S);
-}
-
 bool tolerations_add_defaults(struct mp given, struct buf *out)
 {
-    uint32_t count = given.type == MP_ARRAY ? given.count : 0, missing = 0;
-    for (unsigned i = 0; i < TAINTS; i++) missing += !tolerates_no_execute(given, taints[i]);
-    if (!missing) return false;
-    mp_put_array(out, count + missing);
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) mp_put(out, it.value);
+    struct record_field rest =
+        FIELD_GROUP(FIELD_TEXT("operator", "Exists"), FIELD_TEXT("effect", "NoExecute"),
+                    FIELD_INT("tolerationSeconds", TOLERATION_S));
+    record_list_auto struct record_list added = {0};
     for (unsigned i = 0; i < TAINTS; i++)
-        if (!tolerates_no_execute(given, taints[i])) put_toleration(out, taints[i]);
+        if (!tolerates_no_execute(given, taints[i]))
+            record_list_add(&added, RECORD(FIELD_TEXT("key", taints[i]), rest));
+    if (!added.count) return false;
+    record_write(out,
+                 FIELD_ARRAY(NULL, FIELD_ITEMS_OF(given), FIELD_ITEMS_OF(record_list_end(&added))));
     return true;
 }

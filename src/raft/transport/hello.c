@@ -1,20 +1,17 @@
 #include "proto/codec/mp.h"
+#include "proto/record/record.h"
 #include "raft/transport/peers_internal.h"
-
-#include <stdio.h>
 
 static const char MAGIC[] = "logship-master";
 enum { HELLO_MAX = 4096 };
 
 void hello_write(struct buf *out, const struct hello *h)
 {
-    mp_put_array(out, 6);
-    mp_put_z(out, MAGIC);
-    mp_put_uint(out, PEERS_WIRE_VERSION);
-    mp_put_z(out, h->cluster);
-    mp_put_uint(out, h->id);
-    mp_put_bin(out, &h->configuration, sizeof h->configuration);
-    mp_put_bin(out, h->quorum.p, h->quorum.n);
+    record_write(out,
+                 FIELD_ARRAY(NULL, FIELD_TEXT(NULL, MAGIC), FIELD_UINT(NULL, PEERS_WIRE_VERSION),
+                             FIELD_TEXT(NULL, h->cluster), FIELD_UINT(NULL, h->id),
+                             FIELD_BYTES(NULL, &h->configuration, sizeof h->configuration),
+                             FIELD_BYTES(NULL, h->quorum.p, h->quorum.n)));
 }
 
 int hello_read(struct hello *out, const void *bytes, size_t n, struct error *err)

@@ -1,6 +1,7 @@
 #include "api/auth/credentials/node_claims.h"
 
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 #define NODE_ISSUER "logship:nodes"
 
@@ -14,23 +15,12 @@ void node_claims_username(const struct node_claims *c, struct buf *out)
 
 void node_claims_write(const struct node_claims *c, struct buf *out)
 {
-    buf_auto struct buf user = BUF_INIT, packed = BUF_INIT;
+    buf_auto struct buf user = BUF_INIT;
     node_claims_username(c, &user);
-    mp_put_map(&packed, 6);
-    mp_put_z(&packed, "aud");
-    mp_put_array(&packed, 1);
-    mp_put_z(&packed, NODE_ISSUER);
-    mp_put_z(&packed, "exp");
-    mp_put_int(&packed, c->expires_s);
-    mp_put_z(&packed, "iat");
-    mp_put_int(&packed, c->issued_s);
-    mp_put_z(&packed, "iss");
-    mp_put_z(&packed, NODE_ISSUER);
-    mp_put_z(&packed, "node");
-    mp_put_str(&packed, c->name);
-    mp_put_z(&packed, "sub");
-    mp_put_str(&packed, buf_str(&user));
-    json_write(mp_read_buf(&packed), out);
+    record_write_json(out, RECORD(FIELD_ARRAY("aud", FIELD_TEXT(NULL, NODE_ISSUER)),
+                                  FIELD_INT("exp", c->expires_s), FIELD_INT("iat", c->issued_s),
+                                  FIELD_TEXT("iss", NODE_ISSUER), FIELD_TEXT("node", c->name),
+                                  FIELD_TEXT("sub", &user)));
 }
 
 bool node_claims_read(struct str json, struct buf *memory, struct node_claims *out)

@@ -11,6 +11,7 @@
 #include "api/server/reply.h"
 #include "base/mem.h"
 #include "proto/object/edit.h"
+#include "proto/record/record.h"
 
 struct review {
     struct buf doc; /* the review as posted */
@@ -43,23 +44,17 @@ static void answer_user(struct request *r, istr name, const struct account_user 
 {
     const struct review *v = r->state;
     struct str token = mp_str(mp_path(mp_read_buf(&v->doc), "spec.token"));
-    buf_auto struct buf status = BUF_INIT;
-    mp_put_map(&status, name ? 3 : 2);
+    buf_auto struct buf status = BUF_INIT, user = BUF_INIT, ours = BUF_INIT;
     if (name) {
-        mp_put_z(&status, "authenticated");
-        mp_put_bool(&status, true);
-        mp_put_z(&status, "audiences");
-        if (account)
-            mp_put(&status, account->audiences);
-        else
-            account_put_our_audience(&status);
-        mp_put_z(&status, "user");
-        user_info_put(r, name, account, token, &status);
+        account_put_our_audience(&ours);
+        user_info_put(r, name, account, token, &user);
+        record_write(&status, RECORD(FIELD_BOOL("authenticated", true),
+                                     FIELD_VALUE("audiences",
+                                                 account ? account->audiences : mp_read_buf(&ours)),
+                                     FIELD_VALUE("user", &user)));
     } else {
-        mp_put_z(&status, "user");
-        mp_put_map(&status, 0);
-        mp_put_z(&status, "error");
-        mp_put_z(&status, "invalid bearer token");
+        record_write(&status, RECORD(FIELD_MAP("user", FIELD_NONE),
+                                     FIELD_TEXT("error", "invalid bearer token")));
     }
     review_answer(r, &status);
 }
@@ -85,13 +80,12 @@ static void answer_token(struct request *r)
 static void answer_self_as(struct request *r, const struct account_user *account)
 {
     struct str token = auth_bearer_token(http_header(r->x, "Authorization"));
-    buf_auto struct buf status = BUF_INIT;
-    mp_put_map(&status, 1);
-    mp_put_z(&status, "userInfo");
+    buf_auto struct buf status = BUF_INIT, user = BUF_INIT;
     if (r->impersonates)
-        impersonate_put_user(r, &status);
+        impersonate_put_user(r, &user);
     else
-        user_info_put(r, r->user, account, token, &status);
+        user_info_put(r, r->user, account, token, &user);
+    record_write(&status, RECORD(FIELD_VALUE("userInfo", &user)));
     review_answer(r, &status);
 }
 
@@ -117,8 +111,7 @@ static const struct {
 static bool review_read(struct request *r)
 {
     struct write_options options;
-    buf_auto struct buf body = BUF_INIT, kind = BUF_INIT, version = BUF_INIT, named = BUF_INIT;
-    buf_auto struct buf pruned = BUF_INIT;
+    buf_auto struct buf body = BUF_INIT, pruned = BUF_INIT;
     struct review *v = r->state;
     if (!write_options_parse(r, &options)) return false;
     if (!body_read(r, r->route.served->type, false, &body)) return false;
@@ -126,10 +119,9 @@ static bool review_read(struct request *r)
     if (!body_check_kind(r, doc) || !body_check_path(r, doc)) return false;
     if (!body_check_structure(r, &options, doc, &pruned)) return false;
     if (!review_check(r, mp_read_buf(&pruned))) return false;
-    mp_put_z(&kind, r->route.kind->kind);
-    mp_put_z(&version, r->route.served->api_version);
-    edit_put(&named, mp_read_buf(&pruned), "kind", buf_str(&kind));
-    edit_put(&v->doc, mp_read_buf(&named), "apiVersion", buf_str(&version));
+    record_write(&v->doc,
+                 FIELD_EDIT(NULL, mp_read_buf(&pruned), FIELD_TEXT("kind", r->route.kind->kind),
+                            FIELD_TEXT("apiVersion", r->route.served->api_version)));
     return true;
 }
 

@@ -3,6 +3,7 @@
 #include "api/auth/authorize.h"
 #include "api/auth/endpoints/review.h"
 #include "api/server/reply.h"
+#include "proto/record/record.h"
 #include "proto/selector/field_selector.h"
 
 /* --- SubjectAccessReview and the like --- */
@@ -62,13 +63,8 @@ static void answer_access(struct request *r, const struct rbac_user *u)
         refuse_unknown(r);
         return;
     }
-    mp_put_map(&status, why.len ? 2 : 1);
-    mp_put_z(&status, "allowed");
-    mp_put_bool(&status, verdict == ACCESS_ALLOWED);
-    if (why.len) {
-        mp_put_z(&status, "reason");
-        mp_put_str(&status, (struct str){why.data, why.len});
-    }
+    record_write(&status, RECORD(FIELD_BOOL("allowed", verdict == ACCESS_ALLOWED),
+                                 OMIT_EMPTY(FIELD_TEXT("reason", &why))));
     review_answer(r, &status);
 }
 
@@ -90,36 +86,23 @@ void review_access(struct request *r)
 /* --- SelfSubjectRulesReview --- */
 
 struct rule_lists {
-    struct buf resources, paths;
-    uint32_t resource_count, path_count;
+    struct record_list resources, paths;
 };
 
-static void put_fields(struct buf *out, struct mp rule, const char *const *fields, unsigned n)
-{
-    uint32_t count = 0;
-    size_t mark = mp_begin(out);
-    for (unsigned i = 0; i < n; i++) {
-        struct mp value = mp_get(rule, fields[i]);
-        if (!value.count || value.type != MP_ARRAY) continue;
-        mp_put_z(out, fields[i]);
-        mp_put(out, value);
-        count++;
-    }
-    mp_end_map(out, mark, count);
-}
+#define RULE_PART(name, rule)                                                                      \
+    OMIT_EMPTY(FIELD_ARRAY(name, FIELD_ITEMS_OF(mp_get((rule)->doc, name))))
 
 static bool add_rule(void *ctx, const struct rbac_rule *rule)
 {
-    static const char *const of_resources[] = {"verbs", "apiGroups", "resources", "resourceNames"};
-    static const char *const of_paths[] = {"verbs", "nonResourceURLs"};
     struct rule_lists *l = ctx;
     if (rule->resources.count) {
-        put_fields(&l->resources, rule->doc, of_resources, 4);
-        l->resource_count++;
+        record_list_add(&l->resources,
+                        RECORD(RULE_PART("verbs", rule), RULE_PART("apiGroups", rule),
+                               RULE_PART("resources", rule), RULE_PART("resourceNames", rule)));
     }
     if (rule->paths.count) {
-        put_fields(&l->paths, rule->doc, of_paths, 2);
-        l->path_count++;
+        record_list_add(&l->paths,
+                        RECORD(RULE_PART("verbs", rule), RULE_PART("nonResourceURLs", rule)));
     }
     return true;
 }
@@ -127,25 +110,11 @@ static bool add_rule(void *ctx, const struct rbac_rule *rule)
 /* Everything, as two rules. */
 static void add_wildcards(struct rule_lists *l)
 {
-    static const char *const fields[] = {"verbs", "apiGroups", "resources", "nonResourceURLs"};
-    buf_auto struct buf doc = BUF_INIT;
-    struct rbac_rule rule;
-    mp_put_map(&doc, 4);
-    for (unsigned i = 0; i < 4; i++) {
-        mp_put_z(&doc, fields[i]);
-        mp_put_array(&doc, 1);
-        mp_put_z(&doc, "*");
-    }
-    rbac_rule_read(mp_read(doc.data, doc.len), &rule);
-    add_rule(l, &rule);
-    rbac_rule_free(&rule);
-}
-
-static void put_rules(struct buf *out, const char *key, const struct buf *rules, uint32_t count)
-{
-    mp_put_z(out, key);
-    mp_put_array(out, count);
-    if (count) buf_append(out, rules->data, rules->len);
+    struct record_field all = FIELD_TEXT(NULL, "*");
+    record_list_add(&l->resources, RECORD(FIELD_ARRAY("verbs", all), FIELD_ARRAY("apiGroups", all),
+                                          FIELD_ARRAY("resources", all)));
+    record_list_add(&l->paths,
+                    RECORD(FIELD_ARRAY("verbs", all), FIELD_ARRAY("nonResourceURLs", all)));
 }
 
 void review_own_rules(struct request *r)
@@ -153,7 +122,7 @@ void review_own_rules(struct request *r)
     const struct authorizer *z = r->api->authorizer;
     const struct rbac *table = authorizer_table(z);
     struct str ns = mp_str(mp_get(review_spec(r), "namespace"));
-    struct rule_lists l = {.resource_count = 0};
+    struct rule_lists l = {0};
     buf_auto struct buf status = BUF_INIT;
     bool everything = r->masters || !z;
     if (!everything && !table) {
@@ -167,12 +136,10 @@ void review_own_rules(struct request *r)
     else
         rbac_each_rule(table, &u.user, ns, add_rule, &l);
     request_user_free(&u);
-    mp_put_map(&status, 3);
-    put_rules(&status, "resourceRules", &l.resources, l.resource_count);
-    put_rules(&status, "nonResourceRules", &l.paths, l.path_count);
-    mp_put_z(&status, "incomplete");
-    mp_put_bool(&status, false);
+    record_write(&status,
+                 RECORD(FIELD_LIST("resourceRules", &l.resources),
+                        FIELD_LIST("nonResourceRules", &l.paths), FIELD_BOOL("incomplete", false)));
     review_answer(r, &status);
-    buf_free(&l.resources);
-    buf_free(&l.paths);
+    record_list_free(&l.resources);
+    record_list_free(&l.paths);
 }

@@ -2,6 +2,7 @@
 #include "api/auth/roles/rbac_internal.h"
 
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 /* --- keys --- */
 
@@ -182,15 +183,10 @@ void rbac_remove(struct rbac *r, const struct object *o)
  * the roles of 1.20 keep them, so it is no part of an object. */
 static void basic_rule_make(struct rbac *r)
 {
-    static const char *const fields[][2] = {{"verbs", "create"},
-                                            {"apiGroups", "authentication.k8s.io"},
-                                            {"resources", "selfsubjectreviews"}};
-    mp_put_map(&r->basic_doc, 3);
-    for (size_t i = 0; i < 3; i++) {
-        mp_put_z(&r->basic_doc, fields[i][0]);
-        mp_put_array(&r->basic_doc, 1);
-        mp_put_z(&r->basic_doc, fields[i][1]);
-    }
+    record_write(&r->basic_doc,
+                 RECORD(FIELD_ARRAY("verbs", FIELD_TEXT(NULL, "create")),
+                        FIELD_ARRAY("apiGroups", FIELD_TEXT(NULL, "authentication.k8s.io")),
+                        FIELD_ARRAY("resources", FIELD_TEXT(NULL, "selfsubjectreviews"))));
     rbac_rule_read(mp_read_buf(&r->basic_doc), &r->basic);
 }
 

@@ -1,37 +1,18 @@
 /* Lists that come in several answers. */
 #include "cli/past/ask/past_list.h"
 
+#include "proto/record/record.h"
+
 #include <stdio.h>
 
 enum { PART = 500 };
-
-static void put_answer(struct mp first, const struct buf *items, uint32_t count, struct str next,
-                       struct buf *out)
-{
-    size_t mark = mp_begin(out);
-    uint32_t pairs = 0;
-    for (struct mp_iter it = mp_items(first); mp_iter_next(&it);) {
-        if (str_is(it.key, "items") || str_is(it.key, "continue")) continue;
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-        pairs++;
-    }
-    if (next.n) {
-        mp_put_z(out, "continue");
-        mp_put_str(out, next);
-        pairs++;
-    }
-    mp_put_z(out, "items");
-    mp_put_array(out, count);
-    buf_append(out, items->data, items->len);
-    mp_end_map(out, mark, pairs + 1);
-}
 
 int past_cli_list(struct past_cli *p, const char *target, unsigned long long limit, struct buf *out,
                   struct error *err)
 {
     session_answer_auto struct session_answer answer = {0};
-    buf_auto struct buf items = BUF_INIT, first = BUF_INIT, next = BUF_INIT;
+    record_list_auto struct record_list items = {0};
+    buf_auto struct buf first = BUF_INIT, next = BUF_INIT;
     unsigned long long count = 0;
     do {
         buf_auto struct buf part = BUF_INIT;
@@ -46,12 +27,13 @@ int past_cli_list(struct past_cli *p, const char *target, unsigned long long lim
         struct mp root = mp_read_buf(&answer.packed);
         struct str more = mp_str(mp_get(root, "continue"));
         for (struct mp_iter it = mp_items(mp_get(root, "items")); mp_iter_next(&it); count++)
-            mp_put(&items, it.value);
+            record_list_add(&items, FIELD_VALUE(NULL, it.value));
         buf_clear(&next);
         buf_append(&next, more.p, more.n);
         if (!first.len) buf_append(&first, answer.packed.data, answer.packed.len);
     } while (next.len && (!limit || count < limit));
-    put_answer(mp_read_buf(&first), &items, (uint32_t)count, buf_str(&next), out);
+    record_write(out, RECORD(FIELD_OTHERS(&first), OMIT_EMPTY(FIELD_TEXT("continue", &next)),
+                             FIELD_LIST("items", &items)));
     return 0;
 }
 

@@ -1,6 +1,7 @@
 #include "cli/past/restore/body.h"
 
 #include "proto/object/edit.h"
+#include "proto/record/record.h"
 
 /* ---- fields that belong to one object of a name, not to the next */
 
@@ -67,64 +68,37 @@ static void set_field(struct buf *out, const char *path, struct str value)
     edit_put(out, mp_read_buf(&before), path, value);
 }
 
-static void remove_ties(struct buf *out, const char *path)
+/* The pairs of the map that are ties, or the others. */
+static void list_ties(struct mp map, bool ties, struct record_list *out)
 {
-    buf_auto struct buf rest = BUF_INIT;
-    struct mp map = mp_path(mp_read_buf(out), path);
-    uint32_t count = 0;
-    if (map.type != MP_MAP) return;
-    size_t mark = mp_begin(&rest);
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
-        if (is_tie(it.key)) continue;
-        mp_put_str(&rest, it.key);
-        mp_put(&rest, it.value);
-        count++;
-    }
-    mp_end_map(&rest, mark, count);
-    if (count < map.count) set_field(out, path, buf_str(&rest));
+    for (struct mp_iter it = mp_items(map); it.map && mp_iter_next(&it);)
+        if (is_tie(it.key) == ties) record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
 }
 
-/* Puts the ties of the live object in the place of the old ones. */
+/* Puts the ties of the live object, if any, in the place of the old ones. */
 static void keep_ties(struct buf *out, struct mp live, const char *path)
 {
     buf_auto struct buf map = BUF_INIT;
-    struct mp own = mp_path(live, path);
-    uint32_t count = 0;
-    remove_ties(out, path);
+    record_list_auto struct record_list others = {0}, ties = {0};
     struct mp old = mp_path(mp_read_buf(out), path);
-    size_t mark = mp_begin(&map);
-    for (struct mp_iter it = mp_items(old); old.type == MP_MAP && mp_iter_next(&it); count++) {
-        mp_put_str(&map, it.key);
-        mp_put(&map, it.value);
-    }
-    uint32_t before = count;
-    for (struct mp_iter it = mp_items(own); own.type == MP_MAP && mp_iter_next(&it);) {
-        if (!is_tie(it.key)) continue;
-        mp_put_str(&map, it.key);
-        mp_put(&map, it.value);
-        count++;
-    }
-    mp_end_map(&map, mark, count);
-    if (count > before) set_field(out, path, buf_str(&map));
+    list_ties(old, false, &others);
+    list_ties(mp_path(live, path), true, &ties);
+    if (!ties.count && (old.type != MP_MAP || others.count == old.count)) return;
+    record_write(&map, RECORD(FIELD_PAIRS(&others), FIELD_PAIRS(&ties)));
+    set_field(out, path, buf_str(&map));
 }
 
 static void set_owners(struct buf *out, owner_uid_fn *owner, void *ctx)
 {
-    buf_auto struct buf list = BUF_INIT;
+    record_list_auto struct record_list list = {0};
     struct mp owners = mp_path(mp_read_buf(out), "metadata.ownerReferences");
-    uint32_t count = 0;
     if (owners.type != MP_ARRAY) return;
-    size_t mark = mp_begin(&list);
     for (struct mp_iter it = mp_items(owners); mp_iter_next(&it);) {
-        buf_auto struct buf uid = BUF_INIT;
         const char *now = owner(ctx, mp_str(mp_get(it.value, "uid")));
-        if (!now) continue;
-        mp_put_z(&uid, now);
-        edit_put(&list, it.value, "uid", buf_str(&uid));
-        count++;
+        if (now) record_list_add(&list, FIELD_EDIT(NULL, it.value, FIELD_TEXT("uid", now)));
     }
-    mp_end_array(&list, mark, count);
-    set_field(out, "metadata.ownerReferences", count ? buf_str(&list) : (struct str){0});
+    set_field(out, "metadata.ownerReferences",
+              list.count ? record_list_end(&list).raw : (struct str){0});
 }
 
 /* Status is what the cluster says of an object. For custom types without a subresource it may be
@@ -136,12 +110,12 @@ static bool has_own_status(const struct api_type *t)
 
 static void untie(const struct api_type *t, struct buf *out)
 {
-    remove_ties(out, "metadata.labels");
-    remove_ties(out, "metadata.annotations");
+    keep_ties(out, (struct mp){0}, "metadata.labels");
+    keep_ties(out, (struct mp){0}, "metadata.annotations");
     if (strcmp(t->key, "jobs.batch") != 0) return;
     if (mp_bool(mp_path(mp_read_buf(out), "spec.manualSelector"), false)) return;
     set_field(out, "spec.selector", (struct str){0});
-    remove_ties(out, "spec.template.metadata.labels");
+    keep_ties(out, (struct mp){0}, "spec.template.metadata.labels");
 }
 
 void restore_new_body(const struct api_type *t, struct mp past, owner_uid_fn *owner, void *ctx,

@@ -71,21 +71,17 @@ static bool says(const struct session_answer *a, const char *text)
 /* Another Service has the address or port by now. */
 static void release_addresses(struct buf *body)
 {
-    static const char *const fields[] = {"spec.clusterIP", "spec.clusterIPs",
-                                         "spec.healthCheckNodePort"};
-    buf_auto struct buf ports = BUF_INIT;
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
-        buf_auto struct buf before = *body;
-        *body = BUF_INIT;
-        edit_put(body, mp_read_buf(&before), fields[i], (struct str){0});
-    }
-    struct mp list = mp_path(mp_read_buf(body), "spec.ports");
-    mp_put_array(&ports, list.count);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
-        edit_put(&ports, it.value, "nodePort", (struct str){0});
     buf_auto struct buf before = *body;
+    record_list_auto struct record_list ports = {0};
+    struct mp service = mp_read_buf(&before), spec = mp_get(service, "spec");
+    for (struct mp_iter it = mp_items(mp_get(spec, "ports")); mp_iter_next(&it);)
+        record_list_add(&ports, FIELD_EDIT(NULL, it.value, FIELD_REMOVED("nodePort")));
     *body = BUF_INIT;
-    edit_put(body, mp_read_buf(&before), "spec.ports", buf_str(&ports));
+    record_write(
+        body,
+        FIELD_EDIT(NULL, service,
+                   FIELD_EDIT("spec", spec, FIELD_REMOVED("clusterIP"), FIELD_REMOVED("clusterIPs"),
+                              FIELD_REMOVED("healthCheckNodePort"), FIELD_LIST("ports", &ports))));
 }
 
 /* A claim gets its volume back, with the data, if that was kept and nobody else has it. */
@@ -195,12 +191,10 @@ int restore_remove(struct restore_run *r, const struct restore_item *i, struct e
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf path = BUF_INIT, body = BUF_INIT;
     object_path(i, true, &path);
-    mp_put_map(&body, 4);
-    mp_put_z(&body, "apiVersion"), mp_put_z(&body, "v1");
-    mp_put_z(&body, "kind"), mp_put_z(&body, "DeleteOptions");
-    mp_put_z(&body, "propagationPolicy"), mp_put_z(&body, "Background");
-    mp_put_z(&body, "preconditions"), mp_put_map(&body, 1);
-    mp_put_z(&body, "uid"), mp_put(&body, mp_path(i->live, "metadata.uid"));
+    record_write(
+        &body, RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "DeleteOptions"),
+                      FIELD_TEXT("propagationPolicy", "Background"),
+                      FIELD_MAP("preconditions", FIELD_COPY("uid", mp_get(i->live, "metadata")))));
     int rc = send(r, "DELETE", path.data, mp_read_buf(&body), "application/json", &answer, err);
     bool gone = answer.status == 200 || answer.status == 202 || answer.status == 404;
     return rc || gone ? rc : refused(r, &answer, err);

@@ -1,6 +1,7 @@
 #include "cli/past/restore/listing.h"
 
 #include "base/arena.h"
+#include "proto/record/record.h"
 
 struct listed_object {
     struct mp value;
@@ -9,17 +10,8 @@ struct listed_object {
 /* Lists leave out what their elements are. */
 static void put_whole(const struct api_type *t, struct mp item, struct buf *out)
 {
-    size_t mark = mp_begin(out);
-    uint32_t pairs = 2;
-    mp_put_z(out, "apiVersion"), mp_put_z(out, t->api_version);
-    mp_put_z(out, "kind"), mp_put_z(out, t->kind);
-    for (struct mp_iter it = mp_items(item); mp_iter_next(&it);) {
-        if (str_is(it.key, "apiVersion") || str_is(it.key, "kind")) continue;
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-        pairs++;
-    }
-    mp_end_map(out, mark, pairs);
+    record_write(out, RECORD(FIELD_TEXT("apiVersion", t->api_version), FIELD_TEXT("kind", t->kind),
+                             FIELD_OTHERS(item)));
 }
 
 static void listing_take(struct listing *l, const struct api_type *t, struct mp items)

@@ -5,9 +5,8 @@
 #include "cli/past/restore/body.h"
 #include "cli/past/text/noise.h"
 #include "proto/log/erasure.h"
+#include "proto/record/record.h"
 #include "proto/schema/schema.h"
-
-#include <stdio.h>
 
 /* The order of the steps. Custom objects come after what is named here: their operator should run. */
 static const char *const order[] = {
@@ -230,12 +229,9 @@ static void visit_field(void *ctx, const struct difference *d)
     struct field_visitor *t = ctx;
     buf_auto struct buf field = BUF_INIT;
     if (field_is_noise(d)) return;
-    bool was = d->before.type != MP_END, is = d->after.type != MP_END;
-    mp_put_map(&field, 1U + was + is);
-    mp_put_z(&field, "path");
-    mp_put_str(&field, d->path);
-    if (was) mp_put_z(&field, "old"), mp_put(&field, d->before);
-    if (is) mp_put_z(&field, "new"), mp_put(&field, d->after);
+    record_write(&field,
+                 RECORD(FIELD_TEXT("path", d->path), OMIT_EMPTY(FIELD_VALUE("old", d->before)),
+                        OMIT_EMPTY(FIELD_VALUE("new", d->after))));
     t->fn(t->ctx, mp_read_buf(&field));
 }
 

@@ -3,6 +3,7 @@
 #include "proto/apply/typed.h"
 #include "proto/cel/container.h"
 #include "proto/cel/write.h"
+#include "proto/record/record.h"
 #include "proto/schema/field_path.h"
 
 static bool is_made_object(struct cel_value v)
@@ -65,15 +66,8 @@ static void find_atomic(struct typed_view view, struct mp v, struct buf *path, s
 /* Version and kind stay those of the object. */
 static void put_without_kind(struct mp configuration, struct buf *out)
 {
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(configuration); mp_iter_next(&it);) {
-        if (str_is(it.key, "apiVersion") || str_is(it.key, "kind")) continue;
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-        pairs++;
-    }
-    mp_end_map(out, mark, pairs);
+    record_write(
+        out, FIELD_EDIT(NULL, configuration, FIELD_REMOVED("apiVersion"), FIELD_REMOVED("kind")));
 }
 
 int configuration_apply(struct cel_run *run, struct cel_value configuration,
