@@ -8,10 +8,19 @@
  *   sends commands about the difference. If there is none, it writes the status.
  *   Smaller ones leave parts out: ttl_after_finished.c handles one object at a time and has no
  *   state; volume_protection.c has an index of its own kind.
- *   replicaset/ is the exception: one object has thousands of pods, so it counts them as they
- *   change, and sends its commands over many turns.
+ *   endpoints/ and quota.c pause between two writes of an object (work_queue.pause_ms).
  * A controller is one file, or a folder if it needs more than three. It is named in
  * common/controller.h and in controllers.c.
+ *
+ * Those that are no reconcilers
+ *   A reconciler's queue holds names of objects, and an object waits for the answers to all its
+ *   commands. Three controllers need something else, and have `start` and `stop` of their own:
+ *   replicaset/         A set has thousands of pods. It goes on creating and deleting them, and
+ *                       writing its status, while earlier commands are in flight.
+ *   garbage_collector/  Its queue holds uids of owners, which mostly exist no more, and it waits for
+ *                       the commands about each dependent, which may have several owners.
+ *   event_expiry.c      It has one ring of all Events in the order of their writes, and looks at its
+ *                       head only. A queue of names would search all that wait for those that are due.
  *
  * How it learns of changes
  *   Controllers exist on the leader only: a master starts them when it takes the lead, with an index

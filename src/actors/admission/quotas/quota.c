@@ -146,8 +146,6 @@ static struct quota *quota_new(struct quotas *all, struct object *o)
 /* The caller releases its namespace. */
 static void quota_free(struct quota *q)
 {
-    struct quota_observer *observer = q->ns->all->observer;
-    if (observer) observer->removed(observer, q);
     list_remove(&q->link);
     object_unref(q->object);
     doc_unref(q->measured);

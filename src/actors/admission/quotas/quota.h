@@ -58,7 +58,6 @@ struct quotas {
  * status of quotas. */
 struct quota_observer {
     void (*changed)(struct quota_observer *o, struct quota *q); /* also: it is new */
-    void (*removed)(struct quota_observer *o, struct quota *q); /* `q` is freed after the call */
 };
 /* Reports every quota that is there as changed, in the order of (namespace, name). NULL: nobody observes them any
  * more. */

@@ -12,7 +12,7 @@ static struct reconciler *reconciler_of(struct subscriber *s)
 static void reconciler_changed(struct subscriber *s, const struct change *change)
 {
     struct reconciler *r = reconciler_of(s);
-    r->type->changed(r, change);
+    if (r->type->changed) r->type->changed(r, change);
 }
 
 static void reconciler_restored(struct subscriber *s)
@@ -35,6 +35,7 @@ static void reconciler_turn(struct subscriber *s, uint64_t now_ms)
     if (type->turn) type->turn(r, now_ms);
     for (unsigned n = 0; !type->items_per_turn || n < type->items_per_turn; n++) {
         if (type->respects_budget && !controller_budget(r->system)) return;
+        if (type->one_at_a_time && r->queue.in_flight) return;
         struct work_item *item = work_queue_take(&r->queue, now_ms);
         if (!item) return;
         type->reconcile(r, item);

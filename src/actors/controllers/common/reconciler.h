@@ -28,12 +28,14 @@ struct reconciler_type {
     bool takes_pods;      /* its index has pods, which come after `restored` (struct subscriber) */
     bool respects_budget; /* does nothing while the system has too many commands to write */
 
-    /* May be NULL: sets up the state that is not zero. */
+    bool one_at_a_time; /* no item is taken while commands of another are in flight */
+
+    /* May be NULL: sets up the state that is not zero, such as queue.pause_ms. */
     void (*init)(struct reconciler *r, const struct controller_times *times);
     void (*free)(struct reconciler *r); /* may be NULL: frees the state's parts */
 
     /* After every change: adds the names of the objects that it concerns, and
-     * updates the controller's index, if it has one. */
+     * updates the controller's index, if it has one. May be NULL. */
     void (*changed)(struct reconciler *r, const struct change *change);
     /* May be NULL: builds the index from all objects but pods, at the start and after the world was
      * replaced. */

@@ -29,6 +29,7 @@ void work_queue_free(struct work_queue *q)
 {
     work_queue_clear(q);
     map_free(&q->items);
+    buf_free(&q->key);
 }
 
 /* The start of an item's key. Kinds and namespaces are compared by address: they are never
@@ -42,15 +43,14 @@ static struct work_item *item_find_or_make(struct work_queue *q, const struct ki
                                            struct str name)
 {
     struct item_scope scope = {kind, ns};
-    struct work_item *item = mem_zalloc(sizeof *item + sizeof scope + name.n);
-    memcpy(item->key, &scope, sizeof scope);
-    memcpy(item->key + sizeof scope, name.p, name.n);
-    item->key_len = (uint32_t)(sizeof scope + name.n);
-    struct work_item *known = map_get(&q->items, item->key, item->key_len);
-    if (known) {
-        mem_free(item);
-        return known;
-    }
+    buf_clear(&q->key);
+    buf_append(&q->key, &scope, sizeof scope);
+    buf_append(&q->key, name.p, name.n);
+    struct work_item *item = map_get(&q->items, q->key.data, q->key.len);
+    if (item) return item;
+    item = mem_zalloc(sizeof *item + q->key.len);
+    memcpy(item->key, q->key.data, q->key.len);
+    item->key_len = (uint32_t)q->key.len;
     item->queue = q;
     item->kind = kind;
     item->ns = ns;
@@ -63,6 +63,11 @@ static struct work_item *item_find_or_make(struct work_queue *q, const struct ki
 static void item_is_due(struct work_item *item)
 {
     struct work_queue *q = item->queue;
+    if (item->paused_until_ms > q->now_ms) {
+        q->added += list_empty(&item->delay.link);
+        delay_queue_add_at(&q->delays, &item->delay, item->paused_until_ms);
+        return;
+    }
     delay_queue_add(&q->delays, &item->delay);
     if (item->added_ms) return;
     item->added_ms = controller_now_ms(q->system);
@@ -128,6 +133,7 @@ static void item_answered(struct work_item *item)
         item->refusals = 0;
     else if (item->refusals < RETRY_DOUBLINGS)
         item->refusals++;
+    item->is_retry = item->failed;
     item->failed = item->refused = false;
 }
 
@@ -139,6 +145,7 @@ static bool is_decision(const struct result *r)
 static void on_answer(struct command *c, const struct result *r)
 {
     struct work_item *item = c->data;
+    item->queue->in_flight--;
     if (item->queue->answered && is_decision(r)) item->queue->answered(item, c, r);
     /* An object that exists already, or is gone already, is what the command wanted. */
     bool fine = r->http == 409 || (r->http == 404 && c->op != COMMAND_CREATE);
@@ -155,17 +162,20 @@ void work_item_send(struct work_item *item, struct command *c)
     c->done = on_answer;
     c->data = item;
     item->in_flight++;
+    item->queue->in_flight++;
+    item->paused_until_ms = item->queue->now_ms + item->queue->pause_ms;
     system_send(item->queue->system, c);
 }
 
 void work_item_done(struct work_item *item)
 {
-    if (item->in_flight > 1 || item->failed)
+    /* One that was answered at once stays through its pause, too. */
+    if (work_item_has_sent(item) || item->paused_until_ms > item->queue->now_ms)
         item_answered(item);
     else if (list_empty(&item->delay.link))
         item_free(item);
     else
-        item->in_flight = 0;
+        item->in_flight = 0, item->is_retry = false;
 }
 
 void work_item_requeue_at(struct work_item *item, uint64_t due_ms)

@@ -25,8 +25,11 @@ struct work_queue {
     /* May be NULL: called for each command that was done or refused, before its item is due again.
      * Not for refusals that say nothing about the command, such as a change of the leader. */
     work_answered_fn *answered;
+    uint32_t pause_ms; /* an item is not due for so long after its last command, whatever changes */
+    uint32_t in_flight; /* commands without an answer, of all items */
     struct delay_queue delays;
     struct map items; /* by kind, namespace and name */
+    struct buf key;   /* reused for looking them up */
     uint64_t now_ms;  /* of the last work_queue_take */
     /* For metrics: items that became due, or were tried again after a failure; for how long they were due. */
     uint64_t added, retried;
@@ -37,12 +40,14 @@ struct work_item {
     struct delay_queue_item delay;
     struct work_queue *queue;
     const struct kind *kind;
-    istr ns;            /* NULL: cluster-scoped */
-    uint64_t added_ms;  /* since when it is due; 0: it is not, or was to wait */
+    istr ns;           /* NULL: cluster-scoped */
+    uint64_t added_ms; /* since when it is due; 0: it is not, or was to wait */
+    uint64_t paused_until_ms;
     uint64_t cause;     /* the revision of the last change for which it was added */
     uint32_t in_flight; /* commands without an answer, and one while the item is being reconciled */
     bool failed;        /* one of these commands failed ... */
     bool refused;       /* ... by a decision about it, which may well be the same next time */
+    bool is_retry;      /* a command of the attempt before failed */
     uint8_t refusals;   /* attempts in a row that ended so */
     uint32_t key_len, name_at;
     char key[]; /* ends with the name */

@@ -3,19 +3,18 @@
  * down at once (api/write/evict.c). */
 #include "actors/controllers/disruption/disruption_internal.h"
 
-#include "actors/controllers/common/controller.h"
 #include "base/mem.h"
 
 enum { BUDGETS_PER_TURN = 200 };
 
-static struct disruption *disruption_of(struct subscriber *s)
+static struct disruption *disruption_of(struct reconciler *r)
 {
-    return container_of(s, struct disruption, subscriber);
+    return container_of(r, struct disruption, reconciler);
 }
 
-static void disruption_changed(struct subscriber *s, const struct change *change)
+static void disruption_changed(struct reconciler *r, const struct change *change)
 {
-    struct disruption *c = disruption_of(s);
+    struct disruption *c = disruption_of(r);
     const struct kind *kind = change_object(change)->id->kind;
     if (kind == kind_pod)
         disruption_pod_changed(c, change->before, change->after, change->revision);
@@ -25,63 +24,54 @@ static void disruption_changed(struct subscriber *s, const struct change *change
         disruption_scale_changed(c, change->before, change->after, change->revision);
 }
 
-static void disruption_restored(struct subscriber *s)
+static void disruption_restored(struct reconciler *r)
 {
-    struct disruption *c = disruption_of(s);
+    struct disruption *c = disruption_of(r);
     disruption_clear(c);
-    for (struct actor *a = world_first(c->world, c->kind_budget, NULL); a; a = world_next(a, NULL))
+    for (struct actor *a = world_first(r->world, c->kind_budget, NULL); a; a = world_next(a, NULL))
         budget_add(c, a->object);
 }
 
-static void disruption_lead(struct subscriber *s, bool leads)
+static void disruption_add_all(struct reconciler *r)
 {
-    struct disruption *c = disruption_of(s);
-    struct budget *b;
-    for (size_t i = 0; leads && (b = map_next(&c->budgets, &i));)
-        budget_enqueue(b, b->object->revision);
+    work_queue_add_all(&r->queue, disruption_of(r)->kind_budget);
 }
 
-static void disruption_turn(struct subscriber *s, uint64_t now_ms)
+static void disruption_reconcile(struct reconciler *r, struct work_item *item)
 {
-    struct disruption *c = disruption_of(s);
-    c->now_ms = now_ms;
-    for (unsigned n = 0; n < BUDGETS_PER_TURN && controller_budget(c->system); n++) {
-        struct delay_queue_item *item = delay_queue_take(&c->queue, now_ms);
-        if (!item) return;
-        struct budget *b = container_of(item, struct budget, queue_item);
-        if (!b->object->deleted_s) budget_write_status(b);
-    }
+    const struct object *o = world_get(r->world, item->kind, item->ns, work_item_name(item));
+    if (!o || o->deleted_s) return;
+    budget_write_status(map_get(&disruption_of(r)->budgets, &o->id->uid, sizeof o->id->uid), item);
 }
 
-static struct subscriber *disruption_start(struct system *s, const struct controller_times *times)
+static void disruption_init(struct reconciler *r, const struct controller_times *times)
 {
-    struct disruption *c = mem_new(struct disruption);
-    c->subscriber = (struct subscriber){.name = "disruption",
-                                        .changed = disruption_changed,
-                                        .restored = disruption_restored,
-                                        .lead = disruption_lead,
-                                        .turn = disruption_turn,
-                                        .takes_pods = true};
-    c->system = s;
-    c->world = system_world(s);
-    c->user = istr_of("system:serviceaccount:kube-system:disruption-controller");
-    c->status_every_ms = times->status_every_ms;
+    struct disruption *c = disruption_of(r);
+    r->queue.pause_ms = times->status_every_ms;
     c->kind_budget = kind_by_key(STR("poddisruptionbudgets.policy"));
-    c->recorder = recorder_new(s, "controllermanager", c->user);
-    delay_queue_init(&c->queue);
-    disruption_restored(&c->subscriber);
-    world_subscribe(c->world, &c->subscriber);
-    return &c->subscriber;
+    c->recorder = recorder_new(r->system, "controllermanager", r->queue.user);
 }
 
-static void disruption_stop(struct subscriber *s)
+static void disruption_free(struct reconciler *r)
 {
-    struct disruption *c = disruption_of(s);
-    list_remove(&s->link);
-    disruption_clear(c);
-    recorder_free(c->recorder);
-    mem_free(c);
+    disruption_clear(disruption_of(r));
+    recorder_free(disruption_of(r)->recorder);
 }
 
-const struct controller disruption_controller = {
-    .duties = {"disruption"}, .start = disruption_start, .stop = disruption_stop};
+static const struct reconciler_type disruption_type = {
+    .name = "disruption",
+    .user = "system:serviceaccount:kube-system:disruption-controller",
+    .size = sizeof(struct disruption),
+    .items_per_turn = BUDGETS_PER_TURN,
+    .takes_pods = true,
+    .respects_budget = true,
+    .init = disruption_init,
+    .free = disruption_free,
+    .changed = disruption_changed,
+    .restored = disruption_restored,
+    .add_all = disruption_add_all,
+    .reconcile = disruption_reconcile,
+};
+
+const struct controller disruption_controller = {.duties = {"disruption"},
+                                                 .reconciler = &disruption_type};

@@ -13,8 +13,8 @@ bool pod_is_healthy(const struct object *pod)
 
 void budget_enqueue(struct budget *b, uint64_t revision)
 {
-    b->cause = revision;
-    delay_queue_add(&b->controller->queue, &b->queue_item);
+    struct disruption *c = b->controller;
+    work_queue_add(&c->reconciler.queue, c->kind_budget, b->ns, object_name(b->object), revision);
 }
 
 /* --- pods --- */
@@ -96,23 +96,13 @@ static void budget_clear_pods(struct budget *b)
     b->healthy = b->uncontrolled = 0;
 }
 
-void budget_release(struct budget *b)
-{
-    if (b->object || b->writing) return;
-    delay_queue_remove(&b->queue_item);
-    mem_free(b);
-}
-
 static void budget_remove(struct budget *b)
 {
     struct disruption *c = b->controller;
     selector_index_remove(&c->index, &b->entry);
-    delay_queue_remove(&b->queue_item);
     budget_clear_pods(b);
     selector_free(b->selector);
-    b->selector = NULL;
-    b->object = NULL;
-    budget_release(b);
+    mem_free(b);
 }
 
 /* A budget without a selector selects nothing. */
@@ -132,9 +122,9 @@ static void budget_find_pods(struct budget *b, uint64_t revision)
 {
     struct disruption *c = b->controller;
     budget_clear_pods(b);
-    for (struct actor *a = world_first(c->world, kind_pod, b->ns); a && b->selector;
+    for (struct actor *a = world_first(c->reconciler.world, kind_pod, b->ns); a && b->selector;
          a = world_next(a, b->ns))
-        if (world_has_told(c->world, &c->subscriber, a) &&
+        if (world_has_told(c->reconciler.world, &c->reconciler.subscriber, a) &&
             selector_matches(b->selector, object_labels(a->object)))
             budget_pod_changed(b, &a->object->id->uid, a->object, revision);
 }
@@ -145,7 +135,6 @@ struct budget *budget_add(struct disruption *c, struct object *o)
     b->controller = c;
     b->ns = o->id->ns;
     b->object = o;
-    delay_queue_item_init(&b->queue_item);
     map_put(&c->budgets, &o->id->uid, sizeof o->id->uid, b);
     budget_read_selector(b);
     return b;

@@ -2,12 +2,11 @@
  * may be evicted.
  *
  * disruption_index.c counts the pods that each budget selects, disruption_scale.c finds how many
- * there should be, disruption_status.c writes the result; disruption.c is the controller's turn. */
+ * there should be, disruption_status.c writes the result; disruption.c is the reconciler. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_DISRUPTION_DISRUPTION_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_DISRUPTION_DISRUPTION_INTERNAL_H
 
-#include "actors/controllers/common/controller.h"
-#include "actors/controllers/common/delay_queue.h"
+#include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
 #include "actors/controllers/common/selector_index.h"
 
@@ -15,17 +14,13 @@ struct budget { /* a PodDisruptionBudget and the pods that it selects */
     struct disruption *controller;
     istr ns;
     struct selector_index_entry entry;
-    struct delay_queue_item queue_item;
-    struct object *object; /* the world's version; NULL: deleted, but a command is in flight */
+    struct object *object; /* the world's version */
     struct selector *selector;
-    struct map pods;         /* uid -> struct object */
-    struct map controllers;  /* uid -> struct pod_controller: what controls these pods */
-    uint32_t healthy;        /* pods that are ready and not being deleted */
-    uint32_t uncontrolled;   /* pods without a controller */
-    bool writing;            /* the status is in flight */
-    bool reported;           /* an Event said that the number of expected pods is unknown */
-    uint64_t next_status_ms; /* no status write before it */
-    uint64_t cause;
+    struct map pods;        /* uid -> struct object */
+    struct map controllers; /* uid -> struct pod_controller: what controls these pods */
+    uint32_t healthy;       /* pods that are ready and not being deleted */
+    uint32_t uncontrolled;  /* pods without a controller */
+    bool reported;          /* an Event said that the number of expected pods is unknown */
 };
 struct pod_controller {
     struct uid uid;
@@ -33,17 +28,11 @@ struct pod_controller {
 };
 
 struct disruption {
-    struct subscriber subscriber;
-    struct system *system;
-    struct world *world;
-    istr user;
-    uint32_t status_every_ms;
+    struct reconciler reconciler;
     const struct kind *kind_budget;
     struct map budgets; /* uid -> struct budget */
     struct selector_index index;
-    struct delay_queue queue;
     struct recorder *recorder;
-    uint64_t now_ms;
 };
 
 /* disruption_index.c */
@@ -59,7 +48,6 @@ void disruption_clear(struct disruption *c);
 struct budget *budget_add(struct disruption *c, struct object *o);
 bool pod_is_healthy(const struct object *pod);
 void budget_enqueue(struct budget *b, uint64_t revision);
-void budget_release(struct budget *b); /* frees it if it is deleted and no command is in flight */
 
 /* disruption_scale.c */
 /* How many pods the controllers of the budget's pods want together; false: unknown, for the reason
@@ -68,6 +56,6 @@ bool budget_scale(const struct budget *b, int64_t *out, const char **why);
 bool kind_has_scale(const struct kind *kind);
 
 /* disruption_status.c: writes the budget's status if it has changed. */
-void budget_write_status(struct budget *b);
+void budget_write_status(struct budget *b, struct work_item *item);
 
 #endif

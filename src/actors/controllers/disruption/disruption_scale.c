@@ -11,7 +11,8 @@ bool kind_has_scale(const struct kind *kind)
 static const struct object *controller_of(const struct disruption *c, const struct object *o)
 {
     struct uid uid;
-    struct actor *a = body_controller_uid(o->body, &uid) ? world_by_uid(c->world, &uid) : NULL;
+    struct actor *a =
+        body_controller_uid(o->body, &uid) ? world_by_uid(c->reconciler.world, &uid) : NULL;
     return a ? a->object : NULL;
 }
 
@@ -23,7 +24,7 @@ bool budget_scale(const struct budget *b, int64_t *out, const char **why)
     int64_t sum = 0;
     *why = b->uncontrolled ? "a pod has no controller" : NULL;
     for (size_t i = 0; !*why && (controller = map_next(&b->controllers, &i));) {
-        struct actor *a = world_by_uid(c->world, &controller->uid);
+        struct actor *a = world_by_uid(c->reconciler.world, &controller->uid);
         const struct object *scaled = a ? a->object : NULL;
         const struct object *above =
             scaled && scaled->id->kind == kind_replicaset ? controller_of(c, scaled) : NULL;

@@ -8,7 +8,7 @@
 
 /* If a pod still exists so long after its eviction was granted, the eviction was not carried
  * out. */
-enum { GRANT_S = 120, RETRY_MS = 1000 };
+enum { GRANT_S = 120 };
 
 struct budget_counts {
     int64_t expected, desired, healthy, allowed;
@@ -35,36 +35,37 @@ static bool budget_expect(const struct budget *b, struct budget_counts *out, con
 
 /* Lists the evictions that were granted and are not done yet. Their pods no longer count as
  * healthy. */
-static void list_granted(struct budget *b, struct record_list *out, int64_t *healthy)
+static void list_granted(struct budget *b, struct work_item *item, struct record_list *out,
+                         int64_t *healthy)
 {
     struct disruption *c = b->controller;
     struct mp granted = status_path(b->object->status, "disruptedPods");
     for (struct mp_iter it = mp_items(granted); mp_iter_next(&it);) {
         int64_t at_us = 0;
-        const struct object *pod = world_get(c->world, kind_pod, b->ns, it.key);
+        const struct object *pod = world_get(c->reconciler.world, kind_pod, b->ns, it.key);
         if (!pod || pod->deleted_s || !map_get(&b->pods, &pod->id->uid, sizeof pod->id->uid))
             continue;
         /* The wall clock, to compare with a logged time. */
         if (!time_parse(mp_str(it.value), &at_us)) continue;
-        int64_t left_s = at_us / 1000000 + GRANT_S - controller_wall_s(c->system);
+        int64_t left_s = at_us / 1000000 + GRANT_S - controller_wall_s(c->reconciler.system);
         if (left_s <= 0) {
             recorder_event(c->recorder, pod, "Warning", "NotDeleted",
                            "Pod was expected by PDB %s/%s to be deleted but it wasn't", b->ns,
                            b->object->id->name);
             continue;
         }
-        delay_queue_add_at(&c->queue, &b->queue_item, c->now_ms + (uint64_t)left_s * 1000);
+        work_item_requeue_at(item, item->queue->now_ms + (uint64_t)left_s * 1000);
         record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
         if (pod_is_healthy(pod)) --*healthy;
     }
 }
 
-static struct doc *status_of(struct budget *b, struct budget_counts *counts)
+static struct doc *status_of(struct budget *b, struct work_item *item, struct budget_counts *counts)
 {
     record_list_auto struct record_list granted = {0};
     counts->healthy = b->healthy;
     b->reported = false;
-    list_granted(b, &granted, &counts->healthy);
+    list_granted(b, item, &granted, &counts->healthy);
     counts->allowed = counts->healthy - counts->desired;
     if (counts->expected <= 0 || counts->allowed < 0) counts->allowed = 0;
     return RECORD_DOC(FIELD_INT("currentHealthy", counts->healthy),
@@ -87,40 +88,19 @@ static struct doc *status_unknown(struct budget *b, const char *why)
                       FIELD_OTHERS(doc_root(status_doc(b->object->status))));
 }
 
-static void on_answer(struct command *command, const struct result *r)
+void budget_write_status(struct budget *b, struct work_item *item)
 {
-    struct budget *b = command->data;
-    struct disruption *c = b->controller;
-    b->writing = false;
-    bool has_changed = r->http == 409;
-    if (b->object)
-        delay_queue_add_at(&c->queue, &b->queue_item,
-                           r->http < 400 || has_changed ? b->next_status_ms : c->now_ms + RETRY_MS);
-    budget_release(b);
-}
-
-void budget_write_status(struct budget *b)
-{
-    struct disruption *c = b->controller;
     struct budget_counts counts;
     const char *why = NULL;
-    if (b->writing) return; /* the answer puts the budget into the queue again */
-    if (c->now_ms < b->next_status_ms) {
-        delay_queue_add_at(&c->queue, &b->queue_item, b->next_status_ms);
-        return;
-    }
     struct doc *status =
-        budget_expect(b, &counts, &why) ? status_of(b, &counts) : status_unknown(b, why);
+        budget_expect(b, &counts, &why) ? status_of(b, item, &counts) : status_unknown(b, why);
     if (status_same(b->object->status, status)) {
         doc_unref(status);
         return;
     }
     /* Refused if the budget has changed: an eviction counts it down at the same time. */
-    struct command *command = command_on_version(COMMAND_STATUS, b->object, c->user, b->cause);
+    struct command *command =
+        command_on_version(COMMAND_STATUS, b->object, item->queue->user, item->cause);
     command->status = status;
-    command->done = on_answer;
-    command->data = b;
-    b->writing = true;
-    b->next_status_ms = c->now_ms + c->status_every_ms;
-    system_send(c->system, command);
+    work_item_send(item, command);
 }

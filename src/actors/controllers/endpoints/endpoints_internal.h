@@ -1,12 +1,11 @@
 /* Inside the endpoints controller, which keeps the Endpoints and the EndpointSlices of Services.
  *
  * service_index.c knows for each service which pods it selects. A service whose pods changed is put
- * into the queue; the controller's turn (endpoints.c) then writes its Endpoints and slices. */
+ * into the queue; the reconciler (endpoints.c) then writes its Endpoints and slices. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_ENDPOINTS_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_ENDPOINTS_INTERNAL_H
 
-#include "actors/controllers/common/controller.h"
-#include "actors/controllers/common/delay_queue.h"
+#include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/selector_index.h"
 #include "actors/controllers/endpoints/slices.h"
 #include "proto/scalar/timefmt.h"
@@ -15,15 +14,10 @@ struct service { /* one that selects pods */
     struct endpoints_controller *controller;
     istr ns;
     struct selector_index_entry entry;
-    struct delay_queue_item queue_item;
-    struct object *object; /* the world's version; NULL: deleted, but a command is in flight */
+    struct object *object; /* the world's version */
     struct selector *selector;
-    struct map pods;           /* uid -> struct object: matching pods with a node and an address */
-    struct map slices;         /* uid -> struct object: the EndpointSlices that it owns */
-    uint64_t next_write_ms;    /* not written before it */
-    bool writing;              /* the command about its Endpoints is in flight */
-    unsigned slices_in_flight; /* commands about its slices */
-    uint64_t cause;
+    struct map pods;   /* uid -> struct object: matching pods with a node and an address */
+    struct map slices; /* uid -> struct object: the EndpointSlices that it owns */
     /* When the pods began to change, by the log's clock, since the last write of Endpoints and the
      * last write of slices; 0: no change, or none that this leader saw. */
     int64_t since_ms[2];
@@ -38,20 +32,14 @@ struct orphaned_endpoints {
     char name[];
 };
 
-enum { LEAVES_ENDPOINTS = 1, LEAVES_SLICES = 2 };
+enum { LEAVES_ENDPOINTS = 1, LEAVES_SLICES = 2 }; /* in reconciler.left */
 
 struct endpoints_controller {
-    struct subscriber subscriber;
-    struct system *system;
-    struct world *world;
-    struct controller_times times;
-    istr user, slices_user; /* Kubernetes has two controllers for this */
-    unsigned left;          /* duties: LEAVES_ENDPOINTS, LEAVES_SLICES */
-    struct map services;    /* uid -> struct service */
+    struct reconciler reconciler;
+    istr slices_user;    /* Kubernetes has two controllers for this */
+    struct map services; /* uid -> struct service */
     struct selector_index index;
     struct list orphans;
-    struct delay_queue queue;
-    uint64_t now_ms;
     int64_t change_ms; /* the log's time of the change that is being handled, else 0 */
 };
 
@@ -69,7 +57,6 @@ bool service_is_external(const struct object *service);
 void service_enqueue(struct service *s, uint64_t revision);
 /* When the pods began to change, as text, or empty if unknown. Resets the time. */
 struct str service_changed_at(struct service *s, unsigned of, char out[TIME_TEXT]);
-void service_release(struct service *s); /* frees it if it is deleted and no command is in flight */
 
 /* service_pods.c: the pods of a service as endpoints, sorted by address. */
 struct endpoint {
@@ -104,7 +91,7 @@ struct doc *endpoints_body(const struct service *s, const struct object *old);
 void service_slices_changed(struct endpoints_controller *c, const struct change *change);
 /* Adds the slices of this namespace (NULL: of all) to the index. */
 void service_slices_index(struct endpoints_controller *c, istr ns);
-void service_slices_write(struct service *s);
+void service_slices_write(struct service *s, struct work_item *item);
 
 /* service_slices_body.c: the endpoints that the service's slices must contain. */
 struct slice_content service_slice_content(const struct service *s);

@@ -5,26 +5,12 @@
 #include "proto/object/condition.h"
 #include "proto/object/pod.h"
 
-void service_release(struct service *s)
-{
-    if (s->object || s->writing || s->slices_in_flight) return;
-    delay_queue_remove(&s->queue_item);
-    selector_free(s->selector);
-    map_free(&s->pods);
-    map_free(&s->slices);
-    mem_free(s);
-}
-
 void service_enqueue(struct service *s, uint64_t revision)
 {
-    s->cause = revision;
     struct endpoints_controller *c = s->controller;
     for (unsigned i = 0; i < 2; i++)
         if (!s->since_ms[i]) s->since_ms[i] = c->change_ms;
-    if (c->now_ms >= s->next_write_ms)
-        delay_queue_add(&c->queue, &s->queue_item);
-    else
-        delay_queue_add_at(&c->queue, &s->queue_item, s->next_write_ms);
+    work_queue_add(&c->reconciler.queue, kind_service, s->ns, object_name(s->object), revision);
 }
 
 struct str service_changed_at(struct service *s, unsigned of, char out[TIME_TEXT])
@@ -91,7 +77,6 @@ static struct service *service_make(struct endpoints_controller *c, const struct
     struct service *s = mem_new(struct service);
     s->controller = c;
     s->ns = service->id->ns;
-    delay_queue_item_init(&s->queue_item);
     return s;
 }
 
@@ -111,10 +96,10 @@ static void service_read_selector(struct service *s)
 static void service_find_pods(struct service *s)
 {
     struct endpoints_controller *c = s->controller;
-    for (struct actor *a = world_first(c->world, kind_pod, s->ns); a && s->selector;
+    for (struct actor *a = world_first(c->reconciler.world, kind_pod, s->ns); a && s->selector;
          a = world_next(a, s->ns))
-        if (world_has_told(c->world, &c->subscriber, a) && pod_serves(a->object) &&
-            selector_matches(s->selector, object_labels(a->object)))
+        if (world_has_told(c->reconciler.world, &c->reconciler.subscriber, a) &&
+            pod_serves(a->object) && selector_matches(s->selector, object_labels(a->object)))
             map_put(&s->pods, &a->object->id->uid, sizeof(struct uid), a->object);
 }
 
@@ -138,9 +123,10 @@ bool service_has_selector(const struct object *service)
 static void service_remove(struct service *s)
 {
     selector_index_remove(&s->controller->index, &s->entry);
-    delay_queue_remove(&s->queue_item);
-    s->object = NULL;
-    service_release(s);
+    selector_free(s->selector);
+    map_free(&s->pods);
+    map_free(&s->slices);
+    mem_free(s);
 }
 
 static struct service *service_add(struct endpoints_controller *c, struct object *service)
@@ -182,8 +168,8 @@ void services_clear(struct endpoints_controller *c)
 void services_restore(struct endpoints_controller *c)
 {
     services_clear(c);
-    for (struct actor *a = world_first(c->world, kind_service, NULL); a; a = world_next(a, NULL))
-        if (service_has_selector(a->object))
-            service_enqueue(service_add(c, a->object), a->object->revision);
+    for (struct actor *a = world_first(c->reconciler.world, kind_service, NULL); a;
+         a = world_next(a, NULL))
+        if (service_has_selector(a->object)) service_add(c, a->object);
     service_slices_index(c, NULL);
 }

@@ -3,7 +3,7 @@
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
 
-enum { ENDPOINTS_PER_SLICE = 100, RETRY_MS = 1000 };
+enum { ENDPOINTS_PER_SLICE = 100 };
 
 static const char manager[] = "endpointslice-controller.k8s.io";
 
@@ -36,34 +36,16 @@ void service_slices_changed(struct endpoints_controller *c, const struct change 
 
 void service_slices_index(struct endpoints_controller *c, istr ns)
 {
-    for (struct actor *a = world_first(c->world, kind_endpointslice, ns); a;
+    for (struct actor *a = world_first(c->reconciler.world, kind_endpointslice, ns); a;
          a = world_next(a, ns)) {
         struct service *s = service_of_slice(c, a->object);
         if (s) map_put(&s->slices, &a->object->id->uid, sizeof(struct uid), a->object);
     }
 }
 
-static void slice_written(struct command *command, const struct result *r)
+static void slice_send(void *item, struct command *command)
 {
-    struct service *s = command->data;
-    struct endpoints_controller *c = s->controller;
-    bool failed = r->http >= 400;
-    s->slices_in_flight--;
-    if (s->object && (failed || !s->slices_in_flight))
-        delay_queue_add_at(&c->queue, &s->queue_item,
-                           failed ? c->now_ms + RETRY_MS : s->next_write_ms);
-    service_release(s);
-}
-
-static void slice_send(void *ctx, struct command *command)
-{
-    struct service *s = ctx;
-    command->cause = s->cause;
-    command->done = slice_written;
-    command->data = s;
-    s->slices_in_flight++;
-    s->next_write_ms = s->controller->now_ms + s->controller->times.endpoints_every_ms;
-    system_send(s->controller->system, command);
+    work_item_send(item, command);
 }
 
 static const char *type_of(uint8_t family)
@@ -71,17 +53,16 @@ static const char *type_of(uint8_t family)
     return family == FAMILY_6 ? "IPv6" : "IPv4";
 }
 
-void service_slices_write(struct service *s)
+void service_slices_write(struct service *s, struct work_item *item)
 {
     struct endpoints_controller *c = s->controller;
-    if (s->slices_in_flight) return; /* the last answer puts the service into the queue again */
     char since[TIME_TEXT];
     uint8_t families[2];
     unsigned count = service_endpoint_families(s->object, families);
     bool external = service_is_external(s->object);
     struct slice_content content = service_slice_content(s);
     struct slice_job job = {
-        .system = c->system,
+        .system = c->reconciler.system,
         .user = c->slices_user,
         .owner = s->object,
         .manager = str_of(manager),
@@ -93,7 +74,7 @@ void service_slices_write(struct service *s)
         .keeps_empty = {!external && (count > 1 || !content.count) ? type_of(families[0]) : NULL,
                         !external && count > 1 ? type_of(families[1]) : NULL},
         .send = slice_send,
-        .ctx = s};
+        .ctx = item};
     slices_reconcile(&job);
     slice_content_free(&content);
 }

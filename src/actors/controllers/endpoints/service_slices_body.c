@@ -52,7 +52,7 @@ static void add_family(const struct service *s, uint8_t family, struct slice_con
             ports = slice_content_put_ports(content, mp_read(own.p, own.n));
         if (!type) continue;
         size_t start = content->arena.len;
-        put_endpoint(&content->arena, e, zone_of(s->controller->world, e->pod),
+        put_endpoint(&content->arena, e, zone_of(s->controller->reconciler.world, e->pod),
                      distribution_of(s->object));
         struct slice_endpoint *added = slice_content_add(content);
         added->address = e->ip;

@@ -1,12 +1,10 @@
-/* Which pods are on which node, and the commands in flight about each node. */
+/* Which pods are on which node. */
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
 #include "actors/volumes/drivers.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
-
-enum { RETRY_MS = 500 };
 
 struct watched_node *node_find_or_make(struct node_lifecycle *l, istr name)
 {
@@ -16,7 +14,6 @@ struct watched_node *node_find_or_make(struct node_lifecycle *l, istr name)
     n->controller = l;
     n->name = name;
     list_init(&n->by_heartbeat);
-    delay_queue_item_init(&n->queue_item);
     map_put(&l->nodes, name, strlen(name), n);
     return n;
 }
@@ -24,14 +21,13 @@ struct watched_node *node_find_or_make(struct node_lifecycle *l, istr name)
 static void node_free(struct watched_node *n)
 {
     list_remove(&n->by_heartbeat);
-    delay_queue_remove(&n->queue_item);
     map_free(&n->pods);
     mem_free(n);
 }
 
 void node_release(struct watched_node *n)
 {
-    if (n->object || n->pods.count || n->in_flight) return;
+    if (n->object || n->pods.count) return;
     map_del(&n->controller->nodes, n->name, strlen(n->name));
     node_free(n);
 }
@@ -39,26 +35,7 @@ void node_release(struct watched_node *n)
 void node_enqueue(struct watched_node *n, uint64_t revision)
 {
     if (revision) n->cause = revision;
-    delay_queue_add(&n->controller->queue, &n->queue_item);
-}
-
-static void on_answer(struct command *command, const struct result *r)
-{
-    struct watched_node *n = command->data;
-    struct node_lifecycle *l = n->controller;
-    n->in_flight--;
-    if (r->http >= 400 && command->op == COMMAND_CONDITION) n->marks_pods = true;
-    /* Not at once: a refusal may answer while the node is being reconciled. */
-    delay_queue_add_at(&l->queue, &n->queue_item, l->now_ms + (r->http < 400 ? 1 : RETRY_MS));
-    node_release(n);
-}
-
-void node_send(struct watched_node *n, struct command *command)
-{
-    command->done = on_answer;
-    command->data = n;
-    n->in_flight++;
-    system_send(n->controller->system, command);
+    work_queue_add(&n->controller->reconciler.queue, kind_node, NULL, istr_str(n->name), n->cause);
 }
 
 struct object **node_pods(const struct watched_node *n, size_t *count)
@@ -90,7 +67,8 @@ void node_pod_changed(struct node_lifecycle *l, const struct object *before, str
     if (after && after->node) {
         struct watched_node *n = node_find_or_make(l, after->node);
         bool is_new = map_put(&n->pods, &after->id->uid, sizeof after->id->uid, after) == NULL;
-        if (is_new && !n->object && !n->since_ms) n->since_ms = controller_now_ms(l->system);
+        if (is_new && !n->object && !n->since_ms)
+            n->since_ms = controller_now_ms(l->reconciler.system);
         bool is_deleted = after->deleted_s && before && !before->deleted_s;
         if ((is_new && (!n->object || n->since_ms)) || ((is_new || is_deleted) && is_abandoned(n)))
             node_enqueue(n, revision);
@@ -118,7 +96,7 @@ void node_object_changed(struct node_lifecycle *l, struct watched_node *n, bool 
     if (!loses_pods)
         n->since_ms = 0;
     else if (!n->since_ms || existed != (after != NULL))
-        n->since_ms = controller_now_ms(l->system);
+        n->since_ms = controller_now_ms(l->reconciler.system);
     if (!after) list_remove(&n->by_heartbeat);
     node_enqueue(n, revision);
 }
@@ -132,7 +110,6 @@ void nodes_clear(struct node_lifecycle *l)
         update_ready(n);
         map_free(&n->pods);
         list_remove(&n->by_heartbeat);
-        delay_queue_remove(&n->queue_item);
         node_release(n);
     }
 }

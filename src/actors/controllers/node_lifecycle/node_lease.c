@@ -22,7 +22,8 @@ static struct doc *lease_body(const struct watched_node *n, int64_t now_us)
 
 static struct object *lease_of(const struct watched_node *n)
 {
-    return world_get(n->controller->world, kind_lease, istr_of(lease_namespace), istr_str(n->name));
+    return world_get(n->controller->reconciler.world, kind_lease, istr_of(lease_namespace),
+                     istr_str(n->name));
 }
 
 void node_lease_make(const struct watched_node *n)
@@ -30,23 +31,24 @@ void node_lease_make(const struct watched_node *n)
     struct node_lifecycle *l = n->controller;
     if (lease_of(n)) return;
     struct command *c = command_new(COMMAND_CREATE, kind_lease, istr_of(lease_namespace),
-                                    istr_str(n->name), l->user);
-    c->body = lease_body(n, controller_wall_s(l->system) * 1000000);
+                                    istr_str(n->name), l->reconciler.queue.user);
+    c->body = lease_body(n, controller_wall_s(l->reconciler.system) * 1000000);
     c->cause = n->object->revision;
-    system_send(l->system, c); /* after a refusal the next heartbeat tries again */
+    system_send(l->reconciler.system, c); /* after a refusal the next heartbeat tries again */
 }
 
 void node_lease_end(const struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
     const struct object *lease = lease_of(n);
-    int64_t heard_us = controller_wall_s(l->system) * 1000000 -
+    int64_t heard_us = controller_wall_s(l->reconciler.system) * 1000000 -
                        (int64_t)(l->now_ms - n->heartbeat_ms) * 1000,
             written_us;
     if (!lease || !time_parse(mp_str(doc_path(lease->body, "spec.renewTime")), &written_us) ||
         heard_us <= written_us)
         return;
-    struct command *c = command_on_version(COMMAND_UPDATE, lease, l->user, n->cause);
+    struct command *c =
+        command_on_version(COMMAND_UPDATE, lease, l->reconciler.queue.user, n->cause);
     c->body = edit_field(lease->body, FIELD_TIME_US("spec.renewTime", heard_us));
-    system_send(l->system, c);
+    system_send(l->reconciler.system, c);
 }

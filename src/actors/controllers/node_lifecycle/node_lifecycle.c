@@ -6,21 +6,20 @@
  * taints, the evictions. All times are of the leader's monotonic clock. */
 #include "actors/controllers/node_lifecycle/node_lifecycle.h"
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/controller.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
 #include "actors/volumes/drivers.h"
 #include "base/mem.h"
 
 enum { NODES_PER_TURN = 1000, STANDSTILL_MS = 500 };
 
-static struct node_lifecycle *controller_of(struct subscriber *s)
+static struct node_lifecycle *controller_of(struct reconciler *r)
 {
-    return container_of(s, struct node_lifecycle, subscriber);
+    return container_of(r, struct node_lifecycle, reconciler);
 }
 
 void node_lifecycle_heartbeat(struct subscriber *s, istr node, uint64_t now_ms)
 {
-    struct node_lifecycle *l = controller_of(s);
+    struct node_lifecycle *l = container_of(s, struct node_lifecycle, reconciler.subscriber);
     struct watched_node *n = map_get(&l->nodes, node, strlen(node));
     if (!n || !n->object) return;
     node_heard(n, now_ms);
@@ -42,14 +41,15 @@ static void find_silent_nodes(struct node_lifecycle *l)
 static void update_node(struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
-    int64_t now_s = controller_wall_s(l->system);
+    int64_t now_s = controller_wall_s(l->reconciler.system);
     struct doc *status = node_is_silent(n) ? node_unknown_status(n->object, now_s) : NULL;
     if (status) {
         recorder_event(l->recorder, n->object, "Normal", "NodeNotReady",
                        "Node %s status is now: NodeNotReady", n->name);
-        struct command *c = command_on_version(COMMAND_STATUS, n->object, l->user, n->cause);
+        struct command *c =
+            command_on_version(COMMAND_STATUS, n->object, l->reconciler.queue.user, n->cause);
         c->status = status;
-        node_send(n, c);
+        work_item_send(n->item, c);
         node_lease_end(n);
         return; /* the taints follow when the status is committed */
     }
@@ -57,25 +57,29 @@ static void update_node(struct watched_node *n)
         node_lacks_no_execute(n->object) ? node_may_be_evicted(n) : !lifecycle_is_disrupted(l);
     struct doc *body = node_tainted_body(n->object, no_execute, now_s);
     if (!body) return;
-    struct command *c = command_on_version(COMMAND_UPDATE, n->object, l->user, n->cause);
+    struct command *c =
+        command_on_version(COMMAND_UPDATE, n->object, l->reconciler.queue.user, n->cause);
     c->body = body;
-    node_send(n, c);
+    work_item_send(n->item, c);
 }
 
-static void reconcile(struct watched_node *n)
+static void lifecycle_reconcile(struct reconciler *r, struct work_item *item)
 {
-    if (n->in_flight) return; /* the answer puts it into the queue again */
-    n->in_flight++;
+    struct str name = work_item_name(item);
+    struct watched_node *n = map_get(&controller_of(r)->nodes, name.p, name.n);
+    if (!n) return;
+    n->marks_pods |= n->is_marking && item->is_retry;
+    n->is_marking = false;
+    n->item = item;
     if (n->object) {
         update_node(n);
-        if (n->in_flight == 1 && n->marks_pods) node_mark_pods(n);
-        if (n->in_flight == 1) node_abandon_pods(n);
-        if (n->in_flight == 1 && node_has_no_execute(n->object)) node_evict_pods(n);
+        if (!work_item_has_sent(item) && n->marks_pods) node_mark_pods(n);
+        if (!work_item_has_sent(item)) node_abandon_pods(n);
+        if (!work_item_has_sent(item) && node_has_no_execute(n->object)) node_evict_pods(n);
     } else if (n->pods.count) {
         node_delete_pods(n);
     }
-    n->in_flight--;
-    node_release(n);
+    n->item = NULL;
 }
 
 static uint64_t add_pause(uint64_t then_ms, uint64_t gap_ms, uint64_t now_ms)
@@ -124,29 +128,25 @@ static void follow_disruption(struct node_lifecycle *l)
     }
 }
 
-static void lifecycle_turn(struct subscriber *s, uint64_t now_ms)
+static void lifecycle_turn(struct reconciler *r, uint64_t now_ms)
 {
-    struct node_lifecycle *l = controller_of(s);
+    struct node_lifecycle *l = controller_of(r);
     if (now_ms - l->now_ms >= STANDSTILL_MS) skip_pause(l, now_ms - l->now_ms, now_ms);
     l->now_ms = now_ms;
     find_silent_nodes(l);
     follow_disruption(l);
-    for (unsigned i = 0; i < NODES_PER_TURN && controller_budget(l->system); i++) {
-        struct delay_queue_item *item = delay_queue_take(&l->queue, now_ms);
-        if (!item) return;
-        reconcile(container_of(item, struct watched_node, queue_item));
-    }
 }
 
 /* What the masters write about a node is no sign of its life. */
 static bool is_own_write(const struct node_lifecycle *l, const struct change *c)
 {
-    return str_eq(c->txn->user, istr_str(l->user)) || str_is(c->txn->user, ATTACH_USER);
+    return str_eq(c->txn->user, istr_str(l->reconciler.queue.user)) ||
+           str_is(c->txn->user, ATTACH_USER);
 }
 
-static void lifecycle_changed(struct subscriber *s, const struct change *c)
+static void lifecycle_changed(struct reconciler *r, const struct change *c)
 {
-    struct node_lifecycle *l = controller_of(s);
+    struct node_lifecycle *l = controller_of(r);
     const struct object *any = change_object(c);
     if (any->id->kind == kind_pod) {
         node_pod_changed(l, c->before, c->after, c->revision);
@@ -156,21 +156,22 @@ static void lifecycle_changed(struct subscriber *s, const struct change *c)
             c->type == EVENT_CREATED ||
             (!is_own_write(l, c) && (c->type == EVENT_STATUS || c->type == EVENT_CONDITION));
         node_object_changed(l, n, c->before != NULL, c->after, c->revision);
-        if (c->after && is_heartbeat) node_heard(n, controller_now_ms(l->system));
+        if (c->after && is_heartbeat) node_heard(n, controller_now_ms(l->reconciler.system));
         node_release(n);
     } else if (any->id->kind == kind_lease && c->after && !is_own_write(l, c) &&
                str_is(istr_str(any->id->ns), "kube-node-lease")) {
         struct watched_node *n = map_get(&l->nodes, any->id->name, any->id->name_len);
-        if (n && n->object) node_heard(n, controller_now_ms(l->system));
+        if (n && n->object) node_heard(n, controller_now_ms(l->reconciler.system));
     }
 }
 
-static void lifecycle_restored(struct subscriber *s)
+static void lifecycle_restored(struct reconciler *r)
 {
-    struct node_lifecycle *l = controller_of(s);
+    struct node_lifecycle *l = controller_of(r);
     nodes_clear(l);
-    uint64_t now_ms = controller_now_ms(l->system);
-    for (struct actor *a = world_first(l->world, kind_node, NULL); a; a = world_next(a, NULL)) {
+    uint64_t now_ms = controller_now_ms(l->reconciler.system);
+    for (struct actor *a = world_first(l->reconciler.world, kind_node, NULL); a;
+         a = world_next(a, NULL)) {
         struct watched_node *n = node_find_or_make(l, istr_get(actor_name(a)));
         node_object_changed(l, n, false, a->object, a->object->revision);
         node_heard(n, now_ms);
@@ -178,11 +179,10 @@ static void lifecycle_restored(struct subscriber *s)
 }
 
 /* A new leader knows no heartbeats: all grace periods start now. */
-static void lifecycle_lead(struct subscriber *s, bool leads)
+static void lifecycle_add_all(struct reconciler *r)
 {
-    struct node_lifecycle *l = controller_of(s);
-    if (!leads) return;
-    l->now_ms = controller_now_ms(l->system);
+    struct node_lifecycle *l = controller_of(r);
+    l->now_ms = controller_now_ms(l->reconciler.system);
     l->evictions = rate_limit_full(l->times.evictions_per_s, l->times.eviction_burst);
     l->was_disrupted = lifecycle_is_disrupted(l);
     size_t count = l->nodes.count;
@@ -197,37 +197,37 @@ static void lifecycle_lead(struct subscriber *s, bool leads)
     }
 }
 
-static struct subscriber *lifecycle_start(struct system *s, const struct controller_times *times)
+static void lifecycle_init(struct reconciler *r, const struct controller_times *times)
 {
-    struct node_lifecycle *l = mem_new(struct node_lifecycle);
-    l->subscriber = (struct subscriber){.name = "node-lifecycle",
-                                        .changed = lifecycle_changed,
-                                        .restored = lifecycle_restored,
-                                        .lead = lifecycle_lead,
-                                        .turn = lifecycle_turn,
-                                        .takes_pods = true};
-    l->system = s;
-    l->world = system_world(s);
+    struct node_lifecycle *l = controller_of(r);
     l->times = *times;
-    l->user = istr_of("system:serviceaccount:kube-system:node-controller");
-    l->recorder = recorder_new(s, "node-controller", l->user);
+    l->recorder = recorder_new(r->system, "node-controller", r->queue.user);
     list_init(&l->heard);
-    delay_queue_init(&l->queue);
-    lifecycle_restored(&l->subscriber);
-    world_subscribe(l->world, &l->subscriber);
-    return &l->subscriber;
 }
 
-static void lifecycle_stop(struct subscriber *s)
+static void lifecycle_free(struct reconciler *r)
 {
-    struct node_lifecycle *l = controller_of(s);
-    list_remove(&s->link);
+    struct node_lifecycle *l = controller_of(r);
     nodes_clear(l);
     map_free(&l->nodes);
     zones_free(l);
     recorder_free(l->recorder);
-    mem_free(l);
 }
 
-const struct controller node_lifecycle_controller = {.start = lifecycle_start,
-                                                     .stop = lifecycle_stop};
+static const struct reconciler_type lifecycle_type = {
+    .name = "node-lifecycle",
+    .user = "system:serviceaccount:kube-system:node-controller",
+    .size = sizeof(struct node_lifecycle),
+    .items_per_turn = NODES_PER_TURN,
+    .takes_pods = true,
+    .respects_budget = true,
+    .init = lifecycle_init,
+    .free = lifecycle_free,
+    .changed = lifecycle_changed,
+    .restored = lifecycle_restored,
+    .add_all = lifecycle_add_all,
+    .reconcile = lifecycle_reconcile,
+    .turn = lifecycle_turn,
+};
+
+const struct controller node_lifecycle_controller = {.reconciler = &lifecycle_type};

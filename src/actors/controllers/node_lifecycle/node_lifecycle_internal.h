@@ -3,8 +3,7 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_NODE_LIFECYCLE_NODE_LIFECYCLE_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_NODE_LIFECYCLE_NODE_LIFECYCLE_INTERNAL_H
 
-#include "actors/controllers/common/controller.h"
-#include "actors/controllers/common/delay_queue.h"
+#include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
 #include "base/rate_limit.h"
 
@@ -20,27 +19,23 @@ struct watched_node {
     struct object *object;    /* the world's version; NULL: only pods name it, it does not exist */
     struct map pods;          /* uid -> struct object, the world's version */
     struct list by_heartbeat; /* in node_lifecycle.heard; not linked: silent for too long */
-    struct delay_queue_item queue_item;
+    struct work_item *item;   /* while it is being reconciled */
     uint64_t heartbeat_ms;
     uint64_t since_ms; /* when this leader first saw it tainted NoExecute, or missing; 0: never */
     struct node_zone *zone; /* NULL: it is left out when lost nodes are counted */
     bool ready;
     bool may_be_evicted; /* its turn has come to be tainted NoExecute, as it is not ready */
     bool marks_pods;     /* its pods have to be set to not ready */
-    uint32_t in_flight;  /* commands without an answer */
+    bool is_marking;     /* the commands of its last attempt did that */
     uint64_t cause;
 };
 
 struct node_lifecycle {
-    struct subscriber subscriber;
-    struct system *system;
-    struct world *world;
+    struct reconciler reconciler;
     struct controller_times times;
-    istr user;
     struct recorder *recorder;
-    struct map nodes;  /* name -> struct watched_node */
-    struct list heard; /* nodes with a recent heartbeat, the oldest first */
-    struct delay_queue queue;
+    struct map nodes;        /* name -> struct watched_node */
+    struct list heard;       /* nodes with a recent heartbeat, the oldest first */
     struct map zones;        /* name -> struct node_zone */
     uint32_t counted, ready; /* nodes of all zones */
     bool was_disrupted;
@@ -50,7 +45,7 @@ struct node_lifecycle {
 
 /* node_index.c: nodes, and the pods on them. */
 struct watched_node *node_find_or_make(struct node_lifecycle *l, istr name);
-void node_release(struct watched_node *n); /* frees it if it has no object, pods or commands */
+void node_release(struct watched_node *n); /* frees it if it has no object and no pods */
 void node_enqueue(struct watched_node *n, uint64_t revision); /* revision 0: no change caused it */
 void node_heard(struct watched_node *n, uint64_t now_ms);
 static inline bool node_is_silent(const struct watched_node *n)
@@ -63,7 +58,6 @@ void node_pod_changed(struct node_lifecycle *l, const struct object *before, str
 void node_object_changed(struct node_lifecycle *l, struct watched_node *n, bool existed,
                          struct object *after, uint64_t revision);
 void nodes_clear(struct node_lifecycle *l);
-void node_send(struct watched_node *n, struct command *command);
 /* The pods on the node, oldest first; freed by the caller. */
 struct object **node_pods(const struct watched_node *n, size_t *count);
 

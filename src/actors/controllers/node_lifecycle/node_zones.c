@@ -85,7 +85,7 @@ bool node_may_be_evicted(struct watched_node *n)
     if (z && z->evicted_ms && z->evicted_ms + pause_ms > due_ms) due_ms = z->evicted_ms + pause_ms;
     if (!pause_ms || l->now_ms < due_ms) {
         uint64_t again_ms = pause_ms ? due_ms : l->now_ms + eviction_pause_ms(l);
-        delay_queue_add_at(&l->queue, &n->queue_item, again_ms);
+        work_item_requeue_at(n->item, again_ms);
         return false;
     }
     if (z) z->evicted_ms = l->now_ms;

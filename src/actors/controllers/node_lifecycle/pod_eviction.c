@@ -17,11 +17,13 @@ void node_mark_pods(struct watched_node *n)
     mem_auto struct object **pods = node_pods(n, &count);
     for (size_t i = 0; i < count; i++) {
         if (!pod_is_ready(pods[i])) continue;
-        node_send(n, command_condition(pods[i], l->user, n->cause, "Ready", "False", "NodeNotReady",
-                                       "Node is not ready"));
+        work_item_send(n->item,
+                       command_condition(pods[i], l->reconciler.queue.user, n->cause, "Ready",
+                                         "False", "NodeNotReady", "Node is not ready"));
         recorder_event(l->recorder, pods[i], "Warning", "NodeNotReady", "Node is not ready");
     }
     n->marks_pods = false;
+    n->is_marking = work_item_has_sent(n->item);
 }
 
 /* The taints of unready nodes are about to go, because no node is ready. A user's own NoExecute taint
@@ -40,8 +42,8 @@ static bool is_on_hold(const struct watched_node *n)
 static struct command *delete_command(const struct watched_node *n, const struct object *pod,
                                       const char *reason, const char *message)
 {
-    struct command *c = command_condition(pod, n->controller->user, n->cause, "DisruptionTarget",
-                                          "True", reason, message);
+    struct command *c = command_condition(pod, n->controller->reconciler.queue.user, n->cause,
+                                          "DisruptionTarget", "True", reason, message);
     c->op = COMMAND_DELETE;
     return c;
 }
@@ -51,15 +53,15 @@ static void evict_one(struct watched_node *n, const struct object *pod)
     struct node_lifecycle *l = n->controller;
     recorder_event(l->recorder, pod, "Normal", "TaintManagerEviction",
                    "Marking for deletion Pod %s/%s", pod->id->ns, pod->id->name);
-    node_send(n, delete_command(n, pod, "DeletionByTaintManager",
-                                "Taint manager: deleting due to NoExecute taint"));
+    work_item_send(n->item, delete_command(n, pod, "DeletionByTaintManager",
+                                           "Taint manager: deleting due to NoExecute taint"));
 }
 
 void node_evict_pods(struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
     if (is_on_hold(n)) {
-        delay_queue_add_at(&l->queue, &n->queue_item, l->now_ms + RETRY_MS);
+        work_item_requeue_at(n->item, l->now_ms + RETRY_MS);
         return;
     }
     size_t count;
@@ -70,11 +72,11 @@ void node_evict_pods(struct watched_node *n)
         if (tolerated_s < 0) continue;
         uint64_t due = n->since_ms + (uint64_t)tolerated_s * 1000;
         if (l->now_ms < due) {
-            delay_queue_add_at(&l->queue, &n->queue_item, due);
+            work_item_requeue_at(n->item, due);
         } else if (rate_limit_take(&l->evictions, l->now_ms)) {
             evict_one(n, pods[i]);
         } else {
-            delay_queue_add_at(&l->queue, &n->queue_item, l->now_ms + RETRY_MS / 10);
+            work_item_requeue_at(n->item, l->now_ms + RETRY_MS / 10);
             return;
         }
     }
@@ -96,7 +98,7 @@ void node_abandon_pods(struct watched_node *n)
         struct command *c =
             delete_command(n, pods[i], "DeletionByPodGC", "PodGC: node is out of service");
         c->grace_s = 0;
-        node_send(n, c);
+        work_item_send(n->item, c);
     }
 }
 
@@ -104,7 +106,7 @@ void node_delete_pods(struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
     if (l->now_ms < n->since_ms + l->times.gone_node_ms) {
-        delay_queue_add_at(&l->queue, &n->queue_item, n->since_ms + l->times.gone_node_ms);
+        work_item_requeue_at(n->item, n->since_ms + l->times.gone_node_ms);
         return;
     }
     size_t count;
@@ -114,6 +116,6 @@ void node_delete_pods(struct watched_node *n)
         struct command *c =
             delete_command(n, pods[i], "DeletionByPodGC", "PodGC: node no longer exists");
         c->grace_s = 0;
-        node_send(n, c);
+        work_item_send(n->item, c);
     }
 }
