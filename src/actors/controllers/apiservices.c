@@ -4,11 +4,11 @@
  * available; apiservice_checks.c looks after the others. */
 #include "actors/controllers/api_priorities.h"
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
 #include "base/mem.h"
 #include "proto/aggregation/api_service.h"
 #include "proto/object/condition.h"
+#include "proto/object/object_fields.h"
 
 #define MANAGED "kube-aggregator.kubernetes.io/automanaged"
 #define LOCALLY "Local APIServices are always available"
@@ -75,20 +75,12 @@ static bool is_served(const struct reconciler *r, struct str name, struct api_ve
 static struct doc *service_body(const struct api_version *v)
 {
     struct api_priority p = api_priority_of(v->group, v->version, v->custom);
-    buf_auto struct buf b = BUF_INIT;
-    mp_put_map(&b, 2);
-    mp_put_z(&b, "metadata");
-    mp_put_map(&b, 1);
-    mp_put_z(&b, "labels");
-    mp_put_map(&b, 1);
-    body_put_text(&b, MANAGED, v->custom ? STR("true") : STR("onstart"));
-    mp_put_z(&b, "spec");
-    mp_put_map(&b, v->group.n ? 4 : 3);
-    if (v->group.n) body_put_text(&b, "group", v->group);
-    body_put_text(&b, "version", v->version);
-    body_put_number(&b, "groupPriorityMinimum", p.group);
-    body_put_number(&b, "versionPriority", p.version);
-    return doc_from_buf(&b);
+    return RECORD_DOC(
+        FIELD_MAP("metadata",
+                  FIELD_MAP("labels", FIELD_TEXT(MANAGED, v->custom ? "true" : "onstart"))),
+        FIELD_MAP("spec", OMIT_EMPTY(FIELD_TEXT("group", v->group)),
+                  FIELD_TEXT("version", v->version), FIELD_INT("groupPriorityMinimum", p.group),
+                  FIELD_INT("versionPriority", p.version)));
 }
 
 static struct command *create_apiservice(struct reconciler *r, struct work_item *item,

@@ -6,6 +6,7 @@
 #include "actors/controllers/common/reconciler.h"
 #include "actors/volumes/claims.h"
 #include "proto/node/local_path.h"
+#include "proto/object/object_fields.h"
 
 #define CLASS_NAME "local-path"
 #define MADE       "logship.io/local-path-class"
@@ -13,20 +14,12 @@
 /* The cluster may have a default class of its own: then this one is not a second one. */
 static struct doc *class_body(struct world *w)
 {
-    bool is_default = !storage_class_default(w);
-    buf_auto struct buf b = BUF_INIT;
-    mp_put_map(&b, 4);
-    mp_put_z(&b, "metadata");
-    mp_put_map(&b, is_default);
-    if (is_default) {
-        mp_put_z(&b, "annotations");
-        mp_put_map(&b, 1);
-        body_put_text(&b, "storageclass.kubernetes.io/is-default-class", STR("true"));
-    }
-    body_put_text(&b, "provisioner", STR(LOCAL_PATH_PROVISIONER));
-    body_put_text(&b, "reclaimPolicy", STR("Delete"));
-    body_put_text(&b, "volumeBindingMode", STR("WaitForFirstConsumer"));
-    return doc_from_buf(&b);
+    struct record_field is_default =
+        FIELD_MAP("annotations", FIELD_TEXT("storageclass.kubernetes.io/is-default-class", "true"));
+    return RECORD_DOC(FIELD_MAP("metadata", FIELD_IF(!storage_class_default(w), is_default)),
+                      FIELD_TEXT("provisioner", LOCAL_PATH_PROVISIONER),
+                      FIELD_TEXT("reclaimPolicy", "Delete"),
+                      FIELD_TEXT("volumeBindingMode", "WaitForFirstConsumer"));
 }
 
 static void default_class_reconcile(struct reconciler *r, struct work_item *item)

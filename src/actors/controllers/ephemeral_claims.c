@@ -4,6 +4,7 @@
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
+#include "proto/object/object_fields.h"
 #include "proto/object/pod.h"
 
 struct ephemeral_claims {
@@ -29,25 +30,11 @@ static bool has_ephemeral(struct ephemeral_claims *c, const struct object *pod)
 
 static void put_claim(struct buf *b, const struct object *pod, const char *name, struct mp template)
 {
-    static const char *const kept[] = {"labels", "annotations"};
-    uint32_t fields = 2;
-    mp_put_map(b, 2);
-    mp_put_z(b, "metadata");
-    size_t metadata = mp_begin(b);
-    body_put_text(b, "name", str_of(name));
-    for (unsigned i = 0; i < 2; i++) {
-        struct mp given = mp_get(mp_get(template, "metadata"), kept[i]);
-        if (given.type != MP_MAP) continue;
-        mp_put_z(b, kept[i]);
-        mp_put(b, given);
-        fields++;
-    }
-    mp_put_z(b, "ownerReferences");
-    mp_put_array(b, 1);
-    body_put_owner(b, pod);
-    mp_end_map(b, metadata, fields);
-    mp_put_z(b, "spec");
-    mp_put(b, mp_get(template, "spec"));
+    struct mp metadata = mp_get(template, "metadata");
+    record_write(
+        b, RECORD(FIELD_MAP("metadata", FIELD_TEXT("name", name), FIELD_COPY("labels", metadata),
+                            FIELD_COPY("annotations", metadata), FIELD_OWNERS(pod)),
+                  FIELD_COPY("spec", template)));
 }
 
 static void create_claim(struct ephemeral_claims *c, struct work_item *item,

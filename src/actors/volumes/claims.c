@@ -1,11 +1,10 @@
 #include "actors/volumes/claims.h"
 
 #include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/quantity.h"
 #include "proto/selector/affinity.h"
 #include "proto/selector/selector.h"
-
-#include <stdio.h>
 
 struct str object_annotation(const struct object *o, const char *key)
 {
@@ -118,21 +117,8 @@ bool volume_is_for(const struct object *volume, const struct object *claim)
 
 void put_claim_ref(struct buf *b, const struct object *claim)
 {
-    char uid[UID_TEXT], revision[24];
-    uid_text(&claim->id->uid, uid);
-    snprintf(revision, sizeof revision, "%llu", (unsigned long long)claim->revision);
-    const char *const fields[][2] = {{"kind", "PersistentVolumeClaim"},
-                                     {"namespace", claim->id->ns},
-                                     {"name", claim->id->name},
-                                     {"uid", uid},
-                                     {"apiVersion", "v1"},
-                                     {"resourceVersion", revision}};
-    enum { COUNT = sizeof fields / sizeof *fields };
-    mp_put_map(b, COUNT);
-    for (unsigned i = 0; i < COUNT; i++) {
-        mp_put_z(b, fields[i][0]);
-        mp_put_z(b, fields[i][1]);
-    }
+    record_write(b, RECORD(FIELD_IDENTITY(claim), FIELD_TEXT("apiVersion", "v1"),
+                           FIELD_DIGITS("resourceVersion", claim->revision)));
 }
 
 struct doc *volume_body_claimed(const struct object *volume, const struct object *claim)

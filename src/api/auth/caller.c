@@ -5,6 +5,7 @@
 #include "api/server/request_audit.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 /* Users choose their agents and the groups that they act with, and the log keeps these for good. */
 enum { CACHED_MAX = 1024, AGENT_MAX = 200, GROUP_BYTES_MAX = 1024 };
@@ -43,34 +44,20 @@ static struct doc *cache_doc(struct caller_cache *c, const struct buf *bytes)
     return doc_ref(d);
 }
 
-static uint32_t put_text(struct buf *out, const char *key, struct str value)
+/* Those that fit, and how many do not; `cut` holds them if that is not all. */
+static struct record_field groups_field(const char *key, struct mp groups, struct record_list *cut)
 {
-    if (!value.n) return 0;
-    mp_put_z(out, key);
-    mp_put_str(out, value);
-    return 1;
-}
-
-/* Appends those that fit, and says how many do not. */
-static uint32_t put_groups(struct buf *out, const char *key, struct mp groups)
-{
-    if (!groups.count) return 0;
-    mp_put_z(out, key);
-    size_t mark = mp_begin(out), bytes = 0;
-    uint32_t count = 0;
-    for (struct mp_iter it = mp_items(groups); mp_iter_next(&it); count++) {
-        bytes += it.value.s.n;
-        if (bytes > GROUP_BYTES_MAX) break;
-        mp_put(out, it.value);
-    }
-    if (count < groups.count) {
-        buf_auto struct buf more = BUF_INIT;
-        buf_printf(&more, "(%u more)", groups.count - count);
-        mp_put_str(out, buf_str(&more));
-        count++;
-    }
-    mp_end_array(out, mark, count);
-    return 1;
+    size_t bytes = 0;
+    uint32_t fit = 0;
+    for (struct mp_iter it = mp_items(groups); mp_iter_next(&it); fit++)
+        if ((bytes += it.value.s.n) > GROUP_BYTES_MAX) break;
+    if (fit == groups.count) return FIELD_IF(fit, FIELD_VALUE(key, groups));
+    for (struct mp_iter it = mp_items(groups); cut->count < fit && mp_iter_next(&it);)
+        record_list_add(cut, FIELD_VALUE(NULL, it.value));
+    buf_auto struct buf more = BUF_INIT;
+    buf_printf(&more, "(%u more)", groups.count - fit);
+    record_list_add(cut, FIELD_TEXT(NULL, &more));
+    return FIELD_LIST(key, cut);
 }
 
 /* "10.0.0.7" of "10.0.0.7:52110": the port would make every connection another caller. */
@@ -114,34 +101,15 @@ static void put_user(struct request *r, const struct account_user *account, stru
         mp_put(out, info);
         return;
     }
-    size_t mark = mp_begin(out);
-    uint32_t fields = 1;
-    for (struct mp_iter it = mp_items(info); mp_iter_next(&it);) {
-        if (str_is(it.key, "extra")) continue;
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-        fields++;
-    }
-    mp_put_z(out, "extra");
-    mp_put_map(out, (extra.type == MP_MAP ? extra.count : 0) + 1);
-    mp_put_z(out, USER_CREDENTIAL_ID);
-    mp_put_array(out, 1);
-    mp_put_str(out, buf_str(&credential));
-    for (struct mp_iter it = mp_items(extra); mp_iter_next(&it);) {
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-    }
-    mp_end_map(out, mark, fields);
+    struct record_field id = FIELD_ARRAY(USER_CREDENTIAL_ID, FIELD_TEXT(NULL, &credential));
+    record_write(out, RECORD(FIELD_OTHERS(info), FIELD_MAP("extra", id, FIELD_ITEMS_OF(extra))));
 }
 
 /* Whoever reads what everybody may read. */
 static void put_anonymous(struct buf *out)
 {
-    mp_put_map(out, 2);
-    put_text(out, "username", STR("system:anonymous"));
-    mp_put_z(out, "groups");
-    mp_put_array(out, 1);
-    mp_put_z(out, "system:unauthenticated");
+    record_write(out, RECORD(FIELD_TEXT("username", "system:anonymous"),
+                             FIELD_ARRAY("groups", FIELD_TEXT(NULL, "system:unauthenticated"))));
 }
 
 void caller_audit(struct request *r, const struct account_user *account,
@@ -165,8 +133,7 @@ void caller_audit(struct request *r, const struct account_user *account,
 void caller_record(struct request *r, struct str verb)
 {
     buf_auto struct buf doc = BUF_INIT, groups = BUF_INIT, credential = BUF_INIT;
-    uint32_t fields = 0;
-    size_t mark = mp_begin(&doc);
+    record_list_auto struct record_list own_cut = {0}, acting_cut = {0};
     user_put_groups(r, &groups);
     credential_of(r, &credential);
     struct mp own = mp_read_buf(&groups), acting = {0};
@@ -174,15 +141,16 @@ void caller_record(struct request *r, struct str verb)
         acting = own;
         own = mp_read_buf(&r->own_groups);
     }
-    fields += put_text(&doc, "verb", verb);
-    fields += put_text(&doc, "subresource", str_of(r->route.sub ? r->route.sub->name : NULL));
-    fields += put_text(&doc, "user", istr_str(r->impersonates ? r->own_user : r->user));
-    fields += put_groups(&doc, "groups", own);
-    fields += put_groups(&doc, "actingGroups", acting);
-    fields += put_text(&doc, "credential", buf_str(&credential));
-    fields += put_text(&doc, "address", without_port(str_of(http_peer_address(r->x))));
-    fields += put_text(&doc, "agent", agent_of(r));
-    mp_end_map(&doc, mark, fields);
+    record_write(
+        &doc,
+        RECORD(OMIT_EMPTY(FIELD_TEXT("verb", verb)),
+               FIELD_IF(r->route.sub, FIELD_TEXT("subresource", r->route.sub->name)),
+               OMIT_EMPTY(FIELD_TEXT("user", r->impersonates ? r->own_user : r->user)),
+               groups_field("groups", own, &own_cut),
+               groups_field("actingGroups", acting, &acting_cut),
+               OMIT_EMPTY(FIELD_TEXT("credential", &credential)),
+               OMIT_EMPTY(FIELD_TEXT("address", without_port(str_of(http_peer_address(r->x))))),
+               OMIT_EMPTY(FIELD_TEXT("agent", agent_of(r)))));
     doc_unref(r->client);
     r->client = cache_doc(r->api->callers, &doc);
 }

@@ -5,6 +5,7 @@
 #include "api/auth/user_info.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
+#include "proto/record/record.h"
 
 #include <ctype.h>
 #include <strings.h>
@@ -158,48 +159,31 @@ static bool extra_is_repeated(struct request *r, unsigned at, struct str name)
     return false;
 }
 
-static uint32_t put_extras(struct request *r, struct buf *out)
+static void list_extras(struct request *r, struct record_list *out)
 {
     struct header h, same;
-    uint32_t count = 0;
     for (unsigned i = 0; http_header_at(r->x, i, &h.name, &h.value); i++) {
         buf_auto struct buf key = BUF_INIT;
         if (!header_is_extra(h.name) || extra_is_repeated(r, i, h.name)) continue;
         extra_key(h.name, &key);
         if (!str_is_utf8(buf_str(&key))) continue;
-        mp_put_str(out, buf_str(&key));
-        size_t mark = mp_begin(out);
-        uint32_t values = 0;
+        record_list_auto struct record_list values = {0};
         for (unsigned j = i; http_header_at(r->x, j, &same.name, &same.value); j++) {
             if (same.name.n != h.name.n || strncasecmp(same.name.p, h.name.p, h.name.n) != 0)
                 continue;
-            mp_put_str(out, same.value);
-            values++;
+            record_list_add(&values, FIELD_TEXT(NULL, same.value));
         }
-        mp_end_array(out, mark, values);
-        count++;
+        record_list_add_pair(out, buf_str(&key), FIELD_LIST(NULL, &values));
     }
-    return count;
 }
 
 void impersonate_put_user(struct request *r, struct buf *out)
 {
-    struct str user = istr_str(r->user), uid = http_header(r->x, "Impersonate-Uid");
-    buf_auto struct buf extras = BUF_INIT;
-    size_t mark = mp_begin(&extras);
-    uint32_t extra = put_extras(r, &extras);
-    mp_end_map(&extras, mark, extra);
-    mp_put_map(out, 2u + (uid.n > 0) + (extra > 0));
-    mp_put_z(out, "username");
-    mp_put_str(out, user);
-    if (uid.n) {
-        mp_put_z(out, "uid");
-        mp_put_str(out, uid);
-    }
-    mp_put_z(out, "groups");
-    mark = mp_begin(out);
-    mp_end_array(out, mark, impersonate_put_groups(r, user, out));
-    if (!extra) return;
-    mp_put_z(out, "extra");
-    mp_put_raw(out, buf_str(&extras));
+    record_list_auto struct record_list groups = {0}, extras = {0};
+    groups.count = impersonate_put_groups(r, istr_str(r->user), &groups.items);
+    list_extras(r, &extras);
+    record_write(out, RECORD(FIELD_TEXT("username", r->user),
+                             OMIT_EMPTY(FIELD_TEXT("uid", http_header(r->x, "Impersonate-Uid"))),
+                             FIELD_LIST("groups", &groups),
+                             OMIT_EMPTY(FIELD_MAP("extra", FIELD_PAIRS(&extras)))));
 }

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "proto/object/edit.h"
+#include "proto/record/record.h"
 
 #include <pthread.h>
 #include <sodium.h>
@@ -67,15 +68,8 @@ bool seal_is_old(const struct seal_keys *key, const struct object *o)
 static bool seal_plain(struct mp data, struct mp applied, struct buf *plain)
 {
     bool has_data = data.type == MP_MAP && data.count, has_applied = applied.type == MP_STR;
-    mp_put_map(plain, (uint32_t)has_data + has_applied);
-    if (has_data) {
-        mp_put_z(plain, "data");
-        mp_put(plain, data);
-    }
-    if (has_applied) {
-        mp_put_z(plain, "applied");
-        mp_put(plain, applied);
-    }
+    record_write(plain, RECORD(FIELD_IF(has_data, FIELD_VALUE("data", data)),
+                               FIELD_IF(has_applied, FIELD_VALUE("applied", applied))));
     return has_data || has_applied;
 }
 

@@ -8,6 +8,7 @@
 #include "proto/crd/served.h"
 #include "proto/object/edit.h"
 #include "proto/policy/mutation/mutation.h"
+#include "proto/record/record.h"
 
 enum { COMPILED_MAX = 1000 };
 
@@ -244,8 +245,8 @@ static void heed(struct reviewing *v, struct policy_result *result)
 {
     const struct review *r = v->r;
     buf_auto struct buf annotations = BUF_INIT;
-    for (size_t i = 0; i < result->warnings.count; i++, v->warning_count++)
-        mp_put_z(&v->warnings, result->warnings.items[i].message);
+    for (size_t i = 0; i < result->warnings.count; i++)
+        record_list_add(&v->warnings, FIELD_TEXT(NULL, result->warnings.items[i].message));
     policy_result_put_annotations(result, &annotations);
     for (struct mp_iter it = mp_items(mp_read_buf(&annotations)); mp_iter_next(&it);)
         reviewing_annotate(v, it.key, mp_str(it.value));

@@ -3,6 +3,7 @@
 #include "base/histogram.h"
 #include "base/mem.h"
 #include "proto/policy/match_conditions.h"
+#include "proto/record/record.h"
 #include "proto/selector/selector.h"
 
 #include <sodium.h>
@@ -84,9 +85,7 @@ static bool is_check(const struct webhook *h)
 
 void reviewing_annotate(struct reviewing *v, struct str key, struct str value)
 {
-    mp_put_str(&v->annotations, key);
-    mp_put_str(&v->annotations, value);
-    v->annotation_count++;
+    record_list_add_pair(&v->annotations, key, FIELD_TEXT(NULL, value));
 }
 
 /* It could not be asked, or its answer cannot be used. */
@@ -117,8 +116,8 @@ static void heed_refusal(struct webhook *h, const struct admission_answer *a)
 static void note_words(struct webhook *h, const struct admission_answer *a)
 {
     struct reviewing *v = h->of;
-    for (struct mp_iter it = mp_items(a->warnings); mp_iter_next(&it); v->warning_count++)
-        mp_put_str(&v->warnings, mp_str(it.value));
+    for (struct mp_iter it = mp_items(a->warnings); mp_iter_next(&it);)
+        record_list_add(&v->warnings, FIELD_TEXT(NULL, it.value));
     for (struct mp_iter it = mp_items(a->annotations); mp_iter_next(&it);) {
         buf_auto struct buf key = BUF_INIT;
         buf_printf(&key, "%.*s/%.*s", STR_ARGS(h->name), STR_ARGS(it.key));
@@ -141,8 +140,8 @@ static void heed_patch(struct webhook *h, const struct buf *patch)
     v->changes = before + v->subject.changed;
     buf_auto struct buf key = BUF_INIT, value = BUF_INIT;
     buf_printf(&key, "mutation.webhook.admission.k8s.io/round_%u_index_%u", v->round, h->number);
-    buf_printf(&value, "{\"webhook\":\"%.*s\",\"mutated\":%s}", STR_ARGS(h->name),
-               v->subject.changed ? "true" : "false");
+    record_write_json(
+        &value, RECORD(FIELD_TEXT("webhook", h->name), FIELD_BOOL("mutated", v->subject.changed)));
     reviewing_annotate(v, buf_str(&key), buf_str(&value));
     v->subject.changed |= was;
 }

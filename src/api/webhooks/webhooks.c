@@ -2,8 +2,8 @@
 
 #include "api/webhooks/webhooks_internal.h"
 #include "base/mem.h"
+#include "proto/object/object_fields.h"
 
-#include <stdio.h>
 #include <uv.h>
 
 struct webhooks *webhooks_new(const struct webhooks_options *options)
@@ -31,17 +31,6 @@ void webhooks_put_metrics(struct webhooks *w, struct buf *out)
 
 /* --- the end --- */
 
-static void put_notes(const struct reviewing *v, struct buf *out)
-{
-    mp_put_map(out, 2);
-    mp_put_z(out, "warnings");
-    mp_put_array(out, v->warning_count);
-    buf_append(out, v->warnings.data, v->warnings.len);
-    mp_put_z(out, "annotations");
-    mp_put_map(out, v->annotation_count);
-    buf_append(out, v->annotations.data, v->annotations.len);
-}
-
 static void reviewing_end(struct reviewing *v)
 {
     struct review *r = v->r;
@@ -53,14 +42,12 @@ static void reviewing_end(struct reviewing *v)
             &r->result, 500, "InternalError",
             "Internal error occurred: what webhooks made of the object cannot be stored: %s",
             err.text);
-    if (v->warning_count + v->annotation_count) {
-        buf_auto struct buf notes = BUF_INIT;
-        put_notes(v, &notes);
-        r->notes = doc_from_buf(&notes);
-    }
+    if (v->warnings.count + v->annotations.count)
+        r->notes = RECORD_DOC(FIELD_LIST("warnings", &v->warnings),
+                              FIELD_MAP("annotations", FIELD_PAIRS(&v->annotations)));
     for (size_t i = 0; i < v->count; i++) callee_call_free(&v->list[i].call);
-    buf_free(&v->warnings);
-    buf_free(&v->annotations);
+    record_list_free(&v->warnings);
+    record_list_free(&v->annotations);
     policies_free(v);
     subject_close(&v->subject);
     mem_free(v->list);
@@ -125,8 +112,7 @@ static void reviewing_settled(struct webhook *h, bool own)
         buf_printf(&text,
                    "webhook \"%.*s\" cannot be reached, and was not asked about its own pods",
                    STR_ARGS(h->name));
-        mp_put_str(&v->warnings, buf_str(&text));
-        v->warning_count++;
+        record_list_add(&v->warnings, FIELD_TEXT(NULL, &text));
         h->result = (struct result){0};
     }
     if (v->r->step == REVIEW_CHECK)

@@ -11,6 +11,7 @@
 #include "api/webhooks/policies.h"
 #include "api/webhooks/webhook_metrics.h"
 #include "api/webhooks/webhooks.h"
+#include "proto/record/record.h"
 
 struct webhooks {
     struct webhooks_options options;
@@ -42,8 +43,7 @@ struct reviewing {
     size_t count, next;
     unsigned round, running, changes;
     uint64_t deadline_ms;
-    struct buf warnings, annotations; /* items as msgpack */
-    uint32_t warning_count, annotation_count;
+    struct record_list warnings, annotations;
     void (*done)(void *ctx, struct review *r);
     void *ctx;
 };

@@ -15,6 +15,7 @@
 #include "master/history/event_line.h"
 #include "master/history/moment_fields.h"
 #include "master/past/past_thread.h"
+#include "proto/record/record.h"
 
 enum { VERSIONS_SHOWN = 1000, FIELDS_MAX = 32 };
 
@@ -164,9 +165,8 @@ static void put_path(struct str name, struct buf *out)
 static bool read_fields(struct request *r, struct erasing *e)
 {
     struct str name;
-    uint32_t count = 0;
-    size_t mark = mp_begin(&e->fields);
-    for (; (name = http_param_at(r->x, "field", count)).p && count < FIELDS_MAX; count++) {
+    record_list_auto struct record_list paths = {0};
+    while ((name = http_param_at(r->x, "field", paths.count)).p && paths.count < FIELDS_MAX) {
         buf_auto struct buf path = BUF_INIT;
         put_path(name, &path);
         struct str plain = {path.data, path.len};
@@ -178,14 +178,14 @@ static bool read_fields(struct request *r, struct erasing *e)
                         STR_ARGS(name));
             return false;
         }
-        mp_put_str(&e->fields, plain);
+        record_list_add(&paths, FIELD_TEXT(NULL, plain));
     }
-    mp_end_array(&e->fields, mark, count);
+    record_write(&e->fields, FIELD_LIST(NULL, &paths));
     if (name.p) {
         reply_error(r, 400, NULL, "at most %d fields can be erased at once", FIELDS_MAX);
         return false;
     }
-    if (count) e->plan.fields = mp_read_buf(&e->fields);
+    if (paths.count) e->plan.fields = mp_read_buf(&e->fields);
     return true;
 }
 

@@ -8,18 +8,17 @@
 #include "net/tls/jwt.h"
 #include "net/tls/pki.h"
 #include "proto/codec/base64.h"
-#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 
-static void put_data(struct buf *out, const char *key, struct str bytes)
+static void add_data(struct record_list *data, const char *key, struct str bytes)
 {
     buf_auto struct buf text = BUF_INIT;
     base64_encode(bytes, &text);
-    mp_put_z(out, key);
-    mp_put_str(out, buf_str(&text));
+    record_list_add_pair(data, str_of(key), FIELD_TEXT(NULL, &text));
 }
 
 static void put_token(const struct master_token_issuer *m, const struct object *account,
-                      struct str secret, struct buf *data)
+                      struct str secret, struct record_list *data)
 {
     char uid[UID_TEXT];
     uid_text(&account->id->uid, uid);
@@ -30,7 +29,7 @@ static void put_token(const struct master_token_issuer *m, const struct object *
     buf_auto struct buf json = BUF_INIT, token = BUF_INIT;
     account_claims_write(&claims, &json);
     jwt_sign(m->key, buf_str(&json), &token);
-    put_data(data, "token", buf_str(&token));
+    add_data(data, "token", buf_str(&token));
 }
 
 /* What the Secret holds so far; NULL: it cannot be decrypted. */
@@ -51,25 +50,17 @@ static struct doc *body_in_clear(const struct master_token_issuer *m, const stru
 static struct doc *issue(const struct token_issuer *base, const struct object *account,
                          struct str secret, const struct doc *body)
 {
-    static const char *const made[] = {"ca.crt", "namespace", "token"};
     const struct master_token_issuer *m = container_of(base, struct master_token_issuer, base);
     struct doc *clear = body_in_clear(m, account, secret, body);
     if (!clear) return NULL;
-    buf_auto struct buf data = BUF_INIT;
-    uint32_t pairs = 3;
-    size_t mark = mp_begin(&data);
-    put_data(&data, made[0], buf_str(&m->ca));
-    put_data(&data, made[1], istr_str(account->id->ns));
+    record_list_auto struct record_list data = {0};
+    add_data(&data, "ca.crt", buf_str(&m->ca));
+    add_data(&data, "namespace", istr_str(account->id->ns));
     put_token(m, account, secret, &data);
-    struct mp old = doc_path(clear, "data");
-    for (struct mp_iter it = mp_items(old); mp_iter_next(&it);) {
-        if (str_is(it.key, made[0]) || str_is(it.key, made[1]) || str_is(it.key, made[2])) continue;
-        mp_put_str(&data, it.key);
-        mp_put(&data, it.value);
-        pairs++;
-    }
-    mp_end_map(&data, mark, pairs);
-    struct doc *filled = edit_doc(clear, "data", buf_str(&data));
+    struct doc *filled =
+        edit_field(clear, FIELD_MAP("data", FIELD_PAIRS(&data),
+                                    FIELD_OTHERS(doc_path(clear, "data")), FIELD_REMOVED("ca.crt"),
+                                    FIELD_REMOVED("namespace"), FIELD_REMOVED("token")));
     doc_unref(clear);
     return seal_close(m->seal_key, filled, NULL);
 }

@@ -4,6 +4,7 @@
 #include "net/tls/key_list.h"
 #include "net/tls/pem.h"
 #include "net/tls/tls_internal.h"
+#include "proto/record/record.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -76,9 +77,7 @@ static void make_header(struct jwt_pair *k)
     OPENSSL_free(der);
     buf_auto struct buf text = BUF_INIT;
     base64url_encode(digest, size, &k->id);
-    buf_puts(&text, "{\"alg\":\"RS256\",\"kid\":\"");
-    buf_append(&text, k->id.data, k->id.len);
-    buf_puts(&text, "\"}");
+    record_write_json(&text, RECORD(FIELD_TEXT("alg", "RS256"), FIELD_TEXT("kid", &k->id)));
     base64url_encode(text.data, text.len, &k->header);
 }
 
@@ -148,13 +147,12 @@ static void put_key_parameter(const struct jwt_pair *k, const char *which, struc
 
 static void pair_put_public(const struct jwt_pair *k, struct buf *json)
 {
-    buf_puts(json, "{\"use\":\"sig\",\"kty\":\"RSA\",\"kid\":\"");
-    buf_append(json, k->id.data, k->id.len);
-    buf_puts(json, "\",\"alg\":\"RS256\",\"n\":\"");
-    put_key_parameter(k, OSSL_PKEY_PARAM_RSA_N, json);
-    buf_puts(json, "\",\"e\":\"");
-    put_key_parameter(k, OSSL_PKEY_PARAM_RSA_E, json);
-    buf_puts(json, "\"}");
+    buf_auto struct buf n = BUF_INIT, e = BUF_INIT;
+    put_key_parameter(k, OSSL_PKEY_PARAM_RSA_N, &n);
+    put_key_parameter(k, OSSL_PKEY_PARAM_RSA_E, &e);
+    record_write_json(json, RECORD(FIELD_TEXT("use", "sig"), FIELD_TEXT("kty", "RSA"),
+                                   FIELD_TEXT("kid", &k->id), FIELD_TEXT("alg", "RS256"),
+                                   FIELD_TEXT("n", &n), FIELD_TEXT("e", &e)));
 }
 
 static void pair_sign(const struct jwt_pair *k, struct str claims, struct buf *out)

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 #include "proto/scalar/names.h"
 
 enum { CALL_MS = 10000 };
@@ -35,30 +36,16 @@ int api_get(struct node_api *api, const char *path, struct buf *answer, struct e
     return api_write(api, "GET", path, (struct str){0}, answer, err);
 }
 
-static void put_pair(struct buf *b, const char *key, struct str value)
-{
-    mp_put_z(b, key);
-    mp_put_str(b, value);
-}
-
 static void put_token_request(const struct api_token_wish *wish, struct buf *b)
 {
-    mp_put_map(b, 3);
-    put_pair(b, "apiVersion", STR("authentication.k8s.io/v1"));
-    put_pair(b, "kind", STR("TokenRequest"));
-    mp_put_z(b, "spec");
-    mp_put_map(b, 3);
-    mp_put_z(b, "audiences");
-    mp_put_array(b, wish->audience.n ? 1 : 0);
-    if (wish->audience.n) mp_put_str(b, wish->audience);
-    mp_put_z(b, "expirationSeconds");
-    mp_put_int(b, wish->life_s);
-    mp_put_z(b, "boundObjectRef");
-    mp_put_map(b, 4);
-    put_pair(b, "apiVersion", STR("v1"));
-    put_pair(b, "kind", STR("Pod"));
-    put_pair(b, "name", wish->pod);
-    put_pair(b, "uid", wish->pod_uid);
+    struct record_field bound =
+        FIELD_MAP("boundObjectRef", FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "Pod"),
+                  FIELD_TEXT("name", wish->pod), FIELD_TEXT("uid", wish->pod_uid));
+    struct record_field spec =
+        FIELD_MAP("spec", FIELD_ARRAY("audiences", OMIT_EMPTY(FIELD_TEXT(NULL, wish->audience))),
+                  FIELD_INT("expirationSeconds", wish->life_s), bound);
+    record_write(b, RECORD(FIELD_TEXT("apiVersion", "authentication.k8s.io/v1"),
+                           FIELD_TEXT("kind", "TokenRequest"), spec));
 }
 
 int api_request_token(struct node_api *api, const struct api_token_wish *wish, struct buf *answer,

@@ -6,8 +6,8 @@
 #include "base/trace.h"
 #include "node/api/api_calls.h"
 #include "node/host/clock.h"
-#include "node/pod/map_writer.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 #define CSI_NODES "/apis/storage.k8s.io/v1/csinodes"
 #define NODE_IDS  "csi.volume.kubernetes.io/nodeid"
@@ -25,11 +25,7 @@ static int patch_metadata(struct csi *c, const char *field, struct mp values, st
 {
     mem_auto char *path = node_path(c);
     struct buf buf_auto b = BUF_INIT;
-    mp_put_map(&b, 1);
-    mp_put_z(&b, "metadata");
-    mp_put_map(&b, 1);
-    mp_put_z(&b, field);
-    mp_put(&b, values);
+    record_write(&b, RECORD(FIELD_MAP("metadata", FIELD_VALUE(field, values))));
     return api_write(c->options.api, "PATCH", path, buf_str(&b), NULL, err);
 }
 
@@ -76,23 +72,17 @@ static int plugin_order(const void *a, const void *b)
                   (*(struct csi_plugin *const *)b)->driver.name);
 }
 
-static void put_driver(const struct csi_plugin *p, struct buf *out)
+static void add_driver(const struct csi_plugin *p, struct record_list *entries)
 {
-    struct mp topology = doc_root(p->topology);
-    struct map_writer entry = put_begin(out);
-    put_text(&entry, "name", p->driver.name);
-    put_text(&entry, "nodeID", p->driver.node_id);
-    if (topology.count) {
-        put_key(&entry, "topologyKeys");
-        mp_put_array(out, topology.count);
-        for (struct mp_iter it = mp_items(topology); mp_iter_next(&it);) mp_put_str(out, it.key);
-    }
-    if (p->driver.most_volumes) {
-        struct map_writer allocatable = put_map(&entry, "allocatable");
-        put_int(&allocatable, "count", p->driver.most_volumes);
-        put_end_map(&allocatable);
-    }
-    put_end_map(&entry);
+    record_list_auto struct record_list keys = {0};
+    for (struct mp_iter it = mp_items(doc_root(p->topology)); mp_iter_next(&it);)
+        record_list_add(&keys, FIELD_TEXT(NULL, it.key));
+    record_list_add(
+        entries,
+        RECORD(FIELD_TEXT("name", p->driver.name), FIELD_TEXT("nodeID", p->driver.node_id),
+               OMIT_EMPTY(FIELD_LIST("topologyKeys", &keys)),
+               FIELD_IF(p->driver.most_volumes,
+                        FIELD_MAP("allocatable", FIELD_INT("count", p->driver.most_volumes)))));
 }
 
 static void drivers_copy(struct csi *c, struct driver_list *out)
@@ -102,15 +92,16 @@ static void drivers_copy(struct csi *c, struct driver_list *out)
     uint32_t count = 0;
     for (size_t i = 0; (all[count] = map_next(&c->drivers, &i));) count++;
     qsort(all, count, sizeof(void *), plugin_order);
-    mp_put_array(&out->entries, count);
-    mp_put_map(&out->ids, count);
-    mp_put_array(&out->topologies, count);
+    record_list_auto struct record_list entries = {0}, ids = {0}, topologies = {0};
     for (uint32_t i = 0; i < count; i++) {
-        put_driver(all[i], &out->entries);
-        mp_put_z(&out->ids, all[i]->driver.name);
-        mp_put_z(&out->ids, all[i]->driver.node_id);
-        mp_put(&out->topologies, doc_root(all[i]->topology));
+        add_driver(all[i], &entries);
+        record_list_add_pair(&ids, str_of(all[i]->driver.name),
+                             FIELD_TEXT(NULL, all[i]->driver.node_id));
+        record_list_add(&topologies, FIELD_VALUE(NULL, doc_root(all[i]->topology)));
     }
+    record_write(&out->entries, FIELD_LIST(NULL, &entries));
+    record_write(&out->ids, RECORD(FIELD_PAIRS(&ids)));
+    record_write(&out->topologies, FIELD_LIST(NULL, &topologies));
     pthread_mutex_unlock(&c->lock);
 }
 
@@ -120,37 +111,20 @@ static int node_annotate(struct csi *c, struct mp node, struct mp ids, struct er
     if (ids.count) json_write(ids, &json);
     if (str_eq(mp_str(mp_get(mp_path(node, "metadata.annotations"), NODE_IDS)), buf_str(&json)))
         return 0;
-    struct map_writer annotations = put_begin(&b);
-    put_text(&annotations, MASTERS_ATTACH, "true");
-    put_key(&annotations, NODE_IDS);
-    if (ids.count)
-        mp_put_str(&b, buf_str(&json));
-    else
-        mp_put_nil(&b);
-    put_end_map(&annotations);
+    record_write(
+        &b, RECORD(FIELD_TEXT(MASTERS_ATTACH, "true"), NULL_IF_EMPTY(FIELD_TEXT(NODE_IDS, &json))));
     return patch_metadata(c, "annotations", mp_read_buf(&b), err);
 }
 
 static void put_csi_node(const struct csi *c, struct mp node, struct mp entries, struct buf *b)
 {
-    struct map_writer root = put_begin(b);
-    put_text(&root, "apiVersion", "storage.k8s.io/v1");
-    put_text(&root, "kind", "CSINode");
-    struct map_writer metadata = put_map(&root, "metadata");
-    put_text(&metadata, "name", c->options.node);
-    struct map_writer owners = put_map(&metadata, "ownerReferences"), owner = put_item(&owners);
-    put_text(&owner, "apiVersion", "v1");
-    put_text(&owner, "kind", "Node");
-    put_text(&owner, "name", c->options.node);
-    put_str(&owner, "uid", mp_str(mp_path(node, "metadata.uid")));
-    put_end_map(&owner);
-    put_end_array(&owners);
-    put_end_map(&metadata);
-    struct map_writer spec = put_map(&root, "spec");
-    put_key(&spec, "drivers");
-    mp_put(b, entries);
-    put_end_map(&spec);
-    put_end_map(&root);
+    struct record_field name = FIELD_TEXT("name", c->options.node);
+    struct record_field owner = RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "Node"),
+                                       name, FIELD_TEXT("uid", mp_path(node, "metadata.uid")));
+    record_write(b, RECORD(FIELD_TEXT("apiVersion", "storage.k8s.io/v1"),
+                           FIELD_TEXT("kind", "CSINode"),
+                           FIELD_MAP("metadata", name, FIELD_ARRAY("ownerReferences", owner)),
+                           FIELD_MAP("spec", FIELD_VALUE("drivers", entries))));
 }
 
 static bool csi_node_is_current(struct mp old, struct mp node, struct mp entries)

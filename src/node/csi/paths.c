@@ -16,10 +16,10 @@
 #include "base/trace.h"
 #include "node/host/mounts.h"
 #include "node/host/paths.h"
-#include "node/pod/map_writer.h"
 #include "proto/codec/json.h"
 #include "proto/node/csi_names.h"
 #include "proto/object/object.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/names.h"
 
 #include <dirent.h>
@@ -38,41 +38,27 @@ static pthread_mutex_t directories_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* --- records --- */
 
-static void put_inline_volume(struct map_writer *r, const struct csi_wish *w)
-{
-    put_str(r, "name", w->name);
-    put_str(r, "driver", mp_str(mp_get(w->source, "driver")));
-    put_text(r, "handle", csi_hashed_name(w->pod_uid, w->name, STR("")).text);
-    put_key(r, "inline");
-    mp_put(r->b, w->source);
-}
-
-static void put_persistent_volume(struct map_writer *r, const struct csi_wish *w)
-{
-    struct mp spec = mp_get(w->volume, "spec");
-    put_str(r, "name", mp_str(mp_path(w->volume, "metadata.name")));
-    put_str(r, "driver", mp_str(mp_path(spec, "csi.driver")));
-    put_str(r, "handle", mp_str(mp_path(spec, "csi.volumeHandle")));
-    put_str(r, "claim", w->claim);
-    put_bool(r, "block", mp_is(mp_get(spec, "volumeMode"), "Block"));
-    put_bool(r, "onePod", mp_list_has(mp_get(spec, "accessModes"), STR("ReadWriteOncePod")));
-}
-
 struct doc *csi_record_new(const struct csi_wish *w)
 {
-    struct buf buf_auto b = BUF_INIT;
     struct str account = mp_str(mp_get(w->pod_spec, "serviceAccountName"));
-    struct map_writer r = put_begin(&b);
-    put_str(&r, "namespace", w->ns);
-    put_str(&r, "pod", w->pod);
-    put_str(&r, "uid", w->pod_uid);
-    put_str(&r, "account", account.n ? account : STR("default"));
-    put_int(&r, "group", mp_i64(mp_path(w->pod_spec, "securityContext.fsGroup"), -1));
-    put_bool(&r, "readOnly", w->readonly);
-    put_text(&r, "link", w->link);
-    (w->volume.type == MP_MAP ? put_persistent_volume : put_inline_volume)(&r, w);
-    put_end_map(&r);
-    return doc_from_buf(&b);
+    struct mp spec = mp_get(w->volume, "spec");
+    struct record_field persistent = FIELD_GROUP(
+        FIELD_TEXT("name", mp_path(w->volume, "metadata.name")),
+        FIELD_TEXT("driver", mp_path(spec, "csi.driver")),
+        FIELD_TEXT("handle", mp_path(spec, "csi.volumeHandle")), FIELD_TEXT("claim", w->claim),
+        FIELD_BOOL("block", mp_is(mp_get(spec, "volumeMode"), "Block")),
+        FIELD_BOOL("onePod", mp_list_has(mp_get(spec, "accessModes"), STR("ReadWriteOncePod"))));
+    return RECORD_DOC(
+        FIELD_TEXT("namespace", w->ns), FIELD_TEXT("pod", w->pod), FIELD_TEXT("uid", w->pod_uid),
+        FIELD_TEXT("account", account.n ? account : STR("default")),
+        FIELD_INT("group", mp_i64(mp_path(w->pod_spec, "securityContext.fsGroup"), -1)),
+        FIELD_BOOL("readOnly", w->readonly), FIELD_TEXT("link", w->link),
+        w->volume.type == MP_MAP
+            ? persistent
+            : FIELD_GROUP(FIELD_TEXT("name", w->name),
+                          FIELD_TEXT("driver", mp_get(w->source, "driver")),
+                          FIELD_TEXT("handle", csi_hashed_name(w->pod_uid, w->name, STR("")).text),
+                          FIELD_VALUE("inline", w->source)));
 }
 
 bool csi_record_is_valid(struct mp record)
@@ -215,18 +201,18 @@ static int write_volume_data(const struct csi *c, struct mp record, const char *
 {
     struct str driver = csi_field(record, "driver"), handle = csi_field(record, "handle");
     struct buf buf_auto b = BUF_INIT;
-    struct map_writer data = put_begin(&b);
-    put_str(&data, "driverName", driver);
-    put_str(&data, "volumeHandle", handle);
-    if (all) {
-        put_str(&data, "specVolID", csi_field(record, "name"));
-        put_text(&data, "nodeName", c->options.node);
-        put_text(&data, "attachmentID",
-                 csi_attachment_name(driver, handle, str_of(c->options.node)).text);
-        put_text(&data, "volumeLifecycleMode",
-                 mp_get(record, "inline").type == MP_MAP ? "Ephemeral" : "Persistent");
-    }
-    put_end_map(&data);
+    const char *mode = mp_get(record, "inline").type == MP_MAP ? "Ephemeral" : "Persistent";
+    record_write(
+        &b,
+        RECORD(FIELD_TEXT("driverName", driver), FIELD_TEXT("volumeHandle", handle),
+               FIELD_IF(all,
+                        FIELD_GROUP(
+                            FIELD_TEXT("specVolID", csi_field(record, "name")),
+                            FIELD_TEXT("nodeName", c->options.node),
+                            FIELD_TEXT(
+                                "attachmentID",
+                                csi_attachment_name(driver, handle, str_of(c->options.node)).text),
+                            FIELD_TEXT("volumeLifecycleMode", mode)))));
     return write_json(c, path, mp_read_buf(&b), false, err);
 }
 

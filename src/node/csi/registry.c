@@ -6,7 +6,7 @@
 #include "node/api/api_calls.h"
 #include "node/host/clock.h"
 #include "node/host/dial.h"
-#include "node/pod/map_writer.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/names.h"
 
 #include <ctype.h>
@@ -83,19 +83,17 @@ int csi_driver_from_node(const Csi__NodeInfo *info, struct csi_driver *d, struct
     if (count > SEGMENTS_MAX) return error_set(err, E_INVALID, "its topology has too many labels");
     for (size_t i = 0; i < count; i++) sorted[i] = info->topology->segments[i];
     qsort(sorted, count, sizeof(Csi__Entry *), segment_order);
-    struct buf buf_auto b = BUF_INIT;
-    struct map_writer labels = put_begin(&b);
+    record_list_auto struct record_list labels = {0};
     for (size_t i = 0; i < count; i++) {
         if (name_check_qualified(str_of(sorted[i]->key)) ||
             name_check_label_value(str_of(sorted[i]->value)) ||
             (i && segment_order(&sorted[i - 1], &sorted[i]) == 0))
             return error_set(err, E_INVALID, "its topology has a segment that is no valid label");
-        put_text(&labels, sorted[i]->key, sorted[i]->value);
+        record_list_add_pair(&labels, str_of(sorted[i]->key), FIELD_TEXT(NULL, sorted[i]->value));
     }
-    put_end_map(&labels);
     snprintf(d->node_id, sizeof d->node_id, "%s", info->node_id);
     d->most_volumes = info->most_volumes > INT32_MAX ? INT32_MAX : info->most_volumes;
-    *topology = doc_from_buf(&b);
+    *topology = RECORD_DOC(FIELD_PAIRS(&labels));
     return 0;
 }
 

@@ -3,9 +3,9 @@
 #include "node/csi/csi_internal.h"
 
 #include "node/api/api_calls.h"
-#include "node/pod/map_writer.h"
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 #include "proto/scalar/names.h"
 
 #define POD_INFO "csi.storage.k8s.io/"
@@ -158,7 +158,8 @@ int csi_job_secrets(struct csi_job *j, const char *field, struct csi_entries *ou
 
 /* --- the pod --- */
 
-static int put_token(struct csi_job *j, struct mp request, struct buf *out, struct error *err)
+static int put_token(struct csi_job *j, struct mp request, struct record_list *out,
+                     struct error *err)
 {
     const struct api_token_wish wish = {
         .ns = csi_field(j->record, "namespace"),
@@ -173,11 +174,10 @@ static int put_token(struct csi_job *j, struct mp request, struct buf *out, stru
         return error_wrap(err, E_IO, "cannot get a token for the driver");
     struct mp status = mp_get(mp_read_buf(&answer), "status");
     note_secret(j, csi_field(status, "token"));
-    mp_put_str(out, wish.audience);
-    struct map_writer token = put_begin(out);
-    put_str(&token, "token", csi_field(status, "token"));
-    put_str(&token, "expirationTimestamp", csi_field(status, "expirationTimestamp"));
-    put_end_map(&token);
+    record_list_add_pair(
+        out, wish.audience,
+        RECORD(FIELD_TEXT("token", csi_field(status, "token")),
+               FIELD_TEXT("expirationTimestamp", csi_field(status, "expirationTimestamp"))));
     return 0;
 }
 
@@ -197,15 +197,15 @@ int csi_job_pod_context(struct csi_job *j, struct csi_entries *context, struct c
                         struct error *err)
 {
     struct mp requests = mp_get(j->settings, "tokenRequests");
-    struct buf buf_auto tokens = BUF_INIT, json = BUF_INIT;
+    record_list_auto struct record_list tokens = {0};
+    struct buf buf_auto json = BUF_INIT;
     if (mp_bool(mp_get(j->settings, "podInfoOnMount"), false)) add_pod_info(j, context);
     if (!requests.count) return 0;
-    mp_put_map(&tokens, requests.count);
     for (struct mp_iter it = mp_items(requests); mp_iter_next(&it);) {
         int rc = put_token(j, it.value, &tokens, err);
         if (rc < 0) return rc;
     }
-    json_write(mp_read_buf(&tokens), &json);
+    record_write_json(&json, RECORD(FIELD_PAIRS(&tokens)));
     bool as_secret = mp_bool(mp_get(j->settings, "serviceAccountTokenInSecrets"), false);
     entries_set(j, as_secret ? secrets : context, STR(POD_INFO "serviceAccount.tokens"),
                 buf_str(&json), true);

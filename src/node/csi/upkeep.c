@@ -4,7 +4,7 @@
 
 #include "node/api/api_calls.h"
 #include "node/host/clock.h"
-#include "node/pod/map_writer.h"
+#include "proto/record/record.h"
 #include "proto/scalar/names.h"
 #include "proto/scalar/quantity.h"
 
@@ -35,25 +35,17 @@ static bool is_about_resizing(struct mp condition)
 }
 
 /* The claim's conditions without those about its size; with `error`, if there is one. */
-static void put_claim_conditions(struct map_writer *status, struct mp claim, const char *error)
+static void list_claim_conditions(struct record_list *list, struct mp claim, const char *error)
 {
-    struct map_writer list = put_map(status, "conditions");
     for (struct mp_iter it = mp_items(mp_path(claim, "status.conditions")); mp_iter_next(&it);) {
-        if (error ? mp_is(mp_get(it.value, "type"), "NodeResizeError")
-                  : is_about_resizing(it.value))
-            continue;
-        mp_put(list.b, it.value);
-        list.count++;
+        bool drop = error ? mp_is(mp_get(it.value, "type"), "NodeResizeError")
+                          : is_about_resizing(it.value);
+        if (!drop) record_list_add(list, FIELD_VALUE(NULL, it.value));
     }
-    if (error) {
-        struct map_writer condition = put_item(&list);
-        put_text(&condition, "type", "NodeResizeError");
-        put_text(&condition, "status", "True");
-        put_time(&condition, "lastTransitionTime", time(NULL));
-        put_text(&condition, "message", error);
-        put_end_map(&condition);
-    }
-    put_end_array(&list);
+    if (!error) return;
+    record_list_add(
+        list, RECORD(FIELD_TEXT("type", "NodeResizeError"), FIELD_TEXT("status", "True"),
+                     FIELD_TIME("lastTransitionTime", time(NULL)), FIELD_TEXT("message", error)));
 }
 
 /* state NULL: the claim has the size of its volume now. Refused if the claim has changed since it was read. */
@@ -62,24 +54,19 @@ static int claim_report(struct expansion *e, const char *state, const char *erro
 {
     struct mp claim = mp_read_buf(&e->claim);
     struct buf buf_auto b = BUF_INIT;
-    struct map_writer root = put_begin(&b), metadata = put_map(&root, "metadata");
-    put_str(&metadata, "resourceVersion", mp_str(mp_path(claim, "metadata.resourceVersion")));
-    put_end_map(&metadata);
-    struct map_writer status = put_map(&root, "status");
-    put_key(&status, "allocatedResourceStatuses");
-    if (state) {
-        struct map_writer states = put_begin(&b);
-        put_text(&states, "storage", state);
-        put_end_map(&states);
-    } else {
-        mp_put_nil(&b);
-        struct map_writer capacity = put_map(&status, "capacity");
-        put_str(&capacity, "storage", mp_str(mp_path(e->job->volume_spec, "capacity.storage")));
-        put_end_map(&capacity);
-    }
-    if (error || !state) put_claim_conditions(&status, claim, error);
-    put_end_map(&status);
-    put_end_map(&root);
+    record_list_auto struct record_list conditions = {0};
+    list_claim_conditions(&conditions, claim, error);
+    struct record_field status = FIELD_MAP(
+        "status",
+        NULL_IF_EMPTY(
+            FIELD_MAP("allocatedResourceStatuses", OMIT_EMPTY(FIELD_TEXT("storage", state)))),
+        FIELD_IF(!state, FIELD_MAP("capacity", FIELD_TEXT("storage", mp_path(e->job->volume_spec,
+                                                                             "capacity.storage")))),
+        FIELD_IF(error || !state, FIELD_LIST("conditions", &conditions)));
+    record_write(
+        &b, RECORD(FIELD_MAP("metadata", FIELD_TEXT("resourceVersion",
+                                                    mp_path(claim, "metadata.resourceVersion"))),
+                   status));
     mem_auto char *path = mem_printf("%s/status", e->path);
     buf_clear(&e->claim);
     return api_write(e->job->csi->options.api, "PATCH", path, buf_str(&b), &e->claim, err);

@@ -4,6 +4,7 @@
 #include "base/trace.h"
 #include "node/host/clock.h"
 #include "proto/node/csi_names.h"
+#include "proto/record/record.h"
 
 #include <poll.h>
 #include <sys/stat.h>
@@ -468,8 +469,9 @@ void csi_put_in_use(struct csi *c, struct buf *out)
     for (size_t i = 0; (v = map_next(&c->volumes, &i));)
         if (v->in_use) keys[count++] = v->key;
     qsort(keys, count, sizeof(char *), key_order);
-    mp_put_array(out, count);
-    for (uint32_t i = 0; i < count; i++) mp_put_z(out, keys[i]);
+    record_list_auto struct record_list list = {0};
+    for (uint32_t i = 0; i < count; i++) record_list_add(&list, FIELD_TEXT(NULL, keys[i]));
+    record_write(out, FIELD_LIST(NULL, &list));
     pthread_mutex_unlock(&c->lock);
 }
 

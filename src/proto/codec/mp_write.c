@@ -102,18 +102,20 @@ size_t mp_begin(struct buf *b)
 
 static void mp_end(struct buf *b, size_t mark, uint32_t count, bool map)
 {
+    if (count < 16) { /* as nearly always: the byte that was reserved is enough */
+        b->data[mark] = (char)((map ? 0x80 : 0x90) | count);
+        return;
+    }
     char space[16];
     struct buf head = {.data = space, .cap = sizeof space};
     if (map)
         mp_put_map(&head, count);
     else
         mp_put_array(&head, count);
-    if (head.len > 1) {
-        buf_reserve(b, head.len - 1);
-        memmove(b->data + mark + head.len, b->data + mark + 1, b->len - mark - 1);
-        b->len += head.len - 1;
-        b->data[b->len] = '\0';
-    }
+    buf_reserve(b, head.len - 1);
+    memmove(b->data + mark + head.len, b->data + mark + 1, b->len - mark - 1);
+    b->len += head.len - 1;
+    b->data[b->len] = '\0';
     memcpy(b->data + mark, space, head.len);
 }
 

@@ -3,6 +3,7 @@
  * there. */
 #include "proto/codec/json.h"
 #include "proto/conversion/convert.h"
+#include "proto/record/record.h"
 #include "proto/schema/schema_prune.h"
 #include "proto/schema/schema_tables.h"
 
@@ -74,22 +75,6 @@ static bool saved_part_read(const struct saved_part *n, struct str text, struct 
     return true;
 }
 
-static void cpu_target_put_metric(const struct cpu_target *s, struct mp utilization,
-                                  struct buf *out)
-{
-    mp_put_map(out, 2);
-    mp_put_z(out, "type");
-    mp_put_z(out, "Resource");
-    mp_put_z(out, "resource");
-    mp_put_map(out, 2);
-    mp_put_z(out, "name");
-    mp_put_z(out, "cpu");
-    mp_put_z(out, s->values);
-    mp_put_map(out, 1);
-    mp_put_z(out, "averageUtilization");
-    mp_put(out, utilization);
-}
-
 /* The metrics from the annotation, and the CPU utilization after them. */
 static uint32_t cpu_target_put_metrics(const struct cpu_target *s, struct mp utilization,
                                        const struct buf *saved, struct buf *out)
@@ -99,9 +84,11 @@ static uint32_t cpu_target_put_metrics(const struct cpu_target *s, struct mp uti
     bool has = utilization.type != MP_END;
     if (!count && !has) return 0;
     mp_put_z(out, s->metrics);
-    mp_put_array(out, count + has);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) mp_put(out, it.value);
-    if (has) cpu_target_put_metric(s, utilization, out);
+    struct record_field cpu =
+        RECORD(FIELD_TEXT("type", "Resource"),
+               FIELD_MAP("resource", FIELD_TEXT("name", "cpu"),
+                         FIELD_MAP(s->values, FIELD_VALUE("averageUtilization", utilization))));
+    record_write(out, FIELD_ARRAY(NULL, FIELD_ITEMS_OF(list), FIELD_IF(has, cpu)));
     return 1;
 }
 

@@ -2,6 +2,7 @@
  * printer columns once for all versions, and preserve unknown fields by default; the stable form
  * has both in each version, and prunes by default. */
 #include "proto/conversion/convert.h"
+#include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
 
 #define PRESERVES     "x-kubernetes-preserve-unknown-fields"
@@ -120,13 +121,8 @@ static void put_versions(struct mp spec, struct buf *out)
             put_version(spec, it.value, out);
         return;
     }
-    mp_put_map(&only, 3);
-    mp_put_z(&only, "name");
-    mp_put_str(&only, mp_str(name).p ? mp_str(name) : STR(""));
-    mp_put_z(&only, "served");
-    mp_put_bool(&only, true);
-    mp_put_z(&only, "storage");
-    mp_put_bool(&only, true);
+    record_write(&only, RECORD(FIELD_TEXT("name", name), FIELD_BOOL("served", true),
+                               FIELD_BOOL("storage", true)));
     mp_put_array(out, 1);
     put_version(spec, mp_read_buf(&only), out);
 }

@@ -59,14 +59,10 @@ static uint32_t adjust_serviceaccount(struct mp doc, struct mp old, struct buf *
         plain &= it.value.count == (mp_get(it.value, "name").type != MP_END);
     if (plain) return 0;
     mp_put_z(patch, "secrets");
-    mp_put_array(patch, secrets.count);
-    for (struct mp_iter it = mp_items(secrets); mp_iter_next(&it);) {
-        struct mp name = mp_get(it.value, "name");
-        mp_put_map(patch, name.type != MP_END);
-        if (name.type == MP_END) continue;
-        mp_put_z(patch, "name");
-        mp_put(patch, name);
-    }
+    record_list_auto struct record_list names = {0};
+    for (struct mp_iter it = mp_items(secrets); mp_iter_next(&it);)
+        record_list_add(&names, RECORD(FIELD_COPY("name", it.value)));
+    record_write(patch, FIELD_LIST(NULL, &names));
     return 1;
 }
 

@@ -3,6 +3,7 @@
 #include "proto/defaults/adjust.h"
 
 #include "base/map.h"
+#include "proto/record/record.h"
 
 struct service_update {
     struct mp now, old; /* specs */
@@ -76,8 +77,7 @@ static void adjust_families(struct service_update *u)
 static struct mp list_of(struct mp address, struct buf *own)
 {
     if (empty(address)) return (struct mp){0};
-    mp_put_array(own, 1);
-    mp_put(own, address);
+    record_write(own, FIELD_ARRAY(NULL, FIELD_VALUE(NULL, address)));
     return mp_whole(own->data, own->len);
 }
 
@@ -131,22 +131,10 @@ static struct str name_of(struct mp port)
     return name.p ? name : STR("");
 }
 
-/* Appends the port with this node port; 0: without one. */
-static void put_port(struct buf *out, struct mp port, int64_t node_port)
+/* Adds the port with this node port; 0: without one. */
+static void add_port(struct record_list *list, struct mp port, int64_t node_port)
 {
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(port); mp_iter_next(&it);) {
-        if (str_is(it.key, "nodePort")) continue;
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-        pairs++;
-    }
-    if (node_port) {
-        mp_put_z(out, "nodePort");
-        mp_put_int(out, node_port);
-    }
-    mp_end_map(out, mark, pairs + (node_port != 0));
+    record_list_add(list, RECORD(FIELD_OTHERS(port), OMIT_EMPTY(FIELD_INT("nodePort", node_port))));
 }
 
 /* Ports without a node port keep that of the old port of the same name, unless the client has given
@@ -156,7 +144,7 @@ static void keep_node_ports(struct service_update *u, struct mp ports)
     struct port_set used = {{0}};
     struct map old = {0};
     struct mp before = mp_get(u->old, "ports");
-    buf_auto struct buf list = BUF_INIT;
+    record_list_auto struct record_list list = {0};
     bool kept = false;
     port_set_of(ports, &used);
     for (struct mp_iter it = mp_items(before); mp_iter_next(&it);) {
@@ -165,31 +153,29 @@ static void keep_node_ports(struct service_update *u, struct mp ports)
         if (port > 0 && !port_set_has(&used, port))
             map_put(&old, name.p, name.n, (void *)(uintptr_t)port); // NOLINT(*-int-to-ptr)
     }
-    mp_put_array(&list, ports.count);
     for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
         struct str name = name_of(it.value);
         int64_t port = mp_i64(mp_get(it.value, "nodePort"), 0);
         int64_t old_port = port ? 0 : (int64_t)(uintptr_t)map_get(&old, name.p, name.n);
-        put_port(&list, it.value, old_port ? old_port : port);
+        add_port(&list, it.value, old_port ? old_port : port);
         kept |= old_port != 0;
     }
     map_free(&old);
-    if (kept) put(u, "ports", buf_str(&list));
+    if (kept) put(u, "ports", record_list_end(&list).raw);
 }
 
 /* Drops all node ports. If the client has set a new one, all stay, so that validation sees it. */
 static void drop_node_ports(struct service_update *u, struct mp ports)
 {
     struct port_set before = {{0}};
-    buf_auto struct buf list = BUF_INIT;
+    record_list_auto struct record_list list = {0};
     port_set_of(mp_get(u->old, "ports"), &before);
-    mp_put_array(&list, ports.count);
     for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);) {
         int64_t port = mp_i64(mp_get(it.value, "nodePort"), 0);
         if (port && !port_set_has(&before, port)) return;
-        put_port(&list, it.value, 0);
+        add_port(&list, it.value, 0);
     }
-    put(u, "ports", buf_str(&list));
+    put(u, "ports", record_list_end(&list).raw);
 }
 
 static void adjust_ports(struct service_update *u)

@@ -3,6 +3,7 @@
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
 #include "proto/patch/patch.h"
+#include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
 
 /* Appends `given`, or `fallback` if that is missing or empty. */
@@ -43,14 +44,11 @@ bool default_owners(const struct default_scope *at, struct mp given, struct buf 
     (void)at;
     if (given.type != MP_ARRAY) return put_or_default(given, given, out);
     struct map seen = {0};
-    uint32_t count = 0;
-    size_t mark = mp_begin(out);
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
-        if (map_put(&seen, it.value.raw.p, it.value.raw.n, &seen)) continue;
-        mp_put(out, it.value);
-        count++;
-    }
-    mp_end_array(out, mark, count);
+    record_list_auto struct record_list owners = {0};
+    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);)
+        if (!map_put(&seen, it.value.raw.p, it.value.raw.n, &seen))
+            record_list_add(&owners, FIELD_VALUE(NULL, it.value));
+    record_write(out, FIELD_LIST(NULL, &owners));
     map_free(&seen);
     return true;
 }
@@ -73,18 +71,17 @@ bool default_namespace_finalizers(const struct default_scope *at, struct mp give
 {
     (void)given;
     if (is_being_deleted(at)) return false;
-    mp_put_array(out, 1);
-    mp_put_z(out, "kubernetes");
+    record_write(out, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, "kubernetes")));
     return true;
 }
 
 default_fn default_namespace_spec;
 bool default_namespace_spec(const struct default_scope *at, struct mp given, struct buf *out)
 {
-    if (is_being_deleted(at)) return false;
-    mp_put_map(out, 1);
-    mp_put_z(out, "finalizers");
-    return default_namespace_finalizers(at, given, out);
+    buf_auto struct buf finalizers = BUF_INIT;
+    if (!default_namespace_finalizers(at, given, &finalizers)) return false;
+    record_write(out, RECORD(FIELD_VALUE("finalizers", &finalizers)));
+    return true;
 }
 
 default_fn default_allocatable;
@@ -108,23 +105,18 @@ default_fn default_secret_data;
 bool default_secret_data(const struct default_scope *at, struct mp given, struct buf *out)
 {
     struct mp plain = mp_get(at->object, "stringData");
-    uint32_t count = 0;
-    size_t begin = mp_begin(out);
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
-        if (mp_get_str(plain, it.key).type != MP_END) continue;
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-        count++;
-    }
+    record_list_auto struct record_list data = {0};
+    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);)
+        if (mp_get_str(plain, it.key).type == MP_END)
+            record_list_add_pair(&data, it.key, FIELD_VALUE(NULL, it.value));
     struct buf text buf_auto = BUF_INIT;
-    for (struct mp_iter it = mp_items(plain); mp_iter_next(&it); count++) {
+    for (struct mp_iter it = mp_items(plain); mp_iter_next(&it);) {
         buf_clear(&text);
         base64_encode(mp_str(it.value), &text);
-        mp_put_str(out, it.key);
-        mp_put_str(out, (struct str){text.data, text.len});
+        record_list_add_pair(&data, it.key, FIELD_TEXT(NULL, &text));
     }
-    mp_end_map(out, begin, count);
-    return count || given.type != MP_END;
+    record_write(out, RECORD(FIELD_PAIRS(&data)));
+    return data.count || given.type != MP_END;
 }
 
 default_fn default_target_port;
@@ -187,11 +179,7 @@ bool default_affinity_config(const struct default_scope *at, struct mp given, st
         mp_put(out, given);
         return true;
     }
-    mp_put_map(out, 1);
-    mp_put_z(out, "clientIP");
-    mp_put_map(out, 1);
-    mp_put_z(out, "timeoutSeconds");
-    mp_put_int(out, STICKY_SECONDS);
+    record_write(out, RECORD(FIELD_MAP("clientIP", FIELD_INT("timeoutSeconds", STICKY_SECONDS))));
     return true;
 }
 

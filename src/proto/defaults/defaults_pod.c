@@ -1,5 +1,6 @@
 /* Defaults of pods and pod templates that are computed from other fields. */
 #include "proto/object/pod_resources.h"
+#include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 #include "proto/schema/schema_tables.h"
 
@@ -87,21 +88,17 @@ static struct amount requested_below(const struct default_scope *spec, struct mp
     return amount_of_containers(spec->object, "requests", resource);
 }
 
-static uint32_t put_requested_below(const struct default_scope *spec, struct mp given,
-                                    struct buf *out)
+static void list_requested_below(const struct default_scope *spec, struct mp given,
+                                 struct record_list *out)
 {
     static const char *const resources[] = {"cpu", "memory"};
-    uint32_t count = 0;
     for (unsigned i = 0; i < 2; i++) {
         struct amount sum = requested_below(spec, given, str_of(resources[i]));
         buf_auto struct buf text = BUF_INIT;
         if (!sum.given) continue;
         quantity_format_like(sum.milli, sum.like, &text);
-        mp_put_z(out, resources[i]);
-        mp_put_str(out, buf_str(&text));
-        count++;
+        record_list_add_pair(out, str_of(resources[i]), FIELD_TEXT(NULL, &text));
     }
-    return count;
 }
 
 /* In a pod, a resource with a limit and no request requests as much as its limit. For the pod as a
@@ -117,20 +114,14 @@ bool default_requests(const struct default_scope *at, struct mp given, struct bu
         mp_put(out, given);
         return true;
     }
-    size_t begin = mp_begin(out);
-    uint32_t count = whole && limits.count ? put_requested_below(whole, given, out) : 0;
-    for (struct mp_iter it = mp_items(given); mp_iter_next(&it); count++) {
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-    }
+    record_list_auto struct record_list below = {0}, of_limits = {0};
+    if (whole && limits.count) list_requested_below(whole, given, &below);
     for (struct mp_iter it = mp_items(limits); mp_iter_next(&it);) {
         if (mp_get_str(given, it.key).type != MP_END) continue;
         if (whole && requested_below(whole, given, it.key).given) continue;
-        mp_put_str(out, it.key);
-        mp_put(out, it.value);
-        count++;
+        record_list_add_pair(&of_limits, it.key, FIELD_VALUE(NULL, it.value));
     }
-    mp_end_map(out, begin, count);
+    record_write(out, RECORD(FIELD_PAIRS(&below), FIELD_ITEMS_OF(given), FIELD_PAIRS(&of_limits)));
     return true;
 }
 
@@ -141,6 +132,6 @@ bool default_volume_source(const struct default_scope *at, struct mp given, stru
     (void)given;
     for (struct mp_iter it = mp_items(at->object); mp_iter_next(&it);)
         if (!str_is(it.key, "name")) return false;
-    mp_put_map(out, 0);
+    record_write(out, RECORD(FIELD_NONE));
     return true;
 }

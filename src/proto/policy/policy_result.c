@@ -1,5 +1,7 @@
 #include "proto/policy/policy_result.h"
 
+#include "proto/record/record.h"
+
 enum { ANNOTATION_MAX = 10 * 1024 };
 
 static unsigned code_of(const char *reason)
@@ -47,26 +49,21 @@ static bool is_first(const struct causes *all, size_t i)
 void policy_result_put_annotations(const struct policy_result *r, struct buf *out)
 {
     const struct causes *all = &r->annotations;
-    uint32_t pairs = 0;
-    size_t mark = mp_begin(out);
+    record_list_auto struct record_list pairs = {0};
+    struct buf failures buf_auto = BUF_INIT;
     for (size_t i = 0; i < all->count; i++) {
         struct buf value buf_auto = BUF_INIT;
         if (!is_first(all, i)) continue;
         for (size_t k = i; k < all->count; k++)
             if (strcmp(all->items[k].field, all->items[i].field) == 0)
                 buf_printf(&value, "%s%s", k > i ? ", " : "", all->items[k].message);
-        mp_put_z(out, all->items[i].field);
-        mp_put_str(out, buf_str(&value));
-        pairs++;
+        record_list_add_pair(&pairs, str_of(all->items[i].field), FIELD_TEXT(NULL, &value));
     }
-    if (r->failures.len) {
-        struct buf list buf_auto = BUF_INIT;
-        buf_printf(&list, "[%s]", r->failures.data);
-        mp_put_z(out, "validation.policy.admission.k8s.io/validation_failure");
-        mp_put_str(out, buf_str(&list));
-        pairs++;
-    }
-    mp_end_map(out, mark, pairs);
+    if (r->failures.len) buf_printf(&failures, "[%s]", r->failures.data);
+    record_write(
+        out, RECORD(FIELD_PAIRS(&pairs),
+                    OMIT_EMPTY(FIELD_TEXT("validation.policy.admission.k8s.io/validation_failure",
+                                          &failures))));
 }
 
 void policy_result_free(struct policy_result *r)

@@ -1,6 +1,7 @@
 #include "base/text_file.h"
 #include "proto/codec/json.h"
 #include "proto/policy/policy_internal.h"
+#include "proto/record/record.h"
 
 enum { MESSAGE_MAX = 5120, FAILURES_MAX = 50 };
 
@@ -15,21 +16,13 @@ struct validation {
 /* For audits: a JSON object. */
 static void note_failure(struct validation *v, unsigned index, struct str message)
 {
-    struct buf doc buf_auto = BUF_INIT;
     if (v->result->failure_count++ >= FAILURES_MAX) return;
-    mp_put_map(&doc, 5);
-    mp_put_z(&doc, "message");
-    mp_put_str(&doc, message);
-    mp_put_z(&doc, "policy");
-    mp_put_str(&doc, v->policy->name);
-    mp_put_z(&doc, "binding");
-    mp_put_str(&doc, v->binding->name);
-    mp_put_z(&doc, "expressionIndex");
-    mp_put_int(&doc, index);
-    mp_put_z(&doc, "validationActions");
-    mp_put(&doc, v->binding->actions);
     if (v->result->failures.len) buf_putc(&v->result->failures, ',');
-    json_write(mp_read_buf(&doc), &v->result->failures);
+    record_write_json(&v->result->failures,
+                      RECORD(FIELD_TEXT("message", message), FIELD_TEXT("policy", v->policy->name),
+                             FIELD_TEXT("binding", v->binding->name),
+                             FIELD_INT("expressionIndex", index),
+                             FIELD_VALUE("validationActions", v->binding->actions)));
 }
 
 static void refuse(struct validation *v, const char *reason, struct str message)

@@ -41,11 +41,10 @@ bool admission_each_container(struct admission_request *r, const char *list, con
 {
     struct mp containers = mp_path(r->body, list);
     if (containers.type != MP_ARRAY || !containers.count) return false;
-    buf_auto struct buf out = BUF_INIT;
+    record_list_auto struct record_list out = {.count = containers.count};
     bool changed = false;
-    mp_put_array(&out, containers.count);
     for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);)
-        changed |= one(ctx, it.value, &out);
-    if (changed) admission_set(r, list, &out);
+        changed |= one(ctx, it.value, &out.items);
+    if (changed) admission_set_field(r, FIELD_LIST(list, &out));
     return changed;
 }

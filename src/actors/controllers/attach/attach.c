@@ -1,12 +1,12 @@
 /* One volume: makes the attachments that its pods need. */
 #include "actors/controllers/attach/attach_internal.h"
 
-#include "actors/controllers/common/object_body.h"
 #include "actors/volumes/claim_users.h"
 #include "actors/volumes/claims.h"
 #include "base/mem.h"
 #include "proto/node/csi_names.h"
 #include "proto/object/condition.h"
+#include "proto/object/object_fields.h"
 #include "proto/object/pod.h"
 
 /* What no change announces is looked at so often: a node that comes, an attachment under another volume's name. */
@@ -40,23 +40,12 @@ static bool is_for_many_nodes(const struct object *volume)
 static void attachment_create(struct attacher *a, struct work_item *item,
                               const struct object *volume, istr node, const char *name)
 {
-    buf_auto struct buf body = BUF_INIT, status = BUF_INIT;
-    mp_put_map(&body, 2);
-    mp_put_z(&body, "metadata");
-    mp_put_map(&body, 0);
-    mp_put_z(&body, "spec");
-    mp_put_map(&body, 3);
-    body_put_text(&body, "attacher", volume_driver(volume));
-    body_put_text(&body, "nodeName", istr_str(node));
-    mp_put_z(&body, "source");
-    mp_put_map(&body, 1);
-    body_put_text(&body, "persistentVolumeName", object_name(volume));
-    mp_put_map(&status, 1);
-    mp_put_z(&status, "attached");
-    mp_put_bool(&status, false);
-    struct command *c =
-        work_item_create(item, a->kinds.attachment, NULL, str_of(name), doc_from_buf(&body));
-    c->status = doc_from_buf(&status);
+    struct record_field spec = FIELD_MAP(
+        "spec", FIELD_TEXT("attacher", volume_driver(volume)), FIELD_TEXT("nodeName", node),
+        FIELD_MAP("source", FIELD_TEXT("persistentVolumeName", object_name(volume))));
+    struct command *c = work_item_create(item, a->kinds.attachment, NULL, str_of(name),
+                                         RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE), spec));
+    c->status = RECORD_DOC(FIELD_BOOL("attached", false));
     work_item_send(item, c);
 }
 

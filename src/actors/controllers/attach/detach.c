@@ -2,11 +2,11 @@
 #include "actors/controllers/attach/attach_internal.h"
 
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/object_body.h"
 #include "base/mem.h"
 #include "proto/node/csi_names.h"
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
+#include "proto/record/record.h"
 
 /* A list of the Node's status, by the names of the attachments that its volumes have. */
 struct listed_volumes {
@@ -99,22 +99,19 @@ static bool must_stay(const struct node_view *v, const struct object *attachment
 
 /* --- volumesAttached --- */
 
-static bool put_attached(const struct node_view *v, const struct object *attachment,
-                         struct buf *out)
+static void add_attached(const struct node_view *v, const struct object *attachment,
+                         struct record_list *out)
 {
     const struct object *volume = volume_of(v->attacher, attachment);
     const struct listed_volume *listed = listed_find(&v->attached, attachment);
     if (attachment->deleted_s || !mp_bool(status_path(attachment->status, "attached"), false) ||
         (!volume && !listed) || !must_stay(v, attachment))
-        return false;
+        return;
     mem_auto char *name =
         listed ? mem_strndup(listed->name.p, listed->name.n)
                : csi_volume_name(volume_driver(volume),
                                  mp_str(doc_path(volume->body, "spec.csi.volumeHandle")));
-    mp_put_map(out, 2);
-    body_put_text(out, "name", str_of(name));
-    body_put_text(out, "devicePath", STR(""));
-    return true;
+    record_list_add(out, RECORD(FIELD_TEXT("name", name), FIELD_TEXT("devicePath", "")));
 }
 
 /* False: the Node says so already. */
@@ -122,20 +119,16 @@ static bool write_attached(const struct node_view *v, struct work_item *item,
                            const struct attachment_set *set)
 {
     struct mp old = mp_get(doc_root(status_doc(v->node->status)), "volumesAttached");
-    buf_auto struct buf list = BUF_INIT;
-    size_t mark = mp_begin(&list);
-    uint32_t count = 0;
-    for (struct mp_iter it = mp_items(old); mp_iter_next(&it);) {
-        if (str_starts(entry_name(it.value), CSI_VOLUME_PREFIX)) continue;
-        mp_put(&list, it.value);
-        count++;
-    }
-    for (size_t i = 0; i < set->count; i++) count += put_attached(v, set->items[i], &list);
-    mp_end_array(&list, mark, count);
-    if (count ? mp_same(old, mp_read_buf(&list)) : !old.count) return false;
+    record_list_auto struct record_list list = {0};
+    for (struct mp_iter it = mp_items(old); mp_iter_next(&it);)
+        if (!str_starts(entry_name(it.value), CSI_VOLUME_PREFIX))
+            record_list_add(&list, FIELD_VALUE(NULL, it.value));
+    for (size_t i = 0; i < set->count; i++) add_attached(v, set->items[i], &list);
+    struct mp now = record_list_end(&list);
+    if (now.count ? mp_same(old, now) : !old.count) return false;
     struct command *c = command_on_version(COMMAND_STATUS, v->node, item->queue->user, item->cause);
     c->status = edit_doc(status_doc(v->node->status), "volumesAttached",
-                         count ? buf_str(&list) : (struct str){0});
+                         now.count ? now.raw : (struct str){0});
     work_item_send(item, c);
     return true;
 }

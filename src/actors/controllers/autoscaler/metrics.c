@@ -3,9 +3,9 @@
  * The figures of Resource and ContainerResource metrics come from the nodes. Those of Pods, Object
  * and External metrics are served by other programs, which have been asked by now (metric_calls.c). */
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
-#include "actors/controllers/common/object_body.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
+#include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 
 #include <stdio.h>
@@ -18,7 +18,7 @@ struct metric {
     struct mp behavior, source; /* of the spec; the source is its field of the type's name */
     int32_t current;
     const char *type;
-    struct buf *status; /* its entry in status.currentMetrics */
+    struct record_list *statuses; /* status.currentMetrics, which gets its entry */
     char reason[sizeof(((struct metrics_result *)0)->reason)];
 };
 
@@ -35,11 +35,11 @@ static double tolerance(const struct metric *m, const char *direction)
     return (double)milli / 1000;
 }
 
-static void put_quantity(struct buf *out, const char *key, int64_t milli, bool bytes)
+static struct record_field quantity_field(const char *key, int64_t milli, bool bytes,
+                                          struct buf *text)
 {
-    buf_auto struct buf text = BUF_INIT;
-    quantity_format_like(milli, bytes ? STR("1Ki") : STR("1"), &text);
-    body_put_text(out, key, buf_str(&text));
+    quantity_format_like(milli, bytes ? STR("1Ki") : STR("1"), text);
+    return FIELD_TEXT(key, text);
 }
 
 static void put_resource(const struct metric *m, const struct replica_target *target,
@@ -47,17 +47,15 @@ static void put_resource(const struct metric *m, const struct replica_target *ta
 {
     struct str container = mp_str(mp_get(m->source, "container"));
     struct str resource = mp_str(mp_get(m->source, "name"));
-    struct buf *out = m->status;
-    mp_put_map(out, 2);
-    body_put_text(out, "type", str_of(m->type));
-    mp_put_z(out, container.n ? "containerResource" : "resource");
-    mp_put_map(out, container.n ? 3 : 2);
-    body_put_text(out, "name", resource);
-    if (container.n) body_put_text(out, "container", container);
-    mp_put_z(out, "current");
-    mp_put_map(out, target->in_percent ? 2 : 1);
-    if (target->in_percent) body_put_number(out, "averageUtilization", count->percent);
-    put_quantity(out, "averageValue", count->average, str_is(resource, "memory"));
+    buf_auto struct buf text = BUF_INIT;
+    struct record_field current = FIELD_MAP(
+        "current", FIELD_IF(target->in_percent, FIELD_INT("averageUtilization", count->percent)),
+        quantity_field("averageValue", count->average, str_is(resource, "memory"), &text));
+    record_list_add(m->statuses,
+                    RECORD(FIELD_TEXT("type", m->type),
+                           FIELD_MAP(container.n ? "containerResource" : "resource",
+                                     FIELD_TEXT("name", resource),
+                                     OMIT_EMPTY(FIELD_TEXT("container", container)), current)));
 }
 
 static int resource_metric(struct metric *m, int32_t *replicas, struct error *err)
@@ -104,20 +102,13 @@ static bool read_target(const struct metric *m, struct replica_target *out)
 
 static void put_served(const struct metric *m, const char *field, bool each, int64_t value)
 {
-    struct mp described = mp_get(m->source, "describedObject");
-    struct buf *out = m->status;
-    mp_put_map(out, 2);
-    body_put_text(out, "type", str_of(m->type));
-    mp_put_z(out, field);
-    mp_put_map(out, described.type == MP_MAP ? 3 : 2);
-    mp_put_z(out, "metric");
-    mp_put(out, mp_get(m->source, "metric"));
-    mp_put_z(out, "current");
-    mp_put_map(out, 1);
-    put_quantity(out, each ? "averageValue" : "value", value, false);
-    if (described.type != MP_MAP) return;
-    mp_put_z(out, "describedObject");
-    mp_put(out, described);
+    buf_auto struct buf text = BUF_INIT;
+    struct record_field current =
+        quantity_field(each ? "averageValue" : "value", value, false, &text);
+    record_list_add(m->statuses, RECORD(FIELD_TEXT("type", m->type),
+                                        FIELD_MAP(field, FIELD_COPY("metric", m->source),
+                                                  FIELD_MAP("current", current),
+                                                  FIELD_COPY("describedObject", m->source))));
 }
 
 static int pods_metric(struct metric *m, int32_t *replicas, struct error *err)
@@ -241,8 +232,7 @@ static void metric_evaluate(struct metric *m, struct mp metric, struct metrics_r
         return;
     }
     /* The entries of the status stand in the order of the spec, so this one is there, too. */
-    mp_put_map(m->status, 1);
-    body_put_text(m->status, "type", (struct str){"", 0});
+    record_list_add(m->statuses, RECORD(FIELD_TEXT("type", "")));
     if (!out->failed++) {
         out->failure = source->reason;
         out->why = err;
@@ -253,17 +243,17 @@ void metrics_evaluate(const struct scaler *s, const struct object *hpa, int32_t 
                       struct metrics_result *out)
 {
     struct mp metrics = doc_path(hpa->body, "spec.metrics");
+    record_list_auto struct record_list statuses = {0};
     struct metric m = {.scaler = s,
                        .behavior = doc_path(hpa->body, "spec.behavior"),
                        .current = current,
-                       .status = &out->statuses};
+                       .statuses = &statuses};
     out->replicas = -1;
-    size_t mark = mp_begin(&out->statuses);
     for (struct mp_iter it = mp_items(metrics); mp_iter_next(&it); out->count++) {
         m.answer = &s->answers[out->count];
         metric_evaluate(&m, it.value, out);
     }
-    mp_end_array(&out->statuses, mark, out->count);
+    record_write(&out->statuses, FIELD_LIST(NULL, &statuses));
     /* With some figures missing it may grow, but not shrink. */
     if (out->failed && out->replicas < current) out->replicas = -1;
 }

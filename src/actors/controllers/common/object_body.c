@@ -20,11 +20,6 @@ void body_generate_name(struct system *s, struct str prefix, char *out, size_t s
     snprintf(out, size, "%.*s%s", STR_ARGS(prefix), suffix);
 }
 
-void body_put_owner(struct buf *b, const struct object *owner)
-{
-    record_write(b, FIELD_OWNER(owner));
-}
-
 struct mp body_controller(const struct doc *body)
 {
     struct mp owners = doc_path(body, "metadata.ownerReferences");

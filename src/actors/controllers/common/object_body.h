@@ -1,21 +1,9 @@
-/* Parts of objects' bodies that several controllers write or read: texts, owner references and
+/* Parts of objects' bodies that several controllers write or read: owner references and
  * generated names. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_OBJECT_BODY_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_OBJECT_BODY_H
 
 #include "actors/system/system.h"
-
-static inline void body_put_text(struct buf *b, const char *key, struct str text)
-{
-    mp_put_z(b, key);
-    mp_put_str(b, text);
-}
-
-static inline void body_put_number(struct buf *b, const char *key, int64_t number)
-{
-    mp_put_z(b, key);
-    mp_put_int(b, number);
-}
 
 /* {"metadata": {}} */
 struct doc *body_empty(void);
@@ -26,8 +14,6 @@ void body_generate_name(struct system *s, struct str prefix, char *out, size_t s
 
 /* --- metadata.ownerReferences --- */
 
-/* Writes one reference: `owner` controls the new object and waits until it is gone. */
-void body_put_owner(struct buf *b, const struct object *owner);
 /* The reference to the owner that controls the object, or MP_END. There is one at most. */
 struct mp body_controller(const struct doc *body);
 /* False: there is no controller. */

@@ -4,6 +4,7 @@
 
 #include "actors/controllers/common/object_body.h"
 #include "proto/node/local_path.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/names.h"
 
 #include <stdio.h>
@@ -68,79 +69,34 @@ static const char *local_refusal(const struct object *claim, const struct object
     return NULL;
 }
 
-static void put_annotations(struct buf *b, const struct object *node)
-{
-    mp_put_z(b, "annotations");
-    mp_put_map(b, 3);
-    body_put_text(b, PROVISIONED_BY, STR(LOCAL_PATH_PROVISIONER));
-    body_put_text(b, BOUND_BY_CONTROLLER, STR("yes"));
-    body_put_text(b, LOCAL_PATH_NODE, object_name(node));
-}
-
-static void put_node_affinity(struct buf *b, struct str hostname)
-{
-    mp_put_z(b, "nodeAffinity");
-    mp_put_map(b, 1);
-    mp_put_z(b, "required");
-    mp_put_map(b, 1);
-    mp_put_z(b, "nodeSelectorTerms");
-    mp_put_array(b, 1);
-    mp_put_map(b, 1);
-    mp_put_z(b, "matchExpressions");
-    mp_put_array(b, 1);
-    mp_put_map(b, 3);
-    body_put_text(b, "key", STR(HOSTNAME_LABEL));
-    body_put_text(b, "operator", STR("In"));
-    mp_put_z(b, "values");
-    mp_put_array(b, 1);
-    mp_put_str(b, hostname);
-}
-
-static void put_directory(struct buf *b, const struct object *class, const char *volume)
-{
-    char path[128];
-    struct str directory = mp_str(doc_path(class->body, "parameters.directory"));
-    snprintf(path, sizeof path, "%.*s%s%s", (int)directory.n, directory.n ? directory.p : "",
-             directory.n ? "/" : "", volume);
-    mp_put_z(b, "local");
-    mp_put_map(b, 1);
-    body_put_text(b, "path", str_of(path));
-}
-
 static struct doc *local_volume(const struct object *claim, const struct object *class,
                                 const struct object *node, const char *name)
 {
-    buf_auto struct buf b = BUF_INIT;
+    char path[128];
+    buf_auto struct buf reference = BUF_INIT;
     struct mp spec = doc_path(claim->body, "spec");
     struct str policy = mp_str(doc_path(class->body, "reclaimPolicy"));
-    mp_put_map(&b, 2);
-    mp_put_z(&b, "metadata");
-    mp_put_map(&b, 1);
-    put_annotations(&b, node);
-    mp_put_z(&b, "spec");
-    mp_put_map(&b, 8);
-    mp_put_z(&b, "accessModes");
-    mp_put(&b, mp_get(spec, "accessModes"));
-    mp_put_z(&b, "capacity");
-    mp_put_map(&b, 1);
-    mp_put_z(&b, "storage");
-    mp_put(&b, mp_path(spec, "resources.requests.storage"));
-    mp_put_z(&b, "claimRef");
-    put_claim_ref(&b, claim);
-    put_directory(&b, class, name);
-    put_node_affinity(&b, mp_str(mp_get(object_labels(node), HOSTNAME_LABEL)));
-    body_put_text(&b, "persistentVolumeReclaimPolicy", policy.n ? policy : STR("Delete"));
-    body_put_text(&b, "storageClassName", object_name(class));
-    body_put_text(&b, "volumeMode", STR("Filesystem"));
-    return doc_from_buf(&b);
-}
-
-static struct doc *pending_status(void)
-{
-    buf_auto struct buf b = BUF_INIT;
-    mp_put_map(&b, 1);
-    body_put_text(&b, "phase", STR("Pending"));
-    return doc_from_buf(&b);
+    struct str directory = mp_str(doc_path(class->body, "parameters.directory"));
+    snprintf(path, sizeof path, "%.*s%s%s", (int)directory.n, directory.n ? directory.p : "",
+             directory.n ? "/" : "", name);
+    put_claim_ref(&reference, claim);
+    struct record_field annotations = FIELD_MAP(
+        "annotations", FIELD_TEXT(PROVISIONED_BY, LOCAL_PATH_PROVISIONER),
+        FIELD_TEXT(BOUND_BY_CONTROLLER, "yes"), FIELD_TEXT(LOCAL_PATH_NODE, object_name(node)));
+    struct record_field on_node = RECORD(
+        FIELD_TEXT("key", HOSTNAME_LABEL), FIELD_TEXT("operator", "In"),
+        FIELD_ARRAY("values", FIELD_TEXT(NULL, mp_get(object_labels(node), HOSTNAME_LABEL))));
+    struct record_field terms =
+        FIELD_ARRAY("nodeSelectorTerms", RECORD(FIELD_ARRAY("matchExpressions", on_node)));
+    return RECORD_DOC(
+        FIELD_MAP("metadata", annotations),
+        FIELD_MAP("spec", FIELD_COPY("accessModes", spec),
+                  FIELD_MAP("capacity", FIELD_COPY("storage", mp_path(spec, "resources.requests"))),
+                  FIELD_VALUE("claimRef", &reference), FIELD_MAP("local", FIELD_TEXT("path", path)),
+                  FIELD_MAP("nodeAffinity", FIELD_MAP("required", terms)),
+                  FIELD_TEXT("persistentVolumeReclaimPolicy", policy.n ? policy : STR("Delete")),
+                  FIELD_TEXT("storageClassName", object_name(class)),
+                  FIELD_TEXT("volumeMode", "Filesystem")));
 }
 
 static void local_provision(const struct binder_work *w, const struct object *class)
@@ -171,7 +127,7 @@ static void local_provision(const struct binder_work *w, const struct object *cl
     }
     struct command *create = work_item_create(w->item, kind_pv, NULL, str_of(name),
                                               local_volume(w->object, class, node, name));
-    create->status = pending_status();
+    create->status = RECORD_DOC(FIELD_TEXT("phase", "Pending"));
     work_item_send(w->item, create);
 }
 

@@ -3,7 +3,7 @@
 
 #include "actors/controllers/common/object_body.h"
 #include "proto/object/edit.h"
-#include "proto/scalar/timefmt.h"
+#include "proto/object/object_fields.h"
 
 static bool has_phase(const struct object *volume, const char *phase)
 {
@@ -12,15 +12,11 @@ static bool has_phase(const struct object *volume, const char *phase)
 
 void volume_set_phase(const struct binder_work *w, const char *phase, struct str message)
 {
-    char now[TIME_TEXT];
-    buf_auto struct buf b = BUF_INIT;
     if (has_phase(w->object, phase)) return;
-    time_format_s(controller_wall_s(w->binder->reconciler.system), now);
-    mp_put_map(&b, message.n ? 3 : 2);
-    body_put_text(&b, "lastPhaseTransitionTime", str_of(now));
-    if (message.n) body_put_text(&b, "message", message);
-    body_put_text(&b, "phase", str_of(phase));
-    binder_set_status(w, doc_from_buf(&b));
+    int64_t now_s = controller_wall_s(w->binder->reconciler.system);
+    binder_set_status(w, RECORD_DOC(FIELD_TIME("lastPhaseTransitionTime", now_s),
+                                    OMIT_EMPTY(FIELD_TEXT("message", message)),
+                                    FIELD_TEXT("phase", phase)));
 }
 
 static void release(const struct binder_work *w)

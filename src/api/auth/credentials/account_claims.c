@@ -2,6 +2,7 @@
 
 #include "actors/admission/issuers/account_tokens.h"
 #include "proto/codec/json.h"
+#include "proto/record/record.h"
 
 #define LEGACY_ISSUER "kubernetes/serviceaccount"
 
@@ -23,62 +24,38 @@ const struct kind *account_bound_kind(struct str api_version, struct str kind)
     return NULL;
 }
 
-static void put(struct buf *out, const char *key, struct str value)
-{
-    mp_put_z(out, key);
-    mp_put_str(out, value);
-}
-
 static void put_legacy(const struct account_claims *c, struct str user, struct buf *out)
 {
-    mp_put_map(out, 6);
-    put(out, "iss", STR(LEGACY_ISSUER));
-    put(out, "kubernetes.io/serviceaccount/namespace", c->ns);
-    put(out, "kubernetes.io/serviceaccount/secret.name", c->secret);
-    put(out, "kubernetes.io/serviceaccount/service-account.name", c->name);
-    put(out, "kubernetes.io/serviceaccount/service-account.uid", c->uid);
-    put(out, "sub", user);
+    record_write(out,
+                 RECORD(FIELD_TEXT("iss", LEGACY_ISSUER),
+                        FIELD_TEXT("kubernetes.io/serviceaccount/namespace", c->ns),
+                        FIELD_TEXT("kubernetes.io/serviceaccount/secret.name", c->secret),
+                        FIELD_TEXT("kubernetes.io/serviceaccount/service-account.name", c->name),
+                        FIELD_TEXT("kubernetes.io/serviceaccount/service-account.uid", c->uid),
+                        FIELD_TEXT("sub", user)));
 }
 
-static void put_reference(struct buf *out, const char *key, struct str name, struct str uid)
-{
-    mp_put_z(out, key);
-    mp_put_map(out, 1u + (uid.n > 0));
-    put(out, "name", name);
-    if (uid.n) put(out, "uid", uid);
-}
+#define REFERENCE(key, name, uid)                                                                  \
+    FIELD_MAP(key, FIELD_TEXT("name", name), OMIT_EMPTY(FIELD_TEXT("uid", uid)))
 
 static void put_bound(const struct account_claims *c, struct str user, struct buf *out)
 {
-    mp_put_map(out, 8);
-    mp_put_z(out, "aud");
-    if (c->audiences.count) {
-        mp_put(out, c->audiences);
-    } else {
-        account_put_our_audience(out);
-    }
-    mp_put_z(out, "exp");
-    mp_put_int(out, c->expires_s);
-    mp_put_z(out, "iat");
-    mp_put_int(out, c->issued_s);
-    put(out, "iss", STR(ACCOUNT_ISSUER));
-    put(out, "jti", c->id);
-    mp_put_z(out, "kubernetes.io");
-    bool pods_node = c->bound == kind_pod && c->node.n;
-    mp_put_map(out, 2u + pods_node + (c->bound != NULL) + (c->warn_after_s != 0));
-    put(out, "namespace", c->ns);
-    if (pods_node) put_reference(out, "node", c->node, c->node_uid);
+    const char *bound = NULL;
     for (size_t i = 0; i < BINDABLE; i++)
-        if (c->bound == *bindable[i].kind)
-            put_reference(out, bindable[i].claim, c->bound_name, c->bound_uid);
-    put_reference(out, "serviceaccount", c->name, c->uid);
-    if (c->warn_after_s) {
-        mp_put_z(out, "warnafter");
-        mp_put_int(out, c->warn_after_s);
-    }
-    mp_put_z(out, "nbf");
-    mp_put_int(out, c->issued_s);
-    put(out, "sub", user);
+        if (c->bound == *bindable[i].kind) bound = bindable[i].claim;
+    struct record_field audiences = c->audiences.count
+                                        ? FIELD_VALUE("aud", c->audiences)
+                                        : FIELD_ARRAY("aud", FIELD_TEXT(NULL, ACCOUNT_ISSUER));
+    struct record_field ours = FIELD_MAP(
+        "kubernetes.io", FIELD_TEXT("namespace", c->ns),
+        FIELD_IF(c->bound == kind_pod && c->node.n, REFERENCE("node", c->node, c->node_uid)),
+        FIELD_IF(bound, REFERENCE(bound, c->bound_name, c->bound_uid)),
+        REFERENCE("serviceaccount", c->name, c->uid),
+        OMIT_EMPTY(FIELD_INT("warnafter", c->warn_after_s)));
+    record_write(out,
+                 RECORD(audiences, FIELD_INT("exp", c->expires_s), FIELD_INT("iat", c->issued_s),
+                        FIELD_TEXT("iss", ACCOUNT_ISSUER), FIELD_TEXT("jti", c->id), ours,
+                        FIELD_INT("nbf", c->issued_s), FIELD_TEXT("sub", user)));
 }
 
 void account_claims_username(const struct account_claims *c, struct buf *out)
@@ -152,25 +129,19 @@ bool account_audience_is_ours(struct mp wanted)
 
 void account_put_our_audience(struct buf *out)
 {
-    mp_put_array(out, 1);
-    mp_put_z(out, ACCOUNT_ISSUER);
+    record_write(out, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, ACCOUNT_ISSUER)));
 }
 
 uint32_t account_claims_audiences(const struct account_claims *c, struct mp wanted, struct buf *out)
 {
-    size_t mark = mp_begin(out);
-    uint32_t count = 0;
-    if (!c->audiences.count && account_audience_is_ours(wanted)) {
-        mp_put_z(out, ACCOUNT_ISSUER);
-        count++;
-    }
-    for (struct mp_iter it = mp_items(c->audiences); mp_iter_next(&it);) {
-        if (!audience_among(wanted, mp_str(it.value))) continue;
-        mp_put(out, it.value);
-        count++;
-    }
-    mp_end_array(out, mark, count);
-    return count;
+    record_list_auto struct record_list list = {0};
+    if (!c->audiences.count && account_audience_is_ours(wanted))
+        record_list_add(&list, FIELD_TEXT(NULL, ACCOUNT_ISSUER));
+    for (struct mp_iter it = mp_items(c->audiences); mp_iter_next(&it);)
+        if (audience_among(wanted, mp_str(it.value)))
+            record_list_add(&list, FIELD_VALUE(NULL, it.value));
+    record_write(out, FIELD_LIST(NULL, &list));
+    return list.count;
 }
 
 uint32_t account_put_groups(struct str ns, struct buf *out)

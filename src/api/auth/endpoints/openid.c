@@ -37,8 +37,8 @@ void openid_keys(struct request *r)
         reply_no_such_path(r);
         return;
     }
-    buf_puts(&json, "{\"keys\":[");
-    jwt_put_public(r->api->options.account_key, &json);
-    buf_puts(&json, "]}");
+    buf_auto struct buf keys = BUF_INIT; /* separated by commas */
+    jwt_put_public(r->api->options.account_key, &keys);
+    record_write_json(&json, RECORD(FIELD_ARRAY("keys", FIELD_JSON(NULL, &keys))));
     openid_reply(r, "application/jwk-set+json", &json);
 }

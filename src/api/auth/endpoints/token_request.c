@@ -9,8 +9,7 @@
 #include "api/server/reply.h"
 #include "base/mem.h"
 #include "net/tls/jwt.h"
-#include "proto/object/edit.h"
-#include "proto/scalar/timefmt.h"
+#include "proto/record/record.h"
 
 #include <inttypes.h>
 
@@ -65,7 +64,7 @@ static void put_status(struct request *r, const struct object *bound, struct mp 
 {
     const struct token_request *t = r->state;
     const struct object *account = t->account;
-    char uid[UID_TEXT], bound_uid[UID_TEXT], node_uid[UID_TEXT], id[UID_TEXT], until[TIME_TEXT];
+    char uid[UID_TEXT], bound_uid[UID_TEXT], node_uid[UID_TEXT], id[UID_TEXT];
     int64_t now_s = gate_wall_s(r->api->options.gate);
     struct uid request;
     memcpy(request.bytes, r->id.bytes, sizeof request.bytes);
@@ -97,13 +96,9 @@ static void put_status(struct request *r, const struct object *bound, struct mp 
     buf_auto struct buf json = BUF_INIT, token = BUF_INIT;
     account_claims_write(&claims, &json);
     jwt_sign(r->api->options.account_key, buf_str(&json), &token);
-    time_format_s(now_s + seconds_of(doc), until);
     audit_issued(r, account, id);
-    mp_put_map(out, 2);
-    mp_put_z(out, "token");
-    mp_put_str(out, buf_str(&token));
-    mp_put_z(out, "expirationTimestamp");
-    mp_put_z(out, until);
+    record_write(out, RECORD(FIELD_TEXT("token", &token),
+                             FIELD_TIME("expirationTimestamp", now_s + seconds_of(doc))));
 }
 
 /* A node gets tokens only for its pods, so that they end with the pod. NULL: it may have this one. */
@@ -129,11 +124,11 @@ static void token_issue(struct request *r, const struct object *bound)
         authorize_refuse(r, r->route.name, objection);
         return;
     }
-    buf_auto struct buf status = BUF_INIT, seconds = BUF_INIT, one = BUF_INIT, all = BUF_INIT;
+    buf_auto struct buf status = BUF_INIT, all = BUF_INIT;
     put_status(r, bound, doc, &status);
-    mp_put_int(&seconds, seconds_of(doc));
-    edit_put(&one, doc, "spec.expirationSeconds", buf_str(&seconds));
-    edit_put(&all, mp_read_buf(&one), "status", buf_str(&status));
+    struct record_field spec =
+        FIELD_EDIT("spec", mp_get(doc, "spec"), FIELD_INT("expirationSeconds", seconds_of(doc)));
+    record_write(&all, FIELD_EDIT(NULL, doc, spec, FIELD_VALUE("status", &status)));
     reply_doc(r, 201, mp_read_buf(&all));
 }
 
@@ -210,18 +205,12 @@ static void token_found(struct request *r, struct fetch *f)
 /* Fills in kind and apiVersion, which some clients leave out, and the default audience. */
 static void token_complete(struct mp doc, struct buf *out)
 {
-    buf_auto struct buf kind = BUF_INIT, version = BUF_INIT, named = BUF_INIT, typed = BUF_INIT;
-    buf_auto struct buf audiences = BUF_INIT;
-    struct mp wanted = mp_path(doc, "spec.audiences");
-    mp_put_z(&kind, TOKEN_KIND);
-    mp_put_z(&version, TOKEN_GROUP "/v1");
-    if (wanted.count)
-        mp_put(&audiences, wanted);
-    else
-        account_put_our_audience(&audiences);
-    edit_put(&named, doc, "kind", buf_str(&kind));
-    edit_put(&typed, mp_read_buf(&named), "apiVersion", buf_str(&version));
-    edit_put(out, mp_read_buf(&typed), "spec.audiences", buf_str(&audiences));
+    struct mp spec = mp_get(doc, "spec");
+    struct record_field ours = FIELD_ARRAY("audiences", FIELD_TEXT(NULL, ACCOUNT_ISSUER));
+    record_write(out, FIELD_EDIT(NULL, doc, FIELD_TEXT("kind", TOKEN_KIND),
+                                 FIELD_TEXT("apiVersion", TOKEN_GROUP "/v1"),
+                                 FIELD_EDIT("spec", spec,
+                                            FIELD_IF(!mp_get(spec, "audiences").count, ours))));
 }
 
 void serve_token(struct request *r)

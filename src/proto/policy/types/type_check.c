@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "proto/policy/types/document_type.h"
 #include "proto/policy/variables.h"
+#include "proto/record/record.h"
 
 #include <stdlib.h>
 
@@ -81,11 +82,11 @@ static const struct cel_type *params_type(struct type_checker *c, struct mp para
 /* --- the expressions --- */
 
 /* Appends a warning for the field if the expression is wrong for any kind. */
-static uint32_t check(struct type_checker *c, const char *at, unsigned index, const char *field,
-                      struct mp text, struct buf *out)
+static void check(struct type_checker *c, const char *at, unsigned index, const char *field,
+                  struct mp text, struct record_list *out)
 {
     struct buf warning buf_auto = BUF_INIT, path buf_auto = BUF_INIT;
-    if (!mp_str(text).n) return 0;
+    if (!mp_str(text).n) return;
     for (unsigned i = 0; i < c->count; i++) {
         const struct kind_version *v = c->kinds[i];
         struct cel_program *p;
@@ -98,14 +99,9 @@ static uint32_t check(struct type_checker *c, const char *at, unsigned index, co
         buf_printf(&warning, "%s%s/%s, Kind=%s: %s\n", warning.len ? "\n" : "", v->group,
                    v->version, v->kind->kind, error ? error : err.text);
     }
-    if (!warning.len) return 0;
+    if (!warning.len) return;
     buf_printf(&path, "%s[%u].%s", at, index, field);
-    mp_put_map(out, 2);
-    mp_put_z(out, "fieldRef");
-    mp_put_str(out, buf_str(&path));
-    mp_put_z(out, "warning");
-    mp_put_str(out, buf_str(&warning));
-    return 1;
+    record_list_add(out, RECORD(FIELD_TEXT("fieldRef", &path), FIELD_TEXT("warning", &warning)));
 }
 
 static void prepare(struct type_checker *c, struct mp spec)
@@ -130,22 +126,15 @@ static void prepare(struct type_checker *c, struct mp spec)
 void type_check(struct mp spec, const struct type_check_kinds *custom, struct buf *out)
 {
     struct type_checker c = {.custom = custom, .types.memory = arena_new()};
-    struct buf warnings buf_auto = BUF_INIT;
-    uint32_t count = 0;
+    record_list_auto struct record_list warnings = {0};
     unsigned i = 0;
     prepare(&c, spec);
     for (struct mp_iter it = mp_items(mp_get(spec, "validations")); mp_iter_next(&it); i++) {
         static const char *const fields[] = {"expression", "messageExpression"};
         for (int f = 0; f < 2; f++)
-            count +=
-                check(&c, "spec.validations", i, fields[f], mp_get(it.value, fields[f]), &warnings);
+            check(&c, "spec.validations", i, fields[f], mp_get(it.value, fields[f]), &warnings);
     }
-    mp_put_map(out, count ? 1 : 0);
-    if (count) {
-        mp_put_z(out, "expressionWarnings");
-        mp_put_array(out, count);
-        buf_append(out, warnings.data, warnings.len);
-    }
+    record_write(out, RECORD(OMIT_EMPTY(FIELD_LIST("expressionWarnings", &warnings))));
     map_free(&c.types.made);
     arena_free(c.types.memory);
 }

@@ -4,6 +4,7 @@
 #include "proto/validation/checker.h"
 
 #include "base/mem.h"
+#include "proto/record/record.h"
 
 /* The labels with a job's name and uid exist twice. */
 static const char *const prefixes[] = {"", "batch.kubernetes.io/"};
@@ -37,17 +38,16 @@ static void job_check_generated_selector(struct checker *c, struct str name, str
     struct selector *selector = NULL;
     bool names_uid = false;
     struct mp given = mp_get(selector_doc, "matchLabels");
-    mp_put_map(&own, 2 * PREFIXES);
+    record_list_auto struct record_list labels = {0};
     for (size_t i = 0; i < PREFIXES; i++) {
         mem_auto char *of_name = mem_printf("%sjob-name", prefixes[i]);
         mem_auto char *of_uid = mem_printf("%scontroller-uid", prefixes[i]);
-        mp_put_z(&own, of_uid);
-        mp_put_z(&own, "");
-        mp_put_z(&own, of_name);
-        mp_put_str(&own, name);
+        record_list_add_pair(&labels, str_of(of_uid), FIELD_TEXT(NULL, ""));
+        record_list_add_pair(&labels, str_of(of_name), FIELD_TEXT(NULL, name));
         names_uid |= mp_get(given, of_uid).type != MP_END;
     }
     if (selector_doc.type != MP_MAP || selector_from_doc(selector_doc, &selector, NULL)) return;
+    record_write(&own, RECORD(FIELD_PAIRS(&labels)));
     if (names_uid || !selector_matches(selector, mp_whole(own.data, own.len)))
         check_invalid(c, "selector", selector_doc, "`selector` not auto-generated");
     selector_free(selector);
