@@ -51,9 +51,12 @@ def missing():
 
 def mount_cgroups():
     """Commands that show a host its own part of the hierarchies as if that were all."""
+    yield f"umount -l {CGROUPS}"
+    if not UNIFIED:
+        yield f"mount -t tmpfs none {CGROUPS}"  # systemd adds directories to it, and makes it read-only
     for _, path, kind, options, *_ in map(str.split, pathlib.Path("/proc/mounts").read_text().splitlines()):
         if kind in ("cgroup", "cgroup2") and path.startswith(str(CGROUPS)):
-            yield f"umount -l {path}; mount -t {kind} -o {options} cgroup {path}"
+            yield f"mkdir -p {path}; mount -t {kind} -o {options} cgroup {path}"
 
 
 def own_cgroups():
