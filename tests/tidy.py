@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Checks the sources for limits on size, banned calls, comments or docs that name missing files, and tables in the docs
-that leave something out. The order of the modules is checked by layers.py."""
+"""Checks the sources for limits on size, banned calls, records that are written by hand, comments or docs that name
+missing files, and tables in the docs that leave something out. layers.py checks the order of the modules."""
+import fnmatch
 import pathlib
 import re
 import subprocess
@@ -25,6 +26,11 @@ BANNED = {
 ONE_CLOCK = ("src/api/", "src/master/endpoints/")
 OWN_CLOCK = re.compile(r"\btime\(NULL\)|CLOCK_REALTIME|\breal_host\(|\breplay_moment\(")
 ALLOWED = {"src/base/mem.c"}
+BY_HAND = "src/proto/record/by_hand.tsv"
+HAND_WRITING = {
+    "msgpack": re.compile(r"mp_(put_map|put_array|begin)\("),
+    "JSON": re.compile(r'\\"(?<=[{,]..)[\w%]+\\":'),
+}
 TABLES = [  # a page, what it lists, and how it names that
     ("ARCHITECTURE.md", "src/*/*/", "`{}`"),
     ("ARCHITECTURE.md", "src/node/network/*/", "`{}`"),
@@ -70,6 +76,23 @@ def check_tables(report):
                 report(page, 1, f"does not list {path.relative_to(TOP)}")
 
 
+def check_hand_writing(report):
+    """Maps and arrays are written from tables, but in the files that the list names; each of its rows is needed."""
+    rows = [line.split("\t") for line in (TOP / BY_HAND).read_text().splitlines() if not line.startswith("#")]
+    sources = {str(file.relative_to(TOP / "src")): file.read_text() for file in TOP.glob("src/**/*.[ch]")}
+    for form, writing in HAND_WRITING.items():
+        writers = {path: found for path, text in sources.items() if (found := writing.search(text))}
+        groups = [files.split() for of, files, _ in rows if of == form]
+        patterns = [pattern for group in groups for pattern in group]
+        for group in groups:
+            if not any(fnmatch.filter(writers, pattern) for pattern in group):
+                report(BY_HAND, 1, f"nothing in {' '.join(group)} writes {form} by hand")
+        for path, found in sorted(writers.items()):
+            if not any(fnmatch.fnmatch(path, pattern) for pattern in patterns):
+                line = sources[path].count("\n", 0, found.start()) + 1
+                report("src/" + path, line, f"write {form} from a table (record.h), or give the reason in {BY_HAND}")
+
+
 def main():
     failures = []
 
@@ -92,6 +115,7 @@ def main():
                     report(path, n, f"use {better}")
     check_file_names(report)
     check_tables(report)
+    check_hand_writing(report)
     print("\n".join(failures) if failures else "tidy.py: no violations")
     return 1 if failures else 0
 
