@@ -148,6 +148,7 @@ FOLDERS = {
         "evidence",
         "past",
         "erasure",
+        "retention",
         "backup",
         "core",
         "audit",

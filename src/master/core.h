@@ -26,6 +26,7 @@ struct erasure_job;
 struct feed_publisher;
 struct node_troubles;
 struct remotes;
+struct retention_job;
 struct scheduler;
 struct scrub_job;
 
@@ -93,6 +94,7 @@ struct core_options {
     unsigned node_grace_ms, autoscaler_sync_ms;
     const char *controllers; /* which run: see controllers_new */
     enum scoring_strategy scoring_strategy;
+    const char *keep_past;     /* see retention/policy.h; NULL: all of it */
     uint32_t catch_up_pods;    /* see system.h */
     uint32_t image_objects;    /* of a keyframe that are taken in a turn */
     uint64_t trailing_entries; /* this and the next line: see quorum.h */
@@ -141,6 +143,8 @@ struct core {
     struct node_troubles *node_troubles;
     struct scrub_job *scrub;
     struct erasure_job *erasure;
+    struct retention_job *retention;
+    bool rewrites_files;      /* one of these two does */
     struct list idle_replays; /* history/history_query.c: for clients that may ask for more */
     unsigned idle_replay_count;
     struct list member_requests; /* core/member_request.h */

@@ -16,6 +16,7 @@
  *                   newest takes appends. The others are not written again, unless a truncation
  *                   makes one of them the newest. store_rewrite puts another file in their place
  *   log/N.reset     the new log of an unfinished store_reset; the next open completes it
+ *   log/N.first     the segments before N.mdb are dropped, and are being removed
  *   keyframes/R.mdb whole states, named by revision (keyframe/keyframe.h)
  *   erased          the revision of the last erasure that was carried out on these files
  *   clock-steps     the entries whose time is earlier than that of the entry before, because a
@@ -94,8 +95,9 @@ void store_close(struct store *s);
 /* get: E_NOTFOUND before the first set. set: E_CONFLICT if another identity is stored. */
 int store_identity_get(struct store *s, struct store_identity *out, struct error *err);
 int store_identity_set(struct store *s, const struct store_identity *identity, struct error *err);
-/* Builds that do not know lists of masters in the log refuse the directory from now on. */
-int store_identity_raise(struct store *s, struct error *err);
+/* Builds that do not know this refuse the directory from now on, before they change anything. */
+enum store_format { STORE_FORMAT_FIRST = 1, STORE_FORMAT_MEMBER_LISTS, STORE_FORMAT_DROPS };
+int store_identity_raise(struct store *s, enum store_format format, struct error *err);
 /* The newest list of masters, as raft/members/roster.h writes it. get: appends it to `out`; E_NOTFOUND:
  * none. set: durable on return, needs free space. */
 int store_members_get(struct store *s, struct buf *out, struct error *err);
@@ -142,6 +144,10 @@ typedef int store_rewrite_fn(void *ctx, const struct record *r, const struct dig
                              struct buf *out, struct error *err);
 int store_rewrite(struct store *s, uint64_t index, store_rewrite_fn *fn, void *ctx,
                   struct error *err);
+/* Makes the log begin with this entry, which is committed, and removes the files before. A crash leaves it as it was,
+ * or beginning here or with the segment of this entry. Threads and errors as for store_rewrite. */
+int store_drop_before(struct store *s, uint64_t index, struct error *err);
+uint64_t store_log_bytes(struct store *s); /* of all segments */
 /* The revision of the last erasure that was carried out; 0: none, or not known. set: durable. */
 uint64_t store_erased_get(struct store *s);
 int store_erased_set(struct store *s, uint64_t revision, struct error *err);
@@ -231,6 +237,11 @@ int store_find_revision(struct store *s, uint64_t revision, uint64_t *out_index,
 /* Index of the last command entry written at or before this time, also if clocks were set back.
  * E_NOTFOUND: all are younger. */
 int store_find_time(struct store *s, int64_t time_ms, uint64_t *out_index, struct error *err);
+/* Index of the last entry up to which all are written at or before this time; 0: none. After a clock was set, that may
+ * be an earlier one than store_find_time gives. */
+int store_find_older(struct store *s, int64_t time_ms, uint64_t *out_index, struct error *err);
+/* Index of the last entry that has to go so that the log has about so many bytes; 0: none. */
+int store_find_bytes(struct store *s, uint64_t bytes, uint64_t *out_index, struct error *err);
 
 struct store_usage {
     uint64_t disk_free_bytes, disk_bytes; /* disk_bytes 0: not known */

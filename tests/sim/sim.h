@@ -77,6 +77,8 @@ struct sim {
     size_t segment_bytes;             /* of the log on disk */
     size_t chunk_bytes;               /* of keyframes between masters; 0: default */
     size_t piece_bytes, window_bytes; /* of entries between masters, see quorum.h; 0: default */
+    const char *keep_past;            /* of all masters, or NULL */
+    int64_t kept_ms;                  /* the age that it names */
     unsigned heartbeat_ms, election_ms;
     uint32_t guards_off;
     enum lie lie;

@@ -25,6 +25,8 @@ enum command_op {
     COMMAND_CONNECT =
         10, /* changes nothing: may this client connect to the object? Always a dry run. body:
                {"subresource": "exec", "options": as PodExecOptions} */
+    COMMAND_DROP_PAST =
+        11, /* the leader's own, which no master forwards: body is a proto/log/past_drop.h */
 };
 
 enum propagation {

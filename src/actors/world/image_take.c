@@ -21,6 +21,7 @@ struct world_image *world_image_begin(struct world *w)
     image->objects = mem_alloc(image->count * sizeof(struct object *));
     requests_encode(w->requests, &image->requests);
     if (w->erasures.len) buf_append(&image->erasures, w->erasures.data, w->erasures.len);
+    image->drop = (struct last_drop){w->drop.revision, doc_ref(w->drop.body)};
     image->world = w;
     w->image = image;
     return image;
@@ -106,6 +107,7 @@ bool world_image_free_some(struct world_image *image, size_t most)
     mem_free(image->objects);
     buf_free(&image->requests);
     buf_free(&image->erasures);
+    doc_unref(image->drop.body);
     mem_free(image);
     return true;
 }

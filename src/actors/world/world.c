@@ -61,6 +61,8 @@ void world_clear(struct world *w)
     docs_free(&w->docs);
     status_forms_free(&w->forms);
     buf_clear(&w->erasures);
+    doc_unref(w->drop.body);
+    w->drop = (struct last_drop){0};
     w->digest = (struct digest){0};
 }
 

@@ -89,6 +89,12 @@ struct catch_up {
     struct buf name;
 };
 
+/* The last event PastDropped. */
+struct last_drop {
+    uint64_t revision; /* 0: there is none */
+    struct doc *body;
+};
+
 struct world {
     char cluster[37];
     uint64_t revision;         /* of the last folded event */
@@ -105,8 +111,9 @@ struct world {
     struct status_forms forms;
     struct bound_status bound;
     struct list subscribers;
-    struct requests *requests;   /* ids of the last requests, to answer a repeated one */
-    struct buf erasures;         /* uint64_t: the revisions of all events Erased, in order */
+    struct requests *requests; /* ids of the last requests, to answer a repeated one */
+    struct buf erasures;       /* uint64_t: the revisions of all events Erased, in order */
+    struct last_drop drop;
     struct admission *admission; /* of the system that decides over this world; else NULL */
     struct catch_up catch_up;
     struct world_image *image; /* that is being taken, or NULL */
@@ -192,6 +199,7 @@ struct world_image {
     size_t taken, kept;
     struct buf requests; /* encoded */
     struct buf erasures;
+    struct last_drop drop;
     /* While it is taken: */
     struct world *world;
     unsigned kind;    /* the walk's position: this kind, */

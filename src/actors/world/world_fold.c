@@ -158,13 +158,23 @@ static void world_change_alone(struct world *w, struct object *o, const struct e
     world_finish_version(w, o, e, revision, time_ms);
 }
 
+static void world_note_past(struct world *w, const struct event *e, uint64_t revision)
+{
+    if (e->type == EVENT_ERASED) {
+        buf_append(&w->erasures, &revision, sizeof revision);
+        return;
+    }
+    doc_unref(w->drop.body);
+    w->drop = (struct last_drop){revision, doc_ref(e->body)};
+}
+
 void world_fold_step(struct world *w, const struct entry_head *head, const struct fold_step *s)
 {
     const struct event *e = &s->event;
     w->revision = s->revision;
     requests_add(w->requests, &s->txn.request, s->revision);
-    if (e->type == EVENT_ERASED) {
-        buf_append(&w->erasures, &s->revision, sizeof s->revision);
+    if (!event_changes_object(e->type)) {
+        world_note_past(w, e, s->revision);
         return;
     }
     struct actor *a = actor_find(w, e->kind, &s->key, s->hash);

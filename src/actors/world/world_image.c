@@ -2,11 +2,15 @@
  *
  *   ["w", cluster, requests, format, erasures]   once, first; the last two may be missing
  *   ["d", document]            as doc_store writes it; before the first object that uses it
- *   ["o", object] */
+ *   ["o", object]
+ *   ["p", revision, body]      the last event PastDropped, if there is one
+ *
+ * A base keyframe has records about the past before these (proto/log/kept_change.h). */
 #include "actors/world/world_internal.h"
 
 #include "base/arena.h"
 #include "base/mem.h"
+#include "proto/log/kept_change.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -93,6 +97,15 @@ static int image_put_objects(struct image_writer *iw, struct world_image *image,
     return rc;
 }
 
+static int image_put_drop(struct image_writer *iw, const struct last_drop *drop, struct error *err)
+{
+    mp_put_array(&iw->record, 3);
+    mp_put_z(&iw->record, "p");
+    mp_put_uint(&iw->record, drop->revision);
+    mp_put_bin(&iw->record, drop->body->bytes, drop->body->len);
+    return image_put(iw, err);
+}
+
 int world_image_write(struct world_image *image, world_record_fn *sink, void *ctx,
                       struct error *err)
 {
@@ -106,6 +119,7 @@ int world_image_write(struct world_image *image, world_record_fn *sink, void *ct
     if (!first) mp_put_uint(&iw.record, image->format);
     if (!first && erased) image_put_erasures(image, &iw.record);
     int rc = image_put(&iw, err);
+    if (!rc && image->drop.body) rc = image_put_drop(&iw, &image->drop, err);
     if (!rc) rc = image_put_objects(&iw, image, err);
     map_free(&iw.written);
     arena_free(iw.keys);
@@ -162,6 +176,11 @@ static int restore_record(struct world *w, struct doc_index *docs, struct str re
         }
         return requests_decode(w->requests, mp_at(v, 2), err);
     }
+    if (mp_is(tag, "p") && !w->drop.body && (w->drop.body = doc_load(mp_str(mp_at(v, 2))))) {
+        w->drop.revision = (uint64_t)mp_i64(value, 0);
+        return 0;
+    }
+    if (base_record_is(tag)) return 0;
     return error_set(err, E_CORRUPT, "the keyframe holds a record of an unknown type");
 }
 

@@ -1,5 +1,6 @@
 #include "cli/access/session.h"
 
+#include "base/digest.h"
 #include "base/mem.h"
 #include "cli/access/credentials.h"
 #include "net/http_client/http_client.h"
@@ -14,6 +15,7 @@
 enum { SILENCE_MS = 60 * 1000 };
 
 struct session {
+    struct digest last_warning;
     uv_loop_t loop;
     struct http_client *client;
     struct kubeconfig *files;
@@ -74,7 +76,7 @@ const char *session_namespace(const struct session *s)
 }
 
 /* As kubectl shows them: Warning: 299 - "text". */
-static void session_show_warnings(struct str headers)
+static void session_show_warnings(struct str headers, struct digest *last)
 {
     for (struct str name, value; http_header_next(&headers, &name, &value);) {
         if (name.n != 7 || strncasecmp(name.p, "Warning", 7) != 0) continue;
@@ -82,6 +84,9 @@ static void session_show_warnings(struct str headers)
         const char *text = memchr(value.p, '"', value.n);
         if (!text || json_parse(text, value.n - (size_t)(text - value.p), &packed, NULL)) continue;
         struct str shown = mp_str(mp_read_buf(&packed));
+        struct digest said = digest_of(value.p, value.n);
+        if (digest_equal(&said, last)) continue; /* each page of an answer has it */
+        *last = said;
         fprintf(stderr, "Warning: %.*s\n", STR_ARGS(shown) ? shown.p : "");
     }
 }
@@ -89,8 +94,9 @@ static void session_show_warnings(struct str headers)
 static void session_on_status(struct http_call *c, int status, struct str content_type)
 {
     (void)content_type;
-    session_show_warnings(http_call_headers(c));
-    ((struct session *)http_call_data(c))->answer->status = status;
+    struct session *s = http_call_data(c);
+    session_show_warnings(http_call_headers(c), &s->last_warning);
+    s->answer->status = status;
 }
 
 static void session_on_body(struct http_call *c, const void *bytes, size_t n)

@@ -49,6 +49,10 @@ static const struct passed_option {
      .meanings = {"VERSION  1.36 or 1.20, as for 'logship master'. Kept for later starts"},
      .setting = "kubernetes-version",
      .inherited = true},
+    {.name = "keep-past",
+     .meanings = {"LIST  how much of the past is kept, as for 'logship master'. Kept for later "
+                  "starts; '' ends it"},
+     .setting = "keep-past"},
     {.name = "audit-policy-file",
      .meanings = {"FILE  as for 'logship master'; each master writes DIR/logs/m1-audit.log, or "
                   "with its own name. Kept for later starts; '' ends it"},

@@ -38,6 +38,8 @@ struct log_reader {
     struct buf line;
     uint64_t shown, skip; /* skip: so many events are not shown first (--last) */
     bool counts;          /* and shows nothing */
+    uint64_t kept_since;  /* changes before the log are read from this revision on */
+    bool not_kept;        /* and some of them are not there */
     bool damaged;         /* entries were left out */
 };
 
@@ -115,6 +117,7 @@ static int log_start(struct store *s, const struct log_args *w, struct log_reade
     int rc = 0;
     if (w->since) rc = replay_moment(s, w->since, MOMENT_BEGIN, &r->filter.since, err);
     if (!rc && w->until) rc = replay_moment(s, w->until, MOMENT_END, &r->filter.until, err);
+    r->kept_since = r->filter.since;
     if (rc == E_NOTFOUND)
         rc = 0, r->filter.since = UINT64_MAX; /* --until is before the first event: show none */
     *index = store_bounds(s).first_index;
@@ -123,11 +126,30 @@ static int log_start(struct store *s, const struct log_args *w, struct log_reade
     return rc;
 }
 
+/* What is older than the log. Moves *index behind it. */
+static int log_kept(struct store *s, uint64_t *index, entry_event_fn *t, struct log_reader *r,
+                    struct error *err)
+{
+    struct kept_past kept;
+    struct kept_change c;
+    int rc = kept_past_open_since(&kept, s, r->kept_since, index, err);
+    if (rc || !kept.keyframe) return rc;
+    r->not_kept = true;
+    buf_clear(&r->line);
+    event_line_not_kept(&kept, r->json, &r->line);
+    if (t == log_print && !r->skip) puts(r->line.data);
+    while (!rc && !(rc = kept_past_next(&kept, &c, err)))
+        rc = kept_change_find(&c, NULL, t, r, err);
+    kept_past_close(&kept);
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
 static int log_pass(struct store *s, uint64_t index, entry_event_fn *t, struct log_reader *r,
                     struct error *err)
 {
     struct store_cursor *cursor;
-    int rc = store_cursor_open(s, index, &cursor, err);
+    int rc = log_kept(s, &index, t, r, err);
+    if (!rc) rc = store_cursor_open(s, index, &cursor, err);
     if (rc) return rc == E_NOTFOUND ? 0 : rc;
     r->counts = t == log_count;
     rc = log_read(s, cursor, t, r, err);
@@ -174,11 +196,14 @@ static int log_local(const struct log_args *w, struct error *err)
         if (rc == E_CORRUPT) rc = 0; /* the second reading tells */
         r.skip = r.shown > w->last ? r.shown - w->last : 0;
     }
+    if (!rc && w->follow) rc = log_kept(s, &index, log_print, &r, err);
     if (!rc && w->follow)
         rc = log_follow(s, index, &r, err);
     else if (!rc)
         rc = log_pass(s, index, log_print, &r, err);
-    if (!rc && !r.shown) fputs("No events found.\n", stderr);
+    if (!rc && !r.shown)
+        fputs(r.not_kept ? "No events found in the past that is kept.\n" : "No events found.\n",
+              stderr);
     buf_free(&r.line);
     caller_finder_clear(&r.callers);
     store_close(s);

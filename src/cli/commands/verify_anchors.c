@@ -80,13 +80,19 @@ static bool tell_result(const char *name, const struct anchors_result *r,
                    "  %s: %zu of %zu signed heads cannot be compared: the log begins later, or "
                    "is damaged there\n",
                    name, r->unknown, r->count);
+    if (r->dropped)
+        buf_printf(&line,
+                   "  %s: %zu of %zu signed heads are of a past that is not kept (--keep-past)%s\n",
+                   name, r->dropped, r->count,
+                   r->dropped == r->count ? ", so none was compared: sign more often" : "");
     if (r->held && !r->changed) {
         buf_printf(&line, "  %s has the signed past up to ", name);
         put_head(r->held, &line);
         buf_puts(&line, damaged ? ", apart from the damage above\n" : "\n");
     }
     fputs(line.len ? line.data : "", to);
-    return !r->foreign && !r->changed && (behind || (r->held && !r->missing));
+    return !r->foreign && !r->changed &&
+           (behind || r->dropped == r->count || (r->held && !r->missing));
 }
 
 static int source_store(void *ctx, uint64_t entry, struct chain_head *out, struct error *err)

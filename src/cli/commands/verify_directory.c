@@ -4,10 +4,12 @@
 #include "master/backup/backup_info.h"
 #include "master/erasure/check.h"
 #include "master/history/replay.h"
+#include "master/retention/drop.h"
 #include "proto/scalar/timefmt.h"
 #include "store/keyframe/keyframe.h"
 
 #include <inttypes.h>
+#include <sys/stat.h>
 
 static void verify_report(void *ctx, bool damage, const char *line)
 {
@@ -157,10 +159,41 @@ static int verify_open(struct verified *v, FILE *to, struct error *err)
     if (opened) v->store = NULL;
     if (!opened) opened = verify_head(v, to, &later);
     if (!opened) opened = verify_replay(v, to, &later);
+    if (!opened && !rc) opened = drop_check(v->store, verify_report, to, &later);
     if (!opened && !rc) opened = verify_erasures(v, to, &later);
     if (rc || !opened) return rc;
     *err = later;
     return opened;
+}
+
+/* Changes whenever a master replaces or removes files of its log. */
+static struct timespec log_changed(const char *dir)
+{
+    struct stat st = {0};
+    mem_auto char *path = mem_printf("%s/log", dir);
+    return stat(path, &st) ? (struct timespec){0} : st.st_mtim;
+}
+
+/* A master that runs may drop files while they are read, which is no damage. */
+static int verify_until_still(struct verified *v, FILE *to, struct error *err)
+{
+    enum { TRIES = 5 };
+    for (int i = 1; v->running && i < TRIES; i++) {
+        char *text = NULL;
+        size_t n = 0;
+        struct timespec before = log_changed(v->dir);
+        FILE *lines = open_memstream(&text, &n);
+        if (!lines) break;
+        int rc = verify_open(v, lines, err);
+        struct timespec after = log_changed(v->dir);
+        bool counts = !rc || (before.tv_sec == after.tv_sec && before.tv_nsec == after.tv_nsec);
+        if (fclose(lines) == 0 && counts) fputs(text, to);
+        free(text);
+        if (counts) return rc;
+        store_close(v->store);
+        v->store = NULL;
+    }
+    return verify_open(v, to, err);
 }
 
 void verify_directory(const char *dir, FILE *to, struct verified *out)
@@ -170,7 +203,7 @@ void verify_directory(const char *dir, FILE *to, struct verified *out)
     const char *slash = strrchr(v.dir, '/');
     v.name = slash && slash[1] ? slash + 1 : v.dir;
     fprintf(to, "%s\n", dir);
-    int rc = verify_open(&v, to, &err);
+    int rc = verify_until_still(&v, to, &err);
     v.damaged = rc != 0;
     if (rc)
         fprintf(to, "  DAMAGED %s\n", err.text[0] ? err.text : error_string(rc));

@@ -83,6 +83,20 @@ static int export_entries(struct export *x, struct store *s, uint64_t end, struc
     return rc;
 }
 
+/* An export has the events that the chain proves. One that was asked to begin earlier would pass for complete. */
+static int export_check_begin(struct store *s, const struct export *x, struct error *err)
+{
+    struct keyframe_place base;
+    struct error why = {0};
+    if (keyframe_find_base(s, &base, NULL) || x->since > base.revision ||
+        !kept_past_refuse(s, &why))
+        return 0;
+    if (x->since && kept_past_is_cause(&why))
+        return error_set(err, E_GONE, "--since is too early: %.370s", why.text);
+    fprintf(stderr, "Warning: %s\n", why.text);
+    return 0;
+}
+
 int verify_export(struct store *s, const char *since, const char *until,
                   const struct chain_head *head, struct buf *out, struct error *err)
 {
@@ -90,6 +104,7 @@ int verify_export(struct store *s, const char *since, const char *until,
     char chain[DIGEST_HEX];
     int rc = since ? replay_moment(s, since, MOMENT_BEGIN, &x.since, err) : 0;
     if (!rc && until) rc = replay_moment(s, until, MOMENT_END, &x.until, err);
+    if (!rc) rc = export_check_begin(s, &x, err);
     if (!rc) rc = export_entries(&x, s, head->entry, err);
     caller_finder_clear(&x.callers);
     buf_free(&x.facts);

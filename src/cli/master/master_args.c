@@ -7,6 +7,7 @@
 #include "base/trace.h"
 #include "cli/master/audit_args.h"
 #include "master/master.h"
+#include "master/retention/policy.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -59,6 +60,18 @@ static bool read_controllers(const char *verb, const char *text)
     fprintf(stderr,
             "logship %s: --controllers: there is no controller '%.*s' to select, but these: %s\n",
             verb, (int)unknown.n, unknown.p, known.data);
+    return false;
+}
+
+static bool read_keep_past(const char *verb, const char *text)
+{
+    struct keep_policy policy;
+    struct error err = {0};
+    o.core.keep_past = text;
+    if (!text) return true;
+    schema_init();
+    if (!keep_policy_parse(text, &policy, &err)) return true;
+    fprintf(stderr, "logship %s: --keep-past: %s\n", verb, err.text);
     return false;
 }
 
@@ -182,6 +195,11 @@ static const struct option_row rows[] = {
     {"scoring-strategy", OPTION_READ_BY(read_scoring_strategy),
      "NAME  the scheduler prefers nodes of which much is free (LeastAllocated, the default) or "
      "in use (MostAllocated)",
+     false},
+    {"keep-past", OPTION_READ_BY(read_keep_past),
+     "LIST  how much of the past is kept, the same on all masters: an age, a size, and other ages "
+     "for changes by people "
+     "and for kinds, as in 30d,size=20Gi,people=5y,events=1d (default: all of it, for ever)",
      false},
     {"kubernetes-version", OPTION_READ_BY(read_kubernetes_version),
      "VERSION  that clients are told: 1.36 (the default) or 1.20; the API is the same", false},

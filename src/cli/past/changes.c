@@ -78,12 +78,13 @@ static void changes_show(const struct changes_args *w, struct mp list)
 }
 
 /* With what was asked, since a wrong namespace or user is easily typed. */
-static void say_nothing_found(const struct changes_args *w)
+static void say_nothing_found(const struct changes_args *w, struct mp list)
 {
     const char *ns = past_cli_namespace(&w->past, &w->target);
     const char *user = w->user ? w->user : w->people ? "people" : NULL;
-    fprintf(stderr, "No changes%s%s found%s%s.\n", user ? " by " : "", user ? user : "",
-            ns ? " in the namespace " : "", ns ? ns : "");
+    fprintf(stderr, "No changes%s%s found%s%s%s.\n", user ? " by " : "", user ? user : "",
+            ns ? " in the namespace " : "", ns ? ns : "",
+            mp_get(list, "notKept").type == MP_STR ? ", in the past that is kept" : "");
 }
 
 /* One edit of a Deployment has dozens. */
@@ -114,7 +115,7 @@ static int changes_run(struct changes_args *w, struct error *err)
         changes_show(w, list);
     else if (!printed &&
              (!w->target.name || !(rc = past_cli_check_existed(&w->past, &w->target, err))))
-        say_nothing_found(w);
+        say_nothing_found(w, list);
     if (mp_get(list, "continue").type == MP_STR)
         fprintf(stderr, "Only the %s %llu shown: --limit 0 shows all.\n",
                 w->reverse ? "oldest" : "newest", w->limit);

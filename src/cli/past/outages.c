@@ -95,6 +95,9 @@ static int outages_run(struct past_cli *p, const struct past_target *service, co
     struct mp root = mp_read_buf(&answer.packed), items = mp_get(root, "items");
     if (items.count)
         outages_show(p, items);
+    else if (mp_get(root, "notKept").type == MP_STR)
+        fputs("Its endpoints did not go in the past that is kept; what was before is not known.\n",
+              stderr);
     else if (!(rc = past_cli_check_existed(p, service, err)))
         fputs(mp_bool(mp_get(root, "endpoints"), true)
                   ? "It had endpoints all the time.\n"

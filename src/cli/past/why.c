@@ -41,7 +41,7 @@ static int why_run(struct past_cli *p, struct past_target *t, const char *as_of,
     if (!rc) past_cli_target_params(p, t, &target);
     if (!rc) rc = past_cli_moment_param(p, &target, "at", as_of, err);
     if (!rc) rc = past_cli_ask(p, target.data, &answer, err);
-    if (rc == E_NOTFOUND && !as_of) return past_cli_never_was(p, t, err);
+    if (rc == E_NOTFOUND && !as_of) return past_cli_never_was(p, t, (struct mp){0}, err);
     if (rc || past_cli_print_document(p, buf_str(&answer.packed))) return rc;
     why_show(p, mp_get(mp_read_buf(&answer.packed), "chain"));
     if (strcmp(t->key, "services") == 0)

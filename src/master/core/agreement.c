@@ -108,8 +108,9 @@ void agreement_tick(struct core *core)
         agreement_check_seal_key(core);
         agreement_check_account_key(core);
     }
-    system_set_format(core->system, off & GUARD_FORMATS ? core->members.own.format
-                                                        : members_format(&core->members));
+    uint64_t known =
+        off & GUARD_FORMATS ? core->members.own.format : members_format(&core->members);
+    system_set_format(core->system, retention_job_format(core->retention, known));
     quorum_allow_changes(core->quorum, members_know_lists(&core->members));
     unsigned effects = concerns_effects(&core->concerns);
     quorum_stand_back(core->quorum, effects & CONCERN_LEADS_NEVER ? STAND_BACK_ALWAYS

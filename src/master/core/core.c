@@ -135,6 +135,7 @@ void core_tick(struct core *core)
     disk_space_tick(core);
     certificate_expiry_tick(core);
     scrub_job_tick(core->scrub);
+    retention_job_tick(core->retention);
     erasure_job_tick(core->erasure);
     history_tick(core, core_now_ms(core));
     replayed_states_tick(core, core_now_ms(core));
@@ -223,6 +224,7 @@ int core_open(struct core *core, const struct core_options *options, struct erro
     members_init(&core->members, core->options.id, options->server_count);
     core->members.own = options->facts;
     if (!core->members.own.format) core->members.own.format = LOG_FORMAT_NEWEST;
+    core->retention = retention_job_new(core);
     core->members.own.erased = store_erased_get(core->store);
     core->members.own.enforces = core->members.own.member_lists = true;
     return 0;

@@ -84,4 +84,10 @@ void scrub_job_report(const struct scrub_job *job, struct gate_scrub *out);
 struct erasure_job *erasure_job_new(struct core *core);
 void erasure_job_tick(struct erasure_job *job);
 
+/* retention_job.c: --keep-past. The leader decides what is dropped, and every master drops it from its own files. */
+struct retention_job *retention_job_new(struct core *core);
+void retention_job_tick(struct retention_job *job);
+/* The format in which entries are written if all masters know this one. */
+uint64_t retention_job_format(const struct retention_job *job, uint64_t known);
+
 #endif

@@ -23,7 +23,8 @@ static void disk_growth_tick(struct core *core)
         concern_raise(
             &core->concerns, CONCERN_DISK_GROWTH, CONCERN_NOTED,
             "the disk with its data will be full in less than %u day%s, if it fills on as "
-            "it did lately. Enlarge it, or remove other files from it",
+            "it did lately. Enlarge it, or remove other files from it, or keep less with "
+            "--keep-past",
             days[i], days[i] > 1 ? "s" : "");
         return;
     }
@@ -43,6 +44,6 @@ void disk_space_tick(struct core *core)
     else
         concern_raise(&core->concerns, CONCERN_DISK, CONCERN_NOTED,
                       "%s. Enlarge the disk, or remove other files from it: deleting objects makes "
-                      "no room, because the log keeps them",
+                      "no room, because the log keeps them as long as --keep-past says",
                       disk_texts[level]);
 }

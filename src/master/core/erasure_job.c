@@ -13,7 +13,6 @@ struct erasure_job {
     struct core *core;
     struct disk_job roll;
     struct bulk_job bulk;
-    bool running;
     uint64_t due_ms;
     uint64_t *revisions; /* those that are carried out now */
     size_t count;
@@ -41,7 +40,7 @@ static void erasure_done(struct bulk_job *bulk, int ran)
 {
     struct erasure_job *job = container_of(bulk, struct erasure_job, bulk);
     struct core *core = job->core;
-    job->running = false;
+    core->rewrites_files = false;
     mem_free(job->revisions);
     job->revisions = NULL;
     if (ran) return;
@@ -87,7 +86,7 @@ static void erasure_begin(struct erasure_job *job)
     job->count = count - first;
     job->revisions = mem_copy(&all[first], job->count * sizeof *all);
     job->last = all[count - 1];
-    job->running = true;
+    core->rewrites_files = true;
     job->err = (struct error){0};
     job->roll = (struct disk_job){.type = DISK_CALL, .call = erasure_roll, .done = erasure_rolled};
     core->options.disk->submit(core->options.disk, &job->roll);
@@ -98,7 +97,7 @@ static void erasure_begin(struct erasure_job *job)
 void erasure_job_tick(struct erasure_job *job)
 {
     struct core *core = job->core;
-    if (job->running || core->stopping || core->keyframe_running) return;
+    if (core->rewrites_files || core->stopping || core->keyframe_running) return;
     if (world_last_erasure(core->world) <= core->members.own.erased) return;
     if (core_now_ms(core) < job->due_ms) return;
     if (store_bounds(core->store).last_index < core->world->index) return;

@@ -12,8 +12,7 @@ struct feed_publisher {
     struct list listeners;
     struct feed_change *pending;
     size_t count, cap;
-    uint64_t first, last;
-    int64_t time_ms;
+    uint64_t first;
     struct {
         uint64_t revision;
         struct object *object;
@@ -62,8 +61,6 @@ static void feed_publisher_changed(struct subscriber *s, const struct change *c)
         f->pending = mem_resize(f->pending, f->cap * sizeof *f->pending);
     }
     if (!f->count) f->first = c->revision;
-    f->last = c->revision;
-    f->time_ms = c->time_ms;
     f->pending[f->count++] =
         (struct feed_change){c->type, c->revision, object_ref(c->before), object_ref(c->after)};
     size_t slot = c->revision % RECENT_MAX;
@@ -75,13 +72,18 @@ static void feed_publisher_changed(struct subscriber *s, const struct change *c)
 static void feed_publisher_entry_done(struct subscriber *s)
 {
     struct feed_publisher *f = container_of(s, struct feed_publisher, subscriber);
-    if (!f->count) return;
+    const struct world *w = f->core->world;
+    /* Such an event changes no object, but a list may have its revision, and a watch begin there. */
+    bool about_past =
+        w->revision && (w->revision == w->drop.revision || w->revision == world_last_erasure(w));
+    if (!f->count && !about_past) return;
     struct feed_batch *b = feed_batch_new(f->count);
-    memcpy(b->changes, f->pending, f->count * sizeof *f->pending); /* the references move */
+    if (f->count)
+        memcpy(b->changes, f->pending, f->count * sizeof *f->pending); /* the references move */
     b->count = f->count;
-    b->first = f->first;
-    b->last = f->last;
-    b->time_ms = f->time_ms;
+    b->first = f->count ? f->first : w->revision;
+    b->last = w->revision;
+    b->time_ms = w->time_ms;
     f->count = 0;
     feed_publisher_send(f, b);
 }

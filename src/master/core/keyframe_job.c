@@ -50,7 +50,9 @@ static void keyframe_job_end(struct keyframe_job *job, int status)
                    (unsigned long long)job->meta.revision, job->image->count);
     core->keyframe_running = false;
     if (!core->stopping) quorum_keyframe_done(core->quorum, &job->meta, job->bytes, status);
-    if (!status) keyframe_prune(core->store, KEYFRAMES_KEPT, KEYFRAME_SPACING, NULL);
+    /* A new base keyframe looks like any old one until the log begins behind it. */
+    if (!status && !core->rewrites_files)
+        keyframe_prune(core->store, KEYFRAMES_KEPT, KEYFRAME_SPACING, NULL);
     job->step = KEYFRAME_FREED;
 }
 

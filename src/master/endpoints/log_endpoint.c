@@ -25,6 +25,7 @@ struct log_reading {
     struct event_filter filter;
     struct viewer *viewer; /* what the client may read */
     struct caller_finder callers;
+    struct kept_past kept; /* open while its changes are sent, before those of the log */
     uint64_t index;
     uint64_t turn_end_ns;
     bool json, follow;
@@ -53,6 +54,21 @@ static void reading_left_out(void *ctx, const struct error *why)
     buf_putc(&r->lines, '\n');
 }
 
+static bool reading_wants(void *ctx, const struct txn *txn, uint64_t revision,
+                          const struct event *e)
+{
+    return event_filter_wants(&((struct log_reading *)ctx)->filter, revision, txn, e);
+}
+
+static int reading_fill_kept(struct log_reading *r)
+{
+    struct kept_change c;
+    int rc = kept_past_next(&r->kept, &c, NULL);
+    if (!rc) return kept_change_find(&c, reading_wants, reading_event, r, NULL);
+    kept_past_close(&r->kept);
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
 /* Puts the events of a limited number of committed entries into `lines`. E_NOTFOUND: there are no
  * more now. */
 static int reading_fill(struct log_reading *r)
@@ -60,6 +76,7 @@ static int reading_fill(struct log_reading *r)
     struct store_cursor *cursor;
     struct error err = {0};
     if (!viewer_is_ready(r->viewer)) return E_BUSY;
+    if (r->kept.keyframe) return reading_fill_kept(r);
     if (r->index > store_committed_get(r->edge->store)) return E_NOTFOUND;
     int rc = store_cursor_open(r->edge->store, r->index, &cursor, &err);
     if (rc) return rc;
@@ -122,6 +139,7 @@ static void reading_free(uv_handle_t *timer)
     mem_free((char *)r->filter.name);
     mem_free((char *)r->filter.ns);
     mem_free((char *)r->filter.user);
+    kept_past_close(&r->kept);
     caller_finder_clear(&r->callers);
     buf_free(&r->lines);
     viewer_free(r->viewer);
@@ -146,6 +164,20 @@ static int param_moment(struct log_reading *r, const char *name, enum moment_sid
                               err);
 }
 
+static int reading_begin(struct log_reading *r, bool none, struct error *err)
+{
+    struct store *s = r->edge->store;
+    int rc = kept_past_open_since(&r->kept, s, r->filter.since, &r->index, err);
+    if (!rc && r->kept.keyframe) {
+        event_line_not_kept(&r->kept, r->json, &r->lines);
+        buf_putc(&r->lines, '\n');
+    }
+    if (none) r->filter.since = UINT64_MAX;
+    if (none || (r->filter.since && !r->kept.keyframe))
+        store_find_revision(s, r->filter.since, &r->index, NULL);
+    return rc;
+}
+
 /* Reads since and until. False: they are wrong, and the error was sent. */
 static bool reading_bounds(struct log_reading *r)
 {
@@ -153,13 +185,12 @@ static bool reading_bounds(struct log_reading *r)
     r->index = store_bounds(r->edge->store).first_index;
     int rc = param_moment(r, "since", MOMENT_BEGIN, &r->filter.since, &err);
     if (!rc) rc = param_moment(r, "until", MOMENT_END, &r->filter.until, &err);
-    if (rc == E_NOTFOUND)
-        rc = 0, r->filter.since = UINT64_MAX; /* `until` is before the first event: show none */
+    bool none = rc == E_NOTFOUND; /* `until` is before the first event */
+    if (none) rc = 0;
     if (!rc) rc = event_filter_check(&r->filter, &err);
     mem_auto char *request = params_text(r->x, "request");
     if (!rc) rc = event_filter_set_request(&r->filter, request, &err);
-    if (!rc && r->filter.since)
-        store_find_revision(r->edge->store, r->filter.since, &r->index, NULL);
+    if (!rc) rc = reading_begin(r, none, &err);
     if (!rc) return true;
     plain_path_refuse(r->x, rc == E_INVALID ? 400 : 500, err.text);
     return false;

@@ -164,6 +164,8 @@ static int refusal_code(int status)
         return 403;
     case E_NOTFOUND:
         return 404;
+    case E_GONE:
+        return 410;
     default:
         return 500;
     }
@@ -234,17 +236,46 @@ static void warn_of_damage(struct str lines, struct buf *headers)
     }
 }
 
+/* For people as a warning, and for programs as the first member of the answer. */
+static void say_not_kept(struct asking *a, struct past_log *log)
+{
+    struct error why = {0};
+    struct buf json = BUF_INIT, *old = &a->question.json;
+    if (!kept_past_refuse(log->store, &why)) return;
+    put_warning(why.text, &a->headers);
+    buf_puts(&json, "{\"notKept\":");
+    json_write_str(str_of(why.text), &json);
+    buf_putc(&json, ',');
+    buf_append(&json, old->data + 1, old->len - 1);
+    buf_free(old);
+    *old = json;
+}
+
+/* A drop that comes between two reads of the log does not fail the question. */
+static int asking_find(struct asking *a, struct past_log *log)
+{
+    enum { TRIES = 3 };
+    int rc = 0;
+    for (int i = 0; i < TRIES; i++) {
+        buf_clear(&a->question.json);
+        rc = past_log_refresh(log, &a->question.err);
+        a->question.end_ms = past_clock_ms() + QUESTION_MS;
+        log->end_ms = a->question.end_ms + LATE_MS;
+        log->left = &a->gone;
+        if (!rc) rc = a->answer(&a->question, log);
+        log->end_ms = 0;
+        log->left = NULL;
+        if (rc != E_GONE) break;
+    }
+    return rc;
+}
+
 static void asking_run(struct past_task *t, struct past_log *log)
 {
     struct asking *a = container_of(t, struct asking, task);
-    a->status = atomic_load(&a->gone) ? E_CLOSED : past_log_refresh(log, &a->question.err);
-    a->question.end_ms = past_clock_ms() + QUESTION_MS;
-    log->end_ms = a->question.end_ms + LATE_MS;
-    log->left = &a->gone;
-    if (!a->status) a->status = a->answer(&a->question, log);
-    log->end_ms = 0;
-    log->left = NULL;
+    a->status = atomic_load(&a->gone) ? E_CLOSED : asking_find(a, log);
     warn_of_damage(buf_str(&log->left_out), &a->headers);
+    if (!a->status && a->question.not_kept) say_not_kept(a, log);
     if (!a->status) describe_secrets(a);
     a->back.run = asking_reply;
     inbox_post(a->edge->home, &a->back);

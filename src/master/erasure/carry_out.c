@@ -118,7 +118,19 @@ static int erase_in_log(struct store *s, struct erased_changes *all, struct erro
     return rc;
 }
 
-int erasures_carry_out(struct store *s, const uint64_t *revisions, size_t count, struct error *err)
+/* Leaves out those of expired objects, which are about entries only. */
+static int erase_values_in_keyframes(struct store *s, const struct recorded_erasure *erasures,
+                                     size_t count, struct error *err)
+{
+    mem_auto struct recorded_erasure *chosen = mem_alloc((count + 1) * sizeof *chosen);
+    size_t n = 0;
+    for (size_t i = 0; i < count; i++)
+        if (!erasures[i].erasure.expired) chosen[n++] = erasures[i];
+    return n ? erase_in_keyframes(s, chosen, n, err) : 0;
+}
+
+static int carry_out(struct store *s, const uint64_t *revisions, size_t count, bool in_log,
+                     struct error *err)
 {
     struct recorded_erasure *erasures = mem_zalloc((count + 1) * sizeof *erasures);
     struct erased_changes all = {0};
@@ -127,14 +139,26 @@ int erasures_carry_out(struct store *s, const uint64_t *revisions, size_t count,
     for (size_t i = 0; !rc && i < count; i++) {
         rc = recorded_load(&erasures[known], s, revisions[i], err);
         if (rc == E_NOTFOUND) rc = 0; /* this log begins later, without the old values */
+        if (!in_log && erasures[known].erasure.expired) recorded_free(&erasures[known]);
         known += erasures[known].body != NULL;
     }
-    if (!rc) rc = changes_gather(&all, erasures, known, err);
-    if (!rc) rc = erase_in_log(s, &all, err);
-    if (!rc) rc = erase_in_keyframes(s, erasures, known, err);
-    if (!rc) trace_info("erasure", "%zu carried out, in %zu entries", known, all.count);
+    if (!rc && in_log) rc = changes_gather(&all, erasures, known, err);
+    if (!rc && in_log) rc = erase_in_log(s, &all, err);
+    if (!rc) rc = erase_values_in_keyframes(s, erasures, known, err);
+    if (!rc && in_log) trace_info("erasure", "%zu carried out, in %zu entries", known, all.count);
     for (size_t i = 0; i < known; i++) recorded_free(&erasures[i]);
     mem_free(erasures);
     mem_free(all.items);
     return rc;
+}
+
+int erasures_carry_out(struct store *s, const uint64_t *revisions, size_t count, struct error *err)
+{
+    return carry_out(s, revisions, count, true, err);
+}
+
+int erasures_carry_out_in_keyframes(struct store *s, const uint64_t *revisions, size_t count,
+                                    struct error *err)
+{
+    return carry_out(s, revisions, count, false, err);
 }

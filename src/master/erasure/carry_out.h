@@ -11,5 +11,7 @@
 
 /* revisions: of the erasures, ascending. */
 int erasures_carry_out(struct store *s, const uint64_t *revisions, size_t count, struct error *err);
+int erasures_carry_out_in_keyframes(struct store *s, const uint64_t *revisions, size_t count,
+                                    struct error *err);
 
 #endif

@@ -110,10 +110,14 @@ static void report_erasure(const struct recorded_erasure *r, unsigned left, stor
     uid_text(&request, id);
     time_format_ms(r->time_ms, time);
     mem_auto char *line =
-        mem_printf("revision %" PRIu64 ": %" PRIu64
-                   " old values of %s %s%s%s erased by %.*s at %s, request %s",
-                   r->revision, r->erasure.documents, r->kind->key, r->ns ? r->ns : "",
-                   r->ns ? "/" : "", r->name, STR_ARGS(r->erasure.by), time, id);
+        r->erasure.expired
+            ? mem_printf("revision %" PRIu64 ": the content of %" PRIu64
+                         " old Events and Leases is not kept since %s (--keep-past)",
+                         r->revision, r->erasure.documents, time)
+            : mem_printf("revision %" PRIu64 ": %" PRIu64
+                         " old values of %s %s%s%s erased by %.*s at %s, request %s",
+                         r->revision, r->erasure.documents, r->kind->key, r->ns ? r->ns : "",
+                         r->ns ? "/" : "", r->name, STR_ARGS(r->erasure.by), time, id);
     report(ctx, false, line);
     if (!left) return;
     mem_auto char *more = mem_printf("revision %" PRIu64 ": %u entries still have these values: "

@@ -1,7 +1,8 @@
 /* Erasing in keyframes: the versions of the objects that they hold, as actors/world/world_image.c writes
- * them. */
+ * them, and those of the changes that a base keyframe keeps. */
 #include "base/mem.h"
 #include "master/erasure/erasure_internal.h"
+#include "proto/log/kept_change.h"
 #include "store/keyframe/keyframe.h"
 
 struct keyframe_change {
@@ -11,6 +12,7 @@ struct keyframe_change {
     struct doc_index wanted; /* signs of the documents that an object loses */
     struct doc_index docs;   /* these documents, and all that were erased before or are now */
     struct map written;      /* which of them are in the new file, by key */
+    bool in_kept;            /* kept changes lose documents */
     struct keyframe_writer *writer;
 };
 
@@ -64,6 +66,59 @@ static struct doc *document_find_any(void *ctx, const struct digest *key)
     return d ? d : doc_new_sign(key);
 }
 
+/* --- kept changes --- */
+
+/* *out: a reference to the version as the erasures leave it, or NULL. They count whatever the keyframe's revision is. */
+static int version_left(const struct keyframe_change *c, struct mp version, struct object **out,
+                        bool *lost, struct error *err)
+{
+    const struct keyframe_change any = {.erasures = c->erasures, .count = c->count};
+    struct object_reference names;
+    int rc = kept_version_read(version, out, err);
+    if (!rc && *out) rc = object_peek(mp_str(mp_at(version, 0)), &names, err);
+    if (rc || !*out) return rc;
+    struct object *o = *out;
+    struct doc *body = document_left(&any, &names, o->body, false),
+               *status = document_left(&any, &names, status_doc(o->status), true);
+    *lost |= !digest_equal(doc_key(body), &names.body) ||
+             (status && !digest_equal(doc_key(status), &names.status));
+    doc_unref(o->body);
+    o->body = body;
+    status_replace(&o->status, status);
+    return 0;
+}
+
+/* Appends the record as it is left; nothing: it stays as it is. */
+static int kept_left(const struct keyframe_change *c, const struct kept_change *kept,
+                     struct buf *out, struct error *err)
+{
+    struct object *before = NULL, *after = NULL;
+    bool lost = false;
+    int rc = version_left(c, kept->before, &before, &lost, err);
+    if (!rc) rc = version_left(c, kept->after, &after, &lost, err);
+    if (!rc && lost) kept_change_write(kept, before, after, out);
+    object_unref(before);
+    object_unref(after);
+    return rc;
+}
+
+static int look_at_kept(struct keyframe_change *c, const struct kept_change *kept,
+                        struct error *err)
+{
+    buf_auto struct buf left = BUF_INIT;
+    int rc = c->in_kept ? 0 : kept_left(c, kept, &left, err);
+    if (left.len) c->in_kept = true;
+    return rc;
+}
+
+static int rewrite_kept(struct keyframe_change *c, const struct kept_change *kept,
+                        struct str record, struct error *err)
+{
+    buf_auto struct buf left = BUF_INIT;
+    int rc = kept_left(c, kept, &left, err);
+    return rc ? rc : keyframe_add(c->writer, left.len ? buf_str(&left) : record, err);
+}
+
 /* --- what has to change --- */
 
 static bool loses(struct keyframe_change *c, const struct object_reference *o,
@@ -98,6 +153,8 @@ static int look(void *ctx, struct str record, struct error *err)
     struct keyframe_change *c = ctx;
     struct mp v = mp_read(record.p, record.n), value = mp_at(v, 1);
     struct object_reference o;
+    struct kept_change kept;
+    if (kept_change_open(record, &kept)) return look_at_kept(c, &kept, err);
     if (mp_is(mp_at(v, 0), "d") && mp_read(value.s.p, value.s.n).type == MP_ARRAY)
         look_at_erased(c, value.s);
     if (!mp_is(mp_at(v, 0), "o")) return 0;
@@ -114,9 +171,13 @@ static int look_at_all(struct store *s, struct keyframe_change *c, struct error 
     struct keyframe *k;
     struct str record;
     int rc = keyframe_open(s, c->revision, &k, err);
-    if (rc) return rc;
-    if (keyframe_meta(k)->revision == c->revision)
-        while (!rc && !(rc = keyframe_next(k, &record, err))) rc = look(c, record, err);
+    if (rc) return rc == E_NOTFOUND ? 0 : rc; /* deleted meanwhile */
+    bool older =
+        c->revision < c->erasures[c->count - 1].revision; /* else its state has no old values */
+    while (!rc && keyframe_meta(k)->revision == c->revision &&
+           !(rc = keyframe_next(k, &record, err)) &&
+           (older || base_record_is(mp_at(mp_read(record.p, record.n), 0))))
+        rc = look(c, record, err);
     keyframe_close(k);
     return rc == E_NOTFOUND ? 0 : rc;
 }
@@ -197,7 +258,9 @@ static int rewrite_record(void *ctx, struct str record, struct keyframe_writer *
     struct mp v = mp_read(record.p, record.n);
     struct str value = mp_str(mp_at(v, 1));
     struct object_reference o;
+    struct kept_change kept;
     c->writer = w;
+    if (kept_change_open(record, &kept)) return rewrite_kept(c, &kept, record, err);
     if (mp_is(mp_at(v, 0), "d")) return rewrite_document(c, record, value, err);
     if (!mp_is(mp_at(v, 0), "o")) return keyframe_add(w, record, err);
     int rc = object_peek(value, &o, err);
@@ -214,9 +277,8 @@ int erase_in_keyframes(struct store *s, const struct recorded_erasure *erasures,
     int rc = keyframe_list(s, &revisions, &n, err);
     for (size_t i = 0; !rc && i < n; i++) {
         struct keyframe_change c = {.erasures = erasures, .count = count, .revision = revisions[i]};
-        if (!count || c.revision >= erasures[count - 1].revision) break;
         rc = look_at_all(s, &c, err);
-        if (!rc && c.wanted.by_key.count)
+        if (!rc && (c.wanted.by_key.count || c.in_kept))
             rc = keyframe_rewrite(s, c.revision, rewrite_record, &c, err);
         map_free(&c.written);
         doc_index_free(&c.docs);

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "master/erasure/old_documents.h"
 #include "master/erasure/present.h"
+#include "master/history/kept_past.h"
 #include "master/history/replay.h"
 #include "master/past/object_states.h"
 #include "proto/scalar/timefmt.h"
@@ -26,6 +27,8 @@ struct erasure_walk {
     struct buf marks;    /* struct mark */
     struct buf others;   /* encoded digests */
     uint32_t other_count;
+    struct doc_index named; /* their documents */
+    int64_t kept_ms;        /* of the kept change that is looked at */
     bool existed;
 };
 struct mark {
@@ -153,11 +156,49 @@ static int each_event(struct erasure_walk *w, event_fn *fn, struct error *err)
     return rc;
 }
 
+typedef void version_fn(struct erasure_walk *w, const struct object *o);
+
+static int visit_version(struct erasure_walk *w, struct mp version, version_fn *fn,
+                         struct error *err)
+{
+    const struct erasure_plan *p = w->plan;
+    struct object_reference names;
+    struct object *o = NULL;
+    if (version.type == MP_NIL) return 0;
+    int rc = object_peek(mp_str(mp_at(version, 0)), &names, err);
+    if (!rc && names.kind == p->kind && str_eq(names.ns, p->ns) && str_eq(names.name, p->name))
+        rc = kept_version_read(version, &o, err);
+    if (o) fn(w, o);
+    object_unref(o);
+    return rc;
+}
+
+/* Those in changes that are kept longer than the log. */
+static int each_kept_version(struct erasure_walk *w, version_fn *fn, struct error *err)
+{
+    struct kept_past kept;
+    struct kept_change c;
+    int rc = kept_past_open(&kept, w->log->store, err);
+    while (!rc && !(rc = kept_past_next(&kept, &c, err))) {
+        w->kept_ms = c.time_ms;
+        rc = visit_version(w, c.before, fn, err);
+        if (!rc) rc = visit_version(w, c.after, fn, err);
+    }
+    kept_past_close(&kept);
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
+static void note_kept_version(struct erasure_walk *w, const struct object *o)
+{
+    old_documents_add(&w->old, o, (bool[PARTS]){true, true}, o->revision > w->until);
+    w->existed = true;
+}
+
 /* A log that was begun with a keyframe lacks the object's creation. */
 static int find_beginning(struct erasure_walk *w, struct error *err)
 {
     struct replay *r;
-    uint64_t before = w->log->first_revision - 1;
+    uint64_t before = w->log->base_revision ? w->log->base_revision : w->log->first_revision - 1;
     if (!before) return 0;
     int rc = replay_open(&r, w->log->store, before, err);
     if (rc) return rc;
@@ -165,26 +206,41 @@ static int find_beginning(struct erasure_walk *w, struct error *err)
     w->first = object_whole(world_get(replay_world(r), w->plan->kind, ns, w->plan->name));
     replay_close(r);
     w->now = object_ref(w->first);
-    w->existed = w->now != NULL;
-    if (w->now) old_documents_add(&w->old, w->now, (bool[PARTS]){true, true}, before > w->until);
+    w->existed |= w->now != NULL;
+    if (w->now)
+        old_documents_add(&w->old, w->now, (bool[PARTS]){true, true}, w->now->revision > w->until);
     return 0;
 }
 
 static struct doc *plan_first(struct erasure_walk *w, struct doc *d, int part)
 {
     if (!is_old(w, d, part)) return doc_ref(d);
-    mp_put_bin(&w->others, doc_digest(d), sizeof(struct digest));
-    w->other_count++;
-    w->plan->documents++;
+    if (!doc_index_find(&w->named, doc_key(d))) {
+        doc_index_add(&w->named, doc_ref(d));
+        mp_put_bin(&w->others, doc_digest(d), sizeof(struct digest));
+        w->other_count++;
+        w->plan->documents++;
+    }
     return part == PART_STATUS ? erasure_keep_status(d) : erasure_keep_body(&w->erasure, d);
+}
+
+static void plan_kept_version(struct erasure_walk *w, const struct object *o)
+{
+    uint64_t documents = w->plan->documents;
+    doc_unref(plan_first(w, o->body, PART_BODY));
+    doc_unref(plan_first(w, status_doc(o->status), PART_STATUS));
+    const struct plan_version v = {o->revision, w->kept_ms};
+    if (documents < w->plan->documents) buf_append(&w->plan->versions, &v, sizeof v);
 }
 
 static int plan_events(struct erasure_walk *w, struct error *err)
 {
-    int rc = find_beginning(w, err);
+    int rc = each_kept_version(w, note_kept_version, err);
+    if (!rc) rc = find_beginning(w, err);
     if (!rc) rc = each_event(w, note_event, err);
     if (rc) return rc;
     old_documents_decide(&w->old, w->present);
+    if ((rc = each_kept_version(w, plan_kept_version, err))) return rc;
     object_unref(w->now);
     w->now = object_ref(w->first);
     if (w->first)
@@ -303,6 +359,9 @@ static int plan_nothing(const struct erasure_walk *w, struct error *err)
 {
     const struct erasure_plan *p = w->plan;
     int n = (int)p->name.n;
+    if (!w->existed && kept_past_refuse(w->log->store, err))
+        return error_wrap(err, E_NOTFOUND, "nothing of %s %.*s is in the log", p->kind->key, n,
+                          p->name.p);
     if (!w->existed)
         return error_set(err, E_NOTFOUND,
                          "there has never been %s %.*s here: check the name and -n", p->kind->key,
@@ -352,6 +411,7 @@ int erasure_plan(struct erasure_plan *p, struct past_log *log)
     buf_free(&w.versions);
     buf_free(&w.marks);
     buf_free(&w.others);
+    doc_index_free(&w.named);
     return rc;
 }
 

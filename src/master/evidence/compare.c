@@ -1,5 +1,6 @@
 #include "master/evidence/compare.h"
 
+#include "master/history/kept_past.h"
 #include "raft/wire/wire.h"
 
 #include <stdlib.h>
@@ -122,17 +123,37 @@ static bool head_same(const struct chain_head *a, const struct chain_head *b)
     return a->term == b->term && a->revision == b->revision && digest_equal(&a->chain, &b->chain);
 }
 
+/* How many are of a past that was dropped: the first ones. By halves, since each such answer reads a keyframe. */
+static size_t count_dropped(const struct chain_head *anchors, size_t n, head_source *source,
+                            void *ctx)
+{
+    size_t low = 0;
+    while (low < n) {
+        struct chain_head now;
+        struct error why = {0};
+        size_t middle = low ? low + (n - low) / 2 : 0;
+        if (source(ctx, anchors[middle].entry, &now, &why) == E_GONE && kept_past_is_cause(&why))
+            low = middle + 1;
+        else
+            n = middle;
+    }
+    return low;
+}
+
 int anchors_compare(struct chain_head *anchors, size_t n, const char *cluster, head_source *source,
                     void *ctx, struct anchors_result *out, struct error *err)
 {
     struct anchors_result r = {.count = n};
     qsort(anchors, n, sizeof *anchors, anchor_order);
+    size_t dropped = count_dropped(anchors, n, source, ctx);
     for (size_t i = 0; i < n; i++) {
         struct chain_head now = {0};
         if (strcasecmp(cluster, anchors[i].cluster) != 0) {
             r.foreign = &anchors[i];
             continue;
         }
+        r.dropped += i < dropped;
+        if (i < dropped) continue;
         int rc = source(ctx, anchors[i].entry, &now, err);
         if (rc == E_NOTFOUND)
             r.missing = &anchors[i];

@@ -22,6 +22,7 @@ struct anchors_result {
     const struct chain_head *missing; /* the last that lies behind its end */
     const struct chain_head *foreign; /* one of another cluster */
     size_t count, unknown;            /* unknown: the log begins after them, or is damaged there */
+    size_t dropped;                   /* of a past that --keep-past has dropped */
 };
 
 /* Tells the head at an entry, as head_at does. */

@@ -1,7 +1,6 @@
 #include "master/evidence/head.h"
 
-#include "proto/log/event.h"
-#include "store/keyframe/keyframe.h"
+#include "master/history/kept_past.h"
 
 #include <raft.h>
 
@@ -54,6 +53,7 @@ int head_at(struct store *s, uint64_t entry, struct chain_head *out, struct erro
     uint64_t first = store_bounds(s).first_index;
     for (uint64_t i = entry; !rc && !found && i >= first && i; i--)
         rc = head_look(s, i, &head, &found, err);
+    if (rc == E_GONE) kept_past_refuse(s, err);
     if (rc) return rc;
     if (!found && first > 1) head_from_keyframe(s, &head);
     memcpy(head.cluster, identity.cluster, sizeof head.cluster);

@@ -1,7 +1,7 @@
 #include "master/history/caller_finder.h"
 
 #include "base/mem.h"
-#include "store/store.h"
+#include "master/history/kept_past.h"
 
 enum { FOUND_MAX = 1024 };
 
@@ -21,6 +21,19 @@ void caller_finder_clear(struct caller_finder *f)
     f->found = (struct map){0};
 }
 
+/* The entry that held it was dropped. */
+static struct doc *read_kept_caller(struct store *s, uint64_t revision)
+{
+    struct kept_past kept;
+    struct mp caller;
+    uint64_t at = 0;
+    int rc = kept_past_open(&kept, s, NULL);
+    while (!rc && at < revision) rc = kept_past_next_caller(&kept, &at, &caller, NULL);
+    struct doc *doc = !rc && at == revision ? doc_new(caller.raw.p, caller.raw.n) : NULL;
+    kept_past_close(&kept);
+    return doc;
+}
+
 static struct doc *read_caller(struct store *s, uint64_t revision)
 {
     struct store_cursor *cursor;
@@ -33,6 +46,7 @@ static struct doc *read_caller(struct store *s, uint64_t revision)
     if (!store_cursor_next(cursor, &record, NULL)) {
         struct mp caller = entry_caller(record.payload, revision);
         if (caller.type == MP_MAP) doc = doc_new(caller.raw.p, caller.raw.n);
+        if (record.first_revision > revision) doc = read_kept_caller(s, revision);
     }
     store_cursor_close(cursor);
     return doc;

@@ -69,16 +69,25 @@ static void put_erasure(const struct event *e, struct buf *out)
     struct erasure erasure;
     if (!erasure_read(e->body, &erasure)) return;
     buf_printf(out, " documents=%" PRIu64, erasure.documents);
+    if (erasure.expired) buf_puts(out, " expired");
     if (erasure.fields.type != MP_ARRAY) return;
     buf_puts(out, " fields=");
     json_write(erasure.fields, out);
 }
 
+static void put_drop(const struct event *e, struct buf *out)
+{
+    struct past_drop drop;
+    if (!past_drop_read(doc_root(e->body), &drop)) return;
+    buf_printf(out, " upTo=%" PRIu64 " keepPast=", drop.revision);
+    json_write_str(str_of(drop.policy), out);
+}
+
 static void put_details(const struct event *e, struct buf *out)
 {
     static const char *const names[] = {"type", "status", "reason", "message"};
-    if (e->type == EVENT_ERASED) {
-        put_erasure(e, out);
+    if (!event_changes_object(e->type)) {
+        (e->type == EVENT_ERASED ? put_erasure : put_drop)(e, out);
         return;
     }
     if (e->node.p) buf_printf(out, " node=%.*s", STR_ARGS(e->node));
@@ -86,7 +95,9 @@ static void put_details(const struct event *e, struct buf *out)
     for (int i = 0; i < 4; i++)
         if (e->condition.all[i].n)
             buf_printf(out, " %s=\"%.*s\"", names[i], STR_ARGS(e->condition.all[i]));
-    if (e->kind == kind_event && e->body)
+    if (body_has_expired(e->body))
+        buf_puts(out, " (not kept)");
+    else if (e->kind == kind_event && e->body)
         put_report(doc_root(e->body), out);
     else
         put_document_summary(e, out);
@@ -159,13 +170,17 @@ void event_line_json(const struct logged_event *l, struct buf *out, struct buf *
     struct erasure erasure;
     bool erases = e->type == EVENT_ERASED, sealed = e->kind == kind_secret;
     const struct record_field content =
-        !erases ? FIELD_GROUP(FIELD_IF(e->body, sealed ? FIELD_BOOL("sealed", true)
-                                                       : FIELD_VALUE("body", doc_root(e->body))),
-                              FIELD_IF(e->status, FIELD_VALUE("status", doc_root(e->status))))
-                : FIELD_IF(erasure_read(e->body, &erasure),
-                           FIELD_GROUP(FIELD_UINT("documents", erasure.documents),
-                                       FIELD_IF(erasure.fields.type == MP_ARRAY,
-                                                FIELD_VALUE("fields", erasure.fields))));
+        e->type == EVENT_PAST_DROPPED
+            ? FIELD_GROUP(FIELD_VALUE("upTo", doc_path(e->body, "revision")),
+                          FIELD_VALUE("keepPast", doc_path(e->body, "policy")))
+        : !erases ? FIELD_GROUP(FIELD_IF(e->body, sealed ? FIELD_BOOL("sealed", true)
+                                                         : FIELD_VALUE("body", doc_root(e->body))),
+                                FIELD_IF(e->status, FIELD_VALUE("status", doc_root(e->status))))
+                  : FIELD_IF(erasure_read(e->body, &erasure),
+                             FIELD_GROUP(FIELD_UINT("documents", erasure.documents),
+                                         OMIT_EMPTY(FIELD_BOOL("expired", erasure.expired)),
+                                         FIELD_IF(erasure.fields.type == MP_ARRAY,
+                                                  FIELD_VALUE("fields", erasure.fields))));
     record_write_json(out, RECORD(facts, FIELD_IF(!content_apart, content)));
     if (content_apart) record_write_json(content_apart, RECORD(content));
 }
@@ -349,4 +364,16 @@ void event_line_left_out(struct str why, bool json, struct buf *out)
     record_write_json(out, json ? RECORD(FIELD_TEXT("event", "LeftOut"),
                                          FIELD_TEXT("kind", "masters"), FIELD_TEXT("message", why))
                                 : FIELD_TEXT(NULL, why));
+}
+
+void event_line_not_kept(const struct kept_past *p, bool json, struct buf *out)
+{
+    buf_auto struct buf text = BUF_INIT;
+    kept_past_put_sentence(p, &text);
+    if (json)
+        record_write_json(out, RECORD(MOMENT_FIELDS(p->revision, p->time_ms), FIELD_TEXT("who", ""),
+                                      FIELD_TEXT("event", "NotKept"), FIELD_TEXT("kind", "masters"),
+                                      FIELD_TEXT("message", &text)));
+    else
+        buf_printf(out, "- NotKept masters \"%s\"", text.data);
 }

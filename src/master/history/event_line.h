@@ -2,8 +2,7 @@
 #ifndef LOGSHIP_MASTER_HISTORY_EVENT_LINE_H
 #define LOGSHIP_MASTER_HISTORY_EVENT_LINE_H
 
-#include "proto/log/event.h"
-#include "store/store.h"
+#include "master/history/kept_past.h"
 
 struct logged_event {
     int64_t time_ms;
@@ -55,5 +54,7 @@ bool event_line_masters(const struct event_filter *f, const struct record *r, bo
 
 /* Of a damaged entry whose events are missing. */
 void event_line_left_out(struct str why, bool json, struct buf *out);
+/* Of the events before a log that lacks its beginning. */
+void event_line_not_kept(const struct kept_past *p, bool json, struct buf *out);
 
 #endif

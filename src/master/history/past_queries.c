@@ -6,6 +6,7 @@
  * with its last client. */
 #include "base/mem.h"
 #include "master/history/history.h"
+#include "master/history/kept_past.h"
 #include "master/history/replay.h"
 #include "master/history/replay_gate.h"
 #include "master/history/replayed_states.h"
@@ -237,6 +238,8 @@ static int find_revision(struct past_job *job)
     /* Without a quorum, the log may end with changes that never count. */
     if (!rc && q->revision > job->last) q->revision = job->last;
     if (rc != E_NOTFOUND) return rc;
+    if (kept_past_refuse(s, &q->err))
+        return error_wrap(&q->err, E_GONE, "the log begins after '%.80s'", q->moment);
     log_begin(s, begin);
     return error_set(&q->err, E_GONE, "the log begins after '%.80s', at %s", q->moment, begin);
 }

@@ -1,6 +1,7 @@
 #include "master/history/replay.h"
 
 #include "base/mem.h"
+#include "master/history/kept_past.h"
 #include "master/history/read_ahead.h"
 #include "master/real_host.h"
 #include "proto/scalar/moment.h"
@@ -80,10 +81,10 @@ int replay_open_for(struct replay **out, struct store *s, uint64_t revision,
     rc = replay_from_keyframe(r, revision, err);
     struct log_bounds bounds = store_bounds(s);
     uint64_t from = r->world->index + 1;
-    if (!rc && from < bounds.first_index)
-        rc = error_set(err, E_GONE,
-                       "revision %llu is older than the oldest state that this master keeps",
-                       (unsigned long long)revision);
+    if (!rc && from < bounds.first_index) {
+        kept_past_refuse(s, err);
+        rc = error_wrap(err, E_GONE, "that is older than the oldest state that this master keeps");
+    }
     if (!rc) rc = store_cursor_open(s, from, &r->cursor, err);
     if (rc)
         replay_close(r);
@@ -214,6 +215,13 @@ static int parse_moment(const char *text, enum moment_side side, int64_t now_ms,
     return rc;
 }
 
+/* The last revision by that time may be one before the log. */
+static int revision_at(struct store *s, int64_t time_ms, uint64_t *out_revision, struct error *err)
+{
+    int rc = replay_revision_at(s, time_ms, out_revision, err);
+    return rc == E_NOTFOUND ? kept_past_revision_at(s, time_ms, out_revision, err) : rc;
+}
+
 int replay_find_moment(struct store *s, const char *text, enum moment_side side, int64_t now_ms,
                        uint64_t *out_revision, int64_t *out_time_ms, struct error *err)
 {
@@ -225,9 +233,9 @@ int replay_find_moment(struct store *s, const char *text, enum moment_side side,
         *out_revision = m.revision;
         return 0;
     }
-    if (side == MOMENT_END) return replay_revision_at(s, m.last_ms, out_revision, err);
+    if (side == MOMENT_END) return revision_at(s, m.last_ms, out_revision, err);
     uint64_t before = 0;
-    rc = replay_revision_at(s, m.first_ms - 1, &before, err);
+    rc = revision_at(s, m.first_ms - 1, &before, err);
     *out_revision = before + 1;
     return rc == E_NOTFOUND ? 0 : rc;
 }

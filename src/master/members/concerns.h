@@ -21,6 +21,8 @@ enum concern {
     CONCERN_CERTIFICATE_FILES, /* renewed ones cannot be used */
     CONCERN_RENEWAL,           /* it cannot renew them itself */
     CONCERN_AUDIT,             /* nor can a changed audit policy, or events cannot be written */
+    CONCERN_KEEP_PAST,         /* the past is not dropped as --keep-past says */
+    CONCERN_KEEP_PAST_DIFFERS, /* or masters differ in that option */
     CONCERN_COUNT
 };
 

@@ -99,6 +99,8 @@ void facts_write(const struct facts *f, struct buf *out)
     mp_put_z(out, f->api_address);
     put_name(out, "keys", &count);
     mp_put_bin(out, f->keys, sizeof f->keys);
+    put_name(out, "keepPast", &count);
+    mp_put_z(out, f->keep_past);
     mp_end_map(out, mark, count);
 }
 
@@ -149,6 +151,7 @@ bool facts_read(struct str message, struct facts *out)
     read_text(facts, "nodeAddress", out->node_address, sizeof out->node_address);
     read_text(facts, "apiAddress", out->api_address, sizeof out->api_address);
     read_bytes(facts, "keys", out->keys, sizeof out->keys);
+    read_text(facts, "keepPast", out->keep_past, sizeof out->keep_past);
     read_bytes(facts, "sealKey", &out->seal_key, sizeof out->seal_key);
     read_bytes(facts, "accountKey", &out->account_key, sizeof out->account_key);
     read_bytes(facts, "digest", &out->digest, sizeof out->digest);

@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "base/digest.h"
 #include "base/str.h"
+#include "proto/log/past_drop.h"
 
 enum { FINGERPRINT_BYTES = 16, FACTS_CONCERNS = 2048, FACTS_ADDRESS_MAX = 264 };
 /* Of a secret key: equal for equal keys, and tells nothing about the key. All zero: there is none. */
@@ -47,6 +48,7 @@ struct facts {
     char api_address[FACTS_ADDRESS_MAX];
     /* All keys that it accepts, that which it uses first. The CA's only with --manage-keys. */
     struct fingerprint keys[KEY_KINDS][FACTS_KEYS];
+    char keep_past[KEEP_PAST_TEXT];       /* its --keep-past */
 };
 
 /* `salt`: the cluster's id, so that one key has other fingerprints in other clusters. */

@@ -1,7 +1,7 @@
 /* "What was changed?": events with their fields, newest or oldest first, page by page. */
 #include "base/mem.h"
 #include "master/history/caller_finder.h"
-#include "master/past/change_json.h"
+#include "master/past/kept_page.h"
 #include "master/past/page_states.h"
 #include "master/past/question.h"
 
@@ -13,6 +13,7 @@ struct page {
     struct past_filter filter;
     bool oldest_first;
     uint64_t limit;
+    size_t kept;               /* changes before the log with which the answer begins */
     struct past_events events; /* in the order of the answer */
     uint64_t next;             /* where the next page begins; 0: this is the last one */
 };
@@ -30,6 +31,7 @@ static int read_page(struct page *p, struct past_log *log)
     p->limit = LIMIT_DEFAULT;
     rc = past_page_read(q, &p->limit, &from);
     if (rc) return rc;
+    if (from && p->oldest_first && from > p->filter.asked_since) p->filter.asked_since = from;
     if (from && p->oldest_first && from > p->filter.since) p->filter.since = from;
     if (from && !p->oldest_first && from < p->filter.until) p->filter.until = from;
     return 0;
@@ -107,16 +109,6 @@ static bool part_add(struct part *t, const struct page *p, size_t nth)
     return true;
 }
 
-/* False: no field was changed. */
-static bool write_change(const struct page *p, struct past_change *c, struct buf *out)
-{
-    struct past_reader *reader = p->q->reader;
-    const struct event *e = &c->event->event;
-    bool show = e->kind != kind_secret ||
-                reader->may(reader, PAST_RIGHT_OLD_SECRETS, e->kind, e->ns, e->name);
-    return change_put_json(c, reader->seal_key, show, out);
-}
-
 static int write_part(struct page *p, struct past_log *log, struct part *t)
 {
     const struct past_filter *f = &p->filter;
@@ -131,7 +123,7 @@ static int write_part(struct page *p, struct past_log *log, struct part *t)
                                 .caller = caller_find(&callers, &forwards[i]->txn)};
         page_states_next(states, &c.before, &c.after);
         size_t place = place_in(p, t, i);
-        t->has_fields[place] = write_change(p, &c, &t->texts[place]);
+        t->has_fields[place] = past_change_put(p->q, &c, &t->texts[place]);
         room = part_add(t, p, i);
         object_unref(c.before);
         object_unref(c.after);
@@ -145,9 +137,9 @@ static int write_part(struct page *p, struct past_log *log, struct part *t)
 /* Adds changes from the next one on, as far as they fit. */
 static int put_part(struct page *p, struct past_log *log, struct record_list *items)
 {
-    size_t left = p->events.count - items->count;
-    struct part t = {.events = &p->events.items[items->count],
-                     .count = items->count || left < FIRST_PART ? left : FIRST_PART,
+    size_t shown = items->count - p->kept, left = p->events.count - shown;
+    struct part t = {.events = &p->events.items[shown],
+                     .count = shown || left < FIRST_PART ? left : FIRST_PART,
                      .room = PAGE_BYTES - items->items.len};
     t.texts = mem_zalloc(t.count * sizeof *t.texts);
     mem_auto bool *has_fields = t.has_fields = mem_zalloc(t.count * sizeof(bool));
@@ -165,17 +157,43 @@ static int put_part(struct page *p, struct past_log *log, struct record_list *it
     return rc;
 }
 
+static int put_logged(struct page *p, struct past_log *log, struct record_list *items)
+{
+    size_t shown = 0;
+    int rc = find_events(p);
+    while (!rc && shown < p->events.count && items->items.len < PAGE_BYTES &&
+           (!shown || past_clock_ms() < p->q->end_ms)) {
+        rc = put_part(p, log, items);
+        shown = items->count - p->kept;
+    }
+    if (shown < p->events.count) p->next = p->events.items[shown].revision;
+    return rc == E_TOOBIG && shown ? 0 : rc; /* the next page goes on there */
+}
+
+/* Those that are older than the log. */
+static int put_kept(struct page *p, struct record_list *items)
+{
+    size_t bytes = items->items.len;
+    struct kept_page kept = {.q = p->q,
+                             .filter = &p->filter,
+                             .oldest_first = p->oldest_first,
+                             .limit = p->limit - items->count,
+                             .room = bytes < PAGE_BYTES ? PAGE_BYTES - bytes : 0};
+    int rc = kept_page_put(&kept, items);
+    p->kept = kept.count;
+    p->limit -= kept.count;
+    p->next = kept.next;
+    return rc;
+}
+
 int past_changes(struct past_question *q, struct past_log *log)
 {
     struct page p = {.q = q};
     record_list_auto struct record_list items = {0};
     int rc = read_page(&p, log);
-    if (!rc) rc = find_events(&p);
-    while (!rc && items.count < p.events.count && items.items.len < PAGE_BYTES &&
-           (!items.count || past_clock_ms() < q->end_ms))
-        rc = put_part(&p, log, &items);
-    if (rc == E_TOOBIG && items.count) rc = 0; /* the next page goes on there */
-    if (items.count < p.events.count) p.next = p.events.items[items.count].revision;
+    if (!rc && p.oldest_first) rc = put_kept(&p, &items);
+    if (!rc && !p.next) rc = put_logged(&p, log, &items);
+    if (!rc && !p.oldest_first && !p.next) rc = put_kept(&p, &items);
     past_events_clear(&p.events);
     if (rc) return rc;
     record_write_json(&q->json,

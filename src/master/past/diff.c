@@ -62,7 +62,7 @@ static void add_event(struct diff *d, struct past_event *e)
     struct past_reader *r = d->q->reader;
     /* Events are a journal, and no state. */
     if (e->event.kind == kind_event && !d->filter.kind) return;
-    if (e->event.type == EVENT_ERASED) return; /* the object stays as it is */
+    if (!event_changes_object(e->event.type)) return;
     if (!r->may(r, PAST_RIGHT_LIST, e->event.kind, e->event.ns, e->event.name)) return;
     struct changed_object *o = object_of(d, &e->event);
     o->kind = e->event.kind;
@@ -181,6 +181,8 @@ int past_diff(struct past_question *q, struct past_log *log)
     struct diff d = {.q = q, .states.log = log, .callers.store = log->store};
     size_t count = 0, at = 0;
     int rc = past_filter_read(q, log, &d.filter);
+    if (!rc && q->not_kept && str_of(q->params.since).n) rc = kept_past_refuse(log->store, &q->err);
+    if (!rc) rc = past_filter_check_kept(q, &d.filter);
     if (!rc) rc = collect(&d);
     struct changed_object **sorted =
         mem_alloc((d.objects.count + 1) * sizeof(struct changed_object *));

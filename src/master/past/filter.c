@@ -82,7 +82,7 @@ int past_filter_read(struct past_question *q, struct past_log *log, struct past_
                                 .ns = str_of(p->ns),
                                 .name = str_of(p->name),
                                 .user = str_of(p->user),
-                                .since = log->first_revision,
+                                .since = log->base_revision ? 1 : log->first_revision,
                                 .until = log->last_revision};
     bool consequences = true;
     int rc = read_flag(q, "consequences", p->consequences, &consequences);
@@ -100,10 +100,19 @@ int past_filter_read(struct past_question *q, struct past_log *log, struct past_
     out->request = request.request;
     if (!rc) rc = check_range(q, log, out);
     if (!rc) rc = check_right(q, out);
+    out->asked_since = out->since ? out->since : 1;
+    q->not_kept = out->asked_since <= log->base_revision;
     if (out->since < log->first_revision) out->since = log->first_revision;
     if (out->until > log->last_revision) out->until = log->last_revision;
     filter_terms(out);
     return rc;
+}
+
+int past_filter_check_kept(struct past_question *q, const struct past_filter *f)
+{
+    return q->not_kept && f->until <= f->log->base_revision
+               ? kept_past_refuse(f->log->store, &q->err)
+               : 0;
 }
 
 int past_page_read(struct past_question *q, uint64_t *limit, uint64_t *next)
@@ -141,6 +150,14 @@ static bool finding_wants(void *ctx, const struct txn *txn, uint64_t revision,
            (!f->ns.n || str_eq(e->ns, f->ns)) && (!f->name.n || str_eq(e->name, f->name)) &&
            (!f->by_request || request_id_same(&f->request, &txn->request)) &&
            (!f->people || is_by_person(ctx, txn)) && (!f->user.n || is_by(ctx, f->user, txn));
+}
+
+bool past_filter_wants(const struct past_filter *f, const struct txn *txn, const struct event *e)
+{
+    struct event_search finding = {f, NULL, {.store = f->log->store}};
+    bool wanted = finding_wants(&finding, txn, 0, e);
+    caller_finder_clear(&finding.callers);
+    return wanted;
 }
 
 static int finding_event(void *ctx, const struct entry_head *head, const struct txn *txn,
@@ -206,7 +223,7 @@ int past_filter_last(const struct past_filter *f, bool decisive, struct past_eve
             enum event_type type = found.items[i - 1].event.type;
             bool status =
                 type == EVENT_STATUS || type == EVENT_REPLICAS_OBSERVED || type == EVENT_CONDITION;
-            if (type == EVENT_ERASED) continue; /* changes only the past */
+            if (!event_changes_object(type)) continue;
             if (!decisive || !status) past_events_move(out, &found.items[i - 1]);
         }
         past_events_clear(&found);

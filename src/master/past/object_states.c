@@ -45,7 +45,7 @@ struct object *past_fold(struct object *before, const char *cluster, const struc
 {
     struct event e = p->event;
     bool created = e.type == EVENT_CREATED;
-    if (created == (before != NULL) || e.type == EVENT_ERASED) return object_ref(before);
+    if (created == (before != NULL) || !event_changes_object(e.type)) return object_ref(before);
     if (created) e.uid = cluster_uid(cluster, p->revision);
     struct object *after = fold_event(before, &e, p->time_ms);
     if (after) after->revision = p->revision;
@@ -103,10 +103,21 @@ static int state_advance(struct past_log *log, struct object_state *s, uint64_t 
     return rc;
 }
 
+/* The log has no creation of it. */
+static int state_from_base(struct object_states *all, struct object_state *s, uint64_t revision,
+                           struct error *err)
+{
+    int rc = base_state_get(&all->base, all->log, s->kind, s->ns, s->name, &s->object, err);
+    if (rc || !s->object) return rc;
+    s->revision = all->log->base_revision;
+    return state_advance(all->log, s, revision, err);
+}
+
 /* Goes back to the event that created the object, and folds it up to the revision. */
-static int state_find(struct past_log *log, struct object_state *s, uint64_t revision,
+static int state_find(struct object_states *all, struct object_state *s, uint64_t revision,
                       struct error *err)
 {
+    struct past_log *log = all->log;
     past_term term = term_of_created(s->kind, s->ns, s->name);
     uint64_t block = block_of(revision);
     object_unref(s->object);
@@ -114,7 +125,7 @@ static int state_find(struct past_log *log, struct object_state *s, uint64_t rev
     s->revision = revision;
     while (block != NO_BLOCK) {
         block = past_index_before(log, &term, 1, block);
-        if (block == NO_BLOCK) return 0;
+        if (block == NO_BLOCK) break;
         struct gathering g = {s, {0}};
         uint64_t to = block_last(block) < revision ? block_last(block) : revision;
         int rc = past_log_read(log, block_first(block), to, is_of_object, gather_event, &g, err);
@@ -126,7 +137,7 @@ static int state_find(struct past_log *log, struct object_state *s, uint64_t rev
         if (i) return state_advance(log, s, revision, err);
         block = block ? block - 1 : NO_BLOCK;
     }
-    return 0;
+    return state_from_base(all, s, revision, err);
 }
 
 /* --- the table --- */
@@ -151,18 +162,18 @@ static struct object_state *state_of(struct object_states *all, const struct kin
     return s;
 }
 
-static int state_reach(struct past_log *log, struct object_state *s, uint64_t revision,
+static int state_reach(struct object_states *all, struct object_state *s, uint64_t revision,
                        struct error *err)
 {
-    if (s->object && s->revision <= revision) return state_advance(log, s, revision, err);
-    return state_find(log, s, revision, err);
+    if (s->object && s->revision <= revision) return state_advance(all->log, s, revision, err);
+    return state_find(all, s, revision, err);
 }
 
 int object_states_at(struct object_states *all, const struct kind *kind, struct str ns,
                      struct str name, uint64_t revision, struct object **out, struct error *err)
 {
     struct object_state *s = state_of(all, kind, ns, name);
-    int rc = state_reach(all->log, s, revision, err);
+    int rc = state_reach(all, s, revision, err);
     *out = rc ? NULL : object_ref(s->object);
     return rc;
 }
@@ -178,7 +189,7 @@ int object_states_around(struct object_states *all, const struct past_event *p,
         s->object = NULL;
         s->revision = wanted;
     } else {
-        rc = state_reach(all->log, s, wanted, err);
+        rc = state_reach(all, s, wanted, err);
     }
     *before = object_ref(s->object);
     if (!rc) state_fold(s, all->log->cluster, p);
@@ -195,4 +206,5 @@ void object_states_free(struct object_states *all)
         mem_free(s);
     }
     map_free(&all->states);
+    base_state_free(&all->base);
 }

@@ -2,12 +2,13 @@
 #ifndef LOGSHIP_MASTER_PAST_OBJECT_STATES_H
 #define LOGSHIP_MASTER_PAST_OBJECT_STATES_H
 
-#include "master/past/past_log.h"
+#include "master/past/base_state.h"
 
 /* The states that one question has asked for. Zeroed but for `log` at the beginning. */
 struct object_states {
     struct past_log *log;
     struct map states; /* by object: struct object_state */
+    struct base_state base;
 };
 
 /* What an event makes of its object, like the fold of the world: a new reference, or NULL. */

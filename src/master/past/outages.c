@@ -224,6 +224,7 @@ static int read_page(struct past_question *q, struct past_log *log, struct outag
     if (!str_of(q->params.name).n || !str_of(q->params.ns).n)
         return error_set(&q->err, E_INVALID, "name a Service: namespace and name");
     int rc = past_filter_read(q, log, &f);
+    if (!rc) rc = past_filter_check_kept(q, &f);
     if (!rc) rc = past_page_read(q, &o->limit, &next);
     if (rc) return rc;
     if (!q->reader->may(q->reader, PAST_RIGHT_LIST, kind_service, f.ns, f.name))
@@ -239,6 +240,8 @@ int past_outages(struct past_question *q, struct past_log *log)
     struct outages o = {.describer = describer_new(q, log), .limit = PAST_LIMIT_MAX};
     int rc = read_page(q, log, &o);
     if (!rc) rc = put_parts(&o);
+    /* The Endpoints may have last changed, or been without addresses, before the log. */
+    if (!rc && log->base_revision && !o.search.known) q->not_kept = true;
     record_write_json(
         &q->json, RECORD(FIELD_TEXT("kind", "OutageList"),
                          o.next ? FIELD_DIGITS("continue", o.next) : FIELD_TEXT("continue", ""),

@@ -119,7 +119,7 @@ static bool is_missing(void *ctx, const struct txn *txn, uint64_t revision, cons
 {
     (void)txn;
     (void)revision;
-    if (e->type == EVENT_ERASED) return false; /* changes only the past */
+    if (!event_changes_object(e->type)) return false;
     const struct page_object *o = object_of(ctx, e, false);
     return o && o->open && (o->incomplete || is_begin(e));
 }
@@ -213,6 +213,24 @@ static void begin_step(struct page_states *p, struct step *s, bool all)
     look_from(p, s, block_of(s->below - 1));
 }
 
+/* Objects whose creation is older than the log. */
+static int read_base(struct page_states *p, struct error *err)
+{
+    struct base_state base = {0};
+    int rc = 0;
+    for (size_t i = 0; i < p->count && !rc; i++) {
+        struct step *s = &p->steps[i];
+        const struct event *e = &s->event->event;
+        size_t n = s->earlier.count;
+        if (s->previous || e->type == EVENT_CREATED ||
+            (n && is_begin(&s->earlier.items[n - 1].event)))
+            continue;
+        rc = base_state_get(&base, p->log, e->kind, e->ns, e->name, &s->of->now, err);
+    }
+    base_state_free(&base);
+    return rc;
+}
+
 int page_states_read(struct page_states **out, struct past_log *log,
                      const struct past_event *const *events, size_t count, bool all,
                      struct error *err)
@@ -226,7 +244,7 @@ int page_states_read(struct page_states **out, struct past_log *log,
     for (uint64_t newest; !rc && (newest = newest_block(p)) != NO_BLOCK;)
         rc = read_blocks(p, newest, err);
     *out = p;
-    return rc;
+    return rc ? rc : read_base(p, err);
 }
 
 static void fold(struct page_states *p, struct page_object *o, const struct past_event *e)

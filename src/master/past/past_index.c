@@ -170,10 +170,10 @@ static uint64_t part_last_revision(uint64_t number)
     return block_last((number + 1) * PART_BLOCKS - 1);
 }
 
-/* A part of which the log holds only the end is not indexed: the beginning may still come. */
+/* A part of which the log holds only the end is not indexed if the beginning may still come. */
 static bool part_is_whole(const struct past_log *log, uint64_t number)
 {
-    return log->first_revision <= block_first(number * PART_BLOCKS) &&
+    return (log->base_revision || log->first_revision <= block_first(number * PART_BLOCKS)) &&
            log->last_revision > part_last_revision(number);
 }
 
@@ -207,11 +207,28 @@ static uint64_t block_behind(const struct past_index *x, struct past_log *log, u
     return files_exists(path) ? next : past_log_block_after(log, next - 1);
 }
 
+static void remove_dropped_parts(struct past_index *x, const struct past_log *log)
+{
+    struct index_place place = place_of(x, log);
+    uint64_t *numbers = NULL, first = part_of(block_of(log->first_revision));
+    size_t n = 0;
+    if (files_numbers(x->dir, ".index", &numbers, &n, NULL)) return;
+    for (size_t i = 0; i < n && numbers[i] < first; i++) {
+        mem_auto char *path = index_part_path(&place, numbers[i]);
+        if (numbers[i] / GROUP_PARTS < first / GROUP_PARTS)
+            index_groups_remove(x->groups, &place, numbers[i] / GROUP_PARTS);
+        files_remove(path, NULL);
+    }
+    mem_free(numbers);
+}
+
 /* Lists the parts behind the last one that is known. */
 static void list_parts(struct past_index *x, struct past_log *log)
 {
-    if (x->first_revision != log->first_revision)
-        x->count = 0; /* older history has arrived, or is gone */
+    if (x->first_revision != log->first_revision) { /* older history has arrived, or is gone */
+        x->count = 0;
+        remove_dropped_parts(x, log);
+    }
     x->first_revision = log->first_revision;
     uint64_t block = block_of(log->first_revision);
     size_t known = x->count;

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "master/history/undamaged.h"
 #include "master/past/past_index.h"
+#include "store/keyframe/keyframe.h"
 
 #include <raft.h>
 #include <time.h>
@@ -49,12 +50,12 @@ static int last_revision(struct store *s, uint64_t index, uint64_t *revision, in
     return rc;
 }
 
-static int find_begin(struct past_log *log, struct error *err)
+static int find_begin(struct past_log *log, uint64_t index, struct error *err)
 {
     struct store_cursor *cursor;
     struct record record;
     log->first_revision = 0;
-    int rc = store_cursor_open(log->store, store_bounds(log->store).first_index, &cursor, err);
+    int rc = store_cursor_open(log->store, index, &cursor, err);
     if (rc) return rc;
     do rc = undamaged_next(cursor, &record, tell_left_out, log, err);
     while (!rc && record.type != RAFT_COMMAND);
@@ -72,8 +73,14 @@ int past_log_refresh(struct past_log *log, struct error *err)
     int rc = store_identity_get(log->store, &identity, err);
     if (rc) return rc;
     memcpy(log->cluster, identity.cluster, sizeof log->cluster);
-    bool grown = committed != log->last_index || !log->first_revision;
-    if (grown) rc = find_begin(log, err);
+    struct keyframe_place base = {.index = store_bounds(log->store).first_index - 1};
+    rc = keyframe_find_base(log->store, &base, err);
+    if (rc && rc != E_NOTFOUND) return rc;
+    bool grown =
+        committed != log->last_index || !log->first_revision || base.revision != log->base_revision;
+    log->base_revision = base.revision;
+    log->first_index = base.index + 1;
+    rc = grown ? find_begin(log, base.index + 1, err) : 0;
     if (grown && !rc)
         rc = last_revision(log->store, committed, &log->last_revision, &log->last_ms, err);
     if (!rc) log->last_index = committed;
@@ -109,6 +116,7 @@ int past_log_read(struct past_log *log, uint64_t from, uint64_t to, entry_wants_
     struct range range = {from, to < log->last_revision ? to : log->last_revision, wants, fn, ctx};
     struct store_cursor *cursor;
     uint64_t index;
+    if (from <= log->base_revision) range.from = from = log->base_revision + 1;
     if (from > range.to) return 0;
     if (log->left && atomic_load(log->left)) return error_set(err, E_CLOSED, "the client has left");
     if (log->end_ms && past_clock_ms() > log->end_ms)
@@ -126,6 +134,8 @@ int past_log_read(struct past_log *log, uint64_t from, uint64_t to, entry_wants_
             rc = entry_find(record.payload, range_wants, range_event, &range, err);
     }
     store_cursor_close(cursor);
+    if (store_bounds(log->store).first_index > log->first_index)
+        return error_set(err, E_GONE, "the oldest past was dropped meanwhile; ask again");
     return rc == E_NOTFOUND ? 0 : rc;
 }
 

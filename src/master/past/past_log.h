@@ -27,8 +27,10 @@ static inline uint64_t block_last(uint64_t block)
 struct past_log {
     struct store *store;
     char cluster[37];
-    struct past_index *index;           /* NULL: every block may hold anything */
-    uint64_t first_revision;            /* the oldest one in the log */
+    struct past_index *index; /* NULL: every block may hold anything */
+    uint64_t first_revision;  /* the oldest one in the log */
+    uint64_t base_revision;   /* the one before it, of the base keyframe; 0: the log is whole */
+    uint64_t first_index;
     uint64_t last_revision, last_index; /* of the last committed entry */
     int64_t first_ms, last_ms;
     struct buf left_out; /* why entries are left out, a line each */

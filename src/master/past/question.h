@@ -3,6 +3,7 @@
 #ifndef LOGSHIP_MASTER_PAST_QUESTION_H
 #define LOGSHIP_MASTER_PAST_QUESTION_H
 
+#include "master/history/kept_past.h"
 #include "master/past/past_index.h"
 
 struct seal_keys;
@@ -46,6 +47,7 @@ struct past_question {
     uint64_t
         end_ms; /* past_clock_ms: then an answer ends if it can be continued, else it is refused */
     struct buf json; /* the answer */
+    bool not_kept;   /* it lacks what is older than the log */
     /* Is told of each Secret whose fields the answer has. Revision 0: of a difference. May be NULL. */
     void (*shows_secret)(struct past_question *q, const struct event *e, uint64_t revision);
     struct error err;
@@ -70,11 +72,16 @@ struct past_filter {
     bool by_request;
     struct request_id request;
     uint64_t since, until;       /* revisions, inclusive; since > until: nothing */
+    uint64_t asked_since;        /* may be before the log */
     past_term terms[PAST_TERMS]; /* all of them, for the index */
     unsigned term_count;
 };
 /* Reads the filter and the range of the question. */
 int past_filter_read(struct past_question *q, struct past_log *log, struct past_filter *out);
+/* E_GONE: the whole range is older than the log. */
+int past_filter_check_kept(struct past_question *q, const struct past_filter *f);
+/* Whatever its revision is. */
+bool past_filter_wants(const struct past_filter *f, const struct txn *txn, const struct event *e);
 /* Reads `limit` and `continue`, a revision; what is not given stays as it is. */
 enum { PAST_LIMIT_MAX = 1000 };
 int past_page_read(struct past_question *q, uint64_t *limit, uint64_t *next);

@@ -239,6 +239,9 @@ void sentence_put(const struct described_change *c, struct buf *out)
         buf_puts(out, " lost old values: they were erased by ");
         put_actor(c, out);
         break;
+    case EVENT_PAST_DROPPED:
+        buf_puts(out, " stayed as it was: the oldest past of the cluster was dropped");
+        break;
     default:
         put_status(c, out);
     }

@@ -69,6 +69,7 @@ static int follow(struct chain *c, struct past_events *at)
         describer_put_sentence(t, e, before, after, &text);
     if (!rc) describer_add(t, e, &text, &c->links);
     if (!rc) rc = past_cause_of(t->log, e, after, &cause, &t->q->err);
+    t->q->not_kept = e->txn.cause && e->txn.cause <= t->log->base_revision;
     object_unref(before);
     object_unref(after);
     past_events_clear(at);
@@ -112,6 +113,9 @@ int past_why(struct past_question *q, struct past_log *log)
     int rc = past_filter_read(q, log, &f);
     q->params.until = NULL;
     if (!rc) rc = past_filter_last(&f, false, &at, &q->err);
+    if (!rc && !at.count && (rc = kept_past_refuse(log->store, &q->err)))
+        error_wrap(&q->err, rc, "no change of %s '%.60s' is in the log", f.kind->resource,
+                   q->params.name);
     if (!rc && (!at.count || !describer_may_show(&c.describer, &at.items[0].event)))
         rc = error_set(&q->err, E_NOTFOUND, "the log has no %s '%.253s' up to then",
                        f.kind->resource, q->params.name);

@@ -31,6 +31,31 @@ bool erased_entry_open(struct str bytes, struct erased_entry *out)
            !erased_entry_chain(inner.s, &chain);
 }
 
+/* {"metadata": {"annotations": {ERASED_ANNOTATION: "not kept"}}} */
+#define EXPIRED_BODY                                                                               \
+    STR("\x81\xa8metadata\x81\xab"                                                                 \
+        "annotations\x81\xb3" ERASED_ANNOTATION "\xa8not kept")
+
+struct doc *expired_body(const struct digest *was)
+{
+    return doc_new_erased(was, EXPIRED_BODY);
+}
+
+bool body_has_expired(const struct doc *body)
+{
+    return body && body->stored && str_eq((struct str){body->bytes, body->len}, EXPIRED_BODY);
+}
+
+struct doc *erased_version_doc(struct mp v)
+{
+    struct digest was;
+    if (v.type == MP_BIN) return doc_load(v.s);
+    struct str digest = mp_str(mp_at(v, 0));
+    if (digest.n != sizeof was) return NULL;
+    memcpy(&was, digest.p, sizeof was);
+    return expired_body(&was);
+}
+
 /* --- writing --- */
 
 struct rewriting {
@@ -89,10 +114,13 @@ static bool put_entry(struct rewriting *w, struct str entry, struct buf *out)
 static void put_version_doc(const struct doc *d, struct mp before, struct buf *out)
 {
     buf_auto struct buf form = BUF_INIT;
-    if (!d && before.type == MP_BIN) {
+    if (!d && (before.type == MP_BIN || before.type == MP_ARRAY)) {
         mp_put(out, before);
     } else if (!d) {
         mp_put_nil(out);
+    } else if (body_has_expired(d)) {
+        mp_put_array(out, 1);
+        mp_put_bin(out, doc_digest(d), sizeof(struct digest));
     } else {
         doc_store(d, &form);
         mp_put_bin(out, form.data, form.len);

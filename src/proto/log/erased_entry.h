@@ -1,7 +1,8 @@
 /* An entry of the log after documents in it were erased (erasure.h):
  *
  *   [format, chain, entry, versions, head]
- *   versions = [[revision, body or nil, status or nil] ...]        documents as doc_store writes them
+ *   versions = [[revision, body or nil, status or nil] ...]        documents as doc_store writes them; of a body
+ *                                                                  that has expired, [digest]
  *
  * `entry` is the entry as it was, with {} in place of the documents that no event needs any more. An event
  * makes the version that its revision has in `versions`: an erased document cannot be folded, nor can what
@@ -16,6 +17,14 @@
 
 #include "base/error.h"
 #include "proto/object/doc.h"
+
+#define ERASED_ANNOTATION "past.logship/erased"
+
+/* What stands for a body that --keep-past has let expire: a new reference. */
+struct doc *expired_body(const struct digest *was);
+bool body_has_expired(const struct doc *body);
+/* A document of `versions`: a new reference. NULL: it is nil, or damaged. */
+struct doc *erased_version_doc(struct mp v);
 
 /* NULL: no such entry. Looks at its first bytes only. */
 const struct digest *erased_entry_chain(struct str bytes, struct digest *out);

@@ -16,6 +16,7 @@ bool erasure_read(const struct doc *body, struct erasure *out)
         .head = (uint64_t)mp_i64(mp_get(root, "head"), 0),
         .documents = (uint64_t)mp_i64(mp_get(root, "documents"), 0),
         .fields = mp_get(root, "fields"),
+        .expired = mp_bool(mp_get(root, "expired"), false),
         .others = mp_get(root, "others"),
         .entries = mp_get(root, "entries"),
     };
@@ -175,6 +176,13 @@ static struct doc *replacement_of(const struct applying *a, struct mp named, str
     return kept;
 }
 
+static uint64_t next_revision(struct applying *a)
+{
+    if (!mp_iter_next(&a->versions)) return 0;
+    struct mp v = a->versions.value;
+    return (uint64_t)mp_i64(a->erasure->expired ? v : mp_at(v, 0), 0);
+}
+
 static int apply_version(void *ctx, const struct entry_head *head, const struct txn *txn,
                          uint64_t revision, const struct event *e)
 {
@@ -183,12 +191,14 @@ static int apply_version(void *ctx, const struct entry_head *head, const struct 
     struct erased_version *v = &a->out[a->count];
     if (revision != v->revision) return 0;
     struct mp named = a->versions.value;
-    v->body = replacement_of(a, mp_at(named, 1), e->made_body ? e->made_body : e->body, false);
+    v->body =
+        a->erasure->expired && e->body
+            ? expired_body(doc_digest(e->body))
+            : replacement_of(a, mp_at(named, 1), e->made_body ? e->made_body : e->body, false);
     v->status =
         replacement_of(a, mp_at(named, 2), e->made_status ? e->made_status : e->status, true);
     a->count++;
-    if (mp_iter_next(&a->versions))
-        a->out[a->count].revision = (uint64_t)mp_i64(mp_at(a->versions.value, 0), 0);
+    a->out[a->count].revision = next_revision(a);
     return 0;
 }
 
@@ -197,8 +207,7 @@ int erasure_apply(const struct erasure *e, struct mp versions, struct str entry,
 {
     struct applying a = {.erasure = e, .versions = mp_items(versions)};
     a.out = mem_zalloc(((size_t)versions.count + 1) * sizeof *a.out);
-    if (mp_iter_next(&a.versions))
-        a.out[0].revision = (uint64_t)mp_i64(mp_at(a.versions.value, 0), 0);
+    a.out[0].revision = next_revision(&a);
     int rc = entry_read(entry, apply_version, &a, err);
     if (!rc && a.count != versions.count)
         rc = error_set(err, E_CORRUPT, "the entry lacks a version that was to be erased");

@@ -10,14 +10,16 @@
  *
  * Of an erased body stay what names its type and an annotation that says who erased it; with `fields`, all but
  * these fields. A digest proves what the document was, but does not tell it. Who knows all the rest of a
- * document can try short values, though. */
+ * document can try short values, though.
+ *
+ * --keep-past erases the bodies of Events and Leases that have expired, of many objects at once. Such an erasure has
+ * `expired: true`, and its `versions` are bare revisions: each of these events loses its body. */
 #ifndef LOGSHIP_PROTO_LOG_ERASURE_H
 #define LOGSHIP_PROTO_LOG_ERASURE_H
 
 #include "proto/log/erased_entry.h"
 
-#define ERASED_ANNOTATION "past.logship/erased"
-#define ERASED_VALUE      "(erased)"
+#define ERASED_VALUE "(erased)"
 
 struct erasure {
     struct str by, time; /* the user, and when it was asked for, as text */
@@ -25,6 +27,7 @@ struct erasure {
     uint64_t head;       /* the last revision when it was asked for */
     uint64_t documents;  /* how many were erased */
     struct mp fields;    /* MP_END: the whole documents */
+    bool expired;
     struct mp others;
     struct mp entries; /* see erasure_entry_read */
 };

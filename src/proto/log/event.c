@@ -25,6 +25,7 @@ static const struct event_form event_forms[] = {
                           OPTIONAL | PAYLOAD_CONDITION_MESSAGE}},
     [EVENT_REPLICAS_OBSERVED] = {1, {STATUS}},
     [EVENT_ERASED] = {1, {BODY}},
+    [EVENT_PAST_DROPPED] = {1, {BODY}},
 };
 
 const struct event_form *event_form(unsigned type)

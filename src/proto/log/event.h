@@ -48,6 +48,8 @@
  *   Erased             old versions were       body: an erasure (erasure.h)
  *                      erased; the object
  *                      stays as it is
+ *   PastDropped        the oldest entries      body: past_drop.h
+ *                      go; no object changes
  */
 #define EVENT_TYPES(X)                                                                             \
     X(EVENT_CREATED, 1, "Created")                                                                 \
@@ -59,7 +61,8 @@
     X(EVENT_UNSCHEDULABLE, 7, "Unschedulable")                                                     \
     X(EVENT_CONDITION, 8, "ConditionChanged")                                                      \
     X(EVENT_REPLICAS_OBSERVED, 9, "ReplicasObserved")                                              \
-    X(EVENT_ERASED, 10, "Erased")
+    X(EVENT_ERASED, 10, "Erased")                                                                  \
+    X(EVENT_PAST_DROPPED, 11, "PastDropped")
 
 enum event_type {
 #define X(name, number, text) name = number,
@@ -67,6 +70,11 @@ enum event_type {
 #undef X
 };
 const char *event_type_name(enum event_type type);
+/* Else it changes only what is known of the past. */
+static inline bool event_changes_object(enum event_type type)
+{
+    return type != EVENT_ERASED && type != EVENT_PAST_DROPPED;
+}
 
 /* Formats of the log: what a build has to know to read an entry, and to fold it to the same state as
  * all others. The leader writes the newest format that all masters know, so a change takes effect
@@ -80,7 +88,10 @@ enum log_format {
     LOG_FORMAT_ERASURES = 4,   /* old values can be erased: Erased, erased_entry.h, doc_store */
     /* A custom object's body may name its version; APIServices with a server take effect. */
     LOG_FORMAT_EXTENSIONS = 5,
-    LOG_FORMAT_NEWEST = LOG_FORMAT_EXTENSIONS,
+    /* PastDropped, and erasures of what has expired. Written only once --keep-past drops something, so that until
+     * then there is a way back to earlier builds. */
+    LOG_FORMAT_DROPS = 6,
+    LOG_FORMAT_NEWEST = LOG_FORMAT_DROPS,
 };
 
 struct event {

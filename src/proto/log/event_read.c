@@ -223,7 +223,7 @@ static int reader_event_head(struct reader *r, uint32_t *count, const struct eve
 
 static bool reader_version_doc(struct reader *r, struct mp v, struct doc **out)
 {
-    if (v.type == MP_BIN) *out = doc_load(v.s);
+    *out = erased_version_doc(v);
     if (*out) buf_append(&r->made, out, sizeof(struct doc *));
     return v.type == MP_NIL || *out;
 }

@@ -22,7 +22,7 @@ bool moment_cut_zone(struct str *text, char out[MOMENT_ZONE])
 }
 
 /* "1d12h", "90s": each unit at most once, the largest first. */
-static bool parse_ago(struct str text, int64_t *out_s)
+bool moment_parse_age(struct str text, int64_t *out_s)
 {
     static const struct {
         char name;
@@ -116,7 +116,7 @@ int moment_parse(struct str text, const struct time_zone *zone, int64_t now_ms, 
         *out = (struct moment){.is_revision = true, .revision = revision};
         return 0;
     }
-    if (str_is(text, "now") || parse_ago(text, &ago_s)) {
+    if (str_is(text, "now") || moment_parse_age(text, &ago_s)) {
         int64_t then = now_ms - (str_is(text, "now") ? 0 : ago_s * 1000);
         *out = (struct moment){.first_ms = then, .last_ms = then};
         return 0;

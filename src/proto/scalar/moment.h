@@ -23,6 +23,8 @@ struct moment {
  * the name is too long. */
 enum { MOMENT_ZONE = 64 };
 bool moment_cut_zone(struct str *text, char out[MOMENT_ZONE]);
+/* A length of time, such as "1d12h"; the units are y, w, d, h, m and s. */
+bool moment_parse_age(struct str text, int64_t *out_s);
 /* `text` has no time zone any more; `zone` may be NULL. E_INVALID: it is no moment. */
 int moment_parse(struct str text, const struct time_zone *zone, int64_t now_ms, struct moment *out,
                  struct error *err);

@@ -157,7 +157,8 @@ void roster_appended(struct quorum *q, uint64_t index, struct str payload)
     struct member_list l, before;
     struct error err;
     if (member_list_read(payload, &l, &err)) trace_fatal("quorum", "%s", err.text);
-    if (store_identity_raise(q->options.disk->store, &err)) trace_warn("quorum", "%s", err.text);
+    if (store_identity_raise(q->options.disk->store, STORE_FORMAT_MEMBER_LISTS, &err))
+        trace_warn("quorum", "%s", err.text);
     if (!q->history.count) { /* what is in force again if this first list is cut off */
         roster_current(q, &before);
         before.index = before.step = 0;
@@ -226,7 +227,11 @@ static void roster_fill(const struct member_list *l, struct raft_configuration *
 void *roster_configuration(const struct quorum *q, uint64_t index, size_t *out_n)
 {
     const struct member_list *l = member_history_at(&q->history, index);
-    if (!l || !l->step) return NULL;
+    return l && l->step ? roster_configuration_of(l, out_n) : NULL;
+}
+
+void *roster_configuration_of(const struct member_list *l, size_t *out_n)
+{
     struct raft_configuration conf;
     roster_fill(l, &conf);
     size_t n;

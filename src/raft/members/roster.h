@@ -39,6 +39,8 @@ void *roster_configuration(const struct quorum *q, uint64_t index,
                            size_t *out_n); /* NULL: no list */
 /* The members as the next change finds them. */
 void roster_current(const struct quorum *q, struct member_list *out);
+void *roster_configuration_of(const struct member_list *l,
+                              size_t *out_n); /* the same; any thread */
 
 /* What hellos and offers say of the members, if the sender goes by lists. */
 bool roster_is_told(struct str bytes);

@@ -75,7 +75,10 @@ static void fetch_read_done(struct disk_job *job, int status)
     f->peer->reading_records = false;
     f->peer->read_failures = status == E_IO ? f->peer->read_failures + 1 : 0;
     if (f->peer->read_failures > READ_FAILURES_MAX) status = 0;
-    if (status == 0 && !q->closing && install_source_touch(q, f->peer, f->stream)) {
+    bool answers = status == 0 && !q->closing && install_source_touch(q, f->peer, f->stream);
+    bool dropped = answers && f->verdict == RECORDS_GONE &&
+                   f->after + 1 < store_bounds(q->options.disk->store).first_index;
+    if (answers && !(dropped && install_source_go_back(q, f->peer))) {
         struct wire w = {.type = WIRE_RECORDS};
         w.log.stream = f->stream;
         w.log.after = f->after;

@@ -17,6 +17,8 @@ struct keyframe_source {
     raft_io_send_cb cb;
     struct keyframe *k;
     uint64_t stream, revision, size;
+    uint64_t term,
+        wanted; /* of libraft's request; it wants another revision while the base is sent */
     uint64_t active_ms;
     bool closed;  /* freed when the job is back */
     bool reading; /* job is at the disk */
@@ -38,28 +40,32 @@ static void install_source_free(struct keyframe_source *s)
     mem_free(s);
 }
 
-static void install_source_end(struct quorum *q, struct keyframe_source *s, int status)
+static void install_source_release(struct keyframe_source *s)
 {
-    s->peer->source = NULL;
-    libraft_complete_send(q, s->req, s->cb, status);
     if (s->reading)
         s->closed = true;
     else
         install_source_free(s);
 }
 
-static void install_source_offer(struct quorum *q, struct keyframe_source *s,
-                                 const struct raft_install_snapshot *args)
+static void install_source_end(struct quorum *q, struct keyframe_source *s, int status)
 {
-    struct str conf = keyframe_meta(s->k)->configuration;
-    struct wire w = {.type = WIRE_OFFER, .term = args->term};
+    s->peer->source = NULL;
+    libraft_complete_send(q, s->req, s->cb, status);
+    install_source_release(s);
+}
+
+static void install_source_offer(struct quorum *q, struct keyframe_source *s)
+{
+    const struct keyframe_meta *meta = keyframe_meta(s->k);
+    struct wire w = {.type = WIRE_OFFER, .term = s->term};
     w.offer.stream = s->stream;
     w.offer.revision = s->revision;
-    w.offer.index = args->last_index;
-    w.offer.index_term = args->last_term;
+    w.offer.index = meta->index;
+    w.offer.index_term = meta->term;
     w.offer.size = s->size;
-    w.offer.conf_index = args->conf_index;
-    w.offer.conf = conf;
+    w.offer.conf_index = meta->configuration_index;
+    w.offer.conf = meta->configuration;
     struct buf buf_auto members = BUF_INIT;
     membership_write(q, &members);
     w.offer.members = (struct str){members.data, members.len};
@@ -74,7 +80,7 @@ static struct keyframe_source *install_source_open(struct quorum *q, struct peer
     struct keyframe_source *s = mem_new(struct keyframe_source);
     s->q = q;
     s->peer = to;
-    s->revision = revision;
+    s->revision = s->wanted = revision;
     s->stream = (q->reads.incarnation & ~0xffffffffull) | (++q->last_stream & 0xffffffff);
     int rc = keyframe_open(q->options.disk->store, revision, &s->k, &err);
     if (rc == 0 && keyframe_meta(s->k)->revision != revision)
@@ -93,7 +99,7 @@ static bool install_source_take_over(struct quorum *q, struct peer *to, uint64_t
 {
     struct keyframe_source *s = to->source;
     if (!s) return false;
-    if (s->revision != revision) {
+    if (s->wanted != revision) {
         install_source_end(q, s, 0);
         return false;
     }
@@ -110,7 +116,8 @@ void install_send(struct quorum *q, struct peer *to, struct raft_io_send *req,
     uint64_t revision;
     memcpy(&revision, args->data.base, sizeof revision);
     if (install_source_take_over(q, to, revision, req, cb)) {
-        install_source_offer(q, to->source, args);
+        to->source->term = args->term;
+        install_source_offer(q, to->source);
         return;
     }
     struct keyframe_source *s = install_source_open(q, to, revision);
@@ -120,12 +127,36 @@ void install_send(struct quorum *q, struct peer *to, struct raft_io_send *req,
     }
     s->req = req;
     s->cb = cb;
+    s->term = args->term;
     s->active_ms = now_ms(q);
     to->source = s;
     trace_info("quorum", "server %llu is far behind: keyframe %llu (%llu bytes) is offered",
                (unsigned long long)to->id, (unsigned long long)revision,
                (unsigned long long)s->size);
-    install_source_offer(q, s, args);
+    install_source_offer(q, s);
+}
+
+bool install_source_go_back(struct quorum *q, struct peer *to)
+{
+    const struct raft_progress *progress = libraft_progress(q, to->id);
+    struct keyframe_source *old = to->source;
+    struct keyframe_place base;
+    int rc = keyframe_find_base(q->options.disk->store, &base, NULL);
+    if (rc == E_IO) return true; /* the peer asks again */
+    if (rc || base.revision == old->revision || !progress || progress->match_index >= base.index)
+        return false;
+    struct keyframe_source *s = install_source_open(q, to, base.revision);
+    if (!s) return false;
+    s->req = old->req;
+    s->cb = old->cb;
+    s->term = old->term;
+    s->wanted = old->wanted;
+    s->active_ms = now_ms(q);
+    to->source = s;
+    install_source_release(old);
+    mark(q, MARK_install_base);
+    install_source_offer(q, s);
+    return true;
 }
 
 static int install_source_read(struct disk_job *job, struct store *store)
@@ -185,8 +216,12 @@ void install_receive_pull(struct quorum *q, struct peer *from, const struct wire
 void install_source_check_done(struct quorum *q, struct peer *p)
 {
     const struct raft_progress *progress = libraft_progress(q, p->id);
-    if (!p->source || !progress || progress->state == PROGRESS_SNAPSHOT) return;
-    install_source_end(q, p->source, 0);
+    struct keyframe_source *s = p->source;
+    if (!s || !progress) return;
+    if (progress->state != PROGRESS_SNAPSHOT)
+        install_source_end(q, s, 0);
+    else if (s->wanted != s->revision && progress->match_index >= keyframe_meta(s->k)->index)
+        install_source_end(q, s, RAFT_NOCONNECTION); /* it has the base: libraft tries again */
 }
 
 /* When the keyframe could not be read, libraft still waits for the follower's answer, for minutes,

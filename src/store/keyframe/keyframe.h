@@ -65,7 +65,15 @@ int keyframe_rewrite(struct store *s, uint64_t revision, keyframe_rewrite_fn *fn
 int keyframe_list(struct store *s, uint64_t **out, size_t *count, struct error *err);
 
 /* Deletes old keyframes. Keeps the newest `keep`, and for reading the past one in every `spacing`
- * entries (0: none) and the one that the log continues (its index + 1 is the first entry). */
+ * entries (0: none) and the base. */
 int keyframe_prune(struct store *s, unsigned keep, uint64_t spacing, struct error *err);
+/* The base of a log that lacks its beginning: the oldest keyframe from which the log goes on. Cheap, since only the
+ * ends of files are read. E_NOTFOUND: the log is whole, or there is none. */
+struct keyframe_place {
+    uint64_t revision, index, bytes;
+};
+int keyframe_find_base(struct store *s, struct keyframe_place *out, struct error *err);
+/* Deletes all that are older than this one, the oldest last: a crash leaves the base as it was. */
+int keyframe_drop_before(struct store *s, uint64_t revision, struct error *err);
 
 #endif

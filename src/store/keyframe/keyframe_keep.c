@@ -9,18 +9,57 @@ int keyframe_list(struct store *s, uint64_t **out, size_t *count, struct error *
     return files_numbers(s->keyframe_dir, ".mdb", out, count, err);
 }
 
+int keyframe_find_base(struct store *s, struct keyframe_place *out, struct error *err)
+{
+    uint64_t *revisions = NULL, first = store_bounds(s).first_index;
+    size_t n = 0;
+    bool found = false;
+    int rc = first > 1 ? keyframe_list(s, &revisions, &n, err) : 0;
+    for (size_t i = 0; !rc && !found && i < n; i++) {
+        mem_auto char *path = keyframe_path(s, revisions[i]);
+        struct keyframe_trailer t;
+        struct error why = {0};
+        int read = keyframe_trailer_read(path, &t, &why);
+        if (read && read != E_NOTFOUND && read != E_CORRUPT)
+            rc = error_set(err, read, "%s", why.text);
+        found = !read && t.index + 1 >= first;
+        if (found) *out = (struct keyframe_place){t.revision, t.index, t.size};
+    }
+    mem_free(revisions);
+    return rc || found ? rc : error_set(err, E_NOTFOUND, "the log continues no keyframe");
+}
+
+int keyframe_drop_before(struct store *s, uint64_t revision, struct error *err)
+{
+    uint64_t *revisions = NULL;
+    size_t n = 0;
+    int rc = keyframe_list(s, &revisions, &n, err);
+    while (!rc && n-- > 0) {
+        if (revisions[n] >= revision) continue;
+        mem_auto char *path = keyframe_path(s, revisions[n]);
+        rc = files_remove(path, err);
+        if (!rc && !s->no_sync) rc = files_sync_dir(s->keyframe_dir, err);
+    }
+    mem_free(revisions);
+    return rc;
+}
+
 int keyframe_prune(struct store *s, unsigned keep, uint64_t spacing, struct error *err)
 {
     uint64_t *revisions = NULL;
     size_t n = 0;
     int rc = files_numbers(s->keyframe_dir, ".mdb", &revisions, &n, err);
     uint64_t base = store_bounds(s).first_index - 1, kept = base;
+    bool lacks_base = base > 0;
     for (size_t i = 0; !rc && i + keep < n; i++) {
         mem_auto char *path = keyframe_path(s, revisions[i]);
         struct keyframe_trailer t;
         if (keyframe_trailer_read(path, &t, NULL))
             continue; /* damaged: kept, so that store_verify reports it */
-        if (t.index == base) continue;
+        if (lacks_base && t.index >= base) {
+            lacks_base = false;
+            continue;
+        }
         if (spacing && t.index > kept && t.index - kept >= spacing)
             kept = t.index;
         else

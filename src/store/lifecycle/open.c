@@ -119,6 +119,7 @@ static int store_prepare(struct store *s, bool create, struct error *err)
         if (!rc) rc = store_remove_leftovers(s->log_dir, ".tmp-lock", err);
         if (!rc) rc = store_remove_leftovers(s->keyframe_dir, ".tmp", err);
         if (!rc) rc = log_finish_reset(s, err);
+        if (!rc) rc = log_finish_drop(s, err);
         if (rc) return rc;
     }
     return segments_scan(s, err);

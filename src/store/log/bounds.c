@@ -3,9 +3,10 @@
 
 #include <inttypes.h>
 
-void store_set_bounds(struct store *s, const struct record_base *last, uint64_t first)
+void store_set_bounds(struct store *s, const struct record_base *last)
 {
     pthread_mutex_lock(&s->lock);
+    uint64_t first = s->count ? s->segments[0]->first : last->index + 1;
     s->bounds = (struct log_bounds){.first_index = first,
                                     .last_index = last->index,
                                     .last_term = last->term,
@@ -21,12 +22,8 @@ int store_load_bounds(struct store *s, struct error *err)
     if (rc) return rc;
     rc = reader_point(&r, r.last, &last, err);
     reader_end(&r);
-    if (rc) return rc;
-    pthread_mutex_lock(&s->lock);
-    uint64_t first = s->count ? s->segments[0]->first : last.index + 1;
-    pthread_mutex_unlock(&s->lock);
-    store_set_bounds(s, &last, first);
-    return 0;
+    if (!rc) store_set_bounds(s, &last);
+    return rc;
 }
 
 /* A read-only store reads the bounds again each time, because a master may be writing beside it. If

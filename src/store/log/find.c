@@ -119,3 +119,21 @@ int store_find_time(struct store *s, int64_t time_ms, uint64_t *out_index, struc
     *out_index = last;
     return 0;
 }
+
+int store_find_older(struct store *s, int64_t time_ms, uint64_t *out_index, struct error *err)
+{
+    struct log_bounds b = store_bounds(s);
+    uint64_t steps[CLOCK_STEPS_MAX], begin = b.first_index, last, next;
+    size_t n = 0, i = 0;
+    int rc = clock_steps_read(s, steps, CLOCK_STEPS_MAX, &n);
+    *out_index = 0;
+    while (!rc && begin <= b.last_index) {
+        while (i < n && steps[i] <= begin) i++;
+        uint64_t end = i < n && steps[i] <= b.last_index ? steps[i] : b.last_index + 1;
+        rc = find_split(s, begin, end, time_of, time_ms, &last, &next, err);
+        if (!rc && last) *out_index = last;
+        if (rc || next < end) break;
+        begin = end;
+    }
+    return rc;
+}

@@ -26,7 +26,7 @@ static int log_failed(struct store *s, int rc, struct error *err, const struct s
 
 /* Upper bound for the space that a record takes in LMDB's pages: a large one has pages of its own,
  * small ones fill at least two thirds of a page. */
-static size_t record_room(const struct record *r)
+size_t record_room(const struct record *r)
 {
     size_t n = record_size(r) + 32;
     return n > 1300 ? (n + 4095) / 4096 * 4096 : n * 3 / 2;
@@ -60,7 +60,7 @@ static int append_check(const struct store *s, const struct record *records, siz
     return 0;
 }
 
-static size_t segment_bytes_used(const struct segment *seg)
+size_t segment_bytes_used(const struct segment *seg)
 {
     MDB_envinfo info;
     MDB_stat stat;
@@ -121,7 +121,7 @@ static int append_commit(struct store *s, struct segment *seg, const struct reco
     if (rc) return log_failed(s, rc, err, seg, "cannot commit");
     const struct record_base last = {
         .index = records[n - 1].index, .term = records[n - 1].term, .chain = chain};
-    store_set_bounds(s, &last, s->bounds.first_index);
+    store_set_bounds(s, &last);
     return 0;
 }
 
@@ -221,10 +221,11 @@ int store_truncate(struct store *s, uint64_t from_index, struct error *err)
         return error_set(err, E_INVALID,
                          "cannot truncate from %" PRIu64 ", the log ends at %" PRIu64, from_index,
                          s->bounds.last_index);
-    if (from_index < s->bounds.first_index)
+    uint64_t first = store_bounds(s).first_index; /* another thread may drop the beginning */
+    if (from_index < first)
         return error_set(err, E_GONE,
                          "cannot truncate from %" PRIu64 ", the log begins at %" PRIu64, from_index,
-                         s->bounds.first_index);
+                         first);
     if (from_index <= store_committed_get(s))
         return error_set(err, E_INVALID, "entry %" PRIu64 " is committed and cannot be truncated",
                          from_index);
@@ -281,8 +282,8 @@ int store_reset(struct store *s, uint64_t index, uint64_t term, const struct dig
     int rc = segment_create(s, &base, ".reset", err);
     pthread_mutex_lock(&s->names);
     if (!rc) rc = log_finish_reset(s, err);
-    pthread_mutex_unlock(&s->names);
     if (!rc) rc = segments_scan(s, err);
+    pthread_mutex_unlock(&s->names);
     if (!rc) rc = store_load_bounds(s, err);
     if (!rc) store_committed_set(s, index);
     return rc;

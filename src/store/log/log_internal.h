@@ -28,6 +28,8 @@ int segment_pages_check(const char *path, const char *name, struct error *err);
 int segments_scan(struct store *s, struct error *err); /* makes it match the directory */
 /* Adds a segment that was just created at the end, without listing the directory again. */
 void segments_add(struct store *s, uint64_t first);
+/* Forgets the segments before the one that begins here, and adds that one if it is new. */
+void segments_begin_at(struct store *s, uint64_t first);
 int segment_unlink(struct store *s, struct segment *seg, struct error *err);
 void segments_close(struct store *s);
 
@@ -84,10 +86,21 @@ enum { BATCH_BYTES = 8 << 20 }; /* enough long records for digest_many */
 /* bounds.c */
 /* Reads the bounds from the newest segment; read-only stores follow a growing log this way. */
 int store_load_bounds(struct store *s, struct error *err);
-void store_set_bounds(struct store *s, const struct record_base *last, uint64_t first);
+void store_set_bounds(struct store *s, const struct record_base *last);
 
 /* log.c: completes a store_reset that a crash interrupted. */
 int log_finish_reset(struct store *s, struct error *err);
+size_t record_room(const struct record *r);           /* in LMDB's pages, at most */
+size_t segment_bytes_used(const struct segment *seg); /* of an open one */
+
+/* segment_rewrite.c: writes the entries from `first` on as a segment of their own. *end: of the last one. */
+int segment_copy_rest(struct store *s, struct segment *seg, uint64_t first, const char *path,
+                      struct record_base *end, struct error *err);
+
+/* beginning.c: how many of these segments, the first ones, are dropped; and removing their files. */
+int log_count_dropped(struct store *s, const uint64_t *firsts, size_t n, size_t *out,
+                      struct error *err);
+int log_finish_drop(struct store *s, struct error *err);
 
 /* find.c: reads a record's header; its payload is not valid. */
 int find_record(struct store *s, uint64_t index, struct record *out, struct error *err);

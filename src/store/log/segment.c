@@ -37,7 +37,14 @@ static int scan_names(struct store *s, uint64_t **firsts, size_t *n, const char 
     if (rc || *n) return rc;
     mem_free(*firsts);
     *suffix = ".mdb";
-    return files_numbers(s->log_dir, *suffix, firsts, n, err);
+    size_t dropped = 0;
+    rc = files_numbers(s->log_dir, *suffix, firsts, n, err);
+    if (rc) return rc;
+    rc = log_count_dropped(s, *firsts, *n, &dropped, err);
+    *n -= dropped;
+    if (dropped) memmove(*firsts, *firsts + dropped, *n * sizeof **firsts);
+    if (rc) mem_free(*firsts);
+    return rc;
 }
 
 int segments_scan(struct store *s, struct error *err)
@@ -81,6 +88,21 @@ void segments_add(struct store *s, uint64_t first)
     assert(s->count && s->segments[s->count - 1]->first < first);
     s->segments = mem_resize(s->segments, (s->count + 1) * sizeof(struct segment *));
     s->segments[s->count++] = seg;
+    pthread_mutex_unlock(&s->lock);
+}
+
+void segments_begin_at(struct store *s, uint64_t first)
+{
+    size_t old = 0, kept = 0;
+    pthread_mutex_lock(&s->lock);
+    while (old < s->count && s->segments[old]->first < first) segment_drop(s->segments[old++]);
+    if (old == s->count || s->segments[old]->first != first) {
+        assert(old > 0);
+        s->segments[kept++] = segment_new(s, first, ".mdb");
+    }
+    while (old < s->count) s->segments[kept++] = s->segments[old++];
+    s->count = kept;
+    s->bounds.first_index = first;
     pthread_mutex_unlock(&s->lock);
 }
 

@@ -1,5 +1,5 @@
 /* Writing a segment anew with other payloads: a complete new file takes the place of the old one, which is
- * then overwritten. */
+ * then overwritten. And copying its end, for a log that is to begin there. */
 #include "store/log/log_internal.h"
 
 #include "base/trace.h"
@@ -15,9 +15,10 @@ enum { COMMIT_BYTES = 16 << 20, ROOM_SPARE = 16 << 20 };
 
 struct rewriting {
     struct store *s;
-    store_rewrite_fn *fn;
+    store_rewrite_fn *fn; /* NULL: the payloads stay */
     void *ctx;
-    char *path; /* of the new file */
+    uint64_t first;   /* entry of the new file */
+    const char *path; /* of the new file */
     MDB_env *env;
     MDB_txn *txn;
     size_t pending; /* bytes in txn */
@@ -68,7 +69,7 @@ static int rewrite_record(struct rewriting *w, struct reader *r, uint64_t index,
                          r->seg->name, index);
     chain = record_chain(&previous, &record);
     buf_clear(&w->payload);
-    rc = w->fn(w->ctx, &record, &chain, &w->payload, err);
+    if (w->fn) rc = w->fn(w->ctx, &record, &chain, &w->payload, err);
     if (w->payload.len) record.payload = buf_str(&w->payload);
     if (!rc) rc = rewriting_put(w, index, record_size(&record), &place, err);
     if (rc) return rc;
@@ -98,13 +99,12 @@ static int rewriting_finish(struct rewriting *w, struct error *err)
 static int rewrite_all(struct rewriting *w, struct reader *r, struct error *err)
 {
     void *place = NULL;
-    struct record_base base = r->base;
+    int rc = reader_point(r, w->first - 1, &w->end, err);
+    struct record_base base = w->end;
     record_base_seal(&base);
-    w->end = r->base;
-    int rc = rewriting_put(w, 0, sizeof base, &place, err);
+    if (!rc) rc = rewriting_put(w, 0, sizeof base, &place, err);
     if (place) memcpy(place, &base, sizeof base);
-    for (uint64_t i = r->base.index + 1; !rc && i <= r->last; i++)
-        rc = rewrite_record(w, r, i, err);
+    for (uint64_t i = w->first; !rc && i <= r->last; i++) rc = rewrite_record(w, r, i, err);
     /* A process that opened the file before may read by either of LMDB's two meta pages, so both get the
      * whole tree. */
     for (int i = 0; !rc && i < 2; i++) {
@@ -130,16 +130,18 @@ static bool same_record(const struct record *old, const struct record *new,
 /* Reads the new file as any reader would. Every record must continue the chain as the old one did. */
 static int compare_all(struct rewriting *w, struct reader *r, const char *name, struct error *err)
 {
-    struct segment seg = {.first = r->seg->first};
+    struct segment seg = {.first = w->first};
+    struct record_base base;
     struct reader new = {.seg = &seg};
     snprintf(seg.name, sizeof seg.name, "%s", name);
-    int rc = segment_pages_check(w->path, name, err);
+    int rc = reader_point(r, w->first - 1, &base, err);
+    if (!rc) rc = segment_pages_check(w->path, name, err);
     if (!rc) rc = segment_env_open(w->path, MDB_RDONLY | MDB_NOLOCK, SEGMENT_ROOM, &seg.env, err);
     if (rc) return rc;
     rc = reader_attach(seg.env, &new, err);
-    bool same = !rc && new.last == r->last &&new.base.index == r->base.index &&new.base.term ==
-                           r->base.term &&digest_equal(&new.base.chain, &r->base.chain);
-    for (uint64_t i = r->base.index + 1; !rc && same && i <= r->last; i++) {
+    bool same = !rc && new.last == r->last &&new.base.index == base.index &&new.base.term ==
+                           base.term &&digest_equal(&new.base.chain, &base.chain);
+    for (uint64_t i = w->first; !rc && same && i <= r->last; i++) {
         struct record a, b;
         struct digest before, new_before;
         rc = reader_get(r, i, &a, &before, err);
@@ -153,12 +155,14 @@ static int compare_all(struct rewriting *w, struct reader *r, const char *name, 
     return rc || same ? rc : error_set(err, E_INVALID, "%s would not be the same log", name);
 }
 
-static int rewriting_room(struct store *s, const struct segment *seg, struct error *err)
+/* A copy of a part may use the reserve: it gives more back at once. */
+static int rewriting_room(const struct rewriting *w, const struct segment *seg, struct error *err)
 {
     struct stat st;
     if (stat(seg->path, &st)) return files_errno(err, "read the size of", seg->name);
-    struct store_usage usage = store_usage(s);
-    if (!usage.low && usage.disk_free_bytes > (uint64_t)st.st_size + ROOM_SPARE) return 0;
+    struct store_usage usage = store_usage(w->s);
+    uint64_t spare = w->fn ? ROOM_SPARE : 0;
+    if ((!w->fn || !usage.low) && usage.disk_free_bytes > (uint64_t)st.st_size + spare) return 0;
     return error_set(err, E_FULL, "%s: no space for a second copy of it", seg->name);
 }
 
@@ -166,7 +170,7 @@ static int rewriting_run(struct rewriting *w, struct segment *seg, struct error 
 {
     struct reader r = {.seg = seg};
     unlink(w->path);
-    int rc = rewriting_room(w->s, seg, err);
+    int rc = rewriting_room(w, seg, err);
     if (!rc) rc = reader_attach(seg->env, &r, err);
     size_t map = ((2 * r.limit + SEGMENT_ROOM) >> 16) << 16;
     if (!rc) rc = segment_env_open(w->path, MDB_NOLOCK | MDB_NOSYNC, map, &w->env, err);
@@ -206,22 +210,37 @@ static int rewriting_publish(struct rewriting *w, struct segment *seg, struct er
     return rc;
 }
 
+static int check_closed(struct store *s, const struct segment *seg, struct error *err)
+{
+    pthread_mutex_lock(&s->lock);
+    bool newest = seg == s->segments[s->count - 1];
+    pthread_mutex_unlock(&s->lock);
+    return newest ? error_set(err, E_BUSY, "%s still grows", seg->name) : 0;
+}
+
+int segment_copy_rest(struct store *s, struct segment *seg, uint64_t first, const char *path,
+                      struct record_base *end, struct error *err)
+{
+    struct rewriting w = {.s = s, .first = first, .path = path};
+    int rc = check_closed(s, seg, err);
+    if (!rc) rc = rewriting_run(&w, seg, err);
+    *end = w.end;
+    return rc;
+}
+
 int store_rewrite(struct store *s, uint64_t index, store_rewrite_fn *fn, void *ctx,
                   struct error *err)
 {
     struct segment *seg;
     int rc = segment_hold(s, index, &seg, err);
     if (rc) return rc;
-    pthread_mutex_lock(&s->lock);
-    bool newest = seg == s->segments[s->count - 1];
-    pthread_mutex_unlock(&s->lock);
-    struct rewriting w = {.s = s, .fn = fn, .ctx = ctx};
-    w.path = mem_printf("%s/rewrite.tmp", s->log_dir);
-    rc = newest ? error_set(err, E_BUSY, "%s still grows", seg->name) : rewriting_run(&w, seg, err);
+    mem_auto char *path = mem_printf("%s/rewrite.tmp", s->log_dir);
+    struct rewriting w = {.s = s, .fn = fn, .ctx = ctx, .first = seg->first, .path = path};
+    rc = check_closed(s, seg, err);
+    if (!rc) rc = rewriting_run(&w, seg, err);
     if (!rc) rc = rewriting_publish(&w, seg, err);
     if (rc) unlink(w.path);
     segment_release(s, seg);
     buf_free(&w.payload);
-    mem_free(w.path);
     return rc;
 }

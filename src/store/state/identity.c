@@ -7,8 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* The second format: the log lists the masters, which earlier builds must not overlook. */
-enum { IDENTITY_FORMAT = 1, IDENTITY_FORMAT_MEMBERS = 2, IDENTITY_MAX = 256 };
+enum { IDENTITY_MAX = 256 };
 
 static uint32_t identity_crc(const char *cluster, uint64_t server_id)
 {
@@ -33,9 +32,12 @@ static int identity_read_format(const char *dir, struct store_identity *out, int
         mp_i64(mp_get(map, "check"), -1) != identity_crc(found.cluster, found.server_id))
         return error_set(err, E_CORRUPT, "identity: checksum mismatch");
     *format = mp_i64(mp_get(map, "format"), 0);
-    if (*format < IDENTITY_FORMAT || *format > IDENTITY_FORMAT_MEMBERS)
+    if (*format < STORE_FORMAT_FIRST || *format > STORE_FORMAT_DROPS)
         return error_set(err, E_UNSUPPORTED,
-                         "%s was written by a version of logship with another format", dir);
+                         "%s was written by a version of logship with another format, and nothing "
+                         "was changed: start the newer "
+                         "build again, or see \"The way back\" in docs/install.md",
+                         dir);
     *out = found;
     return 0;
 }
@@ -62,13 +64,13 @@ static int identity_write(struct store *s, const struct store_identity *identity
     return store_replace_file(s, "identity", b.data, b.len, err);
 }
 
-int store_identity_raise(struct store *s, struct error *err)
+int store_identity_raise(struct store *s, enum store_format wanted, struct error *err)
 {
     struct store_identity now;
     int64_t format = 0;
     int rc = identity_read_format(s->dir, &now, &format, err);
-    if (rc || format == IDENTITY_FORMAT_MEMBERS) return rc;
-    return identity_write(s, &now, IDENTITY_FORMAT_MEMBERS, err);
+    if (rc || format >= wanted) return rc;
+    return identity_write(s, &now, wanted, err);
 }
 
 int store_identity_get(struct store *s, struct store_identity *out, struct error *err)
@@ -93,5 +95,5 @@ int store_identity_set(struct store *s, const struct store_identity *identity, s
     if (rc != E_NOTFOUND) return rc;
     if (identity->server_id == 0 || identity->server_id > INT64_MAX || !identity->cluster[0])
         return error_set(err, E_INVALID, "an identity needs a cluster and a server id");
-    return identity_write(s, identity, IDENTITY_FORMAT, err);
+    return identity_write(s, identity, STORE_FORMAT_FIRST, err);
 }

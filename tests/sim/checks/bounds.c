@@ -48,7 +48,7 @@ static const char *bounds_api(struct sim *s, struct master_process *proc)
     return why;
 }
 
-/* The log is never cut, so it has no bound. Old keyframes are deleted. */
+/* Only --keep-past bounds the log (retention.c). Old keyframes are deleted. */
 static const char *bounds_files(struct sim *s, struct master_process *proc)
 {
     mem_auto char *path = mem_printf("%s/keyframes", proc->m->dir);

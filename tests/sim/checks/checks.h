@@ -61,6 +61,7 @@ struct truth {
     } * states; /* by revision; index 0: not known yet */
     size_t state_capacity;
     uint64_t index;
+    uint64_t last_drop;   /* the revision of the last PastDropped */
     struct map requests;  /* request id -> struct seen_request */
     struct map histories; /* "kind/namespace/name" -> struct object_history */
     struct object_history *by_kind[512];
@@ -114,6 +115,11 @@ void outage_of_node_play(struct sim *s);
 void disks_check(struct sim *s);
 void disk_check(struct sim_master *m); /* no process may have it open */
 const char *bounds_exceeded(struct sim *s);
+
+/* --- retention.c: --keep-past --- */
+void retention_check_drop(struct master_process *proc); /* when its last one is first applied */
+const char *retention_behind(struct sim *s);            /* NULL: all masters have carried it out */
+void retention_check(struct sim *s);                    /* at the end */
 
 /* --- scrub.c: masters report damage to old data --- */
 /* `certain`: every reader of the file notices. */

@@ -181,6 +181,9 @@ void convergence_check(struct sim *s)
     convergence_await(s, bounds_exceeded, AGREE_WITHIN_US, "bounds exceeded");
     convergence_await(s, masters_disagree, AGREE_WITHIN_US, "masters disagree");
     convergence_await(s, scrub_unreported, SCRUB_WITHIN_US, "scrubbing is behind");
+    if (s->keep_past)
+        convergence_await(s, retention_behind, AGREE_WITHIN_US, "the past is not dropped");
+    retention_check(s);
     api_clients_log_summary(s);
     history_check(s);
 }

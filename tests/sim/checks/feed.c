@@ -12,6 +12,8 @@ static void feed_check_started(struct feed_listener *fl, uint64_t revision)
 static void feed_check_change(struct feed_check *w, const struct feed_change *c)
 {
     struct sim *s = w->process->m->sim;
+    while (w->at + 1 < c->revision && !event_changes_object(truth_fact(s, w->at + 1)->type))
+        w->at++;
     if (c->revision != w->at + 1)
         sim_fail(s, "the feed of %s skips from revision %llu to %llu", w->process->m->name,
                  (unsigned long long)w->at, (unsigned long long)c->revision);

@@ -68,6 +68,20 @@ static void truth_key(const struct change *c, struct fact *f)
     f->value = value;
 }
 
+/* Subscribers are not told of events that change only the past. */
+static void truth_note_past(struct sim *s, const struct world *w)
+{
+    for (uint64_t next;
+         (next = s->truth.revision + 1) == w->drop.revision || next == world_last_erasure(w);) {
+        bool drops = next == w->drop.revision;
+        s->truth.revision = next;
+        *truth_fact(s, next) = (struct fact){
+            .revision = next, .key = -1, .type = drops ? EVENT_PAST_DROPPED : EVENT_ERASED};
+        sim_log(s, "  r%llu %s", (unsigned long long)next,
+                event_type_name(truth_fact(s, next)->type));
+    }
+}
+
 static void truth_changed(struct subscriber *sub, const struct change *c)
 {
     struct master_process *proc = container_of(sub, struct master_process, observer);
@@ -78,6 +92,7 @@ static void truth_changed(struct subscriber *sub, const struct change *c)
                      .type = c->type,
                      .time_ms = c->time_ms,
                      .folded_us = s->now_us};
+    truth_note_past(s, proc->core.world);
     struct fact *known = truth_fact(s, c->revision);
     truth_key(c, &f);
     if (known->revision && lie_now(s, LIE_FOLD_OTHER)) f.value++;
@@ -139,6 +154,13 @@ static void truth_state(struct master_process *proc, bool restored)
 static void truth_entry_done(struct subscriber *sub)
 {
     struct master_process *proc = container_of(sub, struct master_process, observer);
+    struct sim *s = proc->m->sim;
+    const struct world *w = proc->core.world;
+    truth_note_past(s, w);
+    if (w->drop.revision > s->truth.last_drop) {
+        s->truth.last_drop = w->drop.revision;
+        retention_check_drop(proc);
+    }
     if (!odd_master_folded(proc)) truth_state(proc, false);
 }
 

@@ -1,4 +1,4 @@
-/* The profiles disk, replace, members and keyframes. */
+/* The profiles disk, replace, members, keyframes and retention. */
 #include "sim.h"
 
 struct disk_profile {
@@ -96,7 +96,23 @@ static void profile_members(struct sim *s)
     s->trailing_entries = random_between(s, 1, 8);
 }
 
-static const struct disk_profile profiles[] = {{"members", profile_members},
+/* The four above in turn, while the masters keep only seconds of their log. */
+static void profile_retention(struct sim *s)
+{
+    static void (*const faults[])(struct sim * s) = {profile_disks, profile_replace,
+                                                     profile_keyframes, profile_members};
+    static const char *const policies[] = {"2s,configmaps=forever",
+                                           "4s,configmaps=forever,events=1s,leases=1s",
+                                           "8s,size=64Mi,configmaps=forever,events=2s"};
+    uint64_t policy = random_below(s, 3);
+    faults[s->seed % 4](s);
+    s->keep_past = policies[policy];
+    s->kept_ms = 2000 << policy;
+    s->profile.drift_ppm = 100;
+}
+
+static const struct disk_profile profiles[] = {{"retention", profile_retention},
+                                               {"members", profile_members},
                                                {"disk", profile_disks},
                                                {"replace", profile_replace},
                                                {"keyframes", profile_keyframes}};

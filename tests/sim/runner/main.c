@@ -11,6 +11,7 @@ static const char usage[] =
     "logship-sim --seeds FROM..TO [--minutes M]   run many seeds until one fails\n"
     "            [--jobs J]                       number of processes (default: 1)\n"
     "            [--profile P]                    swarm (default), harass, disk, keyframes, "
+    "retention, "
     "replace,\n"
     "                                             workloads, s1 to s8, lag-..., or mixed "
     "(all\n"

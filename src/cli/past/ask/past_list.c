@@ -37,9 +37,15 @@ int past_cli_list(struct past_cli *p, const char *target, unsigned long long lim
     return 0;
 }
 
-int past_cli_never_was(const struct past_cli *p, const struct past_target *t, struct error *err)
+int past_cli_never_was(const struct past_cli *p, const struct past_target *t, struct mp answer,
+                       struct error *err)
 {
     const char *ns = past_cli_namespace(p, t);
+    if (mp_get(answer, "notKept").type == MP_STR)
+        return error_set(
+            err, E_NOTFOUND,
+            "%s/%s%s%s has no changes in the past that is kept; what was before is not known",
+            t->type, t->name, ns ? " in the namespace " : "", ns ? ns : "");
     return error_set(err, E_NOTFOUND, "there has never been %s/%s%s%s: check the name%s", t->type,
                      t->name, ns ? " in the namespace " : "", ns ? ns : "", ns ? " and -n" : "");
 }
@@ -51,5 +57,5 @@ int past_cli_check_existed(struct past_cli *p, const struct past_target *t, stru
     past_cli_target_params(p, t, &target);
     int rc = past_cli_list(p, target.data, 1, &list, err);
     if (rc || mp_get(mp_read_buf(&list), "items").count) return rc;
-    return past_cli_never_was(p, t, err);
+    return past_cli_never_was(p, t, mp_read_buf(&list), err);
 }

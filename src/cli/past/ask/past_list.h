@@ -10,6 +10,7 @@ int past_cli_list(struct past_cli *p, const char *target, unsigned long long lim
                   struct error *err);
 /* For a named object of which nothing was found. E_NOTFOUND: the log has no such object at all. */
 int past_cli_check_existed(struct past_cli *p, const struct past_target *t, struct error *err);
-int past_cli_never_was(const struct past_cli *p, const struct past_target *t, struct error *err);
+int past_cli_never_was(const struct past_cli *p, const struct past_target *t, struct mp answer,
+                       struct error *err);
 
 #endif

@@ -24,7 +24,7 @@ static int find_deletion(struct past_cli *p, const struct past_target *t, struct
     if (rc) return rc;
     struct mp changes = mp_get(mp_read_buf(&list), "items");
     struct mp deletion = find_last_deletion(changes);
-    if (!changes.count) return past_cli_never_was(p, t, err);
+    if (!changes.count) return past_cli_never_was(p, t, mp_read_buf(&list), err);
     if (deletion.type == MP_END)
         return error_set(err, E_INVALID,
                          "%s/%s was not deleted. To get an earlier state back, add --as-of TIME; "

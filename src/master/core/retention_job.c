@@ -1,0 +1,257 @@
+/* --keep-past (master/retention). The leader looks at its log once a second and writes down what is due. Every master
+ * carries out the last drop that the log holds, whatever its own option says: at once, and after a start or a failure
+ * again. Expired Events and Leases are an erasure, which erasure_job.c carries out. */
+#include "master/core/core_internal.h"
+
+#include "base/mem.h"
+#include "master/retention/drop.h"
+#include "master/retention/drop_plan.h"
+#include "master/retention/expiry_plan.h"
+
+enum {
+    LOOK_MS = 1000,
+    RETRY_MS = 5000,
+    DIFFER_MS = 30 * 1000, /* masters are restarted with another option one after the other */
+};
+
+struct retention_job {
+    struct core *core;
+    struct keep_policy policy;
+    struct disk_job roll;
+    struct bulk_job bulk;
+    bool running;
+    uint64_t due_ms, differs_since_ms;
+    int status;
+    struct error err;
+    /* Carrying out. */
+    uint64_t done; /* the revision of the last PastDropped that these files have had */
+    struct past_drop drop;
+    struct buf erasures;
+    bool raised; /* the format of the directory */
+    /* Deciding. */
+    int64_t now_ms;
+    uint64_t committed;
+    struct doc *planned; /* a drop */
+    struct expiry_plan expiry;
+    uint64_t expiry_from, expiry_due_ms;
+    bool decides; /* its command is on its way, so entries need the format for that */
+};
+
+struct retention_job *retention_job_new(struct core *core)
+{
+    struct retention_job *job = mem_new(struct retention_job);
+    job->core = core;
+    if (keep_policy_parse(core->options.keep_past, &job->policy, NULL))
+        keep_policy_parse(NULL, &job->policy, NULL); /* the command line has refused it */
+    memcpy(core->members.own.keep_past, job->policy.text, sizeof job->policy.text);
+    return job;
+}
+
+uint64_t retention_job_format(const struct retention_job *job, uint64_t known)
+{
+    return known == LOG_FORMAT_DROPS && !job->decides ? LOG_FORMAT_DROPS - 1 : known;
+}
+
+static void job_submit(struct retention_job *job, void (*work)(struct bulk_job *),
+                       void (*done)(struct bulk_job *, int))
+{
+    struct bulk *bulk = job->core->options.bulk;
+    job->bulk = (struct bulk_job){work, done};
+    bulk->submit(bulk, &job->bulk);
+}
+
+static void job_end(struct retention_job *job)
+{
+    struct core *core = job->core;
+    job->running = false;
+    job->due_ms = core_now_ms(core) + (job->status ? RETRY_MS : LOOK_MS);
+    if (!job->status)
+        concern_clear(&core->concerns, CONCERN_KEEP_PAST);
+    else if (job->status != E_BUSY &&
+             job->status != E_GONE) /* these pass: the log has changed meanwhile */
+        concern_raise(&core->concerns, CONCERN_KEEP_PAST, CONCERN_NOTED,
+                      "it cannot drop its old past: %.300s. %s", job->err.text,
+                      job->status == E_CORRUPT ? "Replace it with 'logship master replace'"
+                      : job->status == E_FULL  ? "Make room for a copy of its state"
+                                               : "It tries again");
+}
+
+/* --- carrying out --- */
+
+static void drop_work(struct bulk_job *bulk)
+{
+    struct retention_job *job = container_of(bulk, struct retention_job, bulk);
+    job->status = drop_carry_out(job->core->store, &job->drop, (const uint64_t *)job->erasures.data,
+                                 job->erasures.len / sizeof(uint64_t), &job->err);
+}
+
+static void drop_done(struct bulk_job *bulk, int ran)
+{
+    struct retention_job *job = container_of(bulk, struct retention_job, bulk);
+    job->core->rewrites_files = false;
+    buf_free(&job->erasures);
+    if (ran) return;
+    if (!job->status) job->done = job->drop.decided;
+    job_end(job);
+}
+
+/* A segment for each drop: most of them then go as whole files. */
+static int drop_roll(struct disk_job *roll, struct store *s)
+{
+    return store_roll(s, &container_of(roll, struct retention_job, roll)->err);
+}
+
+static void drop_rolled(struct disk_job *roll, int status)
+{
+    struct retention_job *job = container_of(roll, struct retention_job, roll);
+    job->status = status;
+    if (status && status != E_FULL)
+        drop_done(&job->bulk, 0);
+    else
+        job_submit(job, drop_work, drop_done);
+}
+
+static void drop_begin(struct retention_job *job)
+{
+    struct core *core = job->core;
+    const struct world *w = core->world;
+    if (!past_drop_read(doc_root(w->drop.body), &job->drop)) {
+        job->done = w->drop.revision; /* no leader writes such a one */
+        return;
+    }
+    job->drop.decided = w->drop.revision;
+    if (w->erasures.len) buf_append(&job->erasures, w->erasures.data, w->erasures.len);
+    job->running = core->rewrites_files = true;
+    job->roll = (struct disk_job){.type = DISK_CALL, .call = drop_roll, .done = drop_rolled};
+    core->options.disk->submit(core->options.disk, &job->roll);
+}
+
+/* --- deciding --- */
+
+/* One master with a mistyped option must not cost the cluster its past. A master that this one has never heard is
+ * passed over, or the log would grow while it is away. NULL: all agree. */
+static const char *who_differs(struct retention_job *job, unsigned *agreeing)
+{
+    struct core *core = job->core;
+    *agreeing = 1;
+    for (uint64_t slot = 1; slot <= core->members.count; slot++) {
+        const struct member *p = members_get(&core->members, slot);
+        if (!p || (!p->up && !p->heard_ms)) continue;
+        if ((p->up && !p->known) || strcmp(p->facts.keep_past, job->policy.text) != 0)
+            return core_member_name(core, slot);
+        ++*agreeing;
+    }
+    return NULL;
+}
+
+static bool masters_agree(struct retention_job *job)
+{
+    struct core *core = job->core;
+    unsigned agreeing;
+    const char *other = who_differs(job, &agreeing);
+    bool known = core->world->format >= LOG_FORMAT_DROPS ||
+                 members_format(&core->members) >= LOG_FORMAT_DROPS;
+    uint64_t now_ms = core_now_ms(core);
+    if (!other) job->differs_since_ms = now_ms;
+    if (other && now_ms - job->differs_since_ms > DIFFER_MS)
+        concern_raise(&core->concerns, CONCERN_KEEP_PAST_DIFFERS, CONCERN_NOTED,
+                      "it has --keep-past %s, but %s has not, so nothing is dropped. Start all "
+                      "masters with the same option",
+                      job->policy.text, other);
+    else
+        concern_clear(&core->concerns, CONCERN_KEEP_PAST_DIFFERS);
+    return !other && known && agreeing >= members_majority(&core->members);
+}
+
+static void plan_end(struct retention_job *job, bool recorded)
+{
+    if (job->expiry.policy && recorded) {
+        int64_t pause_ms = job->expiry.more ? 0 : keep_slack_ms(expiry_age_ms(&job->policy));
+        job->expiry_from = job->expiry.next;
+        job->expiry_due_ms = core_now_ms(job->core) + (uint64_t)pause_ms;
+    }
+    expiry_plan_free(&job->expiry);
+    doc_unref(job->planned);
+    job->planned = NULL;
+    job->decides = false;
+    job_end(job);
+}
+
+static void plan_recorded(struct command *c, const struct result *r)
+{
+    struct retention_job *job = c->data;
+    plan_end(job, c->op == COMMAND_ERASE && r->http < 400);
+    if (r->http < 400) job->due_ms = 0; /* it is carried out at once */
+}
+
+static void plan_send(struct retention_job *job)
+{
+    struct core *core = job->core;
+    struct command *c =
+        command_new(job->planned ? COMMAND_DROP_PAST : COMMAND_ERASE, kind_namespace, NULL,
+                    STR("kube-system"), istr_of(RETENTION_USER));
+    c->body = doc_ref(job->planned ? job->planned : job->expiry.body);
+    c->done = plan_recorded;
+    c->data = job;
+    job->decides = true;
+    system_set_format(core->system, members_format(&core->members));
+    system_send(core->system, c);
+}
+
+static void plan_work(struct bulk_job *bulk)
+{
+    struct retention_job *job = container_of(bulk, struct retention_job, bulk);
+    struct store *s = job->core->store;
+    job->status = drop_plan(s, &job->policy, job->now_ms, job->committed, &job->planned, &job->err);
+    if (!job->status && !job->planned && job->expiry.policy)
+        job->status = expiry_plan(&job->expiry, s, &job->err);
+}
+
+/* Another leader may have dropped more meanwhile. */
+static void plan_done(struct bulk_job *bulk, int ran)
+{
+    struct retention_job *job = container_of(bulk, struct retention_job, bulk);
+    bool due = job->planned || job->expiry.body;
+    if (!ran && !job->status && due && job->core->world->drop.revision <= job->done &&
+        masters_agree(job))
+        plan_send(job);
+    else
+        plan_end(job, !ran && !job->status && !due);
+}
+
+static void plan_begin(struct retention_job *job)
+{
+    struct core *core = job->core;
+    job->running = true;
+    job->now_ms = core->clock.host.wall_ms(&core->clock.host);
+    job->committed = core->world->index;
+    if (expiry_age_ms(&job->policy) != KEEP_FOREVER && core_now_ms(core) >= job->expiry_due_ms &&
+        world_last_erasure(core->world) <= core->members.own.erased) {
+        job->expiry = (struct expiry_plan){
+            .policy = &job->policy, .now_ms = job->now_ms, .from = job->expiry_from};
+        expiry_plan_begin(&job->expiry, core->world);
+    }
+    job_submit(job, plan_work, plan_done);
+}
+
+/* Nothing is dropped by a clock or a state that other masters doubt. The leader can have folded an entry before it is on
+ * its own disk. */
+void retention_job_tick(struct retention_job *job)
+{
+    struct core *core = job->core;
+    const struct world *w = core->world;
+    bool agreed = job->policy.text[0] && masters_agree(job);
+    if (job->running || core->stopping || core->rewrites_files || core_now_ms(core) < job->due_ms)
+        return;
+    if (!job->raised && w->format >= LOG_FORMAT_DROPS) {
+        job->raised = store_identity_raise(core->store, STORE_FORMAT_DROPS, NULL) == 0;
+        if (!job->raised) job->due_ms = core_now_ms(core) + RETRY_MS;
+    }
+    if (store_bounds(core->store).last_index < w->index) return;
+    bool doubted =
+        core->concerns.of[CONCERN_CLOCK].effects || core->concerns.of[CONCERN_STATE].effects;
+    if (w->drop.revision > job->done)
+        drop_begin(job);
+    else if (agreed && !doubted && system_leads(core->system))
+        plan_begin(job);
+}

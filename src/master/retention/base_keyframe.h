@@ -1,0 +1,12 @@
+/* Writes the keyframe that takes the place of the entries which a drop names. Blocks for long; any thread. */
+#ifndef LOGSHIP_MASTER_RETENTION_BASE_KEYFRAME_H
+#define LOGSHIP_MASTER_RETENTION_BASE_KEYFRAME_H
+
+#include "proto/log/past_drop.h"
+#include "store/store.h"
+
+/* `last`: the last entry that goes. E_CORRUPT: damage, or the log leads to another state than the drop names. */
+int base_keyframe_write(struct store *s, const struct past_drop *drop, uint64_t last,
+                        struct error *err);
+
+#endif

@@ -1,0 +1,34 @@
+/* --keep-past: how much of the past a cluster keeps. Pure.
+ *
+ *   30d,size=20Gi,people=5y,secrets=1y,events=1d
+ *
+ * An age or a size says where the log begins. Changes by people, and those of a kind, can be kept longer than the log.
+ * Events and Leases, which nothing else builds on, can lose their content earlier. */
+#ifndef LOGSHIP_MASTER_RETENTION_POLICY_H
+#define LOGSHIP_MASTER_RETENTION_POLICY_H
+
+#include "proto/log/past_drop.h"
+#include "proto/schema/schema.h"
+
+#define KEEP_FOREVER INT64_MAX
+
+struct keep_rule {
+    const struct kind *kind; /* NULL: changes by people */
+    int64_t age_ms;
+    bool expires; /* earlier than the log; else it is kept longer */
+};
+
+struct keep_policy {
+    char text[KEEP_PAST_TEXT]; /* empty: everything is kept */
+    int64_t age_ms;            /* of the log */
+    uint64_t bytes;            /* 0: any */
+    struct keep_rule rules[KEPT_RULES_MAX];
+    unsigned rule_count;
+};
+
+/* NULL and "" keep everything. E_INVALID: err says what is wrong. */
+int keep_policy_parse(const char *text, struct keep_policy *out, struct error *err);
+/* What is older than its age goes within this time: each drop writes the whole state, so they are not frequent. */
+int64_t keep_slack_ms(int64_t age_ms);
+
+#endif

@@ -1,0 +1,178 @@
+/* Dropping the beginning of the log, and finding where to.
+ *
+ * The empty file log/N.first says that the segments before N.mdb do not count. It takes effect when N.mdb exists, so
+ * one rename drops them all, and a crash or a reader never finds two segments with the same entry. */
+#include "store/log/log_internal.h"
+#include "store/marks.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+static const char note_suffix[] = ".first";
+
+static char *log_path(const struct store *s, uint64_t first, const char *suffix)
+{
+    return mem_printf("%s/%020" PRIu64 "%s", s->log_dir, first, suffix);
+}
+
+int log_count_dropped(struct store *s, const uint64_t *firsts, size_t n, size_t *out,
+                      struct error *err)
+{
+    uint64_t *notes = NULL;
+    size_t count = 0;
+    int rc = files_numbers(s->log_dir, note_suffix, &notes, &count, err);
+    *out = 0;
+    for (size_t k = 0; !rc && k < count; k++)
+        for (size_t i = 0; i < n; i++)
+            if (firsts[i] == notes[k]) *out = i;
+    mem_free(notes);
+    return rc;
+}
+
+static int remove_dropped(struct store *s, struct error *err)
+{
+    uint64_t *firsts = NULL;
+    size_t n = 0, dropped = 0;
+    int rc = files_numbers(s->log_dir, ".mdb", &firsts, &n, err);
+    if (!rc) rc = log_count_dropped(s, firsts, n, &dropped, err);
+    for (size_t i = 0; !rc && i < dropped; i++) {
+        mem_auto char *path = log_path(s, firsts[i], ".mdb");
+        mem_auto char *lock = log_path(s, firsts[i], ".mdb-lock");
+        rc = files_remove(lock, err);
+        if (!rc) rc = files_remove(path, err);
+    }
+    mem_free(firsts);
+    return rc || s->no_sync ? rc : files_sync_dir(s->log_dir, err);
+}
+
+int log_finish_drop(struct store *s, struct error *err)
+{
+    uint64_t *notes = NULL;
+    size_t count = 0;
+    int rc = files_numbers(s->log_dir, note_suffix, &notes, &count, err);
+    if (!rc && count) rc = remove_dropped(s, err);
+    for (size_t k = 0; !rc && k < count; k++) {
+        mem_auto char *path = log_path(s, notes[k], note_suffix);
+        rc = files_remove(path, err);
+    }
+    mem_free(notes);
+    return rc;
+}
+
+/* Is the segment still a closed part of the log, which ends as it did? The writer needs `names` to make it the newest
+ * again. */
+static int check_unchanged(struct store *s, struct segment *seg, const struct record_base *end,
+                           struct error *err)
+{
+    struct reader r = {.seg = seg};
+    struct record_base now = {0};
+    struct stat st;
+    pthread_mutex_lock(&s->lock);
+    bool same = !seg->removed && (!end || seg != s->segments[s->count - 1]);
+    pthread_mutex_unlock(&s->lock);
+    same = same && stat(seg->path, &st) == 0 && st.st_ino == seg->inode;
+    int rc = same && end ? reader_attach(seg->env, &r, err) : 0;
+    if (!rc && r.txn) rc = reader_point(&r, r.last, &now, err);
+    if (r.txn) mdb_txn_abort(r.txn);
+    if (rc || (same && (!end || digest_equal(&now.chain, &end->chain)))) return rc;
+    return error_set(err, E_BUSY, "%s was written to meanwhile", seg->name);
+}
+
+static int begin_at(struct store *s, uint64_t first, const char *copy, struct error *err)
+{
+    mem_auto char *note = log_path(s, first, note_suffix), *path = log_path(s, first, ".mdb");
+    int rc = files_replace(note, "", 0, 0600, !s->no_sync, err);
+    if (!rc && copy && rename(copy, path)) rc = files_errno(err, "rename to", path);
+    if (rc) return rc;
+    segments_begin_at(s, first);
+    store_mark(STORE_MARK_beginning_dropped);
+    return s->no_sync ? 0 : files_sync_dir(s->log_dir, err);
+}
+
+/* `seg` has the entry. Unless it begins with it, a copy of its rest takes its place. */
+static int drop_before(struct store *s, struct segment *seg, uint64_t first, struct error *err)
+{
+    struct record_base end;
+    mem_auto char *copy = first > seg->first ? mem_printf("%s/rest.tmp", s->log_dir) : NULL;
+    int rc = copy ? segment_copy_rest(s, seg, first, copy, &end, err) : 0;
+    pthread_mutex_lock(&s->names);
+    if (!rc) rc = check_unchanged(s, seg, copy ? &end : NULL, err);
+    if (!rc) rc = begin_at(s, first, copy, err);
+    if (!rc) rc = log_finish_drop(s, err);
+    pthread_mutex_unlock(&s->names);
+    if (rc && copy) files_remove(copy, NULL);
+    return rc;
+}
+
+int store_drop_before(struct store *s, uint64_t index, struct error *err)
+{
+    struct segment *seg;
+    if (index <= store_bounds(s).first_index) {
+        pthread_mutex_lock(&s->names);
+        int finished = log_finish_drop(s, err);
+        pthread_mutex_unlock(&s->names);
+        return finished;
+    }
+    int rc = segment_hold(s, index, &seg, err);
+    if (rc) return rc;
+    /* Whole segments go first: that needs no room, and makes some for the copy. */
+    if (seg->first > store_bounds(s).first_index) rc = drop_before(s, seg, seg->first, err);
+    if (!rc && index > seg->first) rc = drop_before(s, seg, index, err);
+    segment_release(s, seg);
+    return rc;
+}
+
+/* --- sizes --- */
+
+/* The file of the newest segment is longer than what it holds. */
+static uint64_t segment_bytes(const struct segment *seg, bool newest)
+{
+    struct stat st;
+    if (newest && seg->env) return segment_bytes_used(seg);
+    return stat(seg->path, &st) ? 0 : (uint64_t)st.st_size;
+}
+
+uint64_t store_log_bytes(struct store *s)
+{
+    uint64_t bytes = 0;
+    pthread_mutex_lock(&s->lock);
+    for (size_t i = 0; i < s->count; i++) bytes += segment_bytes(s->segments[i], i + 1 == s->count);
+    pthread_mutex_unlock(&s->lock);
+    return bytes;
+}
+
+/* The last entry that has to go so that this share of the segment's records is left. */
+static int find_in_segment(struct store *s, uint64_t first, double share, uint64_t *out,
+                           struct error *err)
+{
+    struct reader r;
+    struct record record;
+    struct digest previous;
+    double all = 0, gone = 0;
+    int rc = reader_begin(s, first, &r, err);
+    if (rc) return rc;
+    for (uint64_t i = first; i <= r.last && !(rc = reader_get(&r, i, &record, &previous, err)); i++)
+        all += (double)record_room(&record);
+    for (*out = first - 1; !rc && *out < r.last && gone < all * (1 - share);)
+        if (!(rc = reader_get(&r, ++*out, &record, &previous, err)))
+            gone += (double)record_room(&record);
+    reader_end(&r);
+    return rc;
+}
+
+int store_find_bytes(struct store *s, uint64_t bytes, uint64_t *out_index, struct error *err)
+{
+    uint64_t first = 0, size = 0;
+    pthread_mutex_lock(&s->lock);
+    for (size_t i = s->count; !first && i-- > 0;) {
+        size = segment_bytes(s->segments[i], i + 1 == s->count);
+        if (size > bytes)
+            first = s->segments[i]->first;
+        else
+            bytes -= size;
+    }
+    pthread_mutex_unlock(&s->lock);
+    *out_index = 0;
+    return first ? find_in_segment(s, first, (double)bytes / (double)size, out_index, err) : 0;
+}

@@ -1,0 +1,174 @@
+"""`--keep-past`: the log fits its age and size on all masters, and what is gone is said to be not kept."""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+from cluster import Cluster, config_map, until
+
+MAPS = "/api/v1/namespaces/default/configmaps"
+LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
+MERGE = {"Content-Type": "application/merge-patch+json"}
+MIB = 1 << 20
+
+
+class KeepPast(unittest.TestCase):
+    def start(self, *options, masters):
+        self.cluster = Cluster("--nodes", "0", "--runtime", "sim", "--keyframe-entries", "50", *options, masters=masters)
+        self.addCleanup(self.cluster.close)
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="logship-e2e-"))
+        self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
+        return self.cluster
+
+    def restart(self, policy, *masters):
+        for name in masters:
+            self.cluster.kill(name)
+        self.cluster.up("--keep-past", policy)
+
+    def write(self, method, path, body=None, **headers):
+        status, answer = self.cluster.call_with_retry(
+            method, path, body, headers={**(MERGE if method == "PATCH" else {"Content-Type": "application/json"}), **headers})
+        self.assertLess(status, 300, answer)
+        return int(answer.get("metadata", {}).get("resourceVersion", 0))
+
+    def fill(self, mib):
+        """With changes that are nobody's own."""
+        self.cluster.call("POST", LEASES, {"metadata": {"name": "noise"}})
+        for _ in range(mib * 32):
+            self.write("PATCH", LEASES + "/noise", {"metadata": {"annotations": {"a": os.urandom(16384).hex()}}})
+
+    def past(self, *args, master=1):
+        return self.cluster.logship("past", *args, "--kubeconfig", self.cluster.kubeconfig, "--context", f"m{master}",
+                                    check=False)
+
+    def values(self, name, master=1, query=""):
+        said = self.cluster.get(f"/logship/past/changes?resource=cm&namespace=default&name={name}{query}", master=master)
+        return [(f.get("old"), f.get("new")) for item in said["items"] for f in item["fields"] if f["path"] == "data.v"]
+
+    def log_bytes(self, master):
+        return sum(f.stat().st_size for f in sorted((self.cluster.dir / master / "log").glob("*.mdb"))[:-1])
+
+    def base(self, master):
+        """The last revision that is gone, once the master has dropped all that was decided."""
+        lines = [json.loads(line) for line in self.cluster.logship(
+            "log", "--dir", self.cluster.dir / master, "--kind", "namespaces", "-o", "json").stdout.splitlines()]
+        decided = [e["upTo"] for e in lines if e["event"] == "PastDropped"]
+        return decided and lines[0]["event"] == "NotKept" and lines[0]["revision"] == decided[-1] and decided[-1]
+
+    def holders(self, text):
+        return [f for f in self.cluster.dir.glob("m*/*/*.mdb") if text.encode() in f.read_bytes()]
+
+    def assert_not_kept(self, *args):
+        done = self.cluster.logship(*args, check=False)
+        self.assertNotEqual(done.returncode, 0, done.stdout)
+        self.assertIn("is not kept", done.stderr)
+
+    def test_a_size_and_the_changes_of_people(self):
+        c = self.start(masters=3)
+        key, heads = self.folder / "key", self.folder / "heads"
+        subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", key], check=True)
+        subprocess.run(["openssl", "pkey", "-in", key, "-pubout", "-out", f"{key}.pub"], check=True)
+        sign = ("verify", "--kubeconfig", c.kubeconfig, "--sign", key)
+        first = self.write("POST", MAPS, config_map("settings", v="first-value"))
+        self.write("PATCH", MAPS + "/settings", {"data": {"v": "second-value"}},
+                   **{"Impersonate-User": "carol", "Impersonate-Group": "system:masters"})
+        self.write("POST", LEASES, {"metadata": {"name": "gone"}})
+        self.write("DELETE", LEASES + "/gone")
+        signed = c.logship(*sign).stdout
+        self.fill(2)
+        last = self.write("PATCH", MAPS + "/settings", {"data": {"v": "third-value"}})
+        heads.write_text(signed + c.logship(*sign).stdout)
+
+        # One master with the option drops nothing.
+        policy = "size=1Mi,people=forever"
+        self.restart(policy, "m1")
+        self.assertEqual(c.call("GET", f"/logship/at/{first}{MAPS}/settings")[0], 200)
+        self.restart(policy, "m2", "m3")
+        base = until(lambda: self.base("m1"))
+        for name in ("m1", "m2", "m3"):
+            until(lambda n=name: self.base(n) == self.base("m1") and self.log_bytes(n) < MIB)
+        self.assertLess(base, last)
+
+        # What is gone is said to be.
+        status, said = c.call("GET", f"/logship/at/{first}{MAPS}/settings", master=2)
+        self.assertEqual(status, 410)
+        self.assertIn(f"is not kept (--keep-past {policy})", said["message"])
+        self.assertEqual(c.call("GET", f"{MAPS}?resourceVersion={first}&resourceVersionMatch=Exact")[0], 410)
+        self.assertEqual(c.get("/logship/log?name=gone&kind=leases")["event"], "NotKept")
+        self.assert_not_kept("replay", "--dir", c.dir / "m1", "--until", first, "--digest")
+        self.assert_not_kept("replay", "--dir", c.dir / "m1", "--until", "1h", "--digest")
+        self.assert_not_kept("fork", "--from", c.dir, "--at", first, "--dir", self.folder / "fork")
+        for verb in (("changes", "lease/gone"), ("why", "lease/gone"), ("diff", "--since", "1h"), ("restore", "lease/gone"),
+                     ("get", "cm", "--as-of", "1h"), ("outages", "svc/kubernetes", "--until", "1h"), ("erase", "lease/gone")):
+            self.assert_not_kept("past", *verb, "--kubeconfig", c.kubeconfig)
+
+        # All else is there: people's changes with who made them, page by page, and the states since.
+        story = [("second-value", "third-value"), ("first-value", "second-value")]
+        self.assertEqual(self.values("settings")[:2], story)
+        self.assertIn("kubernetes-admin as carol", self.past("changes", "cm/settings").stdout)
+        for order in ("newest", "oldest"):
+            path, revisions = f"/logship/past/changes?resource=cm&name=settings&namespace=default&limit=1&order={order}", []
+            page = {"continue": ""}
+            while not revisions or page["continue"]:
+                page = c.get(f"{path}&continue={page['continue']}")
+                revisions += [item["revision"] for item in page["items"]]
+            self.assertEqual((sorted(revisions, reverse=order == "newest"), len(revisions)), (revisions, 3))
+            self.assertEqual({min(revisions), max(revisions)}, {first, last})
+        self.assertEqual(c.get(f"/logship/at/{last - 1}{MAPS}/settings")["data"]["v"], "second-value")
+        for where in (("--dir", c.dir), ("--kubeconfig", c.kubeconfig)):
+            told = c.logship("verify", *where, "--anchor", heads, "--public-key", f"{key}.pub").stdout
+            self.assertIn("1 of 2 signed heads are of a past that is not kept", told)
+            self.assertIn("has the signed past up to revision", told)
+
+        # A backup and a new master have the same, and an erasure reaches all of it.
+        c.logship("backup", "--dir", c.dir, "--to", self.folder / "backup")
+        self.assertIn("first-value", c.logship("log", "--dir", self.folder / "backup", "-o", "json").stdout)
+        self.assertIn("is not kept", c.logship("verify", "--dir", self.folder / "backup").stdout)
+        self.write("POST", LEASES, {"metadata": {"name": "small"}})
+        for i in range(60):  # a newer keyframe, and a start: the leader's memory no longer has the dropped entries
+            self.write("PATCH", LEASES + "/small", {"spec": {"leaseTransitions": i}})
+        self.restart(policy, "m1", "m2", "m3")
+        c.logship("master", "add", "--dir", c.dir)
+        until(lambda: self.values("settings", master=4)[:2] == story)
+        self.assertEqual(c.get(f"/logship/at/{last - 1}{MAPS}/settings", master=4)["data"]["v"], "second-value")
+        done = self.past("erase", "cm/settings")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        until(lambda: not self.holders("first-value") + self.holders("second-value"))
+        self.assertIn("kubernetes-admin as carol", self.past("changes", "cm/settings").stdout)
+        c.logship("verify", "--dir", c.dir)
+
+    def test_ages(self):
+        c = self.start("--keep-past", "leases=1s", masters=1)
+        old = self.write("POST", LEASES, {"metadata": {"name": "held"}, "spec": {"holderIdentity": "first-holder"}})
+        self.write("PATCH", LEASES + "/held", {"spec": {"holderIdentity": "second-holder"}})
+        self.write("POST", MAPS, config_map("settings", v="first-value"))
+        self.write("PATCH", MAPS + "/settings", {"data": {"v": "second-value"}})
+        self.fill(1)
+        until(lambda: 0 < self.log_bytes("m1") < MIB / 2 and not [f for f in self.holders("first-holder") if "log" in f.parts])
+        then = c.get(f"/logship/at/{old}{LEASES}/held")
+        self.assertEqual(then["metadata"]["annotations"], {"past.logship/erased": "not kept"})
+        self.assertIn("(not kept)", c.logship("log", "--dir", c.dir, "--name", "held").stdout)
+        self.assertIn(("first-value", "second-value"), self.values("settings"))
+        self.assertIn("Leases is not kept", c.logship("verify", "--dir", c.dir).stdout)
+
+        # All of the log grows old. What objects hold now stays, and then the cluster is idle again.
+        self.restart("1s", "m1")
+        until(lambda: self.base("m1") == c.status()["revision"] - 1)
+        self.assertEqual(self.holders("first-value"), [])
+        self.assertEqual(c.get(f"/logship/at/now{MAPS}/settings")["data"], {"v": "second-value"})
+        self.restart("", "m1")
+        self.assertEqual(c.get(LEASES + "/held")["spec"]["holderIdentity"], "second-holder")
+        self.write("PATCH", MAPS + "/settings", {"data": {"v": "third-value"}})
+        until(lambda: self.values("settings") == [("second-value", "third-value")])
+        c.logship("verify", "--dir", c.dir)
+
+        done = c.logship("up", "--dir", c.dir, "--keep-past", "30d,pods=1d", check=False)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("only events and leases can", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,236 @@
+/* --keep-past: the option, and drops on a log that the test writes. */
+#include "store/scratch.h"
+
+#include "master/history/caller_finder.h"
+#include "master/history/kept_past.h"
+#include "master/history/replay.h"
+#include "master/retention/drop.h"
+#include "master/retention/drop_plan.h"
+#include "proto/record/record.h"
+
+enum { STEP_MS = 1000, VALUE_BYTES = 2000 };
+
+struct scene {
+    struct scratch *t;
+    struct callers_known callers;
+    uint64_t revision; /* each has an entry of its own, a second after the one before */
+};
+
+static struct keep_policy policy_of(const char *text)
+{
+    struct keep_policy p;
+    schema_init();
+    assert_int_equal(keep_policy_parse(text, &p, NULL), 0);
+    return p;
+}
+
+static void the_option_is_read_or_refused_with_its_cause(void **state)
+{
+    static const char *const wrong[][2] = {{"30", "is no age"},
+                                           {"0s", "is no age"},
+                                           {"size=500m", "is no size"},
+                                           {"30d,1y", "given twice"},
+                                           {"1d,cm=2d,configmaps=3d", "given twice"},
+                                           {"1d,nothing=2d", "no kind"},
+                                           {"30d,pods=1d", "only events and leases"},
+                                           {"people=1y", "would go earlier"},
+                                           {",2Gi", "is no age"}};
+    struct scratch *t = *state;
+    struct keep_policy p = policy_of("30d,20Gi,people=5y,ev=1d,leases=1y");
+    assert_true(p.age_ms == 30LL * 86400 * 1000 && p.bytes == 20ULL << 30 && p.rule_count == 3);
+    assert_true(!p.rules[0].kind && p.rules[1].kind == kind_event && p.rules[1].expires &&
+                !p.rules[2].expires);
+    assert_true(policy_of(NULL).age_ms == KEEP_FOREVER && !policy_of("").text[0]);
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+        assert_int_equal(keep_policy_parse(wrong[i][0], &p, &t->err), E_INVALID);
+        assert_says(t, wrong[i][1]);
+    }
+}
+
+static void append_event(struct scene *s, const char *user, struct event *e)
+{
+    struct scratch *t = s->t;
+    struct entry_writer w;
+    buf_auto struct buf entry = BUF_INIT, caller = BUF_INIT;
+    record_write(&caller, RECORD(FIELD_TEXT("user", user)));
+    struct txn txn = {.user = str_of(user), .client = doc_new(caller.data, caller.len)};
+    int64_t time_ms = (int64_t)++s->revision * STEP_MS;
+    entry_begin(&w);
+    w.format = LOG_FORMAT_DROPS;
+    w.known = &s->callers;
+    entry_txn(&w, &txn);
+    entry_event(&w, e);
+    entry_finish(&w, time_ms, s->revision, &entry);
+    entry_free(&w);
+    const struct record r = {s->revision, 1, 1, s->revision, time_ms, buf_str(&entry)};
+    assert_ok(t, store_append(t->store, &r, 1, &t->err));
+    store_committed_set(t->store, s->revision);
+    doc_unref(txn.client);
+    doc_unref(e->body);
+}
+
+/* One config map, which a person changes at odd revisions and a controller at even ones. */
+static void append(struct scene *s, unsigned count)
+{
+    static const char padding[VALUE_BYTES];
+    while (count--) {
+        buf_auto struct buf body = BUF_INIT;
+        record_write(&body, RECORD(FIELD_UINT("v", s->revision + 1),
+                                   FIELD_BYTES("padding", padding, sizeof padding)));
+        struct event e = {.type = s->revision ? EVENT_UPDATED : EVENT_CREATED,
+                          .kind = kind_configmap,
+                          .ns = STR("default"),
+                          .name = STR("c"),
+                          .body = doc_new(body.data, body.len)};
+        append_event(s, s->revision % 2 ? "system:controller" : "carol", &e);
+    }
+}
+
+static struct scene scene_begin(struct scratch *t, unsigned count)
+{
+    static const struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};
+    struct scene s = {.t = t};
+    schema_init();
+    scratch_open(t);
+    assert_ok(t, store_identity_set(t->store, &identity, &t->err));
+    append(&s, count);
+    return s;
+}
+
+/* False: nothing is due. */
+static bool decide(struct scene *s, const char *policy, int64_t later_ms, struct past_drop *out)
+{
+    struct scratch *t = s->t;
+    struct keep_policy p = policy_of(policy);
+    struct event e = {
+        .type = EVENT_PAST_DROPPED, .kind = kind_namespace, .name = STR("kube-system")};
+    assert_ok(t, drop_plan(t->store, &p, (int64_t)s->revision * STEP_MS + later_ms, s->revision,
+                           &e.body, &t->err));
+    if (!e.body) return false;
+    assert_true(past_drop_read(doc_root(e.body), out));
+    append_event(s, "system:keep-past", &e);
+    out->decided = s->revision;
+    assert_ok(t, store_roll(t->store, &t->err));
+    return true;
+}
+
+static void ignore_line(void *ctx, bool damage, const char *line)
+{
+    (void)ctx, (void)damage, (void)line;
+}
+
+static uint64_t drop(struct scene *s, const char *policy, int64_t later_ms)
+{
+    struct scratch *t = s->t;
+    struct past_drop d;
+    if (!decide(s, policy, later_ms, &d)) return 0;
+    for (int again = 0; again < 2; again++)
+        assert_ok(t, drop_carry_out(t->store, &d, NULL, 0, &t->err));
+    assert_int_equal(store_bounds(t->store).first_index, d.revision + 1);
+    assert_int_equal(scratch_count(t, "keyframes", ".mdb"), 1);
+    assert_ok(t, drop_check(t->store, ignore_line, NULL, &t->err));
+    return d.revision;
+}
+
+/* All odd revisions from the time that the base names; returns the first. */
+static uint64_t expect_kept(struct scratch *t)
+{
+    struct kept_past kept;
+    struct kept_change c;
+    assert_ok(t, kept_past_open(&kept, t->store, &t->err));
+    uint64_t first = (uint64_t)(kept.drop.rules[0].since_ms + STEP_MS - 1) / STEP_MS | 1,
+             next = first;
+    for (; !kept_past_next(&kept, &c, NULL); next += 2) {
+        struct object *after;
+        if (c.revision == next + 2) next += 2; /* a drop had that revision */
+        assert_int_equal(c.revision, next);
+        assert_ok(t, kept_version_read(c.after, &after, &t->err));
+        assert_int_equal(mp_i64(doc_path(after->body, "v"), 0), next);
+        object_unref(after);
+    }
+    assert_true(next > kept.revision);
+    kept_past_close(&kept);
+    return first;
+}
+
+static void an_age_drops_what_is_older_and_then_rests(void **state)
+{
+    struct scratch *t = *state;
+    struct scene s = scene_begin(t, 100);
+    struct replay *r;
+    assert_int_equal(drop(&s, "", 1000000), 0);
+    assert_int_equal(drop(&s, "96s", 0), 0); /* older, but not by an eighth */
+    assert_int_equal(drop(&s, "40s", 0), 60);
+    assert_int_equal(replay_open(&r, t->store, 59, &t->err), E_GONE);
+    assert_says(
+        t, "the past up to revision 60 of 1970-01-01T00:01:00.000Z is not kept (--keep-past 40s)");
+    struct caller_finder callers = {.store = t->store};
+    const struct txn later = {.caller.revision =
+                                  1}; /* as all of carol's changes name their caller */
+    assert_true(mp_is(mp_get(caller_find(&callers, &later), "user"), "carol"));
+    caller_finder_clear(&callers);
+    assert_int_equal(drop(&s, "40s", 1000000), 101);
+    assert_int_equal(drop(&s, "40s", 2000000), 0);
+    assert_true(mp_is(mp_get(caller_find(&callers, &later), "user"), "carol"));
+    caller_finder_clear(&callers);
+    callers_forget(&s.callers);
+}
+
+static void changes_that_are_kept_longer_go_in_their_turn(void **state)
+{
+    struct scratch *t = *state;
+    struct scene s = scene_begin(t, 100);
+    drop(&s, "40s,people=forever", 0);
+    assert_int_equal(expect_kept(t), 1);
+    append(&s, 99);
+    drop(&s, "40s,people=150s", 0);
+    assert_int_equal(expect_kept(t), 51);
+    append(&s, 99);
+    drop(&s, "40s,people=forever", 0); /* does not claim what is gone */
+    assert_int_equal(expect_kept(t), 51);
+    callers_forget(&s.callers);
+}
+
+static void a_size_bounds_the_log_and_what_is_kept_longer(void **state)
+{
+    struct scratch *t = *state;
+    struct scene s = scene_begin(t, 0);
+    struct keyframe_place base;
+    for (int round = 0; round < 12; round++) {
+        append(&s, 100);
+        drop(&s, "1Mi,people=forever", 0);
+    }
+    assert_ok(t, keyframe_find_base(t->store, &base, &t->err));
+    assert_in_range(store_log_bytes(t->store), 1 << 18, 1 << 19);
+    assert_in_range(base.bytes, 1 << 19, 2 << 20);
+    assert_true(expect_kept(t) > 500);
+    callers_forget(&s.callers);
+}
+
+static void another_state_than_the_leaders_drops_nothing(void **state)
+{
+    struct scratch *t = *state;
+    struct scene s = scene_begin(t, 100);
+    struct past_drop d;
+    assert_true(decide(&s, "40s", 0, &d));
+    struct past_drop other = d;
+    other.state = (struct digest){0};
+    assert_int_equal(drop_carry_out(t->store, &other, NULL, 0, &t->err), E_CORRUPT);
+    assert_int_equal(store_bounds(t->store).first_index, 1);
+    d.decided--; /* a base that the log has not decided on is found */
+    assert_ok(t, drop_carry_out(t->store, &d, NULL, 0, &t->err));
+    assert_int_equal(drop_check(t->store, ignore_line, NULL, &t->err), E_CORRUPT);
+    callers_forget(&s.callers);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        story(the_option_is_read_or_refused_with_its_cause),
+        story(an_age_drops_what_is_older_and_then_rests),
+        story(changes_that_are_kept_longer_go_in_their_turn),
+        story(a_size_bounds_the_log_and_what_is_kept_longer),
+        story(another_state_than_the_leaders_drops_nothing),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
