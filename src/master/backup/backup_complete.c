@@ -60,11 +60,6 @@ int backup_writer_complete(struct backup_writer *w, struct error *err)
     return 0;
 }
 
-static int save_record(void *ctx, struct str record, struct error *err)
-{
-    return keyframe_add(ctx, record, err);
-}
-
 int backup_writer_save_state(struct backup_writer *w, struct error *err)
 {
     struct world *world = replay_world(w->replay);
@@ -79,9 +74,7 @@ int backup_writer_save_state(struct backup_writer *w, struct error *err)
     if (!rc) rc = store_chain_at(w->store, meta.index, &meta.chain, err);
     if (!rc) rc = keyframe_create(w->store, &meta, &k, err);
     if (rc) return rc;
-    struct world_image *image = world_image_take(world);
-    rc = world_image_write(image, save_record, k, err);
-    world_image_free(image);
+    rc = replay_save_state(world, k, err);
     if (!rc) return keyframe_finish(k, err);
     keyframe_abandon(k);
     return rc;

@@ -14,7 +14,8 @@ struct replay {
     struct world *world;
     struct store_cursor *cursor;
     uint64_t committed;
-    const atomic_bool *left; /* or NULL */
+    const atomic_bool *left;          /* or NULL */
+    struct keyframe_masters *masters; /* or NULL */
 };
 
 static int check_left(const atomic_bool *left, struct error *err)
@@ -51,11 +52,26 @@ int replay_load_keyframe(struct world *w, struct keyframe *k, struct error *err)
     return load_keyframe(w, k, NULL, err);
 }
 
+static int save_record(void *ctx, struct str record, struct error *err)
+{
+    return keyframe_add(ctx, record, err);
+}
+
+int replay_save_state(struct world *w, struct keyframe_writer *k, struct error *err)
+{
+    struct world_image *image = world_image_take(w);
+    int rc = world_image_write(image, save_record, k, err);
+    world_image_free(image);
+    return rc;
+}
+
 static int replay_from_keyframe(struct replay *r, uint64_t revision, struct error *err)
 {
     struct keyframe *k = NULL;
     int rc = keyframe_open(r->store, revision, &k, err);
-    if (rc == E_NOTFOUND) return 0; /* from the first entry on */
+    bool whole =
+        rc == E_CORRUPT && store_bounds(r->store).first_index == 1; /* it needs no keyframe */
+    if (rc == E_NOTFOUND || whole) return 0;                        /* from the first entry on */
     if (rc) return rc;
     rc = load_keyframe(r->world, k, r->left, err);
     keyframe_close(k);
@@ -98,6 +114,11 @@ void replay_go_on_for(struct replay *r, const atomic_bool *left)
     r->left = left;
 }
 
+void replay_follow_masters(struct replay *r, struct keyframe_masters *m)
+{
+    r->masters = m;
+}
+
 void replay_trust(struct replay *r, uint64_t index)
 {
     if (index > r->committed) r->committed = index;
@@ -135,6 +156,7 @@ static int replay_next(void *ctx, struct record *out, struct error *err)
         if (out->index > r->committed) replay_trust(r, store_committed_get(r->store));
         if (out->index > r->committed) return E_NOTFOUND;
         if (out->type == RAFT_COMMAND) return 0;
+        if (r->masters && (rc = keyframe_masters_note(r->masters, out, err))) return rc;
     }
 }
 

@@ -6,7 +6,7 @@
 #define LOGSHIP_MASTER_HISTORY_REPLAY_H
 
 #include "actors/world/world.h"
-#include "store/keyframe/keyframe.h"
+#include "master/history/keyframe_masters.h"
 
 #include <stdatomic.h>
 
@@ -14,6 +14,8 @@ struct replay;
 
 /* Fills an empty world from a keyframe. */
 int replay_load_keyframe(struct world *w, struct keyframe *k, struct error *err);
+int replay_save_state(struct world *w, struct keyframe_writer *k,
+                      struct error *err); /* the other way */
 
 /* Opens it at the newest keyframe at or before `revision`, or at the beginning of the log. E_GONE:
  * the oldest state that is kept is newer. */
@@ -24,6 +26,8 @@ int replay_open_for(struct replay **out, struct store *s, uint64_t revision,
                     const atomic_bool *left, struct error *err);
 void replay_go_on_for(struct replay *r, const atomic_bool *left); /* from now on for another one */
 struct world *replay_world(struct replay *r);
+/* From now on `m` is told of the entries that are read: with replay_to, those up to the last committed one. */
+void replay_follow_masters(struct replay *r, struct keyframe_masters *m);
 /* Tells that entries up to this index are committed. The index in the store lags behind what a
  * master has folded, after a crash far behind. */
 void replay_trust(struct replay *r, uint64_t index);

@@ -2,6 +2,7 @@
  *
  * In a turn of the loop the core first handles what came in (inbox, peers, timers), then proposes
  * the new events, and its subscribers act. The loop sleeps only when a turn left no work. */
+#include "master/history/catch_up.h"
 #include "master/process/master_internal.h"
 
 #include "actors/system/api_call.h"
@@ -134,6 +135,10 @@ static int loop_open_store(struct master *m, struct error *err)
     snprintf(identity.cluster, sizeof identity.cluster, "%s", m->options.core.cluster);
     rc = store_identity_set(m->store, &identity, err);
     if (rc) return error_wrap(err, rc, "%s belongs to another cluster or master", m->options.dir);
+    if (keyframe_catch_up(m->store, CATCH_UP_EVENTS, err))
+        trace_warn("keyframe", "none is written at the start, which then takes longer: %s",
+                   err->text);
+    *err = (struct error){0};
     m->disk = committer_start(m->store, &m->inbox);
     return 0;
 }

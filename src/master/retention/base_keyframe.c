@@ -2,61 +2,23 @@
 
 #include "master/history/replay.h"
 #include "master/retention/kept_writer.h"
-#include "raft/members/roster.h"
-#include "raft/wire/wire.h"
 
 #include <inttypes.h>
 #include <raft.h>
 
-/* --- which masters there were --- */
-
-static int note_masters(const struct record *r, struct keyframe_meta *meta,
-                        struct buf *configuration, struct error *err)
-{
-    struct member_list list;
-    size_t n = 0;
-    if (r->type == RAFT_CHANGE) {
-        meta->configuration_index = r->index;
-        buf_clear(configuration);
-        buf_append(configuration, r->payload.p, r->payload.n);
-    }
-    if (r->type != RECORD_MEMBERS) return 0;
-    int rc = member_list_read(r->payload, &list, err);
-    if (rc) return rc;
-    list.index = r->index;
-    void *bytes = roster_configuration_of(&list, &n);
-    buf_clear(configuration);
-    buf_append(configuration, bytes, n);
-    raft_free(bytes);
-    return 0;
-}
-
-/* From the keyframe before, and the entries since. */
-static int find_masters(struct store *s, struct keyframe_meta *meta, struct buf *configuration,
+static int find_masters(struct store *s, struct keyframe_meta *meta, struct keyframe_masters *m,
                         struct error *err)
 {
-    struct keyframe *k;
     struct store_cursor *c;
     struct record r;
-    uint64_t next = 1;
-    int rc = keyframe_open(s, meta->revision, &k, err);
-    if (rc && rc != E_NOTFOUND && rc != E_CORRUPT) return rc;
-    if (!rc) {
-        const struct keyframe_meta *before = keyframe_meta(k);
-        buf_append(configuration, before->configuration.p, before->configuration.n);
-        meta->configuration_index = before->configuration_index;
-        next = before->index + 1;
-        keyframe_close(k);
-    }
-    if ((rc = store_cursor_open(s, next, &c, err))) return rc;
-    for (; !rc && next <= meta->index; next++)
-        if (!(rc = store_cursor_next(c, &r, err))) rc = note_masters(&r, meta, configuration, err);
+    int rc = keyframe_masters_begin(m, s, meta->revision, err);
+    if (!rc) rc = store_cursor_open(s, m->index + 1, &c, err);
+    if (rc) return rc;
+    for (uint64_t next = m->index + 1; !rc && next <= meta->index; next++)
+        if (!(rc = store_cursor_next(c, &r, err))) rc = keyframe_masters_note(m, &r, err);
     store_cursor_close(c);
-    meta->configuration = buf_str(configuration);
-    return rc;
+    return rc ? rc : keyframe_masters_describe(m, s, meta, err);
 }
-
-/* --- the state --- */
 
 static int fold_and_keep(struct kept_writer *k, struct world *w, uint64_t last)
 {
@@ -72,11 +34,6 @@ static int fold_and_keep(struct kept_writer *k, struct world *w, uint64_t last)
     return rc;
 }
 
-static int add_record(void *ctx, struct str record, struct error *err)
-{
-    return keyframe_add(ctx, record, err);
-}
-
 static int put_state(struct kept_writer *k, struct world *w)
 {
     if (w->revision != k->drop.revision || !digest_equal(&w->digest, &k->drop.state))
@@ -84,10 +41,7 @@ static int put_state(struct kept_writer *k, struct world *w)
                          "the log leads to another state at revision %" PRIu64
                          " than the leader had",
                          k->drop.revision);
-    struct world_image *image = world_image_take(w);
-    int rc = world_image_write(image, add_record, k->out, k->err);
-    world_image_free(image);
-    return rc;
+    return replay_save_state(w, k->out, k->err);
 }
 
 /* Changes that are kept need all entries that go; the state alone is made from the nearest keyframe. */
@@ -113,14 +67,13 @@ int base_keyframe_write(struct store *s, const struct past_drop *drop, uint64_t 
     struct keyframe_meta meta = {
         .revision = drop->revision, .index = last, .time_ms = drop->time_ms, .state = drop->state};
     struct kept_writer k = {.store = s, .drop = *drop, .err = err};
-    buf_auto struct buf configuration = BUF_INIT;
-    int rc = store_term_at(s, last, &meta.term, err);
-    if (!rc) rc = store_chain_at(s, last, &meta.chain, err);
-    if (!rc) rc = find_masters(s, &meta, &configuration, err);
+    struct keyframe_masters masters;
+    int rc = find_masters(s, &meta, &masters, err);
     if (!rc) rc = keyframe_create(s, &meta, &k.out, err);
     if (!rc) rc = kept_writer_begin(&k);
     if (!rc) rc = put_rest(&k, last);
     kept_writer_free(&k);
+    keyframe_masters_free(&masters);
     if (!rc) return keyframe_finish(k.out, err);
     keyframe_abandon(k.out);
     return rc;

@@ -1,6 +1,7 @@
 /* How far a replay goes when the committed index in the store lags behind. */
 #include "master/history/small_log.h"
 
+#include "master/history/catch_up.h"
 #include "master/history/replay.h"
 
 static void a_replay_stops_at_what_it_knows_to_be_committed(void **state)
@@ -57,6 +58,35 @@ static void a_replay_in_long_steps_agrees_with_one_in_single_steps(void **state)
     replay_close(single_steps);
 }
 
+static void a_start_far_behind_its_keyframes_writes_one_at_the_last_committed_entry(void **state)
+{
+    struct scratch *t = *state;
+    struct keyframe *k;
+    struct digest chain;
+    mem_auto char *path = mem_printf("%s/keyframes/%020d.mdb", t->dir, 90);
+    t->options.no_sync = true;
+    write_log(t, 100);
+    store_committed_set(t->store, 90);
+    assert_ok(t, keyframe_catch_up(t->store, 91, &t->err));
+    assert_int_equal(scratch_count(t, "keyframes", ".mdb"), 0);
+    for (int damaged = 0; damaged < 2; damaged++) {
+        if (damaged) scratch_flip(path, scratch_size(path) / 2, 0x10);
+        assert_ok(t, keyframe_catch_up(t->store, 50, &t->err));
+        assert_ok(t, keyframe_open(t->store, UINT64_MAX, &k, &t->err));
+        assert_ok(t, store_chain_at(t->store, 90, &chain, &t->err));
+        assert_true(keyframe_meta(k)->index == 90 &&
+                    digest_equal(&keyframe_meta(k)->chain, &chain));
+        struct world *w = world_new("");
+        assert_ok(t, replay_load_keyframe(w, k, &t->err));
+        assert_int_equal(world_count(w, kind_configmap), 90);
+        world_free(w);
+        keyframe_close(k);
+    }
+    store_committed_set(t->store, 100); /* the state is large beside ten events */
+    assert_ok(t, keyframe_catch_up(t->store, 5, &t->err));
+    assert_int_equal(scratch_count(t, "keyframes", ".mdb"), 1);
+}
+
 int main(void)
 {
     schema_init();
@@ -68,6 +98,7 @@ int main(void)
             scratch_teardown),
         cmocka_unit_test_setup_teardown(a_replay_in_long_steps_agrees_with_one_in_single_steps,
                                         scratch_setup, scratch_teardown),
+        story(a_start_far_behind_its_keyframes_writes_one_at_the_last_committed_entry),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,70 @@
+#include "master/history/catch_up.h"
+
+#include "base/trace.h"
+#include "master/history/replay.h"
+
+#include <inttypes.h>
+
+enum {
+    EVENTS_A_RECORD = 2
+}; /* what a record of the keyframe costs, in the time that an event saves */
+
+/* The first revision of the last entry with events, up to this one; 0: it is not known. */
+static uint64_t revision_near(struct store *s, uint64_t index)
+{
+    enum { LOOKS = 100 }; /* entries without events: one at each change of leader */
+    struct record r = {0};
+    for (int i = 0; i < LOOKS && index && !r.first_revision; i++, index--) {
+        struct store_cursor *c;
+        if (store_cursor_open(s, index, &c, NULL)) return 0;
+        int rc = store_cursor_next(c, &r, NULL);
+        store_cursor_close(c);
+        if (rc) return 0;
+    }
+    return r.first_revision;
+}
+
+static int save(struct store *s, struct world *w, const struct keyframe_masters *masters,
+                uint64_t index, struct error *err)
+{
+    struct keyframe_meta meta = {
+        .revision = w->revision, .index = index, .time_ms = w->time_ms, .state = w->digest};
+    struct keyframe_writer *k;
+    int rc = keyframe_masters_describe(masters, s, &meta, err);
+    if (!rc) rc = keyframe_create(s, &meta, &k, err);
+    if (rc) return rc;
+    rc = replay_save_state(w, k, err);
+    if (!rc) return keyframe_finish(k, err);
+    keyframe_abandon(k);
+    return rc;
+}
+
+static int fold_and_save(struct store *s, struct keyframe_masters *masters, uint64_t committed,
+                         struct error *err)
+{
+    struct replay *r;
+    int rc = replay_open(&r, s, masters->revision, err);
+    if (rc) return rc;
+    replay_follow_masters(r, masters);
+    rc = replay_to(r, UINT64_MAX, err);
+    if (rc == E_NOTFOUND) rc = save(s, replay_world(r), masters, committed, err);
+    if (!rc)
+        trace_info("keyframe",
+                   "revision %" PRIu64
+                   " written at the start, from the log after revision %" PRIu64,
+                   replay_world(r)->revision, masters->revision);
+    replay_close(r);
+    return rc;
+}
+
+int keyframe_catch_up(struct store *s, uint64_t events, struct error *err)
+{
+    struct keyframe_masters masters;
+    uint64_t committed = store_committed_get(s), last = revision_near(s, committed);
+    if (last < events) return 0;
+    int rc = keyframe_masters_begin(&masters, s, UINT64_MAX, err);
+    if (!rc && last >= masters.revision + events + EVENTS_A_RECORD * masters.records)
+        rc = fold_and_save(s, &masters, committed, err);
+    keyframe_masters_free(&masters);
+    return rc;
+}
