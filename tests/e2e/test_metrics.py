@@ -21,6 +21,8 @@ class Metrics(ClusterTest):
     def test_the_examples_are_valid_and_each_alert_fires(self):
         self.promtool("check", "rules", EXAMPLES / "rules.yaml")
         self.promtool("test", "rules", EXAMPLES / "rules-test.yaml")
+        self.assertEqual(set(re.findall(r"alert: (\w+)", (EXAMPLES / "rules.yaml").read_text())),
+                         set(re.findall(r'alertname="(\w+)"', (EXAMPLES / "rules-test.yaml").read_text())))
         self.promtool("check", "config", "--syntax-only", EXAMPLES / "prometheus.yaml")
 
     def test_masters_have_the_metrics_that_the_examples_read(self):
