@@ -1,5 +1,6 @@
 # Read by cpack. Each build gets a Debian version of its own, so that apt takes a newer package for newer:
-# 0.1.0+20261221.053012.0d868acb has the time of the commit; of a tree with changes, that of the build.
+# 0.1.0+20261221.053012.0d868acb has the time of the commit, also from a source archive; of a tree with changes,
+# that of the build.
 # The file's name stays the same.
 set(header ${CPACK_LOGSHIP_BUILD}/gen/version.h)
 foreach(name VERSION COMMIT COMMIT_DATE TREE_STATE)
@@ -13,9 +14,7 @@ if(TREE_STATE STREQUAL dirty)
   file(TIMESTAMP ${CPACK_LOGSHIP_BUILD}/logship COMMIT_DATE "%Y-%m-%dT%H:%M:%SZ" UTC)
   set(changed .changed)
 endif()
-if(NOT COMMIT MATCHES "^0+$") # a source archive has no commit
-  string(REGEX REPLACE "[-:Z]" "" time ${COMMIT_DATE})
-  string(REPLACE T . time ${time})
-  string(SUBSTRING ${COMMIT} 0 8 commit)
-  set(CPACK_DEBIAN_PACKAGE_VERSION ${VERSION}+${time}.${commit}${changed})
-endif()
+string(REGEX REPLACE "[-:Z]" "" time ${COMMIT_DATE})
+string(REPLACE T . time ${time})
+string(SUBSTRING ${COMMIT} 0 8 commit)
+set(CPACK_DEBIAN_PACKAGE_VERSION ${VERSION}+${time}.${commit}${changed})

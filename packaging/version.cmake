@@ -1,13 +1,34 @@
 # Run at each build: writes OUTPUT when the commit or the state of the tree has changed since.
-execute_process(COMMAND git rev-parse HEAD WORKING_DIRECTORY ${SOURCE}
-                OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-execute_process(COMMAND ${CMAKE_COMMAND} -E env TZ=UTC git log -1 --format=%cd --date=format-local:%Y-%m-%dT%H:%M:%SZ
-                WORKING_DIRECTORY ${SOURCE} OUTPUT_VARIABLE date OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-execute_process(COMMAND git status --porcelain --untracked-files=no WORKING_DIRECTORY ${SOURCE}
-                OUTPUT_VARIABLE changes OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-if(NOT commit) # a source archive
+function(format_time seconds out)
+  set(ENV{SOURCE_DATE_EPOCH} ${seconds})
+  string(TIMESTAMP text "%Y-%m-%dT%H:%M:%SZ" UTC)
+  set(${out} ${text} PARENT_SCOPE)
+endfunction()
+
+# An archive may be unpacked within another repository, whose commit is not ours.
+if(EXISTS ${SOURCE}/.git)
+  execute_process(COMMAND git log -1 "--format=%H %ct" WORKING_DIRECTORY ${SOURCE} OUTPUT_VARIABLE origin ERROR_QUIET)
+  execute_process(COMMAND git status --porcelain --untracked-files=no WORKING_DIRECTORY ${SOURCE}
+                  OUTPUT_VARIABLE changes OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+else()
+  file(READ ${SOURCE}/packaging/archived_commit origin) # `git archive` fills it in
+endif()
+if(origin MATCHES "^([0-9a-f]+) ([0-9]+)")
+  set(commit ${CMAKE_MATCH_1})
+  format_time(${CMAKE_MATCH_2} date)
+else() # a plain copy of the files is as new as its newest source
   set(commit 0000000000000000000000000000000000000000)
-  set(date 1970-01-01T00:00:00Z)
+  set(newest 0)
+  file(GLOB_RECURSE sources ${SOURCE}/src/* ${SOURCE}/ui/src/* ${SOURCE}/tools/* ${SOURCE}/packaging/*)
+  list(FILTER sources EXCLUDE REGEX "/__pycache__/")
+  unset(ENV{SOURCE_DATE_EPOCH})
+  foreach(source IN LISTS sources)
+    file(TIMESTAMP ${source} changed "%s" UTC)
+    if(changed GREATER newest)
+      set(newest ${changed})
+    endif()
+  endforeach()
+  format_time(${newest} date)
 endif()
 set(state clean)
 if(changes)

@@ -53,6 +53,28 @@ class Installed(unittest.TestCase):
         commit = run("git", "rev-parse", "HEAD", cwd=TOP).strip()
         self.assertIn(commit, run(self.logship, "--version"))
 
+    def package_version(self, source):
+        script = source / "print.cmake"
+        script.write_text(f"set(CPACK_LOGSHIP_BUILD {source})\ninclude({source}/packaging/package_version.cmake)\n"
+                          "message(STATUS ${CPACK_DEBIAN_PACKAGE_VERSION})")
+        run("cmake", f"-DSOURCE={source}", "-DVERSION=0.1.0", f"-DOUTPUT={source}/gen/version.h", "-P",
+            source / "packaging/version.cmake")
+        return run("cmake", "-P", script).split()[-1]
+
+    def test_sources_without_their_history_have_a_version_that_grows(self):
+        with tempfile.TemporaryDirectory() as folder:
+            source = pathlib.Path(folder)
+            run("git", "archive", "-o", source / "source.tar", "HEAD", "packaging", cwd=TOP)
+            run("tar", "-xf", "source.tar", cwd=source)
+            commit = run("env", "TZ=UTC", "git", "log", "-1", "--abbrev=8", "--date=format-local:%Y%m%d.%H%M%S",
+                         "--format=%cd.%h", cwd=TOP).strip()
+            archived = self.package_version(source)
+            self.assertEqual(archived, "0.1.0+" + commit)
+            # A plain copy, with a later change.
+            (source / "packaging/archived_commit").write_text((TOP / "packaging/archived_commit").read_text())
+            run("touch", "-d", "2100-01-01", source / "packaging/archived_commit")
+            run("dpkg", "--compare-versions", self.package_version(source), "gt", archived)
+
     def test_manual_and_completion_have_every_command(self):
         manual = (self.prefix / "share/man/man1/logship.1").read_text()
         completion = self.prefix / "share/bash-completion/completions/logship"

@@ -1,12 +1,18 @@
-"""A cluster of an earlier release is upgraded one master at a time, under load. LOGSHIP_OLD names the old program."""
+"""A cluster of an earlier release is upgraded one master at a time, under load, and goes back.
+
+scripts/build-earlier makes the old program, unless LOGSHIP_OLD names one."""
 import os
+import pathlib
+import signal
+import subprocess
 import unittest
 
 import cluster
 from cluster import Cluster, config_map, replica_set, until
 from writers import Writers
 
-OLD = os.environ.get("LOGSHIP_OLD")
+TOP = pathlib.Path(__file__).resolve().parents[2]
+OLD = os.environ.get("LOGSHIP_OLD") or str(TOP / "build/earlier/logship")
 PODS = "/api/v1/namespaces/default/pods"
 
 
@@ -15,15 +21,32 @@ def pod(name, cpu, **spec):
         "containers": [{"name": "a", "image": "i", "resources": {"requests": {"cpu": cpu}}}], **spec}}
 
 
-@unittest.skipIf(not OLD, "LOGSHIP_OLD does not name a program of an earlier release")
 class Upgrade(unittest.TestCase):
     def setUp(self):
-        new, cluster.LOGSHIP = cluster.LOGSHIP, OLD
-        try:
-            self.cluster = Cluster("--nodes", "0", "--sim-nodes", "2", "--runtime", "sim", "--keyframe-entries", "300")
-        finally:
-            cluster.LOGSHIP = new
+        if not os.environ.get("LOGSHIP_OLD"):
+            subprocess.run([TOP / "scripts/build-earlier"], check=True)
+        self.cluster = Cluster("--nodes", "0", "--sim-nodes", "2", "--runtime", "sim", "--keyframe-entries", "300",
+                               program=OLD)
         self.addCleanup(self.cluster.close)
+        self.cluster.program = cluster.LOGSHIP
+
+    def builds(self):
+        return {m["name"]: m.get("build") for m in self.cluster.get("/logship/status")["masters"]}
+
+    def stop(self, master):
+        self.cluster.kill(f"m{master}", signal.SIGTERM)
+        until(lambda: not self.cluster.running(f"m{master}"))
+
+    def start_with(self, program, master, *options):
+        """As `systemctl restart` does after another package was installed."""
+        c = self.cluster
+        self.stop(master)
+        c.program = program
+        try:
+            c.up(*options)
+        finally:
+            c.program = cluster.LOGSHIP
+        until(lambda: c.call("GET", "/readyz", master=master)[0] == 200)
 
     def create(self, path, body):
         status, said = self.cluster.call_with_retry("POST", path, body)
@@ -43,11 +66,6 @@ class Upgrade(unittest.TestCase):
         # Needs the room of others: builds that know preemption note on which node.
         self.create(PODS, pod(f"urgent{step}", "3", priorityClassName="urgent"))
 
-    def erase(self, master):
-        """The history of a pod: builds that cannot erase could not read the log afterwards."""
-        return self.cluster.logship("past", "erase", "pod/urgent0", "--kubeconfig", self.cluster.kubeconfig,
-                                    "--context", f"m{master}", check=False)
-
     def check(self, writers, step):
         writers.wait_for_writes(200)
         self.make_changes(step)
@@ -65,19 +83,22 @@ class Upgrade(unittest.TestCase):
         writers = Writers(c)
         self.addCleanup(writers.stop)
         self.check(writers, 0)
-        for master in (2, 1, 3):
-            c.kill(f"m{master}")
+        old = self.builds()["m1"]
+        for done, master in enumerate((2, 1, 3), 1):
+            self.stop(master)
             writers.wait_for_writes(400)  # more than a keyframe
             c.up()
-            if master == 1:  # the first one that 'up' asks, and m3 is still old
-                until(lambda: "an earlier build" in c.up().stdout)
             until(lambda m=master: c.call("GET", "/readyz", master=m)[0] == 200)
             self.check(writers, master)
             self.assertEqual([k for k in (1, 2, 3) if not c.running(f"m{k}")], [])
-            if master != 3:
-                self.assertIn("not all masters are known to be of a build that can erase", self.erase(2).stderr)
+            until(lambda n=done: list(self.builds().values()).count(old) == 3 - n)
+
+        # The way back is open, whatever the new masters have written.
+        self.start_with(OLD, 2)
+        self.check(writers, 4)
+        until(lambda: self.builds()["m2"] == old)
+        self.start_with(cluster.LOGSHIP, 2)
         writers.stop()
-        # From now on all masters know where room is made for a pod, and the leader makes some.
         until(lambda: c.get(PODS + "/urgent0")["spec"].get("nodeName"))
         for master in (1, 2, 3):
             writers.check(self, master)
@@ -85,11 +106,24 @@ class Upgrade(unittest.TestCase):
             concerns = [text for text in said["concerns"] if "disk" not in text]  # of the machine that runs the tests
             self.assertEqual((said["serves"], concerns), (True, []))
             self.assertEqual(len({(m["build"], m["format"]) for m in said["masters"]}), 1)
-        until(lambda: self.erase(2).returncode == 0)
+        until(lambda: c.logship("past", "erase", "pod/urgent0", "--kubeconfig", c.kubeconfig))
         last = c.wait_until_idle()
         for master in (1, 2, 3):
             out = c.logship("replay", "--dir", c.dir / f"m{master}", "--until", last["revision"], "--digest").stdout
             self.assertIn(last["digest"], out)
+        self.close_the_way_back()
+
+    def close_the_way_back(self):
+        """The old build then ends before it has touched the data, or the cluster."""
+        c = self.cluster
+        for master in (1, 2, 3):
+            self.start_with(cluster.LOGSHIP, master, "--keep-past", "1s")
+        until(lambda: "dropped up to revision" in c.process_log("m2"))
+        with self.assertRaises(AssertionError):
+            self.start_with(OLD, 2)
+        self.assertIn("was written by a version of logship with another format", c.process_log("m2"))
+        c.up()
+        c.wait_for_agreement()
 
 
 if __name__ == "__main__":
