@@ -95,9 +95,10 @@ void store_close(struct store *s);
 /* get: E_NOTFOUND before the first set. set: E_CONFLICT if another identity is stored. */
 int store_identity_get(struct store *s, struct store_identity *out, struct error *err);
 int store_identity_set(struct store *s, const struct store_identity *identity, struct error *err);
-/* Builds that do not know this refuse the directory from now on, before they change anything. */
-enum store_format { STORE_FORMAT_FIRST = 1, STORE_FORMAT_MEMBER_LISTS, STORE_FORMAT_DROPS };
-int store_identity_raise(struct store *s, enum store_format format, struct error *err);
+/* Builds that do not know this format refuse the directory from now on, before they change anything. After these two come
+ * the formats of the log (proto/log/event.h), from 5 on. */
+enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT_MEMBER_LISTS = 2 };
+int store_identity_raise(struct store *s, uint64_t format, struct error *err);
 /* The newest list of masters, as raft/members/roster.h writes it. get: appends it to `out`; E_NOTFOUND:
  * none. set: durable on return, needs free space. */
 int store_members_get(struct store *s, struct buf *out, struct error *err);

@@ -37,13 +37,13 @@ class Upgrade(unittest.TestCase):
         self.cluster.kill(f"m{master}", signal.SIGTERM)
         until(lambda: not self.cluster.running(f"m{master}"))
 
-    def start_with(self, program, master, *options):
+    def start_with(self, program, master):
         """As `systemctl restart` does after another package was installed."""
         c = self.cluster
         self.stop(master)
         c.program = program
         try:
-            c.up(*options)
+            c.up()
         finally:
             c.program = cluster.LOGSHIP
         until(lambda: c.call("GET", "/readyz", master=master)[0] == 200)
@@ -92,12 +92,11 @@ class Upgrade(unittest.TestCase):
             self.check(writers, master)
             self.assertEqual([k for k in (1, 2, 3) if not c.running(f"m{k}")], [])
             until(lambda n=done: list(self.builds().values()).count(old) == 3 - n)
-
-        # The way back is open, whatever the new masters have written.
-        self.start_with(OLD, 2)
-        self.check(writers, 4)
-        until(lambda: self.builds()["m2"] == old)
-        self.start_with(cluster.LOGSHIP, 2)
+            if done == 2:  # the way back is still open, whatever the new masters have written
+                self.start_with(OLD, 2)
+                self.check(writers, 4)
+                until(lambda: self.builds()["m2"] == old)
+                self.start_with(cluster.LOGSHIP, 2)
         writers.stop()
         until(lambda: c.get(PODS + "/urgent0")["spec"].get("nodeName"))
         for master in (1, 2, 3):
@@ -111,14 +110,8 @@ class Upgrade(unittest.TestCase):
         for master in (1, 2, 3):
             out = c.logship("replay", "--dir", c.dir / f"m{master}", "--until", last["revision"], "--digest").stdout
             self.assertIn(last["digest"], out)
-        self.close_the_way_back()
 
-    def close_the_way_back(self):
-        """The old build then ends before it has touched the data, or the cluster."""
-        c = self.cluster
-        for master in (1, 2, 3):
-            self.start_with(cluster.LOGSHIP, master, "--keep-past", "1s")
-        until(lambda: "dropped up to revision" in c.process_log("m2"))
+        # Now the old build ends before it has touched the data, or the cluster.
         with self.assertRaises(AssertionError):
             self.start_with(OLD, 2)
         self.assertIn("was written by a version of logship with another format", c.process_log("m2"))

@@ -27,7 +27,6 @@ struct retention_job {
     uint64_t done; /* the revision of the last PastDropped that these files have had */
     struct past_drop drop;
     struct buf erasures;
-    bool raised; /* the format of the directory */
     /* Deciding. */
     int64_t now_ms;
     uint64_t committed;
@@ -243,10 +242,6 @@ void retention_job_tick(struct retention_job *job)
     bool agreed = job->policy.text[0] && masters_agree(job);
     if (job->running || core->stopping || core->rewrites_files || core_now_ms(core) < job->due_ms)
         return;
-    if (!job->raised && w->format >= LOG_FORMAT_DROPS) {
-        job->raised = store_identity_raise(core->store, STORE_FORMAT_DROPS, NULL) == 0;
-        if (!job->raised) job->due_ms = core_now_ms(core) + RETRY_MS;
-    }
     if (store_bounds(core->store).last_index < w->index) return;
     bool doubted =
         core->concerns.of[CONCERN_CLOCK].effects || core->concerns.of[CONCERN_STATE].effects;

@@ -57,6 +57,7 @@ static void loop_heartbeat(uv_timer_t *timer)
     keyring_tick(&m->keys);
     certificate_files_tick(&m->certificates, &m->core);
     master_audit_tick(m->audit, &m->core);
+    directory_format_tick(&m->directory_format, &m->core);
     data_size_tick(&m->data_size, &m->bulk);
     spare_memory_tick(&m->spare_memory, &m->bulk, m->host.monotonic_ms(&m->host));
 }

@@ -89,7 +89,7 @@ enum log_format {
     /* A custom object's body may name its version; APIServices with a server take effect. */
     LOG_FORMAT_EXTENSIONS = 5,
     /* PastDropped, and erasures of what has expired. Written only once --keep-past drops something, so that until
-     * then there is a way back to earlier builds. */
+     * then there is a way back to builds without it. */
     LOG_FORMAT_DROPS = 6,
     LOG_FORMAT_NEWEST = LOG_FORMAT_DROPS,
 };

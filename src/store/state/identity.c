@@ -1,7 +1,7 @@
 /* To which master of which cluster this data directory belongs. */
 #include "store/state/state_internal.h"
 
-#include "proto/codec/mp.h"
+#include "proto/log/event.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -32,7 +32,7 @@ static int identity_read_format(const char *dir, struct store_identity *out, int
         mp_i64(mp_get(map, "check"), -1) != identity_crc(found.cluster, found.server_id))
         return error_set(err, E_CORRUPT, "identity: checksum mismatch");
     *format = mp_i64(mp_get(map, "format"), 0);
-    if (*format < STORE_FORMAT_FIRST || *format > STORE_FORMAT_DROPS)
+    if (*format < STORE_FORMAT_FIRST || *format > LOG_FORMAT_NEWEST)
         return error_set(err, E_UNSUPPORTED,
                          "%s was written by a version of logship with another format, and nothing "
                          "was changed: start the newer "
@@ -64,12 +64,12 @@ static int identity_write(struct store *s, const struct store_identity *identity
     return store_replace_file(s, "identity", b.data, b.len, err);
 }
 
-int store_identity_raise(struct store *s, enum store_format wanted, struct error *err)
+int store_identity_raise(struct store *s, uint64_t wanted, struct error *err)
 {
     struct store_identity now;
     int64_t format = 0;
     int rc = identity_read_format(s->dir, &now, &format, err);
-    if (rc || format >= wanted) return rc;
+    if (rc || (uint64_t)format >= wanted) return rc;
     return identity_write(s, &now, wanted, err);
 }
 
