@@ -95,8 +95,8 @@ void store_close(struct store *s);
 /* get: E_NOTFOUND before the first set. set: E_CONFLICT if another identity is stored. */
 int store_identity_get(struct store *s, struct store_identity *out, struct error *err);
 int store_identity_set(struct store *s, const struct store_identity *identity, struct error *err);
-/* Builds that do not know this format refuse the directory from now on, before they change anything. After these two come
- * the formats of the log (proto/log/event.h), from 5 on. */
+/* Builds that do not know this format refuse the directory from now on, before they change anything. After
+ * these two come the formats of the log (proto/log/event.h), from 5 on. */
 enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT_MEMBER_LISTS = 2 };
 int store_identity_raise(struct store *s, uint64_t format, struct error *err);
 /* The newest list of masters, as raft/members/roster.h writes it. get: appends it to `out`; E_NOTFOUND:

@@ -17,7 +17,8 @@ MIB = 1 << 20
 
 class KeepPast(unittest.TestCase):
     def start(self, *options, masters):
-        self.cluster = Cluster("--nodes", "0", "--runtime", "sim", "--keyframe-entries", "50", *options, masters=masters)
+        self.cluster = Cluster("--nodes", "0", "--runtime", "sim", "--keyframe-entries", "50", *options,
+                               masters=masters)
         self.addCleanup(self.cluster.close)
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="logship-e2e-"))
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
@@ -29,8 +30,8 @@ class KeepPast(unittest.TestCase):
         self.cluster.up("--keep-past", policy)
 
     def write(self, method, path, body=None, **headers):
-        status, answer = self.cluster.call_with_retry(
-            method, path, body, headers={**(MERGE if method == "PATCH" else {"Content-Type": "application/json"}), **headers})
+        headers.update(MERGE if method == "PATCH" else {"Content-Type": "application/json"})
+        status, answer = self.cluster.call_with_retry(method, path, body, headers=headers)
         self.assertLess(status, 300, answer)
         return int(answer.get("metadata", {}).get("resourceVersion", 0))
 
@@ -44,8 +45,8 @@ class KeepPast(unittest.TestCase):
         return self.cluster.logship("past", *args, "--kubeconfig", self.cluster.kubeconfig, "--context", f"m{master}",
                                     check=False)
 
-    def values(self, name, master=1, query=""):
-        said = self.cluster.get(f"/logship/past/changes?resource=cm&namespace=default&name={name}{query}", master=master)
+    def values(self, name, master=1):
+        said = self.cluster.get(f"/logship/past/changes?resource=cm&namespace=default&name={name}", master=master)
         return [(f.get("old"), f.get("new")) for item in said["items"] for f in item["fields"] if f["path"] == "data.v"]
 
     def log_bytes(self, master):
@@ -101,8 +102,9 @@ class KeepPast(unittest.TestCase):
         self.assert_not_kept("replay", "--dir", c.dir / "m1", "--until", first, "--digest")
         self.assert_not_kept("replay", "--dir", c.dir / "m1", "--until", "1h", "--digest")
         self.assert_not_kept("fork", "--from", c.dir, "--at", first, "--dir", self.folder / "fork")
-        for verb in (("changes", "lease/gone"), ("why", "lease/gone"), ("diff", "--since", "1h"), ("restore", "lease/gone"),
-                     ("get", "cm", "--as-of", "1h"), ("outages", "svc/kubernetes", "--until", "1h"), ("erase", "lease/gone")):
+        for verb in (("changes", "lease/gone"), ("why", "lease/gone"), ("diff", "--since", "1h"),
+                     ("restore", "lease/gone"), ("get", "cm", "--as-of", "1h"),
+                     ("outages", "svc/kubernetes", "--until", "1h"), ("erase", "lease/gone")):
             self.assert_not_kept("past", *verb, "--kubeconfig", c.kubeconfig)
 
         # All else is there: people's changes with who made them, page by page, and the states since.
@@ -110,8 +112,8 @@ class KeepPast(unittest.TestCase):
         self.assertEqual(self.values("settings")[:2], story)
         self.assertIn("kubernetes-admin as carol", self.past("changes", "cm/settings").stdout)
         for order in ("newest", "oldest"):
-            path, revisions = f"/logship/past/changes?resource=cm&name=settings&namespace=default&limit=1&order={order}", []
-            page = {"continue": ""}
+            path = f"/logship/past/changes?resource=cm&name=settings&namespace=default&limit=1&order={order}"
+            page, revisions = {"continue": ""}, []
             while not revisions or page["continue"]:
                 page = c.get(f"{path}&continue={page['continue']}")
                 revisions += [item["revision"] for item in page["items"]]
@@ -147,7 +149,8 @@ class KeepPast(unittest.TestCase):
         self.write("POST", MAPS, config_map("settings", v="first-value"))
         self.write("PATCH", MAPS + "/settings", {"data": {"v": "second-value"}})
         self.fill(1)
-        until(lambda: 0 < self.log_bytes("m1") < MIB / 2 and not [f for f in self.holders("first-holder") if "log" in f.parts])
+        until(lambda: 0 < self.log_bytes("m1") < MIB / 2)
+        until(lambda: not [f for f in self.holders("first-holder") if "log" in f.parts])
         then = c.get(f"/logship/at/{old}{LEASES}/held")
         self.assertEqual(then["metadata"]["annotations"], {"past.logship/erased": "not kept"})
         self.assertIn("(not kept)", c.logship("log", "--dir", c.dir, "--name", "held").stdout)

@@ -233,8 +233,8 @@ static void plan_begin(struct retention_job *job)
     job_submit(job, plan_work, plan_done);
 }
 
-/* Nothing is dropped by a clock or a state that other masters doubt. The leader can have folded an entry before it is on
- * its own disk. */
+/* Nothing is dropped by a clock or a state that other masters doubt. The leader can have folded an entry
+ * before it is on its own disk. */
 void retention_job_tick(struct retention_job *job)
 {
     struct core *core = job->core;

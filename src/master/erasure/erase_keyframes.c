@@ -68,7 +68,8 @@ static struct doc *document_find_any(void *ctx, const struct digest *key)
 
 /* --- kept changes --- */
 
-/* *out: a reference to the version as the erasures leave it, or NULL. They count whatever the keyframe's revision is. */
+/* *out: a reference to the version as the erasures leave it, or NULL. They count whatever the keyframe's
+ * revision is. */
 static int version_left(const struct keyframe_change *c, struct mp version, struct object **out,
                         bool *lost, struct error *err)
 {

@@ -1,5 +1,6 @@
-/* Before a master starts whose log goes far beyond its newest usable keyframe: writes one at the last committed entry.
- * The quorum would load all these entries into memory and fold them one by one; a replay streams them, on two threads. */
+/* Before a master starts whose log goes far beyond its newest usable keyframe: writes one at the last
+ * committed entry. The quorum would load all these entries into memory and fold them one by one; a replay
+ * streams them, on two threads. */
 #ifndef LOGSHIP_MASTER_HISTORY_CATCH_UP_H
 #define LOGSHIP_MASTER_HISTORY_CATCH_UP_H
 
@@ -7,8 +8,8 @@
 
 enum { CATCH_UP_EVENTS = 50000 };
 
-/* Does nothing for fewer than `events`, or if writing and loading the state again would take longer than it saves. After a
- * failure the master can start all the same. */
+/* Does nothing for fewer than `events`, or if writing and loading the state again would take longer than it
+ * saves. After a failure the master can start all the same. */
 int keyframe_catch_up(struct store *s, uint64_t events, struct error *err);
 
 #endif

@@ -170,3 +170,17 @@ void index_groups_remove(struct index_groups *g, const struct index_place *p, ui
     files_remove(path, NULL);
     memset(g->known, 0, sizeof g->known);
 }
+
+void index_remove_before(struct index_groups *g, const struct index_place *p, uint64_t part)
+{
+    uint64_t *numbers = NULL;
+    size_t n = 0;
+    if (files_numbers(p->dir, ".index", &numbers, &n, NULL)) return;
+    for (size_t i = 0; i < n && numbers[i] < part; i++) {
+        mem_auto char *path = index_part_path(p, numbers[i]);
+        uint64_t group = numbers[i] / GROUP_PARTS;
+        if (group < part / GROUP_PARTS) index_groups_remove(g, p, group);
+        files_remove(path, NULL);
+    }
+    mem_free(numbers);
+}

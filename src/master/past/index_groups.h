@@ -32,5 +32,7 @@ int index_groups_write(struct index_groups *g, const struct index_place *p, uint
                        uint64_t *parts, struct error *err);
 bool index_groups_has(const struct index_place *p, uint64_t group);
 void index_groups_remove(struct index_groups *g, const struct index_place *p, uint64_t group);
+/* The files of all parts before this one, whose revisions were dropped. */
+void index_remove_before(struct index_groups *g, const struct index_place *p, uint64_t part);
 
 #endif

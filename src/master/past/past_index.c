@@ -207,27 +207,13 @@ static uint64_t block_behind(const struct past_index *x, struct past_log *log, u
     return files_exists(path) ? next : past_log_block_after(log, next - 1);
 }
 
-static void remove_dropped_parts(struct past_index *x, const struct past_log *log)
-{
-    struct index_place place = place_of(x, log);
-    uint64_t *numbers = NULL, first = part_of(block_of(log->first_revision));
-    size_t n = 0;
-    if (files_numbers(x->dir, ".index", &numbers, &n, NULL)) return;
-    for (size_t i = 0; i < n && numbers[i] < first; i++) {
-        mem_auto char *path = index_part_path(&place, numbers[i]);
-        if (numbers[i] / GROUP_PARTS < first / GROUP_PARTS)
-            index_groups_remove(x->groups, &place, numbers[i] / GROUP_PARTS);
-        files_remove(path, NULL);
-    }
-    mem_free(numbers);
-}
-
 /* Lists the parts behind the last one that is known. */
 static void list_parts(struct past_index *x, struct past_log *log)
 {
+    struct index_place place = place_of(x, log);
     if (x->first_revision != log->first_revision) { /* older history has arrived, or is gone */
         x->count = 0;
-        remove_dropped_parts(x, log);
+        index_remove_before(x->groups, &place, part_of(block_of(log->first_revision)));
     }
     x->first_revision = log->first_revision;
     uint64_t block = block_of(log->first_revision);
