@@ -9,7 +9,6 @@
 #include "master/process/certificate_issuer.h"
 #include "master/process/data_size.h"
 #include "master/process/directory_format.h"
-#include "master/process/seal_key.h"
 #include "master/process/spare_memory.h"
 #include "master/process/token_issuer.h"
 #include "net/tls/derived_ca.h"
