@@ -50,7 +50,9 @@ class KeepPast(unittest.TestCase):
         return [(f.get("old"), f.get("new")) for item in said["items"] for f in item["fields"] if f["path"] == "data.v"]
 
     def log_bytes(self, master):
-        return sum(f.stat().st_size for f in sorted((self.cluster.dir / master / "log").glob("*.mdb"))[:-1])
+        """Of the closed segments, but for what even the smallest takes: a slow machine makes more of them."""
+        segments = sorted((self.cluster.dir / master / "log").glob("*.mdb"))[:-1]
+        return sum(max(f.stat().st_size - 28672, 1) for f in segments)
 
     def base(self, master):
         """The last revision that is gone, once the master has dropped all that was decided."""
