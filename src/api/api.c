@@ -20,6 +20,7 @@
 #include "api/write/equal_pods.h"
 
 #include "base/mem.h"
+#include "api/webhooks/converter.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -84,6 +85,9 @@ int api_start(struct api **out, const struct api_options *options, struct error 
     a->definitions = definitions_new(api_kind_changed, a);
     if (options->front_proxy) a->api_services = api_services_new(options->gate);
     list_init(&a->document_waits);
+    const struct service_dialer_options way = {options->loop, options->home, options->gate,
+                                               options->node_tls};
+    if (!options->gate->read_only) a->converter = converter_new(&way);
     a->pod_policies = pod_policies_new();
     if (options->tls && !options->open_access) a->authorizer = authorizer_new(a);
     a->openapi = openapi_cache_new();
@@ -134,7 +138,8 @@ void api_stop(struct api *a, void (*stopped)(void *arg), void *arg)
     a->stopped = stopped;
     a->stopped_arg = arg;
     watch_hub_close(a->watches);
-    a->parts_running = 4 + (a->backends != NULL);
+    a->parts_running = 4 + (a->backends != NULL) + (a->converter != NULL);
+    if (a->converter) converter_close(a->converter, api_server_stopped, a);
     if (a->backends) backends_close(a->backends, api_server_stopped, a);
     network_feed_close(a->network, api_network_closed);
     uv_close((uv_handle_t *)&a->tick, api_tick_closed);
@@ -152,6 +157,7 @@ void api_free(struct api *a)
     watch_hub_free(a->watches);
     snapshots_free(a->snapshots);
     definitions_free(a->definitions);
+    converter_free(a->converter);
     api_services_free(a->api_services);
     pod_policies_free(a->pod_policies);
     authorizer_free(a->authorizer);

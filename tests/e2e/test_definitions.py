@@ -119,11 +119,8 @@ class Definitions:
         self.assertEqual(webhook["clientConfig"]["service"],
                          {"name": "licenses", "namespace": "shop", "path": "/convert", "port": 443})
 
-    def test_the_client_is_told_what_has_no_effect(self):
-        licenses, routes, monitors = (self.told[f"{name}.{GROUP}"]
-                                      for name in ("licenses", "routes", "monitors"))
-        self.assertIn("Warning: the conversion webhook is kept, but not called yet", licenses)
-        self.assertNotIn("Warning", routes + monitors)
+    def test_all_of_them_has_its_effect(self):
+        self.assertNotIn("Warning", "".join(self.told.values()))
 
     def test_unknown_fields_are_kept_where_the_schema_says_so(self):
         self.apply(of_kind("Monitor", "m", MONITOR))

@@ -56,13 +56,20 @@ void object_decide_create(struct world *w, const struct actor *a, const struct c
     e->created_s = c->created_s;
 }
 
+static bool is_spec(struct str key)
+{
+    return !str_is(key, "metadata") && !str_is(key, "apiVersion"); /* proto/crd/conversion.h */
+}
+
 /* Whether anything but metadata differs: then the generation grows. */
 static bool spec_differs(const struct doc *old, const struct doc *new)
 {
     struct mp a = doc_root(old), b = doc_root(new);
-    if (a.count != b.count) return true;
+    if (a.count - (mp_get(a, "apiVersion").type != MP_END) !=
+        b.count - (mp_get(b, "apiVersion").type != MP_END))
+        return true;
     for (struct mp_iter it = mp_items(a); mp_iter_next(&it);)
-        if (!str_is(it.key, "metadata") && !mp_same(it.value, mp_get_str(b, it.key))) return true;
+        if (is_spec(it.key) && !mp_same(it.value, mp_get_str(b, it.key))) return true;
     return false;
 }
 
@@ -180,7 +187,8 @@ static void decide_update(struct world *w, const struct actor *a, const struct c
     struct doc *body = admission_update(w, a, c, doc_ref(c->body), out);
     if (!body) return;
     object_decide_body(a, body, out);
-    if (c->status) object_decide_status(a, doc_ref(c->status), EVENT_STATUS, out);
+    bool removed = out->count && out->events[out->count - 1].type == EVENT_REMOVED;
+    if (c->status && !removed) object_decide_status(a, doc_ref(c->status), EVENT_STATUS, out);
 }
 
 void object_decide(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,

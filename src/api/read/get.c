@@ -4,6 +4,7 @@
 #include "api/read/list.h"
 #include "api/read/node_leases.h"
 #include "api/server/reply.h"
+#include "api/server/conversion.h"
 
 /* ?resourceVersion=N means "not older than N". True: the state has not reached N yet; answered. */
 static bool get_is_too_early(struct request *r, const struct fetch *f)
@@ -39,17 +40,30 @@ void serve_get(struct request *r)
     fetch_start(r, r->route.kind, r->route.ns, r->route.name, list_freshness(r), get_answer);
 }
 
-static void get_scale_answer(struct request *r, struct fetch *f)
+static void get_scale_of(struct request *r, struct object *o)
 {
-    const char *missing = f->count ? scale_missing_path(r->route.served, f->objects[0]) : NULL;
-    if (!f->count)
-        reply_not_found(r);
-    else if (missing)
+    const char *missing = scale_missing_path(r->route.served, o);
+    if (missing)
         reply_error(r, 500, NULL,
                     "Internal error occurred: the spec replicas field \".%s\" does not exist",
                     missing);
     else
-        reply_scale(r, f->objects[0]);
+        reply_scale(r, o);
+}
+
+static void get_scale_converted(struct request *r, struct conversion *c)
+{
+    get_scale_of(r, c->objects[0]);
+}
+
+static void get_scale_answer(struct request *r, struct fetch *f)
+{
+    if (!f->count)
+        reply_not_found(r);
+    else if (request_converts(r))
+        request_convert(r, f->objects, 1, get_scale_converted);
+    else
+        get_scale_of(r, f->objects[0]);
 }
 
 void serve_get_scale(struct request *r)

@@ -11,6 +11,7 @@
 #include "api/server/request_audit.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "api/server/conversion.h"
 
 enum {
     LIST_PIECE = 64 * 1024,       /* written in one step */
@@ -161,9 +162,9 @@ static void list_begin(struct request *r, struct listing *l)
         token = continue_token_encode(
             &(struct continue_token){l->listed, istr_str(last->id->ns), object_name(last)});
         head.next = token;
-        if (!l->filter.labels && !l->filter.fields && !s->ns == !r->route.ns.p)
+        if (!l->converted && !l->filter.labels && !l->filter.fields && !s->ns == !r->route.ns.p)
             head.remaining = (int64_t)(s->count - l->next);
-        snapshots_keep(r->api->snapshots, s, uv_now(r->api->options.loop));
+        if (!l->converted) snapshots_keep(r->api->snapshots, s, uv_now(r->api->options.loop));
     }
     l->encoder = request_encoder(r);
     encode_list_head(&l->encoder, &head, &l->out);
@@ -188,12 +189,44 @@ static void list_continue(struct task *t)
     list_step(container_of(t, struct request, task));
 }
 
+static void list_present(struct request *r, struct object **objects, size_t count,
+                         uint64_t revision);
+
+static void list_converted(struct request *r, struct conversion *c)
+{
+    struct listing *l = r->state;
+    struct object **objects = c->objects;
+    c->objects = NULL;
+    l->converted = true;
+    list_present(r, objects, c->count, l->listed);
+}
+
+/* Selectors look at the client's version, so with one all the rest is converted. Else the page is, and one
+ * more object, which tells that there is another page. */
+static void list_convert(struct request *r, struct listing *l)
+{
+    struct snapshot *s = l->snapshot;
+    size_t rest = s->count - l->next, count = 0;
+    bool paged = l->limit && l->limit < rest;
+    size_t most = paged && !l->filter.labels && !l->filter.fields ? l->limit + 1 : rest;
+    mem_auto struct object **objects = mem_alloc((most + 1) * sizeof(struct object *));
+    for (size_t i = l->next; i < s->count && count < most; i++)
+        if (!r->route.ns.p || str_eq(istr_str(s->objects[i]->id->ns), r->route.ns))
+            objects[count++] = s->objects[i];
+    if (paged) snapshots_keep(r->api->snapshots, s, uv_now(r->api->options.loop));
+    request_convert(r, objects, count, list_converted);
+}
+
 static void list_answer(struct request *r, struct snapshot *s, uint64_t revision)
 {
     struct listing *l = r->state;
     l->snapshot = s;
     l->listed = revision;
     l->next = l->token.revision ? snapshot_after(s, l->token.ns, l->token.name) : 0;
+    if (request_converts(r) && !l->converted) {
+        list_convert(r, l);
+        return;
+    }
     size_t rest = s->count - l->next;
     l->page =
         mem_alloc(((l->limit && l->limit < rest ? l->limit : rest) + 1) * sizeof(struct object *));

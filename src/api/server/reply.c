@@ -7,6 +7,8 @@
 #include "proto/codec/json_indent.h"
 #include "proto/codec/yaml_write.h"
 #include "proto/protobuf/protobuf.h"
+#include "api/server/conversion.h"
+#include "base/mem.h"
 
 #include <inttypes.h>
 
@@ -97,8 +99,20 @@ void reply_text(struct request *r, int code, const char *text)
     http_reply(r->x, code, "text/plain; charset=utf-8", reply_headers(r), text, strlen(text));
 }
 
+static void reply_converted(struct conversion *c)
+{
+    mem_auto int *code = c->data;
+    if (request_is_converted(c)) reply_object(c->request, *code, c->objects[0]);
+    conversion_free(c);
+}
+
 void reply_object(struct request *r, int code, struct object *o)
 {
+    if (request_must_convert(r, o)) {
+        request_start_conversion(r, conversion_new(definition_of(r->route.kind), &o, 1,
+                                                   reply_converted, mem_copy(&code, sizeof code)));
+        return;
+    }
     buf_auto struct buf json = BUF_INIT;
     struct encoder e = request_encoder(r);
     struct error err = {0};
@@ -108,9 +122,18 @@ void reply_object(struct request *r, int code, struct object *o)
         reply_json(r, code, &json);
 }
 
-void reply_scale(struct request *r, const struct object *o)
+static void reply_converted_scale(struct request *r, struct conversion *c)
+{
+    reply_scale(r, c->objects[0]);
+}
+
+void reply_scale(struct request *r, struct object *o)
 {
     buf_auto struct buf doc = BUF_INIT;
+    if (request_must_convert(r, o)) {
+        request_convert(r, &o, 1, reply_converted_scale);
+        return;
+    }
     scale_put_doc(r->route.served, o, &doc);
     reply_doc(r, 200, mp_read_buf(&doc));
 }

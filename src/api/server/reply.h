@@ -8,8 +8,9 @@
 /* The value, in the form that the client asked for. Changes `json`. */
 void reply_json(struct request *r, int code, struct buf *json);
 void reply_doc(struct request *r, int code, struct mp doc);
+/* These two may have to ask a conversion webhook first. */
 void reply_object(struct request *r, int code, struct object *o);
-void reply_scale(struct request *r, const struct object *o); /* the object's Scale */
+void reply_scale(struct request *r, struct object *o); /* the object's Scale */
 void reply_bytes(struct request *r, int code, const char *content_type, struct str body);
 void reply_text(struct request *r, int code, const char *text);
 void reply_status(struct request *r, const struct status *s);

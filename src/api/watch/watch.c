@@ -8,6 +8,7 @@
 #include "api/server/request_metrics.h"
 #include "api/watch/handlers.h"
 #include "base/mem.h"
+#include "api/server/conversion.h"
 
 #include <sodium.h>
 
@@ -17,6 +18,7 @@ static void watch_free(void *state)
     topic_leave(w);
     list_remove(&w->link);
     filter_free(&w->filter);
+    watch_backlog_free(w->backlog);
     objects_free(w->objects, w->count);
     mem_free(w->ns);
     mem_free(w->name);
@@ -29,6 +31,7 @@ static struct watch *watch_new(struct request *r)
     w->request = r;
     w->hub = r->api->watches;
     w->encoder = request_encoder(r);
+    if (request_converts(r)) w->backlog = watch_backlog_new();
     list_init(&w->link);
     list_init(&w->by_topic);
     r->state = w;

@@ -35,6 +35,7 @@ struct watch {
     uint64_t at;             /* every change up to this revision has been handled */
     struct object **objects; /* of the first phase */
     size_t count, next;
+    struct watch_backlog *backlog; /* of a kind that a webhook converts; else NULL */
     struct history_query history;
     bool history_running;
     bool history_cut;    /* it was stopped early, as the client reads slowly */
@@ -98,14 +99,28 @@ struct encoded_events {
     unsigned count;
 };
 void encoded_events_free(struct encoded_events *r);
+bool watch_is_about(const struct watch *w, const struct object *o); /* by kind, namespace and name */
+size_t watch_queued(const struct watch *w); /* bytes that wait for the client, or for a webhook */
 /* Is it an object that the watch is about, and that its selectors match? */
 bool watch_matches(const struct watch *w, const struct object *o);
 /* Sends the event that the change means for this watch, if any. Returns how much is buffered for
  * its client. */
 size_t watch_send_change(struct watch *w, const struct feed_change *c, struct encoded_events *r);
-void watch_send_added(struct watch *w, struct object *o);
+void watch_send_added(struct watch *w, struct object *o); /* if it matches */
 void watch_send_bookmark(struct watch *w, uint64_t revision, bool initial_end);
 void watch_send_error(struct watch *w, const struct status *s);
+
+/* The same past the backlog. */
+size_t watch_write_change(struct watch *w, const struct feed_change *c, struct encoded_events *r);
+void watch_write_bookmark(struct watch *w, uint64_t revision, bool initial_end);
+
+/* watch_backlog.c */
+struct watch_backlog *watch_backlog_new(void);
+void watch_backlog_free(struct watch_backlog *b);
+/* A change without objects stands for the bookmark after the initial ones. */
+void watch_backlog_add(struct watch *w, const struct feed_change *c);
+size_t watch_backlog_bytes(const struct watch *w);
+void watch_backlog_pump_after(struct watch *w); /* when some have been sent */
 
 /* watch_topics.c */
 void topic_join(struct watch *w);

@@ -14,11 +14,21 @@ void encoded_events_free(struct encoded_events *r)
     r->count = 0;
 }
 
-bool watch_matches(const struct watch *w, const struct object *o)
+bool watch_is_about(const struct watch *w, const struct object *o)
 {
     return o->id->kind->index == w->encoder.version->kind->index &&
            (!w->ns || str_eq(istr_str(o->id->ns), str_of(w->ns))) &&
-           (!w->name || str_is(object_name(o), w->name)) && filter_matches(&w->filter, o);
+           (!w->name || str_is(object_name(o), w->name));
+}
+
+bool watch_matches(const struct watch *w, const struct object *o)
+{
+    return watch_is_about(w, o) && filter_matches(&w->filter, o);
+}
+
+size_t watch_queued(const struct watch *w)
+{
+    return http_stream_queued(w->request->x) + watch_backlog_bytes(w);
 }
 
 static void line_begin(const char *type, struct buf *line)
@@ -106,7 +116,7 @@ static const struct buf *watch_encoded(struct watch *w, const struct feed_change
     return line;
 }
 
-size_t watch_send_change(struct watch *w, const struct feed_change *c, struct encoded_events *r)
+size_t watch_write_change(struct watch *w, const struct feed_change *c, struct encoded_events *r)
 {
     bool before = c->before && watch_matches(w, c->before);
     bool after = c->after && watch_matches(w, c->after);
@@ -118,22 +128,39 @@ size_t watch_send_change(struct watch *w, const struct feed_change *c, struct en
     return line_write(w, line);
 }
 
+size_t watch_send_change(struct watch *w, const struct feed_change *c, struct encoded_events *r)
+{
+    if (!w->backlog) return watch_write_change(w, c, r);
+    watch_backlog_add(w, c);
+    return watch_queued(w);
+}
+
 void watch_send_added(struct watch *w, struct object *o)
 {
     buf_auto struct buf line = BUF_INIT;
-    if (w->failed) return;
+    if (w->backlog) watch_backlog_add(w, &(struct feed_change){.after = o});
+    if (w->backlog || w->failed || !watch_matches(w, o)) return;
     w->failed = !line_encode(w, type_added, o, &line);
     w->columns_sent = true;
     line_write(w, &line);
 }
 
-void watch_send_bookmark(struct watch *w, uint64_t revision, bool initial_end)
+void watch_write_bookmark(struct watch *w, uint64_t revision, bool initial_end)
 {
     buf_auto struct buf line = BUF_INIT;
     if (w->failed) return;
     line_begin("BOOKMARK", &line);
     encode_bookmark(&w->encoder, revision, initial_end, &line);
     line_send(w, &line);
+}
+
+/* A bookmark must not overtake events. */
+void watch_send_bookmark(struct watch *w, uint64_t revision, bool initial_end)
+{
+    if (!watch_backlog_bytes(w))
+        watch_write_bookmark(w, revision, initial_end);
+    else if (initial_end)
+        watch_backlog_add(w, &(struct feed_change){.revision = revision});
 }
 
 void watch_send_error(struct watch *w, const struct status *s)

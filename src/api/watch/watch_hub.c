@@ -8,6 +8,7 @@
 #include "api/server/definitions_load.h"
 #include "api/server/pod_policies.h"
 #include "base/mem.h"
+#include "api/server/conversion.h"
 
 static struct feed_batch **hub_slot(struct watch_hub *h, size_t i)
 {
@@ -115,6 +116,7 @@ static void hub_forget(struct watch_hub *h, const struct feed_batch *b)
     while (h->batches) hub_drop_oldest(h);
     h->first_after = h->last = b->last;
     snapshots_expire(h->api->snapshots, UINT64_MAX);
+    if (h->api->converter) h->api->converter->forget(h->api->converter);
 }
 
 static void hub_batch(struct feed_listener *l, struct feed_batch *b)
@@ -208,7 +210,8 @@ void watch_hub_tick(struct watch_hub *h, uint64_t now_ms)
     list_each_safe(it, &h->watches)
     {
         struct watch *w = container_of(it, struct watch, link);
-        bool ends = now_ms >= w->end_ms || w->failed || not_serving;
+        bool outdated = !w->backlog && request_converts(w->request); /* by the last upgrade */
+        bool ends = now_ms >= w->end_ms || w->failed || not_serving || outdated;
         if (ends || now_ms >= w->bookmark_ms) {
             hub_send_bookmark(w);
             w->bookmark_ms = now_ms + BOOKMARK_MS;

@@ -28,7 +28,10 @@ enum { OBJECTS_PER_STEP = 1024 };
 /* True: enough is buffered for this client. The pump continues when it has been read. */
 static bool watch_pauses(struct watch *w)
 {
-    if (http_stream_queued(w->request->x) <= WATCH_AHEAD) return false;
+    if (watch_queued(w) <= WATCH_AHEAD) return false;
+    if (watch_backlog_bytes(w))
+        watch_backlog_pump_after(w);
+    else
     http_stream_on_drain(w->request->x, watch_drained);
     return true;
 }
@@ -40,8 +43,7 @@ static bool pump_objects(struct watch *w)
             watch_pump_later(w);
             return false;
         }
-        struct object *o = w->objects[w->next++];
-        if (watch_matches(w, o)) watch_send_added(w, o);
+        watch_send_added(w, w->objects[w->next++]);
         if (watch_pauses(w)) return false;
     }
     objects_free(w->objects, w->count);
@@ -61,7 +63,7 @@ static bool pump_batch(struct watch *w, const struct feed_batch *b)
         watch_send_change(w, &b->changes[i], &events);
         encoded_events_free(&events);
         w->at = b->changes[i].revision;
-        if (http_stream_queued(w->request->x) > WATCH_AHEAD) return true;
+        if (watch_queued(w) > WATCH_AHEAD) return true;
     }
     return false;
 }

@@ -4,6 +4,17 @@
 #include "proto/codec/json.h"
 #include "proto/record/record.h"
 
+#include <sodium.h>
+
+void admission_review_uid(char out[UID_TEXT])
+{
+    struct uid uid;
+    randombytes_buf(&uid, sizeof uid);
+    uid.bytes[6] = (uid.bytes[6] & 0x0f) | 0x40; /* RFC 4122, version 4 */
+    uid.bytes[8] = (uid.bytes[8] & 0x3f) | 0x80;
+    uid_text(&uid, out);
+}
+
 const char *admission_review_version(struct mp versions)
 {
     for (struct mp_iter it = mp_items(versions); mp_iter_next(&it);) {

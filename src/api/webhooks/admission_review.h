@@ -1,4 +1,4 @@
-/* AdmissionReview (admission.k8s.io): what a webhook is sent, and what it answers. Pure. */
+/* AdmissionReview (admission.k8s.io): what a webhook is sent, and what it answers. Without I/O. */
 #ifndef LOGSHIP_API_WEBHOOKS_ADMISSION_REVIEW_H
 #define LOGSHIP_API_WEBHOOKS_ADMISSION_REVIEW_H
 
@@ -6,6 +6,8 @@
 
 /* The first of the webhook's admissionReviewVersions that is known: "v1", "v1beta1", or NULL. */
 const char *admission_review_version(struct mp versions);
+
+void admission_review_uid(char out[UID_TEXT]); /* a new, random one */
 
 /* Appends the request as JSON. `shown`: the version that the webhook wants. */
 void admission_review_put(const struct subject *s, const struct kind_version *shown,

@@ -267,16 +267,6 @@ static void validate(struct reviewing *v, struct policy_use *u, const struct pol
     policy_validate(u->policy, &binding, in, result);
 }
 
-void policies_check(struct reviewing *v)
-{
-    struct policy_result result = {0};
-    struct review_view view = {0};
-    for (size_t i = 0; i < v->policies.count; i++)
-        each_input(v, &view, &v->policies.items[i], &result, validate);
-    review_view_free(&view);
-    heed(v, &result);
-}
-
 struct adoption {
     struct reviewing *v;
     const struct kind_version *version;
@@ -306,16 +296,30 @@ static void mutate(struct reviewing *v, struct policy_use *u, const struct polic
     mutation_apply(u->policy, &binding, in, &target, &changed, result);
 }
 
-void policies_change(struct reviewing *v, bool again)
+static bool is_ready(const struct reviewing *v, const struct policy_use *u)
 {
+    const struct policy_params *p = u->params;
+    return (!v->subject.converts || v->subject.shown == u->version) &&
+           (!p || p->wrong || !p->definition || p->definition->webhook.type != MP_MAP || p->converted ||
+            atomic_load(&v->w->options.gate->extensions_wait));
+}
+
+bool policies_evaluate(struct reviewing *v, void (*again)(struct reviewing *v))
+{
+    struct policy_uses *uses = &v->policies;
     struct policy_result result = {0};
     struct review_view view = {0};
-    for (size_t i = 0; i < v->policies.count; i++) {
-        struct policy_use *u = &v->policies.items[i];
-        if (again && !(u->reinvoked && u->changes_seen < v->changes)) continue;
-        each_input(v, &view, u, &result, mutate);
+    for (; uses->next < uses->count; uses->next++) {
+        struct policy_use *u = &uses->items[uses->next];
+        if (v->round && !(u->reinvoked && u->changes_seen < v->changes)) continue;
+        if (!is_ready(v, u)) break;
+        each_input(v, &view, u, &result, v->r->step == REVIEW_CHECK ? validate : mutate);
         u->changes_seen = v->changes;
     }
     review_view_free(&view);
     heed(v, &result);
+    if (uses->next == uses->count || v->r->result.http >= 400) return true;
+    struct policy_use *u = &uses->items[uses->next];
+    if (reviewing_shows(v, u->version, again)) reviewing_convert_params(v, u->params, again);
+    return false;
 }

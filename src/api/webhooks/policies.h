@@ -40,16 +40,16 @@ struct policy_use {
 
 struct policy_uses {
     struct policy_use *items;
-    size_t count;
+    size_t count, next; /* next: to be evaluated in this round */
     bool asks_authorizer;
 };
 
 /* Finds the policies, and calls `then`, now or later. */
 void policies_find(struct reviewing *v, void (*then)(struct reviewing *v));
 void policies_free(struct reviewing *v);
-/* A refusal is in the review's result. Again: only those that want another turn after a change. */
-void policies_change(struct reviewing *v, bool again);
-void policies_check(struct reviewing *v);
+/* Evaluates the rest of them; a refusal is in the review's result. In the second round only those that want another
+ * turn after a change. False: one waits for a conversion, after which `again` is called. */
+bool policies_evaluate(struct reviewing *v, void (*again)(struct reviewing *v));
 
 /* --- policy_params.c --- */
 
@@ -60,6 +60,7 @@ struct policy_params {
     struct definition *definition;
     struct object **objects;
     size_t count;
+    bool converted;    /* by a webhook, into `version` */
     const char *wrong; /* why the policy cannot be evaluated, or NULL */
 };
 /* Core thread: finds the objects. `ns`: that of the request, or NULL. */

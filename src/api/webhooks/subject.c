@@ -10,6 +10,7 @@
 #include "proto/patch/patch.h"
 #include "proto/record/record.h"
 #include "proto/validation/validate.h"
+#include "proto/crd/conversion.h"
 
 /* --- opening --- */
 
@@ -47,7 +48,7 @@ static int put_whole(const struct subject *s, struct object *o, bool new, struct
     struct object *opened = seal_open(s->seal_key, o, err);
     if (!opened) return E_CORRUPT;
     buf_auto struct buf whole = BUF_INIT;
-    served_put_doc(opened, s->used, new ? &whole : out);
+    served_put_doc(opened, s->shown ? s->shown : s->used, new ? &whole : out);
     if (new) edit_put(out, mp_read_buf(&whole), "metadata.uid", (struct str){0});
     object_unref(opened);
     return 0;
@@ -56,15 +57,33 @@ static int put_whole(const struct subject *s, struct object *o, bool new, struct
 int subject_open(struct subject *s, const struct review *r, const struct seal_keys *seal_key,
                  struct error *err)
 {
-    *s = (struct subject){.review = r, .seal_key = seal_key};
+    *s = (struct subject){.review = r, .seal_key = seal_key, .shown_old = object_ref(r->old), .shown_next = object_ref(r->next), .latest = object_ref(r->next)};
     int rc = find_versions(s, err);
     if (!rc) rc = put_whole(s, r->old, false, &s->old, err);
     if (!rc) rc = put_whole(s, r->next, !r->old, &s->now, err);
     return rc;
 }
 
+void subject_show(struct subject *s, const struct kind_version *v, struct object *old,
+                  struct object *next)
+{
+    object_unref(s->shown_old);
+    object_unref(s->shown_next);
+    s->shown = v;
+    s->kind = v->kind;
+    s->shown_old = object_ref(old);
+    s->shown_next = object_ref(next);
+    buf_clear(&s->old);
+    buf_clear(&s->now);
+    put_whole(s, old, false, &s->old, NULL); /* only Secrets can fail */
+    put_whole(s, next, !old, &s->now, NULL);
+}
+
 void subject_close(struct subject *s)
 {
+    object_unref(s->shown_old);
+    object_unref(s->shown_next);
+    object_unref(s->latest);
     definition_unref(s->definition);
     mem_free(s->versions);
     buf_free(&s->now);
@@ -105,7 +124,7 @@ void subject_put(const struct subject *s, const struct kind_version *v, bool old
     const struct review *r = s->review;
     struct mp stored = mp_read_buf(old ? &s->old : &s->now);
     struct str sub = str_of(r->subresource ? r->subresource : "");
-    struct object *o = old ? r->old : r->next;
+    struct object *o = old ? s->shown_old : s->shown_next;
     buf_auto struct buf own = BUF_INIT;
     bool creates = r->operation == RULE_CREATE || r->operation == RULE_CONNECT;
     if (old && creates) {
@@ -149,6 +168,18 @@ static int keeps_name(const struct subject *s, struct mp next, struct error *err
     return error_set(err, E_INVALID, "it must not change the object's name or namespace");
 }
 
+static int keep_as_latest(struct subject *s, struct error *err)
+{
+    struct object_parts parts;
+    int rc = object_split(s->kind, mp_read_buf(&s->now), &parts, err);
+    if (rc) return rc;
+    struct object *before = s->latest;
+    s->latest = object_with_documents(
+        before, conversion_name_version(parts.body, definition_of(s->kind)), parts.status);
+    object_unref(before);
+    return 0;
+}
+
 int subject_take(struct subject *s, const struct kind_version *v, struct mp next, struct error *err)
 {
     buf_auto struct buf pruned = BUF_INIT, own = BUF_INIT, whole = BUF_INIT;
@@ -163,7 +194,7 @@ int subject_take(struct subject *s, const struct kind_version *v, struct mp next
     s->now = whole;
     whole = before;
     s->changed = true;
-    return 0;
+    return s->converts ? keep_as_latest(s, err) : 0;
 }
 
 int subject_patch(struct subject *s, const struct kind_version *v, struct mp operations,

@@ -17,10 +17,19 @@ struct subject {
     size_t version_count;
     struct buf now, old; /* whole documents in the stored form; empty: there is none */
     bool changed;
+    /* If a webhook converts its kind, `now` and `old` are in the version that was shown last, as these objects are.
+     * `latest` has the last change, in the version in which it was made. */
+    bool converts;
+    const struct kind_version *shown;
+    struct object *shown_old, *shown_next, *latest;
 };
 int subject_open(struct subject *s, const struct review *r, const struct seal_keys *seal_key,
                  struct error *err);
 void subject_close(struct subject *s);
+
+/* Takes the object before and the latest one (or NULL) in this version. */
+void subject_show(struct subject *s, const struct kind_version *v, struct object *old,
+ struct object *next);
 
 /* What the request is about: "pods" or "deployments/scale", for rules. */
 struct rule_request subject_rule_request(const struct subject *s);

@@ -6,7 +6,6 @@
 #include "proto/record/record.h"
 #include "proto/selector/selector.h"
 
-#include <sodium.h>
 #include <uv.h>
 
 enum { TIMEOUT_DEFAULT_S = 10, DENIAL_CODE_LEAST = 400 };
@@ -47,7 +46,7 @@ bool reviewing_selects(const struct reviewing *v, struct mp match)
 }
 
 /* By its matchConditions. If they cannot be evaluated, it may count as called, with a refusal. */
-static bool meets_conditions(struct webhook *h)
+bool webhook_meets_conditions(struct webhook *h)
 {
     struct mp list = mp_get(h->doc, "matchConditions");
     const struct review *r = h->of->r;
@@ -73,7 +72,7 @@ bool webhook_wants(struct webhook *h)
     h->version =
         rules_choose_version(mp_get(h->doc, "rules"), mp_is(mp_get(h->doc, "matchPolicy"), "Exact"),
                              &request, s->versions, s->version_count, s->used);
-    return h->version && reviewing_selects(h->of, h->doc) && meets_conditions(h);
+    return h->version && reviewing_selects(h->of, h->doc);
 }
 
 /* --- outcomes --- */
@@ -209,7 +208,6 @@ int webhook_call(struct webhook *h)
 {
     struct reviewing *v = h->of;
     struct error err = {0};
-    struct uid uid;
     buf_auto struct buf json = BUF_INIT;
     const char *version = admission_review_version(mp_get(h->doc, "admissionReviewVersions"));
     h->called = true;
@@ -226,10 +224,7 @@ int webhook_call(struct webhook *h)
         error_set(&err, E_INVALID,
                   "it knows none of the versions v1 and v1beta1 of AdmissionReview");
     if (!err.code) {
-        randombytes_buf(&uid, sizeof uid);
-        uid.bytes[6] = (uid.bytes[6] & 0x0f) | 0x40; /* RFC 4122, version 4 */
-        uid.bytes[8] = (uid.bytes[8] & 0x3f) | 0x80;
-        uid_text(&uid, h->uid);
+        admission_review_uid(h->uid);
         admission_review_put(&v->subject, h->version, version, h->uid, &json);
         h->call.done = call_done;
         callee_post(&v->w->callees, to, &h->call, buf_str(&json), time_for(h), &err);

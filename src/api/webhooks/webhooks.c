@@ -3,6 +3,7 @@
 #include "api/webhooks/webhooks_internal.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
+#include "api/webhooks/converter.h"
 
 #include <uv.h>
 
@@ -12,6 +13,8 @@ struct webhooks *webhooks_new(const struct webhooks_options *options)
     w->options = *options;
     w->metrics = webhook_metrics_new();
     w->callees = (struct callees){.loop = options->loop, .dialer = options->dialer};
+    const struct service_dialer_options way = {options->loop, options->home, options->gate, options->node_tls};
+    w->converter = converter_new(&way);
     return w;
 }
 
@@ -19,6 +22,8 @@ void webhooks_free(struct webhooks *w)
 {
     if (!w) return;
     callees_close(&w->callees);
+    converter_close(w->converter, NULL, NULL);
+    converter_free(w->converter);
     webhook_metrics_free(w->metrics);
     policy_cache_free(&w->policies);
     mem_free(w);
@@ -31,17 +36,9 @@ void webhooks_put_metrics(struct webhooks *w, struct buf *out)
 
 /* --- the end --- */
 
-static void reviewing_end(struct reviewing *v)
+static void reviewing_finish(struct reviewing *v)
 {
     struct review *r = v->r;
-    struct error err = {0};
-    for (size_t i = 0; i < v->count && r->result.http < 400; i++)
-        if (v->list[i].result.http >= 400) r->result = v->list[i].result;
-    if (r->result.http < 400 && subject_store(&v->subject, r, &err) && r->result.http < 400)
-        result_refuse(
-            &r->result, 500, "InternalError",
-            "Internal error occurred: what webhooks made of the object cannot be stored: %s",
-            err.text);
     if (v->warnings.count + v->annotations.count)
         r->notes = RECORD_DOC(FIELD_LIST("warnings", &v->warnings),
                               FIELD_MAP("annotations", FIELD_PAIRS(&v->annotations)));
@@ -53,6 +50,24 @@ static void reviewing_end(struct reviewing *v)
     mem_free(v->list);
     v->done(v->ctx, r);
     mem_free(v);
+}
+
+static void reviewing_end(struct reviewing *v)
+{
+    struct review *r = v->r;
+    struct error err = {0};
+    for (size_t i = 0; i < v->count && r->result.http < 400; i++)
+        if (v->list[i].result.http >= 400) r->result = v->list[i].result;
+    if (r->result.http < 400 && v->subject.changed && !reviewing_shows(v, v->subject.used, reviewing_end)) return;
+    if (r->result.http < 400 && subject_store(&v->subject, r, &err) && r->result.http < 400)
+        result_refuse(
+            &r->result, 500, "InternalError",
+            "Internal error occurred: what webhooks made of the object cannot be stored: %s",
+            err.text);
+    if (r->result.http < 400 && r->changed && v->subject.converts)
+        reviewing_convert_back(v, reviewing_finish);
+    else
+        reviewing_finish(v);
 }
 
 /* --- those that change the object: one after the other --- */
@@ -70,11 +85,14 @@ static void webhook_settle(struct webhook *h);
 
 static void change_next(struct reviewing *v)
 {
-    for (; v->round < 2 && v->r->result.http < 400; v->round++, v->next = 0) {
-        if (!v->next) policies_change(v, v->round > 0);
+    for (; v->round < 2 && v->r->result.http < 400; v->round++, v->next = v->policies.next = 0) {
+        if (!policies_evaluate(v, change_next)) return;
         while (v->next < v->count && v->r->result.http < 400) {
-            struct webhook *h = &v->list[v->next++];
-            if (!is_due(h)) continue;
+            struct webhook *h = &v->list[v->next];
+            bool due = is_due(h);
+            if (due && !reviewing_shows(v, h->version, change_next)) return;
+            v->next++;
+            if (!due || !webhook_meets_conditions(h)) continue;
             if (webhook_call(h)) webhook_settle(h);
             return; /* reviewing_settled goes on */
         }
@@ -89,17 +107,25 @@ static void check_done(struct reviewing *v)
     if (--v->running == 0) reviewing_end(v);
 }
 
-static void check_all(struct reviewing *v)
+static void check_rest(struct reviewing *v)
 {
-    v->running = 1; /* this loop */
-    policies_check(v);
-    for (size_t i = 0; i < v->count && v->r->result.http < 400; i++) {
-        struct webhook *h = &v->list[i];
-        if (!webhook_wants(h)) continue;
+    if (v->r->result.http < 400 && !policies_evaluate(v, check_rest)) return;
+    while (v->next < v->count && v->r->result.http < 400) {
+        struct webhook *h = &v->list[v->next];
+        bool due = webhook_wants(h);
+        if (due && !reviewing_shows(v, h->version, check_rest)) return;
+        v->next++;
+        if (!due || !webhook_meets_conditions(h)) continue;
         v->running++;
         if (webhook_call(h)) webhook_settle(h);
     }
     check_done(v);
+}
+
+static void check_all(struct reviewing *v)
+{
+    v->running = 1; /* check_rest */
+    check_rest(v);
 }
 
 /* --- answers --- */
@@ -174,6 +200,9 @@ void webhooks_review(struct webhooks *w, struct review *r,
         reviewing_end(v);
         return;
     }
+    const struct definition *d = v->subject.definition;
+    v->subject.converts =
+        d && d->webhook.type == MP_MAP && !atomic_load(&w->options.gate->extensions_wait);
     list_webhooks(v);
     policies_find(v, r->step == REVIEW_CHECK ? check_all : change_next);
 }

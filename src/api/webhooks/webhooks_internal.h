@@ -2,6 +2,7 @@
  *
  *   webhooks.c    the order of the calls
  *   webhook.c     one webhook: is it for the object, what has it said
+ *   review_conversion.c  objects that a conversion webhook converts
  *   own_pods.c    whether an unreachable webhook stands in its own way */
 #ifndef LOGSHIP_API_WEBHOOKS_WEBHOOKS_INTERNAL_H
 #define LOGSHIP_API_WEBHOOKS_WEBHOOKS_INTERNAL_H
@@ -16,6 +17,7 @@
 struct webhooks {
     struct webhooks_options options;
     struct callees callees;
+    struct converter *converter;
     struct webhook_metrics *metrics;
     struct policy_cache policies;
 };
@@ -44,12 +46,14 @@ struct reviewing {
     unsigned round, running, changes;
     uint64_t deadline_ms;
     struct record_list warnings, annotations;
+    void (*after_conversion)(struct reviewing *v);
     void (*done)(void *ctx, struct review *r);
     void *ctx;
 };
 
-/* webhook.c. Whether it is to be called; sets its version. */
+/* webhook.c. Whether its rules and selectors are for the object; sets its version. */
 bool webhook_wants(struct webhook *h);
+bool webhook_meets_conditions(struct webhook *h); /* once the object is shown in that version */
 /* Begins its call. Nonzero: there will be none, and it has its result. */
 int webhook_call(struct webhook *h);
 /* Sets the result from the answer, or from why there is none. */
@@ -61,6 +65,16 @@ void reviewing_annotate(struct reviewing *v, struct str key, struct str value);
 
 /* webhooks.c: goes on after an answer. */
 void reviewing_answered(struct webhook *h, const struct error *err);
+
+/* review_conversion.c. True: the subject is shown in this version.
+ * Else it is converted, and `then` is called, now or later, perhaps with a refusal in the review. */
+bool reviewing_shows(struct reviewing *v, const struct kind_version *version,
+                     void (*then)(struct reviewing *v));
+/* Likewise converts the parameters of the next policy. */
+void reviewing_convert_params(struct reviewing *v, struct policy_params *p,
+                            void (*then)(struct reviewing *v));
+/* Gives the review the changed object in its stored version. */
+void reviewing_convert_back(struct reviewing *v, void (*then)(struct reviewing *v));
 
 /* own_pods.c. Calls `then` later: is the object one of the pods behind the webhook's Service, or does it make
  * them? */

@@ -188,7 +188,7 @@ static void create_send(struct request *r, const struct object_parts *parts)
         c->name[name.n] = '\0';
     }
     request_audit_name(r, name);
-    request_command(r, command, create_answer);
+    write_send(r, command, NULL, NULL, create_answer);
 }
 
 /* False: the result of this request depends on more than a struct pod_request has. */

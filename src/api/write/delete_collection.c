@@ -6,6 +6,7 @@
 #include "api/write/delete_options.h"
 #include "api/write/handlers.h"
 #include "base/mem.h"
+#include "api/server/conversion.h"
 
 enum { BULK_IN_FLIGHT = 256 };
 
@@ -70,16 +71,28 @@ static void bulk_continue(struct request *r)
     if (s->in_flight == 0 && r->x) bulk_reply(r);
 }
 
-static void bulk_fetched(struct request *r, struct fetch *f)
+static void bulk_choose(struct request *r, struct object *const *objects, size_t count)
 {
     struct bulk_delete *s = r->state;
-    s->revision = f->revision;
-    s->objects = mem_alloc((f->count + 1) * sizeof(struct object *));
-    size_t most = s->limit > 0 ? (size_t)s->limit : f->count;
-    for (size_t i = 0; i < f->count && s->count < most; i++)
-        if (filter_matches(&s->filter, f->objects[i]))
-            s->objects[s->count++] = object_ref(f->objects[i]);
+    s->objects = mem_alloc((count + 1) * sizeof(struct object *));
+    size_t most = s->limit > 0 ? (size_t)s->limit : count;
+    for (size_t i = 0; i < count && s->count < most; i++)
+        if (filter_matches(&s->filter, objects[i])) s->objects[s->count++] = object_ref(objects[i]);
     bulk_continue(r);
+}
+
+static void bulk_converted(struct request *r, struct conversion *c)
+{
+    bulk_choose(r, c->objects, c->count);
+}
+
+static void bulk_fetched(struct request *r, struct fetch *f)
+{
+    ((struct bulk_delete *)r->state)->revision = f->revision;
+    if (request_converts(r))
+        request_convert(r, f->objects, f->count, bulk_converted);
+    else
+        bulk_choose(r, f->objects, f->count);
 }
 
 void serve_delete_collection(struct request *r)

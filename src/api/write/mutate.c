@@ -18,6 +18,7 @@
 #include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/crd/served.h"
+#include "api/server/conversion.h"
 
 enum { MUTATE_TRIES = 20 };
 
@@ -27,6 +28,7 @@ static void mutation_free(void *state)
     buf_free(&m->input);
     object_unref(m->final_version);
     object_unref(m->tightened);
+    object_unref(m->stored);
     mem_free(m);
 }
 
@@ -145,7 +147,11 @@ static struct command *mutate_command(struct request *r, struct attempt *a, stru
     /* A status that was removed becomes an empty one. */
     if (m->target == TARGET_STATUS && !parts.status && a->old->status.form)
         parts.status = doc_empty();
-    if (mutate_is_same(m, a, &parts) && !seal_is_old(r->api->options.seal_key, sealed)) {
+    if (m->stored) parts.body = conversion_name_version(parts.body, definition_of(r->route.kind));
+    /* Writing an object unchanged moves it into the storage version. */
+    bool moves = m->stored && m->target == TARGET_OBJECT &&
+                 conversion_is_needed(r->definition->storage, m->stored);
+    if (!moves && mutate_is_same(m, a, &parts) && !seal_is_old(r->api->options.seal_key, sealed)) {
         doc_unref(parts.body);
         doc_unref(parts.status);
         struct result same = {.http = 200, .object = sealed};
@@ -193,13 +199,9 @@ static void mutate_missing(struct request *r)
     serve_create(r);
 }
 
-static void mutate_fetched(struct request *r, struct fetch *f)
+static void mutate_attempt(struct request *r, struct object *sealed)
 {
-    if (!f->count) {
-        mutate_missing(r);
-        return;
-    }
-    struct object *sealed = f->objects[0];
+    struct mutation *m = r->state;
     struct attempt a = {.old = NULL};
     a.old = seal_open(r->api->options.seal_key, sealed, &a.err);
     if (!a.old) {
@@ -210,11 +212,29 @@ static void mutate_fetched(struct request *r, struct fetch *f)
     if (r->route.kind == kind_namespace) {
         struct pod_policy before;
         pod_policy_read(object_labels(a.old), &before, NULL);
-        ((struct mutation *)r->state)->enforced = before.enforce;
+        m->enforced = before.enforce;
     }
     struct command *c = mutate_document(r, &a) ? mutate_command(r, &a, sealed) : NULL;
-    if (c) request_command(r, c, mutate_answer);
+    if (c) write_send(r, c, a.old, m->stored, mutate_answer);
     attempt_free(&a);
+}
+
+static void mutate_converted(struct request *r, struct conversion *c)
+{
+    mutate_attempt(r, c->objects[0]);
+}
+
+static void mutate_fetched(struct request *r, struct fetch *f)
+{
+    struct mutation *m = r->state;
+    object_unref(m->stored);
+    m->stored = f->count && request_converts(r) ? object_ref(f->objects[0]) : NULL;
+    if (!f->count)
+        mutate_missing(r);
+    else if (m->stored)
+        request_convert(r, f->objects, 1, mutate_converted);
+    else
+        mutate_attempt(r, f->objects[0]);
 }
 
 static void mutate_start(struct request *r)

@@ -22,5 +22,10 @@ const char *write_api_version(const struct request *r);
 /* A command for the route's object, on behalf of the request's user. */
 struct command *write_command(struct request *r, enum command_op op, struct str name,
                               const struct write_options *o);
+/* As request_command, for a creation, an update or a status. `shown` and `stored`: the object before, in the client's
+ * version and as it is stored; NULL for a new one, and `stored` also if no webhook converts it. */
+void write_send(struct request *r, struct command *c, const struct object *shown,
+                const struct object *stored,
+                void (*then)(struct request *r, const struct result *result));
 
 #endif

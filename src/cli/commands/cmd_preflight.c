@@ -23,7 +23,9 @@ static const char about[] =
     "- admission webhooks with failurePolicy Fail whose Service has no pod: earlier builds never\n"
     "  called them, and this one refuses whatever they are for. Delete their configuration first;\n"
     "- APIServices whose Service has no pod: their group would answer 503, kubectl would warn,\n"
-    "  and deleted namespaces would stay. Delete them first.\n"
+    "  and deleted namespaces would stay. Delete them first;\n"
+    "- conversion webhooks whose Service has no pod: objects could only be read in the version\n"
+    "  that they are stored in.\n"
     "Exits with 1 if it has found something. Also names the admission policies that earlier "
     "builds\n"
     "only stored, and this one evaluates.\n\n"
@@ -115,49 +117,6 @@ static const struct definition_version *choose_version(const struct definition *
     return chosen;
 }
 
-static int check_kind(struct preflight *p, struct mp crd, const void *arg, struct error *err)
-{
-    (void)arg;
-    struct definition *d = compile(crd);
-    const struct definition_version *v = d && d->established ? choose_version(d) : NULL;
-    int rc = 0;
-    if (v) {
-        mem_auto char *path = mem_printf("/apis/%s/%s", v->served.api_version, v->kind.resource);
-        if (v->bad_rules) printf("%s: a rule cannot be used: %s\n", v->kind.key, v->bad_rules);
-        p->bad_rules += v->bad_rules != NULL;
-        rc = each_item(p, path, check_object, v, err);
-    }
-    definition_unref(d);
-    return rc;
-}
-
-static int check_pod(struct preflight *p, struct mp pod, const void *standard, struct error *err)
-{
-    (void)err;
-    buf_auto struct buf why = BUF_INIT, name = BUF_INIT;
-    p->pods++;
-    if (pod_standard_allows(standard, mp_get(pod, "metadata"), mp_get(pod, "spec"), true, &why))
-        return 0;
-    struct str ns = mp_str(mp_path(pod, "metadata.namespace"));
-    struct str own = mp_str(mp_path(pod, "metadata.name"));
-    pod_standard_put(standard, &name);
-    printf("pods %.*s/%.*s: violates PodSecurity \"%s\": %s\n", (int)ns.n, ns.p, (int)own.n, own.p,
-           name.data, why.data);
-    p->insecure++;
-    return 0;
-}
-
-static int check_namespace(struct preflight *p, struct mp ns, const void *arg, struct error *err)
-{
-    (void)arg;
-    struct pod_policy policy;
-    struct str name = mp_str(mp_path(ns, "metadata.name"));
-    pod_policy_read(mp_path(ns, "metadata.labels"), &policy, NULL);
-    if (policy.enforce.level == POD_PRIVILEGED) return 0;
-    mem_auto char *path = mem_printf("/api/v1/namespaces/%.*s/pods", (int)name.n, name.p);
-    return each_item(p, path, check_pod, &policy.enforce, err);
-}
-
 /* `resource`: "services" or "endpoints". */
 static int get_named(struct preflight *p, const char *resource, struct mp service,
                      struct session_answer *answer, struct error *err)
@@ -196,6 +155,53 @@ static int check_server(struct preflight *p, const char *resource, struct mp obj
     p->servers++;
     p->missing += !found;
     return 0;
+}
+
+static int check_kind(struct preflight *p, struct mp crd, const void *arg, struct error *err)
+{
+    (void)arg;
+    struct definition *d = compile(crd);
+    const struct definition_version *v = d && d->established ? choose_version(d) : NULL;
+    int rc = 0;
+    if (v) {
+        mem_auto char *path = mem_printf("/apis/%s/%s", v->served.api_version, v->kind.resource);
+        if (v->bad_rules) printf("%s: a rule cannot be used: %s\n", v->kind.key, v->bad_rules);
+        p->bad_rules += v->bad_rules != NULL;
+        rc = each_item(p, path, check_object, v, err);
+    }
+    if (!rc && v && d->webhook.type == MP_MAP && d->version_count > 1)
+        rc = check_server(p, "customresourcedefinitions", crd,
+                          mp_path(d->webhook, "clientConfig.service"),
+                          "its conversion webhook is called", err);
+    definition_unref(d);
+    return rc;
+}
+
+static int check_pod(struct preflight *p, struct mp pod, const void *standard, struct error *err)
+{
+    (void)err;
+    buf_auto struct buf why = BUF_INIT, name = BUF_INIT;
+    p->pods++;
+    if (pod_standard_allows(standard, mp_get(pod, "metadata"), mp_get(pod, "spec"), true, &why))
+        return 0;
+    struct str ns = mp_str(mp_path(pod, "metadata.namespace"));
+    struct str own = mp_str(mp_path(pod, "metadata.name"));
+    pod_standard_put(standard, &name);
+    printf("pods %.*s/%.*s: violates PodSecurity \"%s\": %s\n", (int)ns.n, ns.p, (int)own.n, own.p,
+           name.data, why.data);
+    p->insecure++;
+    return 0;
+}
+
+static int check_namespace(struct preflight *p, struct mp ns, const void *arg, struct error *err)
+{
+    (void)arg;
+    struct pod_policy policy;
+    struct str name = mp_str(mp_path(ns, "metadata.name"));
+    pod_policy_read(mp_path(ns, "metadata.labels"), &policy, NULL);
+    if (policy.enforce.level == POD_PRIVILEGED) return 0;
+    mem_auto char *path = mem_printf("/api/v1/namespaces/%.*s/pods", (int)name.n, name.p);
+    return each_item(p, path, check_pod, &policy.enforce, err);
 }
 
 static int check_api_service(struct preflight *p, struct mp object, const void *arg,
@@ -288,7 +294,7 @@ static int cmd_preflight(int argc, char **argv)
            p.pods);
     printf("%llu of %llu admission webhooks would refuse all that they are for\n", p.dead,
            p.webhooks);
-    printf("%llu of %llu aggregated APIs have no server\n", p.missing, p.servers);
+    printf("%llu of %llu aggregated APIs and conversion webhooks have no server\n", p.missing, p.servers);
     return p.broken || p.bad_rules || p.insecure || p.dead || p.missing;
 }
 

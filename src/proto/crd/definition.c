@@ -65,6 +65,18 @@ static int build_versions(struct definition_builder *b)
     return 0;
 }
 
+static void read_conversion(struct definition *d, const struct object *crd)
+{
+    struct mp conversion = doc_path(crd->body, "spec.conversion");
+    if (mp_is(mp_get(conversion, "strategy"), "Webhook")) d->webhook = mp_get(conversion, "webhook");
+    d->storage = &d->versions[0];
+    for (unsigned i = 0; i < d->version_count; i++)
+        if (d->versions[i].is_storage) d->storage = &d->versions[i];
+    d->first_stored =
+        definition_version(d, mp_str(mp_at(status_path(crd->status, "storedVersions"), 0)));
+    if (!d->first_stored) d->first_stored = d->storage;
+}
+
 int definition_compile(const struct object *crd, struct definition **out, struct error *err)
 {
     struct mp spec = doc_path(crd->body, "spec"), list = mp_get(spec, "versions");
@@ -88,6 +100,7 @@ int definition_compile(const struct object *crd, struct definition **out, struct
     struct definition_builder b = {.d = d, .spec = spec, .err = err};
     b.names = mp_str(mp_get(accepted, "kind")).n ? accepted : mp_get(spec, "names");
     int rc = build_versions(&b);
+    if (!rc) read_conversion(d, crd);
     if (rc)
         definition_unref(d);
     else

@@ -59,6 +59,9 @@ struct definition {
     uint64_t revision;    /* of the CRD object that was compiled */
     bool established;     /* its objects are served */
     bool terminating;     /* the CRD is being deleted: no new objects are accepted */
+    struct mp webhook;    /* spec.conversion.webhook; MP_END: versions differ only in their names */
+    /* New objects are stored in the first; the other is the oldest of status.storedVersions. */
+    const struct definition_version *storage, *first_stored;
     unsigned version_count;
     /* In Kubernetes' order of preference; versions that are not served are included. */
     struct definition_version versions[];

@@ -268,6 +268,8 @@ void object_put_doc(const struct object *o, const struct kind_version *version, 
     struct mp metadata = mp_get(body, "metadata"), spec = mp_get(body, "spec");
     if (metadata.type != MP_MAP) metadata = (struct mp){0};
     uint32_t pairs = body.count - (mp_get(body, "metadata").type != MP_END);
+    bool names_version = o->id->kind->custom && mp_get(body, "apiVersion").type != MP_END;
+    pairs -= names_version;
     if (!version) version = form_stored_version(o->id->kind);
     bool status_apart =
         o->status.form && !(o->id->kind->custom && mp_get(body, "status").type != MP_END);
@@ -279,7 +281,7 @@ void object_put_doc(const struct object *o, const struct kind_version *version, 
     mp_put_z(out, "metadata");
     form_put_metadata_out(o, metadata, out);
     for (struct mp_iter it = mp_items(body); mp_iter_next(&it);) {
-        if (str_is(it.key, "metadata")) continue;
+        if (str_is(it.key, "metadata") || (names_version && str_is(it.key, "apiVersion"))) continue;
         if (o->node && str_is(it.key, "spec")) {
             form_put_bound_spec(it.value, o->node, out);
             continue;

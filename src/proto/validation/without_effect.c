@@ -8,7 +8,7 @@
 /* Finds what it looks for in the object, and appends what the message shows of it. */
 typedef bool find_fn(struct mp doc, struct buf *shown);
 
-static find_fn find_always, find_built_in_api, find_conversion, find_volume_type,
+static find_fn find_always, find_built_in_api, find_volume_type,
     find_foreign_annotations, find_class_parameters, find_selinux_mount;
 
 #define HINTS       "use spec.trafficDistribution"
@@ -37,10 +37,6 @@ static const struct part {
                 "account can use all Secrets of the namespace"},
     {"secrets", "", "type", .only = "bootstrap.kubernetes.io/token",
      .message = "bootstrap tokens are kept, but nobody can log in with them"},
-    {"customresourcedefinitions.apiextensions.k8s.io", .find = find_conversion,
-     .message = "the conversion webhook is kept, but not called yet: as with the strategy None, "
-                "objects differ between versions only in apiVersion, and fields that a version "
-                "does not know are dropped there; use version {}"},
     {"flowschemas.flowcontrol.apiserver.k8s.io", "", "spec",
      .message =
          "flow schemas are kept, but sort no requests: " FIXED_LEVEL "nodes and service accounts"},
@@ -107,16 +103,6 @@ static bool find_built_in_api(struct mp doc, struct buf *shown)
     (void)shown;
     return mp_path(doc, "spec.service").type == MP_MAP &&
            !api_service_is_remote(mp_get(doc, "spec"));
-}
-
-static bool find_conversion(struct mp doc, struct buf *shown)
-{
-    struct str stored = STR("the storage version");
-    if (!mp_is(mp_path(doc, "spec.conversion.strategy"), "Webhook")) return false;
-    for (struct mp_iter it = mp_items(mp_path(doc, "spec.versions")); mp_iter_next(&it);)
-        if (mp_bool(mp_get(it.value, "storage"), false)) stored = mp_str(mp_get(it.value, "name"));
-    buf_append(shown, stored.p, stored.n);
-    return true;
 }
 
 static bool find_selinux_mount(struct mp doc, struct buf *shown)

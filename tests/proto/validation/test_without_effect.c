@@ -29,18 +29,6 @@ static void a_definition_that_is_fully_served_has_no_warning(void **state)
                 "");
 }
 
-static void a_conversion_webhook_is_named(void **state)
-{
-    (void)state;
-    assert_told(
-        DEFINITIONS,
-        "{'spec':{'conversion':{'strategy':'Webhook'},'versions':[{'name':'v1beta1'},{'name':'v1',"
-        "'storage':true}]}}",
-        "the conversion webhook is kept, but not called yet: as with the strategy None, "
-        "objects differ between versions only in apiVersion, and fields that a version does "
-        "not know are dropped there; use version v1\n");
-}
-
 static void fields_are_found_in_any_item_of_a_list(void **state)
 {
     (void)state;
@@ -146,7 +134,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_definition_that_is_fully_served_has_no_warning),
-        cmocka_unit_test(a_conversion_webhook_is_named),
         cmocka_unit_test(fields_are_found_in_any_item_of_a_list),
         cmocka_unit_test(annotations_of_an_ingress_count_for_its_own_controller),
         cmocka_unit_test(volumes_that_nodes_cannot_mount_are_named),

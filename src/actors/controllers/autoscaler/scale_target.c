@@ -116,10 +116,13 @@ int scale_target_find(struct world *w, istr ns, struct mp reference, struct scal
     if (!kind) return E_NOTFOUND;
     const struct object *crd =
         kind->custom ? world_get(w, kind_crd, NULL, str_of(kind->key)) : NULL;
+    out->object = world_get(w, kind, ns, name);
+    /* One that a webhook converts is stored in a version that it names. */
+    if (crd && out->object && doc_path(out->object->body, "apiVersion").type == MP_STR)
+        version = reference_version(doc_root(out->object->body), &group);
     struct mp scale = crd ? definition_scale(crd, version) : (struct mp){0};
     if (crd ? scale.type != MP_MAP : !has_scale(kind))
         return error_set(err, E_NOTFOUND, "%s has no scale subresource", kind->key);
-    out->object = world_get(w, kind, ns, name);
     if (!out->object)
         return error_set(err, E_NOTFOUND, "%s \"%.*s\" not found", kind->key, STR_ARGS(name));
     int rc = crd ? read_custom(scale, out, err) : read_built_in(out, err);
