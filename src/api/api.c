@@ -68,6 +68,7 @@ int api_start(struct api **out, const struct api_options *options, struct error 
     list_init(&a->past_instances);
     a->metrics = options->metrics ? options->metrics : request_metrics_new();
     a->serve = dispatch_serve;
+    a->refused = audit_refused;
     a->plain_paths = plain_paths;
     int rc = auth_load(&a->auth, options->tokens_file, err);
     if (rc == 0) rc = api_listen(a, err);

@@ -76,6 +76,30 @@ class Webhooks(ClusterTest):
         self.assertIn("system:serviceaccounts", seen["userInfo"]["groups"])
         self.assertIn("kube-api-access", str(seen["object"]["spec"]["volumes"]))  # built-in plugins come before
 
+    def past(self, *args):
+        return self.cluster.logship("past", *args, "-n", self.ns, "--kubeconfig", self.cluster.kubeconfig,
+                                    check=False).stdout
+
+    def test_the_past_names_who_changed_and_who_refused(self):
+        server = WebhookServer(
+            self, label=lambda request: patch({"op": "add", "path": "/metadata/annotations", "value": {"a": "b"}}),
+            idle=lambda request: {"allowed": True},
+            no=lambda request: {"allowed": "no" not in request["object"]["data"], "status": {"message": "hush"}})
+        self.register("Mutating", server.webhook("label", resources=["configmaps", "pods"]), server.webhook("idle"))
+        self.register("Validating", server.webhook("no", operations=["CREATE", "UPDATE"]))
+        self.assertEqual(self.post(config_map("m", a="1"))[0], 201)
+        self.assertEqual(self.post(config_map("never", no="1"), master=2)[0], 400)
+        path = f"/api/v1/namespaces/{self.ns}/configmaps/m"
+        self.assertEqual(self.cluster.call("PUT", path, config_map("m", no="1"), master=3)[0], 400)
+        until(lambda: "update configmaps" in self.past("why", "cm/m"))
+        refusal, creation = self.past("why", "cm/m").splitlines()
+        self.assertTrue(refusal.endswith("by kubernetes-admin was refused by webhook no.example.com"), refusal)
+        self.assertTrue(creation.endswith("changed on its way by webhook label.example.com"), creation)
+        self.assertIn("(changed by webhook label.example.com)", self.past("changes", "cm/m"))
+        until(lambda: "refused by webhook no.example.com" in self.past("why", "cm/never"))
+        self.post(replica_set("web", 1))
+        until(lambda: "(changed by webhook label.example.com)" in self.past("changes", "pods"))
+
     def test_wrong_answers_count_by_the_failure_policy(self):
         server = WebhookServer(self, bad=lambda request: b"{", huge=lambda request: b"x" * 4_000_000,
                                invalid=lambda request: patch({"op": "add", "path": "/data", "value": 5}))

@@ -1,6 +1,7 @@
 #include "actors/command/review.h"
 
 #include "base/mem.h"
+#include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
 
 void review_free(struct review *r)
@@ -37,11 +38,27 @@ void command_review_note(struct command_review *v, struct doc *notes)
         if (notes) v->notes = doc_ref(notes);
         return;
     }
-    struct doc *both =
-        RECORD_DOC(FIELD_ARRAY("warnings", FIELD_ITEMS_OF(doc_path(v->notes, "warnings")),
-                               FIELD_ITEMS_OF(doc_path(notes, "warnings"))),
-                   FIELD_MAP("annotations", FIELD_ITEMS_OF(doc_path(v->notes, "annotations")),
-                             FIELD_ITEMS_OF(doc_path(notes, "annotations"))));
+#define BOTH(key) FIELD_ITEMS_OF(doc_path(v->notes, key)), FIELD_ITEMS_OF(doc_path(notes, key))
+    struct doc *both = RECORD_DOC(FIELD_ARRAY("warnings", BOTH("warnings")), FIELD_MAP("annotations", BOTH("annotations")),
+        FIELD_ARRAY("changedBy", BOTH("changedBy")), FIELD_ARRAY("refusedBy", BOTH("refusedBy")));
+#undef BOTH
     doc_unref(v->notes);
     v->notes = both;
+}
+
+void command_review_sign(struct command *c)
+{
+    struct mp names = doc_path(c->review->notes, "changedBy");
+    if (!names.count) return;
+    struct doc *given = c->client ? c->client : doc_empty();
+    record_list_auto struct record_list distinct = {0};
+    buf_auto struct buf list = BUF_INIT;
+    for (struct mp_iter it = mp_items(names); mp_iter_next(&it);) { /* it may have begun again */
+        if (mp_list_has(mp_read_buf(&list), mp_str(it.value))) continue;
+        record_list_add(&distinct, FIELD_TEXT(NULL, it.value));
+        buf_clear(&list);
+        record_write(&list, FIELD_LIST(NULL, &distinct));
+    }
+    c->client = edit_doc(given, "changedBy", buf_str(&list));
+    doc_unref(given);
 }

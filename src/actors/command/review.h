@@ -42,7 +42,9 @@ struct review {
     bool changed;         /* the command shall store these instead */
     struct doc *body, *status;
     istr node;         /* of a pod, or NULL */
-    struct doc *notes; /* {"warnings": [text ...], "annotations": {key: text}}, or NULL */
+    /* {"warnings": [text ...], "annotations": {key: text}, "changedBy": ["webhook NAME", "policy NAME" ...],
+     * "refusedBy": [the same]}, or NULL. */
+    struct doc *notes;
 
     struct inbox_task task; /* for crossing threads */
     void *data;             /* of the reviewer */
@@ -71,6 +73,8 @@ struct command_review {
     struct command *command;
 };
 void command_review_free(struct command_review *v);
+/* Before it is written: its caller, which the log keeps, gets the names of those that changed the object. */
+void command_review_sign(struct command *c);
 /* Adds what a further review says. */
 void command_review_note(struct command_review *v, struct doc *notes);
 

@@ -23,10 +23,11 @@ bool batch_full(const struct system *s)
 
 void batch_add(struct system *s, struct command *c, const struct decision *d)
 {
+    if (c->review) command_review_sign(c);
     struct txn txn = {
         .user = istr_str(c->who), .request = c->request, .cause = c->cause, .client = c->client};
     bool same = s->open.txn_count && s->open_txn.user.p == txn.user.p &&
-                s->open_txn.cause == txn.cause &&
+                s->open_txn.cause == txn.cause && doc_equal(s->open_txn.client, txn.client) &&
                 memcmp(&s->open_txn.request, &txn.request, sizeof txn.request) == 0;
     if (!same) entry_txn(&s->open, &txn);
     s->open_txn = txn;

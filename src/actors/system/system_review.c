@@ -6,6 +6,7 @@
 #include "actors/admission/webhook_index.h"
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
+#include "proto/object/edit.h"
 
 enum { ROUNDS_MAX = 5 };
 
@@ -195,8 +196,12 @@ static void review_begin_again(struct system *s, struct command *c)
     v->changed = v->checked = false;
     replace(&c->body, v->given);
     doc_unref(v->given);
+    v->given = NULL;
+    /* Only who has changed the object still counts: the changes stay. */
+    struct mp changers = doc_path(v->notes, "changedBy");
+    struct doc *notes = changers.count ? edit_doc(NULL, "changedBy", changers.raw) : NULL;
     doc_unref(v->notes);
-    v->given = v->notes = NULL;
+    v->notes = notes;
     if (++v->rounds > ROUNDS_MAX)
         command_refuse(
             c, 409, "Conflict",

@@ -6,6 +6,8 @@
 #include "api/server/request_audit.h"
 #include "base/mem.h"
 #include "base/rate_limit.h"
+#include "proto/log/admission_traces.h"
+#include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
 
 enum {
@@ -87,6 +89,19 @@ static struct doc *event_body(const struct audit *t, const struct finding *f)
         FIELD_INT("count", f->count), FIELD_TEXT("type", f->type));
 }
 
+/* Makes it an Event about an object. */
+static void event_move(struct command *c, const struct doc *about)
+{
+    const struct edit edits[] = {{"metadata", doc_path(about, "metadata").raw},
+                                 {"involvedObject", doc_path(about, "involvedObject").raw}};
+    struct str ns = mp_str(doc_path(about, "involvedObject.namespace"));
+    buf_auto struct buf body = BUF_INIT;
+    edit_map(doc_root(c->body), edits, 2, &body);
+    doc_unref(c->body);
+    c->body = doc_from_buf(&body);
+    c->ns = ns.n ? istr_get(ns) : istr_of("default");
+}
+
 /* Its name is the id of the request, which is unique. */
 static struct command *event_command(struct audit *t, const struct finding *f)
 {
@@ -97,6 +112,7 @@ static struct command *event_command(struct audit *t, const struct finding *f)
     struct command *c = command_new(COMMAND_CREATE, kind_event, istr_of("kube-system"),
                                     str_of(name), istr_of("system:audit"));
     c->body = event_body(t, f);
+    if (f->about) event_move(c, f->about);
     c->client = doc_ref(f->client);
     c->request = f->request;
     t->findings.lost = 0;
@@ -215,6 +231,42 @@ void audit_past(struct request *r, struct str what, struct str details)
     f->reason = "PastRead";
     f->type = "Normal";
     add_told(f, what, details);
+    uint64_t now_ms = uv_now(t->api->options.loop);
+    if (now_ms >= f->quiet_until_ms && rate_limit_take(&t->rate, now_ms))
+        finding_write(t, f, now_ms);
+}
+
+static struct doc *about_object(const struct request *r, const struct command *c)
+{
+    buf_auto struct buf b = BUF_INIT;
+    record_write(&b, RECORD(
+        FIELD_MAP("metadata", FIELD_MAP("annotations", FIELD_TEXT(REFUSAL_RESOURCE, c->kind->key))),
+        FIELD_MAP("involvedObject", FIELD_TEXT("kind", r->route.kind->kind),
+                  OMIT_EMPTY(FIELD_TEXT("namespace", c->ns)), FIELD_TEXT("name", c->name),
+                  FIELD_TEXT("apiVersion", r->route.served->api_version))));
+    return doc_from_buf(&b);
+}
+
+void audit_refused(struct request *r, const struct command *c, struct mp by)
+{
+    struct audit *t = r->api->audit;
+    if (!t || !(t->policy & AUDIT_REFUSED_WRITES) || c->dry_run || !r->route.kind) return;
+    buf_auto struct buf key = BUF_INIT, verb = BUF_INIT;
+    const char *joint = " was refused by ";
+    put_name(&verb, mp_str(doc_path(r->client, "verb")));
+    buf_printf(&key, "%s %s %s%s%s by ", verb.len ? verb.data : "a write of", c->kind->key,
+               c->ns ? c->ns : "", c->ns ? "/" : "", c->name);
+    put_name(&key, istr_str(r->user));
+    for (struct mp_iter it = mp_items(by); mp_iter_next(&it); joint = ", ") {
+        buf_puts(&key, joint);
+        put_name(&key, mp_str(it.value));
+    }
+    struct finding *f = finding_add(r, &key, "may not do many other things", buf_str(&verb));
+    if (!f) return;
+    f->reason = f->is_others ? "Forbidden" : REFUSAL_REASON;
+    f->type = "Warning";
+    if (!f->is_others && !f->about) f->about = about_object(r, c);
+    add_told(f, buf_str(&key), (struct str){0});
     uint64_t now_ms = uv_now(t->api->options.loop);
     if (now_ms >= f->quiet_until_ms && rate_limit_take(&t->rate, now_ms))
         finding_write(t, f, now_ms);

@@ -39,6 +39,9 @@ void audit_old_route(struct request *r, const char *moment, uint64_t revision,
                      void (*then)(struct request *r));
 /* Whether the client may do this, and why. Kubernetes' audit log gets it, too. */
 void audit_decided(struct request *r, const struct rbac_access *a, bool allowed, struct str reason);
+/* `by`: admission webhooks and policies. This Event is about the object, in its namespace, where `kubectl past why`
+ * finds it. It has only their names: their messages may quote a Secret. */
+void audit_refused(struct request *r, const struct command *c, struct mp by);
 /* `id`: of the token. */
 void audit_issued(struct request *r, const struct object *account, const char *id);
 

@@ -74,6 +74,7 @@ void finding_drop(struct findings *all, struct finding *f)
     user_forget(all, u);
     map_del(&all->by_key, f->key, strlen(f->key));
     doc_unref(f->client);
+    doc_unref(f->about);
     buf_free(&f->details);
     mem_free(f->key);
     mem_free(f);

@@ -19,6 +19,7 @@ struct finding {
     struct buf details;        /* one for each time, as far as they fit */
     struct request_id request; /* the last one */
     struct doc *client;
+    struct doc *about; /* fields of the Event instead of the usual ones, or NULL */
 };
 
 /* Zeroed: none. */

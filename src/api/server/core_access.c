@@ -131,6 +131,8 @@ static void command_done(struct command *c, const struct result *result)
 {
     struct request *r = c->data;
     if (r->x && result->notes) command_pass_notes(r, result->notes);
+    struct mp refusers = doc_path(result->notes, "refusedBy");
+    if (r->x && refusers.count && r->api->refused) r->api->refused(r, c, refusers);
     if (r->x) r->on_result(r, result);
     request_unref(r);
 }

@@ -313,7 +313,12 @@ bool policies_evaluate(struct reviewing *v, void (*again)(struct reviewing *v))
         struct policy_use *u = &uses->items[uses->next];
         if (v->round && !(u->reinvoked && u->changes_seen < v->changes)) continue;
         if (!is_ready(v, u)) break;
+        unsigned before = v->changes;
+        bool refused = result.code != 0;
+        struct str name = object_name(u->compiled->of);
         each_input(v, &view, u, &result, v->r->step == REVIEW_CHECK ? validate : mutate);
+        if (v->changes != before) reviewing_name(&v->changers, "policy", name);
+        if (result.code && !refused) reviewing_name(&v->refusers, "policy", name);
         u->changes_seen = v->changes;
     }
     review_view_free(&view);

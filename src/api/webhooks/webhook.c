@@ -87,6 +87,16 @@ void reviewing_annotate(struct reviewing *v, struct str key, struct str value)
     record_list_add_pair(&v->annotations, key, FIELD_TEXT(NULL, value));
 }
 
+void reviewing_name(struct record_list *list, const char *what, struct str name)
+{
+    enum { NAMES_MAX = 32 }; /* the log keeps them */
+    mem_auto char *text = mem_printf("%s %.*s", what, STR_ARGS(name));
+    struct mp_cursor at = {list->items.data, list->count ? list->items.data + list->items.len : NULL};
+    for (struct mp known; list->count && mp_next(&at, &known);)
+        if (mp_is(known, text)) return;
+    if (list->count < NAMES_MAX) record_list_add(list, FIELD_TEXT(NULL, text));
+}
+
 /* It could not be asked, or its answer cannot be used. */
 static void heed_failure(struct webhook *h, const char *what, const struct error *err)
 {
@@ -137,6 +147,7 @@ static void heed_patch(struct webhook *h, const struct buf *patch)
             "Internal error occurred: the patch of webhook \"%.*s\" cannot be applied: %s",
             STR_ARGS(h->name), err.text);
     v->changes = before + v->subject.changed;
+    if (v->subject.changed) reviewing_name(&v->changers, "webhook", h->name);
     buf_auto struct buf key = BUF_INIT, value = BUF_INIT;
     buf_printf(&key, "mutation.webhook.admission.k8s.io/round_%u_index_%u", v->round, h->number);
     record_write_json(

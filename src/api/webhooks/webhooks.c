@@ -39,12 +39,14 @@ void webhooks_put_metrics(struct webhooks *w, struct buf *out)
 static void reviewing_finish(struct reviewing *v)
 {
     struct review *r = v->r;
-    if (v->warnings.count + v->annotations.count)
+    if (v->warnings.count + v->annotations.count + v->changers.count + v->refusers.count)
         r->notes = RECORD_DOC(FIELD_LIST("warnings", &v->warnings),
-                              FIELD_MAP("annotations", FIELD_PAIRS(&v->annotations)));
+                              FIELD_MAP("annotations", FIELD_PAIRS(&v->annotations)), FIELD_LIST("changedBy", &v->changers), FIELD_LIST("refusedBy", &v->refusers));
     for (size_t i = 0; i < v->count; i++) callee_call_free(&v->list[i].call);
     record_list_free(&v->warnings);
     record_list_free(&v->annotations);
+    record_list_free(&v->changers);
+    record_list_free(&v->refusers);
     policies_free(v);
     subject_close(&v->subject);
     mem_free(v->list);
@@ -56,8 +58,11 @@ static void reviewing_end(struct reviewing *v)
 {
     struct review *r = v->r;
     struct error err = {0};
-    for (size_t i = 0; i < v->count && r->result.http < 400; i++)
-        if (v->list[i].result.http >= 400) r->result = v->list[i].result;
+    for (size_t i = 0; i < v->count; i++) {
+        if (v->list[i].result.http < 400) continue;
+        if (r->result.http < 400) r->result = v->list[i].result;
+        reviewing_name(&v->refusers, "webhook", v->list[i].name);
+    }
     if (r->result.http < 400 && v->subject.changed && !reviewing_shows(v, v->subject.used, reviewing_end)) return;
     if (r->result.http < 400 && subject_store(&v->subject, r, &err) && r->result.http < 400)
         result_refuse(

@@ -46,6 +46,7 @@ struct reviewing {
     unsigned round, running, changes;
     uint64_t deadline_ms;
     struct record_list warnings, annotations;
+    struct record_list changers, refusers; /* "webhook NAME", "policy NAME" */
     void (*after_conversion)(struct reviewing *v);
     void (*done)(void *ctx, struct review *r);
     void *ctx;
@@ -62,6 +63,9 @@ void webhook_heed(struct webhook *h, const struct error *err);
 bool reviewing_selects(const struct reviewing *v, struct mp match);
 /* Notes an annotation of the audit: "failed-open.validating.webhook.admission.k8s.io/round_0_index_2". */
 void reviewing_annotate(struct reviewing *v, struct str key, struct str value);
+
+/* Adds a "webhook" or "policy" to the changers or refusers, once. */
+void reviewing_name(struct record_list *list, const char *what, struct str name);
 
 /* webhooks.c: goes on after an answer. */
 void reviewing_answered(struct webhook *h, const struct error *err);

@@ -25,7 +25,11 @@ void describer_put_sentence(struct describer *t, const struct past_event *e,
                             struct buf *text)
 {
     const struct described_change c = {e, before, after, past_impersonator(&t->callers, &e->txn)};
+    const char *joint = "; it was changed on its way by ";
     sentence_put(&c, text);
+    struct mp caller = e->txn.caller.revision ? caller_find(&t->callers, &e->txn) : (struct mp){0};
+    for (struct mp_iter it = mp_items(mp_get(caller, "changedBy")); mp_iter_next(&it); joint = ", ")
+        buf_printf(text, "%s%.*s", joint, STR_ARGS(mp_str(it.value)));
 }
 
 void describer_add(struct describer *t, const struct past_event *e, const struct buf *text,

@@ -4,6 +4,7 @@
 #include "master/past/sentence.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
+#include "proto/log/callers.h"
 
 enum { CHAIN_MAX = 64 };
 
@@ -92,7 +93,7 @@ static int tell_warning(struct chain *c, const struct past_event *last, uint64_t
     struct str message = e ? mp_str(doc_path(e->event.body, "message")) : (struct str){0},
                reason = e ? mp_str(doc_path(e->event.body, "reason")) : (struct str){0},
                status = doc_root(last->event.status).raw;
-    if (!rc && message.n && !(status.n && memmem(status.p, status.n, message.p, message.n))) {
+    if (!rc && message.n && !str_is(reason, REFUSAL_REASON) && !(status.n && memmem(status.p, status.n, message.p, message.n))) {
         sentence_put_object(&last->event, &text);
         buf_printf(&text, " has a problem: %.*s (%.*s)", STR_ARGS(message),
                    STR_ARGS(reason) ? reason.p : "");
@@ -102,9 +103,28 @@ static int tell_warning(struct chain *c, const struct past_event *last, uint64_t
     return rc;
 }
 
+/* The last write that admission has refused since this revision, of an object that need not exist. */
+static int tell_refusal(struct chain *c, const struct event *object, uint64_t since, uint64_t until)
+{
+    struct past_events found = {0};
+    buf_auto struct buf text = BUF_INIT;
+    struct describer *t = &c->describer;
+    const struct past_warning wanted = {
+        .about = object, .since = since, .until = until, .reason = REFUSAL_REASON};
+    int rc = past_last_warning(t->log, &wanted, &found, &t->q->err);
+    if (!rc && found.count && describer_may_show(t, &found.items[0].event)) {
+        struct str message = mp_str(doc_path(found.items[0].event.body, "message"));
+        sentence_put_object(object, &text);
+        buf_printf(&text, " was not written: %.*s", STR_ARGS(message));
+        describer_add(t, &found.items[0], &text, &c->links);
+    }
+    past_events_clear(&found);
+    return rc;
+}
+
 int past_why(struct past_question *q, struct past_log *log)
 {
-    struct past_filter f;
+    struct past_filter f = {0};
     struct past_events at = {0};
     struct chain c = {.describer = describer_new(q, log)};
     if (!str_of(q->params.resource).n || !str_of(q->params.name).n)
@@ -113,13 +133,18 @@ int past_why(struct past_question *q, struct past_log *log)
     int rc = past_filter_read(q, log, &f);
     q->params.until = NULL;
     if (!rc) rc = past_filter_last(&f, false, &at, &q->err);
-    if (!rc && !at.count && (rc = kept_past_refuse(log->store, &q->err)))
+    const struct event object = {.kind = f.kind, .ns = f.ns, .name = str_of(q->params.name)};
+    bool shown = !rc && describer_may_show(&c.describer, at.count ? &at.items[0].event : &object);
+    if (shown)
+        rc = tell_refusal(&c, at.count ? &at.items[0].event : &object,
+                          at.count ? at.items[0].revision + 1 : 1, f.until);
+    if (!rc && !at.count && !c.links.count && (rc = kept_past_refuse(log->store, &q->err)))
         error_wrap(&q->err, rc, "no change of %s '%.60s' is in the log", f.kind->resource,
                    q->params.name);
-    if (!rc && (!at.count || !describer_may_show(&c.describer, &at.items[0].event)))
+    if (!rc && (!shown || (!at.count && !c.links.count)))
         rc = error_set(&q->err, E_NOTFOUND, "the log has no %s '%.253s' up to then",
                        f.kind->resource, q->params.name);
-    if (!rc) rc = tell_warning(&c, &at.items[0], f.until);
+    if (!rc && at.count) rc = tell_warning(&c, &at.items[0], f.until);
     while (!rc && at.count && c.links.count < CHAIN_MAX &&
            describer_may_show(&c.describer, &at.items[0].event))
         rc = follow(&c, &at);

@@ -83,6 +83,15 @@ static void put_event(struct grid *g, struct mp item, const struct changes_style
     grid_end_row(g);
 }
 
+static void put_changers(struct grid *g, struct mp item, const struct changes_style *style)
+{
+    for (struct mp_iter it = mp_items(mp_path(item, "caller.changedBy")); mp_iter_next(&it);) {
+        put_start(g, item, style);
+        grid_printf(g, GRID_BOLD, "(changed by %.*s)", STR_ARGS(mp_str(it.value)));
+        grid_end_row(g);
+    }
+}
+
 static void put_item(struct grid *g, struct mp item, const struct changes_style *style)
 {
     struct mp fields = mp_get(item, "fields");
@@ -110,5 +119,6 @@ void changes_put(struct grid *g, struct mp items, const struct changes_style *st
         }
         if (own.n) uid = own;
         put_item(g, it.value, style);
+        put_changers(g, it.value, style);
     }
 }
