@@ -52,9 +52,12 @@ void webhook_index_changed(struct webhook_index *x, const struct change *change)
 
 void webhook_index_restored(struct webhook_index *x)
 {
-    x->configurations = 0;
-    for (size_t i = 0; i < SOURCES; i++)
-        x->configurations += world_count(x->world, source_kind(&sources[i]));
+    x->configurations = x->changers = 0;
+    for (size_t i = 0; i < SOURCES; i++) {
+        size_t count = world_count(x->world, source_kind(&sources[i]));
+        x->configurations += count;
+        if (sources[i].step == REVIEW_CHANGE) x->changers += count;
+    }
     forget(x);
 }
 

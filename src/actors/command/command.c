@@ -96,7 +96,7 @@ void command_encode(const struct command *c, struct buf *out)
                     FIELD_UINT(NULL, c->revision), FIELD_INT(NULL, c->grace_s),
                     FIELD_INT(NULL, c->propagation), FIELD_BOOL(NULL, c->dry_run),
                     FIELD_BOOL(NULL, c->merges_finalizers), FIELD_INT(NULL, c->created_s),
-                    doc_or_null(c->client), text_or_null(c->api_version)));
+                    doc_or_null(c->client), text_or_null(c->api_version), FIELD_BOOL(NULL, c->needs_repair)));
 }
 
 static struct mp take(struct mp_iter *it)
@@ -152,6 +152,7 @@ static bool take_rest(struct command *c, struct mp_iter *it)
     c->created_s = mp_i64(take(it), 0);
     if (!take_doc(it, &c->client)) return false;
     c->api_version = take_istr(it);
+    c->needs_repair = mp_bool(take(it), false);
     return c->propagation <= PROPAGATION_ORPHAN;
 }
 

@@ -146,6 +146,7 @@ struct gate {
     atomic_bool extensions_wait;
     /* Webhooks want to see connections, such as exec: ask first, with COMMAND_CONNECT. */
     atomic_bool connections_reviewed;
+    atomic_bool changes_reviewed; /* some webhook or policy changes objects */
     /* A gate to the past: who a client is, and what it may do, follows from this later state, so that
      * nobody gets rights back. NULL: from the gate's own. Core thread only. */
     struct world *live;

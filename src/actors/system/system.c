@@ -158,6 +158,10 @@ static void system_decide(struct system *s, struct actor *a, struct command *c)
     if (c->op == COMMAND_ERASE && system_refuses_erasure(s, c)) return;
     struct decision d = {.result.http = c->op == COMMAND_CREATE ? 201 : 200, .result.reason = ""};
     enum review_step step = review_next(s, c);
+    if (c->needs_repair && step != REVIEW_CHANGE) {
+        command_refuse(c, 422, REVIEW_UNREPAIRED, "the object is invalid");
+        return;
+    }
     c->actor = a;
     c->changes_follow = step == REVIEW_CHANGE;
     decide_command(s->world, a, c, batch_time(s), &d);

@@ -69,6 +69,7 @@ const struct claim_users *system_claim_users(const struct system *s);
 void system_send(struct system *s, struct command *c);
 /* Does any webhook want to see connections to pods or nodes? */
 bool system_reviews_connections(struct system *s);
+bool system_reviews_changes(struct system *s); /* is there any that may change objects? */
 /* The reviewer has answered, or given up; takes over the review. */
 void system_reviewed(struct system *s, struct review *r);
 /* What the masters' disk has room for. Creations and updates that it has none for are refused with 507. */

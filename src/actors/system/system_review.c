@@ -69,6 +69,12 @@ bool system_reviews_connections(struct system *s)
     return has;
 }
 
+bool system_reviews_changes(struct system *s)
+{
+    struct webhook_index *x = s->options.reviewer ? admission_webhooks(s->admission) : NULL;
+    return x && x->changers;
+}
+
 /* --- asking --- */
 
 static struct object *object_of(struct world *w, const struct kind *kind, struct str name)
@@ -172,6 +178,7 @@ static void review_apply(struct command *c, const struct review *r)
     }
     v->changed = true;
     if (!r->changed) return;
+    c->needs_repair = false; /* what was changed has been validated */
     if (c->op != COMMAND_STATUS || c->body) replace(&c->body, r->body);
     if (c->op != COMMAND_UPDATE) replace(&c->status, r->status);
     if (c->op == COMMAND_CREATE) c->node = r->node;

@@ -13,6 +13,7 @@
 #include "api/server/flow.h"
 #include "api/server/plain_path.h"
 #include "net/http_server/http_server.h"
+#include "proto/schema/causes.h"
 
 struct request {
     unsigned refs;
@@ -49,6 +50,7 @@ struct request {
     uint64_t began_us; /* this and the next line: see request_metrics.h */
     atomic_uint *counted;
     struct buf headers;  /* further header lines of the answer, such as warnings */
+    struct causes invalid; /* what is wrong with its object, unless webhooks repair it */
     struct buf repeated; /* fields that the body gives twice, as from json_parse_noting */
 };
 

@@ -39,6 +39,20 @@ static void write_find_custom_errors(struct request *r, struct mp doc, struct mp
     causes_free(&warnings);
 }
 
+/* As in Kubernetes, a custom object may lack what a mutating webhook fills in. Its metadata and built-in kinds have
+ * to be valid as they come, since the core reads them. A leader of an earlier build would store it as it is. */
+static void write_leave_to_webhooks(struct request *r, struct causes *errors)
+{
+    struct gate *gate = r->api->options.gate;
+    bool leaves = !r->route.sub && atomic_load(&gate->changes_reviewed) &&
+                  !atomic_load(&gate->extensions_wait);
+    for (size_t i = 0; leaves && i < errors->count; i++)
+        leaves = !str_starts(str_of(errors->items[i].field), "metadata");
+    causes_free(&r->invalid);
+    r->invalid = leaves ? *errors : (struct causes){0};
+    if (leaves) *errors = (struct causes){0};
+}
+
 void write_find_errors(struct request *r, struct mp doc, struct mp old, struct causes *errors)
 {
     enum write_target target = r->route.sub ? r->route.sub->target : TARGET_OBJECT;
@@ -52,6 +66,7 @@ void write_find_errors(struct request *r, struct mp doc, struct mp old, struct c
     else
         validate_document(r->route.kind, doc, old, sub, errors);
     version_rename_fields(r->route.served, errors);
+    if (r->route.kind->custom) write_leave_to_webhooks(r, errors);
 }
 
 /* The pods of a template come later, when nobody looks. */
@@ -116,6 +131,7 @@ struct command *write_command(struct request *r, enum command_op op, struct str 
     struct command *c = command_new(op, kind_identity(r->route.kind), ns, name, r->user);
     c->grace_s = -1;
     c->dry_run = o->dry_run;
+    c->needs_repair = r->invalid.count > 0;
     c->api_version = write_api_version(r);
     return c;
 }
