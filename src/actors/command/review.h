@@ -66,6 +66,7 @@ struct reviewer {
 struct command_review {
     uint64_t number;       /* of the one that is under way; 0: none */
     uint64_t deadline_ms;  /* of that */
+    size_t bytes;          /* that it holds meanwhile */
     struct list link;      /* in system.reviewed */
     bool changed, checked; /* these steps are over */
     unsigned rounds;       /* how often it began again */

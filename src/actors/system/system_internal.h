@@ -31,6 +31,9 @@ struct system {
                                  of their deadlines */
     struct map review_by_number;
     uint64_t last_review;
+    struct review_load {
+        size_t count, bytes;
+    } review_load, review_load_of[256]; /* of all; of a kind, by its index */
     uint64_t entries, events;
     struct buf entry;
 };

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "proto/object/edit.h"
 
-enum { ROUNDS_MAX = 5 };
+enum { ROUNDS_MAX = 5, REVIEW_BYTES_MAX = 128 * 1024 * 1024 };
 
 /* Of what controllers write, only new objects of these kinds are reviewed: statuses, endpoints and deletions
  * keep the cluster alive, also while a webhook is down. */
@@ -134,9 +134,29 @@ static struct command_review *command_review_of(struct command *c)
     return c->review = v;
 }
 
+static struct review_load *load_of(struct system *s, const struct command *c)
+{
+    enum { PLACES = sizeof s->review_load_of / sizeof *s->review_load_of };
+    return &s->review_load_of[c->kind->index % PLACES];
+}
+
+/* A quarter stays for other kinds, so that a dead webhook does not keep their commands out. */
+static bool review_has_room(struct system *s, const struct command *c)
+{
+    const struct review_load *all = &s->review_load, *own = load_of(s, c);
+    uint32_t most = s->options.reviews_max;
+    return all->count < most && all->bytes < REVIEW_BYTES_MAX && own->count < most - most / 4 &&
+           own->bytes < REVIEW_BYTES_MAX - REVIEW_BYTES_MAX / 4;
+}
+
+static size_t size_of(const struct object *o)
+{
+    return o ? o->body->len + status_size(o->status) : 0;
+}
+
 void review_ask(struct system *s, struct command *c, enum review_step step, struct decision *d)
 {
-    if (s->review_by_number.count >= s->options.reviews_max) {
+    if (!review_has_room(s, c)) {
         command_refuse(c, 429, "TooManyRequests", "too many requests wait for admission webhooks");
         return;
     }
@@ -145,6 +165,11 @@ void review_ask(struct system *s, struct command *c, enum review_step step, stru
     review_remember(c, step, d);
     v->number = r->number = ++s->last_review;
     v->deadline_ms = s->options.host->monotonic_ms(s->options.host) + s->options.review_ms;
+    v->bytes = size_of(r->old) + size_of(r->next);
+    s->review_load.count++;
+    s->review_load.bytes += v->bytes;
+    load_of(s, c)->count++;
+    load_of(s, c)->bytes += v->bytes;
     list_push(&s->reviewed, &v->link);
     map_put(&s->review_by_number, &v->number, sizeof v->number, v);
     c->actor = NULL; /* it may go meanwhile */
@@ -157,6 +182,10 @@ static struct command *review_take(struct system *s, struct command_review *v)
 {
     map_del(&s->review_by_number, &v->number, sizeof v->number);
     list_remove(&v->link);
+    s->review_load.count--;
+    s->review_load.bytes -= v->bytes;
+    load_of(s, v->command)->count--;
+    load_of(s, v->command)->bytes -= v->bytes;
     v->number = 0;
     return v->command;
 }

@@ -8,14 +8,14 @@
 /* Keeps what it is asked until the test answers. */
 struct asked {
     struct reviewer reviewer;
-    struct review *held[16];
+    struct review *held[256];
     unsigned count, total;
 };
 
 static void ask(struct reviewer *v, struct review *r)
 {
     struct asked *a = container_of(v, struct asked, reviewer);
-    assert_true(a->count < 16);
+    assert_true(a->count < 256);
     a->held[a->count++] = r;
     a->total++;
 }
@@ -255,6 +255,37 @@ static void only_so_many_wait(void **state)
     fixture_close(s);
 }
 
+static void large_objects_of_one_kind_leave_room_for_others(void **state)
+{
+    (void)state;
+    enum { LARGE = 512 * 1024, FITTING = 192 };
+    struct asked a;
+    static struct outcome waiting[FITTING], refused, other;
+    struct fixture *s = open_with(&a, 0);
+    buf_auto struct buf text = BUF_INIT;
+    mp_put_str_head(&text, LARGE);
+    memset(buf_reserve(&text, LARGE), 'x', LARGE);
+    text.len += LARGE;
+    register_webhook(s, "validating", "['configmaps','secrets']", "['*']");
+    for (unsigned i = 0; i <= FITTING; i++) {
+        struct command *c = new_map("m");
+        struct doc *small = c->body;
+        c->body = edit_doc(small, "data.a", buf_str(&text));
+        doc_unref(small);
+        send(s, c, i < FITTING ? &waiting[i] : &refused);
+    }
+    assert_int_equal(a.count, FITTING);
+    assert_int_equal(refused.http, 429);
+    send(s, fixture_command(COMMAND_CREATE, kind_secret, "{'metadata':{'name':'s'}}"), &other);
+    allow(s, &a);
+    send(s, new_map("n"), &refused);
+    assert_int_equal(a.count, FITTING + 1);
+    while (a.count) allow(s, &a);
+    fixture_advance(s, 100);
+    assert_int_equal(other.http, 201);
+    fixture_close(s);
+}
+
 /* Whoever registers a webhook for everything, which never answers, must be able to remove it, and what runs
  * goes on. */
 static void a_dead_webhook_for_everything_leaves_ways(void **state)
@@ -319,6 +350,7 @@ int main(void)
         cmocka_unit_test(the_client_names_the_version_that_it_replaces),
         cmocka_unit_test(another_leader_ends_all_reviews),
         cmocka_unit_test(only_so_many_wait),
+        cmocka_unit_test(large_objects_of_one_kind_leave_room_for_others),
         cmocka_unit_test(a_dead_webhook_for_everything_leaves_ways),
         cmocka_unit_test(every_client_gets_one_answer),
     };
