@@ -19,8 +19,8 @@
 #include "api/watch/watch.h"
 #include "api/write/equal_pods.h"
 
-#include "base/mem.h"
 #include "api/webhooks/converter.h"
+#include "base/mem.h"
 
 #include <assert.h>
 #include <sodium.h>

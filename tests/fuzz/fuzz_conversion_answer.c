@@ -21,11 +21,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!d) {
         schema_init();
         struct object *crd = object_of(kind_crd, "sites.ex.com",
-            "{\"metadata\":{},\"spec\":{\"group\":\"ex.com\",\"scope\":\"Cluster\",\"names\":{\"plural\":\"sites\","
-            "\"kind\":\"Site\"},\"versions\":[{\"name\":\"v1\",\"storage\":true},{\"name\":\"v2\",\"subresources\":"
-            "{\"status\":{}},\"schema\":{\"openAPIV3Schema\":{\"type\":\"object\",\"properties\":{\"spec\":{\"type\":"
-            "\"object\",\"properties\":{\"port\":{\"type\":\"integer\",\"default\":80}}},\"status\":{\"type\":"
-            "\"object\"}}}}}]}}");
+                                       "{\"metadata\":{},\"spec\":{\"group\":\"ex.com\",\"scope\":"
+                                       "\"Cluster\",\"names\":{\"plural\":\"sites\","
+                                       "\"kind\":\"Site\"},\"versions\":[{\"name\":\"v1\","
+                                       "\"storage\":true},{\"name\":\"v2\",\"subresources\":"
+                                       "{\"status\":{}},\"schema\":{\"openAPIV3Schema\":{\"type\":"
+                                       "\"object\",\"properties\":{\"spec\":{\"type\":"
+                                       "\"object\",\"properties\":{\"port\":{\"type\":\"integer\","
+                                       "\"default\":80}}},\"status\":{\"type\":"
+                                       "\"object\"}}}}}]}}");
         int rc = definition_compile(crd, &d, NULL);
         assert(rc == 0);
         object_unref(crd);

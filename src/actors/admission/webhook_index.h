@@ -9,7 +9,7 @@
 struct webhook_index {
     struct world *world;
     size_t configurations; /* that are stored */
-    size_t changers; /* those of them that change objects */
+    size_t changers;       /* those of them that change objects */
     uint32_t *by_kind;     /* the steps for each operation; 0: not known yet */
     size_t kinds;
 };

@@ -81,8 +81,9 @@ struct command {
     uint64_t revision; /* precondition, 0: none */
     int32_t grace_s;   /* delete: -1: the object's default */
     enum propagation propagation;
-    bool dry_run;           /* decide, answer, but write nothing */
-    bool needs_repair; /* the object is invalid: refused, unless webhooks or policies change it (review.h) */
+    bool dry_run; /* decide, answer, but write nothing */
+    bool
+        needs_repair; /* the object is invalid: refused, unless webhooks or policies change it (review.h) */
     bool merges_finalizers; /* update may only touch finalizers (namespaces/finalize) */
     bool wants_ranges;      /* create, update of a node: give it pod ranges if it has none */
     int64_t created_s;      /* of the new object; 0: the entry's time */

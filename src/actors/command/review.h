@@ -44,7 +44,7 @@ struct review {
     struct result result; /* http >= 400: refused */
     bool changed;         /* the command shall store these instead */
     struct doc *body, *status;
-    istr node;         /* of a pod, or NULL */
+    istr node; /* of a pod, or NULL */
     /* {"warnings": [text ...], "annotations": {key: text}, "changedBy": ["webhook NAME", "policy NAME" ...],
      * "refusedBy": [the same]}, or NULL. */
     struct doc *notes;

@@ -239,11 +239,13 @@ void audit_past(struct request *r, struct str what, struct str details)
 static struct doc *about_object(const struct request *r, const struct command *c)
 {
     buf_auto struct buf b = BUF_INIT;
-    record_write(&b, RECORD(
-        FIELD_MAP("metadata", FIELD_MAP("annotations", FIELD_TEXT(REFUSAL_RESOURCE, c->kind->key))),
-        FIELD_MAP("involvedObject", FIELD_TEXT("kind", r->route.kind->kind),
-                  OMIT_EMPTY(FIELD_TEXT("namespace", c->ns)), FIELD_TEXT("name", c->name),
-                  FIELD_TEXT("apiVersion", r->route.served->api_version))));
+    record_write(
+        &b,
+        RECORD(FIELD_MAP("metadata",
+                         FIELD_MAP("annotations", FIELD_TEXT(REFUSAL_RESOURCE, c->kind->key))),
+               FIELD_MAP("involvedObject", FIELD_TEXT("kind", r->route.kind->kind),
+                         OMIT_EMPTY(FIELD_TEXT("namespace", c->ns)), FIELD_TEXT("name", c->name),
+                         FIELD_TEXT("apiVersion", r->route.served->api_version))));
     return doc_from_buf(&b);
 }
 

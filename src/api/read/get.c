@@ -3,8 +3,8 @@
 #include "api/read/handlers.h"
 #include "api/read/list.h"
 #include "api/read/node_leases.h"
-#include "api/server/reply.h"
 #include "api/server/conversion.h"
+#include "api/server/reply.h"
 
 /* ?resourceVersion=N means "not older than N". True: the state has not reached N yet; answered. */
 static bool get_is_too_early(struct request *r, const struct fetch *f)

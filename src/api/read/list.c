@@ -7,11 +7,11 @@
 #include "api/encoding/gzip.h"
 #include "api/read/handlers.h"
 #include "api/read/node_leases.h"
+#include "api/server/conversion.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
 #include "base/mem.h"
 #include "base/trace.h"
-#include "api/server/conversion.h"
 
 enum {
     LIST_PIECE = 64 * 1024,       /* written in one step */

@@ -38,7 +38,7 @@ struct listing {
     struct gzip *gzip; /* of an answer in pieces, or NULL */
     bool chosen;       /* the page is complete */
     bool streaming;    /* the answer has begun, and is sent in pieces */
-    bool converted; /* the snapshot is its own, with objects in the client's version */
+    bool converted;    /* the snapshot is its own, with objects in the client's version */
 };
 
 /* Answers with these objects as a list. Takes over the array and its references, and replaces the

@@ -45,7 +45,7 @@ struct api {
     unsigned char id[8]; /* random: the ids of all requests begin with it */
     uint64_t requests;   /* so far */
     struct task_queue tasks;
-    uv_timer_t tick;                  /* once a second: deadlines, bookmarks, old snapshots */
+    uv_timer_t tick; /* once a second: deadlines, bookmarks, old snapshots */
     /* Records that webhooks or policies have refused a command (auth/audit.h); or NULL. */
     void (*refused)(struct request *r, const struct command *c, struct mp by);
     void (*serve)(struct request *r); /* calls the request's handler, once it has its seat */

@@ -4,8 +4,9 @@
 #include "api/server/reply.h"
 #include "base/mem.h"
 
-struct conversion *conversion_new(const struct definition_version *to, struct object *const *objects,
-                                  size_t count, void (*done)(struct conversion *c), void *data)
+struct conversion *conversion_new(const struct definition_version *to,
+                                  struct object *const *objects, size_t count,
+                                  void (*done)(struct conversion *c), void *data)
 {
     struct conversion *c = mem_new(struct conversion);
     *c = (struct conversion){.to = to, .count = count, .done = done, .data = data};

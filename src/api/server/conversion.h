@@ -27,8 +27,9 @@ struct converter {
 };
 
 /* Takes references to the objects, and to the definition. */
-struct conversion *conversion_new(const struct definition_version *to, struct object *const *objects,
-                                  size_t count, void (*done)(struct conversion *c), void *data);
+struct conversion *conversion_new(const struct definition_version *to,
+                                  struct object *const *objects, size_t count,
+                                  void (*done)(struct conversion *c), void *data);
 void conversion_free(struct conversion *c); /* `objects` may have been taken, and set to NULL */
 
 /* Is the request for such a kind, and do all masters know conversion? */

@@ -1,15 +1,15 @@
 #include "api/server/reply.h"
 
+#include "actors/command/review.h"
 #include "api/encoding/gzip.h"
 #include "api/encoding/scale.h"
+#include "api/server/conversion.h"
 #include "api/server/request_audit.h"
+#include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/codec/json_indent.h"
 #include "proto/codec/yaml_write.h"
 #include "proto/protobuf/protobuf.h"
-#include "api/server/conversion.h"
-#include "base/mem.h"
-#include "actors/command/review.h"
 
 #include <inttypes.h>
 

@@ -49,9 +49,9 @@ struct request {
     atomic_bool *left; /* set when the client disconnects: for work on other threads; or NULL */
     uint64_t began_us; /* this and the next line: see request_metrics.h */
     atomic_uint *counted;
-    struct buf headers;  /* further header lines of the answer, such as warnings */
+    struct buf headers;    /* further header lines of the answer, such as warnings */
     struct causes invalid; /* what is wrong with its object, unless webhooks repair it */
-    struct buf repeated; /* fields that the body gives twice, as from json_parse_noting */
+    struct buf repeated;   /* fields that the body gives twice, as from json_parse_noting */
 };
 
 /* A new request, with its route but without a user. The exchange holds the only reference. */

@@ -4,11 +4,11 @@
 #include "api/auth/audit.h"
 #include "api/auth/authorize.h"
 #include "api/read/list.h"
+#include "api/server/conversion.h"
 #include "api/server/reply.h"
 #include "api/server/request_metrics.h"
 #include "api/watch/handlers.h"
 #include "base/mem.h"
-#include "api/server/conversion.h"
 
 #include <sodium.h>
 

@@ -99,8 +99,9 @@ struct encoded_events {
     unsigned count;
 };
 void encoded_events_free(struct encoded_events *r);
-bool watch_is_about(const struct watch *w, const struct object *o); /* by kind, namespace and name */
-size_t watch_queued(const struct watch *w); /* bytes that wait for the client, or for a webhook */
+bool watch_is_about(const struct watch *w,
+                    const struct object *o); /* by kind, namespace and name */
+size_t watch_queued(const struct watch *w);  /* bytes that wait for the client, or for a webhook */
 /* Is it an object that the watch is about, and that its selectors match? */
 bool watch_matches(const struct watch *w, const struct object *o);
 /* Sends the event that the change means for this watch, if any. Returns how much is buffered for

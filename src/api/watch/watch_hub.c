@@ -5,10 +5,10 @@
 #include "api/read/snapshot.h"
 #include "api/routing/api_services.h"
 #include "api/routing/definitions.h"
+#include "api/server/conversion.h"
 #include "api/server/definitions_load.h"
 #include "api/server/pod_policies.h"
 #include "base/mem.h"
-#include "api/server/conversion.h"
 
 static struct feed_batch **hub_slot(struct watch_hub *h, size_t i)
 {

@@ -32,7 +32,7 @@ static bool watch_pauses(struct watch *w)
     if (watch_backlog_bytes(w))
         watch_backlog_pump_after(w);
     else
-    http_stream_on_drain(w->request->x, watch_drained);
+        http_stream_on_drain(w->request->x, watch_drained);
     return true;
 }
 

@@ -38,7 +38,7 @@ struct job {
     struct asked {
         size_t index;
         struct cached *cached; /* or NULL */
-    } *batch;
+    } * batch;
 };
 
 struct webhook_converter {
@@ -57,12 +57,12 @@ struct webhook_converter {
 
 static struct cache_key key_of(const struct definition_version *to, const struct object *o)
 {
-    return (struct cache_key){
-        .body = *doc_key(o->body),
-        .status = o->status.form ? status_digest(o->status) : (struct digest){{0}},
-        .uid = o->id->uid,
-        .definition = to->definition->revision,
-        .version = (uint64_t)(to - to->definition->versions)};
+    return (struct cache_key){.body = *doc_key(o->body),
+                              .status =
+                                  o->status.form ? status_digest(o->status) : (struct digest){{0}},
+                              .uid = o->id->uid,
+                              .definition = to->definition->revision,
+                              .version = (uint64_t)(to - to->definition->versions)};
 }
 
 static size_t cached_size(const struct cached *e)
@@ -156,7 +156,8 @@ static struct job *job_gather(struct job *j)
             } else if (e->asker) {
                 other = e->asker;
             } else {
-                replace(&c->objects[i], object_with_documents(o, doc_ref(e->body), doc_ref(e->status)));
+                replace(&c->objects[i],
+                        object_with_documents(o, doc_ref(e->body), doc_ref(e->status)));
                 list_remove(&e->link);
                 list_push(&w->used, &e->link);
             }

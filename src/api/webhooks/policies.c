@@ -300,8 +300,8 @@ static bool is_ready(const struct reviewing *v, const struct policy_use *u)
 {
     const struct policy_params *p = u->params;
     return (!v->subject.converts || v->subject.shown == u->version) &&
-           (!p || p->wrong || !p->definition || p->definition->webhook.type != MP_MAP || p->converted ||
-            atomic_load(&v->w->options.gate->extensions_wait));
+           (!p || p->wrong || !p->definition || p->definition->webhook.type != MP_MAP ||
+            p->converted || atomic_load(&v->w->options.gate->extensions_wait));
 }
 
 bool policies_evaluate(struct reviewing *v, void (*again)(struct reviewing *v))

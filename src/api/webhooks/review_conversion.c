@@ -65,7 +65,7 @@ static void on_params(struct conversion *c)
 }
 
 void reviewing_convert_params(struct reviewing *v, struct policy_params *p,
- void (*then)(struct reviewing *v))
+                              void (*then)(struct reviewing *v))
 {
     p->converted = true;
     convert(v, definition_of(p->version->kind), p->objects, p->count, on_params, then);

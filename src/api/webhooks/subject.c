@@ -4,13 +4,13 @@
 #include "api/encoding/seal.h"
 #include "api/encoding/versions.h"
 #include "base/mem.h"
+#include "proto/crd/conversion.h"
 #include "proto/crd/served.h"
 #include "proto/defaults/defaults.h"
 #include "proto/object/edit.h"
 #include "proto/patch/patch.h"
 #include "proto/record/record.h"
 #include "proto/validation/validate.h"
-#include "proto/crd/conversion.h"
 
 /* --- opening --- */
 
@@ -57,7 +57,11 @@ static int put_whole(const struct subject *s, struct object *o, bool new, struct
 int subject_open(struct subject *s, const struct review *r, const struct seal_keys *seal_key,
                  struct error *err)
 {
-    *s = (struct subject){.review = r, .seal_key = seal_key, .shown_old = object_ref(r->old), .shown_next = object_ref(r->next), .latest = object_ref(r->next)};
+    *s = (struct subject){.review = r,
+                          .seal_key = seal_key,
+                          .shown_old = object_ref(r->old),
+                          .shown_next = object_ref(r->next),
+                          .latest = object_ref(r->next)};
     int rc = find_versions(s, err);
     if (!rc) rc = put_whole(s, r->old, false, &s->old, err);
     if (!rc) rc = put_whole(s, r->next, !r->old, &s->now, err);

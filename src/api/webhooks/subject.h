@@ -29,7 +29,7 @@ void subject_close(struct subject *s);
 
 /* Takes the object before and the latest one (or NULL) in this version. */
 void subject_show(struct subject *s, const struct kind_version *v, struct object *old,
- struct object *next);
+                  struct object *next);
 
 /* What the request is about: "pods" or "deployments/scale", for rules. */
 struct rule_request subject_rule_request(const struct subject *s);

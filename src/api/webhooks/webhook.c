@@ -91,7 +91,8 @@ void reviewing_name(struct record_list *list, const char *what, struct str name)
 {
     enum { NAMES_MAX = 32 }; /* the log keeps them */
     mem_auto char *text = mem_printf("%s %.*s", what, STR_ARGS(name));
-    struct mp_cursor at = {list->items.data, list->count ? list->items.data + list->items.len : NULL};
+    struct mp_cursor at = {list->items.data,
+                           list->count ? list->items.data + list->items.len : NULL};
     for (struct mp known; list->count && mp_next(&at, &known);)
         if (mp_is(known, text)) return;
     if (list->count < NAMES_MAX) record_list_add(list, FIELD_TEXT(NULL, text));

@@ -1,5 +1,6 @@
 #include "api/webhooks/webhooks.h"
 
+#include "api/webhooks/converter.h"
 #include "api/webhooks/webhooks_internal.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
@@ -13,7 +14,8 @@ struct webhooks *webhooks_new(const struct webhooks_options *options)
     w->options = *options;
     w->metrics = webhook_metrics_new();
     w->callees = (struct callees){.loop = options->loop, .dialer = options->dialer};
-    const struct service_dialer_options way = {options->loop, options->home, options->gate, options->node_tls};
+    const struct service_dialer_options way = {options->loop, options->home, options->gate,
+                                               options->node_tls};
     w->converter = converter_new(&way);
     return w;
 }
@@ -63,7 +65,9 @@ static void reviewing_end(struct reviewing *v)
         if (r->result.http < 400) r->result = v->list[i].result;
         reviewing_name(&v->refusers, "webhook", v->list[i].name);
     }
-    if (r->result.http < 400 && v->subject.changed && !reviewing_shows(v, v->subject.used, reviewing_end)) return;
+    if (r->result.http < 400 && v->subject.changed &&
+        !reviewing_shows(v, v->subject.used, reviewing_end))
+        return;
     if (r->result.http < 400 && subject_store(&v->subject, r, &err) && r->result.http < 400)
         result_refuse(
             &r->result, 500, "InternalError",

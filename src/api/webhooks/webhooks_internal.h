@@ -76,7 +76,7 @@ bool reviewing_shows(struct reviewing *v, const struct kind_version *version,
                      void (*then)(struct reviewing *v));
 /* Likewise converts the parameters of the next policy. */
 void reviewing_convert_params(struct reviewing *v, struct policy_params *p,
-                            void (*then)(struct reviewing *v));
+                              void (*then)(struct reviewing *v));
 /* Gives the review the changed object in its stored version. */
 void reviewing_convert_back(struct reviewing *v, void (*then)(struct reviewing *v));
 

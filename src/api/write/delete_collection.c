@@ -2,11 +2,11 @@
  * commands at a time, and answers with the list of them when the last command is decided. */
 #include "api/read/filter.h"
 #include "api/read/list.h"
+#include "api/server/conversion.h"
 #include "api/server/reply.h"
 #include "api/write/delete_options.h"
 #include "api/write/handlers.h"
 #include "base/mem.h"
-#include "api/server/conversion.h"
 
 enum { BULK_IN_FLIGHT = 256 };
 

@@ -5,6 +5,7 @@
 
 #include "api/auth/authorize.h"
 #include "api/encoding/seal.h"
+#include "api/server/conversion.h"
 #include "api/server/deprecated.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
@@ -18,7 +19,6 @@
 #include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/crd/served.h"
-#include "api/server/conversion.h"
 
 enum { MUTATE_TRIES = 20 };
 

@@ -21,7 +21,8 @@ struct mutation {
     /* A namespace: what it enforced before, and its new version while its pods are checked. */
     struct pod_standard enforced;
     struct object *tightened;
-    struct object *stored; /* of a kind that a webhook converts: the current version as it is stored */
+    struct object
+        *stored; /* of a kind that a webhook converts: the current version as it is stored */
 };
 
 /* One attempt, on the version that was current then. */

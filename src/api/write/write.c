@@ -1,13 +1,13 @@
 #include "api/write/write.h"
 
 #include "api/encoding/versions.h"
+#include "api/server/conversion.h"
 #include "api/server/reply.h"
 #include "api/write/pod_security.h"
 #include "proto/crd/definition.h"
 #include "proto/defaults/adjust.h"
 #include "proto/validation/validate.h"
 #include "proto/validation/without_effect.h"
-#include "api/server/conversion.h"
 
 /* By the schema and the rules of its definition. */
 static void write_find_custom_errors(struct request *r, struct mp doc, struct mp old,
@@ -16,8 +16,9 @@ static void write_find_custom_errors(struct request *r, struct mp doc, struct mp
     struct causes warnings = {0};
     const struct definition_version *v = definition_of(r->route.kind);
     if (v->definition->webhook.type == MP_MAP && !request_converts(r))
-        reply_warn(r, STR("the conversion webhook of its definition is not called until all masters "
-                          "have been upgraded"));
+        reply_warn(r,
+                   STR("the conversion webhook of its definition is not called until all masters "
+                       "have been upgraded"));
     if (atomic_load(&r->api->options.gate->enforcement_waits)) {
         validate_document(r->route.kind, doc, old, sub, errors);
         if (v->rules)

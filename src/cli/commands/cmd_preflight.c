@@ -294,7 +294,8 @@ static int cmd_preflight(int argc, char **argv)
            p.pods);
     printf("%llu of %llu admission webhooks would refuse all that they are for\n", p.dead,
            p.webhooks);
-    printf("%llu of %llu aggregated APIs and conversion webhooks have no server\n", p.missing, p.servers);
+    printf("%llu of %llu aggregated APIs and conversion webhooks have no server\n", p.missing,
+           p.servers);
     return p.broken || p.bad_rules || p.insecure || p.dead || p.missing;
 }
 

@@ -11,7 +11,8 @@ static bool is_wanted(const struct past_warning *w, const struct past_event *e)
     struct mp key = mp_get(doc_path(e->event.body, "metadata.annotations"), REFUSAL_RESOURCE);
     const struct event *object = w->about;
     return e->event.body && mp_is(doc_path(e->event.body, "type"), "Warning") &&
-           (key.type == MP_STR ? mp_is(key, object->kind->key) : mp_is(mp_get(about, "kind"), object->kind->kind)) &&
+           (key.type == MP_STR ? mp_is(key, object->kind->key)
+                               : mp_is(mp_get(about, "kind"), object->kind->kind)) &&
            str_eq(mp_str(mp_get(about, "name")), object->name) &&
            (!w->reason || mp_is(doc_path(e->event.body, "reason"), w->reason)) &&
            e->time_ms >= w->from_ms && (!w->to_ms || e->time_ms <= w->to_ms);

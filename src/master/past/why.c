@@ -2,9 +2,9 @@
 #include "master/past/cause.h"
 #include "master/past/describer.h"
 #include "master/past/sentence.h"
+#include "proto/log/callers.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
-#include "proto/log/callers.h"
 
 enum { CHAIN_MAX = 64 };
 
@@ -93,7 +93,8 @@ static int tell_warning(struct chain *c, const struct past_event *last, uint64_t
     struct str message = e ? mp_str(doc_path(e->event.body, "message")) : (struct str){0},
                reason = e ? mp_str(doc_path(e->event.body, "reason")) : (struct str){0},
                status = doc_root(last->event.status).raw;
-    if (!rc && message.n && !str_is(reason, REFUSAL_REASON) && !(status.n && memmem(status.p, status.n, message.p, message.n))) {
+    if (!rc && message.n && !str_is(reason, REFUSAL_REASON) &&
+        !(status.n && memmem(status.p, status.n, message.p, message.n))) {
         sentence_put_object(&last->event, &text);
         buf_printf(&text, " has a problem: %.*s (%.*s)", STR_ARGS(message),
                    STR_ARGS(reason) ? reason.p : "");

@@ -24,7 +24,8 @@ struct str conversion_source(const struct definition *d, const struct object *o)
     named = str_of(d->first_stored->served.api_version);
     for (struct mp_iter it = mp_items(doc_path(o->body, "metadata.managedFields"));
          mp_iter_next(&it);) {
-        struct str used = mp_str(mp_get(it.value, "apiVersion")), at = mp_str(mp_get(it.value, "time"));
+        struct str used = mp_str(mp_get(it.value, "apiVersion")),
+                   at = mp_str(mp_get(it.value, "time"));
         if (mp_str(mp_get(it.value, "subresource")).n || str_cmp(at, latest) < 0 ||
             !version_named(d, used))
             continue;
@@ -67,7 +68,8 @@ static bool is_new(const struct object *o)
     return uid_equal(&o->id->uid, &(struct uid){{0}});
 }
 
-static void put_object(const struct definition_version *to, const struct object *o, struct buf *json)
+static void put_object(const struct definition_version *to, const struct object *o,
+                       struct buf *json)
 {
     static const struct edit unborn[] = {{"uid", {0}}, {"creationTimestamp", {0}}};
     const struct definition_version *from = conversion_version_of(to->definition, o);

@@ -68,7 +68,8 @@ static int build_versions(struct definition_builder *b)
 static void read_conversion(struct definition *d, const struct object *crd)
 {
     struct mp conversion = doc_path(crd->body, "spec.conversion");
-    if (mp_is(mp_get(conversion, "strategy"), "Webhook")) d->webhook = mp_get(conversion, "webhook");
+    if (mp_is(mp_get(conversion, "strategy"), "Webhook"))
+        d->webhook = mp_get(conversion, "webhook");
     d->storage = &d->versions[0];
     for (unsigned i = 0; i < d->version_count; i++)
         if (d->versions[i].is_storage) d->storage = &d->versions[i];
