@@ -14,7 +14,7 @@
 #include "actors/command/command.h"
 #include "proto/webhook/rules.h"
 
-/* The reason of the refusal of a command that `needs_repair`, if nobody has changed it. The edge knows what is wrong. */
+/* Why a command that `needs_repair` is refused, if nobody has changed it. The edge knows what is wrong. */
 #define REVIEW_UNREPAIRED "Unrepaired"
 
 enum review_step { REVIEW_NONE, REVIEW_CHANGE, REVIEW_CHECK };

@@ -19,7 +19,7 @@ struct webhooks_options {
     struct inbox *home; /* of this thread */
     struct gate *gate;
     struct service_dialer *dialer;    /* NULL: only webhooks with a URL can be called */
-    struct tls_config *node_tls;   /* likewise, for conversion webhooks */
+    struct tls_config *node_tls;      /* likewise, for conversion webhooks */
     const struct seal_keys *seal_key; /* for Secrets */
 };
 struct webhooks *webhooks_new(const struct webhooks_options *options);

@@ -1,6 +1,6 @@
 /* What a component has complained of: a missing class, a failing probe. */
 #include "master/past/question.h"
-#include "proto/log/callers.h"
+#include "proto/log/admission_traces.h"
 
 /* About 65,000 revisions: older complaints have ended, or come again. */
 enum { RUN_MAX = 32, RUNS = 12 };

@@ -2,7 +2,7 @@
 #include "master/past/cause.h"
 #include "master/past/describer.h"
 #include "master/past/sentence.h"
-#include "proto/log/callers.h"
+#include "proto/log/admission_traces.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
 

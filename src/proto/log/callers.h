@@ -6,8 +6,6 @@
  *   user, groups            who was authenticated
  *   actingGroups            the groups of the user that it acted as, if any (kubectl --as)
  *   credential              "X509SHA256=...", "JTI=...": never the secret itself
- *   changedBy               the admission webhooks and policies that changed the object: "webhook NAME". Changes of
- *                           controllers have a caller with only this field, if any did
  *   address, agent          where the request came from, and by which program
  *
  * Thousands of entries have the same caller, so only the first of them holds the document. It is
@@ -20,10 +18,6 @@
 
 #include "base/map.h"
 #include "proto/object/doc.h"
-
-/* What admission refuses changes nothing, so an Event tells of it: its reason, and its annotation with the kind's key. */
-#define REFUSAL_REASON   "AdmissionRefused"
-#define REFUSAL_RESOURCE "logship.io/resource"
 
 enum { CALLER_DISTANCE_MAX = UINT16_MAX };
 
