@@ -39,7 +39,8 @@ void command_review_note(struct command_review *v, struct doc *notes)
         return;
     }
 #define BOTH(key) FIELD_ITEMS_OF(doc_path(v->notes, key)), FIELD_ITEMS_OF(doc_path(notes, key))
-    struct doc *both = RECORD_DOC(FIELD_ARRAY("warnings", BOTH("warnings")), FIELD_MAP("annotations", BOTH("annotations")),
+    struct doc *both = RECORD_DOC(
+        FIELD_ARRAY("warnings", BOTH("warnings")), FIELD_MAP("annotations", BOTH("annotations")),
         FIELD_ARRAY("changedBy", BOTH("changedBy")), FIELD_ARRAY("refusedBy", BOTH("refusedBy")));
 #undef BOTH
     doc_unref(v->notes);

@@ -4,7 +4,6 @@
 #include "api/webhooks/webhooks_internal.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
-#include "api/webhooks/converter.h"
 
 #include <uv.h>
 
@@ -43,7 +42,9 @@ static void reviewing_finish(struct reviewing *v)
     struct review *r = v->r;
     if (v->warnings.count + v->annotations.count + v->changers.count + v->refusers.count)
         r->notes = RECORD_DOC(FIELD_LIST("warnings", &v->warnings),
-                              FIELD_MAP("annotations", FIELD_PAIRS(&v->annotations)), FIELD_LIST("changedBy", &v->changers), FIELD_LIST("refusedBy", &v->refusers));
+                              FIELD_MAP("annotations", FIELD_PAIRS(&v->annotations)),
+                              FIELD_LIST("changedBy", &v->changers),
+                              FIELD_LIST("refusedBy", &v->refusers));
     for (size_t i = 0; i < v->count; i++) callee_call_free(&v->list[i].call);
     record_list_free(&v->warnings);
     record_list_free(&v->annotations);

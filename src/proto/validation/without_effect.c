@@ -8,8 +8,8 @@
 /* Finds what it looks for in the object, and appends what the message shows of it. */
 typedef bool find_fn(struct mp doc, struct buf *shown);
 
-static find_fn find_always, find_built_in_api, find_volume_type,
-    find_foreign_annotations, find_class_parameters, find_selinux_mount;
+static find_fn find_always, find_built_in_api, find_volume_type, find_foreign_annotations,
+    find_class_parameters, find_selinux_mount;
 
 #define HINTS       "use spec.trafficDistribution"
 #define FIXED_LEVEL "the masters have priority levels of their own, for administrators, users, "
