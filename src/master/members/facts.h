@@ -48,7 +48,7 @@ struct facts {
     char api_address[FACTS_ADDRESS_MAX];
     /* All keys that it accepts, that which it uses first. The CA's only with --manage-keys. */
     struct fingerprint keys[KEY_KINDS][FACTS_KEYS];
-    char keep_past[KEEP_PAST_TEXT];       /* its --keep-past */
+    char keep_past[KEEP_PAST_TEXT]; /* its --keep-past */
 };
 
 /* `salt`: the cluster's id, so that one key has other fingerprints in other clusters. */

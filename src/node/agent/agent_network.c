@@ -9,8 +9,8 @@
 
 #include "base/trace.h"
 #include "node/host/interface.h"
-#include "node/host/pod_network/network_wipe.h"
 #include "node/host/paths.h"
+#include "node/host/pod_network/network_wipe.h"
 #include "node/network/view/own_file.h"
 
 #include <stdio.h>

@@ -7,8 +7,8 @@
 #include "node/cri/containerd_internal.h"
 #include "node/host/cgroup.h"
 #include "node/host/exec.h"
-#include "node/host/pod_network/network_wipe.h"
 #include "node/host/paths.h"
+#include "node/host/pod_network/network_wipe.h"
 
 #include <dirent.h>
 #include <pthread.h>

@@ -4,8 +4,8 @@
 #include "base/trace.h"
 #include "node/host/exec.h"
 #include "node/host/mounts.h"
-#include "node/host/pod_network/network_wipe.h"
 #include "node/host/paths.h"
+#include "node/host/pod_network/network_wipe.h"
 
 #include <dirent.h>
 #include <string.h>
