@@ -155,21 +155,23 @@ class Audit(ClusterTest):
         until(lambda: level() == "RequestResponse")
         until(lambda: not any("audit policy" in text for text in self.cluster.status(3)["concerns"]))
 
-    def test_a_full_disk_is_told_and_stops_nobody(self):
-        log = self.cluster.dir / "logs" / "m2-audit.log"
+    def restart_with_log(self, replacement):
+        """Starts m2 again with another file as its audit log."""
         self.cluster.kill("m2", signal.SIGTERM)
         until(lambda: not self.cluster.running("m2"))
-        kept = log.rename(log.with_name("kept"))
-        log.symlink_to("/dev/full")
+        replacement.replace(self.cluster.dir / "logs" / "m2-audit.log")
         self.cluster.up()
-        self.request("GET", MAPS, master=2)
+        until(lambda: self.request("GET", MAPS, master=2))
+
+    def test_a_full_disk_is_told_and_stops_nobody(self):
+        kept, full = self.cluster.dir / "kept", self.cluster.dir / "full"
+        kept.hardlink_to(self.cluster.dir / "logs" / "m2-audit.log")
+        full.symlink_to("/dev/full")
+        self.addCleanup(self.restart_with_log, kept)  # the next test would read /dev/full for ever
+        self.restart_with_log(full)
         errors = 'apiserver_audit_error_total{plugin="log"} '
         until(lambda: int(self.cluster.call("GET", "/metrics", master=2)[1].split(errors)[1].split()[0]) > 0)
         until(lambda: any("No space left on device" in text for text in self.cluster.status(2)["concerns"]))
-        self.cluster.kill("m2", signal.SIGTERM)
-        until(lambda: not self.cluster.running("m2"))
-        kept.replace(log)
-        self.cluster.up()
 
     def test_wrong_options_are_refused_with_the_cure(self):
         wrong = self.folder / "wrong.yaml"
