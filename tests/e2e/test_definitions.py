@@ -133,9 +133,20 @@ class Definitions:
             self.apply(of_kind("Monitor", name, changed), *words)
             self.assertEqual(self.cluster.get(self.path("monitors", name))["spec"], changed)
 
+    def convert_licenses(self, conversion):
+        status, answer = self.cluster.call("PATCH", f"{DEFINITIONS}/licenses.{GROUP}",
+                                           {"spec": {"conversion": conversion}},
+                                           headers={"Content-Type": "application/merge-patch+json"})
+        self.assertEqual(status, 200, answer)
+
     def test_objects_are_served_in_each_version(self):
         self.apply(of_kind("License", "l", {"holder": "ann", "issuer": {"name": "ca"}}))
-        old = self.cluster.get(self.path("licenses", "l", "v1beta1"))
+        status, answer = self.cluster.call("GET", self.path("licenses", "l", "v1beta1"))
+        self.assertEqual(status, 500)
+        self.assertIn('service "licenses" not found', answer["message"])
+        self.addCleanup(self.convert_licenses, LICENSES["spec"]["conversion"])
+        self.convert_licenses({"strategy": "None", "webhook": None})
+        old = until(lambda: self.cluster.get(self.path("licenses", "l", "v1beta1")))
         self.assertEqual((old["apiVersion"], old["spec"]), (f"{GROUP}/v1beta1", {"holder": "ann"}))
         self.assertEqual(self.cluster.get(self.path("licenses", "l"))["spec"]["issuer"], {"name": "ca"})
 
