@@ -33,6 +33,13 @@ class Requests(ClusterTest):
         status, _ = self.cluster.call("GET", "/readyz")
         self.assertEqual(status, 200, "the cluster no longer works")
 
+    def test_a_slow_handshake_has_as_much_time_as_a_request(self):
+        with socket.create_connection(("127.0.0.1", self.cluster.port)) as plain:
+            time.sleep(5.5)  # more than links between masters get
+            with self.cluster.tls().wrap_socket(plain, server_hostname="127.0.0.1") as s:
+                s.sendall(b"GET /version HTTP/1.1\r\nHost: a\r\n\r\n")
+                self.assertRegex(s.recv(100), b"^HTTP/1.1 200")
+
     def test_bodies_that_are_not_json(self):
         for body in ["{", "", "[1,2", '{"kind":}', "\x00\x01", '{"a":"\xff"}'.encode("latin1"),
                      "[" * 100000, '"text"', "[]", '{"kind":"ConfigMap"} trailing']:

@@ -32,6 +32,7 @@ int http_server_start(struct http_server **out, const struct http_server_options
         .reuse_port = o->reuse_port,
         .tls = o->tls,
         .http2 = o->http2,
+        .handshake_ms = HTTP_REQUEST_MS, /* clients on busy machines need seconds */
         .accepted = http_session_accepted,
         .arg = s,
     };
