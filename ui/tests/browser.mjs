@@ -33,7 +33,9 @@ async function load(page, address) {
     try {
       return await page.goto(address);
     } catch (error) {
-      if (tries === 5 || !error.message.includes("ERR_NETWORK_CHANGED")) throw error;
+      // Its own page about that error may arrive late, and interrupt the next try.
+      if (tries === 10 || !/ERR_NETWORK_CHANGED|chrome-error:/.test(error.message)) throw error;
+      await new Promise((resolve) => setTimeout(resolve, 200));
     }
   }
 }
