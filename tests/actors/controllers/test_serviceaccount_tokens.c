@@ -109,7 +109,7 @@ static void a_namespace_with_tokens_can_be_deleted(void **state)
     fixture_create(s, kind_namespace, "{'metadata':{'name':'new'}}");
     fixture_advance(s, 100);
     fixture_delete(s, kind_namespace, "new");
-    fixture_advance(s, 5000);
+    fixture_advance(s, 5100); /* it is Terminating for 5 s from the next turn on */
     assert_null(world_get(s->world, kind_namespace, NULL, STR("new")));
     fixture_close(s);
 }
