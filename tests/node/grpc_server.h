@@ -155,6 +155,9 @@ static inline void *grpc_server_run(void *arg)
         char asked[4096];
         if (s->raw && recv(fd, asked, sizeof asked, 0) > 0)
             (void)send(fd, s->raw, strlen(s->raw), MSG_NOSIGNAL);
+        while (s->raw &&
+               recv(fd, asked, sizeof asked, 0) > 0) { /* the client may still be writing */
+        }
         if (!s->raw) grpc_server_talk(s, fd);
         close(fd);
     }
