@@ -37,7 +37,6 @@ static void clocks_check_event(struct sim *s, const struct change *c)
     int64_t written = truth_fact(s, c->before->revision)->time_ms, age;
     s->counts.expired++;
     age = clocks_latest_ms(s) - written;
-    if (lie_now(s, LIE_NEWS_EARLY)) age = 0;
     if (age < controller_times_default.event_ttl_ms)
         sim_fail(s, "event %s was removed when it was %lld s old at most", c->before->id->name,
                  (long long)(age / 1000));
@@ -72,10 +71,20 @@ static void clocks_check_time(struct sim *s, const struct change *c)
                  (long long)latest);
 }
 
-void clocks_check(struct sim *s, const struct change *c)
+static void clocks_check_removal(struct sim *s, const struct change *c)
 {
-    clocks_check_time(s, c);
     bool goes = c->before && (!c->after || (c->after->deleted_s && !c->before->deleted_s));
     if (goes && str_is(c->txn->user, ages[0])) clocks_check_event(s, c);
     if (goes && str_is(c->txn->user, ages[1])) clocks_check_job(s, c);
+}
+
+void clocks_check(struct sim *s, const struct change *c)
+{
+    clocks_check_time(s, c);
+    clocks_check_removal(s, c);
+    if (c->before && lie_now(s, LIE_NEWS_EARLY)) { /* a young object expires */
+        struct txn txn = *c->txn;
+        txn.user = str_of(ages[0]);
+        clocks_check_removal(s, &(struct change){.before = c->before, .txn = &txn});
+    }
 }
