@@ -1,5 +1,7 @@
 """Very many watchers, and one that never reads."""
 import collections
+import concurrent.futures
+import functools
 import re
 import selectors
 import socket
@@ -20,10 +22,18 @@ CHANGES = 50
 LARGE, LARGE_BYTES = 40, 200_000  # more than the kernels buffer for a connection
 EVENT = re.compile(rb'"type":"([A-Z]+)".*?"resourceVersion":"(\d+)"')
 GROWTH_MAX_MIB = 96
+RECORDS_A_TURN = 16  # of TLS, each up to 16 KiB
+
+
+@functools.cache
+def revision_and_type(line):
+    found = EVENT.search(line)
+    return (int(found[2]), found[1].decode()) if found else (0, line.decode())
 
 
 class RawWatcher:
-    """A watcher that costs little: a socket, and the revisions and types of the events received."""
+    """A socket, and the revisions and types of the events received. It has to cost little: one thread reads from
+    all of them, and a master disconnects those that wait 30 s for their turn."""
 
     def __init__(self, cluster, master, path, revision, receive_buffer=None):
         raw = socket.socket()
@@ -39,28 +49,34 @@ class RawWatcher:
         self.buffer, self.line, self.has_headers = b"", b"", False
 
     def receive(self):
+        """Reads a limited amount, so that a watcher that is far behind does not keep the others waiting."""
+        records = []
         try:
-            while data := self.socket.recv(65536):
-                self.buffer += data
-                self.parse()
-            self.ended = True
+            while len(records) < RECORDS_A_TURN and not self.ended:
+                records.append(self.socket.recv(65536))
+                self.ended = not records[-1]
         except (ssl.SSLWantReadError, TimeoutError):
             pass
         except OSError:
             self.ended = True
+        self.buffer += b"".join(records)
+        self.parse()
 
     def parse(self):
         """One event is one line; a chunk may end anywhere in it."""
         if not self.has_headers:
             head, self.has_headers, rest = self.buffer.partition(b"\r\n\r\n")
             self.buffer = rest if self.has_headers else head
-        while self.has_headers and (end := self.buffer.find(b"\r\n")) >= 0:
-            begin, size = end + 2, int(self.buffer[:end], 16)
-            if len(self.buffer) < begin + size + 2:
-                return
-            lines = (self.line + self.buffer[begin:begin + size]).split(b"\n")
-            self.buffer, self.line = self.buffer[begin + size + 2:], lines.pop()
-            self.seen += [(int(m[2]), m[1].decode()) for m in map(EVENT.search, lines) if m]
+        data, at, chunks = self.buffer, 0, [self.line]
+        while self.has_headers and (end := data.find(b"\r\n", at)) >= 0:
+            chunk_end = end + 2 + int(data[at:end], 16)
+            if len(data) < chunk_end + 2:
+                break
+            chunks.append(data[end + 2:chunk_end])
+            at = chunk_end + 2
+        *lines, self.line = b"".join(chunks).split(b"\n")
+        self.buffer = data[at:]
+        self.seen += map(revision_and_type, lines)
 
 
 class Collector(threading.Thread):
@@ -123,7 +139,7 @@ def change_config_maps(cluster):
 
 def first_difference(watcher, expected):
     at = next((k for k, (a, b) in enumerate(zip(watcher.seen, expected)) if a != b), len(watcher.seen))
-    return f"saw {watcher.seen[at:at + 3]}, but the log has {expected[at:at + 3]}; ended: {watcher.ended}"
+    return f"after {at} events {watcher.seen[at:at + 3]}, but the log has {expected[at:at + 3]}; ended: {watcher.ended}"
 
 
 def check_seen(run, watchers, start, last):
@@ -149,8 +165,10 @@ def many_watchers(run):
     for k in range(LARGE):
         create(cluster, OTHER_NAMESPACE, f"large-{k}", "x" * LARGE_BYTES)
     collector = Collector()
-    watchers = [collector.add(RawWatcher(cluster, k % cluster.masters + 1, CONFIG_MAPS, start))
-                for k in range(WATCHERS)]
+    # Several at a time: the longer it takes, the more events of the load there are for all of them.
+    with concurrent.futures.ThreadPoolExecutor(30) as pool:
+        watchers = list(pool.map(
+            lambda k: collector.add(RawWatcher(cluster, k % cluster.masters + 1, CONFIG_MAPS, start)), range(WATCHERS)))
     collector.last = change_config_maps(cluster)
     collector.join(90)
     check_seen(run, watchers, start, collector.last)
