@@ -146,7 +146,8 @@ struct core {
     struct retention_job *retention;
     bool rewrites_files;      /* one of these two does */
     struct list idle_replays; /* history/history_query.c: for clients that may ask for more */
-    unsigned idle_replay_count;
+    struct list waiting_replays;
+    unsigned idle_replay_count, running_replay_count;
     struct list member_requests; /* core/member_request.h */
     struct recorder *recorder;   /* of changes of leader */
     struct replayed_states

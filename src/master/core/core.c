@@ -145,6 +145,7 @@ static void core_open_actors(struct core *core)
 {
     core->world = world_new(core->options.cluster);
     list_init(&core->idle_replays);
+    list_init(&core->waiting_replays);
     list_init(&core->member_requests);
     core->system = system_new(
         &(struct system_options){.world = core->world,

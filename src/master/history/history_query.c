@@ -4,14 +4,22 @@
  * The replay runs in rounds: a bulk thread folds until it has a few batches, the client takes them,
  * and only then the next round begins. So no bulk thread ever waits, and a slow client holds one
  * round in memory. A client that stops soon asks for the rest: the last few replays are kept idle
- * for some seconds, so that a slow reader costs one replay and not one for each piece. */
+ * for some seconds, so that a slow reader costs one replay and not one for each piece.
+ *
+ * Each replay holds a whole state, so only a few run at a time. Further queries wait in line. */
 #include "master/history/history.h"
 
 #include "base/mem.h"
 #include "base/trace.h"
 #include "master/history/replay.h"
 
-enum { ROUND_BATCHES = 64, ROUND_CHANGES = 4096, IDLE_MAX = 4, IDLE_MS = 10 * 1000 };
+enum {
+    ROUND_BATCHES = 64,
+    ROUND_CHANGES = 4096,
+    RUNNING_MAX = 4,
+    IDLE_MAX = 4,
+    IDLE_MS = 10 * 1000
+};
 
 struct history_job {
     struct bulk_job bulk;
@@ -30,7 +38,9 @@ struct history_job {
     bool over;
     bool beyond; /* it folded more than `to`, so no later query can continue from here */
     int status;
-    struct list link; /* in idle_replays, with the batches that the client did not take */
+    bool running; /* counts in running_replay_count */
+    struct list
+        link; /* in waiting_replays, or in idle_replays with the batches that were not taken */
     const struct kind *kind;
     uint64_t taken; /* the client has all changes up to this revision */
     uint64_t idle_since_ms;
@@ -110,6 +120,7 @@ static void history_work(struct bulk_job *bulk)
 }
 
 static void history_deliver(struct inbox_task *n);
+static void history_end_turn(struct history_job *job);
 
 static void history_free(struct history_job *job)
 {
@@ -124,6 +135,7 @@ static void history_round_done(struct bulk_job *bulk, int ran)
     if (ran) job->status = ran;
     if (ran) job->over = true;
     if (!job->query) {
+        history_end_turn(job);
         history_free(job);
         return;
     }
@@ -151,9 +163,11 @@ static void history_keep_replay(struct inbox_task *n)
     struct core *core = job->core;
     job->idle_since_ms = core_now_ms(core);
     list_push(&core->idle_replays, &job->link);
-    if (core->idle_replay_count++ < IDLE_MAX) return;
-    core->idle_replay_count--;
-    history_submit(container_of(list_shift(&core->idle_replays), struct history_job, link));
+    if (core->idle_replay_count < IDLE_MAX)
+        core->idle_replay_count++;
+    else
+        history_submit(container_of(list_shift(&core->idle_replays), struct history_job, link));
+    history_end_turn(job);
 }
 
 void history_tick(struct core *core, uint64_t now_ms)
@@ -215,11 +229,12 @@ static struct history_job *history_find(struct core *core, const struct history_
     return NULL;
 }
 
-static void history_begin(struct inbox_task *n)
+static void history_begin_turn(struct history_job *job)
 {
-    struct history_job *job = container_of(n, struct history_job, task);
     struct history_job *left = history_find(job->core, job->query);
+    job->core->running_replay_count++;
     if (!left) {
+        job->running = true;
         job->erased = job->core->members.own.erased;
         history_submit(job);
         return;
@@ -228,9 +243,29 @@ static void history_begin(struct inbox_task *n)
     left->core->idle_replay_count--;
     left->query = job->query;
     left->over = false;
+    left->running = true;
     left->task.run = history_deliver;
     mem_free(job);
     inbox_post(left->query->home, &left->task);
+}
+
+static void history_end_turn(struct history_job *job)
+{
+    struct core *core = job->core;
+    if (!job->running) return;
+    job->running = false;
+    core->running_replay_count--;
+    if (list_empty(&core->waiting_replays)) return;
+    history_begin_turn(container_of(list_shift(&core->waiting_replays), struct history_job, link));
+}
+
+static void history_begin(struct inbox_task *n)
+{
+    struct history_job *job = container_of(n, struct history_job, task);
+    if (job->core->running_replay_count < RUNNING_MAX)
+        history_begin_turn(job);
+    else
+        list_push(&job->core->waiting_replays, &job->link);
 }
 
 void history_query_start(struct gate *gate, struct history_query *h)

@@ -58,6 +58,8 @@ static int setup(void **state)
     f->core.options.bulk = &f->bulk;
     corrected_clock_init(&f->core.clock, &f->host, false);
     f->core.gate.core = &f->core;
+    list_init(&f->core.idle_replays);
+    list_init(&f->core.waiting_replays);
     f->core.world = world_new("5f0e2c0a-0000-4000-8000-000000000001");
     f->core.world->revision = f->core.world->index = LOG_END;
     f->now_ms = SECOND;
@@ -89,6 +91,7 @@ static void pass_time(struct fixture *f, unsigned seconds)
     for (unsigned i = 0; i < seconds; i++) {
         f->now_ms += SECOND;
         replayed_states_tick(&f->core, f->now_ms);
+        history_tick(&f->core, f->now_ms);
         run_all(f);
     }
 }
@@ -280,6 +283,63 @@ static void clients_that_come_and_leave_at_random_harm_nobody(void **state)
         if (revisions[i] && c[i].reads) client_release(&c[i]);
 }
 
+/* A watch that is behind. After every `takes` changes it has enough, and asks anew. */
+struct reader {
+    struct history_query query;
+    struct fixture *f;
+    uint64_t at;
+    unsigned takes, taken;
+    bool ended;
+};
+
+static int reader_batch(struct history_query *h, struct feed_batch *b)
+{
+    struct reader *r = container_of(h, struct reader, query);
+    if (b->last > r->at) {
+        assert_int_equal(b->first, r->at + 1);
+        r->at = b->last;
+        r->taken++;
+    }
+    feed_batch_unref(b);
+    return r->taken == r->takes;
+}
+
+static void reader_done(struct history_query *h, int status)
+{
+    struct reader *r = container_of(h, struct reader, query);
+    r->ended = r->at == LOG_END || atomic_load(&h->left);
+    if (r->ended) return;
+    assert_int_equal(status, E_CLOSED);
+    r->taken = 0;
+    h->from = r->at;
+    history_query_start(&r->f->core.gate.gate, h);
+}
+
+static void many_watches_that_are_behind_take_turns(void **state)
+{
+    enum { READERS = 50, STATES_MAX = 8 }; /* four that run, and four that are being freed */
+    struct fixture *f = *state;
+    struct reader readers[READERS];
+    for (unsigned i = 0; i < READERS; i++) {
+        struct reader *r = &readers[i];
+        *r = (struct reader){.f = f, .at = i % 7, .takes = 10 + 2 * i};
+        r->query = (struct history_query){.home = &f->inbox,
+                                          .from = r->at,
+                                          .to = LOG_END,
+                                          .left = i % 10 == 9,
+                                          .batch = reader_batch,
+                                          .done = reader_done};
+        history_query_start(&f->core.gate.gate, &r->query);
+    }
+    while (run_one(f) || inbox_drain(&f->inbox) || f->job_count)
+        assert_in_range(f->job_count, 0, STATES_MAX);
+    for (unsigned i = 0; i < READERS; i++) {
+        assert_true(readers[i].ended);
+        if (i % 10 != 9) assert_int_equal(readers[i].at, LOG_END);
+    }
+    assert_int_equal(f->core.running_replay_count, 0);
+}
+
 int main(void)
 {
     schema_init();
@@ -296,6 +356,7 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(clients_that_come_and_leave_at_random_harm_nobody, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(many_watches_that_are_behind_take_turns, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
