@@ -14,6 +14,9 @@
 #include "proto/schema/field_path.h"
 #include "proto/schema/schema_tables.h"
 
+#define CHECK_NO_IP   "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"
+#define CHECK_NO_CIDR "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"
+
 /* Which rules: about what is valid, what nodes can do, or both. */
 enum checks { CHECK_VALID, CHECK_SUPPORTED, CHECK_BOTH };
 

@@ -66,9 +66,9 @@ void check_annotations(struct checker *c, struct mp annotations)
 static void metadata_owners(struct checker *c, struct mp owners)
 {
     static const char *const needed[][2] = {{"apiVersion", "version must not be empty"},
-                                            {"kind", "kind must not be empty"},
-                                            {"name", "name must not be empty"},
-                                            {"uid", "uid must not be empty"}};
+                                            {"kind", "must not be empty"},
+                                            {"name", "must not be empty"},
+                                            {"uid", "must not be empty"}};
     struct str controller = {0};
     for (struct mp_iter it = mp_items(owners); mp_iter_next(&it);) {
         if (mp_is(mp_get(it.value, "kind"), "Event") && mp_is(mp_get(it.value, "apiVersion"), "v1"))

@@ -56,8 +56,11 @@ static void validate_range(struct checker *c, const struct type_rule *r, struct 
     int64_t n = absent ? 0 : mp_i64(v, 0);
     if (v.type != MP_UINT && n >= r->low && n <= r->high) return;
     if (r->zero_is_unset && n == 0) return;
-    if (r->message)
-        snprintf(why, sizeof why, "%s", r->message);
+    const char *bar = r->message ? strchr(r->message, '|') : NULL;
+    if (bar && n < r->low)
+        snprintf(why, sizeof why, "%.*s", (int)(bar - r->message), r->message);
+    else if (r->message)
+        snprintf(why, sizeof why, "%s", bar ? bar + 1 : r->message);
     else if (r->low == 1 && r->high == 100)
         snprintf(why, sizeof why, "must be in the range 1-100");
     else if (r->low == 0 && r->high == 0777)

@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 
 #define PORT_NAME_PLAIN  "must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)"
-#define PORT_NAME_LETTER "must contain at least one letter or number (a-z, 0-9)"
+#define PORT_NAME_LETTER "must contain at least one letter (a-z)"
 
 static bool is_digit(char c)
 {
@@ -64,14 +64,14 @@ const char *name_check_api_version(struct str s)
 const char *name_check_ip(struct str s)
 {
     unsigned char ip[16];
-    return address_parse(s, ip) ? NULL : "must be valid IP address";
+    return address_parse(s, ip) ? NULL : CHECK_NO_IP;
 }
 
 const char *name_check_canonical_ip(struct str s)
 {
     struct ip ip;
     char text[IP_TEXT];
-    if (!ip_parse(s, &ip)) return "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)";
+    if (!ip_parse(s, &ip)) return CHECK_NO_IP;
     return str_is(s, ip_text(ip, text)) ? NULL : "must be in canonical form";
 }
 
@@ -81,7 +81,7 @@ const char *name_check_endpoint_ip(struct str s)
     static const unsigned char local6[16] = {[15] = 1};
     int family = address_parse(s, ip);
     bool v4 = family == AF_INET;
-    if (!family) return "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)";
+    if (!family) return CHECK_NO_IP;
     if (v4 ? ip[0] == 127 : !memcmp(ip, local6, sizeof ip))
         return "may not be in the loopback range (127.0.0.0/8, ::1/128)";
     if (v4 && ip[0] == 169 && ip[1] == 254)

@@ -30,7 +30,7 @@ static void metadata_limits_and_owner_references(void **state)
                   "{'metadata':{'name':'a','ownerReferences':[{'apiVersion':'v1','kind':'Pod',"
                   "'name':'p'}]}}",
                   NULL,
-                  "metadata.ownerReferences.uid|FieldValueInvalid|Invalid value: \"\": uid must "
+                  "metadata.ownerReferences.uid|FieldValueInvalid|Invalid value: \"\": must "
                   "not be empty\n");
     assert_causes("configmaps", "{'metadata':{'name':'a','finalizers':['mine']}}", NULL,
                   "metadata.finalizers[0]|FieldValueInvalid|Invalid value: \"mine\": name is "

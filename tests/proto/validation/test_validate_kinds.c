@@ -13,7 +13,7 @@ static void quota_scopes_fit_their_resources(void **state)
          "spec.hard[foo]|FieldValueInvalid|Invalid value: \"foo\": must be a standard resource "
          "type "
          "or fully qualified\nspec.hard[foo]|FieldValueInvalid|Invalid value: \"foo\": must be a "
-         "standard resource for quotas\n"},
+         "standard resource for quota\n"},
         {"'hard':{'pods':'1'},'scopes':['X']",
          "spec.scopes|FieldValueInvalid|Invalid value: [\"X\"]: "
          "unsupported scope\n"},

@@ -14,7 +14,7 @@ static void fields_of_services_with_external_traffic(void **state)
         {"'externalTrafficPolicy':'Local','externalIPs':['192.0.2.1']", ""},
         {"'type':'NodePort','healthCheckNodePort':30000",
          "may only be set when `type` is 'LoadBalancer' and"},
-        {"'clusterIPs':['10.96.0.1']", "must be empty when clusterIP is empty"},
+        {"'clusterIPs':['10.96.0.1']", "must be empty when `clusterIP` is not specified"},
         {"'clusterIP':'10.96.0.2','clusterIPs':['10.96.0.1']", "element [0] must match clusterIP"},
         {"'type':'ExternalName','externalName':'a','clusterIP':'10.96.0.2'",
          "spec.clusterIPs|FieldValueForbidden|Forbidden: may not be set for ExternalName services"},

@@ -49,13 +49,13 @@ static void dns_security_and_resources_of_a_pod(void **state)
          "spec.securityContext.fsGroupChangePolicy|FieldValueNotSupported"},
         {POD(GOOD ",'dnsPolicy':'None'"), "spec.dnsConfig|FieldValueRequired"},
         {POD(GOOD ",'dnsConfig':{'nameservers':['x']}"),
-         "spec.dnsConfig.nameservers[0]|FieldValueInvalid|Invalid value: \"x\": must be valid IP "
-         "address\n"},
+         "spec.dnsConfig.nameservers[0]|FieldValueInvalid|Invalid value: \"x\": must be a valid IP "
+         "address, (e.g. 10.9.8.7 or 2001:db8::ffff)\n"},
         {POD(GOOD ",'readinessGates':[{'conditionType':'a b'}]"),
          "spec.readinessGates[0].conditionType|FieldValueInvalid"},
         {POD(GOOD ",'hostAliases':[{'ip':'x'}]"),
-         "spec.hostAliases.ip|FieldValueInvalid|Invalid value: \"x\": must be valid IP "
-         "address\n"},
+         "spec.hostAliases[0].ip|FieldValueInvalid|Invalid value: \"x\": must be a valid IP "
+         "address, (e.g. 10.9.8.7 or 2001:db8::ffff)\n"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         assert_cause("pods", cases[i].pod, NULL, cases[i].want);
@@ -199,7 +199,8 @@ static void references_to_secrets_need_names(void **state)
         {POD_C("'securityContext':{'windowsOptions':{'runAsUserName':'a\\\\b\\\\c'}}"),
          "runAsUserName cannot contain more than one backslash\n"},
         {POD(GOOD ",'hostAliases':[{'hostnames':['A']}]"),
-         "spec.hostAliases.ip|FieldValueInvalid|Invalid value: \"\": must be valid IP address\n"},
+         "spec.hostAliases[0].ip|FieldValueInvalid|Invalid value: \"\": must be a valid IP "
+         "address"},
         {POD(GOOD ",'dnsConfig':{'searches':['A'],'options':[{}]}"),
          "spec.dnsConfig.options[0]|FieldValueRequired|Required value: must not be empty\n"},
     };
@@ -341,7 +342,7 @@ static void tolerations_are_checked(void **state)
 
 static const char pod_rule[] =
     "spec|FieldValueForbidden|Forbidden: pod updates may not change fields other than "
-    "`spec.containers[*].image`, `spec.initContainers[*].image`, `spec.activeDeadlineSeconds` or "
+    "`spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,"
     "`spec.tolerations` (only additions to existing tolerations)\n";
 
 static void only_few_fields_of_a_pod_can_change(void **state)

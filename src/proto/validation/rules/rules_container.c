@@ -158,14 +158,13 @@ void check_container(struct checker *c, const struct check_scope *at)
     struct str image = mp_str(check_get(at, "image"));
     struct mp mounts = check_get(at, "volumeMounts");
     struct mp policy = check_get(at, "terminationMessagePolicy");
-    static const char *const policies[] = {"FallbackToLogsOnError", "File", NULL};
+    static const char *const policies[] = {"File", "FallbackToLogsOnError", NULL};
     bool privileged = mp_bool(mp_get(check_get(at, "securityContext"), "privileged"), false);
     if (image.n && container_in_pod(at) &&
         (strchr(" \t\n", image.p[0]) || strchr(" \t\n", image.p[image.n - 1])))
         check_invalid_str(c, "image", image, "must not have leading or trailing whitespace");
     if (!check_among(mp_str(policy), policies))
-        check_invalid(c, "terminationMessagePolicy", policy,
-                      "must be 'File' or 'FallbackToLogsOnError'");
+        check_unsupported(c, "terminationMessagePolicy", mp_str(policy), policies);
     check_unique(c, "ports", check_get(at, "ports"), "name");
     container_mounts(c, mounts, privileged);
     container_devices(c, check_get(at, "volumeDevices"), mounts);

@@ -22,10 +22,11 @@ void check_endpoint_subset(struct checker *c, const struct check_scope *at)
 static const char *address_wrong(struct mp type, struct str text)
 {
     unsigned char ip[16];
-    if (mp_is(type, "IPv4") && address_parse(text, ip) != AF_INET)
-        return "must be a valid IPv4 address";
-    if (mp_is(type, "IPv6") && address_parse(text, ip) != AF_INET6)
-        return "must be a valid IPv6 address";
+    int family = address_parse(text, ip);
+    if (mp_is(type, "IPv4") && family != AF_INET)
+        return family ? "must be an IPv4 address" : CHECK_NO_IP;
+    if (mp_is(type, "IPv6") && family != AF_INET6)
+        return family ? "must be an IPv6 address" : CHECK_NO_IP;
     if (!mp_is(type, "FQDN")) return NULL;
     const char *wrong = name_check_dns_subdomain(text);
     if (wrong || memchr(text.p, '.', text.n)) return wrong;

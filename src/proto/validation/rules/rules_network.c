@@ -169,7 +169,7 @@ const char *name_check_cidr(struct str s)
     unsigned char address[16];
     int family;
     long bits;
-    return block_parse(s, address, &family, &bits) ? NULL : "must be valid CIDR";
+    return block_parse(s, address, &family, &bits) ? NULL : CHECK_NO_CIDR;
 }
 
 static bool block_within(struct str inner, struct str outer)
@@ -194,7 +194,7 @@ void check_ip_block(struct checker *c, const struct check_scope *at)
     struct mp cidr = check_get(at, "cidr");
     if (check_empty(cidr)) return;
     if (!block_parse(mp_str(cidr), address, &family, &bits)) {
-        check_invalid(c, "cidr", cidr, "not a valid CIDR");
+        check_invalid(c, "cidr", cidr, CHECK_NO_CIDR);
         return;
     }
     unsigned i = 0;
@@ -202,7 +202,7 @@ void check_ip_block(struct checker *c, const struct check_scope *at)
         char sub[24];
         snprintf(sub, sizeof sub, "except[%u]", i);
         if (!block_parse(mp_str(it.value), address, &family, &bits))
-            check_invalid(c, sub, it.value, "not a valid CIDR");
+            check_invalid(c, sub, it.value, CHECK_NO_CIDR);
         else if (!block_within(mp_str(it.value), mp_str(cidr)))
             check_invalid(c, sub, it.value, "must be a strict subset of `cidr`");
     }
@@ -243,7 +243,7 @@ void check_policy_port(struct checker *c, const struct check_scope *at)
     struct mp port = check_get(at, "port"), end = check_get(at, "endPort");
     if (end.type != MP_INT) return;
     if (port.type == MP_END || port.type == MP_NIL)
-        check_required(c, "endPort", "may not be specified when `port` is not specified");
+        check_invalid(c, "endPort", end, "may not be specified when `port` is not specified");
     else if (port.type != MP_INT)
         check_invalid(c, "endPort", end, "may not be specified when `port` is non-numeric");
     else if (end.i < port.i)

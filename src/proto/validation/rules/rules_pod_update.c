@@ -4,8 +4,8 @@
 #include "proto/validation/rules/rules_internal.h"
 
 #define POD_UPDATE_RULE                                                                            \
-    "pod updates may not change fields other than `spec.containers[*].image`, "                    \
-    "`spec.initContainers[*].image`, `spec.activeDeadlineSeconds` or `spec.tolerations` (only "    \
+    "pod updates may not change fields other than `spec.containers[*].image`,"                     \
+    "`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only "        \
     "additions to existing tolerations)"
 
 bool pod_same_except(struct mp now, struct mp old, const char *const *mutable_fields)

@@ -58,7 +58,7 @@ static void quota_check_hard(struct checker *c, struct mp hard)
         mem_auto char *sub = mem_printf("hard[%.*s]", (int)it.key.n, it.key.n ? it.key.p : "");
         check_resource_name(c, sub, it.key);
         if (it.key.n && !memchr(it.key.p, '/', it.key.n) && !quota_is_standard(it.key))
-            check_invalid_str(c, sub, it.key, "must be a standard resource for quotas");
+            check_invalid_str(c, sub, it.key, "must be a standard resource for quota");
         int64_t milli = 0;
         if (quota_needs_integer(it.key) && quantity_milli(mp_str(it.value), &milli) && milli % 1000)
             check_invalid(c, sub, it.value, "must be an integer");

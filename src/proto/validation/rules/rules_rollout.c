@@ -16,7 +16,7 @@ static int64_t rollout_number(struct checker *c, const char *sub, struct mp v,
         n = n * 10 + (v.s.p[i] - '0');
     if (i == 0 || i + 1 != v.s.n || v.s.p[i] != '%') {
         check_invalid(c, sub, v,
-                      "a valid percent string must be a numeric value followed by an ending '%' "
+                      "a valid percent string must be a numeric string followed by an ending '%' "
                       "(e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')");
         return -1;
     }

@@ -87,11 +87,11 @@ static void service_traffic_policy(struct checker *c, const struct check_scope *
     bool outside = mp_is(type, "LoadBalancer") || mp_is(type, "NodePort") ||
                    (mp_is(type, "ClusterIP") && !check_empty(check_get(at, "externalIPs")));
     if (check_empty(policy)) return;
-    if (!check_among(mp_str(policy), policies))
-        check_unsupported(c, "externalTrafficPolicy", mp_str(policy), policies);
-    else if (!outside)
+    if (!outside)
         check_invalid(c, "externalTrafficPolicy", policy,
                       "may only be set for externally-accessible services");
+    else if (!check_among(mp_str(policy), policies))
+        check_unsupported(c, "externalTrafficPolicy", mp_str(policy), policies);
 }
 
 static void service_health_port(struct checker *c, const struct check_scope *at)
@@ -102,11 +102,11 @@ static void service_health_port(struct checker *c, const struct check_scope *at)
                  mp_is(check_get(at, "externalTrafficPolicy"), "Local");
     const char *wrong = NULL;
     if (check_empty(port)) return;
-    if (mp_i64(port, 0) < 0)
-        wrong = "HealthCheckNodePort must be not less than 0";
-    else if (!local)
+    if (!local)
         wrong =
             "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'";
+    else if (mp_i64(port, 0) < 0)
+        wrong = "must be between 1 and 65535, inclusive";
     else if (!check_empty(had) && !mp_same(had, port))
         wrong = "cannot change healthCheckNodePort on loadBalancer service with "
                 "externalTraffic=Local during update";
@@ -117,16 +117,16 @@ static void service_health_port(struct checker *c, const struct check_scope *at)
 static void service_sources(struct checker *c, const struct check_scope *at)
 {
     struct mp ranges = check_get(at, "loadBalancerSourceRanges");
-    bool good = true;
+    unsigned i = 0;
     if (check_empty(ranges)) return;
     if (!mp_is(check_get(at, "type"), "LoadBalancer"))
         check_forbidden(c, "LoadBalancerSourceRanges",
                         "may only be used when `type` is 'LoadBalancer'");
-    for (struct mp_iter it = mp_items(ranges); mp_iter_next(&it);)
-        good &= !name_check_cidr(mp_str(it.value));
-    if (!good)
-        check_invalid(c, "LoadBalancerSourceRanges", ranges,
-                      "must be a list of IP ranges. For example, 10.240.0.0/24,10.250.0.0/24 ");
+    for (struct mp_iter it = mp_items(ranges); mp_iter_next(&it); i++) {
+        if (!name_check_cidr(mp_str(it.value))) continue;
+        mem_auto char *sub = mem_printf("LoadBalancerSourceRanges[%u]", i);
+        check_invalid(c, sub, it.value, CHECK_NO_CIDR);
+    }
 }
 
 /* An update must name the version that it replaces. */

@@ -54,8 +54,7 @@ static void second_address(struct checker *c, struct mp all)
     else if (mp_is(mp_at(all, 0), "None"))
         check_invalid(c, "clusterIPs", all, "'None' must be the first and only value");
     else if (!ip_parse(text, &second))
-        check_invalid_str(c, "clusterIPs[1]", text,
-                          "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)");
+        check_invalid_str(c, "clusterIPs[1]", text, CHECK_NO_IP);
     else if (ip_parse(mp_str(mp_at(all, 0)), &first) && first.size == second.size)
         check_invalid(c, "clusterIPs", all, "may specify no more than one IP for each IP family");
 }
@@ -85,7 +84,7 @@ void check_service_addresses(struct checker *c, const struct check_scope *at)
     families(c, check_get(at, "ipFamilies"));
     if (check_empty(all)) return;
     if (check_empty(one))
-        check_invalid(c, "clusterIPs", all, "must be empty when clusterIP is empty");
+        check_invalid(c, "clusterIPs", all, "must be empty when `clusterIP` is not specified");
     else if (!mp_same(mp_at(all, 0), one))
         check_invalid(c, "clusterIPs", all, "element [0] must match clusterIP");
     second_address(c, all);

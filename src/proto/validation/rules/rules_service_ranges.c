@@ -29,8 +29,7 @@ void check_service_ranges(struct checker *c, const struct check_scope *at)
     for (unsigned i = 0; i < at->value.count; i++) {
         mem_auto char *sub = mem_printf("cidrs[%u]", i);
         if (!ip_range_parse(mp_str(mp_at(at->value, i)), &ranges[i]))
-            check_invalid(c, sub, mp_at(at->value, i),
-                          "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
+            check_invalid(c, sub, mp_at(at->value, i), CHECK_NO_CIDR);
     }
     if (ranges[0].first.size && ranges[0].first.size == ranges[1].first.size)
         check_invalid(c, "cidrs", at->value,

@@ -79,7 +79,7 @@ static void webhook_url(struct checker *c, struct mp url)
     if (!secure) check_invalid(c, "url", url, "'https' is the only allowed URL scheme" URL_FORM);
     if (secure) rest = (struct str){text.p + 8, text.n - 8};
     if (!rest.n || rest.p[0] == '/')
-        check_invalid_str(c, "url", STR(""), "host must be provided" URL_FORM);
+        check_invalid_str(c, "url", STR(""), "host must be specified" URL_FORM);
     if (rest.n && memchr(rest.p, '#', rest.n))
         check_invalid(c, "url", url, "fragments are not permitted in the URL");
     if (rest.n && memchr(rest.p, '?', rest.n))
