@@ -46,6 +46,7 @@ const struct plain_path plain_paths[] = {
     {"/logship/join-tokens", .by_master = MASTER_JOIN_TOKENS},
     {"/logship/past/timeline", .by_master = MASTER_TIMELINE, .reads_past = true},
     {"/logship/past/erase", .by_master = MASTER_ERASE, .reads_past = true},
+    {"/logship/past/activity", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/changes", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/diff", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/outages", .by_master = MASTER_QUESTION, .reads_past = true},

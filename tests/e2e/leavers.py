@@ -27,6 +27,7 @@ FORMS = ("application/vnd.kubernetes.protobuf", "application/json;as=Table;g=met
 # What the program's own paths need to have more than a refusal as their answer.
 QUERIES = {
     "/logship/log": ["", "follow=true", "kind=Pod&output=text"],
+    "/logship/past/activity": ["", "step=1"],
     "/logship/past/changes": ["", "order=oldest&limit=1000"],
     "/logship/past/diff": ["since=1"],
     "/logship/past/outages": ["since=1"],

@@ -5,6 +5,7 @@
 
 #include "api/auth/audit.h"
 #include "api/auth/viewer.h"
+#include "api/server/reply.h"
 #include "base/inbox.h"
 #include "base/mem.h"
 #include "master/past/past_thread.h"
@@ -28,8 +29,11 @@ static const struct {
     answer_fn *answer;
     const char *params; /* that it has, each between spaces */
 } questions[] = {
+    {"/activity", past_activity,
+     " resource namespace name user search since until continue consequences people step "},
     {"/changes", past_changes,
-     " resource namespace name user request since until limit continue order consequences people "},
+     " resource namespace name user request since until limit continue order consequences people "
+     "search except "},
     {"/diff", past_diff, " resource namespace name user since until "},
     {"/outages", past_outages, " namespace name since until limit continue "},
     {"/why", past_why, " resource namespace name at "},
@@ -181,8 +185,8 @@ static void put_warning(const char *text, struct buf *headers)
 static void asking_answer(struct request *r)
 {
     const struct asking *a = r->state;
-    const struct buf *json = &a->question.json;
-    http_reply(r->x, 200, "application/json", a->headers.data, json->data, json->len);
+    buf_append(&r->headers, a->headers.data, a->headers.len);
+    reply_bytes(r, 200, "application/json", buf_str(&a->question.json));
 }
 
 static void asking_send(struct asking *a, struct request *r);

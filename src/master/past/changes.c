@@ -116,7 +116,8 @@ static int write_part(struct page *p, struct past_log *log, struct part *t)
     struct page_states *states;
     const struct past_event **forwards = mem_alloc(t->count * sizeof(struct past_event *));
     for (size_t i = 0; i < t->count; i++) forwards[i] = &t->events[place_in(p, t, i)];
-    bool room = true, all = !f->origins && !f->by_request && !f->user.n;
+    bool room = true,
+         all = !f->origins && !f->by_request && !f->user.n && !f->search.n && !f->except.n;
     int rc = page_states_read(&states, log, forwards, t->count, all, &p->q->err);
     for (size_t i = 0; i < t->count && room && !rc; i++) {
         struct past_change c = {.event = forwards[i],

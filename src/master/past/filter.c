@@ -6,6 +6,7 @@
 #include "master/past/question.h"
 
 #include <inttypes.h>
+#include <strings.h>
 
 /* A beginning in the future is refused, too: nothing could be found. Without a quorum the log may end with
  * entries that are not committed, so a time never stands for a revision behind the last committed one. */
@@ -74,6 +75,23 @@ static int read_flag(struct past_question *q, const char *name, const char *text
     return error_set(&q->err, E_INVALID, "%s is 'true' or 'false'", name);
 }
 
+static int read_words(struct past_question *q, struct past_filter *f)
+{
+    enum { EXCEPT_MAX = 50, SEARCH_MAX = 256 };
+    unsigned count = 0;
+    f->search = str_of(q->params.search);
+    f->except = str_of(q->params.except);
+    if (f->search.n > SEARCH_MAX)
+        return error_set(&q->err, E_INVALID, "search has at most %d characters", SEARCH_MAX);
+    for (struct str rest = f->except, one, part; rest.n && str_split(&rest, ',', &one);)
+        if (++count > EXCEPT_MAX || !str_split(&one, '/', &part) || !str_split(&one, '/', &part) ||
+            !one.n)
+            return error_set(&q->err, E_INVALID,
+                             "except has up to %d of RESOURCE/NAMESPACE/USER, with commas between",
+                             EXCEPT_MAX);
+    return 0;
+}
+
 int past_filter_read(struct past_question *q, struct past_log *log, struct past_filter *out)
 {
     const struct past_params *p = &q->params;
@@ -87,6 +105,7 @@ int past_filter_read(struct past_question *q, struct past_log *log, struct past_
     bool consequences = true;
     int rc = read_flag(q, "consequences", p->consequences, &consequences);
     if (!rc) rc = read_flag(q, "people", p->people, &out->people);
+    if (!rc) rc = read_words(q, out);
     if (rc) return rc;
     out->origins = !consequences || out->people;
     if (p->resource && *p->resource) {
@@ -141,11 +160,40 @@ static bool is_by_person(struct event_search *finding, const struct txn *txn)
     return past_is_person(txn->user) || past_is_person(past_impersonator(&finding->callers, txn));
 }
 
+static bool has_part(struct str text, struct str part)
+{
+    for (size_t at = 0; at + part.n <= text.n; at++)
+        if (!strncasecmp(text.p + at, part.p, part.n)) return true;
+    return false;
+}
+
+/* What somebody does in the name of the user is never left out. */
+static bool is_excepted(struct event_search *finding, const struct txn *txn, const struct event *e)
+{
+    struct str rest = finding->filter->except, one, resource, ns;
+    while (rest.n && str_split(&rest, ',', &one))
+        if (str_split(&one, '/', &resource) && str_split(&one, '/', &ns) &&
+            str_eq(one, txn->user) && str_eq(ns, e->ns) && str_is(resource, e->kind->key))
+            return !past_impersonator(&finding->callers, txn).n;
+    return false;
+}
+
+static bool has_words(struct event_search *finding, const struct txn *txn, const struct event *e)
+{
+    for (struct str rest = finding->filter->search, word; str_split(&rest, ' ', &word);)
+        if (word.n && !has_part(e->name, word) && !has_part(e->ns, word) &&
+            !has_part(txn->user, word) &&
+            !has_part(past_impersonator(&finding->callers, txn), word))
+            return false;
+    return true;
+}
+
 static bool finding_wants(void *ctx, const struct txn *txn, uint64_t revision,
                           const struct event *e)
 {
     const struct past_filter *f = ((struct event_search *)ctx)->filter;
     (void)revision;
+    if (is_excepted(ctx, txn, e) || !has_words(ctx, txn, e)) return false;
     return (!f->origins || past_is_origin(txn, e)) && (!f->kind || e->kind == f->kind) &&
            (!f->ns.n || str_eq(e->ns, f->ns)) && (!f->name.n || str_eq(e->name, f->name)) &&
            (!f->by_request || request_id_same(&f->request, &txn->request)) &&

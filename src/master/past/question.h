@@ -14,6 +14,9 @@ struct seal_keys;
     X(ns, "namespace")                                                                             \
     X(name, "name")                                                                                \
     X(user, "user")                                                                                \
+    X(search, "search")                                                                            \
+    X(except, "except")                                                                            \
+    X(step, "step")                                                                                \
     X(request, "request")                                                                          \
     X(since, "since")                                                                              \
     X(until, "until")                                                                              \
@@ -54,6 +57,7 @@ struct past_question {
 };
 
 /* The answers: 0, or the error in q->err. E_INVALID: a parameter is wrong. */
+int past_activity(struct past_question *q, struct past_log *log);
 int past_changes(struct past_question *q, struct past_log *log);
 int past_diff(struct past_question *q, struct past_log *log);
 int past_outages(struct past_question *q, struct past_log *log);
@@ -67,8 +71,10 @@ struct past_filter {
     struct past_log *log;
     const struct kind *kind; /* NULL: all */
     struct str ns, name, user;
-    bool origins; /* only changes that no other change has caused, and no Events or Leases */
-    bool people;  /* only origins by people */
+    bool origins;      /* only changes that no other change has caused, and no Events or Leases */
+    bool people;       /* only origins by people */
+    struct str search; /* words, each a part of the name, the namespace or the user */
+    struct str except; /* "RESOURCE/NAMESPACE/USER,...": changes that are left out */
     bool by_request;
     struct request_id request;
     uint64_t since, until;       /* revisions, inclusive; since > until: nothing */

@@ -7,6 +7,8 @@
 #include "master/past/object_states.h"
 #include "master/past/page_states.h"
 #include "master/past/question.h"
+#include "proto/codec/json.h"
+#include "proto/scalar/timefmt.h"
 
 enum { NAMES = 40, ENTRY_EVENTS = 500 };
 
@@ -350,6 +352,94 @@ static void groups_of_parts_change_no_answer(void **state)
     callers_forget(&s.callers);
 }
 
+/* --- counted changes, and words --- */
+
+static bool may_not_configmaps(struct past_reader *r, enum past_right right,
+                               const struct kind *kind, struct str ns, struct str name)
+{
+    return may_all(r, right, kind, ns, name) && kind != kind_configmap;
+}
+
+/* Adds the items of all pages to `sums`, by second, resource and user. Returns how many changes these are. */
+static int64_t sum_up(struct scene *s, int (*answer)(struct past_question *, struct past_log *),
+                      struct past_params params, int64_t sums[10][2][3])
+{
+    struct past_reader reader = {.may = may_not_configmaps};
+    char next[32] = "";
+    int64_t all = 0;
+    params.next = next;
+    do {
+        struct past_question q = {.params = params, .reader = &reader, .end_ms = UINT64_MAX};
+        buf_auto struct buf doc = BUF_INIT;
+        if (answer(&q, &s->log)) fail_msg("%s", q.err.text);
+        assert_int_equal(json_parse(q.json.data, q.json.len, &doc, NULL), 0);
+        buf_free(&q.json);
+        for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&doc), "items")); mp_iter_next(&it);) {
+            struct mp who = mp_get(it.value, "who"), resource = mp_get(it.value, "resource");
+            int64_t count = mp_i64(mp_get(it.value, "changes"), 1), us = 0;
+            assert_true(time_parse(mp_str(mp_get(it.value, "time")), &us));
+            assert_false(mp_is(resource, "configmaps"));
+            assert_in_range(mp_i64(mp_get(it.value, "objects"), 1), 1,
+                            count < NAMES ? count : NAMES);
+            sums[us / 1000000 - 1000][mp_is(resource, "deployments.apps")][mp_is(who, "bob") ? 0
+                                                                           : mp_is(who, "alice")
+                                                                               ? 1
+                                                                               : 2] += count;
+            all += count;
+        }
+        struct str more = mp_str(mp_get(mp_read_buf(&doc), "continue"));
+        snprintf(next, sizeof next, "%.*s", STR_ARGS(more));
+    } while (*next);
+    return all;
+}
+
+static void activity_counts_what_changes_lists(void **state)
+{
+    static const struct past_params asked[] = {
+        {.step = "1000", .limit = "1000"},
+        {.step = "1", .limit = "1000", .people = "true"},
+        {.step = "500", .limit = "1000", .user = "root", .since = "700", .until = "1900"},
+        {.step = "1000", .limit = "1000", .search = "O1  ALI"},
+    };
+    struct scene s = scene_new(*state);
+    while (s.revisions < 2500) append(&s, 1 + (unsigned)rand() % 60, NAMES);
+    assert_ok(s.t, past_log_refresh(&s.log, &s.t->err));
+    for (size_t i = 0; i < sizeof asked / sizeof *asked; i++) {
+        int64_t counted[10][2][3] = {0}, listed[10][2][3] = {0};
+        assert_true(sum_up(&s, past_activity, asked[i], counted) > 0);
+        sum_up(&s, past_changes, asked[i], listed);
+        assert_memory_equal(counted, listed, sizeof counted);
+    }
+    callers_forget(&s.callers);
+}
+
+static void words_and_exceptions_narrow_the_changes(void **state)
+{
+    static const struct past_params wrong[] = {
+        {.except = "bob"}, {.except = "a/b/"}, {.step = "0"}};
+    struct scene s = scene_new(*state);
+    int64_t sums[10][2][3] = {0};
+    for (int i = 0; i < 10; i++) append(&s, 50, NAMES);
+    assert_ok(s.t, past_log_refresh(&s.log, &s.t->err));
+#define COUNT(...) sum_up(&s, past_changes, (struct past_params){__VA_ARGS__}, sums)
+    int64_t all = COUNT(.search = ""), some = COUNT(.resource = "deploy", .user = "alice");
+    int64_t borrowed = COUNT(.resource = "deploy", .user = "alice", .search = "root") +
+                       COUNT(.resource = "deploy", .user = "alice", .search = "bob");
+    assert_in_range(borrowed, 1, some - 1);
+    assert_int_equal(COUNT(.except = "deployments.apps/default/alice,pods//bob"),
+                     all - some + borrowed);
+    assert_int_equal(COUNT(.except = "deployments.apps/other/alice"), all);
+    assert_int_equal(COUNT(.search = "DEF"), all);
+    assert_int_equal(COUNT(.search = "lic"), COUNT(.user = "alice"));
+    assert_int_equal(COUNT(.search = "o38 def"), COUNT(.name = "o38"));
+    assert_int_equal(COUNT(.search = "o38 o36"), 0);
+#undef COUNT
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_int_equal(past_activity(&(struct past_question){.params = wrong[i]}, &s.log),
+                         E_INVALID);
+    callers_forget(&s.callers);
+}
+
 static void people_are_told_from_the_cluster(void **state)
 {
     static const struct {
@@ -373,6 +463,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(people_are_told_from_the_cluster),
         cmocka_unit_test_setup_teardown(states_are_those_of_a_replay, scratch_setup,
+                                        scratch_teardown),
+        cmocka_unit_test_setup_teardown(activity_counts_what_changes_lists, scratch_setup,
+                                        scratch_teardown),
+        cmocka_unit_test_setup_teardown(words_and_exceptions_narrow_the_changes, scratch_setup,
                                         scratch_teardown),
         cmocka_unit_test_setup_teardown(a_page_needs_few_events, scratch_setup, scratch_teardown),
         cmocka_unit_test_setup_teardown(groups_of_parts_change_no_answer, scratch_setup,
