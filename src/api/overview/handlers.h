@@ -1,4 +1,4 @@
-/* GET /logship/overview: nodes, workloads and pods in a few bytes each, for the page that shows the
+/* GET /logship/overview: nodes, workloads, Services and pods in a few bytes each, for the page that shows the
  * cluster (ui/). Parameters: after, a revision that the client has; the answer is short if nothing changed
  * since. fresh=true: with a leader's word that this is the newest state, else 503. The handler answers the
  * request, now or later. */

@@ -1,4 +1,5 @@
 #include "api/auth/viewer.h"
+#include "api/encoding/gzip.h"
 #include "api/overview/handlers.h"
 #include "api/overview/overview_rows.h"
 #include "api/server/core_access.h"
@@ -7,6 +8,7 @@
 #include "proto/record/record.h"
 
 enum { OVERVIEW_PIECE = 64 * 1024, OVERVIEW_AHEAD = 1024 * 1024 };
+enum { OVERVIEW_COMPRESS_ABOVE = 200 }; /* objects: less fits a few packets */
 
 struct overview {
     struct gate_query query;
@@ -20,6 +22,7 @@ struct overview {
     const struct object *judged; /* the last one whose kind and namespace were checked */
     bool visible;                /* may the client list those? */
     struct overview_rows rows;
+    struct gzip *gzip; /* or NULL */
 };
 
 static void overview_free(void *state)
@@ -28,6 +31,7 @@ static void overview_free(void *state)
     objects_free(v->objects, v->count);
     viewer_free(v->viewer);
     overview_rows_free(&v->rows);
+    gzip_free(v->gzip);
     mem_free(v);
 }
 
@@ -72,14 +76,16 @@ static void overview_step(struct task *t)
     struct request *r = container_of(t, struct request, task);
     struct overview *v = r->state;
     struct buf *json = &v->rows.json;
-    for (; v->at < v->count && json->len < OVERVIEW_PIECE; v->at++)
-        if (overview_shows(v, v->objects[v->at])) overview_rows_add(&v->rows, v->objects[v->at]);
+    for (; v->at < v->count && json->len < OVERVIEW_PIECE; v->at++) {
+        const struct object *o = v->objects[v->at];
+        (overview_shows(v, o) ? overview_rows_add : overview_rows_hide)(&v->rows, o);
+    }
     bool over = v->at == v->count;
     if (over) {
         overview_rows_end(&v->rows);
         buf_puts(json, "}\n");
     }
-    size_t queued = http_stream_write(r->x, json->data, json->len);
+    size_t queued = reply_piece(r, v->gzip, buf_str(json), over);
     buf_clear(json);
     if (over)
         http_stream_end(r->x);
@@ -112,6 +118,7 @@ static void overview_begin(struct request *r, struct overview *v)
                              FIELD_TIME_MS("time", v->time_ms),
                              FIELD_TEXT("cluster", r->api->options.cluster)));
     json->data[json->len - 1] = ','; /* the rows follow */
+    if (v->count > OVERVIEW_COMPRESS_ABOVE) v->gzip = reply_compress(r);
     http_stream_begin(r->x, 200, "application/json", reply_headers(r));
     overview_step(&r->task);
 }

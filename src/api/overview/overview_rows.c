@@ -1,9 +1,12 @@
 #include "api/overview/overview_rows.h"
 
 #include "actors/controllers/common/object_body.h"
+#include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/object/condition.h"
 #include "proto/record/record.h"
+
+#include <stdio.h>
 
 /* Where a kind says how many pods it wants and has. */
 struct workload {
@@ -26,7 +29,9 @@ const struct kind *overview_kind(unsigned index)
 {
     if (index == 0) return kind_node;
     if (index <= WORKLOADS) return *workloads[index - 1].kind;
-    return index == WORKLOADS + 1 ? kind_pod : NULL;
+    if (index == WORKLOADS + 1) return kind_endpoints;
+    if (index == WORKLOADS + 2) return kind_service;
+    return index == WORKLOADS + 3 ? kind_pod : NULL;
 }
 
 /* --- the places of rows --- */
@@ -97,6 +102,34 @@ static void put_workload(struct overview_rows *rows, const struct object *o)
     row_remember(rows, &rows->owners, uid_key(&o->id->uid));
 }
 
+/* Its Service has the same. */
+static struct str endpoints_key(struct overview_rows *rows, const struct object *o)
+{
+    mem_auto char *key = mem_printf("%s/%s", o->id->ns, o->id->name);
+    return str_of(arena_text(rows->memory, str_of(key)));
+}
+
+static uint32_t count_addresses(const struct object *endpoints, const char *list)
+{
+    uint32_t count = 0;
+    for (struct mp_iter set = mp_items(doc_path(endpoints->body, "subsets")); mp_iter_next(&set);) {
+        struct mp addresses = mp_get(set.value, list);
+        if (addresses.type == MP_ARRAY) count += addresses.count;
+    }
+    return count;
+}
+
+static void put_service(struct overview_rows *rows, const struct object *o)
+{
+    struct str key = endpoints_key(rows, o);
+    const struct object *e = map_get(&rows->endpoints, key.p, key.n);
+    record_write_json(
+        &rows->json,
+        FIELD_ARRAY(NULL, FIELD_TEXT(NULL, istr_str(o->id->ns)), FIELD_TEXT(NULL, object_name(o)),
+                    FIELD_IF(e, FIELD_UINT(NULL, count_addresses(e, "addresses"))),
+                    FIELD_IF(e, FIELD_UINT(NULL, count_addresses(e, "notReadyAddresses")))));
+}
+
 static void put_pod(struct overview_rows *rows, const struct object *o)
 {
     struct buf *json = &rows->json;
@@ -104,6 +137,9 @@ static void put_pod(struct overview_rows *rows, const struct object *o)
     if (rows->body != o->body) rows->owner = row_of_owner(rows, o->body);
     rows->body = o->body;
     table_read_pod(&rows->table, o, &state);
+    /* What is told to end often does so with an error, which is nobody's problem. */
+    if (o->deleted_s && strcmp(state.text, "Unknown") != 0)
+        snprintf(state.text, sizeof state.text, "Terminating");
     int64_t node = o->node ? row_find(&rows->nodes, istr_str(o->node)) : -1;
     bool well =
         strcmp(state.text, "Running") == 0 && state.ready == state.containers && !state.restarts;
@@ -122,23 +158,37 @@ static void put_pod(struct overview_rows *rows, const struct object *o)
 
 /* --- arrays --- */
 
-static void rows_begin(struct overview_rows *rows, const struct object *o)
+static const struct {
+    const char *name, *opening;
+    void (*put)(struct overview_rows *rows, const struct object *o);
+} parts[OVERVIEW_PARTS] = {
+    {"nodes", "\"nodes\":[", put_node},
+    {"workloads", "],\"workloads\":[", put_workload},
+    {"services", "],\"services\":[", put_service},
+    {"pods", "],\"pods\":{", put_pod},
+};
+
+static enum overview_part part_of(const struct kind *kind)
 {
-    struct buf *json = &rows->json;
-    const struct kind *kind = o->id->kind, *last = rows->kind;
-    bool pods = kind == kind_pod;
-    if (!last) buf_puts(json, "\"nodes\":[");
-    if (kind != kind_node && (!last || last == kind_node)) buf_puts(json, "],\"workloads\":[");
-    if (pods && last != kind_pod) buf_puts(json, "],\"pods\":{");
-    bool first = pods ? o->id->ns != rows->ns : !last || (last == kind_node && kind != kind_node);
-    if (pods && first) {
-        if (rows->ns) buf_puts(json, "],");
-        json_write_str(istr_str(o->id->ns), json);
-        buf_puts(json, ":[");
-        rows->ns = o->id->ns;
-    }
-    if (!first) buf_putc(json, ',');
-    rows->kind = kind;
+    return kind == kind_node      ? PART_NODES
+           : kind == kind_pod     ? PART_PODS
+           : kind == kind_service ? PART_SERVICES
+                                  : PART_WORKLOADS;
+}
+
+static void begin_parts_up_to(struct overview_rows *rows, enum overview_part part)
+{
+    for (; rows->begun <= part; rows->empty = true)
+        buf_puts(&rows->json, parts[rows->begun++].opening);
+}
+
+static void begin_namespace(struct overview_rows *rows, istr ns)
+{
+    if (rows->ns) buf_puts(&rows->json, "],");
+    json_write_str(istr_str(ns), &rows->json);
+    buf_puts(&rows->json, ":[");
+    rows->ns = ns;
+    rows->empty = true;
 }
 
 void overview_rows_init(struct overview_rows *rows, int64_t now_s)
@@ -148,22 +198,40 @@ void overview_rows_init(struct overview_rows *rows, int64_t now_s)
 
 void overview_rows_add(struct overview_rows *rows, const struct object *o)
 {
-    rows_begin(rows, o);
-    if (o->id->kind == kind_node)
-        put_node(rows, o);
-    else if (o->id->kind == kind_pod)
-        put_pod(rows, o);
-    else
-        put_workload(rows, o);
+    if (o->id->kind == kind_endpoints) {
+        struct str key = endpoints_key(rows, o);
+        map_put(&rows->endpoints, key.p, key.n, (void *)o);
+        return;
+    }
+    enum overview_part part = part_of(o->id->kind);
+    begin_parts_up_to(rows, part);
+    if (part == PART_PODS && o->id->ns != rows->ns) begin_namespace(rows, o->id->ns);
+    if (!rows->empty) buf_putc(&rows->json, ',');
+    rows->empty = false;
+    parts[part].put(rows, o);
+}
+
+void overview_rows_hide(struct overview_rows *rows, const struct object *o)
+{
+    const struct kind *kind = o->id->kind;
+    struct uid owner;
+    if (kind == kind_endpoints) return;
+    /* People count a Deployment with its ReplicaSets as one. */
+    if (part_of(kind) == PART_WORKLOADS && body_controller_uid(o->body, &owner)) return;
+    rows->hidden[part_of(kind)]++;
 }
 
 void overview_rows_end(struct overview_rows *rows)
 {
-    const struct kind *last = rows->kind;
-    if (!last) buf_puts(&rows->json, "\"nodes\":[");
-    if (!last || last == kind_node) buf_puts(&rows->json, "],\"workloads\":[");
-    if (last != kind_pod) buf_puts(&rows->json, "],\"pods\":{");
+    record_list_auto struct record_list hidden = {0};
+    begin_parts_up_to(rows, PART_PODS);
     buf_puts(&rows->json, rows->ns ? "]}" : "}");
+    for (unsigned i = 0; i < OVERVIEW_PARTS; i++)
+        if (rows->hidden[i])
+            record_list_add_pair(&hidden, str_of(parts[i].name), FIELD_UINT(NULL, rows->hidden[i]));
+    if (!hidden.count) return;
+    buf_puts(&rows->json, ",\"hidden\":");
+    record_write_json(&rows->json, RECORD(FIELD_PAIRS(&hidden)));
 }
 
 void overview_rows_free(struct overview_rows *rows)
@@ -171,5 +239,6 @@ void overview_rows_free(struct overview_rows *rows)
     buf_free(&rows->json);
     map_free(&rows->nodes);
     map_free(&rows->owners);
+    map_free(&rows->endpoints);
     arena_free(rows->memory);
 }

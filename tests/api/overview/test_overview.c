@@ -27,7 +27,9 @@ static void an_empty_cluster_has_empty_arrays(void **state)
     struct mp doc = overview(*state, "");
     assert_json(mp_get(doc, "nodes"), "[]");
     assert_json(mp_get(doc, "workloads"), "[]");
+    assert_json(mp_get(doc, "services"), "[]");
     assert_json(mp_get(doc, "pods"), "{}");
+    assert_int_equal(mp_get(doc, "hidden").type, MP_END);
 }
 
 static void rows_refer_to_owners_and_nodes(void **state)
@@ -79,6 +81,41 @@ static void clients_see_what_they_may_list(void **state)
     assert_int_equal(last_response->status, 200);
     assert_json(mp_get(doc, "nodes"), "[]");
     assert_json(mp_get(doc, "pods"), "{\"default\":[[\"p\",\"n1\",-1,\"Pending\",0,1,0]]}");
+    assert_json(mp_get(doc, "hidden"), "{\"nodes\":1,\"pods\":1}");
+}
+
+static void services_have_the_numbers_of_their_addresses(void **state)
+{
+    struct local_cluster *c = *state;
+    request(c, "POST", "/api/v1/namespaces/default/services",
+            "{\"metadata\":{\"name\":\"db\"},\"spec\":{\"clusterIP\":\"None\"}}");
+    assert_int_equal(last_response->status, 201);
+    assert_json(mp_get(overview(c, ""), "services"), "[[\"default\",\"db\"]]");
+    request(c, "POST", "/api/v1/namespaces/default/endpoints",
+            "{\"metadata\":{\"name\":\"db\"},\"subsets\":[{\"addresses\":[{\"ip\":\"10.0.0.1\"},"
+            "{\"ip\":\"10.0.0.2\"}],\"notReadyAddresses\":[{\"ip\":\"10.0.0.3\"}]}]}");
+    assert_int_equal(last_response->status, 201);
+    assert_json(mp_get(overview(c, ""), "services"), "[[\"default\",\"db\",2,1]]");
+}
+
+static void a_pod_that_was_told_to_end_has_not_failed(void **state)
+{
+    struct local_cluster *c = *state;
+    request(
+        c, "POST", PODS,
+        "{\"metadata\":{\"name\":\"p\",\"finalizers\":[\"a.b/c\"]},\"spec\":{\"nodeName\":\"n1\","
+        "\"containers\":[{\"name\":\"c\",\"image\":\"i\"}]}}");
+    request(
+        c, "PUT", PODS "/p/status",
+        "{\"metadata\":{\"name\":\"p\",\"finalizers\":[\"a.b/"
+        "c\"]},\"status\":{\"phase\":\"Failed\",\"containerStatuses\":[{"
+        "\"name\":\"c\",\"state\":{\"terminated\":{\"exitCode\":137,\"reason\":\"Error\"}}}]}}");
+    assert_int_equal(last_response->status, 200);
+    assert_json(mp_get(overview(c, ""), "pods"),
+                "{\"default\":[[\"p\",\"n1\",-1,\"Error\",0,1,0]]}");
+    request(c, "DELETE", PODS "/p", NULL);
+    assert_json(mp_get(overview(c, ""), "pods"),
+                "{\"default\":[[\"p\",\"n1\",-1,\"Terminating\",0,1,0]]}");
 }
 
 static void a_client_that_is_up_to_date_gets_a_short_answer(void **state)
@@ -138,6 +175,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_empty_cluster_has_empty_arrays),
         TEST(rows_refer_to_owners_and_nodes),
+        TEST(services_have_the_numbers_of_their_addresses),
+        TEST(a_pod_that_was_told_to_end_has_not_failed),
         TEST(a_client_that_is_up_to_date_gets_a_short_answer),
         TEST(without_a_leader_no_state_is_fresh),
         cmocka_unit_test_setup_teardown(clients_see_what_they_may_list, roles_setup,
