@@ -1,9 +1,8 @@
 #include "master/members/facts.h"
 
-#include "proto/codec/mp.h"
+#include "proto/record/layout.h"
 
 #include <sodium.h>
-#include <stdio.h>
 
 #define NAME "facts"
 
@@ -39,90 +38,39 @@ int facts_find_key(const struct facts *f, enum key_kind kind, const struct finge
     return -1;
 }
 
-static void put_name(struct buf *out, const char *name, uint32_t *count)
-{
-    mp_put_z(out, name);
-    ++*count;
-}
+// clang-format off
+static const struct record_layout facts_layout = LAYOUT_MAP(facts,
+    MEMBER(facts, build, "build"),
+    MEMBER(facts, format, "format"),
+    MEMBER_BYTES(facts, seal_key, "sealKey"),
+    MEMBER_BYTES(facts, account_key, "accountKey"),
+    MEMBER(facts, clock_ms, "clock"),
+    MEMBER(facts, monotonic_ms, "monotonicClock"),
+    MEMBER(facts, blank, "blank"),
+    MEMBER(facts, revision, "revision"),
+    MEMBER_BYTES(facts, digest, "digest"),
+    MEMBER(facts, agreeing, "agreeing"),
+    MEMBER(facts, erased, "erased"),
+    MEMBER(facts, enforces, "enforces"),
+    MEMBER(facts, not_serving, "withheld"),
+    MEMBER(facts, disk_free_bytes, "diskFree"),
+    MEMBER(facts, disk_bytes, "diskSize"),
+    MEMBER(facts, data_bytes, "dataSize"),
+    MEMBER(facts, disk_full_s, "diskFullIn"),
+    MEMBER(facts, certificate_s, "certificateExpires"),
+    MEMBER(facts, authority_s, "authorityExpires"),
+    MEMBER(facts, concerns, "concerns"),
+    MEMBER(facts, member_lists, "memberLists"),
+    MEMBER(facts, node_address, "nodeAddress"),
+    MEMBER(facts, api_address, "apiAddress"),
+    MEMBER_BYTES(facts, keys, "keys"),
+    MEMBER(facts, keep_past, "keepPast"));
+// clang-format on
 
 void facts_write(const struct facts *f, struct buf *out)
 {
-    mp_put_array(out, 2);
-    mp_put_z(out, NAME);
-    uint32_t count = 0;
-    size_t mark = mp_begin(out);
-    put_name(out, "build", &count);
-    mp_put_z(out, f->build);
-    put_name(out, "format", &count);
-    mp_put_uint(out, f->format);
-    put_name(out, "sealKey", &count);
-    mp_put_bin(out, &f->seal_key, sizeof f->seal_key);
-    put_name(out, "accountKey", &count);
-    mp_put_bin(out, &f->account_key, sizeof f->account_key);
-    put_name(out, "clock", &count);
-    mp_put_int(out, f->clock_ms);
-    put_name(out, "monotonicClock", &count);
-    mp_put_uint(out, f->monotonic_ms);
-    put_name(out, "blank", &count);
-    mp_put_bool(out, f->blank);
-    put_name(out, "revision", &count);
-    mp_put_uint(out, f->revision);
-    put_name(out, "digest", &count);
-    mp_put_bin(out, &f->digest, sizeof f->digest);
-    put_name(out, "agreeing", &count);
-    mp_put_uint(out, f->agreeing);
-    put_name(out, "erased", &count);
-    mp_put_uint(out, f->erased);
-    put_name(out, "enforces", &count);
-    mp_put_bool(out, f->enforces);
-    put_name(out, "withheld", &count);
-    mp_put_bool(out, f->not_serving);
-    put_name(out, "diskFree", &count);
-    mp_put_uint(out, f->disk_free_bytes);
-    put_name(out, "diskSize", &count);
-    mp_put_uint(out, f->disk_bytes);
-    put_name(out, "dataSize", &count);
-    mp_put_uint(out, f->data_bytes);
-    put_name(out, "diskFullIn", &count);
-    mp_put_uint(out, f->disk_full_s);
-    put_name(out, "certificateExpires", &count);
-    mp_put_int(out, f->certificate_s);
-    put_name(out, "authorityExpires", &count);
-    mp_put_int(out, f->authority_s);
-    put_name(out, "concerns", &count);
-    mp_put_z(out, f->concerns);
-    put_name(out, "memberLists", &count);
-    mp_put_bool(out, f->member_lists);
-    put_name(out, "nodeAddress", &count);
-    mp_put_z(out, f->node_address);
-    put_name(out, "apiAddress", &count);
-    mp_put_z(out, f->api_address);
-    put_name(out, "keys", &count);
-    mp_put_bin(out, f->keys, sizeof f->keys);
-    put_name(out, "keepPast", &count);
-    mp_put_z(out, f->keep_past);
-    mp_end_map(out, mark, count);
-}
-
-/* Leaves zeros when the value is missing or has another size. */
-static void read_bytes(struct mp facts, const char *name, void *to, size_t n)
-{
-    struct mp v = mp_get(facts, name);
-    if (v.type == MP_BIN && v.s.n == n) memcpy(to, v.s.p, n);
-}
-
-static void read_text(struct mp facts, const char *name, char *out, size_t size)
-{
-    struct str text = mp_str(mp_get(facts, name));
-    size_t n = text.n < size ? text.n : size - 1;
-    if (n) memcpy(out, text.p, n);
-    out[n] = '\0';
-}
-
-static uint64_t read_number(struct mp facts, const char *name)
-{
-    int64_t v = mp_i64(mp_get(facts, name), 0);
-    return v > 0 ? (uint64_t)v : 0;
+    record_write(out,
+                 FIELD_ARRAY(NULL, FIELD_TEXT(NULL, NAME), FIELD_STRUCT(NULL, &facts_layout, f)));
 }
 
 bool facts_read(struct str message, struct facts *out)
@@ -130,30 +78,7 @@ bool facts_read(struct str message, struct facts *out)
     struct mp root = mp_read(message.p, message.n), facts = mp_at(root, 1);
     if (!mp_is(mp_at(root, 0), NAME) || facts.type != MP_MAP || !mp_valid(message.p, message.n))
         return false;
-    *out = (struct facts){.format = read_number(facts, "format"),
-                          .clock_ms = mp_i64(mp_get(facts, "clock"), 0),
-                          .monotonic_ms = read_number(facts, "monotonicClock"),
-                          .blank = mp_bool(mp_get(facts, "blank"), false),
-                          .revision = read_number(facts, "revision"),
-                          .agreeing = read_number(facts, "agreeing"),
-                          .erased = read_number(facts, "erased"),
-                          .enforces = mp_bool(mp_get(facts, "enforces"), false),
-                          .member_lists = mp_bool(mp_get(facts, "memberLists"), false),
-                          .not_serving = mp_bool(mp_get(facts, "withheld"), false),
-                          .disk_free_bytes = read_number(facts, "diskFree"),
-                          .disk_bytes = read_number(facts, "diskSize"),
-                          .data_bytes = read_number(facts, "dataSize"),
-                          .disk_full_s = read_number(facts, "diskFullIn"),
-                          .certificate_s = mp_i64(mp_get(facts, "certificateExpires"), 0),
-                          .authority_s = mp_i64(mp_get(facts, "authorityExpires"), 0)};
-    read_text(facts, "build", out->build, sizeof out->build);
-    read_text(facts, "concerns", out->concerns, sizeof out->concerns);
-    read_text(facts, "nodeAddress", out->node_address, sizeof out->node_address);
-    read_text(facts, "apiAddress", out->api_address, sizeof out->api_address);
-    read_bytes(facts, "keys", out->keys, sizeof out->keys);
-    read_text(facts, "keepPast", out->keep_past, sizeof out->keep_past);
-    read_bytes(facts, "sealKey", &out->seal_key, sizeof out->seal_key);
-    read_bytes(facts, "accountKey", &out->account_key, sizeof out->account_key);
-    read_bytes(facts, "digest", &out->digest, sizeof out->digest);
+    *out = (struct facts){0};
+    (void)record_read(&facts_layout, facts, out, NULL); /* any fact may be missing */
     return true;
 }

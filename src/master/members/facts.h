@@ -3,7 +3,7 @@
  *
  * It goes as a message of the application (quorum_send): ["facts", {name: value, ...}]. Builds that
  * know no facts ignore it, and so do names that a reader does not know, so both builds can be in
- * one quorum. To add a fact: a field here, and a line each in facts_write and facts_read. */
+ * one quorum. To add a fact: a field here, and a line in the table of facts.c. */
 #ifndef LOGSHIP_MASTER_MEMBERS_FACTS_H
 #define LOGSHIP_MASTER_MEMBERS_FACTS_H
 

@@ -2,6 +2,7 @@
 #include "store/state/state_internal.h"
 
 #include "proto/log/event.h"
+#include "proto/record/layout.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -9,12 +10,26 @@
 
 enum { IDENTITY_MAX = 256 };
 
-static uint32_t identity_crc(const char *cluster, uint64_t server_id)
+struct identity_file {
+    struct store_identity identity;
+    uint64_t format;
+    uint32_t check;
+};
+
+// clang-format off
+static const struct record_layout identity_layout = LAYOUT_MAP(identity_file,
+    MEMBER(identity_file, identity.cluster, "cluster"),
+    MEMBER(identity_file, identity.server_id, "server"),
+    MEMBER(identity_file, format, "format", .optional = true),
+    MEMBER(identity_file, check, "check"));
+// clang-format on
+
+static uint32_t identity_crc(const struct store_identity *i)
 {
-    return crc32c(crc32c(0, cluster, strlen(cluster)), &server_id, sizeof server_id);
+    return crc32c(crc32c(0, i->cluster, strlen(i->cluster)), &i->server_id, sizeof i->server_id);
 }
 
-static int identity_read_format(const char *dir, struct store_identity *out, int64_t *format,
+static int identity_read_format(const char *dir, struct store_identity *out, uint64_t *format,
                                 struct error *err)
 {
     mem_auto char *path = mem_printf("%s/identity", dir);
@@ -24,27 +39,24 @@ static int identity_read_format(const char *dir, struct store_identity *out, int
     if (rc == E_NOTFOUND) return error_set(err, rc, "%s has no identity yet", dir);
     if (rc) return rc;
     if (!mp_valid(bytes, n)) return error_set(err, E_CORRUPT, "identity: the file is damaged");
-    struct mp map = mp_read(bytes, n);
-    struct str cluster = mp_str(mp_get(map, "cluster"));
-    struct store_identity found = {.server_id = (uint64_t)mp_i64(mp_get(map, "server"), 0)};
-    if (cluster.n && cluster.n < sizeof found.cluster) memcpy(found.cluster, cluster.p, cluster.n);
-    if (cluster.n >= sizeof found.cluster ||
-        mp_i64(mp_get(map, "check"), -1) != identity_crc(found.cluster, found.server_id))
+    struct identity_file file = {0};
+    if (record_read(&identity_layout, mp_read(bytes, n), &file, NULL) ||
+        file.check != identity_crc(&file.identity))
         return error_set(err, E_CORRUPT, "identity: checksum mismatch");
-    *format = mp_i64(mp_get(map, "format"), 0);
+    *format = file.format;
     if (*format < STORE_FORMAT_FIRST || *format > LOG_FORMAT_NEWEST)
         return error_set(err, E_UNSUPPORTED,
                          "%s was written by a version of logship with another format, and nothing "
                          "was changed: start the newer "
                          "build again, or see \"The way back\" in docs/install.md",
                          dir);
-    *out = found;
+    *out = file.identity;
     return 0;
 }
 
 int identity_read(const char *dir, struct store_identity *out, struct error *err)
 {
-    int64_t format;
+    uint64_t format;
     return identity_read_format(dir, out, &format, err);
 }
 
@@ -52,24 +64,17 @@ static int identity_write(struct store *s, const struct store_identity *identity
                           struct error *err)
 {
     buf_auto struct buf b = BUF_INIT;
-    mp_put_map(&b, 4);
-    mp_put_z(&b, "cluster");
-    mp_put_z(&b, identity->cluster);
-    mp_put_z(&b, "server");
-    mp_put_uint(&b, identity->server_id);
-    mp_put_z(&b, "format");
-    mp_put_uint(&b, format);
-    mp_put_z(&b, "check");
-    mp_put_uint(&b, identity_crc(identity->cluster, identity->server_id));
+    struct identity_file file = {*identity, format, identity_crc(identity)};
+    record_write(&b, FIELD_STRUCT(NULL, &identity_layout, &file));
     return store_replace_file(s, "identity", b.data, b.len, err);
 }
 
 int store_identity_raise(struct store *s, uint64_t wanted, struct error *err)
 {
     struct store_identity now;
-    int64_t format = 0;
+    uint64_t format = 0;
     int rc = identity_read_format(s->dir, &now, &format, err);
-    if (rc || (uint64_t)format >= wanted) return rc;
+    if (rc || format >= wanted) return rc;
     return identity_write(s, &now, wanted, err);
 }
 
