@@ -92,6 +92,9 @@ void hash_set_remove(struct hash_set *s, uint64_t hash, const void *item)
     }
     s->slots[i] = REMOVED;
     s->count--;
+    /* No search goes on behind the last slot before a free one. So a table with much coming and going fills slowly. */
+    if (s->slots[(i + 1) & (s->cap - 1)]) return;
+    for (; s->slots[i] == REMOVED; i = (i - 1) & (s->cap - 1), s->used--) s->slots[i] = 0;
 }
 
 void *hash_set_at(const struct hash_set *s, size_t i)

@@ -132,6 +132,24 @@ void fold_change(struct object *o, const struct event *e, int64_t time_ms)
     fold_made(o, e);
 }
 
+struct fold_effect fold_effect_of(const struct event *e)
+{
+    unsigned replaces =
+        (e->body || e->made_body ? FOLD_BODY : 0) | (e->made_status ? FOLD_STATUS : 0);
+    switch (e->type) {
+    case EVENT_UPDATED:
+        return (struct fold_effect){replaces | (e->bumps_generation ? FOLD_REST : 0), replaces};
+    case EVENT_STATUS:
+    case EVENT_REPLICAS_OBSERVED:
+        return (struct fold_effect){replaces | FOLD_STATUS, replaces | FOLD_STATUS};
+    case EVENT_CONDITION:
+    case EVENT_UNSCHEDULABLE:
+        return (struct fold_effect){replaces | FOLD_STATUS, replaces};
+    default:
+        return (struct fold_effect){FOLD_BODY | FOLD_STATUS | FOLD_REST, replaces};
+    }
+}
+
 struct object *fold_event(const struct object *before, const struct event *e, int64_t time_ms)
 {
     if (e->type == EVENT_REMOVED) return NULL;

@@ -73,19 +73,50 @@ static int run_add(void *ctx, const struct entry_head *head, const struct txn *t
     return 0;
 }
 
+struct chosen_run {
+    struct fold_run run;
+    world_chosen_fn *chosen;
+    void *ctx;
+};
+
+static int run_add_chosen(void *ctx, const struct entry_head *head, const struct txn *txn,
+                          uint64_t revision, const struct event *e)
+{
+    static const struct txn no_request;
+    struct chosen_run *r = ctx;
+    (void)txn;
+    return r->chosen(r->ctx, revision) ? run_add(&r->run, head, &no_request, revision, e) : 0;
+}
+
+int world_fold_chosen(struct world *w, struct opened_entry *e, world_chosen_fn *chosen, void *ctx,
+                      struct error *err)
+{
+    struct chosen_run r = {{.w = w, .last = UINT64_MAX}, chosen, ctx};
+    int rc = entry_events(e, run_add_chosen, &r, err);
+    run_fold(&r.run, entry_head(e));
+    docs_sweep(&w->docs, entry_head(e)->event_count + 8);
+    return rc;
+}
+
+int entry_check_place(const struct entry_head *head, uint64_t index, uint64_t revision,
+                      struct error *err)
+{
+    uint64_t first = head->first_revision;
+    if (first == revision + 1 || (first > revision && !head->event_count)) return 0;
+    return error_set(err, E_CORRUPT, "entry %llu begins at revision %llu, but the next one is %llu",
+                     (unsigned long long)index, (unsigned long long)first,
+                     (unsigned long long)revision + 1);
+}
+
 static int world_fold_checked(struct world *w, uint64_t index, struct opened_entry *e,
                               uint64_t revision, struct error *err)
 {
     const struct entry_head *head = entry_head(e);
-    if (!head->event_count && head->first_revision > w->revision + 1)
-        return world_skip(w, index, head, revision, err);
-    if (head->first_revision != w->revision + 1)
-        return error_set(err, E_CORRUPT,
-                         "entry %llu begins at revision %llu, but the next one is %llu",
-                         (unsigned long long)index, (unsigned long long)head->first_revision,
-                         (unsigned long long)w->revision + 1);
+    int rc = entry_check_place(head, index, w->revision, err);
+    if (rc) return rc;
+    if (head->first_revision > w->revision + 1) return world_skip(w, index, head, revision, err);
     struct fold_run run = {.w = w, .last = revision};
-    int rc = entry_events(e, run_add, &run, err);
+    rc = entry_events(e, run_add, &run, err);
     run_fold(&run, head);
     if (rc < 0) return error_wrap(err, rc, "entry %llu", (unsigned long long)index);
     world_entry_done(w, index, head);

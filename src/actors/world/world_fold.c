@@ -187,9 +187,10 @@ void world_fold_step(struct world *w, const struct entry_head *head, const struc
     struct event known = *e;
     int64_t time_s = head->time_ms / 1000;
     struct doc *unbound = NULL;
-    if (e->type == EVENT_BOUND && bound_known(w, a->object, time_s))
+    bool binds = e->type == EVENT_BOUND && e->kind == kind_pod && !e->made_status;
+    if (binds && bound_known(w, a->object, time_s))
         known.status = w->bound.after;
-    else if (e->type == EVENT_BOUND)
+    else if (binds)
         unbound = status_whole(a->object->status);
     if (w->bulk && !created && e->type != EVENT_REMOVED && object_is_alone(a->object))
         world_change_alone(w, a->object, &known, s->revision, head->time_ms);

@@ -29,14 +29,8 @@ static int save(struct store *s, struct world *w, const struct keyframe_masters 
 {
     struct keyframe_meta meta = {
         .revision = w->revision, .index = index, .time_ms = w->time_ms, .state = w->digest};
-    struct keyframe_writer *k;
     int rc = keyframe_masters_describe(masters, s, &meta, err);
-    if (!rc) rc = keyframe_create(s, &meta, &k, err);
-    if (rc) return rc;
-    rc = replay_save_state(w, k, err);
-    if (!rc) return keyframe_finish(k, err);
-    keyframe_abandon(k);
-    return rc;
+    return rc ? rc : replay_write_keyframe(w, s, &meta, err);
 }
 
 static int fold_and_save(struct store *s, struct keyframe_masters *masters, uint64_t committed,
@@ -46,8 +40,8 @@ static int fold_and_save(struct store *s, struct keyframe_masters *masters, uint
     int rc = replay_open(&r, s, masters->revision, err);
     if (rc) return rc;
     replay_follow_masters(r, masters);
-    rc = replay_to(r, UINT64_MAX, err);
-    if (rc == E_NOTFOUND) rc = save(s, replay_world(r), masters, committed, err);
+    rc = replay_to_end(r, err);
+    if (!rc) rc = save(s, replay_world(r), masters, committed, err);
     if (!rc)
         trace_info("keyframe",
                    "revision %" PRIu64

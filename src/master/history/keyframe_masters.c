@@ -53,6 +53,20 @@ int keyframe_masters_describe(const struct keyframe_masters *m, struct store *s,
     return rc ? rc : store_chain_at(s, meta->index, &meta->chain, err);
 }
 
+int keyframe_masters_find(struct keyframe_masters *m, struct store *s, struct keyframe_meta *meta,
+                          struct error *err)
+{
+    struct store_cursor *c;
+    struct record r;
+    int rc = keyframe_masters_begin(m, s, meta->revision, err);
+    if (!rc) rc = store_cursor_open(s, m->index + 1, &c, err);
+    if (rc) return rc;
+    for (uint64_t next = m->index + 1; !rc && next <= meta->index; next++)
+        if (!(rc = store_cursor_next(c, &r, err))) rc = keyframe_masters_note(m, &r, err);
+    store_cursor_close(c);
+    return rc ? rc : keyframe_masters_describe(m, s, meta, err);
+}
+
 void keyframe_masters_free(struct keyframe_masters *m)
 {
     buf_free(&m->configuration);

@@ -18,6 +18,9 @@ int keyframe_masters_note(struct keyframe_masters *m, const struct record *r, st
 /* Fills in all that follows from meta->index. It points into `m`. */
 int keyframe_masters_describe(const struct keyframe_masters *m, struct store *s,
                               struct keyframe_meta *meta, struct error *err);
+/* All three for a keyframe of this revision and index. Free `m` also after an error. */
+int keyframe_masters_find(struct keyframe_masters *m, struct store *s, struct keyframe_meta *meta,
+                          struct error *err);
 void keyframe_masters_free(struct keyframe_masters *m);
 
 #endif

@@ -1,5 +1,6 @@
 #include "master/history/replay.h"
 
+#include "actors/world/survey.h"
 #include "base/mem.h"
 #include "master/history/kept_past.h"
 #include "master/history/read_ahead.h"
@@ -63,6 +64,36 @@ int replay_save_state(struct world *w, struct keyframe_writer *k, struct error *
     int rc = world_image_write(image, save_record, k, err);
     world_image_free(image);
     return rc;
+}
+
+int replay_write_keyframe(struct world *w, struct store *s, const struct keyframe_meta *meta,
+                          struct error *err)
+{
+    struct keyframe_writer *k;
+    int rc = keyframe_create(s, meta, &k, err);
+    if (rc) return rc;
+    rc = replay_save_state(w, k, err);
+    if (!rc) return keyframe_finish(k, err);
+    keyframe_abandon(k);
+    return rc;
+}
+
+static int count_record(void *ctx, struct str record, struct error *err)
+{
+    enum { PAGE = 4096, HEAD = 24 }; /* LMDB gives long records pages of their own */
+    size_t n = record.n + HEAD;
+    (void)err;
+    *(uint64_t *)ctx += n > PAGE / 2 ? (n + PAGE - 1) / PAGE * PAGE : n + n / 4;
+    return 0;
+}
+
+uint64_t replay_state_bytes(struct world *w)
+{
+    uint64_t bytes = 0;
+    struct world_image *image = world_image_take(w);
+    world_image_write(image, count_record, &bytes, NULL);
+    world_image_free(image);
+    return bytes;
 }
 
 static int replay_from_keyframe(struct replay *r, uint64_t revision, struct error *err)
@@ -197,6 +228,64 @@ int replay_to(struct replay *r, uint64_t revision, struct error *err)
     read_ahead_stop(ahead);
     store_cursor_close(r->cursor); /* it was ahead of the world */
     r->cursor = NULL;
+    return rc;
+}
+
+struct second_reading {
+    struct store *store;
+    const struct survey *survey;
+    struct store_cursor *cursor;
+    uint64_t next; /* of the cursor */
+};
+
+static int next_needed(void *ctx, struct record *out, struct error *err)
+{
+    enum { NEAR = 8 }; /* entries: to read them costs less than a new cursor */
+    struct second_reading *r = ctx;
+    uint64_t index = survey_next_needed(r->survey, r->next);
+    if (!index) return E_NOTFOUND;
+    int rc = 0;
+    if (!r->cursor || index > r->next + NEAR) {
+        store_cursor_close(r->cursor);
+        r->cursor = NULL;
+        r->next = index;
+        rc = store_cursor_open(r->store, index, &r->cursor, err);
+    }
+    for (; !rc && r->next <= index; r->next++) rc = store_cursor_next(r->cursor, out, err);
+    return rc == E_NOTFOUND ? error_wrap(err, E_CONFLICT, "the log has changed") : rc;
+}
+
+typedef int survey_step(struct survey *s, uint64_t index, struct opened_entry *e,
+                        struct error *err);
+
+static int read_all(read_ahead_source *next, void *ctx, survey_step *step, struct survey *s,
+                    struct error *err)
+{
+    struct read_ahead *ahead = read_ahead_start(next, ctx);
+    struct opened_entry *entry;
+    uint64_t index;
+    int rc;
+    while (!(rc = read_ahead_next(ahead, &index, &entry, err)) &&
+           !(rc = step(s, index, entry, err)))
+        continue;
+    read_ahead_stop(ahead);
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
+int replay_to_end(struct replay *r, struct error *err)
+{
+    int rc = replay_go_on(r, err);
+    if (rc) return rc;
+    struct survey *s = survey_begin(r->world);
+    struct second_reading again = {r->store, s, NULL, r->world->index + 1};
+    store_cursor_hurry(r->cursor);
+    rc = read_all(replay_next, r, survey_see, s, err);
+    store_cursor_close(r->cursor);
+    r->cursor = NULL;
+    survey_choose(s);
+    if (!rc) rc = read_all(next_needed, &again, survey_fold, s, err);
+    store_cursor_close(again.cursor);
+    survey_end(s);
     return rc;
 }
 

@@ -16,6 +16,10 @@ struct replay;
 int replay_load_keyframe(struct world *w, struct keyframe *k, struct error *err);
 int replay_save_state(struct world *w, struct keyframe_writer *k,
                       struct error *err); /* the other way */
+/* The whole keyframe; meta needs what keyframe_masters_describe gives. */
+int replay_write_keyframe(struct world *w, struct store *s, const struct keyframe_meta *meta,
+                          struct error *err);
+uint64_t replay_state_bytes(struct world *w); /* about what its keyframe would take */
 
 /* Opens it at the newest keyframe at or before `revision`, or at the beginning of the log. E_GONE:
  * the oldest state that is kept is newer. */
@@ -34,6 +38,10 @@ void replay_trust(struct replay *r, uint64_t index);
 /* Folds the log up to exactly this revision, which may be in the middle of an entry. E_NOTFOUND:
  * the log ends before; the world is then at its end. E_GONE: the log leaves this revision out. */
 int replay_to(struct replay *r, uint64_t revision, struct error *err);
+/* Folds all of the log that is committed; several times faster than replay_to where most of its objects are gone or
+ * were changed often (actors/world/survey.h). No erasure or drop may go on meanwhile. After an error the replay
+ * can only be closed. */
+int replay_to_end(struct replay *r, struct error *err);
 /* Folds one whole entry; E_NOTFOUND at the end. E_GONE: the entry leaves out the revision `seen`
  * (0: none), which a client has seen in a cluster that was lost and restored since. */
 int replay_step(struct replay *r, uint64_t seen, struct error *err);

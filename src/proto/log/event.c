@@ -28,6 +28,9 @@ static const struct event_form event_forms[] = {
     [EVENT_PAST_DROPPED] = {1, {BODY}},
 };
 
+const struct event event_blank;
+const struct txn txn_blank;
+
 const struct event_form *event_form(unsigned type)
 {
     bool known = type < sizeof event_forms / sizeof *event_forms && event_forms[type].version;

@@ -35,4 +35,8 @@ struct event_form {
 };
 const struct event_form *event_form(unsigned type); /* NULL: no such type */
 
+/* All zero. To copy them takes a third of the time of the instruction with which gcc clears so many bytes. */
+extern const struct event event_blank;
+extern const struct txn txn_blank;
+
 #endif

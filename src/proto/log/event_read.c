@@ -1,7 +1,9 @@
 /* Decoding of entries: one pass over the bytes, with every value checked. */
 #include "base/mem.h"
+#include "proto/codec/mp_pairs.h"
 #include "proto/log/erased_entry.h"
 #include "proto/log/event_internal.h"
+#include "proto/log/outline.h"
 
 #include <assert.h>
 
@@ -18,6 +20,7 @@ struct reader {
     uint32_t extra; /* unknown elements at the end */
     struct reader_doc *docs;
     uint32_t doc_count, txn_count;
+    struct doc *stand_in;  /* for all documents, or NULL */
     entry_wants_fn *wants; /* NULL: every event */
     void *ctx;
     struct caller_table callers;
@@ -35,25 +38,23 @@ struct opened_entry {
 };
 
 /* Reads one header, which must be of this type. */
-static bool reader_step(struct reader *r, enum mp_type type, struct mp *out)
+static inline bool reader_step(struct reader *r, enum mp_type type, struct mp *out)
 {
-    return mp_step(&r->at, out) && out->type == type;
+    return mp_step_inline(&r->at, out) && out->type == type;
 }
 
-static bool reader_uint(struct reader *r, uint64_t *out)
+static inline bool reader_uint(struct reader *r, uint64_t *out)
 {
     struct mp v;
-    if (!mp_step(&r->at, &v) || (v.type != MP_UINT && (v.type != MP_INT || v.i < 0))) return false;
+    if (!mp_step_inline(&r->at, &v) || (v.type != MP_UINT && (v.type != MP_INT || v.i < 0)))
+        return false;
     *out = v.type == MP_UINT ? v.u : (uint64_t)v.i;
     return true;
 }
 
-static bool reader_skip(struct reader *r, uint64_t values)
+static inline bool reader_skip(struct reader *r, uint64_t values)
 {
-    struct mp v;
-    while (values--)
-        if (!mp_next(&r->at, &v)) return false;
-    return true;
+    return !values || mp_skip(&r->at, values);
 }
 
 static int reader_damaged(struct reader *r, const char *what)
@@ -143,6 +144,7 @@ static bool reader_doc(struct reader *r, struct mp v, struct doc **out)
 {
     if (v.type != MP_INT || v.i < 0 || v.i >= r->doc_count) return false;
     struct reader_doc *d = &r->docs[v.i];
+    if ((*out = r->stand_in)) return true;
     if (!d->made && r->wants && !reader_check_doc(d)) return false;
     if (!d->made) d->made = doc_new(d->bytes.p, d->bytes.n);
     *out = d->made;
@@ -157,8 +159,8 @@ static bool reader_text(struct mp v, struct str *out)
 
 static bool reader_payload(struct reader *r, uint8_t item, struct event *e)
 {
-    struct mp v;
-    if (!mp_step(&r->at, &v)) return false;
+    struct mp v = {0};
+    if (!mp_step_inline(&r->at, &v)) return false;
     if (v.type == MP_NIL && (item & PAYLOAD_OPTIONAL)) return true;
     unsigned what = item & ~PAYLOAD_OPTIONAL;
     switch (what) {
@@ -207,8 +209,9 @@ static int reader_event_head(struct reader *r, uint32_t *count, const struct eve
     struct mp all, key, ns, name;
     uint64_t type, version;
     if (!reader_step(r, MP_ARRAY, &all) || all.count < EVENT_FIELDS || !reader_uint(r, &type) ||
-        !reader_uint(r, &version) || !reader_step(r, MP_STR, &key) || !mp_step(&r->at, &ns) ||
-        (ns.type != MP_STR && ns.type != MP_NIL) || !reader_step(r, MP_STR, &name))
+        !reader_uint(r, &version) || !reader_step(r, MP_STR, &key) ||
+        !mp_step_inline(&r->at, &ns) || (ns.type != MP_STR && ns.type != MP_NIL) ||
+        !reader_step(r, MP_STR, &name))
         return reader_damaged(r, "event");
     *form = type <= UINT8_MAX ? event_form((unsigned)type) : NULL;
     if (!*form || version > (*form)->version)
@@ -216,7 +219,10 @@ static int reader_event_head(struct reader *r, uint32_t *count, const struct eve
                          "revision %llu: event %llu of version %llu was written by a newer build",
                          (unsigned long long)r->revision, (unsigned long long)type,
                          (unsigned long long)version);
-    *e = (struct event){.type = (enum event_type)type, .ns = ns.s, .name = name.s};
+    *e = event_blank;
+    e->type = (enum event_type)type;
+    e->ns = ns.s;
+    e->name = name.s;
     *count = all.count - EVENT_FIELDS;
     return reader_kind(r, key.s);
 }
@@ -279,9 +285,9 @@ static int reader_caller(struct reader *r, struct txn *txn)
 static int reader_txn_head(struct reader *r, struct txn *txn, uint32_t *events, uint32_t *extra)
 {
     struct mp all, user, request, list;
-    *txn = (struct txn){0};
+    *txn = txn_blank;
     if (!reader_step(r, MP_ARRAY, &all) || all.count < TXN_FIELDS ||
-        !reader_step(r, MP_STR, &user) || !mp_step(&r->at, &request) ||
+        !reader_step(r, MP_STR, &user) || !mp_step_inline(&r->at, &request) ||
         !reader_uint(r, &txn->cause) || !reader_step(r, MP_ARRAY, &list))
         return reader_damaged(r, "transaction");
     if (request.type == MP_BIN && request.s.n == sizeof txn->request.bytes)
@@ -389,6 +395,14 @@ int entry_events(struct opened_entry *e, entry_event_fn *fn, void *ctx, struct e
 {
     e->reader.err = err;
     return reader_events(&e->reader, fn, ctx);
+}
+
+int entry_outlines(struct opened_entry *e, entry_event_fn *fn, void *ctx, struct error *err)
+{
+    e->reader.stand_in = doc_empty();
+    int rc = entry_events(e, fn, ctx, err);
+    doc_unref(e->reader.stand_in);
+    return rc;
 }
 
 void entry_close(struct opened_entry *e)

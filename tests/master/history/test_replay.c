@@ -58,6 +58,30 @@ static void a_replay_in_long_steps_agrees_with_one_in_single_steps(void **state)
     replay_close(single_steps);
 }
 
+/* Most entries are needless, so the second reading leaps over them. */
+static void a_replay_to_the_end_agrees_with_one_of_all_events(void **state)
+{
+    enum { MADE = 300 };
+    struct scratch *t = *state;
+    struct replay *quick, *whole;
+    t->options.no_sync = true;
+    write_log(t, MADE);
+    uint64_t last = MADE;
+    for (unsigned i = 1; i <= MADE; i++)
+        if (i % 50 && i % 47) append_change(t, ++last, EVENT_REMOVED, i);
+    store_committed_set(t->store, last - 1);
+    assert_ok(t, replay_open(&quick, t->store, 0, &t->err));
+    assert_ok(t, replay_open(&whole, t->store, 0, &t->err));
+    assert_ok(t, replay_to_end(quick, &t->err));
+    assert_int_equal(replay_to(whole, last, &t->err), E_NOTFOUND);
+    struct world *a = replay_world(quick), *b = replay_world(whole);
+    assert_true(a->revision == last - 1 && a->index == b->index && a->time_ms == b->time_ms);
+    assert_true(digest_equal(&a->digest, &b->digest));
+    assert_int_equal(world_count(a, kind_configmap), 13);
+    replay_close(quick);
+    replay_close(whole);
+}
+
 static void a_start_far_behind_its_keyframes_writes_one_at_the_last_committed_entry(void **state)
 {
     struct scratch *t = *state;
@@ -98,6 +122,7 @@ int main(void)
             scratch_teardown),
         cmocka_unit_test_setup_teardown(a_replay_in_long_steps_agrees_with_one_in_single_steps,
                                         scratch_setup, scratch_teardown),
+        story(a_replay_to_the_end_agrees_with_one_of_all_events),
         story(a_start_far_behind_its_keyframes_writes_one_at_the_last_committed_entry),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
