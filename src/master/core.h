@@ -144,7 +144,7 @@ struct core {
     struct scrub_job *scrub;
     struct erasure_job *erasure;
     struct retention_job *retention;
-    bool rewrites_files;      /* one of these two does */
+    bool rewrites_files;      /* one of these two does, or the making of room */
     struct list idle_replays; /* history/history_query.c: for clients that may ask for more */
     struct list waiting_replays;
     unsigned idle_replay_count, running_replay_count;

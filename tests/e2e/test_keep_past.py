@@ -16,9 +16,9 @@ MIB = 1 << 20
 
 
 class KeepPast(unittest.TestCase):
-    def start(self, *options, masters):
+    def start(self, *options, masters, **where):
         self.cluster = Cluster("--nodes", "0", "--runtime", "sim", "--keyframe-entries", "50", *options,
-                               masters=masters)
+                               masters=masters, **where)
         self.addCleanup(self.cluster.close)
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="logship-e2e-"))
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
@@ -142,6 +142,65 @@ class KeepPast(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         until(lambda: not self.holders("first-value") + self.holders("second-value"))
         self.assertIn("kubernetes-admin as carol", self.past("changes", "cm/settings").stdout)
+        c.logship("verify", "--dir", c.dir)
+
+    def small_disk(self):
+        """Of 100 MiB, of which 20 are the reserve."""
+        disk = pathlib.Path(tempfile.mkdtemp(prefix="logship-e2e-disk-"))
+        self.addCleanup(disk.rmdir)
+        done = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=100m", "logship-e2e", disk], capture_output=True)
+        if done.returncode:
+            self.skipTest(f"no mounts here: {done.stderr}")
+        self.addCleanup(subprocess.run, ["umount", "-l", disk], check=True)
+        return disk
+
+    def creating_gives(self, status):
+        return self.cluster.call("POST", MAPS, {"metadata": {"generateName": "probe-"}})[0] == status
+
+    def leave_free(self, disk, mib):
+        """Other files take the rest, and what the master frees at once."""
+        def refuses():
+            with tempfile.NamedTemporaryFile(dir=disk, delete=False) as other:
+                os.posix_fallocate(other.fileno(), 0, max(1, shutil.disk_usage(disk).free - mib * MIB))
+            return (len(list(self.cluster.dir.glob("m1/keyframes/*"))) <= 2 and self.creating_gives(507)
+                    and shutil.disk_usage(disk).free < (mib + 1) * MIB)
+        until(refuses)
+
+    def create_large(self, mib):
+        for i in range(mib * 2):
+            self.write("POST", MAPS, config_map(f"large-{i}", v=os.urandom(MIB // 4).hex()))
+        return [f"{MAPS}/large-{i}" for i in range(mib * 2)]
+
+    def test_deleting_helps_on_a_disk_that_is_nearly_full(self):
+        disk = self.small_disk()
+        c = self.start("--keyframe-entries", "100000", masters=1, dir=disk / "cluster")
+
+        # A drop begins in the reserve. Its copy of the state has no room, until the large objects are gone.
+        large = self.create_large(14)
+        self.leave_free(disk, 10)
+        self.restart("size=1Mi", "m1")
+        until(lambda: any("cannot drop its old past" in text for text in c.status()["concerns"]))
+        for path in large:
+            self.write("DELETE", path)
+        until(lambda: self.creating_gives(201))
+        until(lambda: not any("cannot drop" in text for text in c.status()["concerns"]))
+
+        # Without the option all of the past stays, but keyframes give their room back.
+        for other in disk.glob("tmp*"):
+            other.unlink()
+        self.restart("", "m1")
+        large = self.create_large(4)
+        c.options += ["--keyframe-entries", "1"]
+        self.restart("", "m1")
+        until(lambda: self.creating_gives(201) and len(list(c.dir.glob("m1/keyframes/*.mdb"))) > 2)
+        c.options += ["--keyframe-entries", "100000"]
+        self.restart("", "m1")
+        then = c.status()["revision"]
+        self.leave_free(disk, 18)
+        for path in large:
+            self.write("DELETE", path)
+        until(lambda: self.creating_gives(201))
+        c.get(f"/logship/at/{then}{large[0]}")
         c.logship("verify", "--dir", c.dir)
 
     def test_ages(self):

@@ -256,8 +256,8 @@ void system_send(struct system *s, struct command *c)
     } else if (!system_has_room(s, c)) {
         command_refuse(c, 507, "InsufficientStorage",
                        "the masters' disk is nearly full: only deletes and status changes are "
-                       "accepted until it has more room. Deleting objects makes none, because the "
-                       "log keeps them");
+                       "accepted until it has more room. Deleting large objects makes some; "
+                       "the log keeps them as long as --keep-past says");
     } else if (command_is_report(c)) {
         system_queue(s, &s->reports, &s->report_count, c);
     } else if (!batch_full(s) && list_empty(&s->backlog)) {

@@ -43,7 +43,8 @@ void disk_space_tick(struct core *core)
         concern_clear(&core->concerns, CONCERN_DISK);
     else
         concern_raise(&core->concerns, CONCERN_DISK, CONCERN_NOTED,
-                      "%s. Enlarge the disk, or remove other files from it: deleting objects makes "
-                      "no room, because the log keeps them as long as --keep-past says",
+                      "%s. Enlarge the disk, remove other files from it, or keep less with "
+                      "--keep-past. Deleting large objects frees the room of their copies, but the "
+                      "log keeps them as long as that option says",
                       disk_texts[level]);
 }

@@ -11,6 +11,7 @@
 enum {
     LOOK_MS = 1000,
     RETRY_MS = 5000,
+    LOW_PAUSE_LOOKS = 10,
     DIFFER_MS = 30 * 1000, /* masters are restarted with another option one after the other */
 };
 
@@ -27,10 +28,12 @@ struct retention_job {
     uint64_t done; /* the revision of the last PastDropped that these files have had */
     struct past_drop drop;
     struct buf erasures;
+    bool lacked_room; /* at the last try */
     /* Deciding. */
-    int64_t now_ms;
-    uint64_t committed;
-    struct doc *planned; /* a drop */
+    struct drop_look look;
+    uint64_t last_drop;            /* the world's, when the look began */
+    uint64_t began_ms, low_due_ms; /* looks at a disk that is nearly full take long */
+    struct doc *planned;           /* a drop */
     struct expiry_plan expiry;
     uint64_t expiry_from, expiry_due_ms;
     bool decides; /* its command is on its way, so entries need the format for that */
@@ -71,8 +74,9 @@ static void job_end(struct retention_job *job)
         concern_raise(&core->concerns, CONCERN_KEEP_PAST, CONCERN_NOTED,
                       "it cannot drop its old past: %.300s. %s", job->err.text,
                       job->status == E_CORRUPT ? "Replace it with 'logship master replace'"
-                      : job->status == E_FULL  ? "Make room for a copy of its state"
-                                               : "It tries again");
+                      : job->status == E_FULL
+                          ? "Make room for a copy of its state, or delete large objects"
+                          : "It tries again");
 }
 
 /* --- carrying out --- */
@@ -91,6 +95,7 @@ static void drop_done(struct bulk_job *bulk, int ran)
     buf_free(&job->erasures);
     if (ran) return;
     if (!job->status) job->done = job->drop.decided;
+    job->lacked_room = job->status == E_FULL;
     job_end(job);
 }
 
@@ -173,7 +178,10 @@ static void plan_end(struct retention_job *job, bool recorded)
     doc_unref(job->planned);
     job->planned = NULL;
     job->decides = false;
-    job_end(job);
+    if (job->look.stuck)
+        job->running = false; /* the concern stays, and the drop is tried again */
+    else
+        job_end(job);
 }
 
 static void plan_recorded(struct command *c, const struct result *r)
@@ -201,7 +209,7 @@ static void plan_work(struct bulk_job *bulk)
 {
     struct retention_job *job = container_of(bulk, struct retention_job, bulk);
     struct store *s = job->core->store;
-    job->status = drop_plan(s, &job->policy, job->now_ms, job->committed, &job->planned, &job->err);
+    job->status = drop_plan(&job->look, &job->planned, &job->err);
     if (!job->status && !job->planned && job->expiry.policy)
         job->status = expiry_plan(&job->expiry, s, &job->err);
 }
@@ -211,7 +219,9 @@ static void plan_done(struct bulk_job *bulk, int ran)
 {
     struct retention_job *job = container_of(bulk, struct retention_job, bulk);
     bool due = job->planned || job->expiry.body;
-    if (!ran && !job->status && due && job->core->world->drop.revision <= job->done &&
+    uint64_t now_ms = core_now_ms(job->core);
+    if (job->look.free_bytes) job->low_due_ms = now_ms + LOW_PAUSE_LOOKS * (now_ms - job->began_ms);
+    if (!ran && !job->status && due && job->core->world->drop.revision == job->last_drop &&
         masters_agree(job))
         plan_send(job);
     else
@@ -222,12 +232,23 @@ static void plan_begin(struct retention_job *job)
 {
     struct core *core = job->core;
     job->running = true;
-    job->now_ms = core->clock.host.wall_ms(&core->clock.host);
-    job->committed = core->world->index;
-    if (expiry_age_ms(&job->policy) != KEEP_FOREVER && core_now_ms(core) >= job->expiry_due_ms &&
+    job->began_ms = core_now_ms(core);
+    job->last_drop = core->world->drop.revision;
+    job->look = (struct drop_look){.store = core->store,
+                                   .policy = &job->policy,
+                                   .now_ms = core->clock.host.wall_ms(&core->clock.host),
+                                   .committed = core->world->index,
+                                   .stuck = job->last_drop > job->done ? job->drop.revision : 0};
+    job->lacked_room = false;
+    if (core->disk_check.level >= DISK_LOW && job->began_ms >= job->low_due_ms) {
+        struct store_usage disk = store_usage(core->store);
+        job->look.free_bytes = disk.low ? disk.disk_free_bytes : 0;
+    }
+    if (!job->look.stuck && expiry_age_ms(&job->policy) != KEEP_FOREVER &&
+        core_now_ms(core) >= job->expiry_due_ms &&
         world_last_erasure(core->world) <= core->members.own.erased) {
         job->expiry = (struct expiry_plan){
-            .policy = &job->policy, .now_ms = job->now_ms, .from = job->expiry_from};
+            .policy = &job->policy, .now_ms = job->look.now_ms, .from = job->expiry_from};
         expiry_plan_begin(&job->expiry, core->world);
     }
     job_submit(job, plan_work, plan_done);
@@ -245,8 +266,10 @@ void retention_job_tick(struct retention_job *job)
     if (store_bounds(core->store).last_index < w->index) return;
     bool doubted =
         core->concerns.of[CONCERN_CLOCK].effects || core->concerns.of[CONCERN_STATE].effects;
-    if (w->drop.revision > job->done)
+    bool plans = agreed && !doubted && system_leads(core->system);
+    bool overtakes = plans && job->lacked_room && job->drop.decided == w->drop.revision;
+    if (w->drop.revision > job->done && !overtakes)
         drop_begin(job);
-    else if (agreed && !doubted && system_leads(core->system))
+    else if (plans)
         plan_begin(job);
 }

@@ -59,6 +59,7 @@ static void loop_heartbeat(uv_timer_t *timer)
     master_audit_tick(m->audit, &m->core);
     directory_format_tick(&m->directory_format, &m->core);
     data_size_tick(&m->data_size, &m->bulk);
+    room_job_tick(&m->room, &m->bulk);
     spare_memory_tick(&m->spare_memory, &m->bulk, m->host.monotonic_ms(&m->host));
 }
 
@@ -322,6 +323,7 @@ static int loop_open(struct master *m, struct error *err)
     if (!rc) rc = loop_open_edges(m, err);
     if (rc) return rc;
     m->data_size = (struct data_size){.core = &m->core, .dir = m->options.dir};
+    m->room.core = &m->core;
     unsigned beat = m->options.core.heartbeat_ms ? m->options.core.heartbeat_ms : 100;
     uv_timer_start(&m->heartbeat, loop_heartbeat, beat, beat);
     return 0;

@@ -9,6 +9,7 @@
 #include "master/process/certificate_issuer.h"
 #include "master/process/data_size.h"
 #include "master/process/directory_format.h"
+#include "master/process/room_job.h"
 #include "master/process/spare_memory.h"
 #include "master/process/token_issuer.h"
 #include "net/tls/derived_ca.h"
@@ -34,6 +35,7 @@ struct master {
     struct bulk bulk;
     struct spare_memory spare_memory;
     struct data_size data_size;
+    struct room_job room;
     struct directory_format directory_format;
     struct store *store;
     struct disk *disk;

@@ -6,20 +6,6 @@
 #include <inttypes.h>
 #include <raft.h>
 
-static int find_masters(struct store *s, struct keyframe_meta *meta, struct keyframe_masters *m,
-                        struct error *err)
-{
-    struct store_cursor *c;
-    struct record r;
-    int rc = keyframe_masters_begin(m, s, meta->revision, err);
-    if (!rc) rc = store_cursor_open(s, m->index + 1, &c, err);
-    if (rc) return rc;
-    for (uint64_t next = m->index + 1; !rc && next <= meta->index; next++)
-        if (!(rc = store_cursor_next(c, &r, err))) rc = keyframe_masters_note(m, &r, err);
-    store_cursor_close(c);
-    return rc ? rc : keyframe_masters_describe(m, s, meta, err);
-}
-
 static int fold_and_keep(struct kept_writer *k, struct world *w, uint64_t last)
 {
     struct store_cursor *c;
@@ -68,7 +54,7 @@ int base_keyframe_write(struct store *s, const struct past_drop *drop, uint64_t 
         .revision = drop->revision, .index = last, .time_ms = drop->time_ms, .state = drop->state};
     struct kept_writer k = {.store = s, .drop = *drop, .err = err};
     struct keyframe_masters masters;
-    int rc = find_masters(s, &meta, &masters, err);
+    int rc = keyframe_masters_find(&masters, s, &meta, err);
     if (!rc) rc = keyframe_create(s, &meta, &k.out, err);
     if (!rc) rc = kept_writer_begin(&k);
     if (!rc) rc = put_rest(&k, last);

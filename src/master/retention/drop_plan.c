@@ -13,11 +13,13 @@ static bool note_change(void *ctx, const struct txn *txn, uint64_t revision, con
 }
 
 /* Records of drops are no reason for another one: an idle cluster writes nothing. E_NOTFOUND: there is nothing else. */
-static int find_oldest_change(struct store *s, struct record *out, struct error *err)
+static int find_oldest_change(const struct drop_look *l, struct record *out, struct error *err)
 {
     struct store_cursor *c;
     bool found = false;
-    int rc = store_cursor_open(s, store_bounds(s).first_index, &c, err);
+    uint64_t first = store_bounds(l->store).first_index;
+    int rc = l->stuck ? store_find_revision(l->store, l->stuck + 1, &first, err) : 0;
+    if (!rc) rc = store_cursor_open(l->store, first, &c, err);
     if (rc) return rc;
     while (!rc && !found && !(rc = store_cursor_next(c, out, err)))
         if (out->first_revision) rc = entry_find(out->payload, note_change, NULL, &found, err);
@@ -26,34 +28,27 @@ static int find_oldest_change(struct store *s, struct record *out, struct error 
     return rc;
 }
 
-/* The base keyframe counts with up to half of the size. */
-static int find_by_size(struct store *s, uint64_t size, uint64_t *out, struct error *err)
+static int find_base_bytes(struct store *s, uint64_t *out, struct error *err)
 {
     struct keyframe_place base = {0};
     int rc = keyframe_find_base(s, &base, err);
-    if (rc && rc != E_NOTFOUND) return rc;
-    uint64_t room = size - (base.bytes < size / 2 ? base.bytes : size / 2);
+    *out = base.bytes;
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
+/* The base keyframe counts with up to half of the size. */
+static int find_by_size(struct store *s, uint64_t size, uint64_t *out, struct error *err)
+{
+    uint64_t base;
+    int rc = find_base_bytes(s, &base, err);
+    if (rc) return rc;
+    uint64_t room = size - (base < size / 2 ? base : size / 2);
     return store_log_bytes(s) > room ? store_find_bytes(s, room - room / 8, out, err) : 0;
 }
 
-/* The last entry that goes; 0: none. */
-static int find_last(struct store *s, const struct keep_policy *p, int64_t now_ms,
-                     uint64_t committed, uint64_t *out, struct error *err)
-{
-    struct record oldest;
-    uint64_t by_age = 0, by_size = 0;
-    int rc = find_oldest_change(s, &oldest, err);
-    if (rc) return rc == E_NOTFOUND ? 0 : rc;
-    if (p->age_ms != KEEP_FOREVER && oldest.time_ms < now_ms - p->age_ms - keep_slack_ms(p->age_ms))
-        rc = store_find_older(s, now_ms - p->age_ms, &by_age, err);
-    if (!rc && p->bytes) rc = find_by_size(s, p->bytes, &by_size, err);
-    uint64_t last = by_age > by_size ? by_age : by_size;
-    if (last > committed) last = committed;
-    *out = last >= oldest.index ? last : 0;
-    return rc;
-}
-
-static int find_state(struct store *s, uint64_t committed, struct past_drop *d, struct error *err)
+/* bytes: of the state, or NULL. */
+static int find_state(struct store *s, uint64_t committed, struct past_drop *d, uint64_t *bytes,
+                      struct error *err)
 {
     struct replay *r;
     int rc = replay_open(&r, s, d->revision, err);
@@ -61,6 +56,7 @@ static int find_state(struct store *s, uint64_t committed, struct past_drop *d, 
     replay_trust(r, committed);
     rc = replay_to(r, d->revision, err);
     d->state = replay_world(r)->digest;
+    if (!rc && bytes) *bytes = replay_state_bytes(replay_world(r));
     replay_close(r);
     return rc;
 }
@@ -76,24 +72,62 @@ static void add_rules(const struct keep_policy *p, int64_t now_ms, struct past_d
     }
 }
 
-int drop_plan(struct store *s, const struct keep_policy *p, int64_t now_ms, uint64_t committed,
-              struct doc **out, struct error *err)
+/* Of the entries up to `last`. With `most`, only if the state there takes no more bytes. */
+static int plan_up_to(const struct drop_look *l, uint64_t last, uint64_t most, struct doc **out,
+                      struct error *err)
 {
+    const struct keep_policy *p = l->policy;
     struct chain_head head;
     buf_auto struct buf body = BUF_INIT;
-    uint64_t last = 0;
-    *out = NULL;
-    if (p->age_ms == KEEP_FOREVER && !p->bytes) return 0;
-    int rc = find_last(s, p, now_ms, committed, &last, err);
-    if (!rc && last) rc = head_at(s, last, &head, err);
-    if (rc || !last) return rc;
+    uint64_t bytes = 0;
+    int rc = head_at(l->store, last, &head, err);
+    if (rc) return rc;
     struct past_drop d = {
         .revision = head.revision, .time_ms = head.time_ms, .kept_bytes = p->bytes / 2};
     memcpy(d.policy, p->text, sizeof d.policy);
-    add_rules(p, now_ms, &d);
-    rc = find_state(s, committed, &d, err);
-    if (rc) return rc;
+    add_rules(p, l->now_ms, &d);
+    rc = find_state(l->store, l->committed, &d, most ? &bytes : NULL, err);
+    if (rc || bytes > most) return rc;
     past_drop_write(&d, &body);
     *out = doc_new(body.data, body.len);
     return 0;
+}
+
+static int plan_oldest(const struct drop_look *l, const struct record *oldest, struct doc **out,
+                       struct error *err)
+{
+    const struct keep_policy *p = l->policy;
+    uint64_t by_age = 0, by_size = 0;
+    int rc = 0;
+    if (p->age_ms != KEEP_FOREVER &&
+        oldest->time_ms < l->now_ms - p->age_ms - keep_slack_ms(p->age_ms))
+        rc = store_find_older(l->store, l->now_ms - p->age_ms, &by_age, err);
+    if (!rc && p->bytes) rc = find_by_size(l->store, p->bytes, &by_size, err);
+    uint64_t last = by_age > by_size ? by_age : by_size;
+    if (last > l->committed) last = l->committed;
+    return rc || last < oldest->index ? rc : plan_up_to(l, last, 0, out, err);
+}
+
+static int plan_all(const struct drop_look *l, struct doc **out, struct error *err)
+{
+    uint64_t base;
+    if (!l->free_bytes || !l->policy->bytes) return 0;
+    int rc = find_base_bytes(l->store, &base, err);
+    uint64_t taken = base + store_log_bytes(l->store);
+    if (rc || taken <= l->policy->bytes) return rc;
+    return plan_up_to(l, l->committed, taken / 2 < l->free_bytes ? taken / 2 : l->free_bytes, out,
+                      err);
+}
+
+int drop_plan(const struct drop_look *l, struct doc **out, struct error *err)
+{
+    struct record oldest;
+    *out = NULL;
+    if (l->policy->age_ms == KEEP_FOREVER && !l->policy->bytes) return 0;
+    int rc = find_oldest_change(l, &oldest, err);
+    if (rc || oldest.index > l->committed) return rc == E_NOTFOUND ? 0 : rc;
+    if (l->stuck) rc = plan_all(l, out, err);
+    if (!rc && !*out) rc = plan_oldest(l, &oldest, out, err);
+    if (!rc && !*out && !l->stuck) rc = plan_all(l, out, err);
+    return rc;
 }

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { COMMIT_BYTES = 16 << 20, ROOM_SPARE = 16 << 20 };
+enum { COMMIT_BYTES = 16 << 20, ROOM_SPARE = 16 << 20, EMPTY_BYTES = 64 << 10 };
 
 struct rewriting {
     struct store *s;
@@ -156,22 +156,30 @@ static int compare_all(struct rewriting *w, struct reader *r, const char *name, 
 }
 
 /* A copy of a part may use the reserve: it gives more back at once. */
-static int rewriting_room(const struct rewriting *w, const struct segment *seg, struct error *err)
+static int rewriting_room(const struct rewriting *w, struct reader *r, struct error *err)
 {
-    struct stat st;
-    if (stat(seg->path, &st)) return files_errno(err, "read the size of", seg->name);
     struct store_usage usage = store_usage(w->s);
-    uint64_t spare = w->fn ? ROOM_SPARE : 0;
-    if ((!w->fn || !usage.low) && usage.disk_free_bytes > (uint64_t)st.st_size + spare) return 0;
-    return error_set(err, E_FULL, "%s: no space for a second copy of it", seg->name);
+    struct record record;
+    struct digest previous;
+    uint64_t rest = EMPTY_BYTES;
+    if (w->fn ? !usage.low && usage.disk_free_bytes > r->limit + ROOM_SPARE
+              : usage.disk_free_bytes > r->limit)
+        return 0;
+    for (uint64_t i = w->first; !w->fn && rest < usage.disk_free_bytes; i++) {
+        if (i > r->last) return 0;
+        int rc = reader_get(r, i, &record, &previous, err);
+        if (rc) return rc;
+        rest += record_room(&record);
+    }
+    return error_set(err, E_FULL, "%s: no space for a second copy of it", r->seg->name);
 }
 
 static int rewriting_run(struct rewriting *w, struct segment *seg, struct error *err)
 {
     struct reader r = {.seg = seg};
     unlink(w->path);
-    int rc = rewriting_room(w, seg, err);
-    if (!rc) rc = reader_attach(seg->env, &r, err);
+    int rc = reader_attach(seg->env, &r, err);
+    if (!rc) rc = rewriting_room(w, &r, err);
     size_t map = ((2 * r.limit + SEGMENT_ROOM) >> 16) << 16;
     if (!rc) rc = segment_env_open(w->path, MDB_NOLOCK | MDB_NOSYNC, map, &w->env, err);
     if (!rc) rc = rewrite_all(w, &r, err);

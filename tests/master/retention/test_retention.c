@@ -6,6 +6,7 @@
 #include "master/history/replay.h"
 #include "master/retention/drop.h"
 #include "master/retention/drop_plan.h"
+#include "master/retention/make_room.h"
 #include "proto/record/record.h"
 
 enum { STEP_MS = 1000, VALUE_BYTES = 2000 };
@@ -13,7 +14,8 @@ enum { STEP_MS = 1000, VALUE_BYTES = 2000 };
 struct scene {
     struct scratch *t;
     struct callers_known callers;
-    uint64_t revision; /* each has an entry of its own, a second after the one before */
+    uint64_t revision;          /* each has an entry of its own, a second after the one before */
+    uint64_t stuck, free_bytes; /* see drop_look */
 };
 
 static struct keep_policy policy_of(const char *text)
@@ -104,8 +106,9 @@ static bool decide(struct scene *s, const char *policy, int64_t later_ms, struct
     struct keep_policy p = policy_of(policy);
     struct event e = {
         .type = EVENT_PAST_DROPPED, .kind = kind_namespace, .name = STR("kube-system")};
-    assert_ok(t, drop_plan(t->store, &p, (int64_t)s->revision * STEP_MS + later_ms, s->revision,
-                           &e.body, &t->err));
+    const struct drop_look look = {t->store,    &p,       (int64_t)s->revision * STEP_MS + later_ms,
+                                   s->revision, s->stuck, s->free_bytes};
+    assert_ok(t, drop_plan(&look, &e.body, &t->err));
     if (!e.body) return false;
     assert_true(past_drop_read(doc_root(e.body), out));
     append_event(s, "system:keep-past", &e);
@@ -223,6 +226,108 @@ static void another_state_than_the_leaders_drops_nothing(void **state)
     callers_forget(&s.callers);
 }
 
+enum { LARGE = 8, LARGE_BYTES = 256 << 10 };
+
+/* Creates or removes config maps that take 2 MiB together. */
+static void append_large(struct scene *s, enum event_type type)
+{
+    static const char padding[LARGE_BYTES];
+    for (unsigned i = 0; i < LARGE; i++) {
+        buf_auto struct buf body = BUF_INIT;
+        mem_auto char *name = mem_printf("large-%u", i);
+        record_write(&body,
+                     RECORD(FIELD_UINT("v", i), FIELD_BYTES("padding", padding, sizeof padding)));
+        struct event e = {.type = type,
+                          .kind = kind_configmap,
+                          .ns = STR("default"),
+                          .name = str_of(name),
+                          .body = doc_new(body.data, body.len)};
+        append_event(s, "carol", &e);
+    }
+}
+
+static void deleted_objects_leave_the_base_only_on_a_disk_that_is_nearly_full(void **state)
+{
+    struct scratch *t = *state;
+    struct scene s = scene_begin(t, 0);
+    struct keyframe_place base;
+    append_large(&s, EVENT_CREATED);
+    assert_true(drop(&s, "1Mi", 0));
+    s.free_bytes = 8 << 20;
+    while (drop(&s, "1Mi", 0)) continue;
+    append(&s, 1);
+    assert_int_equal(drop(&s, "1Mi", 0), 0); /* it would free little */
+    append_large(&s, EVENT_REMOVED);
+    assert_int_equal(drop(&s, "1d", 0), 0);
+    assert_int_equal(drop(&s, "4Mi", 0), 0);
+    s.free_bytes = 0;
+    assert_int_equal(drop(&s, "1Mi", 0), 0);
+    s.free_bytes = 1 << 20;
+    uint64_t last = s.revision;
+    assert_int_equal(drop(&s, "1Mi", 0), last);
+    assert_ok(t, keyframe_find_base(t->store, &base, &t->err));
+    assert_true(base.bytes < LARGE_BYTES);
+    callers_forget(&s.callers);
+}
+
+static void a_drop_without_room_is_overtaken_by_later_changes_only(void **state)
+{
+    struct scratch *t = *state;
+    struct scene s = scene_begin(t, 0);
+    struct past_drop d;
+    append_large(&s, EVENT_CREATED);
+    assert_true(decide(&s, "1s", 100000, &d));
+    s.stuck = d.revision;
+    assert_false(decide(&s, "1s", 100000, &d));
+    append_large(&s, EVENT_REMOVED);
+    uint64_t last = s.revision;
+    assert_int_equal(drop(&s, "1s", 100000), last);
+    callers_forget(&s.callers);
+}
+
+static void write_keyframe(struct scene *s)
+{
+    struct scratch *t = s->t;
+    struct replay *r;
+    assert_ok(t, replay_open(&r, t->store, s->revision, &t->err));
+    assert_ok(t, replay_to(r, s->revision, &t->err));
+    struct world *w = replay_world(r);
+    struct keyframe_meta meta = {.revision = w->revision, .index = w->index, .state = w->digest};
+    assert_ok(t,
+              keyframe_masters_describe(&(struct keyframe_masters){0}, t->store, &meta, &t->err));
+    assert_ok(t, replay_write_keyframe(w, t->store, &meta, &t->err));
+    replay_close(r);
+}
+
+static void expect_room_made(struct scene *s, uint64_t base, uint64_t newest)
+{
+    struct scratch *t = s->t;
+    uint64_t *revisions;
+    size_t count;
+    assert_ok(t, make_room(t->store, s->revision, s->revision, &t->err));
+    assert_ok(t, keyframe_list(t->store, &revisions, &count, &t->err));
+    assert_true(count == 2 && revisions[0] == base && revisions[1] == newest);
+    mem_free(revisions);
+}
+
+static void room_is_made_of_old_keyframes_and_of_deleted_objects(void **state)
+{
+    struct scratch *t = *state;
+    struct scene s = scene_begin(t, 100);
+    uint64_t base = drop(&s, "40s", 0);
+    assert_ok(t, store_hard_state_set(t->store, 1, 0, &t->err));
+    append_large(&s, EVENT_CREATED);
+    write_keyframe(&s);
+    append(&s, 1);
+    write_keyframe(&s);
+    append(&s, 1);
+    expect_room_made(&s, base, s.revision - 1);
+    append_large(&s, EVENT_REMOVED);
+    expect_room_made(&s, base, s.revision);
+    assert_ok(t, store_verify(t->store, ignore_line, NULL, &t->err));
+    callers_forget(&s.callers);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -230,6 +335,9 @@ int main(void)
         story(an_age_drops_what_is_older_and_then_rests),
         story(changes_that_are_kept_longer_go_in_their_turn),
         story(a_size_bounds_the_log_and_what_is_kept_longer),
+        story(deleted_objects_leave_the_base_only_on_a_disk_that_is_nearly_full),
+        story(a_drop_without_room_is_overtaken_by_later_changes_only),
+        story(room_is_made_of_old_keyframes_and_of_deleted_objects),
         story(another_state_than_the_leaders_drops_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
