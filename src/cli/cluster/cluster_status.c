@@ -1,6 +1,7 @@
 #include "cli/cluster/cluster_status.h"
 
 #include "base/mem.h"
+#include "master/members/key_check.h"
 #include "net/http_client/http_client.h"
 #include "proto/codec/json.h"
 
@@ -72,12 +73,23 @@ int cluster_status_get(const struct cluster_dir *d, struct cluster_status *out)
     return E_TIMEOUT;
 }
 
+static bool master_get(const struct cluster_dir *d, unsigned k, const char *path, struct buf *body)
+{
+    mem_auto char *address = cluster_api_address(d, k);
+    struct tls_config *tls = cluster_admin_tls(d, NULL);
+    return tls && http_fetch(address, tls, "GET", path, NULL, NULL, 0, 2000, body, NULL) > 0;
+}
+
 bool cluster_master_answers(const struct cluster_dir *d, unsigned k)
 {
     buf_auto struct buf body = BUF_INIT;
-    mem_auto char *address = cluster_api_address(d, k);
-    struct tls_config *tls = cluster_admin_tls(d, NULL);
-    return tls && http_fetch(address, tls, "GET", "/livez", NULL, NULL, 0, 2000, &body, NULL) > 0;
+    return master_get(d, k, "/livez", &body);
+}
+
+bool cluster_master_has_started(const struct cluster_dir *d, unsigned k)
+{
+    buf_auto struct buf body = BUF_INIT;
+    return master_get(d, k, "/readyz", &body) && !(body.len && strstr(body.data, KEY_WAITS_TEXT));
 }
 
 int cluster_nodes_list(const struct cluster_dir *d, const char *path, struct buf *packed)

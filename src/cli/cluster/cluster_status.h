@@ -16,6 +16,8 @@ struct cluster_status {
 int cluster_status_get(const struct cluster_dir *d, struct cluster_status *out);
 /* Does the k-th master answer, whatever it says? */
 bool cluster_master_answers(const struct cluster_dir *d, unsigned k);
+/* And has it compared its keys with the others? Until then it refuses requests. */
+bool cluster_master_has_started(const struct cluster_dir *d, unsigned k);
 /* Appends the NodeList that is at this path of the API. E_TIMEOUT: no master answers. */
 int cluster_nodes_list(const struct cluster_dir *d, const char *path, struct buf *packed);
 /* The TLS configuration with the administrator's certificate, made once. */

@@ -16,6 +16,13 @@
 
 enum { DISK_FULL_BYTES = 1 << 20 };
 
+static uint64_t now_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
 /* A master cannot even log that its disk is full. */
 static const char *disk_note(const struct cluster_dir *d)
 {
@@ -42,11 +49,13 @@ static void tell_ended(const struct cluster_dir *d, const char *name)
 /* The cluster works without a few masters, but a master that ends at its start needs help. */
 static void look_for_ended_masters(const struct cluster_dir *d, const struct processes *p)
 {
-    for (unsigned k = 1, tries = 0; k <= d->settings.masters; k++) {
+    enum { MOST_MS = 15000 };
+    uint64_t until_ms = now_ms() + MOST_MS;
+    for (unsigned k = 1; k <= d->settings.masters; k++) {
         mem_auto char *name = mem_printf("m%llu", cluster_master(d, k));
         pid_t pid = processes_find(p, name);
         if (!pid || !cluster_has_master(d, k)) continue; /* not started: that was said before */
-        while (process_alive(pid) && !cluster_master_answers(d, k) && tries++ < 60)
+        while (process_alive(pid) && !cluster_master_has_started(d, k) && now_ms() < until_ms)
             nanosleep(&(struct timespec){0, 50000000}, NULL);
         if (!process_alive(pid)) tell_ended(d, name);
     }
@@ -148,13 +157,6 @@ static void look(struct nodes_wait *w)
     }
     map_free(&w->ready);
     arena_free(memory);
-}
-
-static uint64_t now_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
 void cluster_wait_nodes(const struct cluster_dir *d, const struct nodes_started *started)

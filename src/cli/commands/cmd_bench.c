@@ -194,6 +194,8 @@ static int check_request(struct bench_request *b, const char *name, struct error
     if (!rc) rc = pod_templates_read(&b->templates, &templates, err);
     pod_templates_free(&templates);
     if (rc) return rc;
+    if ((b->nodes | b->pods | b->connections | b->watchers | b->events | b->replicas) > UINT32_MAX)
+        return error_set(err, E_INVALID, "numbers can be at most 4294967295");
     if (foreign && !updates && strcmp(name, "schedule") != 0)
         return error_set(err, E_INVALID,
                          "only 'bench schedule' and 'bench rollout' can measure another cluster");

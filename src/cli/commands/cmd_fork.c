@@ -55,6 +55,7 @@ static int fork_choose_port(const struct fork_args *w, struct cluster_dir *d, st
 {
     static const struct processes none;
     int rc = E_CONFLICT;
+    if (w->port > 65000) return error_set(err, E_INVALID, "--api-port can be at most 65000");
     d->settings.api_port = w->port ? w->port : FIRST_PORT;
     if (w->port) return ports_check(d, &none, err);
     for (unsigned i = 0; i < PORT_TRIES && (rc = ports_check(d, &none, err)); i++)

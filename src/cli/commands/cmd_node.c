@@ -129,6 +129,10 @@ static int cmd_simnodes(int argc, char **argv)
         fputs("logship simnodes: give --count or --like\nTry 'logship simnodes --help'.\n", stderr);
         return 2;
     }
+    if (counted && count > UINT_MAX) {
+        fputs("logship simnodes: --count can be at most 4294967295\n", stderr);
+        return 2;
+    }
     o.count = counted ? (unsigned)count : 0;
     o.masters = masters.items;
     o.labels = labels.items;

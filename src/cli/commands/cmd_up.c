@@ -36,7 +36,7 @@ static const char about_up[] =
 struct up_args {
     const char *dir;
     struct settings_given given;
-    unsigned long long sim_delay;
+    unsigned sim_delay;
     struct passed_options passed;
     bool detach;
     bool nodes_missing; /* nodes that cannot run here: the rest of the cluster runs */
@@ -202,6 +202,10 @@ static bool up_args_are_valid(const struct up_args *w)
     const struct cluster_settings wanted = settings_new(&w->given);
     if (!audit_policy_is_valid("up", passed_options_get(&w->passed, "audit-policy-file")))
         return false;
+    if (wanted.nodes > UINT_MAX || wanted.sim_nodes > UINT_MAX) {
+        fputs("logship up: --nodes and --sim-nodes can be at most 4294967295\n", stderr);
+        return false;
+    }
     if (wanted.masters && wanted.masters <= CLUSTER_MASTERS_MAX && wanted.api_port <= 65000 &&
         (strcmp(wanted.runtime, "oci") == 0 || strcmp(wanted.runtime, "sim") == 0))
         return true;
@@ -227,7 +231,7 @@ static int cmd_up(int argc, char **argv)
          "NAME  of these nodes: oci (containers, the default) or sim (simulated)", false},
         {"sim-nodes", OPTION_NUMBER, &given->sim_nodes,
          "N  number of additional, simulated nodes (default: 0)", false},
-        {"sim-delay-ms", OPTION_NUMBER, &w.sim_delay,
+        {"sim-delay-ms", OPTION_IN(w.sim_delay),
          "MS  time that simulated pods take to start (default: 0)", false},
         {"api-port", OPTION_NUMBER, &given->api_port,
          "PORT  of the first master's API (default: 6443); PORT + 100 and PORT + 200 are used, too",

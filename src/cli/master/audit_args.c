@@ -86,8 +86,8 @@ bool audit_args_read(const struct audit_args *a, struct audit_options *out)
                                 "--audit-log-path or --audit-webhook-config-file");
     *out = (struct audit_options){.policy_file = a->policy_file,
                                   .log_path = a->log_path,
-                                  .log_bytes_max = a->log_maxsize << 20,
-                                  .log_days_max = (unsigned)a->log_maxage,
-                                  .log_backup_max = (unsigned)a->log_maxbackup};
+                                  .log_bytes_max = (uint64_t)a->log_maxsize << 20,
+                                  .log_days_max = a->log_maxage,
+                                  .log_backup_max = a->log_maxbackup};
     return audit_policy_is_valid("master", a->policy_file) && read_webhook(a, &out->webhook);
 }

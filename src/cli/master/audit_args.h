@@ -8,7 +8,8 @@
 
 struct audit_args { /* NULL and 0: not given */
     const char *policy_file, *log_path, *log_format, *webhook_config, *webhook_wait;
-    unsigned long long log_maxsize, log_maxage, log_maxbackup, webhook_batch, webhook_buffer;
+    unsigned log_maxsize, log_maxage, log_maxbackup;
+    unsigned long long webhook_batch, webhook_buffer;
 };
 
 /* Reads the kubeconfig. False: the mistake was printed. */

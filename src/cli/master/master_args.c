@@ -17,7 +17,7 @@ static struct { /* what a master does not get as it is given */
     struct option_list peers, node_addresses, api_addresses;
     const char *cluster_cidr;
     struct ip_range pod_ranges[2], service_ranges[2];
-    unsigned long long keyframe_mib;
+    unsigned keyframe_mib;
     struct audit_args audit;
     bool debug;
 } w;
@@ -301,6 +301,6 @@ bool master_args_complete(void)
     o.core.node_addresses = w.node_addresses.items;
     o.core.api_addresses = w.api_addresses.items;
     o.core.api_count = (unsigned)w.api_addresses.count;
-    o.core.keyframe_bytes = w.keyframe_mib << 20;
+    o.core.keyframe_bytes = (uint64_t)w.keyframe_mib << 20;
     return true;
 }

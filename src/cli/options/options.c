@@ -4,6 +4,7 @@
 #include "base/mem.h"
 
 #include <assert.h>
+#include <limits.h>
 #include <stdio.h>
 
 const char *cli_program = "logship";
@@ -50,7 +51,8 @@ void option_list_add(struct option_list *list, const char *item)
     list->items[list->count] = NULL;
 }
 
-static bool options_store(const struct option_row *row, const char *value)
+/* Returns what is wrong with the value, or NULL. */
+static const char *options_store(const struct option_row *row, const char *value)
 {
     uint64_t number;
     if (row->type == OPTION_TEXT)
@@ -60,12 +62,14 @@ static bool options_store(const struct option_row *row, const char *value)
     else if (row->type == OPTION_LIST)
         option_list_add(row->value, value);
     else if (!str_to_u64(str_of(value), &number))
-        return false;
+        return "the value must be a number";
+    else if (row->type == OPTION_UNSIGNED && number > UINT_MAX)
+        return "the value is too large: it can be at most 4294967295";
     else if (row->type == OPTION_UNSIGNED)
         *(unsigned *)row->value = (unsigned)number;
     else
         memcpy(row->value, &number, sizeof number);
-    return true;
+    return NULL;
 }
 
 const char *option_text(const struct option_row *row)
@@ -146,8 +150,8 @@ int options_parse(const char *verb, const char *about, const struct option_row *
         }
         const char *value = w.value ? w.value : ++i < argc ? argv[i] : NULL;
         if (!value) return options_mistake(verb, "needs a value", word);
-        if (!options_store(row, value))
-            return options_mistake(verb, "the value must be a number", word);
+        const char *mistake = options_store(row, value);
+        if (mistake) return options_mistake(verb, mistake, word);
     }
     for (size_t i = 0; i < count; i++)
         if (rows[i].required && !given[i]) {

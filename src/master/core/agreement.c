@@ -48,8 +48,7 @@ static void agreement_check_seal_key(struct core *core)
         concern_clear(&core->concerns, CONCERN_SEAL_KEY);
         break;
     case KEY_WAITS:
-        concern_raise(&core->concerns, CONCERN_SEAL_KEY, WRONG | CONCERN_PASSES,
-                      "waits until a majority of the masters is connected, to compare --seal-key");
+        concern_raise(&core->concerns, CONCERN_SEAL_KEY, WRONG | CONCERN_PASSES, KEY_WAITS_TEXT);
         break;
     case KEY_WRONG:
         concern_raise(&core->concerns, CONCERN_SEAL_KEY, WRONG,

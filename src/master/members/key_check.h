@@ -41,4 +41,7 @@ enum key_verdict key_check_account(struct key_check *k, const struct members *m,
 unsigned key_check_who_lacks(const struct members *m, enum key_kind kind,
                              const struct fingerprint *key, bool first);
 
+/* What a master says of itself with KEY_WAITS. */
+#define KEY_WAITS_TEXT "waits until a majority of the masters is connected, to compare --seal-key"
+
 #endif
