@@ -21,6 +21,23 @@ def join_lines(output):
     return re.findall(r"logship join (\S+@\S+)", output)
 
 
+def make_keys(folder, masters):
+    """Of a cluster that is set up by hand, as docs/install.md says."""
+    script = """
+        openssl ecparam -name prime256v1 -genkey -noout -out ca.key
+        openssl req -x509 -new -key ca.key -days 3650 -subj /CN=logship-ca \
+          -addext keyUsage=critical,keyCertSign,cRLSign -out ca.crt
+        head -c 32 /dev/urandom >seal.key; openssl genrsa -out accounts.key 2048; openssl rand -hex 24 >join-tokens
+        for address; do
+          n=$((n + 1))
+          openssl ecparam -name prime256v1 -genkey -noout -out m$n.key
+          openssl req -new -key m$n.key -subj /O=system:masters/CN=logship-master-$n | openssl x509 -req \
+            -CA ca.crt -CAkey ca.key -days 3650 -out m$n.crt -extfile <(echo subjectAltName=IP:$address)
+        done"""
+    subprocess.run(["bash", "-ec", script, "bash", *(m.address for m in masters)], cwd=folder, check=True,
+                   capture_output=True)
+
+
 def tls_of(kubeconfig, scratch):
     """A client's TLS context from the text of a kubeconfig that a master wrote."""
     def data(name):

@@ -1,7 +1,7 @@
 """Machines with a network, processes, mounts, a host name and a systemd of their own. Needs root.
 
-They share this machine's programs. /etc and /var/lib are overlays, so nothing that a host writes there is seen outside.
-Its systemd knows no unit but Logship's, as they are packaged, and has a control group of its own."""
+They share this machine's programs. /etc, /usr and /var/lib are overlays, so nothing that a host writes or installs
+there is seen outside. Its systemd knows no units but those of Logship's package, and has a control group of its own."""
 import http.client
 import os
 import pathlib
@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 
 import hosts
-from cluster import HERE, LOGSHIP, until
+from cluster import HERE, until
 from machines import exchange, tls_of
 from system import die_with_parent, shell
 
@@ -24,7 +24,7 @@ HIERARCHIES = [CGROUPS] if UNIFIED else [p for p in (CGROUPS / "systemd", CGROUP
 BOOT = """
 set -e
 mount --bind -o ro /proc/sys/fs /proc/sys/fs  # systemd would raise limits of the whole machine
-for dir in etc var/lib; do
+for dir in etc usr var/lib; do
   mkdir -p {dir}/upper/$dir {dir}/work/$dir
   mount -t overlay overlay -o lowerdir=/$dir,upperdir={dir}/upper/$dir,workdir={dir}/work/$dir /$dir
 done
@@ -33,10 +33,11 @@ mkdir -p /etc/logship /var/lib/logship
 mount --bind {dir}/etc /etc/logship
 mount --bind {dir}/lib /var/lib/logship
 mount --bind {dir}/enabled /etc/systemd/system
+mount --bind {dir}/units /lib/systemd/system
 mount -t tmpfs none /run
 {cgroups}
-exec env -i container=test SYSTEMD_UNIT_PATH=/etc/systemd/system:{units} {systemd} --system --unit=multi-user.target \
-  --log-target=null --show-status=no
+exec env -i container=test SYSTEMD_UNIT_PATH=/etc/systemd/system:/lib/systemd/system {systemd} --system \
+  --unit=multi-user.target --log-target=null --show-status=no
 """
 
 
@@ -86,10 +87,11 @@ class Host:
             die_with_parent()
             for cgroup in self.cgroups:
                 (cgroup / "cgroup.procs").write_text("0")
+        if not self.dir.exists():
+            shutil.copytree(self.network.units, self.dir / "units")
         for path in (self.config, self.data, self.dir / "home", self.dir / "enabled"):
             path.mkdir(parents=True, exist_ok=True)
-        script = BOOT.format(name=self.name, dir=self.dir, units=self.network.units, systemd=SYSTEMD,
-                             cgroups="\n".join(mount_cgroups()))
+        script = BOOT.format(name=self.name, dir=self.dir, systemd=SYSTEMD, cgroups="\n".join(mount_cgroups()))
         command = ["unshare", "--mount", "--pid", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child",
                    "--mount-proc", "sh", "-c", script]
         with open(self.dir / "boot.log", "ab") as log:
@@ -99,6 +101,11 @@ class Host:
         self.pid = until(lambda: int(children.read_text()), every=0.01)
         until(lambda: os.path.exists(f"/proc/{self.pid}/root/run/systemd/private")
               and self.run("systemctl", "is-system-running", check=False).stdout.strip() in ("running", "degraded"))
+
+    def install(self, package):
+        """What `apt install` ends in. Triggers would write to /var/cache; dependencies may have other names."""
+        self.run("dpkg", "--install", "--refuse-downgrade", "--no-triggers", "--force-depends", "--force-unsafe-io",
+                 "--log=/dev/null", package)
 
     def power_off(self):
         if self.init:
@@ -111,9 +118,9 @@ class Host:
         shutil.rmtree(self.dir)
 
     def run(self, *args, check=True, stdin=None):
-        """Runs a command as root does on this host. `logship` is the program under test."""
+        """Runs a command as root does on this host."""
         command = ["nsenter", "--target", self.pid, "--all", "env", "-i", f"HOME={self.dir}/home",
-                   "PATH=/usr/sbin:/usr/bin:/sbin:/bin", LOGSHIP if args[0] == "logship" else args[0], *args[1:]]
+                   "PATH=/usr/sbin:/usr/bin:/sbin:/bin", *args]
         done = shell(*command, stdin=stdin, check=False)
         if check and done.returncode:
             raise AssertionError(f"{self.name}: {shlex.join(map(str, args))}: {done.stdout}{done.stderr}")
@@ -167,10 +174,10 @@ class Network:
         for target in ("multi-user", "basic", "sysinit", "network-online", "shutdown"):
             (self.units / f"{target}.target").write_text("[Unit]\nDescription=Nothing\nDefaultDependencies=no\n")
         for verb in ("master", "node"):
-            text = (HERE.parent.parent / f"packaging/logship-{verb}.service.in").read_text()
-            text = text.replace("@CMAKE_INSTALL_FULL_BINDIR@/logship", os.path.abspath(LOGSHIP))
+            additions = self.units / f"logship-{verb}.service.d"
+            additions.mkdir()
             log = f"[Service]\nStandardOutput=append:/var/lib/logship/{verb}.log\n"  # there is no journal
-            (self.units / f"logship-{verb}.service").write_text(text + log)
+            (additions / "log.conf").write_text(log)
 
     def close(self):
         for host in self.all:

@@ -2,22 +2,13 @@
 import os
 import pathlib
 import shutil
-import subprocess
 import tempfile
 import unittest
 from unittest import mock
 
 import cluster
-
-TOP = pathlib.Path(__file__).resolve().parent.parent.parent
-BUILD = pathlib.Path(cluster.LOGSHIP).resolve().parent
-
-
-def run(*args, **options):
-    done = subprocess.run([*map(str, args)], capture_output=True, text=True, **options)
-    if done.returncode:
-        raise AssertionError(f"{args}: {done.returncode}\n{done.stdout}{done.stderr}")
-    return done.stdout
+import packages
+from packages import BUILD, TOP, run
 
 
 class Installed(unittest.TestCase):
@@ -25,7 +16,8 @@ class Installed(unittest.TestCase):
     def setUpClass(cls):
         cls.prefix = pathlib.Path(tempfile.mkdtemp(prefix="logship-install-"))
         cls.addClassCleanup(shutil.rmtree, cls.prefix)
-        run("cmake", "--install", BUILD, "--prefix", cls.prefix)
+        with packages.locked():
+            run("cmake", "--install", BUILD, "--prefix", cls.prefix)
         cls.logship = cls.prefix / "bin" / "logship"
 
     def without_checkout(self):
@@ -97,20 +89,18 @@ class Installed(unittest.TestCase):
             self.assertIn(f"ExecStart={self.logship} {unit} ", text)
 
     def test_debian_package_has_its_dependencies(self):
-        with tempfile.TemporaryDirectory() as folder:
-            run("cpack", "-G", "DEB", "--config", BUILD / "CPackConfig.cmake", "-B", folder)
-            package, = pathlib.Path(folder).glob("*.deb")
-            depends = run("dpkg-deb", "-f", package, "Depends")
-            for name in ("libraft", "liblmdb", "containerd", "containernetworking-plugins"):
-                self.assertIn(name, depends)
-            # apt replaces an installed package only by one with a higher version.
-            version = run("dpkg-deb", "-f", package, "Version").strip()
-            commit = run("git", "rev-parse", "--short=8", "HEAD", cwd=TOP).strip()
-            self.assertRegex(version, rf"^0\.1\.0\+\d{{8}}\.\d{{6}}\.{commit}")
-            run("dpkg", "--compare-versions", version, "gt", "0.1.0")
-            files = run("dpkg-deb", "-c", package)
-            self.assertIn("./usr/bin/logship\n", files)
-            self.assertIn("./usr/bin/kubectl-past -> logship\n", files)
+        package = packages.this_build()
+        depends = run("dpkg-deb", "-f", package, "Depends")
+        for name in ("libraft", "liblmdb", "containerd", "containernetworking-plugins"):
+            self.assertIn(name, depends)
+        # apt replaces an installed package only by one with a higher version.
+        version = run("dpkg-deb", "-f", package, "Version").strip()
+        commit = run("git", "rev-parse", "--short=8", "HEAD", cwd=TOP).strip()
+        self.assertRegex(version, rf"^0\.1\.0\+\d{{8}}\.\d{{6}}\.{commit}")
+        run("dpkg", "--compare-versions", version, "gt", "0.1.0")
+        files = run("dpkg-deb", "-c", package)
+        self.assertIn("./usr/bin/logship\n", files)
+        self.assertIn("./usr/bin/kubectl-past -> logship\n", files)
 
 
 if __name__ == "__main__":

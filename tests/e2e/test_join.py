@@ -3,11 +3,10 @@ import re
 import shutil
 import socket
 import ssl
-import subprocess
 import unittest
 
 from cluster import until
-from machines import Machines, join_lines
+from machines import Machines, join_lines, make_keys
 
 SECRETS = "/api/v1/namespaces/kube-system/secrets"
 
@@ -176,22 +175,6 @@ class Masters(MachinesTest):
 
 
 class MadeByHand(MachinesTest):
-    def make_keys(self, masters):
-        """As docs/install.md says."""
-        script = """
-            openssl ecparam -name prime256v1 -genkey -noout -out ca.key
-            openssl req -x509 -new -key ca.key -days 3650 -subj /CN=logship-ca \
-              -addext keyUsage=critical,keyCertSign,cRLSign -out ca.crt
-            head -c 32 /dev/urandom >seal.key; openssl genrsa -out accounts.key 2048; openssl rand -hex 24 >join-tokens
-            for address; do
-              n=$((n + 1))
-              openssl ecparam -name prime256v1 -genkey -noout -out m$n.key
-              openssl req -new -key m$n.key -subj /O=system:masters/CN=logship-master-$n | openssl x509 -req \
-                -CA ca.crt -CAkey ca.key -days 3650 -out m$n.crt -extfile <(echo subjectAltName=IP:$address)
-            done"""
-        subprocess.run(["bash", "-ec", script, "bash", *(m.address for m in masters)], cwd=self.machines.dir,
-                       check=True, capture_output=True)
-
     def start(self, machine, verb, files, options):
         machine.config.mkdir(parents=True)
         machine.data.mkdir()
@@ -204,7 +187,7 @@ class MadeByHand(MachinesTest):
     def test_it_moves_to_the_new_way(self):
         masters, node = [self.machines.add(name) for name in "abc"], self.machines.add("node")
         a, b, c = masters
-        self.make_keys(masters)
+        make_keys(self.machines.dir, masters)
         lists = " ".join(f"--peer {m.address}:7000 --node-port-of {m.address}:7100 --api-of {m.address}:6443"
                          for m in masters)
         for n, m in enumerate(masters, 1):

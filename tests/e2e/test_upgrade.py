@@ -1,18 +1,14 @@
 """A cluster of an earlier release is upgraded one master at a time, under load, and goes back.
 
 scripts/build-earlier makes the old program, unless LOGSHIP_OLD names one."""
-import os
-import pathlib
 import signal
-import subprocess
 import unittest
 
 import cluster
+import packages
 from cluster import Cluster, config_map, replica_set, until
 from writers import Writers
 
-TOP = pathlib.Path(__file__).resolve().parents[2]
-OLD = os.environ.get("LOGSHIP_OLD") or str(TOP / "build/earlier/logship")
 PODS = "/api/v1/namespaces/default/pods"
 
 
@@ -23,10 +19,9 @@ def pod(name, cpu, **spec):
 
 class Upgrade(unittest.TestCase):
     def setUp(self):
-        if not os.environ.get("LOGSHIP_OLD"):
-            subprocess.run([TOP / "scripts/build-earlier"], check=True)
+        self.old = packages.earlier_program()
         self.cluster = Cluster("--nodes", "0", "--sim-nodes", "2", "--runtime", "sim", "--keyframe-entries", "300",
-                               program=OLD)
+                               program=self.old)
         self.addCleanup(self.cluster.close)
         self.cluster.program = cluster.LOGSHIP
 
@@ -93,7 +88,7 @@ class Upgrade(unittest.TestCase):
             self.assertEqual([k for k in (1, 2, 3) if not c.running(f"m{k}")], [])
             until(lambda n=done: list(self.builds().values()).count(old) == 3 - n)
             if done == 2:  # the way back is still open, whatever the new masters have written
-                self.start_with(OLD, 2)
+                self.start_with(self.old, 2)
                 self.check(writers, 4)
                 until(lambda: self.builds()["m2"] == old)
                 self.start_with(cluster.LOGSHIP, 2)
@@ -113,7 +108,7 @@ class Upgrade(unittest.TestCase):
 
         # Now the old build ends before it has touched the data, or the cluster.
         with self.assertRaises(AssertionError):
-            self.start_with(OLD, 2)
+            self.start_with(self.old, 2)
         self.assertIn("was written by a version of logship with another format", c.process_log("m2"))
         c.up()
         c.wait_for_agreement()

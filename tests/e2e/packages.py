@@ -1,0 +1,60 @@
+"""The Debian packages of this build and of the last release. Test files that run at the same time make each once."""
+import contextlib
+import fcntl
+import os
+import pathlib
+import shutil
+import subprocess
+
+from cluster import HERE, LOGSHIP
+
+TOP = HERE.parent.parent
+BUILD = pathlib.Path(LOGSHIP).resolve().parent
+FOLDER = BUILD / "e2e-packages"
+
+
+def run(*args, **options):
+    done = subprocess.run([*map(str, args)], capture_output=True, text=True, **options)
+    if done.returncode:
+        raise AssertionError(f"{args}: {done.returncode}\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+@contextlib.contextmanager
+def locked():
+    """Also for `cmake --install`, which writes files in the build folder that cpack reads."""
+    with open(BUILD / "e2e-packages.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+def earlier_program():
+    """scripts/build-earlier makes it, unless LOGSHIP_OLD names one."""
+    if os.environ.get("LOGSHIP_OLD"):
+        return os.environ["LOGSHIP_OLD"]
+    with locked():
+        run(TOP / "scripts/build-earlier")
+    return str(TOP / "build/earlier/logship")
+
+
+def this_build():
+    inputs = [BUILD / "logship", BUILD / "CPackConfig.cmake", *(TOP / "packaging").rglob("*")]
+    package = FOLDER / "logship.deb"
+    with locked():
+        if not package.exists() or package.stat().st_mtime < max(f.stat().st_mtime for f in inputs):
+            shutil.rmtree(FOLDER, ignore_errors=True)
+            run("cpack", "-G", "DEB", "--config", BUILD / "CPackConfig.cmake", "-B", FOLDER)
+            made, = FOLDER.glob("*.deb")
+            made.rename(package)
+    return package
+
+
+def earlier_release(folder):
+    """Its program in today's package, with a lower version: its own packaging was the same for what tests do."""
+    tree, package = folder / "earlier", folder / "earlier.deb"
+    run("dpkg-deb", "--raw-extract", this_build(), tree)
+    shutil.copy(earlier_program(), tree / "usr/bin/logship")
+    (tree / "DEBIAN/md5sums").unlink()
+    run("sed", "-i", "s/^Version: .*/Version: 0.1.0/", tree / "DEBIAN/control")
+    run("dpkg-deb", "-Znone", "--build", tree, package)
+    return package
