@@ -52,6 +52,7 @@ FOLDERS = {
         "conversion",
         "openapi",
         "apply",
+        "past",
         "policy/mutation",
         "policy/types",
         "gateway",

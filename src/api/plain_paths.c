@@ -47,6 +47,7 @@ const struct plain_path plain_paths[] = {
     {"/logship/past/timeline", .by_master = MASTER_TIMELINE, .reads_past = true},
     {"/logship/past/erase", .by_master = MASTER_ERASE, .reads_past = true},
     {"/logship/past/activity", .by_master = MASTER_QUESTION, .reads_past = true},
+    {"/logship/past/blame", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/changes", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/diff", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/outages", .by_master = MASTER_QUESTION, .reads_past = true},

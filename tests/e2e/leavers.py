@@ -28,6 +28,7 @@ FORMS = ("application/vnd.kubernetes.protobuf", "application/json;as=Table;g=met
 QUERIES = {
     "/logship/log": ["", "follow=true", "kind=Pod&output=text"],
     "/logship/past/activity": ["", "step=1"],
+    "/logship/past/blame": ["resource=namespaces&name=leaving"],
     "/logship/past/changes": ["", "order=oldest&limit=1000"],
     "/logship/past/diff": ["since=1"],
     "/logship/past/outages": ["since=1"],

@@ -9,6 +9,7 @@ struct past_verb {
 
 static const struct past_verb verbs[] = {
     {"changes", "who changed what: a line for each field", past_verb_changes},
+    {"blame", "the manifest, with who set each line, and when", past_verb_blame},
     {"get", "kubectl get, as it was at a time", past_verb_get},
     {"describe", "kubectl describe, as it was at a time", past_verb_describe},
     {"why", "how something came about, back to the request", past_verb_why},

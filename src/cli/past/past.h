@@ -9,6 +9,7 @@ int past_cli_main(int argc, char **argv); /* argv[0] is "past" */
 
 int past_verb_changes(int argc, char **argv);
 int past_verb_audit(int argc, char **argv);
+int past_verb_blame(int argc, char **argv);
 int past_verb_get(int argc, char **argv);
 int past_verb_describe(int argc, char **argv);
 int past_verb_why(int argc, char **argv);

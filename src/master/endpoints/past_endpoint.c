@@ -31,6 +31,7 @@ static const struct {
 } questions[] = {
     {"/activity", past_activity,
      " resource namespace name user search since until continue consequences people step "},
+    {"/blame", past_blame, " resource namespace name at "},
     {"/changes", past_changes,
      " resource namespace name user request since until limit continue order consequences people "
      "search except "},

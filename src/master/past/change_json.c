@@ -56,8 +56,7 @@ static void put_field(void *ctx, const struct difference *d)
                                 side("new", d->after, hidden)));
 }
 
-/* Appends the document without the copy of it that kubectl apply keeps, which shows a Secret's values. */
-static void put_without_copy(struct mp object, struct buf *out)
+void change_put_without_copy(struct mp object, struct buf *out)
 {
     static const struct edit copy = {.key = "kubectl.kubernetes.io/last-applied-configuration"};
     struct mp annotations = mp_path(object, "metadata.annotations");
@@ -78,7 +77,7 @@ static bool open_object(struct object *o, const struct seal_keys *seal_key, stru
     struct object *open = o ? seal_open(seal_key, o, NULL) : NULL;
     if (open) {
         object_put_doc(open, NULL, &doc);
-        put_without_copy(mp_read_buf(&doc), out);
+        change_put_without_copy(mp_read_buf(&doc), out);
     }
     object_unref(open);
     return open || !o;
@@ -138,6 +137,21 @@ static const char *change_name(enum event_type type)
     return type == EVENT_REMOVED ? "Deleted" : event_type_name(type);
 }
 
+#define AUTHOR_FIELDS(txn, caller, audit_id)                                                       \
+    FIELD_GROUP(FIELD_GIVEN_TEXT("who", (txn).user),                                               \
+                FIELD_IF((caller).type == MP_MAP, FIELD_GROUP(FIELD_TEXT("auditID", audit_id),     \
+                                                              FIELD_VALUE("caller", caller))),     \
+                OMIT_EMPTY(FIELD_UINT("cause", (txn).cause)))
+
+void change_put_author_json(const struct past_event *e, struct mp caller, struct buf *json)
+{
+    char audit_id[UID_TEXT];
+    request_audit_id(&e->txn.request, audit_id);
+    record_write_json(json, RECORD(MOMENT_FIELDS(e->revision, e->time_ms),
+                                   FIELD_TEXT("change", change_name(e->event.type)),
+                                   AUTHOR_FIELDS(e->txn, caller, audit_id)));
+}
+
 bool change_put_json(const struct past_change *c, const struct seal_keys *seal_key,
                      bool show_secrets, struct buf *json)
 {
@@ -150,14 +164,11 @@ bool change_put_json(const struct past_change *c, const struct seal_keys *seal_k
     struct erasure erasure;
     bool erases = e->event.type == EVENT_ERASED && erasure_read(e->event.body, &erasure);
     request_audit_id(&e->txn.request, audit_id);
-    record_write_json(json, RECORD(MOMENT_FIELDS(e->revision, e->time_ms),
-                                   FIELD_TEXT("change", change_name(e->event.type)),
-                                   REFERENCE_FIELDS(object), FIELD_GIVEN_TEXT("who", e->txn.user),
-                                   FIELD_IF(c->caller.type == MP_MAP,
-                                            FIELD_GROUP(FIELD_TEXT("auditID", audit_id),
-                                                        FIELD_VALUE("caller", c->caller))),
-                                   OMIT_EMPTY(FIELD_UINT("cause", e->txn.cause)),
-                                   FIELD_IF(erases, FIELD_UINT("erased", erasure.documents)),
-                                   FIELD_LIST("fields", &fields)));
+    record_write_json(json,
+                      RECORD(MOMENT_FIELDS(e->revision, e->time_ms),
+                             FIELD_TEXT("change", change_name(e->event.type)),
+                             REFERENCE_FIELDS(object), AUTHOR_FIELDS(e->txn, c->caller, audit_id),
+                             FIELD_IF(erases, FIELD_UINT("erased", erasure.documents)),
+                             FIELD_LIST("fields", &fields)));
     return fields.count > 0;
 }

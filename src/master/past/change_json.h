@@ -16,6 +16,10 @@ struct past_change {
 /* `show_secrets`: else the values of a Secret are "(hidden)". False: no field was changed. */
 bool change_put_json(const struct past_change *c, const struct seal_keys *seal_key,
                      bool show_secrets, struct buf *json);
+/* Only when, what kind of change, and by whom. */
+void change_put_author_json(const struct past_event *e, struct mp caller, struct buf *json);
+/* Appends the document without the copy of it that kubectl apply keeps, which shows a Secret's values. */
+void change_put_without_copy(struct mp object, struct buf *out);
 /* The fields alone, as JSON. The caller frees the list. */
 struct record_list changed_fields(struct object *before, struct object *after,
                                   const struct seal_keys *seal_key, bool show_secrets);

@@ -23,6 +23,7 @@ struct seal_keys;
     X(at, "at")                                                                                    \
     X(limit, "limit")                                                                              \
     X(next, "continue")                                                                            \
+    X(condition, "condition")                                                                      \
     X(order, "order")                                                                              \
     X(consequences, "consequences")                                                                \
     X(people, "people")
@@ -58,6 +59,7 @@ struct past_question {
 
 /* The answers: 0, or the error in q->err. E_INVALID: a parameter is wrong. */
 int past_activity(struct past_question *q, struct past_log *log);
+int past_blame(struct past_question *q, struct past_log *log);
 int past_changes(struct past_question *q, struct past_log *log);
 int past_diff(struct past_question *q, struct past_log *log);
 int past_outages(struct past_question *q, struct past_log *log);

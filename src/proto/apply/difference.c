@@ -1,6 +1,5 @@
 #include "proto/apply/difference.h"
 
-#include "proto/apply/typed_view.h"
 #include "proto/codec/json.h"
 #include "proto/codec/lookup.h"
 
@@ -20,7 +19,7 @@ static void tell(struct difference_walk *w, struct mp before, struct mp after)
     w->fn(w->ctx, &(struct difference){{w->path.data, w->path.len}, before, after});
 }
 
-static void put_key(struct buf *path, struct str key)
+void difference_put_key(struct buf *path, struct str key)
 {
     bool plain = key.n > 0;
     for (size_t i = 0; plain && i < key.n; i++)
@@ -39,7 +38,7 @@ static void compare_member(struct difference_walk *w, struct typed_view map, str
                            struct mp before, struct mp after)
 {
     size_t length = w->path.len;
-    put_key(&w->path, key);
+    difference_put_key(&w->path, key);
     compare(w, view_member(map, key), before, after);
     w->path.len = length;
 }
@@ -56,8 +55,7 @@ static void compare_maps(struct difference_walk *w, struct typed_view v, struct 
             compare_member(w, v, old.items[i].key, old.items[i].value, (struct mp){0});
 }
 
-/* "[name=web]", "[port=80,protocol=TCP]" */
-static void put_element(struct buf *out, struct typed_view list, struct mp element)
+void difference_put_element(struct buf *out, struct typed_view list, struct mp element)
 {
     struct str keys = str_of(list.field->list_keys ? list.field->list_keys : list.field->merge_key),
                key;
@@ -83,7 +81,7 @@ static bool index_elements(struct typed_view list, struct mp elements, struct bu
 {
     size_t at = 0;
     for (struct mp_iter it = mp_items(elements); mp_iter_next(&it);) {
-        put_element(texts, list, it.value);
+        difference_put_element(texts, list, it.value);
         buf_putc(texts, '\0');
     }
     for (struct mp_iter it = mp_items(elements); mp_iter_next(&it);) {

@@ -7,8 +7,7 @@
 #ifndef LOGSHIP_PROTO_APPLY_DIFFERENCE_H
 #define LOGSHIP_PROTO_APPLY_DIFFERENCE_H
 
-#include "proto/codec/mp.h"
-#include "proto/schema/schema.h"
+#include "proto/apply/typed_view.h"
 
 struct difference {
     struct str path;         /* valid for the call */
@@ -18,5 +17,9 @@ typedef void difference_fn(void *ctx, const struct difference *d);
 /* `type`: of both documents; NULL: unknown, as for custom kinds. MP_END stands for an empty document. */
 void difference_each(const struct type *type, struct mp before, struct mp after, difference_fn *fn,
                      void *ctx);
+
+/* The steps of a path: ".replicas" or "[\"nginx.conf\"]"; "[name=web]" or "[port=80,protocol=TCP]". */
+void difference_put_key(struct buf *path, struct str key);
+void difference_put_element(struct buf *out, struct typed_view list, struct mp element);
 
 #endif

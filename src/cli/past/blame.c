@@ -1,0 +1,128 @@
+/* logship past blame: a manifest with author, time and request at each line. */
+#include "base/mem.h"
+#include "cli/past/ask/past_list.h"
+#include "cli/past/text/grid.h"
+#include "cli/past/text/local_time.h"
+#include "cli/past/text/pager.h"
+#include "cli/past/text/who.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static const char about[] =
+    "Prints an object's manifest, and at each line who set it last, when, and by which request.\n"
+    "Of a deleted object it prints the last version. -o wide has the request's id in full, for\n"
+    "'past changes --request', and the program that sent it. Values of Secrets are not shown.\n\n"
+    "    kubectl past blame deploy/web\n"
+    "    kubectl past blame cm/nginx --as-of 00:05";
+
+/* "patch scale 5f0c1a2b"; a controller has no request, but a change that it reacted to. */
+static void put_request(struct mp change, bool wide, struct buf *out)
+{
+    enum { SHORT_ID = 8 };
+    struct mp caller = mp_get(change, "caller");
+    struct str id = mp_str(mp_get(change, "auditID")), agent = mp_str(mp_get(caller, "agent")),
+               program = {0};
+    int64_t cause = mp_i64(mp_get(change, "cause"), 0);
+    if (!wide && id.n > SHORT_ID) id.n = SHORT_ID;
+    if (wide) str_split(&agent, ' ', &program);
+    const struct str words[] = {mp_str(mp_get(caller, "verb")),
+                                mp_str(mp_get(caller, "subresource")), id, program};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (words[i].n) buf_printf(out, "%s%.*s", out->len ? " " : "", STR_ARGS(words[i]));
+    if (!out->len && cause) buf_printf(out, "after %" PRId64, cause);
+    if (!out->len) buf_putc(out, '-');
+}
+
+static void put_author(const struct past_cli *p, struct grid *g, struct mp change)
+{
+    buf_auto struct buf time = BUF_INIT, who = BUF_INIT, request = BUF_INIT;
+    struct mp unknown = mp_get(change, "unknown");
+    put_local_text(p->zone, mp_str(mp_get(change, "time")), &time);
+    who_put(change, p->wide, &who);
+    put_request(change, p->wide, &request);
+    if (unknown.type != MP_END)
+        buf_puts(&who, mp_is(unknown, "erased")    ? "(erased)"
+                       : mp_is(unknown, "notKept") ? "(not kept)"
+                                                   : "(too many changes)");
+    grid_printf(g, GRID_YELLOW, "%s%" PRId64,
+                unknown.type == MP_END ? "" : "<=", mp_i64(mp_get(change, "revision"), 0));
+    grid_cell(g, GRID_DIM, time.len ? buf_str(&time) : STR("-"));
+    grid_cell(g, GRID_PLAIN, buf_str(&who));
+    grid_cell(g, GRID_DIM, buf_str(&request));
+}
+
+static void say_deleted(const struct past_cli *p, struct mp change)
+{
+    buf_auto struct buf who = BUF_INIT, line = BUF_INIT;
+    if (change.type == MP_END) return;
+    who_put(change, p->wide, &who);
+    put_printable(buf_str(&who), &line);
+    buf_puts(&line, " at ");
+    put_local_text(p->zone, mp_str(mp_get(change, "time")), &line);
+    fprintf(stderr, "It was deleted by %s. This is its last version.\n", line.data);
+}
+
+static void blame_show(const struct past_cli *p, struct mp answer)
+{
+    static const char *const titles[] = {"REVISION", "TIME", "WHO", "REQUEST", "MANIFEST"};
+    struct grid g = {0};
+    buf_auto struct buf text = BUF_INIT;
+    struct mp list = mp_get(answer, "changes");
+    mem_auto struct mp *changes = mem_zalloc((list.count + 1) * sizeof *changes);
+    uint32_t count = 0;
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) changes[count++] = it.value;
+    grid_titles(&g, titles, sizeof titles / sizeof *titles);
+    for (struct mp_iter it = mp_items(mp_get(answer, "lines")); mp_iter_next(&it);) {
+        uint64_t n = (uint64_t)mp_i64(mp_get(it.value, "change"), count);
+        put_author(p, &g, changes[n < count ? n : count]);
+        grid_cell(&g, GRID_PLAIN, mp_str(mp_get(it.value, "text")));
+        grid_end_row(&g);
+    }
+    say_deleted(p, mp_get(answer, "deleted"));
+    grid_write(&g, output_has_colours(), &text);
+    output_show(buf_str(&text));
+    grid_free(&g);
+}
+
+static int blame_run(struct past_cli *p, struct past_target *t, const char *as_of,
+                     struct error *err)
+{
+    buf_auto struct buf target = BUF_INIT;
+    session_answer_auto struct session_answer answer = {0};
+    if (!t->name) return error_set(err, E_INVALID, "name an object, as TYPE/NAME");
+    if (p->all) return error_set(err, E_INVALID, "name one namespace, with -n");
+    int rc = past_cli_open(p, err);
+    if (!rc) rc = past_cli_resolve(p, t, err);
+    buf_puts(&target, "/logship/past/blame");
+    if (!rc) past_cli_target_params(p, t, &target);
+    if (!rc) rc = past_cli_moment_param(p, &target, "at", as_of, err);
+    if (rc) return rc;
+    rc = past_cli_ask(p, target.data, &answer, err);
+    if (rc == E_NOTFOUND && !as_of && strstr(err->text, "up to then"))
+        return past_cli_never_was(p, t, (struct mp){0}, err);
+    if (!rc && !past_cli_print_document(p, buf_str(&answer.packed)))
+        blame_show(p, mp_read_buf(&answer.packed));
+    return rc;
+}
+
+int past_verb_blame(int argc, char **argv)
+{
+    struct past_cli p = {0};
+    struct past_target t = {0};
+    const char *as_of = NULL;
+    int words = 0;
+    const struct option_row rows[] = {
+        {"as-of", OPTION_TEXT, &as_of, "TIME  as it was at this time or revision (default: now)",
+         false},
+        PAST_OPTIONS(p),
+    };
+    struct error err = {0};
+    int rc = OPTIONS_PARSE("past blame", about, rows, argc, argv, &words);
+    if (rc) return rc > 0 ? 0 : 2;
+    rc = past_target_parse(argv + 1, words, &t, &err);
+    if (!rc) rc = blame_run(&p, &t, as_of, &err);
+    past_target_free(&t);
+    past_cli_close(&p);
+    return rc ? cli_fail("past blame", &err) : 0;
+}
