@@ -56,18 +56,18 @@ find_program(PROTOC_C protoc-c REQUIRED)
 
 include_directories(${CMAKE_SOURCE_DIR}/src ${CMAKE_BINARY_DIR}/gen)
 
-function(group_sources target)
-  list(FILTER ARGN INCLUDE REGEX "\\.c$")
-  list(REMOVE_ITEM ARGN ${CMAKE_SOURCE_DIR}/src/node/api/node_api.c) # tests have functions in place of its own
-  execute_process(COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/group_sources.py ${ARGN}
+if(LOGSHIP_GROUP_SOURCES)
+  file(GLOB_RECURSE grouped src/*.c)
+  list(REMOVE_ITEM grouped ${CMAKE_SOURCE_DIR}/src/cli/main.c
+       ${CMAKE_SOURCE_DIR}/src/node/api/node_api.c) # tests have functions in place of its own
+  execute_process(COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/group_sources.py ${grouped}
                   OUTPUT_VARIABLE lines OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   string(REPLACE "\n" ";" lines "${lines}")
   foreach(line IN LISTS lines)
     string(REGEX MATCH "^([0-9]+) (.*)$" line "${line}")
     set_source_files_properties("${CMAKE_MATCH_2}" PROPERTIES UNITY_GROUP group${CMAKE_MATCH_1})
   endforeach()
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
-endfunction()
+endif()
 
 # Every module is a library of its own; it links only modules of lower layers.
 function(add_module name)
@@ -76,7 +76,7 @@ function(add_module name)
   add_library(module_${name} STATIC ${sources})
   target_link_libraries(module_${name} PUBLIC ${ARGN})
   if(LOGSHIP_GROUP_SOURCES)
-    group_sources(module_${name} ${sources})
+    set_target_properties(module_${name} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
   endif()
 endfunction()
 

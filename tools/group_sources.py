@@ -1,6 +1,7 @@
 """Groups C sources whose names do not clash, so that each group compiles as one: group_sources.py FILE...
 
-Half of the time of a small file goes into starting the compiler and reading headers. Prints "GROUP FILE" lines.
+Half of the time of a small file goes into starting the compiler and reading headers. Prints "GROUP FILE" lines;
+each module numbers its own groups.
 Files are kept apart if two of them, or of the headers that they include, define the same name, or if one has a macro
 that another uses as a word. A file that defines a name of any header, also of the system's, is a group of its own."""
 import collections
@@ -113,7 +114,7 @@ class Group:
 
 
 def main() -> None:
-    groups: list[Group] = []
+    modules: dict[str, list[Group]] = collections.defaultdict(list)
     headers = Headers()
     sources = {path: Source(path) for path in map(pathlib.Path, sys.argv[1:])}
     taken = headers.names | system_functions([*sources.values(), *headers.all.values()])
@@ -121,15 +122,17 @@ def main() -> None:
         # Sorted: a set has another order each time, and other groups would be compiled again.
         included = dict(sorted({pair for header in source.includes for pair in headers.clashing(header)}))
         alone = bool(source.names & taken)
+        groups = modules[path.resolve().relative_to(TOP).parts[0]]
         group = None if alone else next((g for g in groups if g.takes(source, included)), None)
         if group is None:
             group = Group()
             groups.append(group)
         group.add(path, source, included)
         group.closed = alone
-    for number, group in enumerate(groups):
-        for path in group.files:
-            print(number, path)
+    for groups in modules.values():
+        for number, group in enumerate(groups):
+            for path in group.files:
+                print(number, path)
 
 
 if __name__ == "__main__":

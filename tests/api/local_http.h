@@ -182,7 +182,9 @@ static inline struct response *watch_open(struct local_cluster *c, const char *t
 static inline unsigned watch_lines(const struct response *a)
 {
     unsigned lines = 0;
-    for (size_t i = 0; i < a->body.len; i++) lines += a->body.data[i] == '\n';
+    const char *at = a->body.data;
+    for (size_t left = a->body.len; left && (at = memchr(at, '\n', left)); lines++)
+        left = a->body.len - (size_t)(++at - a->body.data);
     return lines;
 }
 
