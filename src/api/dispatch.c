@@ -9,6 +9,7 @@
 #include "api/auth/credentials/websocket_token.h"
 #include "api/auth/endpoints/handlers.h"
 #include "api/auth/impersonate.h"
+#include "api/auth/secret_reads.h"
 #include "api/connect/handlers.h"
 #include "api/discovery/handlers.h"
 #include "api/past/past.h"
@@ -158,6 +159,8 @@ static void dispatch_resource(struct request *r)
     if (!reads && !route->connect.n) caller_record(r, str_of(verb_name(verb)));
     if (read_only && !reads && route->kind->verbs != VERB_CREATE)
         reply_error(r, 403, "Forbidden", "%s", read_only);
+    else if (handle && route->kind == kind_secret)
+        secret_read_record(r, verb, handle);
     else if (handle)
         handle(r);
     else

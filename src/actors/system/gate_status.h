@@ -25,6 +25,7 @@ struct gate_member {
     uint64_t revision;      /* of its data */
     int64_t clock_ahead_ms; /* of this master's wall clock; 0 also if it is not connected */
     uint64_t erased;  /* the revision of the last erasure that it has carried out on its files */
+    unsigned audit;   /* its --audit (proto/log/audit_words.h) */
     bool not_serving; /* it does not serve clients now */
     uint64_t disk_free_bytes, disk_bytes; /* where its data are */
     uint64_t disk_full_s; /* until that disk is full, as it fills now; 0: not foreseen */

@@ -1,5 +1,6 @@
 #include "api/auth/audit.h"
 
+#include "api/auth/access_recorder.h"
 #include "api/auth/caller.h"
 #include "api/auth/findings.h"
 #include "api/server/reply.h"
@@ -24,34 +25,8 @@ struct audit {
     struct findings findings;
     struct rate_limit rate;
     struct list waiting; /* struct secret_read */
+    struct access_recorder *accesses;
 };
-
-bool audit_words_parse(const char *text, unsigned *out)
-{
-    static const struct {
-        const char *word;
-        unsigned policy;
-    } words[] = {
-        {"none", 0},
-        {"tokens", AUDIT_TOKENS},
-        {"node-tokens", AUDIT_NODE_TOKENS},
-        {"refused-writes", AUDIT_REFUSED_WRITES},
-        {"refused-reads", AUDIT_REFUSED_READS},
-        {"past", AUDIT_PAST},
-        {"all", AUDIT_TOKENS | AUDIT_NODE_TOKENS | AUDIT_REFUSED_WRITES | AUDIT_REFUSED_READS |
-                    AUDIT_PAST},
-    };
-    enum { WORDS = sizeof words / sizeof *words };
-    struct str rest = str_of(text), word;
-    *out = text ? 0 : AUDIT_DEFAULT;
-    while (text && str_split(&rest, ',', &word)) {
-        size_t i = 0;
-        while (i < WORDS && !str_is(word, words[i].word)) i++;
-        if (i == WORDS) return false;
-        *out |= words[i].policy;
-    }
-    return true;
-}
 
 struct audit *audit_new(struct api *a, unsigned policy)
 {
@@ -61,6 +36,7 @@ struct audit *audit_new(struct api *a, unsigned policy)
     t->policy = policy;
     t->rate = rate_limit_full(EVENTS_PER_S, EVENTS_BURST);
     list_init(&t->waiting);
+    t->accesses = access_recorder_new(a);
     return t;
 }
 
@@ -68,6 +44,7 @@ void audit_free(struct audit *t)
 {
     if (!t) return;
     findings_clear(&t->findings);
+    access_recorder_free(t->accesses);
     mem_free(t);
 }
 
@@ -102,19 +79,10 @@ static void event_move(struct command *c, const struct doc *about)
     c->ns = ns.n ? istr_get(ns) : istr_of("default");
 }
 
-/* Its name is the id of the request, which is unique. */
 static struct command *event_command(struct audit *t, const struct finding *f)
 {
-    char name[UID_TEXT + sizeof "audit."] = "audit.";
-    struct uid id;
-    memcpy(id.bytes, f->request.bytes, sizeof id.bytes);
-    uid_text(&id, name + strlen(name));
-    struct command *c = command_new(COMMAND_CREATE, kind_event, istr_of("kube-system"),
-                                    str_of(name), istr_of("system:audit"));
-    c->body = event_body(t, f);
+    struct command *c = audit_event_command(&f->request, f->client, event_body(t, f));
     if (f->about) event_move(c, f->about);
-    c->client = doc_ref(f->client);
-    c->request = f->request;
     t->findings.lost = 0;
     return c;
 }
@@ -133,6 +101,7 @@ void audit_tick(struct audit *t, uint64_t now_ms)
 {
     struct finding *f;
     if (t) secret_reads_expire(t, now_ms);
+    if (t) access_recorder_tick(t->accesses, now_ms);
     for (size_t i = 0; t && (f = findings_next(&t->findings, &i));) {
         if (now_ms < f->quiet_until_ms) continue;
         if (!f->count)
@@ -274,10 +243,9 @@ void audit_refused(struct request *r, const struct command *c, struct mp by)
         finding_write(t, f, now_ms);
 }
 
-void audit_issued(struct request *r, const struct object *account, const char *id)
+/* Nodes fetch tokens for all their pods again and again, so these share Events. */
+static void node_token_add(struct request *r, const struct object *account, const char *id)
 {
-    struct audit *t = r->api->audit;
-    if (!t || !(t->policy & (r->is_node ? AUDIT_NODE_TOKENS : AUDIT_TOKENS))) return;
     buf_auto struct buf key = BUF_INIT;
     put_name(&key, istr_str(r->user));
     buf_printf(&key, " got tokens of the service account %s/%s", account->id->ns,
@@ -290,6 +258,39 @@ void audit_issued(struct request *r, const struct object *account, const char *i
     mem_auto char *account_name = mem_printf("%s/%s", account->id->ns, account->id->name),
                   *token = mem_printf("%s%s", f->details.len && !f->is_others ? "" : "JTI=", id);
     add_told(f, str_of(account_name), str_of(token));
+}
+
+/* --- shells, port-forwards, reads of Secrets, tokens --- */
+
+bool audit_records(const struct request *r, unsigned words)
+{
+    return r->api->audit && !r->api->live && (r->api->audit->policy & words);
+}
+
+void audit_access(struct request *r, const struct access_record *access, request_handler *then)
+{
+    if (audit_records(r, audit_word_of(access->type)))
+        access_recorder_add(r->api->audit->accesses, r, *access, then);
+    else
+        then(r);
+}
+
+void audit_issued(struct request *r, const struct object *account, request_handler *then)
+{
+    char id[UID_TEXT];
+    request_id_text(r, id);
+    mem_auto char *token = mem_printf("JTI=%s", id);
+    const struct access_record access = {.type = ACCESS_TOKEN,
+                                         .verb = STR("create"),
+                                         .ns = istr_str(account->id->ns),
+                                         .name = object_name(account),
+                                         .detail = str_of(token)};
+    if (!r->is_node) {
+        audit_access(r, &access, then);
+        return;
+    }
+    if (audit_records(r, AUDIT_NODE_TOKENS)) node_token_add(r, account, id);
+    then(r);
 }
 
 /* --- reads of old Secrets --- */

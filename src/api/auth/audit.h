@@ -3,23 +3,14 @@
  * Each becomes an Event in kube-system, so that it is in the log, with the caller and the id of the
  * request. It cannot flood the log: what one user does alike within five minutes is one Event, and
  * an instance writes one a second at most. These limits do not delay reads of old Secrets: the
- * Event is in the log before the client gets its answer. Belongs to the instance's thread. */
+ * Event is in the log before the client gets its answer. Shells, port-forwards, reads of
+ * Secrets and tokens have rules of their own (access_recorder.h). Belongs to the instance's thread. */
 #ifndef LOGSHIP_API_AUTH_AUDIT_H
 #define LOGSHIP_API_AUTH_AUDIT_H
 
 #include "api/auth/roles/rbac.h"
 #include "api/server/request.h"
-
-enum audit_words {
-    AUDIT_TOKENS = 1, /* issued to everybody but nodes */
-    AUDIT_NODE_TOKENS = 2,
-    AUDIT_REFUSED_WRITES = 4, /* everything but get, list and watch */
-    AUDIT_REFUSED_READS = 8,
-    AUDIT_PAST = 16, /* who reads earlier states, the log, or a backup */
-    AUDIT_DEFAULT = AUDIT_TOKENS | AUDIT_REFUSED_WRITES | AUDIT_PAST,
-};
-/* "tokens,refused-writes", "none", "all"; NULL: the default. False: a word is unknown. */
-bool audit_words_parse(const char *text, unsigned *out);
+#include "proto/log/audit_words.h"
 
 struct audit;
 struct audit *audit_new(struct api *a, unsigned policy); /* NULL when there is nothing to record */
@@ -42,7 +33,10 @@ void audit_decided(struct request *r, const struct rbac_access *a, bool allowed,
 /* `by`: admission webhooks and policies. This Event is about the object, in its namespace, where `kubectl past why`
  * finds it. It has only their names: their messages may quote a Secret. */
 void audit_refused(struct request *r, const struct command *c, struct mp by);
-/* `id`: of the token. */
-void audit_issued(struct request *r, const struct object *account, const char *id);
+bool audit_records(const struct request *r, unsigned words); /* any of them */
+/* These call `then` when the client may have what it asked for, unless it leaves. */
+void audit_access(struct request *r, const struct access_record *access, request_handler *then);
+/* The token has the id of the request. */
+void audit_issued(struct request *r, const struct object *account, request_handler *then);
 
 #endif

@@ -1,6 +1,7 @@
 #include "api/auth/findings.h"
 
 #include "base/mem.h"
+#include "proto/log/access_record.h"
 
 /* Names are unique, so their addresses identify them. */
 struct user_findings {
@@ -91,4 +92,20 @@ void findings_clear(struct findings *all)
     for (size_t i = 0; (f = findings_next(all, &i));) finding_drop(all, f);
     map_free(&all->by_key);
     map_free(&all->by_user);
+}
+
+/* Its name is the id of the request, which is unique. */
+struct command *audit_event_command(const struct request_id *request, struct doc *client,
+                                    struct doc *body)
+{
+    char name[UID_TEXT + sizeof "audit."] = "audit.";
+    struct uid id;
+    memcpy(id.bytes, request->bytes, sizeof id.bytes);
+    uid_text(&id, name + strlen(name));
+    struct command *c = command_new(COMMAND_CREATE, kind_event, istr_of("kube-system"),
+                                    str_of(name), istr_of(AUDIT_USER));
+    c->body = body;
+    c->client = doc_ref(client);
+    c->request = *request;
+    return c;
 }

@@ -38,4 +38,8 @@ void finding_drop(struct findings *all, struct finding *f);
 struct finding *findings_next(const struct findings *all, size_t *i);
 void findings_clear(struct findings *all);
 
+/* Creates an Event in kube-system in the name of the audit, for this request of this caller. Takes over the body. */
+struct command *audit_event_command(const struct request_id *request, struct doc *client,
+                                    struct doc *body);
+
 #endif

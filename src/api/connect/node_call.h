@@ -17,6 +17,7 @@ enum node_call_kind {
 struct node_call {
     enum node_call_kind kind;
     struct buf target; /* path and query at the node */
+    istr node;         /* of a stream, while it is recorded */
     /* Of proxies: */
     char *headers;     /* further lines for the pod */
     char *base;        /* the client's path for the root of the pod's paths */

@@ -3,6 +3,7 @@
  * when they are refused, it comes back with SPDY. */
 #include "api/connect/stream.h"
 
+#include "api/auth/audit.h"
 #include "api/connect/node_call.h"
 #include "api/connect/pod_place.h"
 #include "api/server/core_access.h"
@@ -87,6 +88,50 @@ static int pod_check_phase(const struct object *pod, bool forward, struct error 
     return 0;
 }
 
+/* "Deployment/web" rather than its ReplicaSet, whose name nobody knows. */
+static void put_workload(const struct object *pod, struct buf *out)
+{
+    struct mp owner = mp_at(doc_path(pod->body, "metadata.ownerReferences"), 0);
+    struct str kind = mp_str(mp_get(owner, "kind")), name = mp_str(mp_get(owner, "name")),
+               hash = mp_str(mp_get(object_labels(pod), "pod-template-hash"));
+    if (!kind.n || !name.n) return;
+    if (str_is(kind, "ReplicaSet") && hash.n && name.n > hash.n + 1 &&
+        str_eq((struct str){name.p + name.n - hash.n, hash.n}, hash)) {
+        kind = STR("Deployment");
+        name.n -= hash.n + 1;
+    }
+    buf_printf(out, "%.*s/%.*s", STR_ARGS(kind), STR_ARGS(name));
+}
+
+static void stream_recorded(struct request *r)
+{
+    const struct node_call *c = r->state;
+    node_call_start(r, istr_str(c->node));
+}
+
+static void stream_record(struct request *r, const struct object *pod, struct str container)
+{
+    enum { WORDS_MAX = 256 };
+    bool forward = str_is(r->route.connect, "portforward");
+    buf_auto struct buf detail = BUF_INIT, workload = BUF_INIT;
+    for (unsigned i = 0; i < WORDS_MAX; i++) {
+        struct str word = http_param_at(r->x, forward ? "ports" : "command", i);
+        if (!word.p) break;
+        if (i) buf_putc(&detail, ' ');
+        buf_append(&detail, word.p, word.n);
+    }
+    put_workload(pod, &workload);
+    audit_access(r,
+                 &(struct access_record){.type = forward ? ACCESS_PORT_FORWARD : ACCESS_SHELL,
+                                         .verb = r->route.connect,
+                                         .ns = istr_str(pod->id->ns),
+                                         .name = object_name(pod),
+                                         .container = container,
+                                         .workload = buf_str(&workload),
+                                         .detail = buf_str(&detail)},
+                 stream_recorded);
+}
+
 static void stream_with_pod(struct request *r, struct fetch *f)
 {
     struct node_call *c = r->state;
@@ -114,7 +159,8 @@ static void stream_with_pod(struct request *r, struct fetch *f)
         buf_printf(&c->target, "/%.*s/%s/%s/%.*s", STR_ARGS(verb), pod->id->ns, pod->id->name,
                    STR_ARGS(container));
     stream_put_params(r, &c->target);
-    node_call_start(r, istr_str(pod->node));
+    c->node = pod->node;
+    stream_record(r, pod, container);
 }
 
 void serve_stream(struct request *r)

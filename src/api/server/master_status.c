@@ -3,6 +3,7 @@
 #include "api/server/core_access.h"
 #include "api/server/handlers.h"
 #include "api/server/reply.h"
+#include "proto/log/audit_words.h"
 #include "proto/record/record.h"
 
 static void digest_answer(struct request *r, struct fetch *f)
@@ -22,13 +23,15 @@ void logship_digest(struct request *r)
 
 static void add_member(struct record_list *masters, const struct gate_member *m)
 {
+    buf_auto struct buf audit = BUF_INIT;
+    if (m->audit) audit_words_put(m->audit, &audit);
     record_list_add_json(
         masters,
         RECORD(FIELD_TEXT("name", m->name), FIELD_BOOL("up", m->up),
                FIELD_UINT("format", m->format), FIELD_TEXT("build", m->build),
                FIELD_DECIMAL("clockAheadSeconds", (double)m->clock_ahead_ms / 1000, 3),
                FIELD_UINT("erased", m->erased), FIELD_UINT("revision", m->revision),
-               FIELD_BOOL("answers", master_answers(m)),
+               OMIT_EMPTY(FIELD_TEXT("audit", &audit)), FIELD_BOOL("answers", master_answers(m)),
                FIELD_BOOL("serves", master_answers(m) && !m->not_serving),
                FIELD_DECIMAL("silentSeconds", (double)m->silent_ms / 1000, 3),
                FIELD_IF(m->disk_bytes,

@@ -53,6 +53,10 @@ static const struct passed_option {
      .meanings = {"LIST  how much of the past is kept, as for 'logship master'. Kept for later "
                   "starts; '' ends it"},
      .setting = "keep-past"},
+    {.name = "audit",
+     .meanings = {"LIST  what is recorded beside changes, as for 'logship master': such as all, or "
+                  "tokens,past,shells,port-forwards,secret-reads. Kept for later starts"},
+     .setting = "audit"},
     {.name = "audit-policy-file",
      .meanings = {"FILE  as for 'logship master'; each master writes DIR/logs/m1-audit.log, or "
                   "with its own name. Kept for later starts; '' ends it"},

@@ -94,7 +94,8 @@ static bool read_audit_words(const char *verb, const char *text)
     if (audit_words_parse(text, &o.api.audit)) return true;
     fprintf(stderr,
             "logship %s: --audit has a word that is none of tokens, node-tokens, "
-            "refused-writes, refused-reads, past, all and none\n",
+            "refused-writes, refused-reads, past, shells, port-forwards, secret-reads, all and "
+            "none\n",
             verb);
     return false;
 }
@@ -139,7 +140,8 @@ static const struct option_row rows[] = {
      false},
     {"audit", OPTION_READ_BY(read_audit_words),
      "LIST  what is recorded beside changes: tokens (issued ones), node-tokens, "
-     "refused-writes, refused-reads, past (who reads it); all or none (default: "
+     "refused-writes, refused-reads, past (who reads it), shells (exec, attach, cp, debug), "
+     "port-forwards, secret-reads (get, list, watch); all or none (default: "
      "tokens,refused-writes,past)",
      false},
     {"audit-policy-file", OPTION_IN(w.audit.policy_file),

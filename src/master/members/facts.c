@@ -64,7 +64,8 @@ static const struct record_layout facts_layout = LAYOUT_MAP(facts,
     MEMBER(facts, node_address, "nodeAddress"),
     MEMBER(facts, api_address, "apiAddress"),
     MEMBER_BYTES(facts, keys, "keys"),
-    MEMBER(facts, keep_past, "keepPast"));
+    MEMBER(facts, keep_past, "keepPast"),
+    MEMBER(facts, audit, "audit"));
 // clang-format on
 
 void facts_write(const struct facts *f, struct buf *out)

@@ -272,6 +272,7 @@ static int loop_open_core(struct master *m, struct error *err)
     core.default_class = true;
     core.certificate_issuer = o->ca_key_file ? &m->certificate_issuer.base : NULL;
     core.facts = loop_facts(m);
+    core.facts.audit = o->api.audit;
     core.reviewer = m->reviewer;
     core.api_caller = review_thread_caller(m->reviewer);
     core.opens_secret = loop_opens_secret;

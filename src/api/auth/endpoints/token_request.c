@@ -26,12 +26,14 @@ struct token_request {
     struct buf doc; /* the TokenRequest as posted */
     struct object *account;
     struct object *pod, *node; /* the pod that it is bound to, and its node; or NULL */
+    struct buf answer;
 };
 
 static void token_request_free(void *state)
 {
     struct token_request *t = state;
     buf_free(&t->doc);
+    buf_free(&t->answer);
     object_unref(t->account);
     object_unref(t->pod);
     object_unref(t->node);
@@ -96,7 +98,6 @@ static void put_status(struct request *r, const struct object *bound, struct mp 
     buf_auto struct buf json = BUF_INIT, token = BUF_INIT;
     account_claims_write(&claims, &json);
     jwt_sign(r->api->options.account_key, buf_str(&json), &token);
-    audit_issued(r, account, id);
     record_write(out, RECORD(FIELD_TEXT("token", &token),
                              FIELD_TIME("expirationTimestamp", now_s + seconds_of(doc))));
 }
@@ -115,6 +116,12 @@ static const char *token_node_objection(struct request *r, struct mp reference,
     return NULL;
 }
 
+static void token_answer(struct request *r)
+{
+    const struct token_request *t = r->state;
+    reply_doc(r, 201, mp_read_buf(&t->answer));
+}
+
 static void token_issue(struct request *r, const struct object *bound)
 {
     struct token_request *t = r->state;
@@ -124,12 +131,12 @@ static void token_issue(struct request *r, const struct object *bound)
         authorize_refuse(r, r->route.name, objection);
         return;
     }
-    buf_auto struct buf status = BUF_INIT, all = BUF_INIT;
+    buf_auto struct buf status = BUF_INIT;
     put_status(r, bound, doc, &status);
     struct record_field spec =
         FIELD_EDIT("spec", mp_get(doc, "spec"), FIELD_INT("expirationSeconds", seconds_of(doc)));
-    record_write(&all, FIELD_EDIT(NULL, doc, spec, FIELD_VALUE("status", &status)));
-    reply_doc(r, 201, mp_read_buf(&all));
+    record_write(&t->answer, FIELD_EDIT(NULL, doc, spec, FIELD_VALUE("status", &status)));
+    audit_issued(r, t->account, token_answer);
 }
 
 static void token_node_found(struct request *r, struct fetch *f)

@@ -1,0 +1,41 @@
+#include "api/auth/secret_reads.h"
+
+#include "api/auth/audit.h"
+#include "api/routing/verbs.h"
+#include "proto/selector/field_selector.h"
+
+/* A patch that changes nothing, or a deletion that is only tried, is answered with the values and leaves no change. */
+static bool shows_secrets(struct request *r, uint32_t verb)
+{
+    return (verb & (VERB_GET | VERB_LIST | VERB_WATCH | VERB_PATCH)) ||
+           ((verb & (VERB_DELETE | VERB_DELETECOLLECTION)) && http_param(r->x, "dryRun").n);
+}
+
+void secret_read_record(struct request *r, uint32_t verb, request_handler *then)
+{
+    if (!audit_records(r, AUDIT_SECRET_READS) || !shows_secrets(r, verb)) {
+        then(r);
+        return;
+    }
+    bool table = r->form.kind == FORM_TABLE;
+    struct access_record access = {.type = ACCESS_SECRET_READ,
+                                   .verb = str_of(verb_name(verb)),
+                                   .ns = r->route.ns,
+                                   .name = r->route.name,
+                                   .names_only = r->form.kind == FORM_PARTIAL ||
+                                                 (table && r->form.include != INCLUDE_OBJECT)};
+    buf_auto struct buf selectors = BUF_INIT;
+    struct field_selector *fields = NULL;
+    if (!access.name.n) {
+        struct str by_field = http_param(r->x, "fieldSelector"),
+                   by_label = http_param(r->x, "labelSelector");
+        if (by_field.n && !field_selector_parse(kind_secret, NULL, by_field, &fields, NULL))
+            access.name = field_selector_required_value(fields, "metadata.name");
+        if (!access.name.n) buf_append(&selectors, by_field.p, by_field.n);
+        if (selectors.len && by_label.n) buf_putc(&selectors, ',');
+        buf_append(&selectors, by_label.p, by_label.n);
+    }
+    access.detail = buf_str(&selectors);
+    audit_access(r, &access, then);
+    field_selector_free(fields);
+}
