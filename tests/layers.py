@@ -148,6 +148,8 @@ FOLDERS = {
         "history",
         "evidence",
         "past",
+        "trail",
+        "search",
         "erasure",
         "retention",
         "backup",

@@ -52,6 +52,9 @@ const struct plain_path plain_paths[] = {
     {"/logship/past/diff", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/outages", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/why", .by_master = MASTER_QUESTION, .reads_past = true},
+    {"/logship/past/access", .by_master = MASTER_QUESTION, .reads_past = true},
+    {"/logship/past/trail", .by_master = MASTER_QUESTION, .reads_past = true},
+    {"/logship/past/search", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/", .by_master = MASTER_QUESTION, .reads_past = true},
     {0},
 };

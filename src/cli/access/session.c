@@ -115,6 +115,11 @@ static void session_on_done(struct http_call *c, const struct error *err)
     uv_stop(&s->loop);
 }
 
+void session_add_header(struct session *s, const char *name, struct str value)
+{
+    buf_printf(&s->credentials.headers, "%s: %.*s\r\n", name, STR_ARGS(value));
+}
+
 int session_ask(struct session *s, const struct session_call *call, struct session_answer *out,
                 struct error *err)
 {

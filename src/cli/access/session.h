@@ -12,6 +12,8 @@ int session_open(const struct access_options *o, const char *agent, struct sessi
 void session_close(struct session *s);                  /* NULL is fine */
 const char *session_server(const struct session *s);    /* https://host:port */
 const char *session_namespace(const struct session *s); /* of the context, or "default" */
+void session_add_header(struct session *s, const char *name,
+                        struct str value); /* to all later calls */
 
 struct session_call {
     const char *method, *path; /* path with its query, below the server's URL */

@@ -20,7 +20,8 @@ static const char changes_about[] =
 
 static const char audit_about[] =
     "Prints everything that a user changed, the newest change first, in all namespaces unless -n\n"
-    "is given.\n\n"
+    "is given. 'kubectl past trail' also follows the tokens and certificates that they "
+    "obtained.\n\n"
     "    kubectl past audit --user carol --since 2026-12-20";
 
 struct changes_args {

@@ -18,6 +18,9 @@ static const struct past_verb verbs[] = {
     {"outages", "when a Service had no endpoints, and why", past_verb_outages},
     {"drift", "what differs from manifests, and who changed it", past_verb_drift},
     {"audit", "everything that a user changed", past_verb_audit},
+    {"trail", "what a person did, also with --as, tokens and certificates", past_verb_trail},
+    {"access", "who opened shells, forwarded ports and read Secrets", past_verb_access},
+    {"search", "where a value stands, and where it stood", past_verb_search},
     {"erase", "erases old values for good", past_verb_erase},
 };
 

@@ -17,6 +17,9 @@ int past_verb_restore(int argc, char **argv);
 int past_verb_diff(int argc, char **argv);
 int past_verb_outages(int argc, char **argv);
 int past_verb_drift(int argc, char **argv);
+int past_verb_trail(int argc, char **argv);
+int past_verb_access(int argc, char **argv);
+int past_verb_search(int argc, char **argv);
 int past_verb_erase(int argc, char **argv);
 
 #endif

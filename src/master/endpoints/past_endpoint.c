@@ -10,6 +10,8 @@
 #include "base/mem.h"
 #include "master/past/past_thread.h"
 #include "master/past/question.h"
+#include "master/search/search.h"
+#include "master/trail/questions.h"
 #include "proto/codec/json.h"
 #include "proto/scalar/timefmt.h"
 
@@ -38,6 +40,9 @@ static const struct {
     {"/diff", past_diff, " resource namespace name user since until "},
     {"/outages", past_outages, " namespace name since until limit continue "},
     {"/why", past_why, " resource namespace name at "},
+    {"/access", past_access, " resource namespace name user since until limit continue "},
+    {"/trail", past_trail, " user namespace since until limit continue "},
+    {"/search", past_search, " resource namespace name since until limit continue "},
 };
 enum { QUESTIONS = sizeof questions / sizeof *questions };
 
@@ -151,6 +156,7 @@ static void asking_free(void *state)
 #define X(field, name) mem_free(a->question.params.field);
     PAST_PARAMS(X)
 #undef X
+    mem_free(a->question.sought);
     buf_free(&a->question.json);
     buf_free(&a->headers);
     buf_free(&a->secrets);
@@ -318,6 +324,8 @@ static void ask(struct request *r, struct viewer *viewer, answer_fn *answer)
                          .reader = {asking_may, r->api->options.seal_key}};
     a->question.reader = &a->reader;
     a->question.shows_secret = note_secret;
+    struct str sought = http_header(r->x, SEARCH_HEADER);
+    if (sought.n) a->question.sought = mem_strndup(sought.p, sought.n);
     a->question.now_ms = gate_wall_ms(r->api->options.gate);
 #define X(field, name) a->question.params.field = params_text(r->x, name);
     PAST_PARAMS(X)

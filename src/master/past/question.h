@@ -46,6 +46,7 @@ struct past_reader {
 
 struct past_question {
     struct past_params params;
+    char *sought; /* of a search, as its header has it (search/search.h); or NULL */
     struct past_reader *reader;
     int64_t now_ms;
     uint64_t

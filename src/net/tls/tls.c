@@ -326,6 +326,20 @@ static void tls_fingerprint(X509 *cert, char out[65])
     for (unsigned i = 0; i < n; i++) snprintf(out + (size_t)2 * i, 3, "%02x", digest[i]);
 }
 
+int tls_peer_of_pem(struct str pem, struct tls_peer *out, struct error *err)
+{
+    BIO *in = BIO_new_mem_buf(pem.n ? pem.p : "", (int)pem.n);
+    X509 *cert = PEM_read_bio_X509(in, NULL, NULL, (void *)"");
+    *out = (struct tls_peer){.expires_s = cert ? tls_expires(cert) : 0};
+    if (cert) tls_fingerprint(cert, out->fingerprint);
+    int result = cert ? tls_read_names(X509_get_subject_name(cert), out, err)
+                      : error_set(err, E_INVALID, "there is no certificate in PEM");
+    X509_free(cert);
+    BIO_free(in);
+    ERR_clear_error();
+    return result;
+}
+
 int tls_read_peer(SSL *ssl, struct tls_peer **out, struct error *err)
 {
     X509 *cert = SSL_get0_peer_certificate(ssl);

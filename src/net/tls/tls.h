@@ -54,5 +54,8 @@ struct tls_peer {
     char fingerprint[65]; /* SHA-256 of the certificate, in hexadecimal digits */
 };
 enum { TLS_ORGANIZATIONS_MAX = 1000 }; /* a certificate with more is refused */
+/* Of the first certificate in this text, which is not verified. tls_peer_clear, also after a failure. */
+int tls_peer_of_pem(struct str pem, struct tls_peer *out, struct error *err);
+void tls_peer_clear(struct tls_peer *peer);
 
 #endif

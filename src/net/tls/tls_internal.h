@@ -18,7 +18,6 @@ bool tls_speaks_http2(const SSL *ssl);
 int tls_read_peer(SSL *ssl, struct tls_peer **out, struct error *err);
 /* The common name and the organizations; tls_peer_clear, also after a failure. */
 int tls_read_names(X509_NAME *name, struct tls_peer *peer, struct error *err);
-void tls_peer_clear(struct tls_peer *peer);
 bool tls_checks_server(const struct tls_config *c);           /* false: TLS_PEER_NONE */
 int tls_error(struct error *err, int code, const char *what); /* appends OpenSSL's last error */
 /* After OpenSSL could not read a file: says whether it is missing, unreadable or without `wanted`

@@ -17,6 +17,7 @@ struct past_cli {
     struct time_zone *zone; /* the user's */
     int64_t now_ms;
     bool json, yaml, wide;
+    const char *resume; /* the `continue` with which a list begins, or NULL */
 };
 
 #define PAST_OPTIONS(p)                                                                            \

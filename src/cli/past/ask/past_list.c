@@ -7,6 +7,16 @@
 
 enum { PART = 500 };
 
+/* What each answer counts for itself. */
+static const char *const counted[] = {"hidden", "hiddenSecrets", "searched"};
+enum { COUNTED = sizeof counted / sizeof *counted };
+
+static struct record_field sum_field(const struct buf *first, const int64_t *sums, int i)
+{
+    return FIELD_IF(mp_get(mp_read_buf(first), counted[i]).type == MP_INT,
+                    FIELD_INT(counted[i], sums[i]));
+}
+
 int past_cli_list(struct past_cli *p, const char *target, unsigned long long limit, struct buf *out,
                   struct error *err)
 {
@@ -14,6 +24,8 @@ int past_cli_list(struct past_cli *p, const char *target, unsigned long long lim
     record_list_auto struct record_list items = {0};
     buf_auto struct buf first = BUF_INIT, next = BUF_INIT;
     unsigned long long count = 0;
+    int64_t sums[COUNTED] = {0};
+    if (p->resume) buf_puts(&next, p->resume);
     do {
         buf_auto struct buf part = BUF_INIT;
         char number[24];
@@ -28,12 +40,15 @@ int past_cli_list(struct past_cli *p, const char *target, unsigned long long lim
         struct str more = mp_str(mp_get(root, "continue"));
         for (struct mp_iter it = mp_items(mp_get(root, "items")); mp_iter_next(&it); count++)
             record_list_add(&items, FIELD_VALUE(NULL, it.value));
+        for (int i = 0; i < COUNTED; i++) sums[i] += mp_i64(mp_get(root, counted[i]), 0);
         buf_clear(&next);
         buf_append(&next, more.p, more.n);
         if (!first.len) buf_append(&first, answer.packed.data, answer.packed.len);
     } while (next.len && (!limit || count < limit));
-    record_write(out, RECORD(FIELD_OTHERS(&first), OMIT_EMPTY(FIELD_TEXT("continue", &next)),
-                             FIELD_LIST("items", &items)));
+    record_write(out,
+                 RECORD(FIELD_OTHERS(&first), sum_field(&first, sums, 0),
+                        sum_field(&first, sums, 1), sum_field(&first, sums, 2),
+                        OMIT_EMPTY(FIELD_TEXT("continue", &next)), FIELD_LIST("items", &items)));
     return 0;
 }
 

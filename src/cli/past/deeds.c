@@ -1,0 +1,159 @@
+/* logship past access and logship past trail: what people did beside changes, and under other names. */
+#include "cli/past/ask/past_list.h"
+#include "cli/past/ask/unrecorded.h"
+#include "cli/past/past.h"
+#include "cli/past/text/deeds_text.h"
+#include "cli/past/text/pager.h"
+#include "proto/log/audit_words.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum { LIMIT = 1000 };
+
+static const char access_about[] =
+    "Prints who opened shells (exec, attach, cp, debug), forwarded ports and read Secrets, the\n"
+    "newest first. Name a pod, a workload for all its pods, or a Secret; or only a TYPE, or\n"
+    "nothing for the whole namespace. Masters record this if --audit has the words shells,\n"
+    "port-forwards and secret-reads.\n\n"
+    "    kubectl past access statefulset/db\n"
+    "    kubectl past access secret/tls --since 00:00\n"
+    "    kubectl past access -A --user carol -o wide";
+
+static const char trail_about[] =
+    "Prints what a person did, the newest first: under their own name, with --as, and with the\n"
+    "tokens and certificates that they obtained, over any number of steps. Each step has its\n"
+    "evidence. What others did with the same account, or in this person's name with --as, is\n"
+    "left out. In all namespaces unless -n is given.\n\n"
+    "    kubectl past trail mallory\n"
+    "    kubectl past trail mallory --since 2h -o wide";
+
+struct deeds_args {
+    struct past_cli past;
+    const char *since, *until, *user;
+    unsigned long long limit;
+    struct past_target target;
+};
+
+static int ask_deeds(struct deeds_args *w, const char *path, struct buf *out, struct error *err)
+{
+    buf_auto struct buf target = BUF_INIT;
+    int rc = past_cli_open(&w->past, err);
+    if (!rc) rc = past_cli_resolve(&w->past, &w->target, err);
+    if (rc) return rc;
+    buf_puts(&target, path);
+    past_cli_target_params(&w->past, &w->target, &target);
+    past_cli_param(&target, "user", w->user);
+    rc = past_cli_moment_param(&w->past, &target, "since", w->since, err);
+    if (!rc) rc = past_cli_moment_param(&w->past, &target, "until", w->until, err);
+    return rc ? rc : past_cli_list(&w->past, target.data, w->limit, out, err);
+}
+
+static void show_deeds(const struct deeds_args *w, struct mp answer,
+                       void (*put)(struct mp, const struct deeds_style *, struct buf *))
+{
+    buf_auto struct buf text = BUF_INIT;
+    put(answer, &(struct deeds_style){w->past.zone, w->past.wide, output_has_colours()}, &text);
+    output_show(buf_str(&text));
+}
+
+static void say_what_is_left_out(const struct deeds_args *w, struct mp answer)
+{
+    past_cli_say_hidden(answer, "hidden", "Not shown, since they are about objects");
+    if (mp_get(answer, "continue").type == MP_STR)
+        fprintf(stderr, "Only the newest %llu shown: --limit 0 shows all.\n", w->limit);
+}
+
+static int access_run(struct deeds_args *w, char **words, int count, struct error *err)
+{
+    buf_auto struct buf packed = BUF_INIT;
+    int rc = past_target_parse(words, count, &w->target, err);
+    if (!rc) rc = ask_deeds(w, "/logship/past/access", &packed, err);
+    if (rc) return rc;
+    struct mp answer = mp_read_buf(&packed);
+    const char *key = w->target.key, *ns = past_cli_namespace(&w->past, &w->target);
+    /* Lists would be shown for any name, also a mistyped one. */
+    if (w->target.name && mp_get(answer, "notKept").type == MP_END)
+        rc = past_cli_check_existed(&w->past, &w->target, err);
+    if (rc) return rc;
+    bool printed = past_cli_print_document(&w->past, buf_str(&packed));
+    if (!printed && mp_get(answer, "items").count)
+        show_deeds(w, answer, accesses_put);
+    else if (!printed)
+        fprintf(stderr, "No access is recorded%s%s.\n", ns ? " in the namespace " : "",
+                ns ? ns : "");
+    bool secrets = key && strcmp(key, "secrets") == 0;
+    say_what_is_left_out(w, answer);
+    past_cli_say_unrecorded(&w->past, (secrets || !key ? AUDIT_SECRET_READS : 0) |
+                                          (secrets ? 0 : AUDIT_SHELLS | AUDIT_PORT_FORWARDS));
+    return 0;
+}
+
+static void say_steps_left_out(struct mp answer)
+{
+    int64_t left_out = mp_i64(mp_get(answer, "stepsLeftOut"), 0),
+            skipped = mp_i64(mp_get(answer, "stepsSkippedFrom"), 0);
+    past_cli_say_hidden(answer, "hiddenSteps", "Steps that are not shown, since they use objects");
+    if (left_out)
+        fprintf(stderr, "Steps that were not followed, since there are too many: %" PRId64 ".\n",
+                left_out);
+    if (skipped)
+        fprintf(stderr,
+                "The log is long, so credentials that were obtained between revision %" PRId64
+                " and --since were not looked for.\n",
+                skipped);
+}
+
+static int trail_run(struct deeds_args *w, char **words, int count, struct error *err)
+{
+    buf_auto struct buf packed = BUF_INIT;
+    if (count + (w->user != NULL) != 1)
+        return error_set(err, E_INVALID, "name one user, as in: %s past trail carol", cli_program);
+    if (count) w->user = words[0];
+    w->past.all = !w->past.ns;
+    int rc = ask_deeds(w, "/logship/past/trail", &packed, err);
+    if (rc) return rc;
+    struct mp answer = mp_read_buf(&packed);
+    bool printed = past_cli_print_document(&w->past, buf_str(&packed));
+    bool any = mp_get(answer, "items").count;
+    if (!printed && (any || mp_get(answer, "steps").count > 1)) show_deeds(w, answer, trail_put);
+    if (!printed && !any) fprintf(stderr, "Nothing found that %s did.\n", w->user);
+    say_steps_left_out(answer);
+    say_what_is_left_out(w, answer);
+    past_cli_say_unrecorded(&w->past,
+                            AUDIT_TOKENS | AUDIT_SHELLS | AUDIT_PORT_FORWARDS | AUDIT_SECRET_READS);
+    return 0;
+}
+
+static int deeds_main(const char *verb, const char *about,
+                      int (*run)(struct deeds_args *, char **, int, struct error *), int argc,
+                      char **argv)
+{
+    struct deeds_args w = {.past.verb = verb, .limit = LIMIT};
+    int words = 0;
+    const struct option_row rows[] = {
+        {"since", OPTION_TEXT, &w.since, "TIME  only from this time or revision on", false},
+        {"until", OPTION_TEXT, &w.until, "TIME  only up to this time or revision", false},
+        {"user", OPTION_TEXT, &w.user, "NAME  of this user", false},
+        {"limit", OPTION_NUMBER, &w.limit, "N  at most so many lines (default: 1000; 0: all)",
+         false},
+        PAST_OPTIONS(w.past),
+    };
+    struct error err = {0};
+    int rc = OPTIONS_PARSE(verb, about, rows, argc, argv, &words);
+    if (rc) return rc > 0 ? 0 : 2;
+    rc = run(&w, argv + 1, words, &err);
+    past_target_free(&w.target);
+    past_cli_close(&w.past);
+    return rc ? cli_fail(verb, &err) : 0;
+}
+
+int past_verb_access(int argc, char **argv)
+{
+    return deeds_main("past access", access_about, access_run, argc, argv);
+}
+
+int past_verb_trail(int argc, char **argv)
+{
+    return deeds_main("past trail", trail_about, trail_run, argc, argv);
+}

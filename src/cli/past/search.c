@@ -1,0 +1,115 @@
+/* logship past search: where a value stands, and where it stood. */
+#include "master/search/search.h"
+
+#include "cli/past/ask/past_list.h"
+#include "cli/past/ask/unrecorded.h"
+#include "cli/past/past.h"
+#include "cli/past/text/occurrences_text.h"
+#include "cli/past/text/pager.h"
+#include "master/search/value_match.h"
+#include "proto/codec/base64.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum { LIMIT = 1000 };
+
+static const char about[] =
+    "Prints in which objects and fields a text stands or stood, from which revision until which,\n"
+    "and the commands that erase it. It finds the text in any case of ASCII letters, also in\n"
+    "base64, and in Secrets if you may read old ones. In all namespaces unless -n is given; a\n"
+    "TYPE or TYPE/NAME behind the text makes it faster. No master logs the text; with - it is\n"
+    "read from the standard input, and stays out of your shell's history too.\n\n"
+    "    kubectl past search carol@example.com\n"
+    "    kubectl past search 'Baker Street' configmaps -n shop\n"
+    "    kubectl past search - secrets < leaked-key";
+
+struct search_args {
+    struct past_cli past;
+    const char *since, *until;
+    unsigned long long limit;
+    struct past_target target;
+};
+
+static int put_header(const char *word, struct buf *header, struct error *err)
+{
+    char typed[SOUGHT_MAX + sizeof "\r\n"];
+    struct str text = str_of(word);
+    if (str_is(text, "-")) {
+        text = (struct str){typed, fread(typed, 1, sizeof typed, stdin)};
+        if (str_ends(text, "\n")) text.n--;
+        if (str_ends(text, "\r")) text.n--;
+    }
+    if (text.n < SOUGHT_MIN || text.n > SOUGHT_MAX)
+        return error_set(err, E_INVALID, "the text must have from %d to %d bytes%s", SOUGHT_MIN,
+                         SOUGHT_MAX, text.n > SOUGHT_MAX ? ": search for a part of it" : "");
+    base64_encode(text, header);
+    return 0;
+}
+
+static void search_show(const struct search_args *w, struct mp answer)
+{
+    buf_auto struct buf text = BUF_INIT;
+    const char *ns = past_cli_namespace(&w->past, &w->target);
+    if (!mp_get(answer, "items").count) {
+        fprintf(stderr, "Not found in %" PRId64 " versions of objects%s%s.\n",
+                mp_i64(mp_get(answer, "searched"), 0), ns ? " in the namespace " : "",
+                ns ? ns : "");
+        return;
+    }
+    occurrences_put(mp_get(answer, "items"), w->past.zone, cli_program, output_has_colours(),
+                    &text);
+    output_show(buf_str(&text));
+}
+
+static int search_run(struct search_args *w, const char *word, struct error *err)
+{
+    buf_auto struct buf header = BUF_INIT, target = BUF_INIT, packed = BUF_INIT;
+    int rc = put_header(word, &header, err);
+    if (!rc) rc = past_cli_open(&w->past, err);
+    if (!rc) rc = past_cli_resolve(&w->past, &w->target, err);
+    if (rc) return rc;
+    buf_puts(&target, "/logship/past/search");
+    past_cli_target_params(&w->past, &w->target, &target);
+    rc = past_cli_moment_param(&w->past, &target, "since", w->since, err);
+    if (!rc) rc = past_cli_moment_param(&w->past, &target, "until", w->until, err);
+    session_add_header(w->past.session, SEARCH_HEADER, buf_str(&header));
+    if (!rc) rc = past_cli_list(&w->past, target.data, w->limit, &packed, err);
+    if (rc) return rc;
+    struct mp answer = mp_read_buf(&packed), next = mp_get(answer, "continue");
+    if (!past_cli_print_document(&w->past, buf_str(&packed))) search_show(w, answer);
+    past_cli_say_hidden(answer, "hidden", "Not searched: versions of objects");
+    past_cli_say_hidden(answer, "hiddenSecrets", "Not searched: old values of Secrets");
+    if (next.type == MP_STR)
+        fprintf(stderr,
+                "The search is not complete: the same command with --continue %.*s goes on, and "
+                "--limit 0 shows all.\n",
+                STR_ARGS(next.s));
+    return 0;
+}
+
+int past_verb_search(int argc, char **argv)
+{
+    struct search_args w = {.past.verb = "past search", .limit = LIMIT};
+    int words = 0;
+    const struct option_row rows[] = {
+        {"since", OPTION_TEXT, &w.since,
+         "TIME  only in versions that were written from this time or revision on", false},
+        {"until", OPTION_TEXT, &w.until,
+         "TIME  only in versions that were written up to this time or revision", false},
+        {"limit", OPTION_NUMBER, &w.limit,
+         "N  stop after about so many finds (default: 1000; 0: never)", false},
+        {"continue", OPTION_TEXT, &w.past.resume, "PLACE  go on where a search has stopped", false},
+        PAST_OPTIONS(w.past),
+    };
+    struct error err = {0};
+    int rc = OPTIONS_PARSE(w.past.verb, about, rows, argc, argv, &words);
+    if (rc) return rc > 0 ? 0 : 2;
+    if (!w.past.ns) w.past.all = true;
+    rc = words ? past_target_parse(argv + 2, words - 1, &w.target, &err)
+               : error_set(&err, E_INVALID, "name the text, or - to read it from standard input");
+    if (!rc) rc = search_run(&w, argv[1], &err);
+    past_target_free(&w.target);
+    past_cli_close(&w.past);
+    return rc ? cli_fail(w.past.verb, &err) : 0;
+}

@@ -1,0 +1,152 @@
+#include "cli/past/text/deeds_text.h"
+
+#include "cli/past/text/grid.h"
+#include "cli/past/text/local_time.h"
+#include "cli/past/text/who.h"
+
+#include <inttypes.h>
+
+static void text_cell(struct grid *g, struct mp text)
+{
+    grid_cell(g, GRID_PLAIN, text.type == MP_STR ? text.s : STR(""));
+}
+
+static void number_cell(struct grid *g, struct mp number)
+{
+    if (number.type == MP_INT)
+        grid_printf(g, GRID_PLAIN, "%" PRId64, number.i);
+    else
+        grid_cell(g, GRID_PLAIN, STR(""));
+}
+
+/* A record may be written later than what it tells of. */
+static void time_cell(struct grid *g, const struct deeds_style *style, struct mp item)
+{
+    buf_auto struct buf time = BUF_INIT;
+    struct str when = mp_str(mp_get(item, "firstTimestamp"));
+    if (!when.n) when = mp_str(mp_get(item, "time"));
+    put_local_text(style->zone, when.n ? when : STR(""), &time);
+    grid_cell(g, GRID_DIM, buf_str(&time));
+}
+
+static void put_titles(struct grid *g, const struct deeds_style *style, bool steps)
+{
+    grid_cell(g, GRID_BOLD, STR("REVISION"));
+    grid_cell(g, GRID_BOLD, STR("TIME"));
+    if (steps) grid_cell(g, GRID_BOLD, STR("STEP"));
+    grid_cell(g, GRID_BOLD, STR("WHO"));
+    if (style->wide) grid_cell(g, GRID_BOLD, STR("ADDRESS"));
+    if (style->wide) grid_cell(g, GRID_BOLD, STR("CREDENTIAL"));
+    if (steps) grid_cell(g, GRID_BOLD, STR("NAMESPACE"));
+    grid_cell(g, GRID_BOLD, STR("WHAT"));
+    grid_end_row(g);
+}
+
+static void put_deed(struct grid *g, const struct deeds_style *style, struct mp item, bool steps)
+{
+    buf_auto struct buf who = BUF_INIT, what = BUF_INIT;
+    struct str text = mp_str(mp_get(item, "text"));
+    int64_t count = mp_i64(mp_get(item, "count"), 1);
+    number_cell(g, mp_get(item, "revision"));
+    time_cell(g, style, item);
+    if (steps) number_cell(g, mp_get(item, "step"));
+    if (mp_get(item, "who").type == MP_STR) {
+        who_put(item, style->wide, &who);
+        grid_cell(g, GRID_PLAIN, buf_str(&who));
+    } else {
+        text_cell(g, mp_path(item, "caller.user"));
+    }
+    if (style->wide) text_cell(g, mp_path(item, "caller.address"));
+    if (style->wide) text_cell(g, mp_path(item, "caller.credential"));
+    if (steps) text_cell(g, mp_get(item, "namespace"));
+    buf_append(&what, text.p, text.n);
+    if (count > 1) {
+        buf_printf(&what, " (%" PRId64 " times, until ", count);
+        put_local_text(style->zone, mp_str(mp_get(item, "lastTimestamp")), &what);
+        buf_putc(&what, ')');
+    }
+    grid_cell(g, GRID_PLAIN, buf_str(&what));
+    grid_end_row(g);
+}
+
+void accesses_put(struct mp answer, const struct deeds_style *style, struct buf *out)
+{
+    struct grid g = {0};
+    put_titles(&g, style, false);
+    for (struct mp_iter it = mp_items(mp_get(answer, "items")); mp_iter_next(&it);)
+        put_deed(&g, style, it.value, false);
+    grid_write(&g, style->colours, out);
+    grid_free(&g);
+}
+
+/* --- a trail --- */
+
+static bool any_has(struct mp list, const char *key, int64_t number)
+{
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+        if (mp_i64(mp_get(it.value, key), 0) == number) return true;
+    return false;
+}
+
+/* Every service account gets a token Secret, which mostly nobody uses. */
+static bool step_matters(struct mp answer, struct mp step)
+{
+    int64_t number = mp_i64(mp_get(step, "step"), 0);
+    return !mp_is(mp_get(step, "type"), "AccountCreated") ||
+           any_has(mp_get(answer, "items"), "step", number) ||
+           any_has(mp_get(answer, "steps"), "from", number);
+}
+
+static void put_steps(struct mp answer, const struct deeds_style *style, struct buf *out)
+{
+    static const char *const titles[] = {"STEP", "FROM", "REVISION", "TIME", "TIE", "EVIDENCE"};
+    struct grid g = {0};
+    grid_titles(&g, titles, sizeof titles / sizeof *titles);
+    for (struct mp_iter it = mp_items(mp_get(answer, "steps")); mp_iter_next(&it);) {
+        struct mp step = it.value;
+        if (!step_matters(answer, step)) continue;
+        bool certain = mp_bool(mp_get(step, "certain"), false);
+        int64_t shared = mp_i64(mp_get(step, "readByAnother"), 0);
+        buf_auto struct buf evidence = BUF_INIT;
+        struct str text = mp_str(mp_get(step, "evidence"));
+        buf_append(&evidence, text.p, text.n);
+        if (shared) buf_printf(&evidence, "; somebody else read it at revision %" PRId64, shared);
+        number_cell(&g, mp_get(step, "step"));
+        number_cell(&g, mp_get(step, "from"));
+        number_cell(&g, mp_get(step, "revision"));
+        time_cell(&g, style, step);
+        grid_cell(&g, certain ? GRID_PLAIN : GRID_YELLOW,
+                  certain ? STR("certain") : STR("possible"));
+        grid_cell(&g, GRID_PLAIN, buf_str(&evidence));
+        grid_end_row(&g);
+    }
+    grid_write(&g, style->colours, out);
+    grid_free(&g);
+}
+
+static void put_deeds(struct mp answer, const struct deeds_style *style, bool certain,
+                      struct buf *out)
+{
+    struct grid g = {0};
+    unsigned count = 0;
+    put_titles(&g, style, true);
+    for (struct mp_iter it = mp_items(mp_get(answer, "items")); mp_iter_next(&it);) {
+        if (mp_bool(mp_get(it.value, "certain"), false) != certain) continue;
+        put_deed(&g, style, it.value, true);
+        count++;
+    }
+    if (count) {
+        buf_puts(out, certain ? "\nDone by " : "\nNot shown to be by ");
+        put_printable(mp_str(mp_get(answer, "user")), out);
+        buf_puts(out, certain ? ":\n" : ", since somebody else may hold the credential:\n");
+        grid_write(&g, style->colours, out);
+    }
+    grid_free(&g);
+}
+
+void trail_put(struct mp answer, const struct deeds_style *style, struct buf *out)
+{
+    put_steps(answer, style, out);
+    put_deeds(answer, style, true, out);
+    put_deeds(answer, style, false, out);
+}

@@ -1,0 +1,191 @@
+#include "cli/past/text/occurrences_text.h"
+
+#include "base/map.h"
+#include "base/mem.h"
+#include "cli/past/text/changes_text.h"
+#include "cli/past/text/local_time.h"
+#include "cli/past/text/who.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+
+/* An occurrence that pages of the answer have cut into pieces. */
+struct stretch {
+    struct mp first, last;
+    int64_t versions;
+    struct stretch *next;
+};
+
+struct found_object {
+    struct buf key; /* as a command names it: "configmaps/a -n shop" */
+    struct stretch *stretches;
+    struct found_object *next;
+};
+
+/* For a shell. */
+static void put_word(struct str word, struct buf *out)
+{
+    buf_auto struct buf printable = BUF_INIT;
+    bool plain = word.n > 0;
+    for (size_t i = 0; i < word.n; i++)
+        plain &= isalnum((unsigned char)word.p[i]) || (word.p[i] && strchr("./-_:@", word.p[i]));
+    put_printable(word, &printable);
+    if (!plain) buf_putc(out, '\'');
+    for (size_t i = 0; i < printable.len; i++)
+        if (printable.data[i] == '\'')
+            buf_puts(out, "'\\''");
+        else
+            buf_putc(out, printable.data[i]);
+    if (!plain) buf_putc(out, '\'');
+}
+
+static void put_object_key(struct mp item, struct buf *key)
+{
+    buf_auto struct buf name = BUF_INIT;
+    struct str ns = mp_str(mp_get(item, "namespace"));
+    put_object_name(item, &name);
+    put_word(buf_str(&name), key);
+    if (ns.n) buf_puts(key, " -n ");
+    if (ns.n) put_word(ns, key);
+}
+
+static void add_stretch(struct found_object *o, struct mp item)
+{
+    struct stretch **at = &o->stretches;
+    for (; *at; at = &(*at)->next)
+        if (mp_get((*at)->last, "goesOn").type == MP_MAP &&
+            mp_same(mp_get((*at)->last, "field"), mp_get(item, "field")))
+            break;
+    if (!*at) {
+        *at = mem_new(struct stretch);
+        (*at)->first = item;
+    }
+    (*at)->last = item;
+    (*at)->versions += mp_i64(mp_get(item, "versions"), 0);
+}
+
+/* In the order in which they were first found. */
+static struct found_object *gather_objects(struct mp items)
+{
+    struct found_object *first = NULL, **tail = &first;
+    struct map by_key = {0};
+    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+        buf_auto struct buf key = BUF_INIT;
+        put_object_key(it.value, &key);
+        struct found_object *o = map_get(&by_key, key.data, key.len);
+        if (!o) {
+            *tail = o = mem_new(struct found_object);
+            tail = &o->next;
+            buf_append(&o->key, key.data, key.len);
+            map_put(&by_key, o->key.data, o->key.len, o);
+        }
+        add_stretch(o, it.value);
+    }
+    map_free(&by_key);
+    return first;
+}
+
+static void free_objects(struct found_object *o)
+{
+    for (struct found_object *next; o; o = next) {
+        next = o->next;
+        for (struct stretch *s = o->stretches, *after; s; s = after) {
+            after = s->next;
+            mem_free(s);
+        }
+        buf_free(&o->key);
+        mem_free(o);
+    }
+}
+
+/* --- rows --- */
+
+static void moment_cell(struct grid *g, const struct time_zone *zone, const char *before,
+                        struct mp moment)
+{
+    buf_auto struct buf text = BUF_INIT;
+    struct str time = mp_str(mp_get(moment, "time"));
+    buf_printf(&text, "%s%" PRId64, before, mp_i64(mp_get(moment, "revision"), 0));
+    if (time.n) buf_putc(&text, ' ');
+    if (time.n) put_local_text(zone, time, &text);
+    grid_cell(g, GRID_PLAIN, buf_str(&text));
+}
+
+static void put_stretch(struct grid *g, const struct time_zone *zone, const struct stretch *s)
+{
+    buf_auto struct buf name = BUF_INIT, field = BUF_INIT, who = BUF_INIT;
+    struct str ns = mp_str(mp_get(s->first, "namespace")), path = mp_str(mp_get(s->first, "field"));
+    struct mp until = mp_get(s->last, "until"), goes_on = mp_get(s->last, "goesOn");
+    put_object_name(s->first, &name);
+    buf_append(&field, path.p, path.n);
+    if (mp_bool(mp_get(s->first, "base64"), false)) buf_puts(&field, " (base64)");
+    who_put(s->first, false, &who);
+    grid_cell(g, GRID_PLAIN, ns.n ? ns : STR(""));
+    grid_cell(g, GRID_PLAIN, buf_str(&name));
+    grid_cell(g, GRID_PLAIN, buf_str(&field));
+    grid_cell(g, GRID_PLAIN, buf_str(&who));
+    grid_printf(g, GRID_PLAIN, "%" PRId64, s->versions);
+    moment_cell(g, zone, "", mp_get(s->first, "from"));
+    if (mp_bool(mp_get(s->last, "present"), false))
+        grid_cell(g, GRID_YELLOW, STR("still there"));
+    else if (until.type == MP_MAP)
+        moment_cell(g, zone, "", until);
+    else if (goes_on.type == MP_MAP)
+        moment_cell(g, zone, "after ", goes_on);
+    else
+        grid_cell(g, GRID_PLAIN, STR("not known"));
+    grid_end_row(g);
+}
+
+/* --- commands --- */
+
+static void put_field_option(struct str field, struct buf *options)
+{
+    buf_auto struct buf option = BUF_INIT;
+    buf_puts(&option, " --field ");
+    put_word(field, &option);
+    buf_putc(&option, ' ');
+    if (options->len && strstr(options->data, option.data)) return;
+    if (options->len) options->len--;
+    buf_append(options, option.data, option.len);
+}
+
+static void put_command(const struct found_object *o, const char *program, struct buf *out)
+{
+    buf_auto struct buf fields = BUF_INIT;
+    bool erasable = false, stays = false, whole = false, present = false;
+    for (const struct stretch *s = o->stretches; s; s = s->next) {
+        struct mp erasure = mp_get(s->first, "erasure");
+        bool impossible = mp_is(erasure, "impossible");
+        stays |= impossible;
+        erasable |= !impossible;
+        whole |= mp_is(erasure, "versions");
+        present |= !impossible && mp_bool(mp_get(s->last, "present"), false);
+        if (mp_is(erasure, "field"))
+            put_field_option(mp_str(mp_get(s->first, "eraseField")), &fields);
+    }
+    if (stays)
+        buf_printf(out, "  # %s: names, texts of conditions and definitions cannot be erased\n",
+                   o->key.data);
+    if (!erasable) return;
+    buf_printf(out, "  %s past erase %s", program, o->key.data);
+    if (!whole && fields.len) buf_append(out, fields.data, fields.len - 1);
+    buf_puts(out, present ? "   # it still holds the text: change or delete it first\n" : "\n");
+}
+
+void occurrences_put(struct mp items, const struct time_zone *zone, const char *program,
+                     bool colours, struct buf *out)
+{
+    static const char *const titles[] = {"NAMESPACE", "OBJECT", "FIELD", "WHO",
+                                         "VERSIONS",  "FROM",   "UNTIL"};
+    struct found_object *objects = gather_objects(items);
+    struct grid g = {0};
+    grid_titles(&g, titles, sizeof titles / sizeof *titles);
+    for (const struct found_object *o = objects; o; o = o->next)
+        for (const struct stretch *s = o->stretches; s; s = s->next) put_stretch(&g, zone, s);
+    grid_write(&g, colours, out);
+    buf_puts(out, "\nTo erase it for good (--dry-run shows first what would go):\n");
+    for (const struct found_object *o = objects; o; o = o->next) put_command(o, program, out);
+    grid_free(&g);
+    free_objects(objects);
+}
