@@ -28,10 +28,12 @@ FORMS = ("application/vnd.kubernetes.protobuf", "application/json;as=Table;g=met
 QUERIES = {
     "/logship/log": ["", "follow=true", "kind=Pod&output=text"],
     "/logship/past/activity": ["", "step=1"],
+    "/logship/past/bisect": ["since=1", "since=1&resource=namespaces&name=leaving&condition=exists"],
     "/logship/past/blame": ["resource=namespaces&name=leaving"],
     "/logship/past/changes": ["", "order=oldest&limit=1000"],
     "/logship/past/diff": ["since=1"],
     "/logship/past/outages": ["since=1"],
+    "/logship/past/undo": ["since=1&namespace=leaving"],
     "/logship/past/why": ["resource=configmaps&namespace=leaving&name=leaving"],
     "/logship/past/erase": ["resource=configmaps&namespace=leaving&name=leaving-0&field=data.text&dryRun=true"],
     "/logship/network": ["", "since=1"],

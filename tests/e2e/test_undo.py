@@ -2,8 +2,10 @@
 import base64
 import json
 import re
+import shlex
+import subprocess
 
-from cluster import Cluster, ClusterTest, config_map, until
+from cluster import LOGSHIP, Cluster, ClusterTest, config_map, until
 
 RIGHTS = "/apis/rbac.authorization.k8s.io/v1"
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -89,6 +91,21 @@ class Undo(ClusterTest):
         changes = [change.get("who") or change["unknown"] for change in answer["changes"]]
         return {line["text"].strip(): changes[line["change"]] for line in answer["lines"]}
 
+    def next_revision(self):
+        return int(self.cluster.get(self.maps)["metadata"]["resourceVersion"]) + 1
+
+    def data(self, name):
+        status, answer = self.cluster.call("GET", f"{self.maps}/{name}")
+        return answer.get("data", {}) if status == 200 else None
+
+    def run_printed(self, out):
+        """The command that an undo has printed."""
+        words = shlex.split(re.search(r"past undo (.*--since.*)", out)[1])
+        return self.past("undo", *words, "--yes")
+
+    def wait_for_ready(self, count):
+        until(lambda: self.cluster.get(self.web).get("status", {}).get("readyReplicas", 0) == count)
+
     # blame
 
     def test_blame_of_a_deployment(self):
@@ -132,3 +149,209 @@ class Undo(ClusterTest):
         self.write("erin", "PATCH", f"{path}/r", {"spec": {"parts": [{"id": "b"}, {"id": "a"}]}})
         authors = self.authors("rack/r")
         self.assertEqual([authors[line] for line in ("kind: Rack", "- id: a", "- id: b")], ["dave", "dave", "erin"])
+
+    # undo
+
+    def test_undo_of_one_user_and_back(self):
+        policy = f"/apis/networking.k8s.io/v1/namespaces/{self.ns}/networkpolicies"
+        self.write("dave", "POST", self.web.removesuffix("/web"), deployment(1))
+        for name in ("edited", "deleted", "replaced", "taken"):
+            self.write("dave", "POST", self.maps, config_map(name, a="1", b="1"))
+        since = self.next_revision()
+        self.set_container("bob", image="web:bad", env=[{"name": "DEBUG", "value": "1"}])
+        self.write("bob", "PATCH", self.web, {"spec": {"replicas": 3}})
+        self.write("bob", "PATCH", f"{self.maps}/edited", {"data": {"a": "2", "b": "2"}})
+        self.write("bob", "POST", policy, {"metadata": {"name": "deny"}, "spec": {"podSelector": {}}})
+        self.write("bob", "POST", self.maps, config_map("adopted", a="1"))
+        for name in ("deleted", "replaced", "taken"):
+            self.write("bob", "DELETE", f"{self.maps}/{name}")
+        self.write("bob", "POST", self.maps, config_map("replaced", a="2"))
+        self.write("bob", "POST", "/apis/scheduling.k8s.io/v1/priorityclasses", {"metadata": {"name": "p"}, "value": 1})
+        self.set_container("alice", env=[{"name": "ZONE", "value": "b"}])
+        self.write("alice", "PATCH", f"{self.maps}/edited", {"data": {"b": "3"}})
+        self.write("alice", "PATCH", f"{self.maps}/adopted", {"data": {"b": "3"}})
+        self.write("alice", "POST", self.maps, config_map("taken", a="3"))
+        self.write("system:serviceaccount:kube-system:scaler", "PATCH", f"{self.web}/scale", {"spec": {"replicas": 2}})
+
+        def state():
+            spec = self.cluster.get(self.web)["spec"]
+            container = spec["template"]["spec"]["containers"][0]
+            return (spec["replicas"], container["image"], sorted(variable["name"] for variable in container["env"]),
+                    self.exists(f"{policy}/deny"), *map(self.data, ("edited", "deleted", "replaced", "taken")))
+        broken = state()
+        preview = self.past("undo", "--since", since, "--user", "bob", "--dry-run")
+        self.assertRegex(preview, r"configmaps/edited +change +kubernetes-admin as bob +data.a +2 +1\n")
+        self.assertRegex(preview, r"networkpolicies.networking.k8s.io/deny +delete")
+        for left in ("configmaps/edited data.b: changed since by kubernetes-admin as alice at 2",
+                     "configmaps/adopted: changed since by", "configmaps/taken: made again since by",
+                     "deployments.apps/web spec.replicas: changed since by kubernetes-admin as scaler",
+                     "1 change in other namespaces, or of objects without one"):
+            self.assertIn(left, preview)
+        self.assertEqual(state(), broken)
+        done = self.run_printed(preview)
+        self.assertEqual(state(), (2, "web:1", ["ZONE"], False, {"a": "1", "b": "3"}, {"a": "1", "b": "1"},
+                                   {"a": "1", "b": "1"}, {"a": "3"}))
+        self.assertIn("Nothing to undo", self.past("undo", "--since", since, "--user", "bob", "--yes"))
+        self.run_printed(done)
+        self.assertEqual(state(), broken)
+        self.past("undo", "pc/p", "--since", since, "--yes")
+        self.assertFalse(self.exists("/apis/scheduling.k8s.io/v1/priorityclasses/p"))
+
+    def undo_with_pause(self, since, meanwhile, answer="y\n"):
+        """Something happens between the preview and its confirmation."""
+        command = [LOGSHIP, "past", "undo", "--kubeconfig", self.cluster.kubeconfig, "-n", self.ns, f"--since={since}"]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              text=True) as undo:
+            preview = ""
+            while not preview.endswith("[y/N] ") and (character := undo.stdout.read(1)):
+                preview += character
+            meanwhile()
+            out = undo.communicate(answer, timeout=120)[0]
+        self.assertEqual(undo.returncode, 1, preview + out)
+        return out
+
+    def test_undo_keeps_what_came_after_the_preview(self):
+        for name in ("same-field", "other-field", "deleted"):
+            self.write("dave", "POST", self.maps, config_map(name, a="1"))
+        since = self.next_revision()
+        for name in ("same-field", "other-field"):
+            self.write("bob", "PATCH", f"{self.maps}/{name}", {"data": {"a": "2"}})
+        self.write("bob", "DELETE", f"{self.maps}/deleted")
+        self.write("bob", "POST", self.maps, config_map("added", a="2"))
+        for answer in ("n\n", ""):
+            self.assertIn("nothing was changed", self.undo_with_pause(since, lambda: None, answer))
+
+        def meanwhile():
+            for name, key in (("same-field", "a"), ("other-field", "b"), ("added", "a")):
+                self.write("alice", "PATCH", f"{self.maps}/{name}", {"data": {key: "3"}})
+            self.write("alice", "POST", self.maps, config_map("deleted", a="3"))
+        out = self.undo_with_pause(since, meanwhile)
+        self.assertIn("configmaps/same-field NOT changed: it was changed after the preview: data.a", out)
+        self.assertIn("1 undone, 3 not", out)
+        self.assertEqual(list(map(self.data, ("same-field", "other-field", "deleted", "added"))),
+                         [{"a": "3"}, {"a": "1", "b": "3"}, {"a": "3"}, {"a": "3"}])
+
+    def test_undo_spares_a_namespace_in_use(self):
+        since = self.cluster.get(self.core)["metadata"]["resourceVersion"]
+        out = self.undo_with_pause(since, lambda: self.write("alice", "POST", self.maps, config_map("hers")))
+        self.assertIn(f"namespaces/{self.ns} NOT deleted", out)
+        self.assertIn("objects that are not taken back",
+                      self.past("undo", "--since", since, "--until", since, "--yes"))
+        self.assertEqual(self.cluster.get(self.core)["status"]["phase"], "Active")
+
+    def test_undo_of_a_deleted_namespace(self):
+        shelves = self.define("dave", "shelfs")
+        shelf = {"apiVersion": "ops.example.com/v1", "kind": "Shelf", "metadata": {"name": "s"}}
+        self.write("dave", "POST", shelves, {**shelf, "spec": {"parts": [{"id": "a", "size": 1}]}})
+        self.write("dave", "POST", self.web.removesuffix("/web"), deployment(1))
+        self.write("dave", "POST", f"{self.core}/secrets", secret("first"))
+        self.write("dave", "POST", f"{self.core}/services",
+                   {"metadata": {"name": "web"}, "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]}})
+        since = self.next_revision()
+        self.write("mallory", "PATCH", f"{shelves}/s", {"spec": {"parts": [{"id": "a", "size": 2}]}})
+        self.write("alice", "PATCH", f"{shelves}/s", {"spec": {"parts": [{"id": "a", "size": 2}, {"id": "b"}]}})
+        self.write("mallory", "DELETE", f"{CRDS}/shelfs.ops.example.com")
+        until(lambda: not self.exists(f"{CRDS}/shelfs.ops.example.com"))
+        self.write("mallory", "DELETE", self.core)
+        until(lambda: not self.exists(self.core))
+        report = json.loads(self.past("undo", "-A", "--since", since, "--user", "mallory", "--yes", "-o", "json"))
+        self.assertNotIn(secret("first")["data"]["password"], str(report))
+        self.assertEqual([item for item in report["items"] if item["resource"] in ("pods", "replicasets.apps")], [])
+        self.assertEqual(self.cluster.get(f"{shelves}/s")["spec"]["parts"], [{"id": "a", "size": 1}, {"id": "b"}])
+        self.assertEqual(self.cluster.get(f"{self.core}/secrets/db")["data"], secret("first")["data"])
+        until(lambda: self.cluster.call("GET", f"{self.core}/endpoints/web")[1].get("subsets"))
+        self.past("undo", *report["takeBack"], "--yes")
+        self.assertNotEqual(self.cluster.call("GET", self.core)[1]["status"], {"phase": "Active"})
+
+    def test_undo_lists_what_fails(self):
+        self.write("dave", "POST", self.maps, config_map("frozen", a="1"))
+        self.write("dave", "POST", self.maps, config_map("erased", a="1"))
+        self.write("dave", "POST", self.maps, config_map("counted", a="1"))
+        since = self.next_revision()
+        self.write("bob", "PATCH", f"{self.maps}/frozen", {"data": {"a": "2"}, "immutable": True})
+        self.write("bob", "PATCH", f"{self.maps}/erased", {"data": {"a": "2"}})
+        self.write("bob", "DELETE", f"{self.maps}/counted")
+        self.write("bob", "POST", f"{self.core}/resourcequotas",
+                   {"metadata": {"name": "q"}, "spec": {"hard": {"configmaps": "1"}}})
+        self.past("erase", "cm/erased", "--field", "data.a")
+        out = self.past("undo", "--since", since, "--yes", code=1)
+        self.assertRegex(out, "configmaps/frozen NOT changed: .*immutable")
+        self.assertIn("configmaps/erased: old values of it were erased", out)
+        self.assertIn("2 undone, 2 not", out)
+        self.assertEqual(list(map(self.data, ("erased", "counted"))), [{"a": "2"}, {"a": "1"}])
+        self.assertIn("is empty", self.past("undo", "--since", since, "--user", "", "--yes", code=1))
+
+    def test_undo_with_few_rights(self):
+        few = self.grant(("get list update", "configmaps"), ("get list update", "secrets"))
+        self.write("dave", "POST", self.maps, config_map("edited", a="1"))
+        self.write("dave", "POST", f"{self.core}/secrets", secret("first"))
+        since = self.next_revision()
+        self.write("bob", "PATCH", f"{self.maps}/edited", {"data": {"a": "2"}})
+        self.write("bob", "POST", self.maps, config_map("added"))
+        self.write("bob", "PATCH", f"{self.core}/secrets/db", secret("second"))
+        self.write("bob", "POST", f"{self.core}/serviceaccounts", {"metadata": {"name": "unseen"}})
+        plan = self.cluster.call("GET", f"/logship/past/undo?since={since}", headers={"Impersonate-User": self.ns})[1]
+        self.assertEqual(plan["hidden"], 1)
+        self.assertNotRegex(str(plan), "unseen|password")
+        out = self.past("undo", "--since", since, "--yes", *few, code=1)
+        for line in ("configmaps/added: you may not delete it", "secrets/db: you may not read old Secrets",
+                     "1 object that you may not read", "1 undone, 3 not", f"--user {self.ns}"):
+            self.assertIn(line, out)
+        self.assertEqual(self.data("edited"), {"a": "1"})
+        self.assertRegex(self.past("undo", "secret/db", "--since", since, "--yes"), r"data.password +\*\*\* +\*\*\*")
+        self.assertEqual(self.cluster.get(f"{self.core}/secrets/db")["data"], secret("first")["data"])
+        self.assertIn(f"{self.ns}/db", str(self.cluster.get("/api/v1/events")))  # the read has left its trace
+
+    # bisect
+
+    def test_bisect_by_a_condition(self):
+        self.write("dave", "POST", self.web.removesuffix("/web"), deployment(2))
+        self.write("dave", "POST", f"{self.core}/services",
+                   {"metadata": {"name": "web"}, "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]}})
+
+        def scale(user, count):
+            revision = self.write(user, "PATCH", self.web, {"spec": {"replicas": count}})
+            self.wait_for_ready(count)
+            until(lambda: count == sum(len(subset.get("addresses", [])) for subset in
+                                       self.cluster.call("GET", f"{self.core}/endpoints/web")[1].get("subsets", [])))
+            return revision
+        scale("dave", 2)
+        good = self.next_revision() - 1
+        scale("erin", 1)
+        scale("erin", 2)
+        scaled = scale("bob", 1)
+        self.write("alice", "PATCH", self.web, {"metadata": {"labels": {"innocent": "yes"}}})
+        for condition in (["deploy/web ready >= 2"], ["svc/web", "endpoints", ">", "1"],
+                          ["deploy", "web", "--for=jsonpath={.status.readyReplicas}=2"]):
+            out = self.past("bisect", "--good", good, "--bad", "now", *condition)
+            self.assertRegex(out, r"is false since revision \d+ of \S+ \(1\)")
+            self.assertIn("Deployment web was changed by kubernetes-admin as bob: spec.replicas 2 -> 1", out)
+            self.assertIn("It had turned 2 times before", out)
+            self.assertNotIn("alice", out)
+        found = json.loads(self.past("bisect", "--good", scaled - 1, "deploy .spec.replicas == 2", "-o", "json"))
+        self.assertEqual((found["revision"], found["change"]["who"]), (scaled, "bob"))
+        self.assertIn("true at both moments",
+                      self.past("bisect", "--good", good, "pods ready > 0", "-l", "app=web", code=1))
+        self.assertIn("is no condition", self.past("bisect", "--good", good, "deploy/web redy > 1", code=1))
+        self.assertIn("never been deploy/wbe", self.past("bisect", "--good", good, "deploy/wbe ready", code=1))
+
+    def test_bisect_by_a_command(self):
+        few = self.grant(("get list", "configmaps"), ("get list", "secrets"))
+        good = self.write("dave", "POST", self.maps, config_map("a", mode="safe"))
+        bad = self.write("bob", "PATCH", f"{self.maps}/a", {"data": {"mode": "fast"}})
+        unseen = self.write("alice", "POST", f"{self.core}/serviceaccounts", {"metadata": {"name": "unseen"}})
+        self.write("alice", "POST", f"{self.core}/secrets", secret("first"))
+
+        def bisect(script, *options, code=0):
+            return self.past("bisect", "--good", good, *options, "--", "sh", "-c", script, code=code)
+        out = bisect("kubectl get cm a -o jsonpath={.data.mode} | grep safe", "--bad", unseen)
+        self.assertRegex(out, rf"\n{bad} .* as bob .* configmaps/a +data.mode +safe +fast\n")
+        out = bisect(f"test $PAST_REVISION -lt {unseen}", *few)
+        self.assertIn("1 object that you may not read", out)
+        self.assertNotRegex(out, "unseen|alice")
+        self.assertIn(f"--since {bad} --until {bad + 1}'",
+                      bisect(f"test $PAST_REVISION = {bad} && exit 125; test $PAST_REVISION -lt {bad}", code=1))
+        self.assertIn("ended with code 127", bisect("no-such-program", code=1))
+        self.assertIn("secrets/past",
+                      self.past("bisect", "--good", good, "secret/db .data.password == x", *few, code=1))
+        self.assertIn("is true since", self.past("bisect", "--good", good, "secret/db exists", *few))

@@ -14,6 +14,8 @@ static const struct past_verb verbs[] = {
     {"describe", "kubectl describe, as it was at a time", past_verb_describe},
     {"why", "how something came about, back to the request", past_verb_why},
     {"restore", "gets objects or a whole namespace back", past_verb_restore},
+    {"undo", "takes back what was changed since a time", past_verb_undo},
+    {"bisect", "since which change a condition no longer holds", past_verb_bisect},
     {"diff", "what differs between two times", past_verb_diff},
     {"outages", "when a Service had no endpoints, and why", past_verb_outages},
     {"drift", "what differs from manifests, and who changed it", past_verb_drift},

@@ -14,6 +14,8 @@ int past_verb_get(int argc, char **argv);
 int past_verb_describe(int argc, char **argv);
 int past_verb_why(int argc, char **argv);
 int past_verb_restore(int argc, char **argv);
+int past_verb_undo(int argc, char **argv);
+int past_verb_bisect(int argc, char **argv);
 int past_verb_diff(int argc, char **argv);
 int past_verb_outages(int argc, char **argv);
 int past_verb_drift(int argc, char **argv);

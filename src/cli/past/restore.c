@@ -210,9 +210,7 @@ int past_verb_restore(int argc, char **argv)
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};
-    for (int i = 1; i < argc; i++) /* as people type it for kubectl */
-        if (strcmp(argv[i], "--dry-run=client") == 0 || strcmp(argv[i], "--dry-run=server") == 0)
-            argv[i] = "--dry-run";
+    past_cli_accept_dry_run(argc, argv);
     int rc = OPTIONS_PARSE("past restore", about, rows, argc, argv, &words);
     if (rc) return rc > 0 ? 0 : 2;
     rc = restore_targets(&w, argv + 1, words, &err);

@@ -1,7 +1,6 @@
 /* logship past why: the chain of causes in sentences. */
 #include "cli/past/ask/past_list.h"
-#include "cli/past/text/grid.h"
-#include "cli/past/text/local_time.h"
+#include "cli/past/text/changes_text.h"
 #include "cli/past/text/pager.h"
 
 #include <stdio.h>
@@ -16,15 +15,7 @@ static void why_show(const struct past_cli *p, struct mp chain)
 {
     struct grid g = {0};
     buf_auto struct buf text = BUF_INIT;
-    for (struct mp_iter it = mp_items(chain); mp_iter_next(&it);) {
-        buf_auto struct buf time = BUF_INIT, sentence = BUF_INIT;
-        struct str when = mp_str(mp_get(it.value, "time"));
-        put_local_text(p->zone, when.p ? when : STR(""), &time);
-        grid_cell(&g, GRID_DIM, buf_str(&time));
-        put_local_sentence(p->zone, mp_str(mp_get(it.value, "text")), &sentence);
-        grid_cell(&g, GRID_PLAIN, buf_str(&sentence));
-        grid_end_row(&g);
-    }
+    chain_put(&g, chain, p->zone);
     grid_write(&g, output_has_colours(), &text);
     output_show(buf_str(&text));
     grid_free(&g);

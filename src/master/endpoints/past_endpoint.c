@@ -33,12 +33,14 @@ static const struct {
 } questions[] = {
     {"/activity", past_activity,
      " resource namespace name user search since until continue consequences people step "},
+    {"/bisect", past_bisect, " resource namespace name since until condition "},
     {"/blame", past_blame, " resource namespace name at "},
     {"/changes", past_changes,
      " resource namespace name user request since until limit continue order consequences people "
      "search except "},
     {"/diff", past_diff, " resource namespace name user since until "},
     {"/outages", past_outages, " namespace name since until limit continue "},
+    {"/undo", past_undo, " resource namespace name user request since until "},
     {"/why", past_why, " resource namespace name at "},
     {"/access", past_access, " resource namespace name user since until limit continue "},
     {"/trail", past_trail, " user namespace since until limit continue "},

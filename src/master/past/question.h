@@ -60,10 +60,12 @@ struct past_question {
 
 /* The answers: 0, or the error in q->err. E_INVALID: a parameter is wrong. */
 int past_activity(struct past_question *q, struct past_log *log);
+int past_bisect(struct past_question *q, struct past_log *log);
 int past_blame(struct past_question *q, struct past_log *log);
 int past_changes(struct past_question *q, struct past_log *log);
 int past_diff(struct past_question *q, struct past_log *log);
 int past_outages(struct past_question *q, struct past_log *log);
+int past_undo(struct past_question *q, struct past_log *log);
 int past_why(struct past_question *q, struct past_log *log);
 
 /* --- for the answers --- */

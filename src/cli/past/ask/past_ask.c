@@ -29,6 +29,13 @@ int past_cli_open(struct past_cli *p, struct error *err)
     return session_open(&p->access, "kubectl-past", &p->session, err);
 }
 
+void past_cli_accept_dry_run(int argc, char **argv)
+{
+    for (int i = 1; i < argc; i++)
+        if (strcmp(argv[i], "--dry-run=client") == 0 || strcmp(argv[i], "--dry-run=server") == 0)
+            argv[i] = "--dry-run";
+}
+
 void past_cli_close(struct past_cli *p)
 {
     session_close(p->session);

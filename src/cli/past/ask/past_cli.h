@@ -31,6 +31,8 @@ struct past_cli {
         {"utc", OPTION_FLAG, &(p).utc, "show times in UTC, not in this machine's zone", false},    \
         ACCESS_OPTIONS((p).access)
 
+/* Before the options are parsed: people type --dry-run=client and --dry-run=server, as for kubectl. */
+void past_cli_accept_dry_run(int argc, char **argv);
 /* 0, or E_*: the options do not fit, or the cluster cannot be found. */
 int past_cli_open(struct past_cli *p, struct error *err);
 void past_cli_close(struct past_cli *p);

@@ -45,8 +45,8 @@ void restore_item_manifest(struct restore_run *r, const struct restore_item *i, 
     restore_manifest(i->type, i->past, i->live, owner_now, r, out);
 }
 
-static int send(struct restore_run *r, const char *method, const char *path, struct mp body,
-                const char *type, struct session_answer *out, struct error *err)
+int restore_send(struct restore_run *r, const char *method, const char *path, struct mp body,
+                 const char *type, struct session_answer *out, struct error *err)
 {
     buf_auto struct buf json = BUF_INIT;
     json_write(body, &json);
@@ -102,8 +102,8 @@ static const char *claim_volume(struct restore_run *r, const struct restore_item
     type_path(t, NULL, name, &path);
     record_write(&patch, RECORD(FIELD_MAP("spec", FIELD_MAP("claimRef", FIELD_NULL("uid"),
                                                             FIELD_NULL("resourceVersion")))));
-    if (send(r, "PATCH", path.data, mp_read_buf(&patch), "application/merge-patch+json", &changed,
-             NULL) ||
+    if (restore_send(r, "PATCH", path.data, mp_read_buf(&patch), "application/merge-patch+json",
+                     &changed, NULL) ||
         changed.status != 200)
         return "with a new volume: you may not change the old one, which still has the data";
     buf_auto struct buf before = *body;
@@ -126,7 +126,7 @@ static int change(struct restore_run *r, struct restore_item *i, struct session_
     buf_auto struct buf path = BUF_INIT, body = BUF_INIT;
     object_path(i, true, &path);
     restore_body(r, i, &body);
-    int rc = send(r, "PUT", path.data, mp_read_buf(&body), "application/json", answer, err);
+    int rc = restore_send(r, "PUT", path.data, mp_read_buf(&body), "application/json", answer, err);
     return rc || answer->status == 200 ? rc : refused(r, answer, err);
 }
 
@@ -158,7 +158,8 @@ static int create(struct restore_run *r, struct restore_item *i, const char **no
     if (strcmp(i->type->key, "persistentvolumeclaims") == 0) *note = claim_volume(r, i, &body);
     bool released = false;
     for (int n = 0; n < TRIES; n++) {
-        int rc = send(r, "POST", path.data, mp_read_buf(&body), "application/json", answer, err);
+        int rc =
+            restore_send(r, "POST", path.data, mp_read_buf(&body), "application/json", answer, err);
         if (rc || answer->status == 201) return rc;
         if (says(answer, "already allocated") && !released) {
             release_addresses(&body);
@@ -170,8 +171,11 @@ static int create(struct restore_run *r, struct restore_item *i, const char **no
             break;
         }
     }
-    return says(answer, "\"AlreadyExists\"") ? change_after_all(r, i, answer, err)
-                                             : refused(r, answer, err);
+    if (!says(answer, "\"AlreadyExists\"")) return refused(r, answer, err);
+    bool by_cluster = strcmp(i->type->key, "serviceaccounts") == 0 &&
+                      mp_is(mp_path(i->past, "metadata.name"), "default");
+    return r->keeps_existing && !by_cluster ? error_set(err, E_EXISTS, "it exists already")
+                                            : change_after_all(r, i, answer, err);
 }
 
 int restore_carry_out(struct restore_run *r, struct restore_item *i, const char **note,
@@ -195,7 +199,8 @@ int restore_remove(struct restore_run *r, const struct restore_item *i, struct e
         &body, RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "DeleteOptions"),
                       FIELD_TEXT("propagationPolicy", "Background"),
                       FIELD_MAP("preconditions", FIELD_COPY("uid", mp_get(i->live, "metadata")))));
-    int rc = send(r, "DELETE", path.data, mp_read_buf(&body), "application/json", &answer, err);
+    int rc =
+        restore_send(r, "DELETE", path.data, mp_read_buf(&body), "application/json", &answer, err);
     bool gone = answer.status == 200 || answer.status == 202 || answer.status == 404;
     return rc || gone ? rc : refused(r, &answer, err);
 }

@@ -9,6 +9,8 @@ struct restore_run {
     struct map uids; /* old uid of an owner -> struct new_uid */
     struct arena *memory;
     bool made_types; /* a definition was created: its type may be served a little later */
+    bool
+        keeps_existing; /* an object that somebody has created meanwhile is not changed: E_EXISTS */
 };
 
 /* The body of the request, into an empty buffer: also for --dry-run. */
@@ -20,6 +22,9 @@ int restore_carry_out(struct restore_run *r, struct restore_item *i, const char 
                       struct error *err);
 /* Deletes an object that was added, unless another one has its name by now. */
 int restore_remove(struct restore_run *r, const struct restore_item *i, struct error *err);
+/* One request with this document as JSON. 0: there is an answer, of whatever status. */
+int restore_send(struct restore_run *r, const char *method, const char *path, struct mp body,
+                 const char *type, struct session_answer *out, struct error *err);
 void restore_run_free(struct restore_run *r);
 
 #endif

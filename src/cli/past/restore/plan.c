@@ -40,7 +40,7 @@ static const char *const order[] = {
 };
 enum { RANKS = sizeof order / sizeof *order };
 
-static size_t rank_of(const struct api_type *t)
+size_t restore_rank(const struct api_type *t)
 {
     size_t i = 0;
     while (i < RANKS && strcmp(order[i], t->key) != 0) i++;
@@ -179,7 +179,7 @@ static void decide(struct restore_plan *p, const struct map *services, struct re
 static int compare(const void *a, const void *b)
 {
     const struct restore_item *x = a, *y = b;
-    size_t rank_x = rank_of(x->type), rank_y = rank_of(y->type);
+    size_t rank_x = restore_rank(x->type), rank_y = restore_rank(y->type);
     if (rank_x != rank_y) return rank_x < rank_y ? -1 : 1;
     int by_type = strcmp(x->type->key, y->type->key);
     return by_type ? by_type

@@ -35,6 +35,7 @@ void restore_plan_add_new(struct restore_plan *p, const struct api_type *t, stru
 /* Decides on each object and sorts them: namespaces and definitions first, then accounts and roles,
  * policies, configuration, volumes, Services, and last what runs. */
 void restore_plan_make(struct restore_plan *p);
+size_t restore_rank(const struct api_type *t); /* its place in that order */
 bool restore_differs(
     const struct restore_item *i); /* from the live object, in what a user can change */
 void restore_plan_free(struct restore_plan *p);

@@ -122,3 +122,16 @@ void changes_put(struct grid *g, struct mp items, const struct changes_style *st
         put_changers(g, it.value, style);
     }
 }
+
+void chain_put(struct grid *g, struct mp chain, const struct time_zone *zone)
+{
+    for (struct mp_iter it = mp_items(chain); mp_iter_next(&it);) {
+        buf_auto struct buf time = BUF_INIT, sentence = BUF_INIT;
+        struct str when = mp_str(mp_get(it.value, "time"));
+        put_local_text(zone, when.p ? when : STR(""), &time);
+        grid_cell(g, GRID_DIM, buf_str(&time));
+        put_local_sentence(zone, mp_str(mp_get(it.value, "text")), &sentence);
+        grid_cell(g, GRID_PLAIN, buf_str(&sentence));
+        grid_end_row(g);
+    }
+}

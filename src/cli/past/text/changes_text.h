@@ -20,6 +20,8 @@ void changes_put(struct grid *g, struct mp items, const struct changes_style *st
 /* The cells for a field's path, old and new value (keys "path", "old", "new"). resource: of its object.
  * Values of Secrets are "***", as in `kubectl diff`; JSON has them. */
 void field_put(struct grid *g, struct str resource, struct mp field, bool wide);
+/* chain: the causes of GET /logship/past/why, a row for each. */
+void chain_put(struct grid *g, struct mp chain, const struct time_zone *zone);
 /* Appends "configmap/web-config"; kinds of groups as "deployment.apps/web". */
 void put_object_name(struct mp object, struct buf *out);
 

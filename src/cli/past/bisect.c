@@ -1,0 +1,265 @@
+/* logship past bisect: the change since which a condition no longer holds, and its cause. */
+#include "base/mem.h"
+#include "cli/past/ask/catalog.h"
+#include "cli/past/ask/past_list.h"
+#include "cli/past/bisect/bisection.h"
+#include "cli/past/text/changes_text.h"
+#include "cli/past/text/local_time.h"
+#include "cli/past/text/pager.h"
+#include "proto/record/record.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static const char about[] =
+    "Finds the change between a good and a bad moment since which a condition no longer holds,\n"
+    "and tells its cause. The condition is about TYPE/NAME, or about all of a TYPE, or those that\n"
+    "-l selects. It compares a count (ready, available, updated, replicas, restarts, endpoints,\n"
+    "count) or a field, or is what 'kubectl wait --for' takes.\n"
+    "Or give a command behind --, as for 'git bisect run': it exits with 0 if the state is good,\n"
+    "and with 125 if it cannot tell. Its kubectl sees the cluster as it was.\n\n"
+    "    kubectl past bisect --good 03:00 --bad now 'deploy/web ready >= 4'\n"
+    "    kubectl past bisect --good 1h 'cm/web-config .data.mode == safe'\n"
+    "    kubectl past bisect --good 1h pods -l app=web --for condition=Ready\n"
+    "    kubectl past bisect --good 1d -- sh -c '! kubectl get netpol | grep deny'";
+
+struct bisect_args {
+    struct past_cli past;
+    struct bisect_question q;
+    const char *wait_for;
+    bool every;           /* --all, as for kubectl wait */
+    struct buf text;      /* all words, as the user typed them */
+    struct buf condition; /* the same without the objects */
+};
+
+/* ---- what is asked */
+
+static struct str take_word(struct str *text)
+{
+    struct str word = {0};
+    while (!word.n && str_split(text, ' ', &word)) continue;
+    return word;
+}
+
+/* Words may come as one argument, or as several. */
+static int read_question(struct bisect_args *w, char **words, int count, struct error *err)
+{
+    buf_puts(&w->text, "");
+    for (int i = 0; i < count; i++) buf_printf(&w->text, "%s%s", i ? " " : "", words[i]);
+    if (w->q.command && (count || w->wait_for || w->q.selector))
+        return error_set(err, E_INVALID, "give a condition or a command, not both");
+    if (w->q.command) return *w->q.command ? 0 : error_set(err, E_INVALID, "no command follows --");
+    struct str rest = buf_str(&w->text), first = take_word(&rest);
+    struct str second = w->wait_for ? take_word(&rest) : (struct str){0};
+    if (!first.n || (w->wait_for ? take_word(&rest).n : !rest.n))
+        return error_set(err, E_INVALID,
+                         "name one object or type and one condition, as in 'deploy/web ready >= 4' "
+                         "or deploy/web --for condition=Available; or a command behind --");
+    mem_auto char *type = mem_strndup(first.p, first.n),
+                  *name = mem_strndup(second.n ? second.p : "", second.n);
+    if (str_starts(rest, "--for=") || str_starts(rest, "--for "))
+        rest = (struct str){rest.p + strlen("--for="), rest.n - strlen("--for=")};
+    buf_printf(&w->condition, "%.*s", STR_ARGS(w->wait_for ? str_of(w->wait_for) : rest));
+    if (w->wait_for) buf_printf(&w->text, " %s", w->wait_for);
+    w->q.condition = w->condition.data;
+    int rc = past_target_parse((char *[]){type, name}, *name ? 2 : 1, &w->q.target, err);
+    if (!rc && w->q.target.name && (w->q.selector || w->every || w->past.all))
+        return error_set(err, E_INVALID, "-l, --all and -A are for a type, not for one object");
+    return rc;
+}
+
+/* A Service does not say which of its pods are ready: its Endpoints do. */
+static void follow_service(struct bisect_args *w)
+{
+    struct past_target *t = &w->q.target;
+    struct str condition = buf_str(&w->condition), subject = take_word(&condition);
+    if (!t->key || strcmp(t->key, "services") != 0 ||
+        !(str_starts(subject, "ready") || str_starts(subject, "endpoints")))
+        return;
+    mem_free(t->key);
+    t->key = mem_strdup("endpoints");
+}
+
+/* ---- the change and its cause */
+
+struct culprit {
+    struct session_answer changes, causes;
+    struct mp change, chain; /* MP_END: the user may not read its object */
+};
+
+static int find_culprit(struct past_cli *p, struct mp turn, struct culprit *c, struct error *err)
+{
+    buf_auto struct buf target = BUF_INIT;
+    int64_t revision = mp_i64(mp_get(turn, "revision"), 0);
+    buf_printf(&target, "/logship/past/changes?since=%" PRId64 "&until=%" PRId64, revision,
+               revision);
+    int rc = past_cli_ask(p, target.data, &c->changes, err);
+    c->change = mp_at(mp_get(mp_read_buf(&c->changes.packed), "items"), 0);
+    if (rc || c->change.type == MP_END) return rc;
+    buf_clear(&target);
+    buf_printf(&target, "/logship/past/why?at=%" PRId64, revision);
+    static const char *const keys[] = {"resource", "namespace", "name"};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        mem_auto char *value = object_text(c->change, keys[i]);
+        past_cli_param(&target, keys[i], *value ? value : NULL);
+    }
+    rc = past_cli_ask(p, target.data, &c->causes, err);
+    c->chain = mp_get(mp_read_buf(&c->causes.packed), "chain");
+    return rc;
+}
+
+/* "revision 1042 of TIME (3)" */
+static void put_state(const struct past_cli *p, struct mp moment, struct buf *out)
+{
+    struct str time = mp_str(mp_get(moment, "time"));
+    buf_printf(out, "revision %" PRId64 "%s", mp_i64(mp_get(moment, "revision"), 0),
+               time.n ? " of " : "");
+    put_local_text(p->zone, time, out);
+    buf_puts(out, " (");
+    put_printable(mp_str(mp_get(moment, "found")), out);
+    buf_putc(out, ')');
+}
+
+static void put_subject(const struct bisect_args *w, struct buf *out)
+{
+    if (w->q.command) {
+        buf_puts(out, "The command's condition");
+        return;
+    }
+    buf_putc(out, '\'');
+    put_printable(buf_str(&w->text), out);
+    buf_putc(out, '\'');
+}
+
+static void put_earlier_turns(const struct past_cli *p, struct mp answer, struct buf *out)
+{
+    enum { SHOWN = 6 };
+    struct mp turns = mp_get(answer, "turns");
+    if (turns.count < 2) return;
+    buf_printf(out, "\nIt had turned %" PRId64 " times before; --bad REVISION tells why:\n",
+               mp_i64(mp_get(answer, "turnCount"), 1) - 1);
+    for (uint32_t n = 2; n <= turns.count && n < SHOWN + 2; n++) {
+        struct mp turn = mp_at(turns, turns.count - n);
+        buf_printf(out, "  %s from ", mp_bool(mp_get(turn, "holds"), false) ? "true " : "false");
+        put_state(p, turn, out);
+        buf_putc(out, '\n');
+    }
+}
+
+static void put_grid(struct grid *g, struct buf *out)
+{
+    grid_write(g, output_has_colours(), out);
+    grid_free(g);
+}
+
+static void bisect_show(const struct bisect_args *w, struct mp answer, struct mp turn,
+                        const struct culprit *c)
+{
+    const struct past_cli *p = &w->past;
+    const struct changes_style style = {
+        .zone = p->zone, .wide = p->wide, .namespaces = !w->q.target.name};
+    buf_auto struct buf text = BUF_INIT;
+    struct grid change = {0}, chain = {0};
+    put_subject(w, &text);
+    buf_printf(&text, " is %s since ", mp_bool(mp_get(turn, "holds"), false) ? "true" : "false");
+    put_state(p, turn, &text);
+    buf_puts(&text, ".\n");
+    if (c->change.type == MP_END) {
+        buf_puts(&text, "That is a change of 1 object that you may not read.\n");
+    } else {
+        buf_puts(&text, "\nThe change:\n");
+        changes_put_header(&change, &style);
+        changes_put(&change, mp_get(mp_read_buf(&c->changes.packed), "items"), &style);
+        put_grid(&change, &text);
+        buf_puts(&text, "\nHow it came about, the newest cause first:\n");
+        chain_put(&chain, c->chain, p->zone);
+        put_grid(&chain, &text);
+    }
+    put_earlier_turns(p, answer, &text);
+    output_show(buf_str(&text));
+}
+
+static int refuse_no_turn(struct bisect_args *w, struct mp answer, struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    bool holds = mp_bool(mp_path(answer, "good.holds"), false);
+    int rc = w->q.target.name ? past_cli_check_existed(&w->past, &w->q.target, err) : 0;
+    if (rc) return rc;
+    put_subject(w, &text);
+    buf_printf(&text, " is %s at both moments: at ", holds ? "true" : "false");
+    put_state(&w->past, mp_get(answer, "good"), &text);
+    buf_puts(&text, " and at ");
+    put_state(&w->past, mp_get(answer, "bad"), &text);
+    struct mp turns = mp_get(answer, "turns");
+    if (turns.count > 1)
+        buf_printf(&text, ". It was not in between: try --bad %" PRId64,
+                   mp_i64(mp_get(mp_at(turns, turns.count - 2), "revision"), 0));
+    else
+        buf_printf(&text, ". Name another --%s", holds ? "bad" : "good");
+    return error_set(err, E_INVALID, "%s", text.data);
+}
+
+static int tell_turn(struct bisect_args *w, struct mp answer, struct error *err)
+{
+    buf_auto struct buf report = BUF_INIT;
+    struct culprit c = {0};
+    struct mp turns = mp_get(answer, "turns"), turn = mp_at(turns, turns.count - 1);
+    if (mp_same(mp_path(answer, "good.holds"), mp_path(answer, "bad.holds")))
+        return refuse_no_turn(w, answer, err);
+    if (mp_get(turn, "after").type != MP_END)
+        return error_set(err, E_INVALID,
+                         "the command could not tell for the states in between: it is one of the "
+                         "changes that 'past changes -A --since %" PRId64 " --until %" PRId64
+                         "' lists",
+                         mp_i64(mp_get(turn, "after"), 0) + 1, mp_i64(mp_get(turn, "revision"), 0));
+    int rc = find_culprit(&w->past, turn, &c, err);
+    record_write(&report, FIELD_EDIT(NULL, answer, FIELD_COPY("revision", turn),
+                                     OMIT_EMPTY(FIELD_VALUE("change", c.change)),
+                                     OMIT_EMPTY(FIELD_VALUE("chain", c.chain))));
+    if (!rc && !past_cli_print_document(&w->past, buf_str(&report)))
+        bisect_show(w, answer, turn, &c);
+    session_answer_free(&c.changes);
+    session_answer_free(&c.causes);
+    return rc;
+}
+
+static int bisect_run(struct bisect_args *w, char **words, int count, struct error *err)
+{
+    buf_auto struct buf answer = BUF_INIT;
+    if (w->q.bad && strcmp(w->q.bad, "now") == 0) w->q.bad = NULL; /* by the masters' clock */
+    int rc = read_question(w, words, count, err);
+    if (!rc) rc = past_cli_open(&w->past, err);
+    if (!rc) rc = past_cli_resolve(&w->past, &w->q.target, err);
+    if (rc) return rc;
+    follow_service(w);
+    rc = bisect_find(&w->q, &answer, err);
+    return rc ? rc : tell_turn(w, mp_read_buf(&answer), err);
+}
+
+int past_verb_bisect(int argc, char **argv)
+{
+    struct bisect_args w = {.q.past = &w.past};
+    int words = 0, own = 1;
+    const struct option_row rows[] = {
+        {"good", OPTION_TEXT, &w.q.good, "TIME  a time or revision at which all was well", true},
+        {"bad", OPTION_TEXT, &w.q.bad, "TIME  a later one at which it was not (default: now)",
+         false},
+        {"for", OPTION_TEXT, &w.wait_for, "CONDITION  the condition, as for kubectl wait", false},
+        {"selector", OPTION_TEXT, &w.q.selector,
+         "LABELS  the objects of the type with these labels", false},
+        {"l", OPTION_TEXT, &w.q.selector, "LABELS  the same as --selector", false},
+        {"all", OPTION_FLAG, &w.every, "all objects of the type (default without a name)", false},
+        PAST_OPTIONS(w.past),
+    };
+    struct error err = {0};
+    while (own < argc && strcmp(argv[own], "--") != 0) own++;
+    if (own < argc) w.q.command = argv + own + 1;
+    int rc = OPTIONS_PARSE("past bisect", about, rows, own, argv, &words);
+    if (rc) return rc > 0 ? 0 : 2;
+    rc = bisect_run(&w, argv + 1, words, &err);
+    past_target_free(&w.q.target);
+    buf_free(&w.text);
+    buf_free(&w.condition);
+    past_cli_close(&w.past);
+    return rc ? cli_fail("past bisect", &err) : 0;
+}

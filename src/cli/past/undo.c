@@ -1,0 +1,307 @@
+/* logship past undo: takes back what was changed since a moment, after one preview. */
+#include "base/mem.h"
+#include "cli/past/ask/past_list.h"
+#include "cli/past/text/grid.h"
+#include "cli/past/text/pager.h"
+#include "cli/past/text/who.h"
+#include "cli/past/undo/preview.h"
+#include "cli/past/undo/requests.h"
+#include "proto/record/record.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <strings.h>
+
+static const char about[] =
+    "Takes back what people and their programs changed since a time, field by field: what was\n"
+    "added is deleted, and what was deleted comes back. What others changed later stays, and is\n"
+    "listed; others are controllers, users that --user does not name, and all after --until.\n"
+    "It shows what it would do and asks once. Afterwards it prints the command that takes the\n"
+    "undo back. Name a TYPE or TYPE/NAME for only these objects.\n\n"
+    "    kubectl past undo --since 04:09 -n shop\n"
+    "    kubectl past undo --since 1h -A --user bob --dry-run\n"
+    "    kubectl past undo deploy/web --since 1042 --until 1050 --yes";
+
+struct undo_args {
+    struct past_cli past;
+    struct past_target target;
+    const char *since, *until, *request;
+    struct option_list users;
+    bool dry_run, yes;
+
+    struct buf names; /* of the users, as the master takes them */
+    struct session_answer plan;
+    struct undo_steps steps;
+    struct undo_style style;
+};
+
+/* ---- the plan */
+
+static int ask_plan(struct undo_args *w, const char *since, const char *until,
+                    struct session_answer *out, struct error *err)
+{
+    buf_auto struct buf target = BUF_INIT;
+    buf_puts(&target, "/logship/past/undo");
+    past_cli_target_params(&w->past, &w->target, &target);
+    past_cli_param(&target, "user", w->names.data);
+    past_cli_param(&target, "request", w->request);
+    int rc = past_cli_moment_param(&w->past, &target, "since", since, err);
+    if (!rc) rc = past_cli_moment_param(&w->past, &target, "until", until, err);
+    return rc ? rc : past_cli_ask(&w->past, target.data, out, err);
+}
+
+/* Controllers can be named as they are shown. */
+static int ask_first_plan(struct undo_args *w, struct error *err)
+{
+    for (size_t i = 0; i < w->users.count; i++) {
+        if (!*w->users.items[i]) return error_set(err, E_INVALID, "--user is empty");
+        buf_printf(&w->names, "%s%s", i ? "," : "", w->users.items[i]);
+    }
+    int rc = ask_plan(w, w->since, w->until, &w->plan, err);
+    struct mp plan = mp_read_buf(&w->plan.packed);
+    if (rc || w->users.count != 1 || strchr(w->names.data, ':') || mp_get(plan, "items").count ||
+        mp_i64(mp_get(plan, "hidden"), 0) || mp_i64(mp_get(plan, "elsewhere"), 0))
+        return rc;
+    buf_clear(&w->names);
+    who_put_controller(w->users.items[0], &w->names);
+    return ask_plan(w, w->since, w->until, &w->plan, err);
+}
+
+static char *revision_text(const struct undo_args *w, const char *key)
+{
+    return mem_printf("%" PRId64, mp_i64(mp_get(w->steps.plan, key), 0));
+}
+
+static bool still_goes(struct mp plan, const struct undo_step *step)
+{
+    for (struct mp_iter it = mp_items(mp_get(plan, "items")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "name"), step->name) &&
+            mp_is(mp_get(it.value, "resource"), step->type->key))
+            return mp_is(mp_get(it.value, "action"), "delete");
+    return false;
+}
+
+/* A namespace does not change when somebody puts something into it, so the master is asked again. */
+static int check_containers(struct undo_args *w, struct error *err)
+{
+    session_answer_auto struct session_answer again = {0};
+    mem_auto char *since = revision_text(w, "since"), *until = revision_text(w, "until");
+    for (struct undo_step *i = w->steps.items; i < w->steps.items + w->steps.count; i++) {
+        if (i->action != UNDO_DELETE ||
+            (strcmp(i->type->key, "namespaces") != 0 &&
+             strcmp(i->type->resource, "customresourcedefinitions") != 0))
+            continue;
+        int rc = again.status ? 0 : ask_plan(w, since, until, &again, err);
+        if (rc) return rc;
+        if (!still_goes(mp_read_buf(&again.packed), i))
+            i->note = "it or what it holds was changed after the preview";
+    }
+    return 0;
+}
+
+/* ---- commands to type next */
+
+static void add_option(struct record_list *words, const char *name, const char *value)
+{
+    if (!value) return;
+    record_list_add(words, FIELD_TEXT(NULL, name));
+    record_list_add(words, FIELD_TEXT(NULL, value));
+}
+
+/* Revisions mean something else in another cluster. */
+static void add_place(const struct undo_args *w, struct record_list *words)
+{
+    const struct access_options *a = &w->past.access;
+    const char *ns = past_cli_namespace(&w->past, &w->target);
+    if (!ns) record_list_add(words, FIELD_TEXT(NULL, "-A"));
+    add_option(words, "-n", ns);
+    add_option(words, "--kubeconfig", a->kubeconfig);
+    add_option(words, "--context", a->context);
+    add_option(words, "--cluster", a->cluster);
+    add_option(words, "--server", a->server);
+    add_option(words, "--as", a->as);
+    for (size_t i = 0; i < a->as_groups.count; i++)
+        add_option(words, "--as-group", a->as_groups.items[i]);
+}
+
+static void print_command(const char *purpose, struct mp words)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:/@,=+";
+    buf_auto struct buf line = BUF_INIT, shown = BUF_INIT;
+    for (struct mp_iter it = mp_items(words); mp_iter_next(&it);) {
+        mem_auto char *word = mem_strndup(it.value.s.p, it.value.s.n);
+        const char *quote = word[strspn(word, plain)] ? "'" : "";
+        buf_printf(&line, " %s", quote);
+        for (const char *c = word; *c; c++) buf_printf(&line, *c == '\'' ? "'\\'%c" : "%c", *c);
+        buf_puts(&line, quote);
+    }
+    put_printable(buf_str(&line), &shown);
+    printf("%s:\n  %s past undo%s\n", purpose, cli_program, shown.data);
+}
+
+/* With --until, whatever is changed after the preview counts as the work of others. */
+static void print_same_command(const struct undo_args *w)
+{
+    record_list_auto struct record_list words = {0};
+    mem_auto char *since = revision_text(w, "since"), *until = revision_text(w, "until");
+    if (w->target.key) record_list_add(&words, FIELD_TEXT(NULL, w->target.key));
+    if (w->target.name) record_list_add(&words, FIELD_TEXT(NULL, w->target.name));
+    add_option(&words, "--since", since);
+    add_option(&words, "--until", until);
+    add_option(&words, "--user", w->names.data);
+    add_option(&words, "--request", w->request);
+    add_place(w, &words);
+    record_list_add(&words, FIELD_TEXT(NULL, "--yes"));
+    print_command("Nothing was changed. To do this, and to leave what is changed meanwhile",
+                  record_list_end(&words));
+}
+
+static void add_take_back(struct undo_args *w, uint64_t before, struct record_list *words)
+{
+    buf_auto struct buf user = BUF_INIT;
+    uint64_t after = undo_revision_now(&w->past, &w->steps);
+    if (!before) before = (uint64_t)mp_i64(mp_get(w->steps.plan, "until"), 0);
+    mem_auto char *since = mem_printf("%" PRIu64, before + 1),
+                  *until = mem_printf("%" PRIu64, after);
+    undo_put_user(&w->past, &user);
+    add_option(words, "--since", since);
+    add_option(words, "--until", after ? until : NULL);
+    add_option(words, "--user", user.data);
+    add_place(w, words);
+}
+
+/* ---- the verb */
+
+static bool is_for_people(const struct undo_args *w)
+{
+    return !w->past.json && !w->past.yaml;
+}
+
+static bool is_confirmed(size_t objects)
+{
+    char line[16] = "";
+    fflush(stdout);
+    fprintf(stderr, "Undo this in %zu object%s? [y/N] ", objects, objects == 1 ? "" : "s");
+    if (!fgets(line, sizeof line, stdin)) fputc('\n', stderr);
+    line[strcspn(line, "\r\n")] = '\0';
+    return strcasecmp(line, "y") == 0 || strcasecmp(line, "yes") == 0;
+}
+
+static void tell_result(void *ctx, const struct undo_step *step)
+{
+    const struct undo_args *w = ctx;
+    buf_auto struct buf line = BUF_INIT;
+    if (!is_for_people(w)) return;
+    undo_put_result(step, &w->style, &line);
+    fputs(line.data, stdout);
+    fflush(stdout);
+}
+
+static void print_report(const struct undo_args *w, struct mp take_back)
+{
+    buf_auto struct buf packed = BUF_INIT;
+    undo_put_report(&w->steps, take_back, &packed);
+    past_cli_print_document(&w->past, buf_str(&packed));
+}
+
+static int carry_out_all(struct undo_args *w, struct error *err)
+{
+    record_list_auto struct record_list take_back = {0};
+    size_t done = 0, missed = (size_t)mp_i64(mp_get(w->steps.plan, "hidden"), 0);
+    int rc = check_containers(w, err);
+    if (rc) return rc;
+    uint64_t before = undo_revision_now(&w->past, &w->steps);
+    undo_carry_out(&w->past, &w->steps, tell_result, w);
+    for (const struct undo_step *i = w->steps.items; i < w->steps.items + w->steps.count; i++) {
+        done += i->done;
+        missed += i->action == UNDO_NONE ? i->impossible : !i->done;
+    }
+    if (done) add_take_back(w, before, &take_back);
+    struct mp words = done ? record_list_end(&take_back) : (struct mp){0};
+    if (done && is_for_people(w)) print_command("To take this undo back", words);
+    print_report(w, words);
+    fflush(stdout);
+    if (!missed) return 0;
+    return error_set(err, E_INVALID,
+                     "%zu undone, %zu not: the causes are listed. Running this again goes on with "
+                     "what is missing",
+                     done, missed);
+}
+
+static int undo_planned(struct undo_args *w, struct error *err)
+{
+    buf_auto struct buf preview = BUF_INIT;
+    size_t objects = w->steps.count - undo_steps_count(&w->steps, UNDO_NONE);
+    const char *ns = past_cli_namespace(&w->past, &w->target);
+    w->style = (struct undo_style){w->past.zone, w->past.wide, output_has_colours(), !ns};
+    undo_put_preview(&w->steps, &w->style, &preview);
+    if (!objects)
+        buf_printf(&preview, "Nothing to undo%s%s.\n", ns ? " in the namespace " : "",
+                   ns ? ns : "");
+    if (is_for_people(w)) fputs(preview.data, stdout);
+    if (w->dry_run && objects && is_for_people(w)) print_same_command(w);
+    if (w->dry_run) print_report(w, (struct mp){0});
+    if (w->dry_run) return 0;
+    if (objects && !w->yes && !is_confirmed(objects))
+        return error_set(err, E_INVALID,
+                         "not confirmed, so nothing was changed. A script says --yes or --dry-run");
+    return carry_out_all(w, err);
+}
+
+static int undo_run(struct undo_args *w, struct error *err)
+{
+    struct past_target *t = &w->target;
+    mem_auto char *whole = NULL;
+    if (!*w->since || (w->until && !*w->until) || (w->request && !*w->request) ||
+        (w->past.ns && !*w->past.ns)) /* an unset variable of the shell must not widen an undo */
+        return error_set(err, E_INVALID, "--since, --until, --request or -n is empty");
+    if (w->past.all && w->past.ns) return error_set(err, E_INVALID, "say -n or -A, not both");
+    int rc = past_cli_open(&w->past, err);
+    if (!rc && !is_for_people(w) && !w->yes && !w->dry_run)
+        return error_set(err, E_INVALID, "with -o %s, say --yes or --dry-run", w->past.output);
+    if (!rc) rc = past_cli_resolve(&w->past, t, err);
+    if (!rc && t->name && strcmp(t->key, "namespaces") == 0) { /* with all in it, as for restore */
+        whole = mem_strdup(t->name);
+        w->past.ns = whole;
+        w->past.all = false;
+        past_target_free(t);
+        *t = (struct past_target){0};
+    }
+    if (!rc) rc = ask_first_plan(w, err);
+    if (rc) return rc;
+    undo_steps_make(&w->steps, mp_read_buf(&w->plan.packed));
+    if (t->name && !w->steps.count) rc = past_cli_check_existed(&w->past, t, err);
+    if (!rc) rc = undo_check_rights(&w->past, &w->steps, err);
+    return rc ? rc : undo_planned(w, err);
+}
+
+int past_verb_undo(int argc, char **argv)
+{
+    struct undo_args w = {0};
+    int words = 0;
+    const struct option_row rows[] = {
+        {"since", OPTION_TEXT, &w.since, "TIME  take back changes from this time or revision on",
+         true},
+        {"until", OPTION_TEXT, &w.until, "TIME  and up to this one (default: now)", false},
+        {"user", OPTION_LIST, &w.users, "NAME  only changes by this user; may be repeated", false},
+        {"request", OPTION_TEXT, &w.request, "ID  only changes of this request (Audit-Id)", false},
+        {"dry-run", OPTION_FLAG, &w.dry_run, "only show what would be done", false},
+        {"yes", OPTION_FLAG, &w.yes, "do not ask", false},
+        {"y", OPTION_FLAG, &w.yes, "the same as --yes", false},
+        PAST_OPTIONS(w.past),
+    };
+    struct error err = {0};
+    past_cli_accept_dry_run(argc, argv);
+    int rc = OPTIONS_PARSE("past undo", about, rows, argc, argv, &words);
+    if (rc) return rc > 0 ? 0 : 2;
+    rc = past_target_parse(argv + 1, words, &w.target, &err);
+    if (!rc) rc = undo_run(&w, &err);
+    undo_steps_free(&w.steps);
+    session_answer_free(&w.plan);
+    buf_free(&w.names);
+    mem_free(w.users.items);
+    past_target_free(&w.target);
+    past_cli_close(&w.past);
+    return rc ? cli_fail("past undo", &err) : 0;
+}

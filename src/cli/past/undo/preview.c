@@ -1,0 +1,195 @@
+#include "cli/past/undo/preview.h"
+
+#include "cli/past/text/changes_text.h"
+#include "cli/past/text/local_time.h"
+#include "cli/past/text/noise.h"
+#include "cli/past/text/who.h"
+#include "proto/record/record.h"
+
+#include <inttypes.h>
+
+static const struct {
+    const char *planned, *done;
+} action_words[] = {[UNDO_CREATE] = {"create", "created"},
+                    [UNDO_CHANGE] = {"change", "changed"},
+                    [UNDO_DELETE] = {"delete", "deleted"},
+                    [UNDO_NONE] = {"none", ""}};
+
+static void put_name(const struct undo_step *step, const struct undo_style *style, struct buf *out)
+{
+    buf_auto struct buf name = BUF_INIT;
+    put_object_name(step->planned, &name);
+    if (style->namespaces && *step->ns) buf_printf(&name, " in %s", step->ns);
+    put_printable(buf_str(&name), out);
+}
+
+/* ---- what is to be done */
+
+struct step_rows {
+    struct grid *grid;
+    const struct undo_step *step;
+    const struct undo_style *style;
+    unsigned fields;
+};
+
+static void begin_row(const struct step_rows *r)
+{
+    buf_auto struct buf name = BUF_INIT, authors = BUF_INIT;
+    put_object_name(r->step->planned, &name);
+    for (struct mp_iter it = mp_items(mp_get(r->step->planned, "authors")); mp_iter_next(&it);) {
+        if (authors.len) buf_putc(&authors, ',');
+        who_put(it.value, r->style->wide, &authors);
+    }
+    if (r->style->namespaces) grid_cell(r->grid, GRID_PLAIN, str_of(r->step->ns));
+    grid_cell(r->grid, GRID_PLAIN, buf_str(&name));
+    grid_cell(r->grid, GRID_YELLOW, str_of(action_words[r->step->action].planned));
+    grid_cell(r->grid, GRID_PLAIN, buf_str(&authors));
+}
+
+static void put_field_row(void *ctx, struct mp field)
+{
+    struct step_rows *r = ctx;
+    begin_row(r);
+    field_put(r->grid, str_of(r->step->type->key), field, r->style->wide);
+    grid_end_row(r->grid);
+    r->fields++;
+}
+
+static void put_table(const struct undo_steps *s, const struct undo_style *style, struct buf *out)
+{
+    static const char *const titles[] = {"OBJECT", "UNDO", "DONE BY", "FIELD", "NOW", "AFTER"};
+    struct grid g = {0};
+    if (style->namespaces) grid_cell(&g, GRID_BOLD, STR("NAMESPACE"));
+    grid_titles(&g, titles, sizeof titles / sizeof *titles);
+    for (size_t i = 0; i < s->count; i++) {
+        struct step_rows rows = {&g, &s->items[i], style, 0};
+        undo_step_fields(rows.step, put_field_row, &rows);
+        if (rows.fields || rows.step->action == UNDO_NONE) continue;
+        begin_row(&rows);
+        if (rows.step->action == UNDO_CHANGE)
+            grid_cell(&g, GRID_PLAIN,
+                      STR("(the order of a list, or what kubectl and controllers note)"));
+        grid_end_row(&g);
+    }
+    grid_write(&g, style->colours, out);
+    grid_free(&g);
+}
+
+/* ---- what is left out */
+
+static bool is_worth_telling(struct mp stay)
+{
+    struct str path = mp_str(mp_get(stay, "path"));
+    return !path.n || !field_is_noise(&(struct difference){.path = path});
+}
+
+static void put_stay(struct mp stay, const struct undo_style *style, struct buf *out)
+{
+    buf_auto struct buf line = BUF_INIT;
+    struct mp by = mp_get(stay, "by"), change = mp_get(by, "change");
+    struct str path = mp_str(mp_get(stay, "path"));
+    const char *what = mp_is(change, "Created") ? "made again"
+                       : mp_is(change, "Deleted") || mp_is(change, "DeletionRequested") ? "deleted"
+                                                                                        : "changed";
+    if (path.n) buf_printf(&line, " %.*s", STR_ARGS(path));
+    buf_printf(&line, ": %s since", what);
+    if (by.type != MP_END) {
+        buf_puts(&line, " by ");
+        who_put(by, style->wide, &line);
+        buf_puts(&line, " at ");
+        put_local_text(style->zone, mp_str(mp_get(by, "time")), &line);
+    }
+    put_printable(buf_str(&line), out);
+}
+
+static void put_left_out(const struct undo_step *step, const struct undo_style *style,
+                         struct buf *out)
+{
+    if (step->reason) {
+        buf_puts(out, "  ");
+        put_name(step, style, out);
+        buf_puts(out, ": ");
+        put_printable(str_of(step->reason), out);
+        buf_putc(out, '\n');
+    }
+    for (struct mp_iter it = mp_items(mp_get(step->planned, "stays")); mp_iter_next(&it);) {
+        if (!is_worth_telling(it.value)) continue;
+        buf_puts(out, "  ");
+        put_name(step, style, out);
+        put_stay(it.value, style, out);
+        buf_putc(out, '\n');
+    }
+}
+
+void undo_put_preview(const struct undo_steps *s, const struct undo_style *style, struct buf *out)
+{
+    buf_auto struct buf left = BUF_INIT;
+    int64_t hidden = mp_i64(mp_get(s->plan, "hidden"), 0),
+            elsewhere = mp_i64(mp_get(s->plan, "elsewhere"), 0);
+    if (undo_steps_count(s, UNDO_NONE) < s->count) put_table(s, style, out);
+    for (size_t i = 0; i < s->count; i++) put_left_out(&s->items[i], style, &left);
+    if (hidden)
+        buf_printf(&left, "  %" PRId64 " object%s that you may not read\n", hidden,
+                   hidden == 1 ? "" : "s");
+    if (elsewhere)
+        buf_printf(&left,
+                   "  %" PRId64 " change%s in other namespaces, or of objects without one: -A has "
+                   "them, too\n",
+                   elsewhere, elsewhere == 1 ? "" : "s");
+    if (left.len) buf_printf(out, "Left out:\n%s", left.data);
+}
+
+void undo_put_result(const struct undo_step *step, const struct undo_style *style, struct buf *out)
+{
+    put_name(step, style, out);
+    buf_printf(out, " %s%s%s", step->done ? "" : "NOT ", action_words[step->action].done,
+               step->note ? ": " : "");
+    put_printable(str_of(step->note), out);
+    buf_putc(out, '\n');
+}
+
+/* ---- for programs */
+
+struct field_list {
+    struct record_list fields;
+    bool of_secret;
+};
+
+static void add_field(void *ctx, struct mp field)
+{
+    struct field_list *l = ctx;
+    bool hidden = l->of_secret && !str_starts(mp_str(mp_get(field, "path")), "metadata.labels");
+    record_list_add(&l->fields,
+                    hidden ? RECORD(FIELD_COPY("path", field)) : FIELD_VALUE(NULL, field));
+}
+
+static void add_item(const struct undo_step *step, struct record_list *items)
+{
+    struct field_list l = {.of_secret = strcmp(step->type->key, "secrets") == 0};
+    record_list_auto struct record_list stays = {0};
+    struct mp planned = step->planned;
+    undo_step_fields(step, add_field, &l);
+    for (struct mp_iter it = mp_items(mp_get(planned, "stays")); mp_iter_next(&it);)
+        if (is_worth_telling(it.value)) record_list_add(&stays, FIELD_VALUE(NULL, it.value));
+    record_list_add(
+        items,
+        RECORD(FIELD_COPY("resource", planned), FIELD_COPY("namespace", planned),
+               FIELD_COPY("name", planned),
+               FIELD_TEXT("action", action_words[step->action].planned),
+               FIELD_COPY("authors", planned), OMIT_EMPTY(FIELD_LIST("fields", &l.fields)),
+               OMIT_EMPTY(FIELD_LIST("stays", &stays)),
+               OMIT_EMPTY(FIELD_TEXT("reason", step->reason)), FIELD_BOOL("done", step->done),
+               OMIT_EMPTY(FIELD_TEXT(step->done ? "note" : "error", step->note))));
+    record_list_free(&l.fields);
+}
+
+void undo_put_report(const struct undo_steps *s, struct mp take_back, struct buf *packed)
+{
+    record_list_auto struct record_list items = {0};
+    for (size_t i = 0; i < s->count; i++) add_item(&s->items[i], &items);
+    record_write(packed, RECORD(FIELD_TEXT("kind", "Undo"), FIELD_COPY("since", s->plan),
+                                FIELD_COPY("until", s->plan), FIELD_COPY("hidden", s->plan),
+                                FIELD_COPY("elsewhere", s->plan),
+                                OMIT_EMPTY(FIELD_VALUE("takeBack", take_back)),
+                                FIELD_LIST("items", &items)));
+}

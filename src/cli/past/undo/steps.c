@@ -1,0 +1,215 @@
+#include "cli/past/undo/steps.h"
+
+#include "base/mem.h"
+#include "cli/past/restore/body.h"
+#include "cli/past/restore/plan.h"
+#include "cli/past/text/noise.h"
+#include "proto/past/members.h"
+#include "proto/past/revert.h"
+#include "proto/record/record.h"
+
+#include <stdlib.h>
+
+static const char *text_in(struct undo_steps *s, struct mp item, const char *key)
+{
+    struct str text = mp_str(mp_get(item, key));
+    return arena_text(s->memory, text.p ? text : STR(""));
+}
+
+/* Discovery would not know a custom kind whose definition is to come back. */
+static const struct api_type *type_of(struct undo_steps *s, struct mp item)
+{
+    struct api_type *t = arena_new_of(s->memory, struct api_type);
+    const char *key = text_in(s, item, "resource"), *dot = strchr(key, '.');
+    *t = (struct api_type){.key = key,
+                           .group = dot ? dot + 1 : "",
+                           .api_version = text_in(s, item, "apiVersion"),
+                           .resource = arena_text(s->memory, (struct str){key, strcspn(key, ".")}),
+                           .kind = text_in(s, item, "kind"),
+                           .namespaced = mp_get(item, "namespace").type == MP_STR};
+    return t;
+}
+
+static bool is_of(const struct undo_step *step, const char *key)
+{
+    return strcmp(step->type->key, key) == 0;
+}
+
+void undo_step_leave(struct undo_step *step, const char *reason, bool impossible)
+{
+    step->action = UNDO_NONE;
+    step->reason = reason;
+    step->impossible = impossible;
+}
+
+static void read_step(struct undo_steps *s, struct mp item, struct undo_step *step)
+{
+    struct mp action = mp_get(item, "action");
+    const char *reason = text_in(s, item, "reason");
+    *step = (struct undo_step){.planned = item,
+                               .type = type_of(s, item),
+                               .ns = text_in(s, item, "namespace"),
+                               .name = text_in(s, item, "name"),
+                               .action = mp_is(action, "create")   ? UNDO_CREATE
+                                         : mp_is(action, "change") ? UNDO_CHANGE
+                                         : mp_is(action, "delete") ? UNDO_DELETE
+                                                                   : UNDO_NONE,
+                               .now = mp_get(item, "now"),
+                               .wanted = mp_get(item, "wanted"),
+                               .reason = *reason ? reason : NULL,
+                               .impossible = mp_bool(mp_get(item, "impossible"), false)};
+}
+
+/* ---- what is not done */
+
+/* An object that was made again keeps what the cluster gave the new one, such as its address. */
+static void fit_change(struct undo_steps *s, struct undo_step *step)
+{
+    buf_auto struct buf body = BUF_INIT;
+    struct mp wanted = step->wanted, metadata = mp_get(wanted, "metadata");
+    if (values_same(mp_get(metadata, "uid"), mp_get(step->planned, "uid")))
+        record_write(&body, FIELD_EDIT(NULL, wanted,
+                                       FIELD_EDIT("metadata", metadata, FIELD_REMOVED("uid"))));
+    else
+        restore_changed_body(step->type, wanted, step->now, &body);
+    step->wanted = mp_read(arena_text(s->memory, buf_str(&body)), body.len);
+    if (values_same(step->wanted, step->now)) undo_step_leave(step, NULL, false);
+}
+
+static const struct undo_step *service_of(const struct undo_steps *s, const struct undo_step *of)
+{
+    for (const struct undo_step *i = s->items; i < s->items + s->count; i++)
+        if (strcmp(i->name, of->name) == 0 && strcmp(i->ns, of->ns) == 0 && is_of(i, "services"))
+            return i;
+    return NULL;
+}
+
+/* A restore knows what others make, what must not run again, and what must not be lost. */
+static void ask_restore(struct undo_steps *s, struct undo_step *step)
+{
+    struct restore_plan plan = {0};
+    const struct undo_step *service = is_of(step, "endpoints") ? service_of(s, step) : NULL;
+    const char *reason = "the cluster or its owner makes it";
+    if (service && service->wanted.type != MP_END)
+        restore_plan_add(&plan, service->type, service->wanted, (struct mp){0});
+    if (step->action == UNDO_CREATE)
+        restore_plan_add(&plan, step->type, step->wanted, (struct mp){0});
+    else
+        restore_plan_add_new(&plan, step->type, step->now);
+    restore_plan_make(&plan);
+    for (size_t i = 0; i < plan.count; i++)
+        if (plan.items[i].type == step->type) reason = plan.items[i].reason;
+    if (reason) undo_step_leave(step, arena_text(s->memory, str_of(reason)), false);
+    restore_plan_free(&plan);
+}
+
+static void decide(struct undo_steps *s, struct undo_step *step)
+{
+    if (step->action == UNDO_NONE) return;
+    if (step->action == UNDO_CHANGE)
+        fit_change(s, step);
+    else if (is_of(step, "nodes"))
+        undo_step_leave(step, "a machine registers its node", false);
+    else if (step->action == UNDO_DELETE && is_of(step, "persistentvolumes"))
+        undo_step_leave(step, "its data could be lost: delete it yourself", false);
+    else
+        ask_restore(s, step);
+}
+
+/* ---- the order */
+
+/* What was added goes last, when nothing refers to it any more. Only a Service goes first: it may have the address or
+ * the port of one that comes back. */
+static long place_of(const struct undo_step *step)
+{
+    enum { FAR = 1000 };
+    long rank = (long)restore_rank(step->type);
+    if (step->action != UNDO_DELETE) return rank;
+    return is_of(step, "services") ? -1 : FAR - rank;
+}
+
+static int by_place(const void *a, const void *b)
+{
+    const struct undo_step *x = a, *y = b;
+    if (place_of(x) != place_of(y)) return place_of(x) < place_of(y) ? -1 : 1;
+    return x->planned.raw.p < y->planned.raw.p ? -1 : 1;
+}
+
+void undo_steps_make(struct undo_steps *s, struct mp plan)
+{
+    struct mp items = mp_get(plan, "items");
+    *s = (struct undo_steps){.plan = plan, .memory = arena_new()};
+    s->items =
+        arena_array(s->memory, struct undo_step, items.type == MP_ARRAY ? items.count + 1 : 1);
+    for (struct mp_iter it = mp_items(items); !it.map && mp_iter_next(&it);)
+        read_step(s, it.value, &s->items[s->count++]);
+    for (size_t i = 0; i < s->count; i++) decide(s, &s->items[i]);
+    qsort(s->items, s->count, sizeof *s->items, by_place);
+}
+
+void undo_steps_free(struct undo_steps *s)
+{
+    arena_free(s->memory);
+    *s = (struct undo_steps){0};
+}
+
+size_t undo_steps_count(const struct undo_steps *s, enum undo_action action)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < s->count; i++) n += s->items[i].action == action;
+    return n;
+}
+
+void undo_step_fields(const struct undo_step *step, void (*fn)(void *ctx, struct mp field),
+                      void *ctx)
+{
+    const struct restore_item item = {.type = step->type, .live = step->now};
+    if (step->action == UNDO_CHANGE) restore_fields(&item, step->wanted, fn, ctx);
+}
+
+/* ---- between the preview and its confirmation */
+
+static void note_path(void *ctx, struct str path, uint64_t revision)
+{
+    struct buf *paths = ctx;
+    (void)revision;
+    if (!field_is_noise(&(struct difference){.path = path}))
+        buf_printf(paths, "%s%.*s", paths->len ? ", " : "", STR_ARGS(path));
+}
+
+/* Controllers put finalizers on what they see, and the scheduler gives a pod its node. */
+static void note_field(void *ctx, struct mp field)
+{
+    struct str path = mp_str(mp_get(field, "path"));
+    if (!str_is(path, "metadata.finalizers") && !str_is(path, "spec.nodeName"))
+        note_path(ctx, path, 0);
+}
+
+static void put_changed(const struct undo_step *step, struct mp live, struct buf *body,
+                        struct buf *paths)
+{
+    const struct kind_version *version = NULL;
+    kind_by_gvk(str_of(step->type->api_version), str_of(step->type->kind), &version);
+    struct revert r = {.type = version ? version->type : NULL};
+    revert_add(&r, step->wanted, step->now, 1, REVERT_TAKEN_BACK);
+    revert_finish(&r, live, body, note_path, paths);
+    revert_free(&r);
+}
+
+int undo_step_check(const struct undo_step *step, struct mp live, struct buf *body,
+                    struct error *err)
+{
+    buf_auto struct buf paths = BUF_INIT;
+    struct mp metadata = mp_get(live, "metadata");
+    const struct restore_item item = {.type = step->type, .live = step->now};
+    if (!values_same(mp_get(metadata, "uid"), mp_get(step->planned, "uid")))
+        return error_set(err, E_CONFLICT, "it was deleted and made again after the preview");
+    if (step->action == UNDO_CHANGE)
+        put_changed(step, live, body, &paths);
+    else if (!values_same(mp_get(metadata, "resourceVersion"),
+                          mp_get(step->planned, "resourceVersion")))
+        restore_fields(&item, live, note_field, &paths);
+    return paths.len
+               ? error_set(err, E_CONFLICT, "it was changed after the preview: %s", paths.data)
+               : 0;
+}
