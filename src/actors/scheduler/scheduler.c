@@ -38,7 +38,9 @@ static void nominated_wake(struct scheduler *s, istr node)
     for (uint32_t i = 0; on.coming && i < on.count; i++) {
         if (on.at[i].state != RESIDENT_COMES) continue;
         struct uid uid = world_uid(system_world(s->system), on.at[i].order);
-        queue_wake_group(&s->queue, queue_find(&s->queue, &uid)->group);
+        const struct pending *p = queue_find(&s->queue, &uid);
+        if (p) /* else it is older than this fork, whose uids differ; it waits for its turn */
+            queue_wake_group(&s->queue, p->group);
     }
 }
 
