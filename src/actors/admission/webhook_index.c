@@ -31,6 +31,7 @@ static const struct kind *source_kind(const struct source *s)
 void webhook_index_init(struct webhook_index *x, struct world *w)
 {
     *x = (struct webhook_index){.world = w};
+    webhook_index_restored(x);
 }
 
 void webhook_index_free(struct webhook_index *x)

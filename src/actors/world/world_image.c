@@ -8,6 +8,7 @@
  * A base keyframe has records about the past before these (proto/log/kept_change.h). */
 #include "actors/world/world_internal.h"
 
+#include "actors/world/world_edit.h"
 #include "base/arena.h"
 #include "base/mem.h"
 #include "proto/log/kept_change.h"
@@ -138,20 +139,10 @@ static int restore_object(struct world *w, struct doc_index *docs, struct str by
     struct object *o = NULL;
     int rc = object_decode(bytes, find_doc, docs, &o, err);
     if (rc) return rc;
-    struct actor *a = world_actor_make(w, o->id->kind, o->id->ns, object_name(o));
-    if (a->object) {
-        object_unref(o);
-        return error_set(err, E_CORRUPT, "the keyframe holds object %.*s twice", (int)a->name_len,
-                         a->name);
-    }
-    struct ident *id = o->id;
-    a->uid = id->uid;
-    a->created_revision = id->created_revision;
-    a->created_s = id->created_s;
-    o->id = ident_ref(&a->id); /* so that there is only one */
-    ident_unref(id);
-    world_replace(w, a, o);
-    return 0;
+    const char *kind = o->id->kind->key;
+    return world_put(w, o)
+               ? 0
+               : error_set(err, E_CORRUPT, "the keyframe holds one of the %s twice", kind);
 }
 
 static int restore_record(struct world *w, struct doc_index *docs, struct str record,
