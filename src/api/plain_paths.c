@@ -49,6 +49,7 @@ const struct plain_path plain_paths[] = {
     {"/logship/past/activity", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/bisect", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/blame", .by_master = MASTER_QUESTION, .reads_past = true},
+    {"/logship/past/capsule", .by_master = MASTER_CAPSULE, .reads_past = true},
     {"/logship/past/changes", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/diff", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/outages", .by_master = MASTER_QUESTION, .reads_past = true},

@@ -13,10 +13,10 @@
 #include <sys/prctl.h>
 
 static const struct verb *const verbs[] = {
-    &verb_up,     &verb_down,   &verb_init,     &verb_join, &verb_token, &verb_keys,
-    &verb_move,   &verb_status, &verb_log,      &verb_past, &verb_ui,    &verb_replay,
-    &verb_verify, &verb_backup, &verb_restore,  &verb_fork, &verb_bench, &verb_preflight,
-    &verb_master, &verb_node,   &verb_simnodes,
+    &verb_up,        &verb_down,   &verb_init,    &verb_join,     &verb_token,   &verb_keys,
+    &verb_move,      &verb_status, &verb_log,     &verb_past,     &verb_ui,      &verb_replay,
+    &verb_verify,    &verb_backup, &verb_restore, &verb_fork,     &verb_capsule, &verb_bench,
+    &verb_preflight, &verb_master, &verb_node,    &verb_simnodes,
 };
 
 static int usage(FILE *out)

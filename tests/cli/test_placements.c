@@ -1,7 +1,7 @@
 /* Which pods have moved between two states of a cluster. */
 #include "proto/document_helper.h"
 
-#include "cli/commands/placements.h"
+#include "cli/fork/placements.h"
 
 #include <string.h>
 
@@ -110,9 +110,24 @@ static void pods_of_daemon_sets_do_not_keep_a_node_in_use(void **state)
     assert_int_equal(placements_nodes(&p, 1), 1);
 }
 
+static void missing_pods_are_named(void **state)
+{
+    (void)state;
+    struct placement items[] = {
+        {"shop", "Deployment/cart", "a", {1, 0}}, {"shop", "Deployment/cart", "b", {0, 2}},
+        {"shop", "Deployment/web", "", {1, 2}},   {"shop", "Deployment/web", "a", {3, 0}},
+        {"shop", "Deployment/web", "b", {2, 2}},  {"shop", "Pod/alone", "a", {1, 0}}};
+    buf_auto struct buf text = BUF_INIT;
+    assert_int_equal(placements_put_missing(&(struct placements){items, 6, 6}, &text), 4);
+    assert_string_equal(text.data,
+                        "shop Deployment/web: 3 of 5 pods are missing, 2 wait for a node\n"
+                        "shop Pod/alone: 1 of 1 pods are missing\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(missing_pods_are_named),
         cmocka_unit_test(pods_are_compared_by_workload_and_node),
         cmocka_unit_test(pods_of_daemon_sets_do_not_keep_a_node_in_use),
         cmocka_unit_test(pods_that_wait_or_come_on_top_have_not_moved),

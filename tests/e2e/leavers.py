@@ -30,6 +30,7 @@ QUERIES = {
     "/logship/past/activity": ["", "step=1"],
     "/logship/past/bisect": ["since=1", "since=1&resource=namespaces&name=leaving&condition=exists"],
     "/logship/past/blame": ["resource=namespaces&name=leaving"],
+    "/logship/past/capsule": ["namespace=leaving&since=1", "namespace=leaving"],
     "/logship/past/changes": ["", "order=oldest&limit=1000"],
     "/logship/past/diff": ["since=1"],
     "/logship/past/outages": ["since=1"],

@@ -4,10 +4,11 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "cli/cluster/ports.h"
-#include "cli/commands/fork_from_server.h"
+#include "cli/commands/fork_source.h"
 #include "cli/commands/log_source.h"
+#include "cli/fork/report.h"
 #include "master/backup/backup_folder.h"
-#include "master/backup/fork.h"
+#include "master/capsule/unpack.h"
 #include "master/real_host.h"
 #include "proto/codec/json.h"
 #include "proto/object/condition.h"
@@ -23,12 +24,17 @@ static const char about[] =
     "only read.\n"
     "  logship fork --at 10m --dir /tmp/fork                     # of the kubeconfig's cluster\n"
     "  logship fork --from /mnt/monday --at 03:12 --dir /tmp/fork\n"
+    "  logship fork -n shop --dir /tmp/fork                      # one namespace\n"
+    "  logship fork --from shop.capsule --dir /tmp/fork          # of 'logship capsule'\n"
     "\n"
     "Simulated nodes take the places of those that were ready, with the same names, labels, "
     "taints\n"
     "and resources, and pods stay where they were. No container runs. Secrets are there without\n"
     "their data; keys, certificates and tokens are new, so those of the original are refused.\n"
+    "Webhooks and aggregated APIs are left out.\n"
     "\n"
+    "'logship fork --replay 7d' tries other rules on the past instead; it has a --help of its "
+    "own.\n"
     "'logship fork compare --dir DIR' shows which pods have moved. End it with 'logship down "
     "--dir\n"
     "DIR', and delete DIR.";
@@ -36,8 +42,8 @@ static const char about[] =
 enum { FIRST_PORT = 7443, PORT_STEP = 10, PORT_TRIES = 10 };
 
 struct fork_args {
-    const char *from, *at, *dir;
-    struct access_options access;
+    struct fork_wish wish;
+    const char *dir;
     unsigned long long port;
 };
 
@@ -46,8 +52,9 @@ struct forked {
     uint64_t revision;
     int64_t time_ms;
     char cluster[37];
-    unsigned nodes, absent;
+    unsigned nodes, absent, extensions;
     size_t pods;
+    struct capsule_head capsule; /* without a namespace: of a whole cluster */
 };
 
 /* The given port, or the first that is free. */
@@ -64,16 +71,19 @@ static int fork_choose_port(const struct fork_args *w, struct cluster_dir *d, st
 }
 
 /* A new local cluster without data. Masters run as in the original, if that is a local cluster, too. */
-static int fork_make_cluster(const struct fork_args *w, struct cluster_dir *out, struct error *err)
+static int fork_make_cluster(const struct fork_args *w, const struct capsule *capsule,
+                             struct cluster_dir *out, struct error *err)
 {
     struct cluster_dir original, planned = {.path = (char *)w->dir};
     struct cluster_settings *s = &planned.settings;
-    if (w->from && cluster_dir_open(&original, w->from, NULL, NULL) == 0) {
+    if (w->wish.from && cluster_dir_open(&original, w->wish.from, NULL, NULL) == 0) {
         s->kept = passed_options_of_fork(&original.settings.kept);
         memcpy(s->service_range, original.settings.service_range, sizeof s->service_range);
     }
     const struct passed_options given = passed_options_given();
     passed_options_keep(&s->kept, &given, true);
+    /* Its log is the capsule's, and the uids in it follow from this id. */
+    if (capsule) snprintf(s->id, sizeof s->id, "%s", capsule->state->cluster);
     s->masters = 1;
     s->started = 1; /* without its data, its master must not begin an empty cluster */
     snprintf(s->runtime, sizeof s->runtime, "sim");
@@ -102,77 +112,87 @@ static int fork_write_nodes(const struct cluster_dir *d, struct world *w, struct
 }
 
 /* Long after the last change, if the user asks for such a time. */
-static struct fork_times fork_times_of(const struct fork_args *w, struct store *s,
-                                       const struct world *world)
+static struct fork_times fork_times_of(const struct fork_source *s, const struct world *world)
 {
     struct host host = real_host();
     struct fork_times times = {world->time_ms, host.wall_ms(&host)};
     uint64_t revision;
-    int64_t asked_ms = 0;
-    if (w->at) replay_find_moment(s, w->at, MOMENT_END, times.now_ms, &revision, &asked_ms, NULL);
+    int64_t asked_ms = s->capsule && !s->until ? s->capsule->head.until_ms : 0;
+    if (s->until)
+        replay_find_moment(s->store, s->until, MOMENT_END, times.now_ms, &revision, &asked_ms,
+                           NULL);
     if (asked_ms > times.then_ms) times.then_ms = asked_ms;
     return times;
 }
 
-/* Takes over `at`. */
-static int fork_create(const struct fork_args *w, struct store *s, struct replay *at,
+static int fork_create(const struct fork_args *w, const struct fork_source *s, struct world *world,
                        struct forked *f, struct error *err)
 {
     struct cluster_dir d;
-    struct world *world = replay_world(at);
+    struct fork_times times = fork_times_of(s, world);
     *f = (struct forked){.revision = world->revision,
-                         .time_ms = world->time_ms,
+                         .time_ms = s->capsule ? times.then_ms : world->time_ms,
+                         .extensions = fork_count_extensions(world),
                          .pods = world_count(world, kind_pod)};
+    if (s->capsule) f->capsule = s->capsule->head;
     snprintf(f->cluster, sizeof f->cluster, "%s", world->cluster);
-    int rc = fork_make_cluster(w, &d, err);
-    if (!rc) rc = fork_detach(world, d.settings.id, fork_times_of(w, s, world), err);
-    if (!rc) rc = fork_write_nodes(&d, world, f, err);
-    if (rc) {
-        replay_close(at);
-        return rc;
-    }
-    d.settings.forked = world->revision;
-    mem_auto char *path = cluster_file(&d, "m1"), *address = cluster_peer_address(&d, 1);
-    rc = fork_write(at, &(struct fork_options){path, address}, err);
-    return rc ? rc : cluster_dir_save(&d, err);
-}
-
-static int fork_read(const struct fork_args *w, const char *source, struct forked *f,
-                     struct error *err)
-{
-    struct store *s;
-    struct replay *at = NULL;
-    int rc = log_source_open(source, NULL, &s, err);
+    int rc = fork_make_cluster(w, s->capsule, &d, err);
     if (rc) return rc;
-    rc = log_source_replay(&at, s, w->at, err);
-    if (rc)
-        replay_close(at);
-    else
-        rc = fork_create(w, s, at, f, err);
-    store_close(s);
-    return rc;
+    mem_auto char *path = cluster_file(&d, "m1"), *address = cluster_peer_address(&d, 1);
+    const struct fork_options options = {path, address};
+    if (s->capsule)
+        rc = capsule_fork(s->capsule, world, times, &options, err);
+    else if (!(rc = fork_detach(world, d.settings.id, times, err)))
+        rc = fork_write(world, &options, err);
+    if (!rc) rc = fork_write_nodes(&d, world, f, err);
+    d.settings.forked = world->revision;
+    return rc ? rc : cluster_dir_save(&d, err);
 }
 
 static int fork_run(const struct fork_args *w, struct forked *f, struct error *err)
 {
+    struct fork_source source;
+    struct replay *at = NULL;
+    size_t n = strlen(w->dir);
+    while (n > 1 && w->dir[n - 1] == '/') n--;
+    mem_auto char *copy = mem_printf("%.*s.original", (int)n, w->dir);
     int rc = folder_check_free(w->dir, err);
-    if (rc || w->from) return rc ? rc : fork_read(w, w->from, f, err);
-    mem_auto char *copy = mem_printf("%s.original", w->dir);
-    rc = fork_from_server(&w->access, w->at, copy, err);
+    if (!rc) rc = fork_source_open(&source, &w->wish, copy, err);
     if (rc) return rc;
-    rc = fork_read(w, copy, f, err);
-    int removed = folder_discard(copy, rc ? NULL : err);
-    return rc ? rc : removed;
+    rc = log_source_replay(&at, source.store, source.until, err);
+    if (!rc) rc = fork_create(w, &source, replay_world(at), f, err);
+    replay_close(at);
+    return fork_source_close(&source, rc, err);
+}
+
+static void fork_tell(const struct forked *f)
+{
+    char time[TIME_TEXT], from[TIME_TEXT];
+    buf_auto struct buf hidden = BUF_INIT;
+    time_format_ms(f->time_ms, time);
+    time_format_ms(f->capsule.from_ms, from);
+    if (*f->capsule.ns)
+        printf("forked the namespace %s as it was at %s\n", f->capsule.ns, time);
+    else
+        printf("forked cluster %s as it was at revision %" PRIu64 " of %s\n", f->cluster,
+               f->revision, time);
+    printf("  %u nodes are simulated, %u were not ready and stay so; %zu pods\n", f->nodes,
+           f->absent, f->pods);
+    if (f->extensions)
+        printf(
+            "  %u webhook configurations, conversion webhooks and aggregated APIs are left out\n",
+            f->extensions);
+    if (f->capsule.from_ms < f->capsule.until_ms)
+        printf("  'kubectl past' goes back to %s%s\n", from,
+               f->capsule.masked ? "; personal data are masked" : "");
+    capsule_put_hidden(&f->capsule, &hidden);
+    if (hidden.len) printf("  %s", hidden.data);
 }
 
 static int fork_start(const struct fork_args *w, const struct forked *f)
 {
-    char time[TIME_TEXT];
     const char *up[] = {"up", "--dir", w->dir, "--detach", NULL};
-    time_format_ms(f->time_ms, time);
-    printf("forked cluster %s as it was at revision %" PRIu64 " of %s\n"
-           "  %u nodes are simulated, %u were not ready and stay so; %zu pods\n",
-           f->cluster, f->revision, time, f->nodes, f->absent, f->pods);
+    fork_tell(f);
     int status = verb_up.run(4, (char **)up);
     if (status) return status;
     printf("compare:  logship fork compare --dir %s\n"
@@ -184,26 +204,29 @@ static int fork_start(const struct fork_args *w, const struct forked *f)
 static int cmd_fork(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "compare") == 0) return cmd_fork_compare(argc - 1, argv + 1);
-    struct fork_args w = {0};
+    for (int i = 1; i < argc; i++)
+        if (strcmp(argv[i], "--replay") == 0 || str_starts(str_of(argv[i]), "--replay="))
+            return cmd_fork_replay(argc, argv);
+    struct fork_args w = {.wish.secret_names = true};
     const struct option_row rows[] = {
         {"dir", OPTION_TEXT, &w.dir, "DIR  the sandbox, a directory that does not exist yet", true},
-        {"at", OPTION_TEXT, &w.at,
+        {"at", OPTION_TEXT, &w.wish.until,
          "TIME  such as 10m (ago), 03:12, 2026-01-31T03:12:00Z, or a revision (default: now)",
          false},
-        {"from", OPTION_TEXT, &w.from,
-         "PATH  a local cluster, the directory of a master, or a backup (default: ask the cluster "
-         "of the kubeconfig)",
-         false},
+        {"from", OPTION_TEXT, &w.wish.from, FORK_FROM_MEANING, false},
+        NAMESPACE_OPTIONS(
+            w.wish, "NAME  only this namespace, as far as you may list it (default: the whole "
+                    "cluster, for administrators)"),
         {"", OPTION_ROWS, passed_options_rows(PASSED_BY_FORK), "", false},
         {"api-port", OPTION_NUMBER, &w.port,
          "PORT  of the sandbox's API (default: a free one from 7443 on); PORT + 100 and PORT + 200 "
          "are used, too",
          false},
-        ACCESS_OPTIONS(w.access),
+        ACCESS_OPTIONS(w.wish.access),
     };
     int rc = OPTIONS_PARSE("fork", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
-    struct forked f;
+    struct forked f = {0};
     struct error err = {0};
     return fork_run(&w, &f, &err) ? cli_fail("fork", &err) : fork_start(&w, &f);
 }

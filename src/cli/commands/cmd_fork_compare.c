@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "cli/cluster/cluster_dir.h"
 #include "cli/commands/log_source.h"
-#include "cli/commands/placements.h"
+#include "cli/fork/placements.h"
 #include "master/history/replay.h"
 #include "store/store.h"
 
@@ -12,9 +12,9 @@
 
 static const char about[] =
     "Shows which pods of a sandbox are on other nodes than at its beginning: how many of each\n"
-    "workload were and are on each node, and how many nodes are in use if that differs. Pods of\n"
-    "DaemonSets do not count there. With --with, compares it with another sandbox, or with the\n"
-    "original, as they are now. Reads the files; no master is asked.\n"
+    "workload were and are on each node, how many are missing, and how many nodes are in use if\n"
+    "that differs. Pods of DaemonSets do not count there. With --with, compares it with another\n"
+    "sandbox, or with the original, as they are now. Reads the files; no master is asked.\n"
     "  logship fork compare --dir /tmp/fork\n"
     "  logship fork compare --dir /tmp/fork --with /tmp/other";
 
@@ -66,6 +66,8 @@ int cmd_fork_compare(int argc, char **argv)
         const char *const names[] = {with ? with : "BEGIN", with ? dir : "NOW"};
         size_t before = placements_nodes(&p, 0), now = placements_nodes(&p, 1);
         placements_write(&p, names, &text);
+        size_t missing = placements_put_missing(&p, &text);
+        if (missing) buf_printf(&text, "%zu pods are missing\n", missing);
         if (before != now)
             buf_printf(&text, "nodes in use: %s %zu, %s %zu\n", names[0], before, names[1], now);
         printf("%s%zu pods are on other nodes\n", text.len ? text.data : "", placements_moved(&p));

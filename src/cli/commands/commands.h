@@ -15,11 +15,13 @@ extern const struct verb verb_up, verb_down, verb_status, verb_master, verb_node
     verb_bench, verb_preflight;
 
 extern const struct verb verb_init, verb_join, verb_token, verb_keys, verb_move;
+extern const struct verb verb_capsule;
 
 int cmd_master_replace(int argc, char **argv); /* logship master replace */
 int cmd_masters(int argc, char **argv);        /* logship master list, add, remove, move */
 bool cmd_masters_knows(const char *verb);
 int cmd_node_explain(int argc, char **argv); /* logship node explain */
 int cmd_fork_compare(int argc, char **argv); /* logship fork compare */
+int cmd_fork_replay(int argc, char **argv);  /* logship fork --replay */
 
 #endif

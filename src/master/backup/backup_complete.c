@@ -62,7 +62,11 @@ int backup_writer_complete(struct backup_writer *w, struct error *err)
 
 int backup_writer_save_state(struct backup_writer *w, struct error *err)
 {
-    struct world *world = replay_world(w->replay);
+    return backup_writer_save_world(w, replay_world(w->replay), err);
+}
+
+int backup_writer_save_world(struct backup_writer *w, struct world *world, struct error *err)
+{
     struct keyframe_meta meta = {.revision = world->revision,
                                  .index = world->index,
                                  .time_ms = world->time_ms,

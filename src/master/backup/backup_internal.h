@@ -28,6 +28,7 @@ struct backup_writer {
 int backup_writer_complete(struct backup_writer *w, struct error *err);
 /* Saves the state that w->replay has now as a keyframe. */
 int backup_writer_save_state(struct backup_writer *w, struct error *err);
+int backup_writer_save_world(struct backup_writer *w, struct world *world, struct error *err);
 /* Closes the store and removes the files that only a running master needs. */
 int backup_writer_close(struct backup_writer *w, struct error *err);
 void backup_writer_free(struct backup_writer *w);

@@ -5,6 +5,7 @@
 #include "master/backup/moved_times.h"
 #include "proto/node/simulated_node.h"
 #include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
 #include "raft/wire/wire.h"
 
@@ -69,13 +70,48 @@ static void put_moved_times(struct entry_writer *entry, struct world *w, const s
     }
 }
 
-int fork_detach(struct world *w, const char *cluster, struct fork_times times, struct error *err)
+/* Through these the masters call other servers. */
+static bool calls_out(const struct object *o)
+{
+    if (o->id->kind == kind_crd)
+        return mp_is(doc_path(o->body, "spec.conversion.strategy"), "Webhook");
+    return o->id->kind != kind_apiservice || doc_path(o->body, "spec.service").type == MP_MAP;
+}
+
+/* entry NULL: only counts them. */
+static unsigned put_no_calls(struct entry_writer *entry, struct world *w)
+{
+    const struct kind *const kinds[] = {
+        kind_by_key(STR("mutatingwebhookconfigurations.admissionregistration.k8s.io")),
+        kind_by_key(STR("validatingwebhookconfigurations.admissionregistration.k8s.io")),
+        kind_apiservice, kind_crd};
+    unsigned count = 0;
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        for (struct actor *a = world_first(w, kinds[i], NULL); a; a = world_next(a, NULL)) {
+            if (!calls_out(a->object)) continue;
+            count++;
+            if (entry && kinds[i] == kind_crd)
+                put_event(entry, EVENT_UPDATED, a->object,
+                          edit_field(a->object->body,
+                                     FIELD_MAP("spec.conversion", FIELD_TEXT("strategy", "None"))));
+            else if (entry)
+                put_event(entry, EVENT_REMOVED, a->object, NULL);
+        }
+    }
+    return count;
+}
+
+unsigned fork_count_extensions(struct world *w)
+{
+    return put_no_calls(NULL, w);
+}
+
+void fork_put_detachment(struct world *w, struct fork_times times, struct buf *out)
 {
     struct entry_writer entry;
-    buf_auto struct buf bytes = BUF_INIT;
     entry_begin(&entry);
     entry.format = w->format;
-    entry_txn(&entry, &(struct txn){.user = STR("logship fork")});
+    entry_txn(&entry, &(struct txn){.user = STR("system:logship-fork")});
     for (struct actor *a = world_first(w, kind_secret, NULL); a; a = world_next(a, NULL))
         put_event(&entry, EVENT_UPDATED, a->object, secret_without_data(a->object));
     for (struct actor *a = world_first(w, kind_node, NULL); a; a = world_next(a, NULL))
@@ -85,8 +121,15 @@ int fork_detach(struct world *w, const char *cluster, struct fork_times times, s
                   cronjob_without_missed_runs(a->object, times.now_ms / 1000));
     put_moved_times(&entry, w, kind_job, times);
     put_moved_times(&entry, w, kind_deployment, times);
-    entry_finish(&entry, times.now_ms, w->revision + 1, &bytes);
+    put_no_calls(&entry, w);
+    entry_finish(&entry, times.now_ms, w->revision + 1, out);
     entry_free(&entry);
+}
+
+int fork_detach(struct world *w, const char *cluster, struct fork_times times, struct error *err)
+{
+    buf_auto struct buf bytes = BUF_INIT;
+    fork_put_detachment(w, times, &bytes);
     snprintf(w->cluster, sizeof w->cluster, "%s", cluster);
     return world_fold(w, w->index + 1, buf_str(&bytes), err);
 }
@@ -100,16 +143,14 @@ static int fork_configure(struct backup_writer *w, const char *address, struct e
     if (rc) return error_set(err, E_INVALID, "%s", raft_strerror(rc));
     void *bytes = configuration_write(&conf, &n);
     buf_append(&w->configuration, bytes, n);
-    w->configuration_index = replay_world(w->replay)->index;
     raft_free(bytes);
     raft_configuration_close(&conf);
     return 0;
 }
 
 /* A store whose log continues behind this state. The hash chain begins anew, with the cluster's id. */
-static int fork_make_store(struct backup_writer *w, struct error *err)
+static int fork_make_store(struct backup_writer *w, const struct world *world, struct error *err)
 {
-    const struct world *world = replay_world(w->replay);
     struct store_options options = {.dir = w->partial, .create = true, .no_sync = true};
     struct store_identity identity = {.server_id = ONLY_MASTER};
     snprintf(identity.cluster, sizeof identity.cluster, "%s", world->cluster);
@@ -122,20 +163,44 @@ static int fork_make_store(struct backup_writer *w, struct error *err)
     return rc;
 }
 
-int fork_write(struct replay *at, const struct fork_options *options, struct error *err)
+static int fork_append(struct store *s, struct mp_iter entries, struct error *err)
+{
+    enum { AT_ONCE = 16 }; /* entries have 8 MiB at most, and an append 256 */
+    struct record records[AT_ONCE];
+    uint64_t index = store_bounds(s).last_index;
+    size_t n = 0;
+    while (mp_iter_next(&entries)) {
+        struct entry_head head;
+        int rc = entry_peek(entries.value.s, &head, err);
+        if (rc) return rc;
+        records[n++] = (struct record){
+            ++index, FIRST_TERM, RAFT_COMMAND, head.first_revision, head.time_ms, entries.value.s};
+        if (n < AT_ONCE && entries.left) continue;
+        if ((rc = store_append(s, records, n, err))) return rc;
+        n = 0;
+    }
+    store_committed_set(s, index);
+    return 0;
+}
+
+int fork_write_log(struct world *state, struct mp_iter entries, const struct fork_options *options,
+                   struct error *err)
 {
     struct backup_writer *w;
     int rc = backup_writer_open(&w, options->path, err);
-    if (rc) {
-        replay_close(at);
-        return rc;
-    }
-    w->replay = at;
+    if (rc) return rc;
+    w->configuration_index = state->index;
     rc = fork_configure(w, options->address, err);
-    if (!rc) rc = fork_make_store(w, err);
-    if (!rc) rc = backup_writer_save_state(w, err);
+    if (!rc) rc = fork_make_store(w, state, err);
+    if (!rc) rc = backup_writer_save_world(w, state, err);
+    if (!rc) rc = fork_append(w->store, entries, err);
     if (!rc) rc = backup_writer_close(w, err);
     if (!rc) rc = folder_publish(w->partial, w->path, err);
     backup_writer_abandon(w);
     return rc;
+}
+
+int fork_write(struct world *state, const struct fork_options *options, struct error *err)
+{
+    return fork_write_log(state, mp_items((struct mp){0}), options, err);
 }

@@ -29,6 +29,7 @@ static inline const struct endpoints *endpoints_of(const struct request *r)
 
 request_handler backup_endpoint_serve, erase_endpoint_serve, head_endpoint_serve,
     log_endpoint_serve, masters_endpoint_serve, past_endpoint_serve, timeline_endpoint_serve;
+request_handler capsule_endpoint_serve;
 /* /logship/log without an API around it. Takes over the viewer. */
 void log_endpoint_stream(const struct endpoints *e, struct http_exchange *x, struct viewer *viewer);
 

@@ -52,7 +52,9 @@ static struct replay *fork_at(struct scratch *t, uint64_t revision, struct store
     assert_ok(t, replay_to(r, revision, &t->err));
     struct fork_times times = {replay_world(r)->time_ms, NOW_MS * 2};
     assert_ok(t, fork_detach(replay_world(r), FORK, times, &t->err));
-    assert_ok(t, fork_write(r, &(struct fork_options){path, "127.0.0.1:7543"}, &t->err));
+    assert_ok(t,
+              fork_write(replay_world(r), &(struct fork_options){path, "127.0.0.1:7543"}, &t->err));
+    replay_close(r);
     assert_ok(t, store_open(out, &options, &t->err));
     assert_ok(t, replay_open(&r, *out, UINT64_MAX, &t->err));
     return r;
@@ -177,6 +179,37 @@ static void jobs_have_as_much_time_left_as_then(void **state)
     store_close(s);
 }
 
+static void no_server_of_the_original_is_called(void **state)
+{
+    struct scratch *t = *state;
+    struct store *s;
+    struct entry_writer w = {0};
+    buf_auto struct buf entry = BUF_INIT;
+    const struct kind *hooks =
+        kind_by_key(STR("mutatingwebhookconfigurations.admissionregistration.k8s.io"));
+    scene_master(t, 1, LAST);
+    entry_begin(&w);
+    entry_txn(&w, &(struct txn){.user = STR("tester")});
+    create(&w, hooks, (struct str){0},
+           "{'webhooks':[{'clientConfig':{'url':'https://a.invalid'}}]}", "{}");
+    create(&w, kind_apiservice, (struct str){0}, "{'spec':{'service':{'name':'a'}}}", "{}");
+    create(&w, kind_crd, (struct str){0},
+           "{'spec':{'group':'g','conversion':{'strategy':'Webhook','webhook':{}}}}", "{}");
+    entry_finish(&w, NOW_MS + 100, LAST + 1, &entry);
+    entry_free(&w);
+    scene_append(t, (struct record){.type = RAFT_COMMAND,
+                                    .first_revision = LAST + 1,
+                                    .time_ms = NOW_MS + 100,
+                                    .payload = {entry.data, entry.len}});
+    struct replay *r = fork_at(t, LAST + 3, &s);
+    struct world *world = replay_world(r);
+    assert_int_equal(world_count(world, hooks) + world_count(world, kind_apiservice), 0);
+    assert_doc(doc_root(world_get(world, kind_crd, NULL, STR("x"))->body),
+               "{'spec':{'group':'g','conversion':{'strategy':'None'}}}");
+    replay_close(r);
+    store_close(s);
+}
+
 /* An entry holds a batch of changes; a fork may begin between two of them. */
 static void it_begins_at_any_revision(void **state)
 {
@@ -204,6 +237,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(jobs_have_as_much_time_left_as_then, scratch_setup,
                                         scratch_teardown),
         cmocka_unit_test_setup_teardown(it_begins_at_any_revision, scratch_setup, scratch_teardown),
+        cmocka_unit_test_setup_teardown(no_server_of_the_original_is_called, scratch_setup,
+                                        scratch_teardown),
     };
     schema_init();
     return cmocka_run_group_tests(tests, NULL, NULL);

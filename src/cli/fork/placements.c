@@ -1,4 +1,4 @@
-#include "cli/commands/placements.h"
+#include "cli/fork/placements.h"
 
 #include "actors/controllers/common/object_body.h"
 #include "base/map.h"
@@ -95,6 +95,27 @@ size_t placements_moved(const struct placements *p)
         moved += gone < come ? gone : come;
     }
     return moved;
+}
+
+size_t placements_put_missing(const struct placements *p, struct buf *out)
+{
+    size_t missing = 0;
+    for (size_t i = 0, next; i < p->count; i = next) {
+        const struct placement *first = &p->items[i];
+        size_t before = 0, now = 0, waiting = 0;
+        for (next = i; next < p->count && !compare_workloads(first, &p->items[next]); next++) {
+            const struct placement *one = &p->items[next];
+            before += *one->node ? one->pods[0] : 0;
+            *(*one->node ? &now : &waiting) += one->pods[1];
+        }
+        if (now >= before) continue;
+        missing += before - now;
+        buf_printf(out, "%s %s: %zu of %zu pods are missing", first->ns, first->workload,
+                   before - now, before);
+        if (waiting) buf_printf(out, ", %zu wait for a node", waiting);
+        buf_putc(out, '\n');
+    }
+    return missing;
 }
 
 size_t placements_nodes(const struct placements *p, unsigned side)

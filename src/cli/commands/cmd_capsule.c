@@ -1,0 +1,106 @@
+/* logship capsule: one namespace over some time, as a file for other people. */
+#include "cli/commands/commands.h"
+
+#include "base/files.h"
+#include "cli/commands/fork_source.h"
+#include "cli/fork/report.h"
+#include "master/capsule/mask.h"
+#include "proto/scalar/timefmt.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static const char about[] =
+    "Writes one namespace, with what happened there in some time, to one file. Others open it "
+    "with\n"
+    "'logship fork --from FILE', and can use 'kubectl past' there.\n"
+    "  logship capsule -n shop --since 3h --out shop.capsule\n"
+    "\n"
+    "It holds what you may list now, but no Secrets. People, their groups and addresses, and\n"
+    "credentials that can be recognised are replaced by stand-ins, such as person-1. What cannot\n"
+    "be recognised stays: look into the file with grep, and name more with --mask. The exact "
+    "rules\n"
+    "are in docs/forks.md.";
+
+static int capsule_check_args(const struct fork_wish *w, const char *path,
+                              const struct option_list *words, struct error *err)
+{
+    if (!w->ns) return error_set(err, E_INVALID, "a capsule is of one namespace: name it with -n");
+    if (files_exists(path))
+        return error_set(err, E_EXISTS, "%s exists, and nothing is overwritten", path);
+    for (size_t i = 0; i < words->count; i++)
+        if (strlen(words->items[i]) < STAND_IN_WORD_MIN ||
+            strlen(words->items[i]) > STAND_IN_WORD_MAX)
+            return error_set(err, E_INVALID, "a text of --mask has %d to %d bytes",
+                             STAND_IN_WORD_MIN, STAND_IN_WORD_MAX);
+    return 0;
+}
+
+static void capsule_tell(const struct capsule *c, const unsigned counts[STAND_IN_CLASSES],
+                         const char *path, size_t bytes)
+{
+    char from[TIME_TEXT], until[TIME_TEXT];
+    buf_auto struct buf hidden = BUF_INIT;
+    time_format_s(c->head.from_ms / 1000, from);
+    time_format_s(c->head.until_ms / 1000, until);
+    capsule_put_hidden(&c->head, &hidden);
+    printf("wrote %s (%zu KiB): the namespace %s from %s to %s, with %" PRIu64 " changes\n"
+           "Masked: %u people, %u groups, %u programs, %u addresses, %u credentials, %u texts of "
+           "--mask. "
+           "Secrets are left out.\n%s%s"
+           "Other personal data may be left: docs/forks.md says what is not masked.\n"
+           "open:  logship fork --from %s --dir /tmp/fork\n",
+           path, (bytes + 1023) / 1024, c->head.ns, from, until, c->revision - c->state->revision,
+           counts[STAND_IN_PERSON], counts[STAND_IN_GROUP], counts[STAND_IN_PROGRAM],
+           counts[STAND_IN_ADDRESS], counts[STAND_IN_CREDENTIAL], counts[STAND_IN_WORD],
+           hidden.len ? hidden.data : "",
+           c->head.cut ? "It begins later than was asked for: the older past is not kept.\n" : "",
+           path);
+}
+
+static int capsule_make(const struct fork_wish *w, const char *path,
+                        const struct option_list *words, struct error *err)
+{
+    struct capsule *plain;
+    unsigned counts[STAND_IN_CLASSES];
+    buf_auto struct buf file = BUF_INIT;
+    int rc = capsule_check_args(w, path, words, err);
+    if (!rc) rc = fork_source_extract(w, &plain, err);
+    if (rc) return rc;
+    struct capsule *masked = capsule_mask(plain, words->items, counts);
+    capsule_free(plain);
+    capsule_write(masked, &file);
+    rc = files_replace(path, file.data, file.len, 0600, true, err);
+    if (!rc) capsule_tell(masked, counts, path, file.len);
+    capsule_free(masked);
+    return rc;
+}
+
+static int cmd_capsule(int argc, char **argv)
+{
+    static struct option_list words;
+    struct fork_wish w = {0};
+    const char *path = NULL;
+    const struct option_row rows[] = {
+        NAMESPACE_OPTIONS(w, "NAME  the namespace"),
+        {"since", OPTION_TEXT, &w.since,
+         "TIME  the beginning, such as 3h (ago), 03:12, or a revision", true},
+        {"until", OPTION_TEXT, &w.until, "TIME  the end (default: now)", false},
+        {"out", OPTION_TEXT, &path, "FILE  the capsule; it does not exist yet", true},
+        {"mask", OPTION_LIST, &words,
+         "TEXT  is masked too, wherever it stands as a word; may be repeated", false},
+        {"from", OPTION_TEXT, &w.from,
+         "DIR  a local cluster, the directory of a master, or a backup (default: ask the cluster "
+         "of the kubeconfig)",
+         false},
+        ACCESS_OPTIONS(w.access),
+    };
+    int rc = OPTIONS_PARSE("capsule", about, rows, argc, argv, NULL);
+    if (rc) return rc > 0 ? 0 : 2;
+    struct error err = {0};
+    return capsule_make(&w, path, &words, &err) ? cli_fail("capsule", &err) : 0;
+}
+
+const struct verb verb_capsule = {
+    "capsule", "writes some hours of a namespace to a file, with personal data masked",
+    cmd_capsule};

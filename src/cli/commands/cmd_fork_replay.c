@@ -1,0 +1,174 @@
+/* logship fork --replay: what would other rules have done to the past? */
+#include "cli/commands/commands.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "cli/commands/fork_source.h"
+#include "cli/fork/report.h"
+#include "cli/manifests/manifests.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+static const char about[] =
+    "Plays the accepted changes of some time against other rules, and lists what would have been\n"
+    "refused, changed or placed elsewhere. Requests that were refused at that time are missing.\n"
+    "No sandbox is started and no webhook is called; the original is only read.\n"
+    "  logship fork --replay 7d -f quota.yaml\n"
+    "  logship fork --replay 7d -n shop -f policy.yaml -f binding.yaml\n"
+    "  logship fork --replay 24h --scoring-strategy MostAllocated\n"
+    "\n"
+    "The manifests hold for the whole time: ResourceQuota, LimitRange, PriorityClass, "
+    "RuntimeClass,\n"
+    "and admission policies with their bindings and parameters. A Namespace or Node is merged "
+    "into\n"
+    "the real one: for Pod Security labels, taints, or what is allocatable.";
+
+struct replay_args {
+    struct fork_wish wish;
+    struct option_list files;
+    const char *strategy, *output;
+    unsigned long long limit;
+};
+
+static int past_state(void *ctx, struct world **out, struct error *err)
+{
+    return period_state(ctx, out, err);
+}
+
+static int past_read(void *ctx, entry_wants_fn *wants, entry_event_fn *fn, void *fn_ctx,
+                     struct error *err)
+{
+    return period_read(ctx, wants, fn, fn_ctx, err);
+}
+
+struct rule_reader {
+    struct trial_rules *rules;
+    const char *ns;
+    const struct period *period;
+    struct world *last; /* for its definitions; made when a custom kind is met */
+};
+
+static int read_rule(void *ctx, const char *file, struct mp manifest, struct error *err)
+{
+    struct rule_reader *r = ctx;
+    struct period end = *r->period;
+    end.before = end.last;
+    bool custom = !kind_by_gvk(mp_str(mp_get(manifest, "apiVersion")),
+                               mp_str(mp_get(manifest, "kind")), NULL);
+    int rc = custom && !r->last ? period_state(&end, &r->last, err) : 0;
+    if (!rc) rc = trial_rules_add(r->rules, manifest, r->ns, r->last, err);
+    return rc ? error_wrap(err, rc, "%s", file) : 0;
+}
+
+static int read_rules(const struct replay_args *a, struct rule_reader reader, struct error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; !rc && i < a->files.count; i++) {
+        size_t before = reader.rules->count;
+        rc = manifests_read(a->files.items[i], false, read_rule, &reader, err);
+        if (!rc && reader.rules->count == before)
+            rc = error_set(err, E_INVALID, "%s holds no manifest", a->files.items[i]);
+    }
+    if (reader.last) world_free(reader.last);
+    return rc;
+}
+
+static int replay_try(const struct replay_args *a, const struct capsule_head *capsule,
+                      struct period *period, struct trial_rules *rules, struct error *err)
+{
+    enum scoring_strategy strategy =
+        str_is(str_of(a->strategy), "MostAllocated") ? MOST_ALLOCATED : LEAST_ALLOCATED;
+    bool knows_nodes = !capsule || !capsule->made_up_nodes, changes = a->strategy || rules->count;
+    if (a->strategy && !knows_nodes)
+        return error_set(err, E_DENIED,
+                         "--scoring-strategy needs the nodes, and so the right to list them");
+    const struct trial_options options = {
+        .rules = rules,
+        .places = knows_nodes && (a->strategy || !changes || trial_rules_place(rules)),
+        .strategy = a->strategy ? &strategy : NULL};
+    struct trial_result result;
+    buf_auto struct buf text = BUF_INIT;
+    int rc = trial_run(&(struct trial_past){past_state, past_read, period}, &options, &result, err);
+    if (rc) return rc;
+    const struct trial_report report = {
+        &result, period->from_ms, period->until_ms, period->cut, options.places, changes, capsule};
+    if (a->output)
+        trial_report_json(&report, &text);
+    else
+        trial_report_text(&report, a->limit, &text);
+    fputs(text.data, stdout);
+    trial_result_free(&result);
+    return 0;
+}
+
+static int replay_from(const struct replay_args *a, const char *copy, struct error *err)
+{
+    struct fork_source source;
+    struct period period;
+    struct trial_rules rules = {0};
+    int rc = fork_source_open(&source, &a->wish, copy, err);
+    if (rc) return rc;
+    const struct capsule_head *capsule = source.capsule ? &source.capsule->head : NULL;
+    rc = fork_source_period(&source, &period, err);
+    if (!rc)
+        rc = read_rules(
+            a, (struct rule_reader){&rules, capsule ? capsule->ns : "default", &period, NULL}, err);
+    if (!rc) rc = replay_try(a, capsule, &period, &rules, err);
+    trial_rules_free(&rules);
+    return fork_source_close(&source, rc, err);
+}
+
+/* Before a long past is copied. */
+static int replay_check_args(const struct replay_args *a, struct error *err)
+{
+    if (a->output && strcmp(a->output, "json") != 0)
+        return error_set(err, E_INVALID, "-o takes json");
+    if (a->strategy && strcmp(a->strategy, "MostAllocated") != 0 &&
+        strcmp(a->strategy, "LeastAllocated") != 0)
+        return error_set(err, E_INVALID, "--scoring-strategy is LeastAllocated or MostAllocated");
+    for (size_t i = 0; i < a->files.count; i++)
+        if (strcmp(a->files.items[i], "-") != 0 && access(a->files.items[i], R_OK) != 0)
+            return files_errno(err, "read", a->files.items[i]);
+    return 0;
+}
+
+static int replay_run(const struct replay_args *a, struct error *err)
+{
+    const char *tmp = getenv("TMPDIR");
+    mem_auto char *dir = mem_printf("%s/logship-replay-XXXXXX", tmp && *tmp ? tmp : "/tmp");
+    int rc = replay_check_args(a, err);
+    if (rc) return rc;
+    if (!mkdtemp(dir)) return files_errno(err, "make", dir);
+    mem_auto char *copy = mem_printf("%s/past", dir);
+    rc = replay_from(a, copy, err);
+    (void)rmdir(dir);
+    return rc;
+}
+
+int cmd_fork_replay(int argc, char **argv)
+{
+    static struct replay_args a = {.wish.secret_names = true, .limit = 200};
+    const struct option_row rows[] = {
+        {"replay", OPTION_TEXT, &a.wish.since,
+         "TIME  the beginning, such as 7d (ago), 03:12, or a revision", true},
+        {"at", OPTION_TEXT, &a.wish.until, "TIME  the end (default: now)", false},
+        {"filename", OPTION_LIST, &a.files,
+         "PATH  manifests to try: a file, a folder, or -; may be repeated", false},
+        {"f", OPTION_LIST, &a.files, "PATH  the same as --filename", false},
+        {"scoring-strategy", OPTION_TEXT, &a.strategy,
+         "NAME  to try: LeastAllocated or MostAllocated", false},
+        NAMESPACE_OPTIONS(
+            a.wish, "NAME  only this namespace, as far as you may list it (default: the whole "
+                    "cluster, for administrators)"),
+        {"from", OPTION_TEXT, &a.wish.from, FORK_FROM_MEANING, false},
+        {"limit", OPTION_NUMBER, &a.limit, "N  lines of the table (default: 200)", false},
+        {"o", OPTION_TEXT, &a.output, "json  for programs", false},
+        ACCESS_OPTIONS(a.wish.access),
+    };
+    int rc = OPTIONS_PARSE("fork --replay", about, rows, argc, argv, NULL);
+    if (rc) return rc > 0 ? 0 : 2;
+    struct error err = {0};
+    return replay_run(&a, &err) ? cli_fail("fork --replay", &err) : 0;
+}
