@@ -54,6 +54,7 @@ const struct plain_path plain_paths[] = {
     {"/logship/past/diff", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/outages", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/undo", .by_master = MASTER_QUESTION, .reads_past = true},
+    {"/logship/past/what-broke", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/why", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/access", .by_master = MASTER_QUESTION, .reads_past = true},
     {"/logship/past/trail", .by_master = MASTER_QUESTION, .reads_past = true},

@@ -1,23 +1,24 @@
-/* logship past outages: when a Service had no endpoints, what happened, and what people had changed before. */
+/* logship past outages: when Services had no endpoints or too few, what happened, and why. */
 #include "base/mem.h"
 #include "cli/past/ask/catalog.h"
 #include "cli/past/ask/past_list.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/pager.h"
+#include "cli/past/text/troubles_text.h"
 #include "cli/past/text/values.h"
 #include "master/history/event_line.h"
-#include "proto/scalar/timefmt.h"
 #include "proto/schema/schema.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
 static const char about[] =
-    "Prints when a Service had no endpoints, for how many seconds, and what happened to its last\n"
-    "pod. Below stands what people had changed in the five minutes before, as far as it is\n"
-    "connected; it need not be the cause. NAME may also be written as svc/NAME.\n\n"
-    "    kubectl past outages svc/web --since 1d";
+    "Prints when Services had no endpoints, or fewer than wanted: for how many seconds, what\n"
+    "happened to their pods, and the likely cause if the log has one. Without NAME, of all "
+    "Services\n"
+    "in the last 24 hours. NAME may also be written as svc/NAME.\n\n"
+    "    kubectl past outages svc/web --since 1d\n"
+    "    kubectl past outages -A --since 20:00";
 
 static void put_time(const struct past_cli *p, struct grid *g, struct mp moment)
 {
@@ -30,46 +31,94 @@ static void put_time(const struct past_cli *p, struct grid *g, struct mp moment)
     grid_cell(g, GRID_PLAIN, buf_str(&text));
 }
 
-/* "  16 s before: Deployment web was changed by erin: ...", below what happened */
-static void put_change(const struct past_cli *p, struct grid *g, struct mp outage, struct mp change)
+struct outage_table {
+    const struct past_cli *cli;
+    struct grid grid;
+    bool of_all; /* Services: they have a column */
+};
+
+static void put_below(struct outage_table *t, enum grid_style style, struct str text)
 {
     enum { COLUMNS_BEFORE = 3 };
-    buf_auto struct buf text = BUF_INIT;
-    int64_t began_us = 0, changed_us = 0;
-    time_parse(mp_str(mp_path(outage, "from.time")), &began_us);
-    time_parse(mp_str(mp_get(change, "time")), &changed_us);
-    buf_printf(&text, "  %" PRId64 " s before: ", (began_us - changed_us) / 1000000);
-    put_local_sentence(p->zone, mp_str(mp_get(change, "text")), &text);
-    for (int i = 0; i < COLUMNS_BEFORE; i++) grid_cell(g, GRID_PLAIN, STR(""));
-    grid_cell(g, GRID_DIM, buf_str(&text));
-    grid_end_row(g);
+    for (int i = 0; i < COLUMNS_BEFORE + t->of_all; i++) grid_cell(&t->grid, GRID_PLAIN, STR(""));
+    grid_cell(&t->grid, style, text);
+    grid_end_row(&t->grid);
 }
 
-static void put_outage(const struct past_cli *p, struct grid *g, struct mp outage)
+/* "  16 s before: Deployment web was changed by erin: ...", below what happened, and below that what it means */
+static void put_changes(struct outage_table *t, struct mp outage, const char *key,
+                        const char *meaning)
 {
+    enum grid_style style = strcmp(key, "likely") == 0 ? GRID_BOLD : GRID_DIM;
+    for (struct mp_iter it = mp_items(mp_get(outage, key)); mp_iter_next(&it);) {
+        buf_auto struct buf text = BUF_INIT;
+        struct str evidence = mp_str(mp_get(it.value, "evidence"));
+        buf_puts(&text, "  ");
+        put_time_before(outage, it.value, &text);
+        buf_puts(&text, ": ");
+        put_local_sentence(t->cli->zone, mp_str(mp_get(it.value, "text")), &text);
+        if (!mp_same(mp_get(it.value, "text"), mp_get(outage, "text")))
+            put_below(t, style, buf_str(&text));
+        buf_clear(&text);
+        if (evidence.n) buf_printf(&text, "    %s: %.*s", meaning, STR_ARGS(evidence));
+        if (evidence.n) put_below(t, GRID_DIM, buf_str(&text));
+    }
+}
+
+/* Outages that are too old for a verdict, and those of older masters, have only what was changed before. */
+static void put_causes(struct outage_table *t, struct mp outage)
+{
+    struct mp verdict = mp_get(outage, "verdict");
+    if (mp_is(verdict, "hidden"))
+        put_below(t, GRID_BOLD, STR("  likely cause: a change that you may not see"));
+    if (mp_is(verdict, "unknown")) put_below(t, GRID_DIM, STR("  cause unknown"));
+    put_changes(t, outage, "likely", "likely cause");
+    if (!mp_is(verdict, "likely"))
+        put_changes(t, outage, verdict.type == MP_STR ? "possible" : "before", "only connected");
+}
+
+static void put_outage(struct outage_table *t, struct mp outage)
+{
+    const struct past_cli *p = t->cli;
+    struct grid *g = &t->grid;
     buf_auto struct buf seconds = BUF_INIT, what = BUF_INIT;
-    struct str told = mp_str(mp_get(outage, "text")); /* older masters do not tell */
+    struct str told = mp_str(mp_get(outage, "text")), /* older masters do not tell */
+        ns = mp_str(mp_get(outage, "namespace")), name = mp_str(mp_get(outage, "name"));
     value_text(mp_get(outage, "seconds"), &seconds);
     put_local_sentence(p->zone, told.n ? told : STR("unknown"), &what);
+    if (t->of_all)
+        grid_printf(g, GRID_PLAIN, "%.*s%s%.*s", p->all ? (int)ns.n : 0, ns.n ? ns.p : "",
+                    p->all ? "/" : "", STR_ARGS(name));
     put_time(p, g, mp_get(outage, "from"));
     put_time(p, g, mp_get(outage, "to"));
-    grid_cell(g, GRID_RED, buf_str(&seconds));
+    grid_cell(g, mp_i64(mp_get(outage, "ready"), 0) ? GRID_YELLOW : GRID_RED, buf_str(&seconds));
     grid_cell(g, GRID_PLAIN, buf_str(&what));
     grid_end_row(g);
-    for (struct mp_iter it = mp_items(mp_get(outage, "before")); mp_iter_next(&it);)
-        put_change(p, g, outage, it.value);
+    put_causes(t, outage);
 }
 
-static void outages_show(struct past_cli *p, struct mp items)
+static int64_t beginning(const struct mp_iter *it, bool has_one)
 {
-    static const char *const titles[] = {"FROM", "TO", "SECONDS", "WHAT HAPPENED"};
-    struct grid g = {0};
+    return has_one ? mp_i64(mp_path(it->value, "from.revision"), 0) : INT64_MAX;
+}
+
+/* Whole and partial ones together, in the order of time. */
+static void outages_show(struct past_cli *p, struct mp root, bool of_all)
+{
+    static const char *const titles[] = {"SERVICE", "FROM", "TO", "SECONDS", "WHAT HAPPENED"};
+    struct outage_table t = {.cli = p, .of_all = of_all};
+    struct mp_iter lists[] = {mp_items(mp_get(root, "items")), mp_items(mp_get(root, "partial"))};
+    bool more[] = {mp_iter_next(&lists[0]), mp_iter_next(&lists[1])};
     buf_auto struct buf text = BUF_INIT;
-    grid_titles(&g, titles, sizeof titles / sizeof *titles);
-    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) put_outage(p, &g, it.value);
-    grid_write(&g, output_has_colours(), &text);
+    grid_titles(&t.grid, titles + !of_all, sizeof titles / sizeof *titles - !of_all);
+    while (more[0] || more[1]) {
+        int i = !more[0] || beginning(&lists[1], more[1]) < beginning(&lists[0], more[0]);
+        put_outage(&t, lists[i].value);
+        more[i] = mp_iter_next(&lists[i]);
+    }
+    grid_write(&t.grid, output_has_colours(), &text);
     output_show(buf_str(&text));
-    grid_free(&g);
+    grid_free(&t.grid);
 }
 
 /* An answer has the newest ones, as many as can be told in some seconds. */
@@ -93,8 +142,12 @@ static int outages_run(struct past_cli *p, const struct past_target *service, co
     if (!rc) rc = past_cli_ask(p, target.data, &answer, err);
     if (rc || past_cli_print_document(p, buf_str(&answer.packed))) return rc;
     struct mp root = mp_read_buf(&answer.packed), items = mp_get(root, "items");
-    if (items.count)
-        outages_show(p, items);
+    if (items.count || mp_get(root, "partial").count)
+        outages_show(p, root, !service->name);
+    else if (!service->name)
+        fputs(mp_i64(mp_get(root, "hidden"), 0) ? "No Service that you may see lost endpoints.\n"
+                                                : "No Service lost endpoints.\n",
+              stderr);
     else if (mp_get(root, "notKept").type == MP_STR)
         fputs("Its endpoints did not go in the past that is kept; what was before is not known.\n",
               stderr);
@@ -104,19 +157,21 @@ static int outages_run(struct past_cli *p, const struct past_target *service, co
                   : "It never had endpoints: it has no selector, or is of the type ExternalName.\n",
               stderr);
     mention_older(mp_str(mp_get(root, "continue")));
+    mention_limits(p->zone, root, "outages");
     return rc;
 }
 
-/* "web", "svc/web" or "svc web" */
+/* "web", "svc/web" or "svc web"; for all, nothing or "svc" */
 static int read_service(char *const *words, int count, struct past_target *out, struct error *err)
 {
     int rc = past_target_parse(words, count, out, err);
-    if (rc) return rc;
-    if (out->type && !out->name) {
+    if (rc || !count) return rc;
+    if (!out->name && kind_called(out->type, NULL) == kind_service) return 0;
+    if (!out->name) {
         out->name = out->type;
         out->type = mem_strdup("services");
     }
-    if (!out->name || kind_called(out->type, NULL) != kind_service)
+    if (kind_called(out->type, NULL) != kind_service)
         return error_set(err, E_INVALID, "name one Service, as svc/NAME");
     out->key = mem_strdup(kind_service->key);
     return 0;
@@ -137,7 +192,8 @@ int past_verb_outages(int argc, char **argv)
     int rc = OPTIONS_PARSE("past outages", about, rows, argc, argv, &words);
     if (rc) return rc > 0 ? 0 : 2;
     rc = read_service(argv + 1, words, &service, &err);
-    if (!rc && p.all) rc = error_set(&err, E_INVALID, "name the namespace of the Service, with -n");
+    if (!rc && p.all && service.name)
+        rc = error_set(&err, E_INVALID, "name the namespace of the Service, with -n");
     if (!rc) rc = outages_run(&p, &service, since, until, &err);
     past_target_free(&service);
     past_cli_close(&p);

@@ -17,6 +17,7 @@ int past_verb_restore(int argc, char **argv);
 int past_verb_undo(int argc, char **argv);
 int past_verb_bisect(int argc, char **argv);
 int past_verb_diff(int argc, char **argv);
+int past_verb_what_broke(int argc, char **argv);
 int past_verb_outages(int argc, char **argv);
 int past_verb_drift(int argc, char **argv);
 int past_verb_trail(int argc, char **argv);

@@ -8,6 +8,7 @@
 #include "api/server/reply.h"
 #include "base/inbox.h"
 #include "base/mem.h"
+#include "master/incident/incident.h"
 #include "master/past/past_thread.h"
 #include "master/past/question.h"
 #include "master/search/search.h"
@@ -39,7 +40,8 @@ static const struct {
      " resource namespace name user request since until limit continue order consequences people "
      "search except "},
     {"/diff", past_diff, " resource namespace name user since until "},
-    {"/outages", past_outages, " namespace name since until limit continue "},
+    {"/what-broke", incident_what_broke, " resource namespace name since until limit "},
+    {"/outages", incident_outages, " namespace name since until limit continue "},
     {"/undo", past_undo, " resource namespace name user request since until "},
     {"/why", past_why, " resource namespace name at "},
     {"/access", past_access, " resource namespace name user since until limit continue "},
@@ -53,6 +55,7 @@ struct asking {
     struct past_task task;
     struct inbox_task back;
     const struct endpoints *edge;
+    struct gate *gate;
     struct request *request; /* a reference, while this has its exchange */
     struct http_exchange *x; /* NULL: the client has disconnected */
     atomic_bool gone;        /* the same, for the other thread */
@@ -106,6 +109,50 @@ static bool asking_may(struct past_reader *reader, enum past_right right, const 
     sem_destroy(&r.known);
     a->may_have_shown |= old_secrets && r.may;
     return r.may;
+}
+
+/* --- objects as they are now --- */
+
+struct present_query {
+    struct gate_query query;
+    const struct kind *kind;
+    struct str ns;
+    struct object **objects;
+    size_t count, max;
+    sem_t known;
+};
+
+static void present_on_core(struct gate_query *query, struct system *s)
+{
+    struct present_query *p = container_of(query, struct present_query, query);
+    istr ns = p->ns.n ? istr_find(p->ns) : NULL;
+    if (p->ns.n && !ns) return;
+    for (struct actor *a = world_first(system_world(s), p->kind, ns); a && p->count < p->max;
+         a = world_next(a, ns))
+        p->objects[p->count++] = object_ref(a->object);
+}
+
+static void present_done(struct gate_query *query, int status)
+{
+    (void)status; /* without them, only what the log shows is found */
+    sem_post(&container_of(query, struct present_query, query)->known);
+}
+
+static size_t asking_present(struct past_reader *reader, const struct kind *kind, struct str ns,
+                             struct object **out, size_t max)
+{
+    struct asking *a = container_of(reader, struct asking, reader);
+    struct present_query p = {
+        .query = {.home = a->edge->home, .on_core = present_on_core, .done = present_done},
+        .kind = kind,
+        .ns = ns,
+        .objects = out,
+        .max = max};
+    sem_init(&p.known, 0, 0);
+    gate_query(a->gate, &p.query);
+    while (sem_wait(&p.known)) continue;
+    sem_destroy(&p.known);
+    return p.count;
 }
 
 /* --- which old Secrets an answer shows, for its trace --- */
@@ -323,7 +370,8 @@ static void ask(struct request *r, struct viewer *viewer, answer_fn *answer)
                          .edge = endpoints_of(r),
                          .viewer = viewer,
                          .answer = answer,
-                         .reader = {asking_may, r->api->options.seal_key}};
+                         .gate = r->api->options.gate,
+                         .reader = {asking_may, r->api->options.seal_key, asking_present}};
     a->question.reader = &a->reader;
     a->question.shows_secret = note_secret;
     struct str sought = http_header(r->x, SEARCH_HEADER);

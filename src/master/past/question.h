@@ -42,6 +42,10 @@ struct past_reader {
     bool (*may)(struct past_reader *r, enum past_right right, const struct kind *kind,
                 struct str ns, struct str name);
     const struct seal_keys *seal_key; /* for Secrets */
+    /* References to up to `max` objects as they are now, whatever the client may see; ns.n == 0: of all namespaces.
+     * Returns their number. May be NULL. */
+    size_t (*present)(struct past_reader *r, const struct kind *kind, struct str ns,
+                      struct object **out, size_t max);
 };
 
 struct past_question {

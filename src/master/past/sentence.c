@@ -27,13 +27,18 @@ static void put_user(struct str user, struct buf *out)
 }
 
 /* "admin as carol": the admin used her name. */
-static void put_actor(const struct described_change *c, struct buf *out)
+void sentence_put_actor(const struct past_event *e, struct str impersonator, struct buf *out)
 {
-    if (c->impersonator.n) {
-        put_user(c->impersonator, out);
+    if (impersonator.n) {
+        put_user(impersonator, out);
         buf_puts(out, " as ");
     }
-    put_user(c->event->txn.user, out);
+    put_user(e->txn.user, out);
+}
+
+static void put_actor(const struct described_change *c, struct buf *out)
+{
+    sentence_put_actor(c->event, c->impersonator, out);
 }
 
 struct mp sentence_owner(const struct object *o)

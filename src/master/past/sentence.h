@@ -5,6 +5,8 @@
 #include "master/past/past_event.h"
 
 void sentence_put_object(const struct event *e, struct buf *out); /* "Deployment web" */
+/* "admin as carol", "the replicaset controller" */
+void sentence_put_actor(const struct past_event *e, struct str impersonator, struct buf *out);
 struct described_change {
     const struct past_event *event;
     const struct object *before, *after; /* NULL: it did not exist */

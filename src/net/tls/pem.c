@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/x509v3.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -70,11 +71,35 @@ bool pem_write(int fd, X509 *cert, EVP_PKEY *key)
     return close(fd) == 0 && good;
 }
 
+static X509 *first_certificate(struct str text)
+{
+    BIO *in = BIO_new_mem_buf(text.n ? text.p : "", (int)text.n);
+    X509 *cert = PEM_read_bio_X509(in, NULL, NULL, (void *)"");
+    BIO_free(in);
+    ERR_clear_error();
+    return cert;
+}
+
+int64_t pki_expires(struct str certificate)
+{
+    X509 *cert = first_certificate(certificate);
+    int64_t end = cert ? tls_expires(cert) : 0;
+    X509_free(cert);
+    return end;
+}
+
+bool pki_is_for_host(struct str certificate, struct str host)
+{
+    X509 *cert = first_certificate(certificate);
+    bool fits = cert && host.n && X509_check_host(cert, host.p, host.n, 0, NULL) == 1;
+    X509_free(cert);
+    return fits;
+}
+
 int pki_check_pair(struct str certificate, struct str key, struct error *err)
 {
-    BIO *cert_in = BIO_new_mem_buf(certificate.n ? certificate.p : "", (int)certificate.n);
     BIO *key_in = BIO_new_mem_buf(key.n ? key.p : "", (int)key.n);
-    X509 *cert = PEM_read_bio_X509(cert_in, NULL, NULL, NULL);
+    X509 *cert = first_certificate(certificate);
     EVP_PKEY *private_key = PEM_read_bio_PrivateKey(key_in, NULL, NULL, (void *)"");
     int rc = 0;
     if (!cert || !private_key)
@@ -84,7 +109,6 @@ int pki_check_pair(struct str certificate, struct str key, struct error *err)
         rc = error_set(err, E_INVALID, "the private key is not that of the certificate");
     X509_free(cert);
     EVP_PKEY_free(private_key);
-    BIO_free(cert_in);
     BIO_free(key_in);
     ERR_clear_error();
     return rc;

@@ -35,5 +35,9 @@ bool pki_names_ip(const char *cert_file, const char *ip);
 /* Do these texts hold a certificate and its private key? Both in PEM; a chain may follow the
  * certificate. */
 int pki_check_pair(struct str certificate, struct str key, struct error *err);
+/* Of the first certificate in such a text: the Unix time at which it ends (0: there is none), and whether clients
+ * accept it for this host. */
+int64_t pki_expires(struct str certificate);
+bool pki_is_for_host(struct str certificate, struct str host);
 
 #endif

@@ -1,0 +1,196 @@
+#include "cli/past/text/troubles_text.h"
+
+#include "base/mem.h"
+#include "cli/past/text/local_time.h"
+#include "proto/scalar/timefmt.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+struct trouble_page {
+    const struct time_zone *zone;
+    bool with_namespaces;
+    struct grid *grid;
+};
+
+static void put_line(struct trouble_page *p, enum grid_style style, struct buf *text)
+{
+    grid_cell(p->grid, style, buf_str(text));
+    grid_end_row(p->grid);
+    buf_clear(text);
+}
+
+static void put_field(struct mp map, const char *key, struct buf *out)
+{
+    struct str text = mp_str(mp_get(map, key));
+    if (text.n) buf_append(out, text.p, text.n);
+}
+
+void put_time_before(struct mp trouble, struct mp change, struct buf *out)
+{
+    int64_t began_us = 0, changed_us = 0;
+    time_parse(mp_str(mp_path(trouble, "from.time")), &began_us);
+    time_parse(mp_str(mp_get(change, "time")), &changed_us);
+    int64_t seconds = (began_us - changed_us) / 1000000;
+    buf_printf(out, "%" PRId64 " s %s", seconds < 0 ? -seconds : seconds,
+               seconds < 0 ? "after" : "before");
+}
+
+static bool is_unseen(struct mp trouble)
+{
+    return mp_is(mp_get(trouble, "reason"), "unseen");
+}
+
+/* --- causes --- */
+
+static void put_sentence(const struct trouble_page *p, struct mp of, struct mp trouble,
+                         struct buf *out)
+{
+    struct str ns = mp_str(mp_get(of, "namespace"));
+    put_field(of, "text", out);
+    if (ns.n && (p->with_namespaces || !str_eq(ns, mp_str(mp_get(trouble, "namespace")))))
+        buf_printf(out, " (in %.*s)", STR_ARGS(ns));
+}
+
+static void put_likely(struct trouble_page *p, struct mp trouble)
+{
+    buf_auto struct buf text = BUF_INIT;
+    const char *label = "Likely cause: ";
+    for (struct mp_iter it = mp_items(mp_get(trouble, "likely")); mp_iter_next(&it);
+         label = "And: ") {
+        buf_puts(&text, label);
+        put_sentence(p, it.value, trouble, &text);
+        put_line(p, GRID_BOLD, &text);
+        buf_puts(&text, "  at ");
+        put_local_text(p->zone, mp_str(mp_get(it.value, "time")), &text);
+        buf_printf(&text,
+                   ", revision %" PRId64 "; evidence: ", mp_i64(mp_get(it.value, "revision"), 0));
+        put_field(it.value, "evidence", &text);
+        put_line(p, GRID_PLAIN, &text);
+    }
+    if (mp_is(mp_get(trouble, "verdict"), "likely")) return;
+    if (mp_is(mp_get(trouble, "verdict"), "hidden")) {
+        buf_puts(&text, "Likely cause: a change that you may not see");
+    } else if (is_unseen(trouble)) {
+        put_field(trouble, "text", &text);
+        buf_puts(&text, "; if something is wrong with it, the cause is unknown");
+    } else {
+        buf_puts(&text, "Cause unknown: the log has no change that is shown to have done it");
+    }
+    put_line(p, GRID_BOLD, &text);
+}
+
+static void put_others(struct trouble_page *p, struct mp trouble, const char *key,
+                       const char *title)
+{
+    buf_auto struct buf text = BUF_INIT;
+    if (!mp_get(trouble, key).count) return;
+    buf_puts(&text, title);
+    put_line(p, GRID_PLAIN, &text);
+    for (struct mp_iter it = mp_items(mp_get(trouble, key)); mp_iter_next(&it);) {
+        buf_puts(&text, "  ");
+        put_local_text(p->zone, mp_str(mp_get(it.value, "time")), &text);
+        buf_puts(&text, "  ");
+        put_sentence(p, it.value, trouble, &text);
+        if (mp_get(it.value, "evidence").type == MP_STR) {
+            buf_puts(&text, "; ");
+            put_field(it.value, "evidence", &text);
+        }
+        put_line(p, GRID_DIM, &text);
+    }
+}
+
+/* --- troubles --- */
+
+static void put_pods(struct mp trouble, struct buf *out)
+{
+    struct mp pods = mp_get(trouble, "pods");
+    const char *joint = "  pods: ";
+    for (struct mp_iter it = mp_items(pods); mp_iter_next(&it); joint = ", ") {
+        buf_puts(out, joint);
+        put_field(it.value, "name", out);
+        if (mp_get(it.value, "node").type == MP_STR) buf_puts(out, " on ");
+        put_field(it.value, "node", out);
+    }
+    int64_t more = mp_i64(mp_get(trouble, "podCount"), 0) - pods.count;
+    if (pods.count && more > 0) buf_printf(out, " and %" PRId64 " more", more);
+}
+
+static void put_trouble(struct trouble_page *p, struct mp trouble)
+{
+    buf_auto struct buf text = BUF_INIT;
+    struct str to = mp_str(mp_path(trouble, "to.time"));
+    buf_puts(&text, "Trouble: ");
+    put_sentence(p, trouble, trouble, &text);
+    buf_puts(&text, to.n ? ", from " : ", since ");
+    put_local_text(p->zone, mp_str(mp_path(trouble, "from.time")), &text);
+    if (to.n) buf_puts(&text, " to ");
+    if (to.n) put_local_text(p->zone, to, &text);
+    put_line(p, to.n ? GRID_YELLOW : GRID_RED, &text);
+    if (mp_get(trouble, "message").type == MP_STR) {
+        buf_puts(&text, "  ");
+        put_field(trouble, "message", &text);
+        put_line(p, GRID_PLAIN, &text);
+    }
+    put_pods(trouble, &text);
+    if (text.len) put_line(p, GRID_PLAIN, &text);
+}
+
+/* The revision of its likely cause; 0: there is none. */
+static int64_t cause_of(struct mp trouble)
+{
+    return mp_i64(mp_get(mp_at(mp_get(trouble, "likely"), 0), "revision"), 0);
+}
+
+/* `rest` stands at the first trouble of the paragraph, `told` at its mark. */
+static void put_paragraph(struct trouble_page *p, struct mp_iter rest, bool *told)
+{
+    buf_auto struct buf text = BUF_INIT;
+    struct mp first = rest.value;
+    int64_t cause = cause_of(first), hidden = mp_i64(mp_get(first, "hidden"), 0);
+    put_likely(p, first);
+    if (!is_unseen(first)) put_trouble(p, first);
+    for (told++; cause && mp_iter_next(&rest); told++) {
+        if (cause_of(rest.value) != cause) continue;
+        put_trouble(p, rest.value);
+        *told = true;
+    }
+    put_others(p, first, "possible", "Connected, but not shown to have done it:");
+    put_others(p, first, "sameTime", "Only at the same time:");
+    if (!hidden) return;
+    buf_printf(&text, "Not shown: %" PRId64 " change%s that you may not see", hidden,
+               hidden == 1 ? "" : "s");
+    put_line(p, GRID_DIM, &text);
+}
+
+void put_troubles(const struct time_zone *zone, struct mp troubles, bool with_namespaces,
+                  struct grid *out)
+{
+    struct trouble_page p = {zone, with_namespaces, out};
+    mem_auto bool *told = mem_zalloc((troubles.count + 1) * sizeof *told);
+    size_t i = 0;
+    for (struct mp_iter it = mp_items(troubles); mp_iter_next(&it); i++) {
+        if (told[i]) continue;
+        if (i) put_line(&p, GRID_PLAIN, &BUF_INIT);
+        put_paragraph(&p, it, &told[i]);
+    }
+}
+
+void mention_limits(const struct time_zone *zone, struct mp answer, const char *things)
+{
+    buf_auto struct buf time = BUF_INIT;
+    int64_t hidden = mp_i64(mp_get(answer, "hidden"), 0), more = mp_i64(mp_get(answer, "more"), 0);
+    struct mp cut = mp_get(answer, "searchedFrom");
+    if (hidden)
+        fprintf(stderr, "Not shown: %s of objects that you may not see: %" PRId64 ".\n", things,
+                hidden);
+    if (more)
+        fprintf(stderr, "Not shown: more %s: %" PRId64 ". Name an object, or a shorter time.\n",
+                things, more);
+    if (mp_bool(mp_get(answer, "incomplete"), false))
+        fputs("Not every object was looked at. Name a namespace, or a shorter time.\n", stderr);
+    if (cut.type != MP_MAP) return;
+    put_local_text(zone, mp_str(mp_get(cut, "time")), &time);
+    fprintf(stderr, "Causes were searched back to %s; --until %" PRId64 " goes on from there.\n",
+            time.len ? time.data : "", mp_i64(mp_get(cut, "revision"), 0));
+}

@@ -1,0 +1,78 @@
+/* logship past what-broke: what is in trouble, and which change did it. */
+#include "cli/past/ask/past_list.h"
+#include "cli/past/text/pager.h"
+#include "cli/past/text/troubles_text.h"
+
+#include <stdio.h>
+
+static const char about[] =
+    "Prints what is in trouble or was in the last hour, since when, and which change did it. The\n"
+    "first line is the likely cause, or says that it is unknown. Changes that are merely "
+    "connected,\n"
+    "or only happened at the same time, stand apart. Without TYPE/NAME, of the whole namespace.\n\n"
+    "    kubectl past what-broke deploy/web\n"
+    "    kubectl past what-broke -n shop --since 03:00 --until 04:30";
+
+static void what_broke_show(const struct past_cli *p, struct mp answer, bool of_all)
+{
+    struct grid g = {0};
+    buf_auto struct buf text = BUF_INIT;
+    struct mp items = mp_get(answer, "items");
+    put_troubles(p->zone, items, of_all, &g);
+    grid_write(&g, output_has_colours(), &text);
+    if (!items.count)
+        buf_printf(&text,
+                   "No trouble is seen%s. If you know of one, name its object: %s past what-broke "
+                   "TYPE/NAME\n",
+                   mp_i64(mp_get(answer, "hidden"), 0) ? " in what you may read" : "", cli_program);
+    output_show(buf_str(&text));
+    mention_limits(p->zone, answer, "troubles");
+    grid_free(&g);
+}
+
+static int what_broke_run(struct past_cli *p, struct past_target *t, const char *since,
+                          const char *until, struct error *err)
+{
+    buf_auto struct buf target = BUF_INIT;
+    session_answer_auto struct session_answer answer = {0};
+    if (t->type && !t->name)
+        return error_set(err, E_INVALID, "name an object as TYPE/NAME, such as deploy/%s, or none",
+                         t->type);
+    int rc = past_cli_open(p, err);
+    if (!rc) rc = past_cli_resolve(p, t, err);
+    if (!rc && t->name && p->all && !t->cluster_wide)
+        rc = error_set(err, E_INVALID, "name the namespace of the object, with -n");
+    buf_puts(&target, "/logship/past/what-broke");
+    if (!rc) past_cli_target_params(p, t, &target);
+    if (!rc) rc = past_cli_moment_param(p, &target, "since", since, err);
+    if (!rc) rc = past_cli_moment_param(p, &target, "until", until, err);
+    if (!rc) rc = past_cli_ask(p, target.data, &answer, err);
+    if (rc == E_NOTFOUND && t->name && !until && past_cli_check_existed(p, t, err))
+        return err->code;
+    if (rc || past_cli_print_document(p, buf_str(&answer.packed))) return rc;
+    what_broke_show(p, mp_read_buf(&answer.packed), !past_cli_namespace(p, t));
+    return 0;
+}
+
+int past_verb_what_broke(int argc, char **argv)
+{
+    struct past_cli p = {0};
+    struct past_target t = {0};
+    const char *since = NULL, *until = NULL;
+    int words = 0;
+    const struct option_row rows[] = {
+        {"since", OPTION_TEXT, &since,
+         "TIME  leave out troubles that were over before (default: an hour before --until)", false},
+        {"until", OPTION_TEXT, &until,
+         "TIME  as it was known at this time or revision (default: now)", false},
+        PAST_OPTIONS(p),
+    };
+    struct error err = {0};
+    int rc = OPTIONS_PARSE("past what-broke", about, rows, argc, argv, &words);
+    if (rc) return rc > 0 ? 0 : 2;
+    rc = past_target_parse(argv + 1, words, &t, &err);
+    if (!rc) rc = what_broke_run(&p, &t, since, until, &err);
+    past_target_free(&t);
+    past_cli_close(&p);
+    return rc ? cli_fail("past what-broke", &err) : 0;
+}

@@ -1,0 +1,128 @@
+"""`kubectl past what-broke` and `outages` on the incidents of incidents.py, which share one cluster."""
+import concurrent.futures
+import json
+import unittest
+
+from cluster import Cluster, until
+from incidents import BY, INCIDENTS, INNOCENT, NODES, Stage, full_node, stage
+
+
+class WhatBroke(unittest.TestCase):
+    maxDiff = None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster("--nodes", "0", "--sim-nodes", str(NODES), "--runtime", "sim", "--node-grace-ms", "6000",
+                              "--autoscaler-sync-ms", "500", masters=1)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.wait_for_nodes(NODES)
+        cases = [(incident, caused) for incident in INCIDENTS for caused in (True, False)]
+        with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
+            cls.staged = {case: pool.submit(stage, cls.cluster, *case) for case in cases}
+
+    def past(self, *args, check=True):
+        return self.cluster.logship("past", *args, "--kubeconfig", self.cluster.kubeconfig, check=check)
+
+    def ask(self, question, user=None):
+        status, answer = self.cluster.call("GET", f"/logship/past/{question}",
+                                           headers={"Impersonate-User": user} if user else None)
+        self.assertEqual(status, 200, answer)
+        return answer
+
+    def troubles(self, ns, target=None):
+        named = "&resource={}&name={}".format(*target.split("/")) if target else ""
+        return self.ask(f"what-broke?namespace={ns}{named}")["items"]
+
+    def assert_blames_no_innocent(self, troubles):
+        blamed = [change.get("who") for trouble in troubles for change in trouble["likely"]]
+        self.assertFalse(set(blamed) & {*INNOCENT, "setup", "fate"}, troubles)
+
+    def test_the_first_line_is_the_cause(self):
+        for incident, (target, cause, _) in INCIDENTS.items():
+            with self.subTest(incident=incident.__name__):
+                ns = self.staged[incident, True].result().ns
+                out = self.past("what-broke", target, "-n", ns).stdout
+                self.assertRegex(out, f"^Likely cause: {cause}")
+                self.assertIn("\nOnly at the same time:\n", out)
+                of_namespace = self.troubles(ns)
+                self.assertRegex(of_namespace[0]["likely"][0]["text"], cause.partition(r" \(in ")[0])
+                self.assert_blames_no_innocent(of_namespace + self.troubles(ns, target))
+
+    def test_without_a_cause_it_is_unknown(self):
+        for incident, (target, _, reason) in INCIDENTS.items():
+            with self.subTest(incident=incident.__name__):
+                ns = self.staged[incident, False].result().ns
+                troubles = self.troubles(ns, target)
+                self.assertIn(reason, [trouble["reason"] for trouble in troubles])
+                troubles += self.troubles(ns)
+                self.assertEqual({trouble["verdict"] for trouble in troubles}, {"unknown"}, troubles)
+        self.assertRegex(self.past("what-broke", "-n", "wrong-probe-by-itself").stdout,
+                         r"^Cause unknown.*\nTrouble: Deployment web: 1 pod not ready, since .*\n  pods: web-\S+ on ")
+        self.assertRegex(self.past("what-broke", "deploy/web", "-n", "fight-by-itself").stdout,
+                         "^Deployment web shows no trouble; .* the cause is unknown")
+
+    def test_outages_of_all_services(self):
+        outages = self.ask("outages")
+        self.assert_blames_no_innocent(outages["items"] + outages["partial"])
+        partial = {outage["namespace"]: outage for outage in outages["partial"]}
+        probe = partial["wrong-probe"]
+        self.assertEqual((probe["ready"], probe["wanted"], probe["likely"][0]["who"]), (3, 4, "paul"))
+        self.assertEqual(partial["wrong-probe-by-itself"]["verdict"], "unknown")
+        self.assertEqual(partial["priority-class"]["likely"][0]["who"], "petra")
+        whole = {outage["namespace"]: outage for outage in outages["items"]}
+        self.assertEqual(whole["network-policy"]["likely"][0]["who"], "nora")
+        self.assertEqual(whole["scaled-to-zero"]["likely"][0]["caller"], {"user": "kubernetes-admin"})
+        self.assertIn("was lost", whole["node-comes-and-goes"]["likely"][0]["text"])
+        for well in "old-manifest", "fight", "quota":  # a rollout and fewer replicas are no outages
+            self.assertNotIn(well, {**whole, **partial})
+        self.assertRegex(self.past("outages", "-A").stdout,
+                         r"wrong-probe/web +\S+ +\(still\) +\S+ +Service web has 3 of 4 endpoints; Deployment web: .*\n"
+                         rf" +\d+ s before: Deployment web was changed {BY} paul.*\n +likely cause: ")
+        self.assertIn("3 of 4 endpoints", self.past("outages", "svc/web", "-n", "wrong-probe").stdout)
+
+    def test_an_incident_that_is_over(self):
+        s = Stage(self.cluster, "over")
+        s.serve("web")
+        before = self.cluster.status()["revision"]
+        s.patch("sam", "Service", "web", spec={"selector": {"app": "wbe"}})
+        s.wait_endpoints("web", 0)
+        during = self.cluster.status()["revision"]
+        s.patch("ivan", "Service", "web", spec={"selector": {"app": "web"}})
+        s.wait_endpoints("web", 2)
+        after = self.cluster.status()["revision"] + 1
+        cause = rf"^Likely cause: Service web was changed {BY} sam: spec.selector.app web -> wbe\n.*\nTrouble: "
+        self.assertRegex(self.past("what-broke", "-n", "over").stdout, cause + "Service web had no endpoints, from ")
+        then = self.past("what-broke", "deploy/web", "-n", "over", "--since", before, "--until", during)
+        self.assertRegex(then.stdout, cause + "Service web has no endpoints, since ")
+        for window in ["--until", before], ["--since", after]:
+            self.assertIn("No trouble is seen", self.past("what-broke", "-n", "over", *window).stdout)
+
+    def test_what_one_may_not_read_is_counted_and_not_named(self):
+        s = self.staged[full_node, True].result()
+        rules = {"Role": {"apiGroups": ["", "apps"], "resources": ["pods", "deployments"], "verbs": ["list"]},
+                 "ClusterRole": {"nonResourceURLs": ["/logship/past/*"], "verbs": ["get"]}}
+        for kind, rule in rules.items():
+            s.create("setup", kind, "dev", rules=[rule])
+            s.create("setup", f"{kind}Binding", "dev", subjects=[{"kind": "User", "name": "dev"}],
+                     roleRef={"apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": "dev"})
+        out = until(lambda: self.past("what-broke", "deploy/web", "-n", s.ns, "--as", "dev").stdout)
+        self.assertRegex(out, r"^Likely cause: a change that you may not see\nTrouble: Deployment web: 1 pod without")
+        self.assertRegex(out, r"Not shown: \d+ changes that you may not see")
+        everything = self.ask("what-broke", "dev")
+        self.assertEqual({trouble["namespace"] for trouble in everything["items"]}, {s.ns})
+        self.assertGreater(everything["hidden"], 10)
+        for word in "frank", "hog", "neighbour", "irene", "notes":
+            self.assertNotIn(word, out + json.dumps(everything))
+        outages = self.ask("outages", "dev")
+        self.assertEqual((outages["items"], outages["partial"]), ([], []))
+        self.assertGreater(outages["hidden"], 5)
+        refused = self.past("what-broke", "deploy/web", "-n", "quota", "--as", "dev", check=False)
+        self.assertIn("you may not list deployments.apps", refused.stderr)
+
+    def test_mistakes(self):
+        for args, said in ((["web"], "TYPE/NAME"), (["deploy/never"], "never"), (["deploy/web", "-A"], "with -n"),
+                           (["nothing/web"], "no kind called"), (["--since", "soon"], "--since"),
+                           (["--since", "1s", "--until", "1h"], "until")):
+            done = self.past("what-broke", *args, check=False)
+            self.assertNotEqual(done.returncode, 0, args)
+            self.assertIn(said, done.stderr)
