@@ -3,6 +3,7 @@ import ctypes
 import json
 import os
 import subprocess
+import time
 import unittest
 import unittest.mock
 
@@ -91,6 +92,25 @@ class Benches(unittest.TestCase):
         for _ in range(2):
             text = self.bench("schedule", "--dir", cluster.dir, "--nodes", "2", "--pods", "20", "-o", "json")
             self.assertGreater(json.loads(text)["created_per_s"], 0, text)
+
+    def test_http2_log_and_memory(self):
+        cluster = Cluster("--nodes", "0", "--sim-nodes", "2", masters=1)
+        self.addCleanup(cluster.close)
+        options = "schedule", "--dir", cluster.dir, "--nodes", "2", "--pods", "40", "--http2"
+        began = time.monotonic()
+        figures = json.loads(self.bench(*options, "--connections", "1", "--memory", "-o", "json"))
+        self.assertGreaterEqual(time.monotonic() - began, 10)
+        self.assertEqual((figures["protocol"], figures["failed"]), ("HTTP/2", 0))
+        # One request at a time: no two pods are created in the same entry.
+        self.assertGreaterEqual(figures["entries_per_pod"], 1)
+        self.assertGreaterEqual(figures["events_per_pod"], 1)
+        self.assertAlmostEqual(figures["pods_per_entry"], 1 / figures["entries_per_pod"], delta=0.01)
+        self.assertGreater(figures["masters_rss_mb"], 1)
+        # Only a server that is spoken to in HTTP/2 has this limit.
+        done = subprocess.run([LOGSHIP, "bench", *options, "--connections", "250"], capture_output=True, text=True,
+                              timeout=60)
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        self.assertIn("takes 250 requests at a time", done.stderr)
 
     def test_list(self):
         self.assertIn("MB/s", self.bench("list", "--nodes", "1", "--pods", "50", "--sim-delay-ms", "0"))

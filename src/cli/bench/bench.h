@@ -6,6 +6,7 @@
 #include "cli/access/access.h"
 #include "cli/bench/bench_cost.h"
 #include "cli/bench/bench_failures.h"
+#include "cli/bench/bench_log.h"
 #include "cli/bench/bench_times.h"
 #include "cli/cluster/cluster_dir.h"
 
@@ -28,6 +29,8 @@ struct bench_request {
     struct option_list templates; /* manifests (bench_pods.h) */
     unsigned long long rate;      /* pods a second at most; 0: as fast as possible */
     struct failures failures;     /* of nodes and pods meanwhile */
+    bool http2;                   /* all requests and the watch share one connection */
+    bool memory;                  /* afterwards, measure the masters at rest */
     bool json;
     /* bench place: no node has room; the pods of one deployment stand apart, or are spread */
     bool full, anti_affinity, spread, preferred;
@@ -58,6 +61,8 @@ struct failure_figures {
     struct bench_times after; /* the failure, until then */
 };
 
+enum { BENCH_REST_S = 10 }; /* without a change of a pod: then the masters are at rest */
+
 struct bench_figures {
     double created_per_s, bound_per_s; /* until the last pod was created, or bound */
     double bound_s;            /* from the first request until the last pod was seen bound */
@@ -65,6 +70,8 @@ struct bench_figures {
     uint64_t created, bound, failed;
     struct failure_figures failures;
     struct pod_cost cost;
+    struct log_growth log; /* until the last pod was bound */
+    struct cost at_rest;   /* with `memory` */
 };
 
 /* bench_load.c: creates pods through the API and watches until all are bound. */

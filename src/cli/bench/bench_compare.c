@@ -73,6 +73,7 @@ static int run_round(const struct comparison *c, bool there, struct buf *packed)
 /* --- the table --- */
 
 struct summary {
+    bool known; /* false: no round has this figure */
     double median, min, max;
 };
 
@@ -90,9 +91,22 @@ static double number_of(struct mp v)
 static struct summary summary_of(const struct mp *results, size_t rounds, struct str name)
 {
     mem_auto double *values = mem_alloc(rounds * sizeof *values);
-    for (size_t i = 0; i < rounds; i++) values[i] = number_of(mp_get_str(results[i], name));
-    qsort(values, rounds, sizeof *values, by_value);
-    return (struct summary){values[rounds / 2], values[0], values[rounds - 1]};
+    size_t n = 0;
+    for (size_t i = 0; i < rounds; i++) {
+        struct mp value = mp_get_str(results[i], name);
+        if (value.type != MP_END) values[n++] = number_of(value);
+    }
+    if (!n) return (struct summary){.known = false};
+    qsort(values, n, sizeof *values, by_value);
+    return (struct summary){true, values[n / 2], values[0], values[n - 1]};
+}
+
+static void put_summary_json(const struct summary *s, struct buf *out)
+{
+    if (s->known)
+        buf_printf(out, "[%g,%g,%g]", s->min, s->median, s->max);
+    else
+        buf_puts(out, "null");
 }
 
 static void put_summary(const struct summary *s, struct buf *out)
@@ -105,7 +119,7 @@ static void put_summary(const struct summary *s, struct buf *out)
         buf_printf(&text, values[i] < 1000 ? "%.4g" : "%.0f", values[i]);
     }
     buf_putc(&text, ')');
-    buf_printf(out, "  %-30s", text.data);
+    buf_printf(out, "  %-30s", s->known ? text.data : "-");
 }
 
 void comparison_table(const struct mp *here, const struct mp *there, size_t rounds, bool json,
@@ -119,9 +133,11 @@ void comparison_table(const struct mp *here, const struct mp *there, size_t roun
             continue;
         struct summary a = summary_of(here, rounds, it.key), b = summary_of(there, rounds, it.key);
         if (json) {
-            buf_printf(out, "%s\"%.*s\":{\"here\":[%g,%g,%g],\"there\":[%g,%g,%g]}",
-                       first ? "" : ",", STR_ARGS(it.key), a.min, a.median, a.max, b.min, b.median,
-                       b.max);
+            buf_printf(out, "%s\"%.*s\":{\"here\":", first ? "" : ",", STR_ARGS(it.key));
+            put_summary_json(&a, out);
+            buf_puts(out, ",\"there\":");
+            put_summary_json(&b, out);
+            buf_putc(out, '}');
         } else {
             buf_printf(out, "%-26.*s", STR_ARGS(it.key));
             put_summary(&a, out);

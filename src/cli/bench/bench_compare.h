@@ -21,7 +21,7 @@ struct comparison {
 int bench_compare(const struct comparison *c);
 
 /* The results of the rounds, each a map: for every number in them a row with its median and range on both
- * sides. Pure. */
+ * sides, or "-" (null) for a side that lacks it. Pure. */
 void comparison_table(const struct mp *here, const struct mp *there, size_t rounds, bool json,
                       struct buf *out);
 

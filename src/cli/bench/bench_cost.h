@@ -46,6 +46,7 @@ void bench_print(struct record_field results);
     FIELD_GROUP(FIELD_DECIMAL("leader_rss_mb", (c).leader_rss_mb, 1),                              \
                 FIELD_DECIMAL("leader_cpu_us", (c).leader_cpu_us, 1),                              \
                 FIELD_DECIMAL("others_cpu_us", (c).others_cpu_us, 1),                              \
+                FIELD_DECIMAL("total_cpu_us", (c).leader_cpu_us + (c).others_cpu_us, 1),           \
                 FIELD_DECIMAL("leader_kb", (c).leader_kb, 2),                                      \
                 FIELD_DECIMAL("others_kb", (c).others_kb, 2))
 

@@ -1,5 +1,6 @@
 /* Creates pods through the API, and measures by a watch when they are bound. */
 #include "cli/bench/bench.h"
+#include "cli/bench/bench_calls.h"
 #include "cli/bench/bench_disruption.h"
 #include "cli/bench/bench_moves.h"
 #include "cli/bench/bench_pods.h"
@@ -9,17 +10,22 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
-#include "net/http_client/http_client.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <uv.h>
 
-enum { LOAD_TIMEOUT_S = 300, PODS_PER_S_LEAST = 2000 };
+enum { LOAD_TIMEOUT_S = 300, PODS_PER_S_LEAST = 2000, REQUEST_TIMEOUT_MS = 60000 };
 
 struct seen_pod {
     uint64_t asked_ns, created_ns, bound_ns;
     char name[64];
+};
+
+/* Creates one pod after the other, in a lane of its own. */
+struct writer {
+    struct load *load;
+    bool good; /* the answer to its request */
 };
 
 struct load {
@@ -33,13 +39,15 @@ struct load {
     struct pod_templates templates;
     struct disruption *disruption; /* NULL: nothing is to fail */
     struct buf headers;
-    struct buf line; /* of the watch, not complete yet */
-    struct http_client **clients;
-    struct http_client **idle; /* connections that wait for the next pod's time (--rate) */
+    struct buf line;           /* of the watch, not complete yet */
+    struct bench_lanes *lanes; /* of the writers, and a last one for the watch */
+    struct writer *writers;
+    struct writer **idle; /* they wait for the next pod's time (--rate) */
     size_t idle_count;
     uv_timer_t arrivals;
-    struct http_client *watcher;
-    bool watching, gave_up;
+    uv_timer_t rest;       /* runs while the masters come to rest */
+    uint64_t rest_from_ms; /* loop time at which the last pod is due to start */
+    bool watching;
     struct error err;
 };
 
@@ -53,6 +61,11 @@ static struct seen_pod *load_pod(struct load *l, struct str name)
     return pod;
 }
 
+static bool load_is_by_api(const struct load *l)
+{
+    return strcmp(l->b->workload, "api") == 0;
+}
+
 static void load_finish(struct load *l)
 {
     uv_stop(&l->loop);
@@ -63,8 +76,20 @@ static void load_check(void *ctx)
 {
     struct load *l = ctx;
     bool placed = l->bound == l->b->pods;
-    if (l->err.code || (placed && (!l->disruption || disruption_is_over(l->disruption))))
-        load_finish(l);
+    bool over = placed && (!l->disruption || disruption_is_over(l->disruption));
+    if (l->err.code || (over && !l->rest_from_ms)) load_finish(l);
+}
+
+static void rest_reached(uv_timer_t *timer)
+{
+    load_finish(timer->data);
+}
+
+/* The time of rest begins anew. */
+static void rest_restart(struct load *l)
+{
+    uint64_t now = uv_now(&l->loop), early = l->rest_from_ms > now ? l->rest_from_ms - now : 0;
+    uv_timer_start(&l->rest, rest_reached, early + (uint64_t)BENCH_REST_S * 1000, 0);
 }
 
 /* ..."name":"bench-17",... */
@@ -88,80 +113,87 @@ static void load_pod_line(struct load *l, struct str line)
     uint64_t now = uv_hrtime();
     if (!pod->created_ns) {
         pod->created_ns = now;
-        if (strcmp(l->b->workload, "api") != 0) l->last_created_ns = now;
+        if (!load_is_by_api(l)) l->last_created_ns = now;
     }
     if (pod->bound_ns || !line_text(line, "\"nodeName\":\"").n) return;
     pod->bound_ns = l->last_bound_ns = now;
     l->bound++;
     /* While a workload makes its pods, nobody could tell them from those that replace others. */
-    if (l->bound == l->b->pods && l->disruption && strcmp(l->b->workload, "api") != 0)
+    if (l->bound == l->b->pods && l->disruption && !load_is_by_api(l))
         disruption_begin(l->disruption);
 }
 
 static void load_line(void *ctx, struct str line)
 {
     struct load *l = ctx;
+    if (l->rest_from_ms) rest_restart(l);
     load_pod_line(l, line);
     if (l->disruption) disruption_line(l->disruption, line);
     load_check(l);
 }
 
-static void watch_body(struct http_call *c, const void *bytes, size_t n)
+static void watch_body(void *ctx, const void *bytes, size_t n)
 {
-    struct load *l = http_call_data(c);
+    struct load *l = ctx;
     bench_lines(&l->line, bytes, n, load_line, l);
 }
 
 static void load_begin(struct load *l);
 
-static void watch_status(struct http_call *c, int status, struct str content_type)
+static void watch_status(void *ctx, int status)
 {
-    struct load *l = http_call_data(c);
-    (void)content_type;
-    if (status != 200) {
-        error_set(&l->err, E_INVALID, "the watch was answered with HTTP status %d", status);
-        load_finish(l);
-        return;
-    }
+    struct load *l = ctx;
+    size_t served = bench_lanes_served(l->lanes);
     l->watching = true;
-    load_begin(l);
+    if (status != 200)
+        error_set(&l->err, E_INVALID, "the watch was answered with HTTP status %d", status);
+    else if (served <= (load_is_by_api(l) ? l->b->connections : 1))
+        error_set(&l->err, E_INVALID,
+                  "the server takes %zu requests at a time over one HTTP/2 connection, and the "
+                  "watch is one of them: give a smaller --connections, or leave --http2 out",
+                  served);
+    else
+        load_begin(l);
+    if (l->err.code) load_finish(l);
 }
 
-static void watch_done(struct http_call *c, const struct error *err)
+static void watch_done(void *ctx, const struct error *err)
 {
-    struct load *l = http_call_data(c);
-    if (!l->err.code) error_set(&l->err, E_CLOSED, "the watch ended: %s", err->text);
+    struct load *l = ctx;
     load_finish(l);
+    if (l->err.code) return;
+    if (l->b->http2 && !l->watching && err->code == E_INVALID)
+        error_set(&l->err, E_INVALID, "%s; leave --http2 out to measure it", err->text);
+    else
+        error_set(&l->err, E_CLOSED, "the watch ended: %s", err->text);
 }
 
-/* Each connection creates one pod after the other. */
-static void load_next(struct load *l, struct http_client *client);
+static void load_next(struct load *l, struct writer *w);
 
-struct making {
-    struct load *load;
-    struct http_client *client;
-    bool good;
-};
-
-static void make_status(struct http_call *c, int status, struct str content_type)
+static void make_status(void *ctx, int status)
 {
-    (void)content_type;
-    ((struct making *)http_call_data(c))->good = status == 201;
+    ((struct writer *)ctx)->good = status == 201;
 }
 
-static void make_done(struct http_call *c, const struct error *err)
+static void make_done(void *ctx, const struct error *err)
 {
-    struct making *m = http_call_data(c);
-    struct load *l = m->load;
+    struct writer *w = ctx;
+    struct load *l = w->load;
     l->answered++;
-    l->failed += !m->good || err->code;
+    l->failed += !w->good || err->code;
     l->last_created_ns = uv_hrtime();
-    struct http_client *client = m->client;
-    mem_free(m);
-    load_next(l, client);
+    load_next(l, w);
 }
 
-static const struct http_call_events make_events = {make_status, NULL, make_done};
+static void load_post(struct load *l, struct writer *w, const char *path, const struct buf *body)
+{
+    static const struct http2_call_events events = {make_status, NULL, make_done};
+    const struct http2_call_request request = {"POST", path, l->headers.data, buf_str(body)};
+    w->good = false;
+    if (bench_call(l->lanes, (size_t)(w - l->writers), &request, REQUEST_TIMEOUT_MS, &events, w,
+                   &l->err))
+        load_finish(l);
+}
 
 /* With --rate, has the time of the next pod come? */
 static bool pod_is_due(const struct load *l)
@@ -170,15 +202,13 @@ static bool pod_is_due(const struct load *l)
     return !l->b->rate || (double)l->asked < passed_s * (double)l->b->rate;
 }
 
-static void load_next(struct load *l, struct http_client *client)
+static void load_next(struct load *l, struct writer *w)
 {
-    if (l->asked >= l->b->pods) return;
+    if (l->asked >= l->b->pods || l->err.code) return;
     if (!pod_is_due(l)) {
-        l->idle[l->idle_count++] = client;
+        l->idle[l->idle_count++] = w;
         return;
     }
-    struct making *m = mem_new(struct making);
-    *m = (struct making){l, client, false};
     buf_auto struct buf body = BUF_INIT;
     mem_auto char *name = mem_printf(BENCH_POD_NAME "%llu", (unsigned long long)l->asked);
     char after[16];
@@ -188,8 +218,7 @@ static void load_next(struct load *l, struct http_client *client)
     pod_templates_pod(&l->templates, l->asked++, name, fails ? after : NULL, &body);
     struct seen_pod *pod = load_pod(l, str_of(name));
     if (pod) pod->asked_ns = uv_hrtime();
-    http_call(client, "POST", "/api/v1/namespaces/default/pods", l->headers.data, body.data,
-              body.len, 60000, &make_events, m);
+    load_post(l, w, "/api/v1/namespaces/default/pods", &body);
 }
 
 static void load_arrivals(uv_timer_t *timer)
@@ -205,25 +234,23 @@ static void load_make_workload(struct load *l)
     bool set = strcmp(l->b->workload, "replicaset") == 0;
     buf_auto struct buf body = BUF_INIT;
     pod_templates_workload(&l->templates, set ? "ReplicaSet" : "Deployment", 0, l->b->pods, &body);
-    struct making *m = mem_new(struct making);
-    *m = (struct making){l, l->clients[0], false};
     l->asked = l->b->pods; /* no more requests */
-    http_call(l->clients[0], "POST",
+    load_post(l, l->writers,
               set ? "/apis/apps/v1/namespaces/default/replicasets"
                   : "/apis/apps/v1/namespaces/default/deployments",
-              l->headers.data, body.data, body.len, 60000, &make_events, m);
+              &body);
 }
 
 static void load_begin(struct load *l)
 {
     l->start_ns = uv_hrtime();
-    if (strcmp(l->b->workload, "api") != 0) {
+    if (!load_is_by_api(l)) {
         load_make_workload(l);
         return;
     }
     if (l->disruption) disruption_begin(l->disruption);
     if (l->b->rate) uv_timer_start(&l->arrivals, load_arrivals, 1, 1);
-    for (unsigned i = 0; i < l->b->connections; i++) load_next(l, l->clients[i]);
+    for (unsigned i = 0; i < l->b->connections; i++) load_next(l, &l->writers[i]);
 }
 
 /* Beyond the time that the user's own rates take. */
@@ -264,46 +291,86 @@ static void load_figures(const struct load *l, struct bench_figures *out)
     mem_free(ms);
 }
 
+static void rest_expired(uv_timer_t *timer)
+{
+    struct load *l = timer->data;
+    error_set(&l->err, E_TIMEOUT, "--memory: the pods did not stop changing for %d s",
+              BENCH_REST_S);
+    load_finish(l);
+}
+
+/* Goes on watching until the pods have started and nothing has changed for a while. */
+static int load_measure_at_rest(struct load *l, const struct control_plane *masters,
+                                struct cost *out)
+{
+    uint64_t start_ms = l->b->dir || bench_is_foreign(l->b) ? 0 : l->b->sim_delay;
+    uv_update_time(&l->loop);
+    l->rest_from_ms = uv_now(&l->loop) + start_ms;
+    uv_timer_stop(&l->arrivals);
+    uv_timer_start(&l->timer, rest_expired, start_ms + load_limit_s(l->b) * 1000, 0);
+    rest_restart(l);
+    fprintf(stderr, "  waiting until no pod has changed for %d s\n", BENCH_REST_S);
+    uv_run(&l->loop, UV_RUN_DEFAULT);
+    *out = control_plane_cost(masters);
+    for (size_t i = 0; !l->err.code && i < masters->count; i++)
+        if (!process_rss_mb(masters->pids[i]))
+            error_set(&l->err, E_NOTFOUND,
+                      "--memory: a master has ended, so the sum would be wrong");
+    return l->err.code;
+}
+
 static void load_open(struct load *l, const struct bench_request *b, const struct bench_target *t)
 {
     l->b = b;
     l->pods = mem_zalloc(b->pods * sizeof *l->pods);
-    l->clients = mem_alloc(b->connections * sizeof(struct http_client *));
-    l->idle = mem_alloc(b->connections * sizeof(struct http_client *));
+    l->writers = mem_zalloc(b->connections * sizeof *l->writers);
+    l->idle = mem_alloc(b->connections * sizeof(struct writer *));
     buf_printf(&l->headers, "%sContent-Type: application/json\r\n", t->credentials);
     uv_loop_init(&l->loop);
     uv_timer_init(&l->loop, &l->timer);
     uv_timer_init(&l->loop, &l->arrivals);
-    l->timer.data = l->arrivals.data = l;
+    uv_timer_init(&l->loop, &l->rest);
+    l->timer.data = l->arrivals.data = l->rest.data = l;
     uv_timer_start(&l->timer, load_expired, load_limit_s(b) * 1000, 0);
     if (failures_expected(&b->failures))
         l->disruption = disruption_new(b, t, &l->templates, &l->loop, load_check, l, &l->err);
-    for (unsigned i = 0; i < b->connections; i++) l->clients[i] = bench_connect(&l->loop, t);
-    l->watcher = bench_connect(&l->loop, t);
+    for (unsigned i = 0; i < b->connections; i++) l->writers[i].load = l;
+    l->lanes = bench_lanes_new(&l->loop, t, b->connections + 1, b->http2);
+}
+
+/* The pods are created as soon as the watch is open. */
+static int load_run(struct load *l)
+{
+    static const struct http2_call_events events = {watch_status, watch_body, watch_done};
+    const struct http2_call_request watch = {
+        .method = "GET",
+        .target = "/api/v1/namespaces/default/"
+                  "pods?watch=true&labelSelector=app%3Dbench&timeoutSeconds=3600",
+        .headers = l->headers.data};
+    if (!bench_call(l->lanes, l->b->connections, &watch, 0, &events, l, &l->err))
+        uv_run(&l->loop, UV_RUN_DEFAULT);
+    return l->err.code;
 }
 
 int bench_load(const struct bench_request *b, const struct bench_target *t, void *figures,
                struct error *err)
 {
-    static const struct http_call_events watch_events = {watch_status, watch_body, watch_done};
+    struct bench_figures *f = figures;
     struct load *l = mem_new(struct load);
     int rc = pod_templates_read(&b->templates, &l->templates, err);
     if (rc) return rc;
+    struct log_meter *meter = log_meter_start(t);
     load_open(l, b, t);
     struct cost before = control_plane_cost(&t->control_plane);
-    http_call(
-        l->watcher, "GET",
-        "/api/v1/namespaces/default/pods?watch=true&labelSelector=app%3Dbench&timeoutSeconds=3600",
-        l->headers.data, NULL, 0, 0, &watch_events, l);
-    uv_run(&l->loop, UV_RUN_DEFAULT);
-    if (l->err.code) {
-        *err = l->err;
-        return err->code;
-    }
+    rc = load_run(l);
     struct cost after = control_plane_cost(&t->control_plane);
-    struct bench_figures *f = figures;
-    load_figures(l, f);
-    if (l->disruption) disruption_figures(l->disruption, &f->failures);
-    f->cost = cost_for_each(&before, &after, b->pods);
-    return 0; /* connections and tables are freed with the process */
+    f->log = log_meter_stop(meter);
+    if (!rc) {
+        load_figures(l, f);
+        if (l->disruption) disruption_figures(l->disruption, &f->failures);
+        f->cost = cost_for_each(&before, &after, b->pods);
+    }
+    if (!rc && b->memory) rc = load_measure_at_rest(l, &t->control_plane, &f->at_rest);
+    if (rc) *err = l->err;
+    return rc; /* connections and tables are freed with the process */
 }

@@ -40,6 +40,9 @@ static void show_failures(const struct failure_figures *f)
 
 static void show_schedule(const struct bench_request *b, const struct bench_figures *f)
 {
+    const char *protocol = b->http2 ? "HTTP/2" : "HTTP/1.1";
+    double pods = (double)b->pods, entries = (double)f->log.entries, events = (double)f->log.events,
+           masters_mb = f->at_rest.first_mb + f->at_rest.other_mb;
     if (b->json) {
         const struct failure_figures *lost = &f->failures;
         bench_print(RECORD(
@@ -58,7 +61,12 @@ static void show_schedule(const struct bench_request *b, const struct bench_figu
                                  FIELD_DECIMAL("again_p50_ms", lost->after.p50_ms, 1),
                                  FIELD_DECIMAL("again_p99_ms", lost->after.p99_ms, 1),
                                  FIELD_DECIMAL("again_max_ms", lost->after.max_ms, 1))),
-            POD_COST_FIELDS(f->cost)));
+            POD_COST_FIELDS(f->cost), FIELD_TEXT("protocol", protocol),
+            FIELD_IF(f->log.entries,
+                     FIELD_GROUP(FIELD_DECIMAL("entries_per_pod", entries / pods, 5),
+                                 FIELD_DECIMAL("events_per_pod", events / pods, 2),
+                                 FIELD_DECIMAL("pods_per_entry", pods / entries, 2))),
+            FIELD_IF(b->memory, FIELD_DECIMAL("masters_rss_mb", masters_mb, 1))));
         return;
     }
     printf("%-28s %s, ", "workload", b->workload);
@@ -71,6 +79,13 @@ static void show_schedule(const struct bench_request *b, const struct bench_figu
     printf("%-28s %llu\n", "failed requests", (unsigned long long)f->failed);
     if (failures_expected(&b->failures)) show_failures(&f->failures);
     pod_cost_show(&f->cost);
+    printf("%-28s %s\n", "protocol", protocol);
+    if (f->log.entries)
+        printf("%-28s %.3g entries a pod, %.2f events a pod, %.1f pods an entry\n", "log",
+               entries / pods, events / pods, pods / entries);
+    if (b->memory)
+        printf("%-28s %.1f MB together, %d s after the last change (leader %.1f MB)\n",
+               "masters, resident", masters_mb, BENCH_REST_S, f->at_rest.first_mb);
 }
 
 static int bench_schedule(const struct bench_request *b)
@@ -212,6 +227,12 @@ static int check_request(struct bench_request *b, const char *name, struct error
         return error_set(err, E_INVALID,
                          "--rate and several --template need --workload api: a workload makes its "
                          "pods itself, all alike");
+    if ((b->http2 || b->memory) && strcmp(name, "schedule") != 0)
+        return error_set(err, E_INVALID, "--http2 and --memory are for 'bench schedule'");
+    if (b->memory && foreign && !b->processes)
+        return error_set(err, E_INVALID,
+                         "--memory needs --processes for the cluster of a kubeconfig: the programs "
+                         "whose memory counts");
     return check_failures(b, name, err);
 }
 
@@ -233,7 +254,16 @@ static const struct option_row rows[] = {
      "NAME  api: a request for each pod; replicaset or deployment: one request (default: api)",
      false},
     {"connections", OPTION_NUMBER, &asked.connections,
-     "N  number of connections that write (default: 64)", false},
+     "N  number of connections that write; with --http2, of requests at a time (default: 64)",
+     false},
+    {"http2", OPTION_FLAG, &asked.http2,
+     "for bench schedule: all requests and the watch over one HTTP/2 connection, instead of "
+     "HTTP/1.1",
+     false},
+    {"memory", OPTION_FLAG, &asked.memory,
+     "for bench schedule: wait 10 s after the last change of a pod, and print the resident memory "
+     "of all masters",
+     false},
     {"watchers", OPTION_NUMBER, &asked.watchers,
      "N  number of watches, for bench watch (default: 5000)", false},
     {"events", OPTION_NUMBER, &asked.events, "N  number of writes, for bench watch (default: 200)",

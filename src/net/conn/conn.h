@@ -33,6 +33,7 @@ struct conn_target {
     const char *address;    /* host:port; the addresses of a name are tried in their order */
     struct tls_config *tls; /* NULL: plain TCP */
     bool check_name;        /* the certificate must name the host, as in HTTPS */
+    bool http2;             /* offer it beside HTTP/1.1, with TLS: see conn_speaks_http2 */
     const char *tls_name;   /* the name to ask and check for instead of the host, or NULL */
     unsigned handshake_ms;  /* for connect and TLS together */
     unsigned connect_ms;    /* not 0: for connect alone; handshake_ms then starts after it */
@@ -54,7 +55,7 @@ void conn_join(struct conn *a, struct conn *b);
 void *conn_owner(const struct conn *c);
 const struct tls_peer *conn_peer(const struct conn *c);
 const char *conn_address(const struct conn *c);       /* of the peer */
-bool conn_speaks_http2(const struct conn *c);         /* the client has chosen that, with TLS */
+bool conn_speaks_http2(const struct conn *c);         /* both have agreed on that, with TLS */
 bool conn_own_ip(const struct conn *c, char out[46]); /* false: not connected */
 
 /* The buffer to append output to. It is valid until the owner returns to the loop, which flushes

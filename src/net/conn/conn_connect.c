@@ -1,6 +1,7 @@
 /* Outgoing connections: looks the name up and tries its addresses in their order. */
 #include "net/conn/conn_internal.h"
 #include "net/conn/connect_share.h"
+#include "net/tls/tls_internal.h"
 
 #include <assert.h>
 #include <netinet/tcp.h>
@@ -166,6 +167,7 @@ struct conn *conn_connect(struct uv_loop_s *loop, const struct conn_target *targ
     conn_set_owner(c, events, owner);
     c->address = mem_strdup(target->address);
     c->check_name = target->check_name;
+    if (c->ssl && target->http2) tls_ask_for_http2(c->ssl);
     uv_update_time(loop);
     unsigned handshake_ms = target->handshake_ms ? target->handshake_ms : CONN_HANDSHAKE_MS;
     conn_set_state_deadline(c, target->connect_ms ? target->connect_ms : handshake_ms);

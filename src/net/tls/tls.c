@@ -74,6 +74,13 @@ void tls_offer_http2(SSL *ssl)
     SSL_set_app_data(ssl, &offered);
 }
 
+static const unsigned char protocols[] = "\x02h2\x08http/1.1";
+
+void tls_ask_for_http2(SSL *ssl)
+{
+    SSL_set_alpn_protos(ssl, protocols, sizeof protocols - 1);
+}
+
 bool tls_speaks_http2(const SSL *ssl)
 {
     const unsigned char *chosen = NULL;
@@ -87,7 +94,6 @@ static int tls_on_alpn(SSL *ssl, const unsigned char **out, unsigned char *n,
                        const unsigned char *offered, unsigned offered_n, void *arg)
 {
     (void)arg;
-    static const unsigned char protocols[] = "\x02h2\x08http/1.1";
     const unsigned char *ours = SSL_get_app_data(ssl) ? protocols : protocols + 3;
     unsigned char *chosen = NULL;
     int found =

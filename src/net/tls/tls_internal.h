@@ -11,7 +11,8 @@ struct tls_config *tls_config_of(SSL_CTX *ctx, enum tls_verify verify); /* takes
 SSL *tls_new_session(struct tls_config *c, bool server);
 int64_t tls_expires(const X509 *cert); /* Unix time; 0: unknown */
 struct tls_expiry tls_context_expiry(SSL_CTX *ctx);
-void tls_offer_http2(SSL *ssl); /* to clients of this connection, beside HTTP/1.1 */
+void tls_offer_http2(SSL *ssl);   /* to clients of this connection, beside HTTP/1.1 */
+void tls_ask_for_http2(SSL *ssl); /* the same as a client */
 bool tls_speaks_http2(const SSL *ssl);
 /* Reads the peer's identity. *out is freed with tls_peer_clear and mem_free, and stays NULL without a verified
  * certificate. A name that is too long is an error, because cut off it could be another peer's. */

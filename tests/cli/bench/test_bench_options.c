@@ -102,6 +102,19 @@ static void a_comparison_shows_medians_and_ranges(void **state)
     for (int i = 0; i < 6; i++) buf_free(&packed[i]);
 }
 
+static void a_figure_that_one_side_lacks_is_not_zero(void **state)
+{
+    (void)state;
+    static const char both[] = "[{\"entries\":3},{}]";
+    buf_auto struct buf packed = BUF_INIT, text = BUF_INIT, json = BUF_INIT;
+    assert_int_equal(json_parse(both, sizeof both - 1, &packed, NULL), 0);
+    struct mp here = mp_at(mp_read_buf(&packed), 0), there = mp_at(mp_read_buf(&packed), 1);
+    comparison_table(&here, &there, 1, false, &text);
+    assert_non_null(strstr(text.data, "  -  "));
+    comparison_table(&here, &there, 1, true, &json);
+    assert_string_equal(json.data, "{\"entries\":{\"here\":[3,3,3],\"there\":null}}\n");
+}
+
 static void say(struct rollout_pods *c, const char *type, const char *name, int template,
                 const char *ready, const char *deleted)
 {
@@ -143,6 +156,7 @@ int main(void)
         cmocka_unit_test(pods_are_made_like_those_of_a_manifest),
         cmocka_unit_test(pods_of_a_rollout_are_counted),
         cmocka_unit_test(a_comparison_shows_medians_and_ranges),
+        cmocka_unit_test(a_figure_that_one_side_lacks_is_not_zero),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
