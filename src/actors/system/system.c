@@ -3,6 +3,7 @@
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "proto/node/invitation.h"
 
 #include <stdio.h>
 
@@ -230,6 +231,18 @@ static void system_take(struct system *s, struct list *list, uint32_t *count, si
     }
 }
 
+/* Controllers that run as pods, also those of load balancers, end when they cannot renew their Lease. And a master with
+ * a larger disk has to be able to join. */
+static bool command_is_vital(const struct command *c)
+{
+    enum { BYTES_MAX = 4096 };
+    struct str name = str_of(c->name);
+    if (!c->body || c->body->len > BYTES_MAX) return false;
+    if (c->kind == kind_lease) return c->op == COMMAND_UPDATE;
+    return c->kind == kind_secret && str_is(str_of(c->ns), JOIN_NAMESPACE) &&
+           (str_starts(name, JOIN_TOKEN_PREFIX) || str_starts(name, JOIN_HOLDER_PREFIX));
+}
+
 /* Controllers and node links send without a request id. Their Events can wait. */
 static bool system_has_room(struct system *s, const struct command *c)
 {
@@ -240,7 +253,7 @@ static bool system_has_room(struct system *s, const struct command *c)
         c->op == COMMAND_UPDATE ? world_get(s->world, c->kind, c->ns, str_of(c->name)) : NULL;
     if (o && o->deleted_s) return true;
     return s->space == SYSTEM_SPACE_LOW && c->kind != kind_event &&
-           !memcmp(&c->request, &none, sizeof none);
+           (!memcmp(&c->request, &none, sizeof none) || command_is_vital(c));
 }
 
 void system_send(struct system *s, struct command *c)
