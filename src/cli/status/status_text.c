@@ -1,14 +1,9 @@
 #include "cli/status/status_text.h"
 
+#include "base/mem.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
 #include "proto/scalar/timefmt.h"
-
-bool status_is_good(struct mp status)
-{
-    struct mp concerns = mp_get(status, "concerns");
-    return concerns.type == MP_ARRAY && concerns.count == 0;
-}
 
 static double number_at(struct mp map, const char *path)
 {
@@ -20,6 +15,46 @@ static double number_at(struct mp map, const char *path)
 static bool is_up(struct mp master)
 {
     return mp_bool(mp_get(master, "answers"), mp_bool(mp_get(master, "up"), false));
+}
+
+static void put_problem(struct str sentence, const struct time_zone *zone, struct buf *out)
+{
+    buf_auto struct buf text = BUF_INIT;
+    put_local_sentence(zone, sentence, &text);
+    buf_puts(out, "- ");
+    put_printable(buf_str(&text), out);
+    buf_putc(out, '\n');
+}
+
+/* Such a master has no concerns about others, and an upgrade must not go on while one of them is missing. */
+static bool is_of_earlier_build(struct mp status)
+{
+    return mp_get(status, "nodes").type == MP_END;
+}
+
+/* Returns their number. */
+static unsigned put_problems(struct mp status, const struct time_zone *zone, struct buf *out)
+{
+    unsigned count = 0;
+    for (struct mp_iter it = mp_items(mp_get(status, "concerns")); mp_iter_next(&it); count++)
+        put_problem(mp_str(it.value), zone, out);
+    if (!is_of_earlier_build(status)) return count;
+    for (struct mp_iter it = mp_items(mp_get(status, "masters")); mp_iter_next(&it);) {
+        if (is_up(it.value)) continue;
+        mem_auto char *text = mem_printf("%.*s is down. Start it; its log says why it ended",
+                                         STR_ARGS(mp_str(mp_get(it.value, "name"))));
+        put_problem(str_of(text), zone, out);
+        count++;
+    }
+    if (mp_str(mp_get(status, "leader")).n) return count;
+    put_problem(STR("no master leads. A majority of them has to run"), zone, out);
+    return count + 1;
+}
+
+bool status_is_good(struct mp status)
+{
+    buf_auto struct buf problems = BUF_INIT;
+    return mp_get(status, "concerns").type == MP_ARRAY && !put_problems(status, NULL, &problems);
 }
 
 static void put_state(struct grid *g, struct mp master)
@@ -132,20 +167,15 @@ static void put_masters(struct mp status, bool colours, struct buf *out)
 static void put_concerns(struct mp status, const struct time_zone *zone, bool colours,
                          struct buf *out)
 {
-    struct mp concerns = mp_get(status, "concerns");
+    buf_auto struct buf problems = BUF_INIT;
+    unsigned count = put_problems(status, zone, &problems);
     if (status_is_good(status)) {
         buf_puts(out, "All is well.\n");
         return;
     }
-    buf_printf(out, "%s%u problem%s:%s\n", colours ? "\x1b[31m" : "", concerns.count,
-               concerns.count > 1 ? "s" : "", colours ? "\x1b[0m" : "");
-    for (struct mp_iter it = mp_items(concerns); mp_iter_next(&it);) {
-        buf_auto struct buf text = BUF_INIT;
-        put_local_sentence(zone, mp_str(it.value), &text);
-        buf_puts(out, "- ");
-        put_printable(buf_str(&text), out);
-        buf_putc(out, '\n');
-    }
+    buf_printf(out, "%s%u problem%s:%s\n", colours ? "\x1b[31m" : "", count, count > 1 ? "s" : "",
+               colours ? "\x1b[0m" : "");
+    buf_append(out, problems.data, problems.len);
 }
 
 void status_put_screen(struct mp status, const struct time_zone *zone, bool colours,
@@ -154,6 +184,10 @@ void status_put_screen(struct mp status, const struct time_zone *zone, bool colo
     put_masters(status, colours, out);
     int64_t nodes = mp_i64(mp_path(status, "nodes.count"), 0),
             ready = mp_i64(mp_path(status, "nodes.ready"), 0);
-    buf_printf(out, "\n%lld of %lld nodes are ready.\n", (long long)ready, (long long)nodes);
+    if (is_of_earlier_build(status))
+        buf_puts(out, "\nThe master that was asked runs an earlier release, which does not tell of "
+                      "nodes, disks and certificates.\n");
+    else
+        buf_printf(out, "\n%lld of %lld nodes are ready.\n", (long long)ready, (long long)nodes);
     put_concerns(status, zone, colours, out);
 }

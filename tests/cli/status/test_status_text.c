@@ -81,12 +81,25 @@ static void missing_facts_are_no_problems(void **state)
     assert_false(good);
 }
 
+static void a_master_that_an_earlier_build_misses_is_a_problem(void **state)
+{
+    (void)state;
+    buf_auto struct buf out = BUF_INIT;
+    bool good;
+    put("{'leader':'','masters':[{'name':'m1','up':true},{'name':'m2','up':false}],'concerns':[]}",
+        &out, &good);
+    assert_false(good);
+    assert_non_null(strstr(out.data, "\n2 problems:\n- m2 is down. "));
+    assert_null(strstr(out.data, "0 of 0 nodes"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_healthy_cluster_is_well),
         cmocka_unit_test(problems_follow_the_table),
         cmocka_unit_test(missing_facts_are_no_problems),
+        cmocka_unit_test(a_master_that_an_earlier_build_misses_is_a_problem),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
