@@ -40,7 +40,7 @@ struct survey {
     struct buf gaps;          /* struct gap, in order */
     size_t gap;               /* the next one, in the second reading */
     uint64_t zero;            /* an event's revision less its number */
-    istr ns;                  /* of the last event */
+    struct str ns;            /* of the last event; interned */
     uint64_t index, revision; /* of the last entry that was seen */
     uint64_t start;           /* the world's revision at the beginning */
 };
@@ -86,8 +86,8 @@ static bool trail_has_key(const void *item, const void *key)
 
 static struct trail *trail_of(struct survey *s, const struct event *e)
 {
-    if (e->ns.p && (!s->ns || !str_is(e->ns, s->ns))) s->ns = istr_get(e->ns);
-    const struct trail_key key = {e->kind, {e->ns.p ? s->ns : NULL, e->name}};
+    if (e->ns.p && (!s->ns.p || !str_eq(e->ns, s->ns))) s->ns = istr_str(istr_get(e->ns));
+    const struct trail_key key = {e->kind, {e->ns.p ? s->ns.p : NULL, e->name}};
     uint64_t hash = actor_key_hash(&key.actor);
     struct trail *t = hash_set_find(&s->trails, hash, trail_has_key, &key);
     if (t) return t;

@@ -27,6 +27,7 @@ struct reader {
     struct mp_cursor numbers; /* of the callers of the next transactions */
     uint64_t revision;
     const struct kind *kind; /* of the previous event; the next one mostly has the same */
+    struct str kind_key;
     struct mp_iter versions; /* the next ones that an erasure has left */
     struct erased_version version;
     struct buf made; /* struct doc *, references: the documents of such versions */
@@ -195,8 +196,9 @@ static bool reader_payload(struct reader *r, uint8_t item, struct event *e)
 
 static int reader_kind(struct reader *r, struct str key)
 {
-    if (r->kind && str_is(key, r->kind->key)) return 0;
+    if (r->kind && str_eq(key, r->kind_key)) return 0;
     r->kind = kind_by_key(key);
+    r->kind_key = key;
     if (r->kind) return 0;
     return error_set(r->err, E_CORRUPT, "revision %llu: unknown kind '%.*s'",
                      (unsigned long long)r->revision, STR_ARGS(key));
