@@ -204,6 +204,7 @@ class KeepPast(unittest.TestCase):
         for path in large:
             self.write("DELETE", path)
         until(lambda: self.creating_gives(201))
+        self.restart("", "m1")
         c.get(f"/logship/at/{then}{large[0]}")
         c.logship("verify", "--dir", c.dir)
 
