@@ -165,7 +165,9 @@ class Undo(ClusterTest):
         self.write("bob", "POST", self.maps, config_map("adopted", a="1"))
         for name in ("deleted", "replaced", "taken"):
             self.write("bob", "DELETE", f"{self.maps}/{name}")
-        self.write("bob", "POST", self.maps, config_map("replaced", a="2"))
+        self.write("bob", "POST", self.maps, {**config_map("replaced", a="2"), "immutable": True})
+        until(lambda: self.cluster.get(f"{self.core}/pods")["items"])
+        self.write("bob", "DELETE", f"{self.core}/pods")
         self.write("bob", "POST", "/apis/scheduling.k8s.io/v1/priorityclasses", {"metadata": {"name": "p"}, "value": 1})
         self.set_container("alice", env=[{"name": "ZONE", "value": "b"}])
         self.write("alice", "PATCH", f"{self.maps}/edited", {"data": {"b": "3"}})
@@ -182,11 +184,15 @@ class Undo(ClusterTest):
         preview = self.past("undo", "--since", since, "--user", "bob", "--dry-run")
         self.assertRegex(preview, r"configmaps/edited +change +kubernetes-admin as bob +data.a +2 +1\n")
         self.assertRegex(preview, r"networkpolicies.networking.k8s.io/deny +delete")
+        self.assertRegex(preview, r"(?s)configmaps/replaced +replace.*deleted pods?: controllers make new ones")
         for left in ("configmaps/edited data.b: changed since by kubernetes-admin as alice at 2",
                      "configmaps/adopted: changed since by", "configmaps/taken: made again since by",
                      "deployments.apps/web spec.replicas: changed since by kubernetes-admin as scaler",
                      "1 change in other namespaces, or of objects without one"):
             self.assertIn(left, preview)
+        hers = self.past("undo", "--since", since, "--not-user", "bob", "--dry-run")
+        self.assertRegex(hers, r"configmaps/edited +change +kubernetes-admin as alice +data.b +3 +2\n")
+        self.assertNotIn("deny", hers)
         self.assertEqual(state(), broken)
         done = self.run_printed(preview)
         self.assertEqual(state(), (2, "web:1", ["ZONE"], False, {"a": "1", "b": "3"}, {"a": "1", "b": "1"},

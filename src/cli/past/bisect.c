@@ -192,7 +192,7 @@ static int refuse_no_turn(struct bisect_args *w, struct mp answer, struct error 
     put_state(&w->past, mp_get(answer, "bad"), &text);
     struct mp turns = mp_get(answer, "turns");
     if (turns.count > 1)
-        buf_printf(&text, ". It was not in between: try --bad %" PRId64,
+        buf_printf(&text, ". It was %s in between: try --bad %" PRId64, holds ? "false" : "true",
                    mp_i64(mp_get(mp_at(turns, turns.count - 2), "revision"), 0));
     else
         buf_printf(&text, ". Name another --%s", holds ? "bad" : "good");

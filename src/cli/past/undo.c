@@ -26,10 +26,10 @@ struct undo_args {
     struct past_cli past;
     struct past_target target;
     const char *since, *until, *request;
-    struct option_list users;
+    struct option_list users, spared;
     bool dry_run, yes;
 
-    struct buf names; /* of the users, as the master takes them */
+    struct buf names, spared_names; /* of the users, as the master takes them */
     struct session_answer plan;
     struct undo_steps steps;
     struct undo_style style;
@@ -44,23 +44,32 @@ static int ask_plan(struct undo_args *w, const char *since, const char *until,
     buf_puts(&target, "/logship/past/undo");
     past_cli_target_params(&w->past, &w->target, &target);
     past_cli_param(&target, "user", w->names.data);
+    past_cli_param(&target, "notUser", w->spared_names.data);
     past_cli_param(&target, "request", w->request);
     int rc = past_cli_moment_param(&w->past, &target, "since", since, err);
     if (!rc) rc = past_cli_moment_param(&w->past, &target, "until", until, err);
     return rc ? rc : past_cli_ask(&w->past, target.data, out, err);
 }
 
+static int join_names(const struct option_list *users, struct buf *out, struct error *err)
+{
+    for (size_t i = 0; i < users->count; i++) {
+        if (!*users->items[i]) return error_set(err, E_INVALID, "a user's name is empty");
+        buf_printf(out, "%s%s", i ? "," : "", users->items[i]);
+    }
+    return 0;
+}
+
 /* Controllers can be named as they are shown. */
 static int ask_first_plan(struct undo_args *w, struct error *err)
 {
-    for (size_t i = 0; i < w->users.count; i++) {
-        if (!*w->users.items[i]) return error_set(err, E_INVALID, "--user is empty");
-        buf_printf(&w->names, "%s%s", i ? "," : "", w->users.items[i]);
-    }
-    int rc = ask_plan(w, w->since, w->until, &w->plan, err);
+    int rc = join_names(&w->users, &w->names, err);
+    if (!rc) rc = join_names(&w->spared, &w->spared_names, err);
+    if (!rc) rc = ask_plan(w, w->since, w->until, &w->plan, err);
     struct mp plan = mp_read_buf(&w->plan.packed);
     if (rc || w->users.count != 1 || strchr(w->names.data, ':') || mp_get(plan, "items").count ||
-        mp_i64(mp_get(plan, "hidden"), 0) || mp_i64(mp_get(plan, "elsewhere"), 0))
+        mp_i64(mp_get(plan, "hidden"), 0) || mp_i64(mp_get(plan, "remade"), 0) ||
+        mp_i64(mp_get(plan, "elsewhere"), 0))
         return rc;
     buf_clear(&w->names);
     who_put_controller(w->users.items[0], &w->names);
@@ -150,6 +159,7 @@ static void print_same_command(const struct undo_args *w)
     add_option(&words, "--since", since);
     add_option(&words, "--until", until);
     add_option(&words, "--user", w->names.data);
+    add_option(&words, "--not-user", w->spared_names.data);
     add_option(&words, "--request", w->request);
     add_place(w, &words);
     record_list_add(&words, FIELD_TEXT(NULL, "--yes"));
@@ -272,7 +282,7 @@ static int undo_run(struct undo_args *w, struct error *err)
     if (rc) return rc;
     undo_steps_make(&w->steps, mp_read_buf(&w->plan.packed));
     if (t->name && !w->steps.count) rc = past_cli_check_existed(&w->past, t, err);
-    if (!rc) rc = undo_check_rights(&w->past, &w->steps, err);
+    if (!rc) rc = undo_try_steps(&w->past, &w->steps, err);
     return rc ? rc : undo_planned(w, err);
 }
 
@@ -285,6 +295,8 @@ int past_verb_undo(int argc, char **argv)
          true},
         {"until", OPTION_TEXT, &w.until, "TIME  and up to this one (default: now)", false},
         {"user", OPTION_LIST, &w.users, "NAME  only changes by this user; may be repeated", false},
+        {"not-user", OPTION_LIST, &w.spared,
+         "NAME  not those by this user, such as an operator; may be repeated", false},
         {"request", OPTION_TEXT, &w.request, "ID  only changes of this request (Audit-Id)", false},
         {"dry-run", OPTION_FLAG, &w.dry_run, "only show what would be done", false},
         {"yes", OPTION_FLAG, &w.yes, "do not ask", false},
@@ -300,7 +312,9 @@ int past_verb_undo(int argc, char **argv)
     undo_steps_free(&w.steps);
     session_answer_free(&w.plan);
     buf_free(&w.names);
+    buf_free(&w.spared_names);
     mem_free(w.users.items);
+    mem_free(w.spared.items);
     past_target_free(&w.target);
     past_cli_close(&w.past);
     return rc ? cli_fail("past undo", &err) : 0;

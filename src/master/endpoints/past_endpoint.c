@@ -42,7 +42,7 @@ static const struct {
     {"/diff", past_diff, " resource namespace name user since until "},
     {"/what-broke", incident_what_broke, " resource namespace name since until limit "},
     {"/outages", incident_outages, " namespace name since until limit continue "},
-    {"/undo", past_undo, " resource namespace name user request since until "},
+    {"/undo", past_undo, " resource namespace name user notUser request since until "},
     {"/why", past_why, " resource namespace name at "},
     {"/access", past_access, " resource namespace name user since until limit continue "},
     {"/trail", past_trail, " user namespace since until limit continue "},

@@ -24,6 +24,7 @@ struct seal_keys;
     X(limit, "limit")                                                                              \
     X(next, "continue")                                                                            \
     X(condition, "condition")                                                                      \
+    X(not_user, "notUser")                                                                         \
     X(order, "order")                                                                              \
     X(consequences, "consequences")                                                                \
     X(people, "people")

@@ -12,6 +12,7 @@ static const struct {
     const char *planned, *done;
 } action_words[] = {[UNDO_CREATE] = {"create", "created"},
                     [UNDO_CHANGE] = {"change", "changed"},
+                    [UNDO_REPLACE] = {"replace", "deleted and created again"},
                     [UNDO_DELETE] = {"delete", "deleted"},
                     [UNDO_NONE] = {"none", ""}};
 
@@ -128,6 +129,10 @@ void undo_put_preview(const struct undo_steps *s, const struct undo_style *style
             elsewhere = mp_i64(mp_get(s->plan, "elsewhere"), 0);
     if (undo_steps_count(s, UNDO_NONE) < s->count) put_table(s, style, out);
     for (size_t i = 0; i < s->count; i++) put_left_out(&s->items[i], style, &left);
+    int64_t remade = mp_i64(mp_get(s->plan, "remade"), 0);
+    if (remade)
+        buf_printf(&left, "  %" PRId64 " deleted pod%s: controllers make new ones\n", remade,
+                   remade == 1 ? "" : "s");
     if (hidden)
         buf_printf(&left, "  %" PRId64 " object%s that you may not read\n", hidden,
                    hidden == 1 ? "" : "s");
@@ -189,7 +194,7 @@ void undo_put_report(const struct undo_steps *s, struct mp take_back, struct buf
     for (size_t i = 0; i < s->count; i++) add_item(&s->items[i], &items);
     record_write(packed, RECORD(FIELD_TEXT("kind", "Undo"), FIELD_COPY("since", s->plan),
                                 FIELD_COPY("until", s->plan), FIELD_COPY("hidden", s->plan),
-                                FIELD_COPY("elsewhere", s->plan),
+                                FIELD_COPY("elsewhere", s->plan), FIELD_COPY("remade", s->plan),
                                 OMIT_EMPTY(FIELD_VALUE("takeBack", take_back)),
                                 FIELD_LIST("items", &items)));
 }

@@ -18,32 +18,30 @@ static int post_review(struct past_cli *p, const char *path, struct record_field
     return session_ask(p->session, &call, out, err);
 }
 
-int undo_check_rights(struct past_cli *p, struct undo_steps *s, struct error *err)
+/* Leaves the step out unless the user may do this to its object. */
+static int check_right(struct past_cli *p, struct undo_step *step, enum undo_action action,
+                       struct error *err)
 {
     static const struct {
         const char *verb, *refusal;
     } needs[] = {[UNDO_CREATE] = {"create", "you may not create it"},
                  [UNDO_CHANGE] = {"update", "you may not update it"},
                  [UNDO_DELETE] = {"delete", "you may not delete it"}};
-    int rc = 0;
-    for (struct undo_step *i = s->items; !rc && i < s->items + s->count; i++) {
-        session_answer_auto struct session_answer answer = {0};
-        if (i->action == UNDO_NONE) continue;
-        /* Roles in a namespace count for the namespace itself. */
-        bool itself = strcmp(i->type->key, "namespaces") == 0 && i->action != UNDO_CREATE;
-        rc = post_review(
-            p, "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
-            RECORD(FIELD_MAP(
-                "spec",
-                FIELD_MAP("resourceAttributes", FIELD_TEXT("verb", needs[i->action].verb),
-                          FIELD_TEXT("group", i->type->group),
-                          FIELD_TEXT("resource", i->type->resource),
-                          FIELD_TEXT("namespace", itself ? i->name : i->ns),
-                          FIELD_IF(i->action != UNDO_CREATE, FIELD_TEXT("name", i->name))))),
-            &answer, err);
-        if (!rc && !mp_bool(mp_path(mp_read_buf(&answer.packed), "status.allowed"), true))
-            undo_step_leave(i, needs[i->action].refusal, true);
-    }
+    session_answer_auto struct session_answer answer = {0};
+    bool named = action != UNDO_CREATE;
+    /* Roles in a namespace count for the namespace itself. */
+    bool itself = named && strcmp(step->type->key, "namespaces") == 0;
+    int rc = post_review(
+        p, "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
+        RECORD(FIELD_MAP("spec",
+                         FIELD_MAP("resourceAttributes", FIELD_TEXT("verb", needs[action].verb),
+                                   FIELD_TEXT("group", step->type->group),
+                                   FIELD_TEXT("resource", step->type->resource),
+                                   FIELD_TEXT("namespace", itself ? step->name : step->ns),
+                                   FIELD_IF(named, FIELD_TEXT("name", step->name))))),
+        &answer, err);
+    if (!rc && !mp_bool(mp_path(mp_read_buf(&answer.packed), "status.allowed"), true))
+        undo_step_leave(step, needs[action].refusal, true);
     return rc;
 }
 
@@ -79,6 +77,7 @@ struct undoing {
     struct restore_from from;
     struct restore_run run;
     unsigned waits; /* for deletions to end, of all steps together */
+    bool dry_run;
 };
 
 static int fetch_live(struct undoing *u, const struct undo_step *step, struct session_answer *out,
@@ -95,7 +94,9 @@ static bool is_leaving(const struct session_answer *object)
 static int create_object(struct undoing *u, struct undo_step *step, struct error *err)
 {
     session_answer_auto struct session_answer live = {0};
-    struct restore_item item = {.type = step->type, .past = step->wanted};
+    struct restore_item item = {.type = step->type,
+                                .past = step->action == UNDO_REPLACE ? step->replacement
+                                                                     : step->wanted};
     for (unsigned n = 0; !fetch_live(u, step, &live, NULL) && is_leaving(&live); n++) {
         if (u->waits++ >= WAITS)
             return error_set(err, E_BUSY,
@@ -121,11 +122,12 @@ static void put_delete_options(struct mp live, struct buf *out)
                                        FIELD_COPY("resourceVersion", metadata))));
 }
 
-/* The request names the version that was checked, so nothing can come in between. */
+/* The request names the version that was checked, so nothing can come in between. E_UNSUPPORTED: a dry
+ * run finds the change invalid. */
 static int change_or_delete(struct undoing *u, const struct undo_step *step, struct error *err)
 {
     session_answer_auto struct session_answer answer = {0};
-    bool deletes = step->action == UNDO_DELETE;
+    bool deletes = step->action != UNDO_CHANGE;
     for (int n = 0; n < CONFLICT_TRIES && (!n || answer.status == 409); n++) {
         session_answer_auto struct session_answer live = {0};
         buf_auto struct buf path = BUF_INIT, body = BUF_INIT;
@@ -136,19 +138,39 @@ static int change_or_delete(struct undoing *u, const struct undo_step *step, str
         if (rc) return rc;
         if (deletes) put_delete_options(mp_read_buf(&live.packed), &body);
         type_path(step->type, step->ns, step->name, &path);
+        if (u->dry_run) past_cli_param(&path, "dryRun", "All");
         rc = restore_send(&u->run, deletes ? "DELETE" : "PUT", path.data, mp_read_buf(&body),
                           "application/json", &answer, err);
         if (rc || answer.status < 300) return rc;
     }
-    return session_refusal(u->from.past->session, &answer, NULL, err);
+    int rc = session_refusal(u->from.past->session, &answer, NULL, err);
+    return u->dry_run && answer.status == 422 ? E_UNSUPPORTED : rc;
+}
+
+int undo_try_steps(struct past_cli *p, struct undo_steps *s, struct error *err)
+{
+    struct undoing u = {.from.past = p, .run.from = &u.from, .dry_run = true};
+    int rc = 0;
+    for (struct undo_step *i = s->items; !rc && i < s->items + s->count; i++) {
+        if (i->action != UNDO_NONE) rc = check_right(p, i, i->action, err);
+        if (rc || i->action != UNDO_CHANGE || i->replacement.type == MP_END ||
+            change_or_delete(&u, i, NULL) != E_UNSUPPORTED)
+            continue;
+        i->action = UNDO_REPLACE;
+        rc = check_right(p, i, UNDO_CREATE, err);
+        if (!rc) rc = check_right(p, i, UNDO_DELETE, err);
+    }
+    return rc;
 }
 
 static int take_step(struct undoing *u, struct undo_steps *s, struct undo_step *step)
 {
     struct error err = {0};
     step->note = NULL;
-    int rc = step->action == UNDO_CREATE ? create_object(u, step, &err)
-                                         : change_or_delete(u, step, &err);
+    int rc = step->action == UNDO_CREATE ? 0 : change_or_delete(u, step, &err);
+    if (!rc && step->action == UNDO_CREATE) rc = create_object(u, step, &err);
+    if (!rc && step->action == UNDO_REPLACE && (rc = create_object(u, step, &err)))
+        error_wrap(&err, rc, "it is deleted, and the old one did not come back");
     step->done = !rc;
     if (rc) step->note = arena_text(s->memory, str_of(err.text));
     return rc;

@@ -5,8 +5,9 @@
 #include "cli/past/ask/past_cli.h"
 #include "cli/past/undo/steps.h"
 
-/* Leaves out the steps that the user may not take. */
-int undo_check_rights(struct past_cli *p, struct undo_steps *s, struct error *err);
+/* Before the preview: leaves out the steps that the user may not take. An object that was deleted and made again is
+ * replaced once more if a dry run says that it cannot be changed. */
+int undo_try_steps(struct past_cli *p, struct undo_steps *s, struct error *err);
 
 /* Takes each step that has no note yet, and notes what came of it. One that is refused is tried again at the end: a
  * quota or a policy that stood in its way may be gone by then. `tell` hears of each once. */

@@ -62,18 +62,60 @@ static void read_step(struct undo_steps *s, struct mp item, struct undo_step *st
 
 /* ---- what is not done */
 
+static void count_field(void *ctx, struct mp field)
+{
+    (void)field;
+    ++*(unsigned *)ctx;
+}
+
+/* These hold more than their manifests, or would do their work again. */
+static bool may_be_replaced(const struct undo_step *step)
+{
+    static const char *const kept[] = {
+        "namespaces",        "nodes",
+        "persistentvolumes", "persistentvolumeclaims",
+        "jobs.batch",        "customresourcedefinitions.apiextensions.k8s.io"};
+    for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
+        if (is_of(step, kept[i])) return false;
+    return !is_of(step, "pods") || mp_is(mp_path(step->wanted, "spec.restartPolicy"), "Always");
+}
+
+static void set_wanted(struct undo_steps *s, struct undo_step *step, const struct buf *body)
+{
+    step->wanted = mp_read(arena_text(s->memory, buf_str(body)), body->len);
+}
+
 /* An object that was made again keeps what the cluster gave the new one, such as its address. */
+static void fit_to_successor(struct undo_steps *s, struct undo_step *step)
+{
+    buf_auto struct buf body = BUF_INIT;
+    unsigned fields = 0;
+    if (!values_same(mp_path(step->wanted, "spec.volumeName"),
+                     mp_path(step->now, "spec.volumeName")) &&
+        is_of(step, "persistentvolumeclaims")) {
+        undo_step_leave(step, "it was made again, with another volume: delete it and restore it",
+                        true);
+        return;
+    }
+    if (may_be_replaced(step)) step->replacement = step->wanted;
+    restore_changed_body(step->type, step->wanted, step->now, &body);
+    set_wanted(s, step, &body);
+    undo_step_fields(step, count_field, &fields);
+    if (!fields && values_same(mp_get(step->wanted, "spec"), mp_get(step->now, "spec")))
+        undo_step_leave(step, NULL, false);
+}
+
 static void fit_change(struct undo_steps *s, struct undo_step *step)
 {
     buf_auto struct buf body = BUF_INIT;
     struct mp wanted = step->wanted, metadata = mp_get(wanted, "metadata");
-    if (values_same(mp_get(metadata, "uid"), mp_get(step->planned, "uid")))
-        record_write(&body, FIELD_EDIT(NULL, wanted,
-                                       FIELD_EDIT("metadata", metadata, FIELD_REMOVED("uid"))));
-    else
-        restore_changed_body(step->type, wanted, step->now, &body);
-    step->wanted = mp_read(arena_text(s->memory, buf_str(&body)), body.len);
-    if (values_same(step->wanted, step->now)) undo_step_leave(step, NULL, false);
+    if (!values_same(mp_get(metadata, "uid"), mp_get(step->planned, "uid"))) {
+        fit_to_successor(s, step);
+        return;
+    }
+    record_write(&body,
+                 FIELD_EDIT(NULL, wanted, FIELD_EDIT("metadata", metadata, FIELD_REMOVED("uid"))));
+    set_wanted(s, step, &body);
 }
 
 static const struct undo_step *service_of(const struct undo_steps *s, const struct undo_step *of)
@@ -164,7 +206,8 @@ void undo_step_fields(const struct undo_step *step, void (*fn)(void *ctx, struct
                       void *ctx)
 {
     const struct restore_item item = {.type = step->type, .live = step->now};
-    if (step->action == UNDO_CHANGE) restore_fields(&item, step->wanted, fn, ctx);
+    if (step->action == UNDO_CHANGE || step->action == UNDO_REPLACE)
+        restore_fields(&item, step->wanted, fn, ctx);
 }
 
 /* ---- between the preview and its confirmation */

@@ -5,7 +5,7 @@
 
 #include "cli/past/ask/catalog.h"
 
-enum undo_action { UNDO_CREATE, UNDO_CHANGE, UNDO_DELETE, UNDO_NONE };
+enum undo_action { UNDO_CREATE, UNDO_CHANGE, UNDO_REPLACE, UNDO_DELETE, UNDO_NONE };
 
 struct undo_step {
     struct mp planned; /* its item of the plan */
@@ -13,8 +13,10 @@ struct undo_step {
     const char *ns, *name; /* "": it has no namespace */
     enum undo_action action;
     struct mp now, wanted; /* manifests; MP_END: there is none */
-    const char *reason;    /* why the object is left out, or NULL */
-    bool impossible;       /* else it is left out on purpose */
+    /* Of an object that was deleted and made again: the old one, if that may take the place of the new one. */
+    struct mp replacement;
+    const char *reason; /* why the object is left out, or NULL */
+    bool impossible;    /* else it is left out on purpose */
 
     bool done;
     const char *note; /* why it failed, or what differs from before; NULL: nothing */

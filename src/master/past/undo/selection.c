@@ -3,11 +3,13 @@
 #include "base/arena.h"
 #include "base/mem.h"
 #include "master/history/event_line.h"
+#include "master/past/page_states.h"
+#include "master/past/sentence.h"
 
 #include <stdlib.h>
 
 enum {
-    OBJECTS_MAX = 50000,
+    OBJECTS_MAX = 200000,
     RUN = 32,               /* blocks that are read at once */
     FOLLOW_WITHIN = 131072, /* revisions from a deletion to the next one that follows from it */
     ELSEWHERE_MS = 500,
@@ -22,6 +24,11 @@ static bool is_named(struct str users, struct str user)
     for (struct str one; str_split(&users, ',', &one);)
         if (str_eq(one, user)) return true;
     return false;
+}
+
+static bool is_by_one_of(struct undo_selection *s, struct str users, const struct txn *txn)
+{
+    return is_named(users, txn->user) || is_named(users, past_impersonator(&s->callers, txn));
 }
 
 bool undo_is_by_person(struct undo_selection *s, const struct txn *txn, const struct event *e)
@@ -50,8 +57,8 @@ static bool is_wanted_anywhere(struct undo_selection *s, const struct txn *txn,
         (f->name.n && !str_eq(e->name, f->name)) ||
         (f->by_request && !request_id_same(&f->request, &txn->request)))
         return false;
-    if (!s->users.n) return undo_is_by_person(s, txn, e);
-    return is_named(s->users, txn->user) || is_named(s->users, past_impersonator(&s->callers, txn));
+    if (s->spared.n && is_by_one_of(s, s->spared, txn)) return false;
+    return s->users.n ? is_by_one_of(s, s->users, txn) : undo_is_by_person(s, txn, e);
 }
 
 /* A namespace belongs to itself. */
@@ -139,14 +146,12 @@ static struct undo_object *object_of(struct undo_selection *s, uint64_t revision
     struct undo_object *o = map_get(&s->by_name, key.data, key.len);
     if (o && revision < o->first) o->first = revision;
     if (o) return o;
-    struct past_reader *r = s->q->reader;
     const char *text = arena_text(s->memory, buf_str(&key)), *name = text + key.len - e->name.n;
     o = arena_new_of(s->memory, struct undo_object);
-    *o = (struct undo_object){e->kind,
-                              {e->ns.n ? name - 1 - e->ns.n : NULL, e->ns.n},
-                              {name, e->name.n},
-                              revision,
-                              .hidden = !r->may(r, PAST_RIGHT_LIST, e->kind, e->ns, e->name)};
+    *o = (struct undo_object){.kind = e->kind,
+                              .ns = {e->ns.n ? name - 1 - e->ns.n : NULL, e->ns.n},
+                              .name = {name, e->name.n},
+                              .first = revision};
     map_put(&s->by_name, text, key.len, o);
     return o;
 }
@@ -162,7 +167,9 @@ static void see_direct(struct scan *scan, const struct txn *txn, uint64_t revisi
                        const struct event *e)
 {
     if (!is_direct(scan->selection, txn, revision, e)) return;
-    object_of(scan->selection, revision, e)->direct = true;
+    struct undo_object *o = object_of(scan->selection, revision, e);
+    o->direct = true;
+    o->written |= !is_deletion(e);
     if (!is_deletion(e) || e->kind == kind_pod) return;
     if (!scan->first_deletion || revision < scan->first_deletion) scan->first_deletion = revision;
     if (revision + FOLLOW_WITHIN > scan->horizon) scan->horizon = revision + FOLLOW_WITHIN;
@@ -222,12 +229,63 @@ static int by_name(const void *a, const void *b)
     return order ? order : str_cmp(x->name, y->name);
 }
 
-static void list_objects(struct undo_selection *s)
+static int by_first(const void *a, const void *b)
 {
+    return (*(struct undo_object *const *)a)->first < (*(struct undo_object *const *)b)->first ? -1
+                                                                                               : 1;
+}
+
+static bool may_be_remade(const struct undo_object *o)
+{
+    return !o->written && (!o->direct || o->kind == kind_pod);
+}
+
+/* A namespace takes thousands of pods with it, which their controllers make anew. One pass over the log finds that out
+ * for all of them, where their stories would take a pass each. */
+static int drop_remade(struct undo_selection *s)
+{
+    mem_auto struct past_event *events = mem_zalloc((s->count + 1) * sizeof *events);
+    mem_auto const struct past_event **asked =
+        mem_alloc((s->count + 1) * sizeof(struct past_event *));
+    struct page_states *states = NULL;
+    size_t count = 0, kept = 0;
+    qsort(s->objects, s->count, sizeof(struct undo_object *), by_first);
+    for (size_t i = 0; i < s->count; i++) {
+        const struct undo_object *o = s->objects[i];
+        /* Before an update only the body is looked for. */
+        events[i].event = (struct event){EVENT_UPDATED, o->kind, o->ns, .name = o->name};
+        events[i].revision = o->first;
+        if (may_be_remade(o)) asked[count++] = &events[i];
+    }
+    int rc = count ? page_states_read(&states, s->filter.log, asked, count, false, &s->q->err) : 0;
+    for (size_t i = 0; !rc && i < s->count; i++) {
+        struct object *before = NULL, *after = NULL;
+        if (may_be_remade(s->objects[i])) page_states_next(states, &before, &after);
+        if (sentence_owner(before).type == MP_END)
+            s->objects[kept++] = s->objects[i];
+        else
+            s->remade += s->objects[i]->direct;
+        object_unref(before);
+        object_unref(after);
+    }
+    page_states_free(states);
+    s->count = kept;
+    return rc;
+}
+
+static int list_objects(struct undo_selection *s)
+{
+    struct past_reader *r = s->q->reader;
     size_t at = 0;
     s->objects = mem_alloc((s->by_name.count + 1) * sizeof(struct undo_object *));
     while ((s->objects[s->count] = map_next(&s->by_name, &at))) s->count++;
+    int rc = drop_remade(s);
+    for (size_t i = 0; i < s->count; i++) {
+        struct undo_object *o = s->objects[i];
+        o->hidden = !r->may(r, PAST_RIGHT_LIST, o->kind, o->ns, o->name);
+    }
     qsort(s->objects, s->count, sizeof(struct undo_object *), by_name);
+    return rc;
 }
 
 static int read_selection(struct undo_selection *s, struct past_log *log)
@@ -238,6 +296,7 @@ static int read_selection(struct undo_selection *s, struct past_log *log)
         return error_set(&q->err, E_INVALID, "since says from when on changes are taken back");
     if (users && !*users) return error_set(&q->err, E_INVALID, "the user's name is empty");
     s->users = str_of(users);
+    s->spared = str_of(q->params.not_user);
     q->params.user = NULL;
     int rc = past_filter_read(q, log, &s->filter);
     q->params.user = users;
@@ -260,8 +319,7 @@ int undo_select(struct undo_selection *s, struct past_question *q, struct past_l
     if (!rc && f->ns.n && !f->kind) scan_users(&scan, all, past_clock_ms() + ELSEWHERE_MS);
     map_free(&scan.deletions);
     map_free(&scan.emptied);
-    list_objects(s);
-    return rc;
+    return rc ? rc : list_objects(s);
 }
 
 static void see_content(struct scan *scan, const struct txn *txn, uint64_t revision,

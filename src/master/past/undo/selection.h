@@ -14,6 +14,7 @@ struct undo_object {
     struct str ns, name;
     uint64_t first; /* the revision of its first change that is taken back */
     bool direct;    /* else it only went with another object */
+    bool written;   /* it was created or changed, not only deleted */
     bool contained; /* it went with its namespace or definition */
     bool hidden;    /* the client may not list it */
 };
@@ -22,9 +23,11 @@ struct undo_selection {
     struct past_question *q;
     struct past_filter filter; /* without users */
     struct str users;          /* separated by commas; empty: people */
+    struct str spared;         /* the same: users whose changes stay */
     struct caller_finder callers;
     struct undo_object **objects; /* by kind, namespace and name */
     size_t count;
+    size_t remade; /* deleted pods that are not among them, since their controllers make new ones */
     size_t
         elsewhere; /* changes that only the filter's namespace leaves out, as far as they are found quickly */
     struct map by_name, followers;

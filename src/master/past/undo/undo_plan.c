@@ -5,7 +5,6 @@
 #include "master/past/cause.h"
 #include "master/past/change_json.h"
 #include "master/past/manifests.h"
-#include "master/past/sentence.h"
 #include "master/past/undo/selection.h"
 #include "proto/past/members.h"
 #include "proto/past/revert.h"
@@ -161,8 +160,9 @@ static void guard_secret(struct story *s)
     const struct undo_object *o = s->object;
     struct past_question *q = s->planning->q;
     struct mp now = mp_read_buf(&s->now), wanted = mp_read_buf(&s->wanted);
+    bool same_object = s->now.len && uid_equal(&s->first->id->uid, &s->state->id->uid);
     if (!s->wanted.len ||
-        (s->now.len && values_same(mp_get(now, "data"), mp_get(wanted, "data")))) {
+        (same_object && values_same(mp_get(now, "data"), mp_get(wanted, "data")))) {
         drop_values(&s->now);
         drop_values(&s->wanted);
     } else if (!q->reader->may(q->reader, PAST_RIGHT_OLD_SECRETS, o->kind, o->ns, o->name)) {
@@ -192,15 +192,12 @@ static int decide(struct story *s)
     return !s->wanted.len && (kind == kind_namespace || kind == kind_crd) ? guard_container(s) : 0;
 }
 
-/* What went with another object comes back by itself if a controller makes it. Without any owner, such as a volume
- * that was reclaimed, it was no part of that object. */
+/* What went because of another object and had no owner, such as a volume that was reclaimed, was no part of it. */
 static bool is_of_interest(const struct story *s)
 {
     const struct undo_object *o = s->object;
     if (!s->first || !(s->reason || s->stays.count || !is_as_wanted(s))) return false;
-    if (o->direct) return true;
-    return sentence_owner(s->first).type == MP_END &&
-           (o->contained || doc_path(s->first->body, "metadata.ownerReferences").count);
+    return o->direct || o->contained || doc_path(s->first->body, "metadata.ownerReferences").count;
 }
 
 /* A client needs the old uid for references of other objects, and the status to tell whether it had ended. */
@@ -283,7 +280,8 @@ int past_undo(struct past_question *q, struct past_log *log)
         record_write_json(
             &q->json, RECORD(FIELD_TEXT("kind", "UndoPlan"), FIELD_UINT("since", s->filter.since),
                              FIELD_UINT("until", s->filter.until), FIELD_UINT("hidden", p.hidden),
-                             FIELD_UINT("elsewhere", s->elsewhere), FIELD_LIST("items", &p.items)));
+                             FIELD_UINT("elsewhere", s->elsewhere), FIELD_UINT("remade", s->remade),
+                             FIELD_LIST("items", &p.items)));
     buf_putc(&q->json, '\n');
     record_list_free(&p.items);
     object_states_free(&p.states);
