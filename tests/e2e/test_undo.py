@@ -136,6 +136,7 @@ class Undo(ClusterTest):
         self.assertEqual([self.authors("cm/a")[line] for line in ('same: "1"', 'changed: "3"')], ["erin", "carol"])
         self.past("erase", "cm/a")
         self.assertEqual(self.authors("cm/a")['same: "1"'], "erased")  # carol would be innocent
+        self.assertIn("were erased", self.past("bisect", "--good", 1, "cm/a .data.changed == 3", code=1))
         self.assertIn("there has never been cm/b", self.past("blame", "cm/b", code=1))
 
     def test_blame_of_secrets_and_custom_kinds(self):

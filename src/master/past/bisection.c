@@ -6,6 +6,7 @@
 #include "master/history/moment_fields.h"
 #include "master/past/cause.h"
 #include "master/past/manifests.h"
+#include "proto/log/erasure.h"
 #include "proto/past/predicate.h"
 
 enum { TURNS_MAX = 100 };
@@ -62,12 +63,21 @@ static int find_middle(struct bisection *b)
 
 /* ---- the versions of one object */
 
+/* What is missing would look like a turn, and an innocent change would be named. */
+static bool is_erased_for(const struct predicate *p, const struct object *o)
+{
+    bool status_erased = o->status.form && o->status.form->stored;
+    if (predicate_is_of_existence(p)) return false;
+    return status_erased || erased_wholly(o->body) ||
+           (predicate_reads_fields(p) && past_version_is_erased(o));
+}
+
 static int judge(struct bisection *b, struct object *o, struct turn *t)
 {
     struct verdict verdict = {0};
     buf_auto struct buf document = BUF_INIT;
     int rc = o && !b->form.version ? past_form_open(&b->form, b->q, &b->states, o) : 0;
-    if (!rc && o && past_version_is_erased(o) && predicate_reads_fields(b->predicate))
+    if (!rc && o && is_erased_for(b->predicate, o))
         return error_set(&b->q->err, E_INVALID,
                          "values of the object were erased in revision %llu: begin later",
                          (unsigned long long)o->revision);

@@ -247,6 +247,11 @@ bool predicate_reads_fields(const struct predicate *p)
     return p->subject == OF_FIELD;
 }
 
+bool predicate_is_of_existence(const struct predicate *p)
+{
+    return p->subject == OF_EXISTENCE || p->subject == OF_ABSENCE;
+}
+
 /* ---- its truth */
 
 static bool accepts_number(const struct predicate *p, int64_t milli)
@@ -310,7 +315,7 @@ void predicate_add(const struct predicate *p, struct mp object, struct verdict *
 
 bool predicate_holds(const struct predicate *p, const struct verdict *v, struct buf *found)
 {
-    bool existence = p->subject == OF_EXISTENCE || p->subject == OF_ABSENCE;
+    bool existence = predicate_is_of_existence(p);
     if (!v->objects)
         buf_puts(found, "no such object");
     else if (p->subject == OF_COUNT)

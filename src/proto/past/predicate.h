@@ -23,6 +23,7 @@ int predicate_parse(struct arena *memory, struct str text, const struct predicat
                     struct error *err);
 /* Does it look at values that the user chooses, such as those of a Secret? */
 bool predicate_reads_fields(const struct predicate *p);
+bool predicate_is_of_existence(const struct predicate *p);
 
 /* Zeroed at the beginning: there is no object. */
 enum { VERDICT_VALUE = 80 };
