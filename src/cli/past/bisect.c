@@ -6,6 +6,7 @@
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/pager.h"
+#include "cli/past/text/who.h"
 #include "proto/record/record.h"
 
 #include <inttypes.h>
@@ -146,6 +147,19 @@ static void put_earlier_turns(const struct past_cli *p, struct mp answer, struct
     }
 }
 
+/* A probe that fails has no cause in the log, although a change may be behind it. */
+static void put_further_step(const struct culprit *c, struct buf *out)
+{
+    struct mp first = mp_at(c->chain, c->chain.count - 1);
+    struct str ns = mp_str(mp_get(c->change, "namespace"));
+    if (!who_is_cluster(mp_str(mp_get(first, "who"))) || mp_get(first, "caller").type != MP_END)
+        return;
+    buf_printf(out,
+               "It did not begin with a person's request. To look for connected changes: %s past "
+               "what-broke %s%.*s\n",
+               cli_program, ns.n ? "-n " : "-A", STR_ARGS(ns) ? ns.p : "");
+}
+
 static void put_grid(struct grid *g, struct buf *out)
 {
     grid_write(g, output_has_colours(), out);
@@ -174,6 +188,7 @@ static void bisect_show(const struct bisect_args *w, struct mp answer, struct mp
         buf_puts(&text, "\nHow it came about, the newest cause first:\n");
         chain_put(&chain, c->chain, p->zone);
         put_grid(&chain, &text);
+        put_further_step(c, &text);
     }
     put_earlier_turns(p, answer, &text);
     output_show(buf_str(&text));
