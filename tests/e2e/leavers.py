@@ -37,6 +37,7 @@ QUERIES = {
     "/logship/past/undo": ["since=1&namespace=leaving"],
     "/logship/past/what-broke": ["", "namespace=leaving"],
     "/logship/past/why": ["resource=configmaps&namespace=leaving&name=leaving"],
+    "/logship/past/trail": ["user=kubernetes-admin"],
     "/logship/past/erase": ["resource=configmaps&namespace=leaving&name=leaving-0&field=data.text&dryRun=true"],
     "/logship/network": ["", "since=1"],
 }

@@ -206,7 +206,8 @@ void access_recorder_tick(struct access_recorder *t, uint64_t now_ms)
     unsigned resent = 0;
     for (size_t i = 0; (k = map_next(&t->reads, &i));) {
         if (now_ms < k->until_ms) continue;
-        if (k->since.count) recorder_take(t, &k->since);
+        struct unwritten *u = k->since.count ? recorder_take(t, &k->since) : NULL;
+        if (u) u->deadline_ms = now_ms + WAIT_MS;
         read_forget(t, k);
     }
     list_each_safe(it, &t->unwritten)

@@ -11,7 +11,7 @@ static void begin_past_read(struct recorded_accesses *it)
     static const char words[] = " read the past: secrets ";
     struct str user = mp_str(mp_path(it->body, "involvedObject.name")),
                message = mp_str(mp_get(it->body, "message"));
-    if (!mp_is(mp_get(it->body, "reason"), "PastRead") || message.n < user.n ||
+    if (!mp_is(mp_get(it->body, "reason"), "PastRead") || message.n <= user.n ||
         !str_starts(behind(message, user.n), words))
         return;
     struct str names = behind(message, user.n + strlen(words));

@@ -124,7 +124,63 @@ static void the_log_says_what_was_read_after_much_else(void **state)
                      1);
 }
 
-#define test(f) cmocka_unit_test_setup_teardown(f, setup, local_teardown)
+/* --- live Secrets --- */
+
+static int setup_all(void **state)
+{
+    struct local_cluster *c = local_cluster_new();
+    *state = c;
+    c->audit = AUDIT_ALL;
+    return local_cluster_listen(c, "127.0.0.1:0");
+}
+
+static void tick_after(struct local_cluster *c, uint64_t ms)
+{
+    audit_tick(c->api->audit, uv_now(c->api->options.loop) + ms);
+}
+
+static void repeated_reads_are_counted_for_a_second_event(void **state)
+{
+    struct local_cluster *c = *state;
+    let_events_be_written(c);
+    change_secret(c);
+    assert_int_equal(events_with(c, "Secret"), 0);
+    for (int i = 0; i < 4; i++) {
+        request(c, "GET", SECRETS "/pw", NULL);
+        assert_int_equal(events_with(c, "read the Secret default/pw"), 1);
+    }
+    tick_after(c, 5 * 60 * 1000);
+    request(c, "GET", SECRETS "?labelSelector=a", NULL); /* its Event comes behind that one */
+    assert_int_equal(events_with(c, "listed the Secrets in default: a"), 1);
+    int64_t reads = 0;
+    struct mp list = request(c, "GET", EVENTS, NULL);
+    for (struct mp_iter it = mp_items(mp_get(list, "items")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "action"), "get")) reads += mp_i64(mp_get(it.value, "count"), 0);
+    assert_int_equal(reads, 4);
+}
+
+static void a_record_that_is_refused_is_written_later(void **state)
+{
+    struct local_cluster *c = *state;
+    change_secret(c);
+    request(c, "GET", SECRETS "/pw", NULL);
+    assert_non_null(strstr(last_response->body.data, "dHdv"));
+    let_events_be_written(c);
+    tick_after(c, 0);
+    request(c, "POST", SECRETS, "{\"metadata\":{\"name\":\"behind-the-events\"}}");
+    assert_int_equal(events_with(c, "read the Secret default/pw"), 1);
+}
+
+static void records_may_still_wait_at_the_end(void **state)
+{
+    struct local_cluster *c = *state;
+    request(c, "GET", SECRETS, NULL);
+    assert_int_equal(last_response->status, 200);
+    assert_int_equal(events_with(c, "Secrets"), 0);
+}
+
+#define test_all(f) cmocka_unit_test_setup_teardown(f, setup_all, local_teardown)
+#define test(f)     cmocka_unit_test_setup_teardown(f, setup, local_teardown)
 
 int main(void)
 {
@@ -133,6 +189,9 @@ int main(void)
         test(pages_of_the_present_leave_no_trace),
         test(an_old_watch_is_in_the_log_before_its_events),
         test(the_log_says_what_was_read_after_much_else),
+        test_all(repeated_reads_are_counted_for_a_second_event),
+        test_all(a_record_that_is_refused_is_written_later),
+        test_all(records_may_still_wait_at_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

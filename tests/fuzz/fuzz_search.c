@@ -1,0 +1,32 @@
+/* Input: a text to search for, a line break, and an object in JSON, which is also read as an Event of the audit. */
+#include "master/search/value_match.h"
+#include "master/trail/recorded_access.h"
+#include "proto/codec/json.h"
+
+#include <assert.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void check_place(void *ctx, const struct value_place *place)
+{
+    (void)ctx;
+    assert(place->form != VALUE_ABSENT && str_is_utf8(place->path));
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct str rest = {(const char *)data, size}, sought;
+    buf_auto struct buf packed = BUF_INIT, words = BUF_INIT;
+    if (!size || !str_split(&rest, '\n', &sought) || sought.n < SOUGHT_MIN || !rest.n) return 0;
+    struct value_matcher m = value_matcher_new(sought);
+    enum value_form form = value_in_text(&m, rest);
+    assert(form == VALUE_PLAIN || !memmem(rest.p, rest.n, sought.p, sought.n));
+    if (!json_parse(rest.p, rest.n, &packed, NULL)) {
+        value_places(&m, mp_read_buf(&packed), "", check_place, NULL);
+        for (struct recorded_accesses it = {.body = mp_read_buf(&packed)};
+             recorded_accesses_next(&it);)
+            access_put_words(&it.access, &words);
+    }
+    value_matcher_free(&m);
+    return 0;
+}
