@@ -165,6 +165,20 @@ class Conversion(ClusterTest):
         with refused.exception as got:
             self.assertIn(b"a replay calls no conversion webhook", got.read())
 
+    def test_preflight_names_webhooks_that_have_no_server(self):
+        def preflight():
+            return self.cluster.logship("preflight", "--kubeconfig", self.cluster.kubeconfig, check=False)
+        self.define()
+        self.addCleanup(self.cluster.call, "DELETE", self.definition)
+        name = f"customresourcedefinitions {self.plural}.{GROUP}"
+        self.assertIn(f"{name}: its conversion webhook is called", preflight().stdout)
+        self.change(self.definition, {"spec": {"conversion": {"webhook": {"clientConfig": {
+            "url": None, "service": {"namespace": "default", "name": "converter"}}}}}})
+        found = preflight()
+        self.assertIn(f"{name}: its Service has no ready pod, but its conversion webhook is called", found.stdout)
+        self.assertRegex(found.stdout, r"\n1 of \d+ aggregated APIs and conversion webhooks have no server")
+        self.assertEqual(found.returncode, 1)
+
     def test_nothing_comes_of_wrong_answers(self):
         self.define()
         self.old("s")

@@ -69,6 +69,25 @@ class Policies(ClusterTest):
         self.cluster.call("DELETE", f"{ADMISSION}/validatingadmissionpolicybindings/sizes")
         self.assertEqual(self.write("b", text="abcd")[0], 201)
 
+    def past(self, *args):
+        return self.cluster.logship("past", *args, "-n", self.ns, "--kubeconfig", self.cluster.kubeconfig,
+                                    check=False).stdout
+
+    def test_the_past_names_the_policy_that_changed_or_refused(self):
+        self.put_in_force(mutating("team", {"patchType": "ApplyConfiguration", "applyConfiguration": {
+            "expression": "Object{metadata: Object.metadata{labels: {'team': 'a'}}}"}}),
+            binding("team", "team", "Mutating"))
+        self.put_in_force(validating("no-debug", {"expression": "!has(object.data.debug)", "message": "hush"}),
+                          binding("no-debug", "no-debug", validationActions=["Deny"]))
+        self.assertEqual(self.write("m", a="1")[0], 201)
+        path = f"/api/v1/namespaces/{self.ns}/configmaps/m"
+        self.assertEqual(self.cluster.call("PUT", path, config_map("m", debug="1"), master=2)[0], 422)
+        until(lambda: "update configmaps" in self.past("why", "cm/m"))
+        refusal, creation = self.past("why", "cm/m").splitlines()
+        self.assertTrue(refusal.endswith("by kubernetes-admin was refused by policy no-debug"), refusal)
+        self.assertTrue(creation.endswith("changed on its way by policy team"), creation)
+        self.assertIn("(changed by policy team)", self.past("changes", "cm/m"))
+
     def test_warnings_reach_the_client(self):
         self.put_in_force(validating("polite", {"expression": "false", "message": "please do not"}),
                           binding("polite", "polite", validationActions=["Warn"]))
