@@ -227,6 +227,7 @@ int core_open(struct core *core, const struct core_options *options, struct erro
     if (!core->members.own.format) core->members.own.format = LOG_FORMAT_NEWEST;
     core->retention = retention_job_new(core);
     core->members.own.erased = store_erased_get(core->store);
+    core->members.own.erases_shared = true;
     core->members.own.enforces = core->members.own.member_lists = true;
     return 0;
 }

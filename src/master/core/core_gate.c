@@ -122,6 +122,7 @@ static void core_gate_members(const struct core *core, struct gate_status *out)
         m->format = f->format;
         m->revision = p ? f->revision : core->world->revision;
         m->erased = f->erased;
+        m->erases_shared = f->erases_shared;
         m->audit = (unsigned)f->audit;
         m->not_serving = p ? f->not_serving : atomic_load(&core->gate.gate.not_serving);
         m->clock_ahead_ms = clock_check_ahead_ms(&core->clock.check, id);

@@ -139,6 +139,9 @@ static void erasing_begin(struct request *r, struct fetch *f)
                     "this master is still carrying out the last erasure; try again in a moment");
         return;
     }
+    for (unsigned i = 0; i < f->facts->member_count; i++)
+        if (!f->facts->members[i].erases_shared)
+            memcpy(e->plan.keeps_shared, f->facts->members[i].name, sizeof e->plan.keeps_shared);
     e->plan.after = f->facts->last_erasure;
     e->plan.at_least = f->facts->revision;
     e->request = request_ref(r);

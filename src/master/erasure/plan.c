@@ -251,6 +251,28 @@ static int plan_events(struct erasure_walk *w, struct error *err)
 
 /* --- the entries --- */
 
+/* Appends what becomes of the entry, and notes whether the erasure has to say `shared` for that. */
+static int apply_to_entry(struct erasure_walk *w, struct mp versions, struct str entry,
+                          const struct digest *chain, struct buf *out, struct error *err)
+{
+    struct erasure with = w->erasure, without = w->erasure;
+    struct digest was;
+    buf_auto struct buf kept = BUF_INIT;
+    with.shared = true;
+    without.shared = false;
+    int rc = erasure_apply(&with, versions, entry, chain, out, err);
+    if (rc || !erased_entry_chain(entry, &was)) return rc;
+    rc = erasure_apply(&without, versions, entry, chain, &kept, err);
+    if (rc || str_eq(buf_str(&kept), buf_str(out))) return rc;
+    w->erasure.shared = true;
+    if (!*w->plan->keeps_shared) return 0;
+    return error_set(
+        err, E_CONFLICT,
+        "it shares a document with objects that were erased before, and %s would keep "
+        "that: it has an earlier build, or has not been heard. Upgrade or start it first",
+        w->plan->keeps_shared);
+}
+
 /* Appends the entry of the marks from *next on, and moves behind them. */
 static int plan_entry(struct erasure_walk *w, size_t *next, struct buf *out, struct error *err)
 {
@@ -277,8 +299,7 @@ static int plan_entry(struct erasure_walk *w, size_t *next, struct buf *out, str
                    (*next < count ? marks[*next].begin : w->versions.len) - marks[first].begin);
     else if (!rc)
         rc = error_set(err, E_CORRUPT, "the log lacks revision %" PRIu64, marks[first].revision);
-    if (!rc)
-        rc = erasure_apply(&w->erasure, mp_read_buf(&versions), r.payload, &chain, &payload, err);
+    if (!rc) rc = apply_to_entry(w, mp_read_buf(&versions), r.payload, &chain, &payload, err);
     store_cursor_close(c);
     if (rc) return rc;
     struct digest digest = digest_of(payload.data, payload.len);
@@ -303,8 +324,10 @@ static int plan_body(struct erasure_walk *w, struct error *err)
 {
     const struct erasure *e = &w->erasure;
     bool fields = e->fields.type == MP_ARRAY;
-    buf_auto struct buf b = BUF_INIT;
-    mp_put_map(&b, 6 + fields + (w->other_count > 0));
+    buf_auto struct buf b = BUF_INIT, entries = BUF_INIT;
+    int rc = plan_entries(w, &entries, err);
+    if (rc) return rc;
+    mp_put_map(&b, 6 + fields + (w->other_count > 0) + e->shared);
     mp_put_z(&b, "by");
     mp_put_str(&b, e->by);
     mp_put_z(&b, "time");
@@ -322,10 +345,12 @@ static int plan_body(struct erasure_walk *w, struct error *err)
         mp_put_array(&b, w->other_count);
         buf_append(&b, w->others.data, w->others.len);
     }
+    if (e->shared) mp_put_z(&b, "shared");
+    if (e->shared) mp_put_bool(&b, true);
     mp_put_z(&b, "entries");
-    int rc = plan_entries(w, &b, err);
-    if (!rc) w->plan->body = doc_new(b.data, b.len);
-    return rc;
+    mp_put_raw(&b, buf_str(&entries));
+    w->plan->body = doc_new(b.data, b.len);
+    return 0;
 }
 
 /* --- beginning and end --- */

@@ -21,6 +21,7 @@ struct erasure_plan {
     uint64_t after;    /* the revision of the erasure before */
     uint64_t at_least; /* a revision that has to be on the disk */
     const struct seal_keys *seal_key;
+    char keeps_shared[16]; /* a master that is not known to erase shared documents, or "" */
     /* The result. */
     struct doc *body;    /* an erasure */
     struct buf versions; /* struct plan_version: what loses a document */

@@ -65,6 +65,7 @@ static const struct record_layout facts_layout = LAYOUT_MAP(facts,
     MEMBER(facts, api_address, "apiAddress"),
     MEMBER_BYTES(facts, keys, "keys"),
     MEMBER(facts, keep_past, "keepPast"),
+    MEMBER(facts, erases_shared, "erasesShared"),
     MEMBER(facts, audit, "audit"));
 // clang-format on
 

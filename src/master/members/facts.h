@@ -49,6 +49,7 @@ struct facts {
     /* All keys that it accepts, that which it uses first. The CA's only with --manage-keys. */
     struct fingerprint keys[KEY_KINDS][FACTS_KEYS];
     char keep_past[KEEP_PAST_TEXT]; /* its --keep-past */
+    bool erases_shared;             /* it knows `shared` of an erasure (proto/log/erasure.h) */
     uint64_t audit;                 /* its --audit (proto/log/audit_words.h) */
 };
 

@@ -62,6 +62,7 @@ struct rewriting {
     struct doc_index needed; /* documents that the fold still uses */
     const struct erased_version *versions;
     size_t count, next;
+    bool shared; /* events count with what earlier erasures have left them */
 };
 
 static const struct erased_version *version_of(struct rewriting *w, uint64_t revision)
@@ -153,23 +154,37 @@ static void put_versions(const struct erased_version *v, size_t count, struct mp
     mp_end_array(out, mark, n);
 }
 
-int erased_entry_write(struct str bytes, const struct digest *chain, uint64_t head,
-                       const struct erased_version *versions, size_t count, struct buf *out,
-                       struct error *err)
+static int rewrite(struct rewriting w, struct str bytes, const struct digest *chain, uint64_t head,
+                   struct buf *out, struct error *err)
 {
-    struct rewriting w = {.versions = versions, .count = count};
     struct erased_entry before = {0};
     buf_auto struct buf inner = BUF_INIT;
     bool again = erased_entry_open(bytes, &before);
     struct str entry = again ? before.entry : bytes;
-    int rc = entry_read(entry, note_needed, &w, err);
+    int rc = entry_read(w.shared ? bytes : entry, note_needed, &w, err);
     if (!rc && !put_entry(&w, entry, &inner)) rc = error_set(err, E_CORRUPT, "not an entry");
     doc_index_free(&w.needed);
     if (rc) return rc;
     buf_append(out, beginning, sizeof beginning);
     buf_append(out, chain, sizeof *chain);
     mp_put_bin(out, inner.data, inner.len);
-    put_versions(versions, count, again ? before.versions : (struct mp){0}, out);
+    put_versions(w.versions, w.count, again ? before.versions : (struct mp){0}, out);
     mp_put_uint(out, head);
     return 0;
+}
+
+int erased_entry_write(struct str bytes, const struct digest *chain, uint64_t head,
+                       const struct erased_version *versions, size_t count, struct buf *out,
+                       struct error *err)
+{
+    const struct rewriting w = {.versions = versions, .count = count};
+    return rewrite(w, bytes, chain, head, out, err);
+}
+
+int erased_entry_write_shared(struct str bytes, const struct digest *chain, uint64_t head,
+                              const struct erased_version *versions, size_t count, struct buf *out,
+                              struct error *err)
+{
+    const struct rewriting w = {.versions = versions, .count = count, .shared = true};
+    return rewrite(w, bytes, chain, head, out, err);
 }

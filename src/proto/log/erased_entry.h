@@ -48,5 +48,9 @@ struct erased_version {
 int erased_entry_write(struct str bytes, const struct digest *chain, uint64_t head,
                        const struct erased_version *versions, size_t count, struct buf *out,
                        struct error *err);
+/* The same, and a document that several events share also goes when the others have lost it in earlier erasures. */
+int erased_entry_write_shared(struct str bytes, const struct digest *chain, uint64_t head,
+                              const struct erased_version *versions, size_t count, struct buf *out,
+                              struct error *err);
 
 #endif

@@ -17,6 +17,7 @@ bool erasure_read(const struct doc *body, struct erasure *out)
         .documents = (uint64_t)mp_i64(mp_get(root, "documents"), 0),
         .fields = mp_get(root, "fields"),
         .expired = mp_bool(mp_get(root, "expired"), false),
+        .shared = mp_bool(mp_get(root, "shared"), false),
         .others = mp_get(root, "others"),
         .entries = mp_get(root, "entries"),
     };
@@ -211,7 +212,9 @@ int erasure_apply(const struct erasure *e, struct mp versions, struct str entry,
     int rc = entry_read(entry, apply_version, &a, err);
     if (!rc && a.count != versions.count)
         rc = error_set(err, E_CORRUPT, "the entry lacks a version that was to be erased");
-    if (!rc) rc = erased_entry_write(entry, chain, e->head, a.out, a.count, out, err);
+    if (!rc)
+        rc = (e->shared ? erased_entry_write_shared : erased_entry_write)(entry, chain, e->head,
+                                                                          a.out, a.count, out, err);
     for (size_t i = 0; i < a.count; i++) {
         doc_unref(a.out[i].body);
         doc_unref(a.out[i].status);

@@ -1,7 +1,7 @@
 /* An erasure: which old values of an object were erased for good, by whose request. It is the body of the event
  * Erased, and every master carries it out on its own files (master/erasure).
  *
- *   {by, time, after, head, documents, [fields], [others], entries: [[index, digest, versions] ...]}
+ *   {by, time, after, head, documents, [fields], [others], [shared], entries: [[index, digest, versions] ...]}
  *   versions = [[revision, body, status] ...]
  *
  * It names each entry of the log that changes, with the digest of its new bytes. So the chain, which holds the
@@ -11,6 +11,9 @@
  * Of an erased body stay what names its type and an annotation that says who erased it; with `fields`, all but
  * these fields. A digest proves what the document was, but does not tell it. Who knows all the rest of a
  * document can try short values, though.
+ *
+ * Events of one entry share equal documents, as the pods of a ReplicaSet do. With `shared: true` such a document goes
+ * with the last of its objects. Earlier builds keep it, so this is written only when all masters know it.
  *
  * --keep-past erases the bodies of Events and Leases that have expired, of many objects at once. Such an erasure has
  * `expired: true`, and its `versions` are bare revisions: each of these events loses its body. */
@@ -27,7 +30,7 @@ struct erasure {
     uint64_t head;       /* the last revision when it was asked for */
     uint64_t documents;  /* how many were erased */
     struct mp fields;    /* MP_END: the whole documents */
-    bool expired;
+    bool expired, shared;
     struct mp others;
     struct mp entries; /* see erasure_entry_read */
 };

@@ -463,11 +463,51 @@ static void values_that_went_without_a_record_are_damage(void **state)
     scene_free(s);
 }
 
+/* As the pods of a ReplicaSet do. */
+static void a_shared_document_goes_with_the_last_of_its_objects(void **state)
+{
+    struct scene *s = scene_new(*state, 1);
+    struct doc *body = doc_with(s->value_count++, "data");
+    struct entry_writer w;
+    struct erasure_plan p;
+    char name[16];
+    entry_begin(&w);
+    entry_txn(&w, &(struct txn){.user = STR("alice")});
+    for (unsigned i = 0; i < 4; i++) {
+        name_of(i % 2 * 4, name);
+        entry_event(&w, &(struct event){i < 2 ? EVENT_CREATED : EVENT_REMOVED, kind_configmap,
+                                        STR("default"), str_of(name), .body = i < 2 ? body : NULL});
+    }
+    append_entry(s, &w, 4);
+    doc_unref(body);
+    assert_int_equal(plan(s, 0, &p, name), 0);
+    assert_false(mp_bool(doc_path(p.body, "shared"), false)); /* earlier builds can carry it out */
+    record_erasure(s, &p);
+    erasure_plan_free(&p);
+    carry_out(s, 0);
+    check_values(s);
+
+    assert_int_equal(plan(s, 4, &p, name), 0);
+    struct erasure_plan mixed = {
+        p.kind, p.ns, p.name, .by = p.by, .after = p.after, .keeps_shared = "m3"};
+    assert_int_equal(erasure_plan(&mixed, &s->log), E_CONFLICT);
+    assert_non_null(strstr(mixed.err.text, "m3 would keep"));
+    erasure_plan_free(&mixed);
+    record_erasure(s, &p);
+    erasure_plan_free(&p);
+    carry_out(s, 0);
+    s->values[0].erased = true;
+    check_values(s);
+    assert_ok(s->t, erasures_check(s->t->store, false, expect_no_damage, NULL, &s->t->err));
+    scene_free(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         story(old_values_go_and_all_else_stays),
         story(a_field_goes_and_the_rest_of_the_document_stays),
+        story(a_shared_document_goes_with_the_last_of_its_objects),
         story(values_that_went_without_a_record_are_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
