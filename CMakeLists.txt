@@ -72,7 +72,7 @@ endif()
 # Every module is a library of its own; it links only modules of lower layers.
 function(add_module name)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS src/${name}/*.c src/${name}/*.cpp)
-  list(REMOVE_ITEM sources ${CMAKE_SOURCE_DIR}/src/cli/main.c)
+  list(REMOVE_ITEM sources ${CMAKE_SOURCE_DIR}/src/cli/main.c ${CMAKE_SOURCE_DIR}/src/base/wiping_free.c)
   add_library(module_${name} STATIC ${sources})
   target_link_libraries(module_${name} PUBLIC ${ARGN})
   if(LOGSHIP_GROUP_SOURCES)
@@ -142,6 +142,10 @@ add_custom_command(
 target_sources(module_api PRIVATE ${CMAKE_BINARY_DIR}/gen/page_files.c)
 
 add_executable(logship src/cli/main.c)
+# Not in its module, or it would take the place of free() in every test too.
+if(NOT LOGSHIP_SANITIZE AND NOT CMAKE_C_FLAGS MATCHES "-fsanitize")
+  target_sources(logship PRIVATE src/base/wiping_free.c)
+endif()
 target_link_libraries(logship PRIVATE module_cli)
 set_target_properties(logship PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 add_dependencies(logship version_header)

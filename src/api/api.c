@@ -21,6 +21,7 @@
 
 #include "api/webhooks/converter.h"
 #include "base/mem.h"
+#include "base/wipe.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -36,6 +37,7 @@ static void api_tick(uv_timer_t *timer)
     snapshots_expire(a->snapshots, now);
     past_tick(a, now);
     flows_tick(a->flows, now);
+    wipe_stack();
 }
 
 static int api_listen(struct api *a, struct error *err)

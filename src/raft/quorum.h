@@ -135,6 +135,10 @@ void quorum_read(struct quorum *q, quorum_read_fn *done, void *arg);
  * within a connection. E_CLOSED: not connected. E_TOOBIG: more than 8 MiB. */
 int quorum_send(struct quorum *q, uint64_t to, struct str bytes);
 
+/* The entries up to this one, which is applied, leave libraft's memory: with a keyframe after the entry that is applied
+ * now or next. A follower that lacks them then gets a keyframe. */
+void quorum_forget_entries(struct quorum *q, uint64_t last_index);
+
 /* bytes: the size of its records. The next keyframe comes after as much log at least, so that a large
  * state is not written again and again. */
 void quorum_keyframe_done(struct quorum *q, const struct keyframe_meta *meta, uint64_t bytes,

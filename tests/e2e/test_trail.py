@@ -3,11 +3,13 @@ import base64
 import http.client
 import json
 import shlex
+import select
 import signal
 import ssl
 import subprocess
 
-from cluster import ClusterTest, config_map, until
+import process_memory
+from cluster import ClusterTest, config_map, replica_set, until
 
 CSRS = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
@@ -232,6 +234,60 @@ class Trail(ClusterTest):
             content = path.read_bytes() if path.is_file() else b""
             for text in "only-ever-searched", encoded("only-ever-searched"), mail:
                 self.assertNotIn(text.encode(), content, path)
+
+    def watch_over_http2(self, path, master):
+        """Returns when the first event has come. The watch stays open until the end of the test."""
+        pki = self.cluster.dir / "pki"
+        curl = subprocess.Popen(
+            ["curl", "-sN", "--http2", "--noproxy", "*", "--cacert", pki / "ca.crt", "--cert", pki / "admin.crt",
+             "--key", pki / "admin.key", f"https://127.0.0.1:{self.cluster.port + master - 1}{path}"],
+            stdout=subprocess.PIPE)
+        self.addCleanup(curl.communicate)
+        self.addCleanup(curl.kill)
+        self.assertTrue(select.select([curl.stdout], [], [], 60)[0])
+
+    def test_erased_values_leave_the_memory_of_all_masters(self):
+        c, mark = self.cluster, "frank-lives-here"
+        if not process_memory.can_read(c.pids()["m1"]):
+            self.skipTest("the memory of the masters cannot be read")
+        value, space = f"{mark}, " * 3, "/api/v1/namespaces/memory"
+        texts = mark.encode(), encoded(value)[:20].encode()
+        c.create_namespace("memory")
+        away = 2 if c.leader() == "m3" else 3
+        c.kill(f"m{away}")
+        c.create(config_map("small", text=value), "memory")
+        c.create(config_map("large", text=value * 4000), "memory")
+        c.create(secret("key", text=value), "memory")
+        c.up()
+        c.create(replica_set("web", 2, containers=[{"name": "c", "image": "i", "env": [
+            {"name": "A", "value": value}, {"name": "B", "valueFrom": {"secretKeyRef": {"name": "key", "key": "text"}}},
+        ]}]), "memory")
+        until(lambda: [p["status"]["phase"] for p in c.get(f"{space}/pods")["items"]] == ["Running"] * 2)
+        for master in 1, 2, 3:
+            self.watch_over_http2(f"{space}/configmaps?watch=1&fieldSelector=metadata.name%3Dsmall", master)
+            idle = c.connect(master)
+            self.addCleanup(idle.close)
+            body = json.dumps(config_map("small", text=value, by=str(master)))
+            idle.request("PUT", f"{space}/configmaps/small", body, {"Content-Type": "application/json"})
+            revision = json.load(idle.getresponse())["metadata"]["resourceVersion"]
+            for path in (f"{space}/secrets", f"{space}/pods?limit=1", f"/logship/at/{revision}{space}/configmaps",
+                         "/logship/past/changes?namespace=memory", "/logship/log?namespace=memory"):
+                c.get(path, master)
+            self.assertTrue(process_memory.places(c.pids()[f"m{master}"], texts))
+
+        for path in "configmaps/small", "configmaps/large", "secrets/key":
+            self.patch(f"{space}/{path}", {"data": {"text": "bmV3"}})
+        c.call("DELETE", "/apis/apps/v1/namespaces/memory/replicasets/web")
+        until(lambda: not any(i["present"] for i in self.ask("search", mark, "-n", "memory")["items"]))
+        for command in self.past("search", mark, "-n", "memory").stdout.splitlines():
+            if " past erase " in command:
+                self.past(*shlex.split(command)[2:])
+
+        def is_gone(master):
+            self.assertEqual(process_memory.places(c.pids()[master], texts), [], master)
+            return True
+        for master in "m1", "m2", "m3":
+            until(lambda: is_gone(master), every=1)
 
     def test_without_a_quorum_secrets_are_served_and_recorded_later(self):
         c = self.cluster

@@ -258,6 +258,12 @@ struct admission *admission_new(const struct admission_options *options)
     return a;
 }
 
+void admission_forget(struct admission *a)
+{
+    admission_cache_clear(&a->cache);
+    quotas_forget(&a->quotas);
+}
+
 void admission_free(struct admission *a)
 {
     list_remove(&a->subscriber.link);

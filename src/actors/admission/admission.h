@@ -26,6 +26,7 @@ struct admission_options {
 };
 struct admission *admission_new(const struct admission_options *options);
 void admission_free(struct admission *a);
+void admission_forget(struct admission *a); /* the bodies that it remembers, after an erasure */
 
 /* Pod Security is enforced and webhooks are asked, unless a master of an earlier build takes writes, too. */
 void admission_set_security(struct admission *a, bool enforced);

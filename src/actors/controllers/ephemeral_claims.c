@@ -96,6 +96,9 @@ static void ephemeral_changed(struct reconciler *r, const struct change *change)
         claim_removed(r, change);
     else if (any->id->kind == kind_pod && !change->before && has_ephemeral(ephemeral_of(r), any))
         work_queue_add(&r->queue, kind_pod, any->id->ns, object_name(any), change->revision);
+    if (!change_gives_up(change, ephemeral_of(r)->without)) return;
+    doc_unref(ephemeral_of(r)->without);
+    ephemeral_of(r)->without = NULL;
 }
 
 static void ephemeral_add_all(struct reconciler *r)

@@ -178,6 +178,7 @@ static void remotes_changed(struct subscriber *s, const struct change *c)
     struct remotes *r = container_of(s, struct remotes, subscriber);
     const struct kind *kind = (c->after ? c->after : c->before)->id->kind;
     if (kind == kind_pod) remotes_pod_changed(r, c);
+    if (change_gives_up(c, r->referring)) remotes_forget_references(r);
     if (kind == kind_node) remotes_node_changed(r, c);
     if (r->connected && (kind == kind_secret || kind == kind_configmap))
         remotes_reference_changed(r, c);

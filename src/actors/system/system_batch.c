@@ -1,6 +1,8 @@
 /* The open batch and the one entry in flight: group commit by back-pressure. */
 #include "actors/system/system_internal.h"
 
+#include "base/wipe.h"
+
 /* A clock that is corrected by less than that keeps the log's times in order. After a larger step the
  * clock was wrong before, and the log goes on with the right time. */
 enum { ORDERLY_STEP_MS = 2000 };
@@ -124,4 +126,5 @@ void batch_propose(struct system *s)
         list_push(&s->in_flight_commands, it);
     s->in_flight = true;
     s->options.propose(s->options.ctx, buf_str(&s->entry), first, time_ms);
+    buf_wipe(&s->entry);
 }

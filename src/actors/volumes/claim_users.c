@@ -118,8 +118,12 @@ static struct claim_users *users_of(struct subscriber *s)
 
 static void users_changed(struct subscriber *s, const struct change *change)
 {
-    const struct object *pod = moved_pod(users_of(s), change);
-    if (pod) pod_moved(users_of(s), pod, change->after != NULL);
+    struct claim_users *u = users_of(s);
+    const struct object *pod = moved_pod(u, change);
+    if (pod) pod_moved(u, pod, change->after != NULL);
+    if (!change_gives_up(change, u->no_claims)) return;
+    doc_unref(u->no_claims);
+    u->no_claims = NULL;
 }
 
 static void users_clear(struct claim_users *u)

@@ -49,6 +49,12 @@ struct change {
     struct object *after;  /* NULL: removed */
 };
 
+/* Had the object this body, and has it no longer? Who remembers a body lets go of it then: it may be erased. */
+static inline bool change_gives_up(const struct change *c, const struct doc *body)
+{
+    return c->before && c->before->body == body && (!c->after || c->after->body != body);
+}
+
 /* Subscribers see every change in order, and keep their indexes up to date. They act only on the leader
  * (system.h), and those that do nothing else exist only there. */
 struct subscriber {

@@ -1,6 +1,8 @@
 /* What a world that only folds leaves for later. */
 #include "actors/world/world_internal.h"
 
+#include "base/wipe.h"
+
 #include <assert.h>
 #include <pthread.h>
 #include <unistd.h>
@@ -85,6 +87,7 @@ static void *seal_main(void *ctx)
     pthread_mutex_lock(&s->lock);
     digest_add(&s->sum, &sum);
     pthread_mutex_unlock(&s->lock);
+    wipe_stack(); /* the C library keeps it for the next thread */
     return NULL;
 }
 

@@ -96,6 +96,15 @@ static void fragment_free(struct fragment *f)
     buf_free(&f->holes);
 }
 
+void render_forget(void)
+{
+    for (size_t i = 0; i < FRAGMENTS; i++) {
+        doc_unref(fragments[i].doc);
+        fragments[i].doc = NULL;
+        fragment_free(&fragments[i]);
+    }
+}
+
 static void put_text(struct buf *json, const char *before, struct str value)
 {
     buf_puts(json, before);

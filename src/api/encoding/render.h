@@ -15,5 +15,7 @@ void render_object(const struct object *o, const struct kind_version *version, b
                    struct buf *json);
 /* Only the metadata object. */
 void render_metadata(const struct object *o, struct buf *json);
+/* Empties the cache of this thread. */
+void render_forget(void);
 
 #endif

@@ -2,13 +2,16 @@
 #include "api/watch/watch.h"
 
 #include "api/auth/authorizer.h"
+#include "api/encoding/render.h"
 #include "api/read/snapshot.h"
 #include "api/routing/api_services.h"
 #include "api/routing/definitions.h"
 #include "api/server/conversion.h"
 #include "api/server/definitions_load.h"
 #include "api/server/pod_policies.h"
+#include "api/write/equal_pods.h"
 #include "base/mem.h"
+#include "proto/codec/json_forget.h"
 
 static struct feed_batch **hub_slot(struct watch_hub *h, size_t i)
 {
@@ -117,6 +120,9 @@ static void hub_forget(struct watch_hub *h, const struct feed_batch *b)
     h->first_after = h->last = b->last;
     snapshots_expire(h->api->snapshots, UINT64_MAX);
     if (h->api->converter) h->api->converter->forget(h->api->converter);
+    equal_pods_forget(h->api->equal_pods);
+    render_forget();
+    json_forget();
 }
 
 static void hub_batch(struct feed_listener *l, struct feed_batch *b)

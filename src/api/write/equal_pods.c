@@ -33,10 +33,14 @@ static void equal_pod_clear(struct equal_pod *p)
     *p = (struct equal_pod){0};
 }
 
+void equal_pods_forget(struct equal_pods *e)
+{
+    for (unsigned i = 0; i < KEPT; i++) equal_pod_clear(&e->pods[i]);
+}
+
 void equal_pods_free(struct equal_pods *e)
 {
-    if (!e) return;
-    for (unsigned i = 0; i < KEPT; i++) equal_pod_clear(&e->pods[i]);
+    if (e) equal_pods_forget(e);
     mem_free(e);
 }
 

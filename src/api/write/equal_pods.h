@@ -20,6 +20,7 @@ struct pod_request {
 
 struct equal_pods;
 struct equal_pods *equal_pods_new(void);
+void equal_pods_forget(struct equal_pods *e);
 void equal_pods_free(struct equal_pods *e);
 
 /* What is to be stored for this request. The caller owns the references; the name points into the request's

@@ -18,6 +18,7 @@ static void core_apply(void *ctx, uint64_t index, uint64_t term, struct str payl
     system_committed(core->system, index, payload);
     state_check_folded(&core->state_check, core->world->revision, &core->world->digest);
     client_commands_applied(&core->gate);
+    erasure_job_applied(core->erasure, payload);
 }
 
 static int core_restore(void *ctx, struct keyframe *k, struct error *err)

@@ -82,6 +82,8 @@ void scrub_job_report(const struct scrub_job *job, struct gate_scrub *out);
 
 /* erasure_job.c: carries out recorded erasures on this master's files, on a bulk thread. */
 struct erasure_job *erasure_job_new(struct core *core);
+/* After each entry that was applied. */
+void erasure_job_applied(struct erasure_job *job, struct str entry);
 void erasure_job_tick(struct erasure_job *job);
 
 /* retention_job.c: --keep-past. The leader decides what is dropped, and every master drops it from its own files. */

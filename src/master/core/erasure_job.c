@@ -1,13 +1,22 @@
 /* Carries out the erasures that the log holds (master/erasure) on this master's files: at once, and after a
- * start, an installed keyframe or a failure again, until all are carried out. */
+ * start, an installed keyframe or a failure again, until all are carried out. The values leave its memory, too
+ * (base/wipe.h). */
 #include "master/core/core_internal.h"
 
+#include "actors/admission/admission.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "base/wipe.h"
 #include "master/erasure/carry_out.h"
 #include "master/history/history.h"
+#include "proto/codec/json_forget.h"
+#include "proto/log/erasure.h"
 
-enum { RETRY_MS = 5000 };
+enum {
+    RETRY_MS = 5000,
+    SWEEP_MS = 60 * 1000, /* other threads and their clients let go of old versions one by one */
+    SWEPT_A_TICK = 32768,
+};
 
 struct erasure_job {
     struct core *core;
@@ -17,6 +26,9 @@ struct erasure_job {
     uint64_t *revisions; /* those that are carried out now */
     size_t count;
     uint64_t last;
+    uint64_t applied; /* the last erasure whose entry this process has seen */
+    bool of_values;   /* and not only of what has expired, since the memory was tidied last */
+    uint64_t sweep_until_ms;
     int status;
     struct error err;
 };
@@ -27,6 +39,58 @@ struct erasure_job *erasure_job_new(struct core *core)
     job->core = core;
     return job;
 }
+
+/* --- memory --- */
+
+static bool is_erasure(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
+{
+    (void)ctx, (void)txn, (void)revision;
+    return e->type == EVENT_ERASED;
+}
+
+static int forget_entries(void *ctx, const struct entry_head *head, const struct txn *txn,
+                          uint64_t revision, const struct event *e)
+{
+    struct erasure_job *job = ctx;
+    struct erasure erasure;
+    struct erasure_entry entry;
+    (void)head, (void)txn, (void)revision;
+    if (!erasure_read(e->body, &erasure) || erasure.expired) return 0;
+    job->of_values = true;
+    for (struct mp_iter it = mp_items(erasure.entries); mp_iter_next(&it);)
+        if (erasure_entry_read(it.value, &entry))
+            quorum_forget_entries(job->core->quorum, entry.index);
+    return 0;
+}
+
+void erasure_job_applied(struct erasure_job *job, struct str entry)
+{
+    const struct world *w = job->core->world;
+    uint64_t last = world_last_erasure(w);
+    struct entry_head head;
+    if (last <= job->applied || last <= job->core->members.own.erased) return;
+    if (entry_peek(entry, &head, NULL) || head.first_revision > last) return;
+    job->applied = last;
+    entry_find(entry, is_erasure, forget_entries, job, NULL);
+}
+
+static void forget_values(struct erasure_job *job)
+{
+    if (!job->of_values) return;
+    job->of_values = false;
+    job->sweep_until_ms = core_now_ms(job->core) + SWEEP_MS;
+    status_forms_free(&job->core->world->forms);
+    if (job->core->world->admission) admission_forget(job->core->world->admission);
+    json_forget();
+}
+
+static void sweep_memory(struct erasure_job *job)
+{
+    if (core_now_ms(job->core) >= job->sweep_until_ms) return;
+    docs_sweep(&job->core->world->docs, SWEPT_A_TICK);
+}
+
+/* --- files --- */
 
 static void erasure_work(struct bulk_job *bulk)
 {
@@ -56,12 +120,15 @@ static void erasure_done(struct bulk_job *bulk, int ran)
     history_tick(core, UINT64_MAX);
     replayed_states_tick(core, core_now_ms(core));
     feed_publisher_forget(core->feed_publisher);
+    forget_values(job);
 }
 
 /* The entries may be in the newest segment, which cannot be written anew. */
 static int erasure_roll(struct disk_job *job, struct store *s)
 {
-    return store_roll(s, &container_of(job, struct erasure_job, roll)->err);
+    int rc = store_roll(s, &container_of(job, struct erasure_job, roll)->err);
+    wipe_stack(); /* of the committer */
+    return rc;
 }
 
 static void erasure_rolled(struct disk_job *roll, int status)
@@ -86,6 +153,10 @@ static void erasure_begin(struct erasure_job *job)
     job->count = count - first;
     job->revisions = mem_copy(&all[first], job->count * sizeof *all);
     job->last = all[count - 1];
+    if (job->last > job->applied) { /* a keyframe has brought it: any entry may have its values */
+        job->of_values = true;
+        quorum_forget_entries(core->quorum, core->world->index);
+    }
     core->rewrites_files = true;
     job->err = (struct error){0};
     job->roll = (struct disk_job){.type = DISK_CALL, .call = erasure_roll, .done = erasure_rolled};
@@ -97,6 +168,7 @@ static void erasure_begin(struct erasure_job *job)
 void erasure_job_tick(struct erasure_job *job)
 {
     struct core *core = job->core;
+    sweep_memory(job);
     if (core->rewrites_files || core->stopping || core->keyframe_running) return;
     if (world_last_erasure(core->world) <= core->members.own.erased) return;
     if (core_now_ms(core) < job->due_ms) return;

@@ -8,6 +8,7 @@
 
 #include "api/auth/viewer.h"
 #include "base/mem.h"
+#include "base/wipe.h"
 #include "master/backup/backup_reader.h"
 #include "master/core.h"
 #include "master/history/replay.h"
@@ -75,6 +76,7 @@ static void backup_work(uv_work_t *work)
     if (!r->reader && !r->status)
         r->status = backup_reader_open(&r->reader, s, &r->info, since, &r->err);
     if (!r->status) r->status = backup_reader_next(r->reader, &r->frame, &r->err);
+    wipe_stack();
 }
 
 static void backup_read_on(struct backup_request *r);

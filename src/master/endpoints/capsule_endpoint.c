@@ -6,6 +6,7 @@
 
 #include "api/auth/viewer.h"
 #include "base/mem.h"
+#include "base/wipe.h"
 #include "master/capsule/extract.h"
 #include "master/past/period.h"
 #include "proto/scalar/names.h"
@@ -57,6 +58,7 @@ static void capsule_work(uv_work_t *work)
     if (!r->status) r->status = extract_period(&r->options, &period, &c, &r->err);
     if (!r->status) capsule_write(c, &r->file);
     capsule_free(c);
+    wipe_stack();
 }
 
 static void capsule_work_done(uv_work_t *work, int canceled)

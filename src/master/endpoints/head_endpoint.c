@@ -7,6 +7,7 @@
 #include "master/endpoints/endpoints.h"
 
 #include "base/mem.h"
+#include "base/wipe.h"
 #include "master/evidence/head.h"
 
 #include <inttypes.h>
@@ -67,6 +68,7 @@ static void head_work(uv_work_t *work)
         r->status = head_at(s, r->entry, &r->head, &r->err);
     else
         r->status = head_at(s, r->last < stored ? r->last : stored, &r->head, &r->err);
+    wipe_stack();
 }
 
 static void head_work_done(uv_work_t *work, int canceled)

@@ -7,6 +7,7 @@
 #include "master/endpoints/endpoints.h"
 
 #include "base/mem.h"
+#include "base/wipe.h"
 #include "master/history/moment_fields.h"
 #include "master/history/replay.h"
 #include "proto/scalar/timefmt.h"
@@ -78,6 +79,7 @@ static void timeline_work(uv_work_t *work)
 {
     struct timeline_request *t = container_of(work, struct timeline_request, work);
     t->status = timeline_read(t);
+    wipe_stack();
 }
 
 /* --- the answer --- */

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "base/mem_ahead.h"
+#include "base/wipe.h"
 
 #include <pthread.h>
 
@@ -90,6 +91,7 @@ static void *ahead_main(void *ctx)
         pthread_cond_signal(&a->changed);
     }
     pthread_mutex_unlock(&a->lock);
+    wipe_stack(); /* the C library keeps it for the next thread */
     return NULL;
 }
 

@@ -1,6 +1,7 @@
 #include "master/nodes/node_gateway_internal.h"
 
 #include "base/trace.h"
+#include "base/wipe.h"
 #include "master/nodes/node_check.h"
 #include "proto/node/invitation.h"
 #include "proto/record/record.h"
@@ -13,9 +14,9 @@ enum { LINK_QUEUE_MAX = 32 * 1024 * 1024 }; /* bytes that a node has not read ye
 void node_link_say(struct node_link *nl, const struct node_message *m)
 {
     struct node_gateway *g = nl->gateway;
-    buf_clear(&g->frame);
     node_message_write(m, &g->frame);
     link_send(nl->link, g->frame.data, g->frame.len, NULL, NULL);
+    buf_wipe(&g->frame);
 }
 
 static void link_refuse(struct node_link *nl, int code, const char *why)

@@ -1,6 +1,7 @@
 #include "master/past/past_thread.h"
 
 #include "base/mem.h"
+#include "base/wipe.h"
 #include "master/past/past_index.h"
 
 #include <pthread.h>
@@ -50,6 +51,7 @@ static void *thread_main(void *arg)
     for (;;) {
         struct past_task *t = take(p, wait_ms);
         if (t) t->run(t, &p->log);
+        wipe_stack();
         if (t && !more) continue;
         more = !past_log_refresh(&p->log, NULL) && past_index_work(p->log.index, &p->log);
         wait_ms = more ? WORK_PAUSE_MS : IDLE_MS;

@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/open_files.h"
 #include "base/trace.h"
+#include "base/wipe.h"
 #include "master/audit/master_audit.h"
 #include "master/past/past_thread.h"
 #include "master/process/review_thread.h"
@@ -53,6 +54,7 @@ static void loop_check(uv_check_t *check)
 static void loop_heartbeat(uv_timer_t *timer)
 {
     struct master *m = container_of(timer, struct master, heartbeat);
+    wipe_stack();
     core_tick(&m->core);
     keyring_tick(&m->keys);
     certificate_files_tick(&m->certificates, &m->core);
@@ -108,6 +110,7 @@ static void pooled_work(uv_work_t *work)
 {
     struct pooled *p = container_of(work, struct pooled, work);
     p->job->work(p->job);
+    wipe_stack();
 }
 
 static void pooled_done(uv_work_t *work, int canceled)
@@ -332,6 +335,7 @@ static int loop_open(struct master *m, struct error *err)
 
 int master_run(const struct master_options *options, struct error *err)
 {
+    wipe_when_freed = true;
     struct master *m = mem_new(struct master);
     m->options = *options;
     m->host = real_host();

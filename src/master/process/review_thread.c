@@ -4,10 +4,14 @@
 #include "api/connect/service_dialer.h"
 #include "api/webhooks/webhooks.h"
 #include "base/mem.h"
+#include "base/wipe.h"
 #include "master/core.h"
 #include "net/tls/derived_ca.h"
+#include "proto/codec/json_forget.h"
 
 #include <uv.h>
+
+enum { TIDY_MS = 5000 };
 
 struct review_thread {
     struct reviewer reviewer;
@@ -17,6 +21,7 @@ struct review_thread {
     uv_thread_t thread;
     uv_loop_t loop;
     uv_async_t wake;
+    uv_timer_t tidy;
     struct inbox inbox;
     struct webhooks *webhooks;
     struct backends *backends;
@@ -25,6 +30,14 @@ struct review_thread {
 static void thread_wake(void *arg)
 {
     uv_async_send(arg);
+}
+
+/* No erasure reaches this thread, so it keeps nothing of the objects that it has seen. */
+static void thread_tidy(uv_timer_t *timer)
+{
+    (void)timer;
+    json_forget();
+    wipe_stack();
 }
 
 static void thread_drain(uv_async_t *async)
@@ -46,6 +59,8 @@ static void thread_start(struct review_thread *t)
     t->started = true;
     uv_loop_init(&t->loop);
     uv_async_init(&t->loop, &t->wake, thread_drain);
+    uv_timer_init(&t->loop, &t->tidy);
+    uv_timer_start(&t->tidy, thread_tidy, TIDY_MS, TIDY_MS);
     inbox_init(&t->inbox, thread_wake, &t->wake);
     const struct service_dialer_options way = {&t->loop, &t->inbox, o->gate, o->node_tls};
     struct service_dialer *dialer = service_dialer_new(&way);

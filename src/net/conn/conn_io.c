@@ -43,7 +43,9 @@ static void conn_on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *b)
 {
     struct conn *c = container_of((uv_tcp_t *)stream, struct conn, tcp);
     if (n > 0) {
+        bool clear = !c->ssl;
         conn_input(c, b->base, (size_t)n);
+        if (clear) explicit_bzero(b->base, (size_t)n); /* see base/wipe.h */
     } else if (n == UV_EOF) {
         uv_read_stop(stream);
         conn_on_eof(c);
@@ -122,7 +124,6 @@ static void conn_consume_output(struct conn *c, size_t n)
     assert(c->plain_at <= c->plain.len);
     if (c->plain_at < c->plain.len) return;
     c->plain_at = 0;
-    c->plain.len = 0;
     conn_loop_reclaim_buffer(c->loop, &c->plain);
 }
 

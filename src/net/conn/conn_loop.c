@@ -1,6 +1,7 @@
 /* Runs the dirty connections of a loop at the end of each iteration. */
 #include "net/conn/conn_loop.h"
 
+#include "base/wipe.h"
 #include "net/conn/conn_internal.h"
 
 #include <assert.h>
@@ -118,7 +119,7 @@ void conn_loop_reclaim_buffer(struct conn_loop *cl, struct buf *b)
 {
     if (b->data && b->cap <= CONN_LOOP_SPARE_MAX &&
         cl->spare_count < sizeof cl->spare / sizeof cl->spare[0]) {
-        buf_clear(b);
+        buf_wipe(b);
         cl->spare[cl->spare_count++] = *b;
         *b = BUF_INIT;
     } else {

@@ -131,6 +131,7 @@ static bool conn_tls_decrypt(struct conn *c)
     int result = SSL_read_ex(c->ssl, c->loop->plain, sizeof c->loop->plain, &n);
     if (result == 1) {
         c->events->data(c, c->loop->plain, n);
+        explicit_bzero(c->loop->plain, n); /* see base/wipe.h */
         return true;
     }
     int problem = SSL_get_error(c->ssl, result);

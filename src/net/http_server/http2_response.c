@@ -1,6 +1,8 @@
 /* Responses become frames of HTTP/2. */
 #include "net/http_server/http2.h"
 
+#include "base/wipe.h"
+
 #include <ctype.h>
 #include <stdio.h>
 
@@ -58,7 +60,7 @@ static ssize_t read_body(nghttp2_session *frames, int32_t id, uint8_t *to, size_
         if (st->out_at > SPARE_MAX && st->out_at > st->out.len / 2) drop_taken(st);
         return (ssize_t)n;
     }
-    buf_clear(&st->out);
+    buf_wipe(&st->out);
     if (st->out.cap > SPARE_MAX) buf_free(&st->out);
     st->out_at = 0;
     http2_set_moving(st, false);

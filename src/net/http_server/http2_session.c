@@ -86,6 +86,8 @@ static bool make_frames(struct http2 *h)
         if (n < 0) fail(h, n);
         if (n <= 0) return n == 0;
         conn_write(c, bytes, (size_t)n);
+        explicit_bzero((uint8_t *)bytes,
+                       (size_t)n); /* nghttp2 keeps this buffer, and is done with it */
     }
     return true;
 }

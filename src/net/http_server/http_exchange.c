@@ -1,6 +1,8 @@
 /* A request as its handler sees it, with its memory. */
 #include "net/http_server/http_server_internal.h"
 
+#include "base/wipe.h"
+
 #include <strings.h>
 
 enum {
@@ -38,7 +40,7 @@ static void http_exchange_destroy(struct http_exchange *x)
 static struct buf http_reusable(struct buf b)
 {
     if (b.cap > HTTP_REUSED_MAX) buf_free(&b);
-    buf_clear(&b);
+    buf_wipe(&b);
     return b;
 }
 

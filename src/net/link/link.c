@@ -1,5 +1,7 @@
 #include "net/link/link_internal.h"
 
+#include "base/wipe.h"
+
 #include <assert.h>
 
 enum {
@@ -59,7 +61,7 @@ static size_t link_assemble(struct link *l, const char *bytes, size_t n)
         l->in = BUF_INIT;
         link_deliver(l, whole.data + LINK_HEAD, size);
         if (whole.cap <= LINK_ASSEMBLY_KEPT && !l->in.data) {
-            buf_clear(&whole);
+            buf_wipe(&whole);
             l->in = whole;
         } else {
             buf_free(&whole);

@@ -7,6 +7,7 @@ extern "C" {
 #include "base/map.h"
 #include "base/mem.h"
 #include "proto/codec/json.h"
+#include "proto/codec/json_forget.h"
 #include "proto/codec/text_fault.h"
 }
 
@@ -306,6 +307,11 @@ static error_code json_convert(const char *text, size_t n, struct buf *out, stru
         buf_free(&found.path);
     }
     return code;
+}
+
+extern "C" void json_forget(void)
+{
+    json_parser = dom::parser();
 }
 
 extern "C" int json_parse(const char *text, size_t n, struct buf *out, struct error *err)

@@ -88,10 +88,12 @@ static void io_install(struct quorum *q, struct raft_io_snapshot_put *req,
 /* How many entries before the keyframe stay in memory, for followers that are a little behind. */
 static unsigned io_trailing(struct quorum *q, uint64_t index)
 {
-    if (q->options.trailing_entries) return (unsigned)q->options.trailing_entries;
+    uint64_t most = index > q->forget_index ? index - q->forget_index : 1;
+    uint64_t given = q->options.trailing_entries;
+    if (given) return (unsigned)(q->forget_index && most < given ? most : given);
     size_t bytes = 0;
     unsigned n = 0;
-    for (const struct raft_entry *e; n < index && (e = libraft_entry(q, index - n)); n++) {
+    for (const struct raft_entry *e; n < most && (e = libraft_entry(q, index - n)); n++) {
         bytes += e->buf.len + sizeof *e;
         if (bytes > TRAILING_BYTES) break;
     }

@@ -16,8 +16,14 @@ static void keyframes_set_threshold(struct quorum *q)
     uint64_t entries = q->raft.last_applied + 1 - q->raft.log.snapshot.last_index;
     uint64_t bytes = q->options.keyframe_bytes;
     if (bytes < q->keyframe_size) bytes = q->keyframe_size;
-    bool due = q->renew || entries >= q->options.keyframe_entries || q->since_bytes >= bytes;
+    bool due = q->renew || entries >= q->options.keyframe_entries || q->since_bytes >= bytes ||
+               q->forget_index > q->raft.log.offset;
     raft_set_snapshot_threshold(&q->raft, due && keyframes_may_begin(q) ? 1 : UINT32_MAX);
+}
+
+void quorum_forget_entries(struct quorum *q, uint64_t last_index)
+{
+    if (last_index > q->forget_index) q->forget_index = last_index;
 }
 
 static void keyframes_renewal_done(struct raft_barrier *req, int status)

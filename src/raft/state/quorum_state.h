@@ -154,6 +154,7 @@ struct quorum {
 
     /* keyframes */
     uint64_t keyframe_index; /* of the newest that libraft knows */
+    uint64_t forget_index;   /* see quorum_forget_entries */
     uint64_t since_bytes;    /* of commands applied since */
     uint64_t keyframe_size;  /* of the last one that this process wrote, or 0 */
     uint64_t retry_keyframe_ms;

@@ -234,6 +234,17 @@ static void quotas_clear(struct quotas *all)
     }
 }
 
+void quotas_forget(struct quotas *all)
+{
+    struct quota_namespace *qn;
+    for (size_t i = 0; (qn = map_next(&all->namespaces, &i));) list_each(it, &qn->quotas)
+        {
+            struct quota *q = container_of(it, struct quota, link);
+            doc_unref(q->measured);
+            q->measured = NULL;
+        }
+}
+
 void quotas_restored(struct quotas *all)
 {
     quotas_clear(all);

@@ -67,6 +67,7 @@ void quotas_init(struct quotas *q, struct world *w);
 void quotas_free(struct quotas *q);
 void quotas_changed(struct quotas *q, const struct change *c);
 void quotas_restored(struct quotas *q);
+void quotas_forget(struct quotas *q); /* the bodies that were measured last */
 
 /* quota_hold.c. Holds what a decided command will use; `after` is the body that it leaves. */
 void quotas_hold(struct quotas *q, struct command *c, struct doc *after);

@@ -222,6 +222,7 @@ void dependents_changed(struct dependents *d, const struct change *change)
         owner_changed(d, change->before, change->after, change->revision);
     else if (kind == d->kind)
         dependent_changed(d, change->before, change->after, change->revision);
+    if (change_gives_up(change, d->last_body)) forget_last(d);
 }
 
 void dependents_restored(struct dependents *d)

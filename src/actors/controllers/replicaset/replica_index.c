@@ -169,6 +169,14 @@ static void index_orphan(struct replica_controller *c, const struct object *befo
     if (is && (!was || before->body != after->body)) offer_orphan(c, after, revision);
 }
 
+/* What no pod has any more may be erased. */
+static void forget_body(struct doc **last, const struct object *before, const struct object *after)
+{
+    if (!before || before->body != *last || (after && after->body == *last)) return;
+    doc_unref(*last);
+    *last = NULL;
+}
+
 static void index_pod(struct replica_controller *c, const struct object *before,
                       struct object *after, uint64_t revision)
 {
@@ -184,6 +192,8 @@ static void index_pod(struct replica_controller *c, const struct object *before,
         set_enqueue(new, revision);
     }
     index_orphan(c, before, was_orphan, after, is_orphan, revision);
+    forget_body(&c->last_body, before, after);
+    if (old) forget_body(&old->last_body, before, after);
     if (old && old->active < had) old->scale_cause = revision;
     if (old && old != new) {
         set_enqueue(old, revision);
@@ -216,6 +226,9 @@ static void set_body_changed(struct replica_set *s, const struct object *before)
     if (!same_selector) set_read_selector(s);
     if (!same_selector || !mp_same(mp_path(body, labels), mp_path(old, labels))) set_recount(s);
     replica_forget_victims(s);
+    doc_unref(s->template_of);
+    doc_unref(s->pod_body);
+    s->template_of = s->pod_body = NULL;
     s->next_create_ms = 0; /* a create may succeed with this body */
 }
 

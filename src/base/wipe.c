@@ -1,0 +1,19 @@
+#include "base/wipe.h"
+
+#include <string.h>
+
+enum { STACK_BYTES = 64 * 1024 };
+
+bool wipe_when_freed;
+
+void buf_wipe(struct buf *b)
+{
+    if (b->len) explicit_bzero(b->data, b->len);
+    buf_clear(b);
+}
+
+__attribute__((noinline)) void wipe_stack(void)
+{
+    char below[STACK_BYTES];
+    explicit_bzero(below, sizeof below);
+}
