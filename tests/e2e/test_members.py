@@ -67,6 +67,17 @@ class Members(unittest.TestCase):
         self.change("remove", leader)
         self.writers.stop()
 
+    def test_master_that_was_down_at_the_first_change_comes_back(self):
+        self.start(3)
+        self.cluster.kill("m1")
+        self.writers.wait_for_writes()
+        self.change("add")
+        self.writers.stop()
+        self.cluster.masters = 4
+        self.cluster.up()
+        until(lambda: self.voters(1) == ["m1", "m2", "m3", "m4"])
+        self.writers.check(self, 1)
+
     def test_cluster_whose_masters_have_changed_is_restored(self):
         self.start(1)
         self.change("add")

@@ -82,6 +82,8 @@ static const struct setting {
     {"joining", NUMBER(joining)},
     {"vacant", NUMBER(vacant)},
     {"changed", NUMBER(changed)},
+    {"founders", NUMBER(founders)},
+    {"last-founder", NUMBER(last_founder)},
 };
 enum { SETTINGS = sizeof settings / sizeof *settings, ALWAYS_WRITTEN = 6 }; /* the first ones */
 
@@ -115,6 +117,16 @@ static int settings_read(struct cluster_dir *d, struct error *err)
     }
     if (strlen(d->settings.id) == 36 && d->settings.masters && d->settings.api_port) return 0;
     return error_set(err, E_CORRUPT, "%s is damaged: the id, masters or api-port is missing", path);
+}
+
+void cluster_note_change(struct cluster_dir *d)
+{
+    struct cluster_settings *s = &d->settings;
+    if (s->changed) return;
+    s->changed = 1;
+    s->founders = s->masters;
+    for (unsigned k = 1; k <= s->masters; k++)
+        if (cluster_master(d, k) > s->last_founder) s->last_founder = cluster_master(d, k);
 }
 
 int cluster_dir_save(const struct cluster_dir *d, struct error *err)

@@ -28,9 +28,10 @@ struct cluster_settings {
     char runtime[16]; /* of the nodes: "oci" or "sim" */
     /* By member slot: id of the master that replaced the first one, or 0. */
     unsigned long long successors[CLUSTER_MASTERS_MAX];
-    unsigned long long joining;   /* id of a new master that has not caught up yet, or 0 */
-    unsigned long long vacant;    /* bit K-1: the master in slot K was removed */
-    unsigned long long changed;   /* 1: masters were added or removed, so the log lists them */
+    unsigned long long joining; /* id of a new master that has not caught up yet, or 0 */
+    unsigned long long vacant;  /* bit K-1: the master in slot K was removed */
+    unsigned long long changed; /* 1: masters were added or removed, so the log lists them */
+    unsigned long long founders, last_founder; /* before that: their number, and the highest id */
     char service_range[104];      /* --service-cluster-ip-range of the masters; "": the default */
     struct passed_options kept;   /* other options of the masters */
     unsigned long long pod_range; /* pod_range.h; 0: by the port */
@@ -47,6 +48,7 @@ struct cluster_dir {
 /* Opens it. If there is none, creates it with the settings `wanted`, unless that is NULL. */
 int cluster_dir_open(struct cluster_dir *out, const char *path,
                      const struct cluster_settings *wanted, struct error *err);
+void cluster_note_change(struct cluster_dir *d); /* before a master is added or removed */
 int cluster_dir_save(const struct cluster_dir *d, struct error *err); /* the settings */
 
 /* A member slot K (from 1) belongs to master K, and after its replacement to a master with another

@@ -26,6 +26,27 @@ static void advertise_node(const struct cluster_dir *d, const char *certificate,
         arg_list_add(a, "--advertise-node", mem_strdup("n1"));
 }
 
+/* It was down at the first change of the masters, so its data still go by the list of before. */
+static bool missed_first_change(const struct cluster_dir *d, unsigned long long id)
+{
+    mem_auto char *identity = cluster_file(d, "m%llu/identity", id),
+                  *members = cluster_file(d, "m%llu/members", id);
+    return id <= d->settings.last_founder && files_exists(identity) && !files_exists(members);
+}
+
+static void add_masters(const struct cluster_dir *d, unsigned k, struct arg_list *a)
+{
+    const struct cluster_settings *s = &d->settings;
+    bool joins = s->changed && !missed_first_change(d, cluster_master(d, k));
+    if (joins) arg_list_add(a, "--join", NULL);
+    for (unsigned i = 1; i <= s->masters; i++) {
+        if (cluster_has_master(d, i)) arg_list_add(a, "--api-of", cluster_api_address(d, i));
+        if (joins ? i != k : s->changed && i > s->founders) continue; /* the log knows the others */
+        arg_list_add(a, "--peer", cluster_peer_address(d, i));
+        arg_list_add(a, "--node-port-of", cluster_node_port_address(d, i));
+    }
+}
+
 static void master_argv(const struct cluster_dir *d, const struct passed_options *given, unsigned k,
                         struct arg_list *a)
 {
@@ -34,14 +55,7 @@ static void master_argv(const struct cluster_dir *d, const struct passed_options
     arg_list_add(a, "--dir", cluster_file(d, "m%llu", id));
     arg_list_add(a, "--id", mem_printf("%llu", id));
     arg_list_add(a, "--cluster", d->settings.id);
-    if (d->settings.changed) arg_list_add(a, "--join", NULL);
-    for (unsigned i = 1; i <= d->settings.masters; i++) {
-        if (!cluster_has_master(d, i)) continue;
-        arg_list_add(a, "--api-of", cluster_api_address(d, i));
-        if (d->settings.changed && i != k) continue; /* the log knows the others */
-        arg_list_add(a, "--peer", cluster_peer_address(d, i));
-        arg_list_add(a, "--node-port-of", cluster_node_port_address(d, i));
-    }
+    add_masters(d, k, a);
     arg_list_add(a, "--api", cluster_api_address(d, k));
     arg_list_add(a, "--node", cluster_node_port_address(d, k));
     arg_list_add(a, "--ca", cluster_file(d, "pki/ca.crt"));

@@ -164,11 +164,11 @@ static int local_admit(struct masters_args *w, struct cluster_dir *d, unsigned *
     int rc = masters_change(w, query, &id, err);
     if (!rc) rc = cluster_create_certificate(d, id, err);
     if (rc) return rc;
+    cluster_note_change(d);
     if (k > s->masters) s->masters = k;
     s->vacant &= ~(1ull << (k - 1));
     s->successors[k - 1] = id;
     s->joining = id;
-    s->changed = 1;
     *out_place = k;
     return cluster_dir_save(d, err);
 }
@@ -204,11 +204,25 @@ static int local_removed(const char *dir, unsigned long long id, struct error *e
     if (!k) return rc;
     mem_auto char *name = mem_printf("m%llu", id);
     cluster_stop_one(&d, name);
+    cluster_note_change(&d);
     d.settings.vacant |= 1ull << (k - 1);
-    d.settings.changed = 1;
     if (d.settings.joining == id) d.settings.joining = 0;
     rc = cluster_dir_save(&d, err);
     return rc ? rc : cluster_create_kubeconfig(&d, err);
+}
+
+/* One that answers, and not the one that is named: a removed master ends. */
+static int local_ask_another(struct masters_args *w, struct error *err)
+{
+    struct cluster_dir d;
+    int rc = cluster_dir_open(&d, w->dir, NULL, err);
+    for (unsigned k = 1; !rc && k <= d.settings.masters; k++) {
+        mem_auto char *name = mem_printf("m%llu", cluster_master(&d, k));
+        if (!cluster_has_master(&d, k) || (w->name && !strcmp(name, w->name))) continue;
+        w->access.context = mem_printf("m%u", k);
+        if (cluster_master_answers(&d, k)) break;
+    }
+    return rc;
 }
 
 /* --- The verbs --- */
@@ -216,7 +230,10 @@ static int local_removed(const char *dir, unsigned long long id, struct error *e
 static int masters_add(struct masters_args *w, struct error *err)
 {
     unsigned long long id = 0;
-    if (w->dir && !w->name) return local_add(w, err);
+    if (w->dir && !w->name) {
+        int rc = w->access.context || w->access.server ? 0 : local_ask_another(w, err);
+        return rc ? rc : local_add(w, err);
+    }
     mem_auto char *query = mem_printf("add=%s", w->name);
     int rc = masters_change(w, query, &id, err);
     if (rc) return rc;
@@ -225,20 +242,6 @@ static int masters_add(struct masters_args *w, struct error *err)
         "  logship master --join --id %llu --peer %s --node-port-of HOST:PORT ...\n",
         id, id, w->name);
     return 0;
-}
-
-/* The removed master ends, so another one has to answer. */
-static int local_ask_another(struct masters_args *w, struct error *err)
-{
-    struct cluster_dir d;
-    int rc = cluster_dir_open(&d, w->dir, NULL, err);
-    for (unsigned k = 1; !rc && k <= d.settings.masters; k++) {
-        mem_auto char *name = mem_printf("m%llu", cluster_master(&d, k));
-        if (!cluster_has_master(&d, k) || !strcmp(name, w->name)) continue;
-        w->access.context = mem_printf("m%u", k);
-        if (cluster_master_answers(&d, k)) break;
-    }
-    return rc;
 }
 
 static int masters_remove(struct masters_args *w, struct error *err)
