@@ -6,7 +6,7 @@ static const char *const disk_texts[] = {
     [DISK_FIFTH_FREE] = "a fifth of the disk with its data is free, or less",
     [DISK_TENTH_FREE] = "a tenth of the disk with its data is free, or less",
     [DISK_LOW] = "the disk with its data is nearly full, so clients can only delete and change "
-                 "statuses. Controllers go on",
+                 "statuses. Controllers and their Leases go on",
     [DISK_SCARCE] =
         "the disk with its data is full but for a small rest, which is kept for deletions "
         "and statuses. Controllers cannot go on: Services may keep old endpoints",
