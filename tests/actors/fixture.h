@@ -200,9 +200,8 @@ static inline void fixture_check_replay(struct fixture *s)
     world_free(again);
 }
 
-static inline void fixture_close(struct fixture *s)
+static inline void fixture_free(struct fixture *s)
 {
-    fixture_check_replay(s);
     system_free(s->system);
     controllers_free(s->controllers);
     scheduler_free(s->scheduler);
@@ -210,6 +209,12 @@ static inline void fixture_close(struct fixture *s)
     buf_free(&s->proposed);
     buf_free(&s->log);
     mem_free(s);
+}
+
+static inline void fixture_close(struct fixture *s)
+{
+    fixture_check_replay(s);
+    fixture_free(s);
 }
 
 /* --- commands --- */

@@ -10,7 +10,7 @@ enum { WAIT_MS = 1000 };
 
 static struct object *object_of(struct scheduler *s, uint64_t order)
 {
-    struct uid uid = world_uid(system_world(s->system), order);
+    struct uid uid = pod_uids_find(&s->uids, system_world(s->system), order);
     struct actor *a = world_by_uid(system_world(s->system), &uid);
     return a ? a->object : NULL;
 }
@@ -81,7 +81,7 @@ static void victim_evict(struct scheduler *s, struct object *victim,
 /* Room was being made for this less important pod here: it begins anew. */
 static void pending_displace(struct scheduler *s, uint64_t order)
 {
-    struct uid uid = world_uid(system_world(s->system), order);
+    struct uid uid = pod_uids_find(&s->uids, system_world(s->system), order);
     struct pending *p = queue_find(&s->queue, &uid);
     queue_leave(&s->queue, p);
     pending_unnominate(s, p);

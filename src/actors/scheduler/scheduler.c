@@ -37,10 +37,8 @@ static void nominated_wake(struct scheduler *s, istr node)
     const struct node_residents on = residents_on(&s->preemption.residents, (uint32_t)index);
     for (uint32_t i = 0; on.coming && i < on.count; i++) {
         if (on.at[i].state != RESIDENT_COMES) continue;
-        struct uid uid = world_uid(system_world(s->system), on.at[i].order);
-        const struct pending *p = queue_find(&s->queue, &uid);
-        if (p) /* else it is older than this fork, whose uids differ; it waits for its turn */
-            queue_wake_group(&s->queue, p->group);
+        struct uid uid = pod_uids_find(&s->uids, system_world(s->system), on.at[i].order);
+        queue_wake_group(&s->queue, queue_find(&s->queue, &uid)->group);
     }
 }
 
@@ -130,7 +128,9 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
     struct scheduler *s = container_of(sub, struct scheduler, subscriber);
     const struct kind *kind = (c->after ? c->after : c->before)->id->kind;
     if (kind == kind_pod) {
+        if (!c->before) pod_uids_add(&s->uids, system_world(s->system), c->after);
         pod_changed(s, c->before, c->after);
+        if (!c->after) pod_uids_remove(&s->uids, c->before);
     } else if (kind == kind_node) {
         if (c->after)
             s->helped |= placer_put_node(&s->placer, c->after);
@@ -157,6 +157,7 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
 static void scheduler_forget(struct scheduler *s)
 {
     queue_clear(&s->queue);
+    pod_uids_clear(&s->uids);
     preemption_clear(&s->preemption);
     placer_clear(&s->placer);
 }

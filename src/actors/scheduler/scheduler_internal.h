@@ -5,6 +5,7 @@
 #define LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_INTERNAL_H
 
 #include "actors/controllers/common/recorder.h"
+#include "actors/scheduler/pods/pod_uids.h"
 #include "actors/scheduler/pods/queue.h"
 #include "actors/scheduler/pods/volumes.h"
 #include "actors/scheduler/preemption/preemption.h"
@@ -24,6 +25,7 @@ struct scheduler {
     struct placer placer;
     struct preemption preemption;
     struct queue queue;
+    struct pod_uids uids;
     bool helped;                /* something changed that may make room for blocked groups */
     uint64_t woken_ms;          /* when they were last tried again */
     struct rate_limit work;     /* nodes that may be looked at */

@@ -76,6 +76,32 @@ static void a_pod_gets_the_room_of_a_less_important_one(void **state)
     sched_close(&p);
 }
 
+/* In a fork, new objects get their uids from another id than the older ones had. */
+static void pods_from_before_a_fork_are_preempted_too(void **state)
+{
+    (void)state;
+    struct sched_fixture p = open_with_classes();
+    struct fixture *f = p.fixture;
+    sched_create_node(&p, "n1", SMALL, NULL, NULL);
+    create(&p, "first", "2", "");
+    create(&p, "second", "2", "");
+    sched_advance(&p, 100);
+    create(&p, "waiting", "2", "high");
+    sched_advance(&p, 100);
+    assert_nominated(&p, "waiting", "n1");
+    scheduler_free(f->scheduler);
+    f->world->cluster[0] = '6';
+    p.scheduler = f->scheduler = scheduler_start(f->system, LEAST_ALLOCATED);
+    create(&p, "new", "4", "top");
+    fixture_advance(f, 100);
+    confirm_gone(&p, "first");
+    confirm_gone(&p, "second");
+    fixture_advance(f, 20);
+    assert_string_equal(sched_node_of(&p, "new"), "n1");
+    assert_nominated(&p, "waiting", "");
+    fixture_free(f); /* its log is of two clusters */
+}
+
 static void nobody_goes_for_a_pod_that_may_not_preempt(void **state)
 {
     (void)state;
@@ -414,6 +440,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_pod_gets_the_room_of_a_less_important_one),
+        cmocka_unit_test(pods_from_before_a_fork_are_preempted_too),
         cmocka_unit_test(nobody_goes_for_a_pod_that_may_not_preempt),
         cmocka_unit_test(a_pod_that_preemption_does_not_help_is_told_why),
         cmocka_unit_test(the_room_is_kept_for_the_pod),
