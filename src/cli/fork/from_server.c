@@ -89,6 +89,10 @@ int capsule_from_server(const struct access_options *access, const struct extrac
         .method = "GET", .path = target.data, .stream = incoming_take_capsule};
     rc = session_ask(s, &call, &answer, err);
     bool of_path = answer.text.len && strstr(answer.text.data, "/logship/past/capsule");
+    if (!rc && answer.status == 404 && answer.text.len && !strstr(answer.text.data, "namespace"))
+        rc = error_set(err, E_UNSUPPORTED,
+                       "this master is of a build that cannot copy a namespace; upgrade it, "
+                       "or use --from with a backup");
     if (!rc && answer.status != 200) rc = session_refusal(s, &answer, of_path ? right : NULL, err);
     if (!rc) rc = capsule_read(buf_str(&incoming.capsule), out, err);
     buf_free(&incoming.capsule);

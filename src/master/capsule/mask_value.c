@@ -25,10 +25,13 @@ struct place {
 };
 enum { JSON_LEVELS_MAX = 3 };
 
+/* list: words with a space between them. */
 static bool is_listed(struct str word, const char *list)
 {
-    for (struct str rest = str_of(list), one; str_split(&rest, ' ', &one);)
-        if (str_eq(one, word)) return true;
+    for (const char *at = list; word.n && *word.p && (at = strchr(at, *word.p)); at++)
+        if ((at == list || at[-1] == ' ') && strcspn(at, " ") == word.n &&
+            memcmp(at, word.p, word.n) == 0)
+            return true;
     return false;
 }
 
@@ -165,6 +168,8 @@ static enum meaning meaning_of_field(struct place at, struct mp map, struct str 
         return MEANS_CREDENTIAL;
     if (str_is(key, "name") && mp_is(mp_get(map, "kind"), "User")) return MEANS_USER;
     if (str_is(key, "name") && mp_is(mp_get(map, "kind"), "Group")) return MEANS_GROUP;
+    if (str_is(key, "values") && mask_names_person(mp_str(mp_get(map, "key"))))
+        return MEANS_PERSON;    /* of a selector, as in the labels that it is for */
     if (str_is(key, "value")) { /* of a variable or header; or password: {value: x} */
         struct str name = mp_str(mp_get(map, "name"));
         return meaning_by_name(name.n ? name : at.key);

@@ -103,7 +103,7 @@ static const char *capsule_refusal(struct capsule_request *r, struct request *re
     if (!str_is(http_method(request->x), "GET"))
         *code = 405, why = "use GET";
     else if (!r->ns || name_check_dns_label(str_of(r->ns)))
-        *code = 400, why = "namespace is the name of one namespace";
+        *code = 400, why = "the namespace is missing, or no namespace can have that name";
     else if (secrets.p && !r->options.secret_names && !str_is(secrets, "false"))
         *code = 400, why = "secretNames is 'true' or 'false'";
     else if (!viewer_is_ready(viewer))

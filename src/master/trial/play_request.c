@@ -200,6 +200,8 @@ bool play_request(struct pass *p, struct played *e)
     struct missing *m = op == COMMAND_CREATE ? NULL : missing_find(p, e);
     if (m) return play_missing(p, e, op, m);
     if (op != COMMAND_CREATE) return !op || is_admitted(p, e, op) || op == COMMAND_DELETE;
+    if (world_get(p->world, e->event.kind, e->ns, e->event.name))
+        return false; /* a rule needed it earlier */
     bool orphan = has_lost_its_reason(p, e);
     if (!orphan && is_admitted(p, e, op)) return true;
     p->result->left_out += orphan;

@@ -138,7 +138,12 @@ int trial_rules_add(struct trial_rules *r, struct mp manifest, const char *ns, s
     int rc = kind->custom
                  ? 0
                  : rule_check(v, mp_read_buf(&placed), rule_kind_of(kind)->merges, &stored, err);
-    return rc ? rc : rule_keep(r, kind, mp_read_buf(kind->custom ? &placed : &stored), space, err);
+    if (!rc) rc = rule_keep(r, kind, mp_read_buf(kind->custom ? &placed : &stored), space, err);
+    if (rc) return rc;
+    struct trial_rule *one = &r->items[r->count - 1];
+    one->guessed = namespaced && !mp_str(mp_path(manifest, "metadata.namespace")).n;
+    if (kind->custom) one->definition = object_ref(world_get(w, kind_crd, NULL, str_of(kind->key)));
+    return 0;
 }
 
 void trial_rules_free(struct trial_rules *r)
@@ -147,6 +152,7 @@ void trial_rules_free(struct trial_rules *r)
         mem_free(r->items[i].name);
         doc_unref(r->items[i].body);
         doc_unref(r->items[i].status);
+        object_unref(r->items[i].definition);
     }
     mem_free(r->items);
 }
@@ -188,10 +194,28 @@ static void rule_impose(struct trial_rule *one, struct world *w, uint64_t revisi
     doc_unref(e.status);
 }
 
+/* The event that really creates it then finds it there, and changes nothing. Its documents are another world's. */
+static void rule_define(const struct object *definition, struct world *w, uint64_t revision)
+{
+    const struct doc *body = definition->body, *status = status_doc(definition->status);
+    const struct event e = {.type = EVENT_CREATED,
+                            .kind = kind_crd,
+                            .name = object_name(definition),
+                            .body = doc_new(body->bytes, body->len),
+                            .status = status ? doc_new(status->bytes, status->len) : NULL};
+    world_fold_event(w, &(struct entry_head){.time_ms = w->time_ms}, &(struct txn){0}, revision,
+                     &e);
+    doc_unref(e.body);
+    doc_unref(e.status);
+}
+
 void trial_rules_impose(struct trial_rules *r, struct world *w)
 {
     uint64_t revision = w->revision;
-    for (size_t i = 0; i < r->count; i++) rule_impose(&r->items[i], w, INT64_MAX - i);
+    for (size_t i = 0; i < r->count; i++) {
+        if (r->items[i].definition) rule_define(r->items[i].definition, w, INT64_MAX - 2 * i - 1);
+        rule_impose(&r->items[i], w, INT64_MAX - 2 * i);
+    }
     w->revision = revision;
 }
 
@@ -235,5 +259,8 @@ void trial_rules_put_idle(const struct trial_rules *r, struct world *w, struct b
             buf_printf(out, "%s/%s had no effect: no binding names it.\n", kind, one->name);
         else if (rule_lacks_policy(one, w))
             buf_printf(out, "%s/%s had no effect: its policy does not exist.\n", kind, one->name);
+        else if (one->guessed && world_count(w, kind_namespace) > 1)
+            buf_printf(out, "%s/%s names no namespace, and was tried in %s.\n", kind, one->name,
+                       one->ns);
     }
 }

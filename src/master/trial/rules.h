@@ -10,8 +10,10 @@ struct trial_rule {
     istr ns; /* or NULL */
     char *name;
     struct doc *body, *status; /* status: of a Node, or NULL */
+    struct object *definition; /* of a custom kind: it may be younger than the trial's beginning */
     bool merges;
-    bool met; /* its namespace, or what it is merged into, existed at some time of the trial */
+    bool guessed; /* its manifest names no namespace */
+    bool met;     /* its namespace, or what it is merged into, existed at some time of the trial */
 };
 struct trial_rules {
     struct trial_rule *items;
@@ -34,7 +36,7 @@ const struct trial_rule *trial_rules_meet(struct trial_rules *r, const struct ev
 /* A new reference to `d` with `patch` merged into it. Either may be NULL. */
 struct doc *trial_rule_merge(struct doc *d, const struct doc *patch);
 
-/* Appends a line for each rule that cannot have had an effect, which is likely a mistake. `w`: at the trial's end. */
+/* Appends a line for each rule that is likely a mistake: most cannot have had an effect. `w`: at the trial's end. */
 void trial_rules_put_idle(const struct trial_rules *r, struct world *w, struct buf *out);
 
 #endif

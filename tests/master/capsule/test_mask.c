@@ -1,6 +1,7 @@
 /* What is masked in texts and documents, and what stays. */
 #include "proto/document_helper.h"
 
+#include "base/mem.h"
 #include "master/capsule/mask_text.h"
 #include "master/capsule/mask_value.h"
 
@@ -97,6 +98,9 @@ static void documents(void **state)
          "}\\n','owner':'Eve Smith'}}",
          "{'annotations':{'last-applied':'{\\'env\\':[{\\'name\\':\\'TOKEN\\',\\'value\\':\\'"
          "masked-1\\'}]}\\n','owner':'person-4'}}"},
+        {"{'labels':{'owner':'eve'},'matchExpressions':[{'key':'owner','values':['eve']}]}",
+         "{'labels':{'owner':'person-4'},'matchExpressions':[{'key':'owner','values':['person-4']}]"
+         "}"},
         {"{'template':{'kind':'Secret','data':{'a':'Yg=='}}}",
          "{'template':{'kind':'Secret','data':{'a':'masked-1'}}}"},
         {"{'message':'10.244.0.5 on "
@@ -120,9 +124,60 @@ static void callers(void **state)
           "'address':'2001:db8::1','agent':'kubectl/v1.36'}");
 }
 
+/* Whatever stands around them. */
+static void known_people_and_addresses_never_stay(void **state)
+{
+    (void)state;
+    static const char *const pieces[] = {" Alice ",
+                                         " 203.0.113.9 ",
+                                         "password",
+                                         "token",
+                                         "=",
+                                         ":",
+                                         "\n",
+                                         " ",
+                                         "\"",
+                                         "'",
+                                         "\\",
+                                         "|",
+                                         "<",
+                                         ">",
+                                         "--",
+                                         "://",
+                                         "@",
+                                         ".",
+                                         "::",
+                                         "é",
+                                         "a",
+                                         "1",
+                                         "Bearer ",
+                                         "$(",
+                                         ")",
+                                         "eyJ",
+                                         "-----BEGIN PRIVATE KEY",
+                                         "-----END ",
+                                         "/",
+                                         "x.org"};
+    uint64_t random = 1;
+    for (int round = 0; round < 3000; round++) {
+        struct stand_ins *s = with_people();
+        buf_auto struct buf text = BUF_INIT, out = BUF_INIT;
+        for (int i = 0; i <= round % 16; i++) {
+            random = random * 6364136223846793005ULL + 1442695040888963407ULL;
+            buf_puts(&text, pieces[(random >> 33) % (sizeof pieces / sizeof *pieces)]);
+        }
+        mem_auto char *exact = mem_copy(text.data, text.len); /* no NUL stops a reader */
+        mask_text(s, (struct str){exact, text.len}, &out);
+        if (strstr(out.data, "Alice") || strstr(out.data, "203.0") || !str_is_utf8(buf_str(&out)))
+            fail_msg("%s became %s", text.data, out.data);
+        stand_ins_free(s);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(texts), cmocka_unit_test(documents),
-                                       cmocka_unit_test(callers)};
+                                       cmocka_unit_test(callers),
+                                       cmocka_unit_test(known_people_and_addresses_never_stay)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

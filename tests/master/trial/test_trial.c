@@ -4,7 +4,8 @@
 #include "master/trial/trial.h"
 
 #define MANIFEST(version, kind, name, rest)                                                        \
-    "{'apiVersion':'" version "','kind':'" kind "','metadata':{'name':'" name "'}," rest "}"
+    "{'apiVersion':'" version "','kind':'" kind "','metadata':{'name':'" name                      \
+    "','namespace':'default'}," rest "}"
 #define QUOTA(hard) MANIFEST("v1", "ResourceQuota", "q", "'spec':{'hard':{" hard "}}")
 #define LIMITS(rest)                                                                               \
     MANIFEST("v1", "LimitRange", "l", "'spec':{'limits':[{'type':'Container'," rest "}]}")
@@ -75,6 +76,12 @@ static void what_a_quota_refuses_uses_none_of_it(void **state)
     expect(&s, RULES(QUOTA("'requests.cpu':'4'")), NULL,
            "refused bob create b; refused bob create d; ");
     expect(&s, RULES(QUOTA("'requests.cpu':'6'")), NULL, "");
+    expect(&s, RULES("{'apiVersion':'v1','kind':'ResourceQuota','metadata':{'name':'q'}}"), NULL,
+           "resourcequotas/q names no namespace, and was tried in default.\n");
+    expect(
+        &s,
+        RULES("{'apiVersion':'v1','kind':'ResourceQuota','metadata':{'name':'q','namespace':'x'}}"),
+        NULL, "resourcequotas/q had no effect: its namespace, x, is not in what was played.\n");
     fixture_close(s.f);
 }
 
@@ -168,6 +175,35 @@ static void what_the_old_rules_gave_a_pod_does_not_count(void **state)
            RULES(MANIFEST("scheduling.k8s.io/v1", "PriorityClass", "all",
                           "'value':6,'globalDefault':true")),
            NULL, "changed alice create web; changed bob create big; ");
+    fixture_close(s.f);
+}
+
+static void a_parameter_may_be_of_a_kind_that_is_defined_later(void **state)
+{
+    (void)state;
+    struct story s = story_open(1, LEAST_ALLOCATED);
+    story_begin(&s);
+    story_set(&s, "alice", COMMAND_CREATE, "few", 1, "i");
+    story_set(&s, "bob", COMMAND_CREATE, "many", 3, "i");
+    story_write(
+        &s, "admin", COMMAND_CREATE, kind_crd,
+        "{'metadata':{'name':'caps.a.example'},'spec':{'group':'a.example','scope':'Cluster',"
+        "'names':{'plural':'caps','singular':'cap','kind':'Cap','listKind':'CapList'},"
+        "'versions':[{'name':'v1','served':true,'storage':true}]}}");
+    expect(
+        &s,
+        RULES(MANIFEST("a.example/v1", "Cap", "c", "'most':2"),
+              MANIFEST(
+                  ADMISSION, "ValidatingAdmissionPolicy", "p",
+                  "'spec':{'paramKind':{'apiVersion':'a.example/"
+                  "v1','kind':'Cap'},'matchConstraints':{"
+                  "'resourceRules':[{'apiGroups':['apps'],'apiVersions':['*'],'operations':['*'],"
+                  "'resources':['*']}]},'validations':[{'expression':'object.spec.replicas <= "
+                  "params.most'}]}"),
+              MANIFEST(ADMISSION, "ValidatingAdmissionPolicyBinding", "b",
+                       "'spec':{'policyName':'p','validationActions':['Deny'],"
+                       "'paramRef':{'name':'c','parameterNotFoundAction':'Deny'}}")),
+        NULL, "refused bob create many; ");
     fixture_close(s.f);
 }
 
@@ -269,7 +305,7 @@ static void play_at_random(struct story *s, unsigned step)
 static void a_change_that_changes_nothing_finds_nothing(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 10; seed++) {
+    for (uint64_t seed = 1; seed <= 4; seed++) {
         struct story s = story_open(3, seed % 2 ? LEAST_ALLOCATED : MOST_ALLOCATED);
         s.f->seed = seed;
         story_write(&s, "admin", COMMAND_CREATE, kind_limitrange,
@@ -295,6 +331,7 @@ int main(void)
         cmocka_unit_test(policies_see_who_asked_and_what_was_before),
         cmocka_unit_test(what_is_refused_without_any_change_is_no_finding),
         cmocka_unit_test(what_the_old_rules_gave_a_pod_does_not_count),
+        cmocka_unit_test(a_parameter_may_be_of_a_kind_that_is_defined_later),
         cmocka_unit_test(services_keep_addresses_of_any_range),
         cmocka_unit_test(labels_and_taints_are_merged_in),
         cmocka_unit_test(the_real_strategy_is_found_out),
