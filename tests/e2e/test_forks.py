@@ -152,7 +152,7 @@ class Forks(unittest.TestCase):
         self.assertEqual(list(self.folder.glob("new*")), [])
 
         fork = self.fork(*carol, "-n", "shop")
-        self.assertEqual(running(fork), self.pods)
+        until(lambda: running(fork) == self.pods)
         kept = b"".join(f.read_bytes() for f in (fork.dir / "m1").glob("*/*.mdb"))
         self.assertIn(b"cart:latest", kept)
         self.assertEqual([name for name in (b"colour", b"db-login", b"payroll", b"writers") if name in kept], [])
