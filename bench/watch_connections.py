@@ -3,6 +3,7 @@
 
 Starts a cluster of one master for each protocol. Prints the connections, the master's memory
 for a watch, and its processor time for each event that a watch gets."""
+import contextlib
 import http.client
 import os
 import pathlib
@@ -12,6 +13,7 @@ import ssl
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator
 
 LOGSHIP = os.environ.get("LOGSHIP", str(pathlib.Path(__file__).parent.parent / "build/logship"))
 PORT, EVENTS = 27443, 500
@@ -22,9 +24,9 @@ DATA, HEADERS, SETTINGS, WINDOW_UPDATE = 0, 1, 4, 8  # frames of HTTP/2
 
 
 class Master:
-    def __init__(self, folder: pathlib.Path) -> None:
+    def __init__(self, folder: pathlib.Path, program: str) -> None:
         self.folder = folder
-        subprocess.run([LOGSHIP, "up", "--dir", folder, "--masters", "1", "--nodes", "0", "--runtime", "sim",
+        subprocess.run([program, "up", "--dir", folder, "--masters", "1", "--nodes", "0", "--runtime", "sim",
                         "--api-port", str(PORT), "--detach"], check=True, stdout=subprocess.DEVNULL)
         self.token = (folder / "tokens.csv").read_text().split(",")[0]
         self.pid = int((folder / "pids").read_text().split()[1])
@@ -40,11 +42,23 @@ class Master:
         return int(status.split("VmRSS:")[1].split()[0])
 
     def create(self, name: str) -> None:
-        self.connection.request("POST", PATH, f'{{"metadata":{{"name":"{name}"}}}}',
+        self.post(PATH, f'{{"metadata":{{"name":"{name}"}}}}')
+
+    def post(self, path: str, body: str) -> None:
+        self.connection.request("POST", path, body,
                                 {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"})
         answer = self.connection.getresponse()
         answer.read()
         assert answer.status == 201, answer.status
+
+
+@contextlib.contextmanager
+def started_master(program: str) -> Iterator[Master]:
+    with tempfile.TemporaryDirectory() as folder:
+        try:
+            yield Master(pathlib.Path(folder), program)
+        finally:
+            subprocess.run([program, "down", "--dir", folder], check=True, stdout=subprocess.DEVNULL)
 
 
 def connections() -> int:
@@ -109,8 +123,7 @@ class Watches:
                 self.read(link)
 
 
-def measure(protocol: str, watches: int, folder: pathlib.Path) -> None:
-    master = Master(folder)
+def measure(protocol: str, watches: int, master: Master) -> None:
     master.create("first")
     before_kib, others, cpu_s = master.memory_kib(), connections(), master.cpu_s()
     client = Watches(master, protocol, watches)
@@ -129,11 +142,8 @@ def measure(protocol: str, watches: int, folder: pathlib.Path) -> None:
 def main() -> None:
     watches = int(sys.argv[1]) if len(sys.argv) > 1 else 100
     for protocol in ("http/1.1", "h2"):
-        with tempfile.TemporaryDirectory() as folder:
-            try:
-                measure(protocol, watches, pathlib.Path(folder))
-            finally:
-                subprocess.run([LOGSHIP, "down", "--dir", folder], check=True, stdout=subprocess.DEVNULL)
+        with started_master(LOGSHIP) as master:
+            measure(protocol, watches, master)
 
 
 if __name__ == "__main__":
