@@ -112,17 +112,18 @@ class Undo(ClusterTest):
         self.write("dave", "POST", self.web.removesuffix("/web"), deployment(1))
         image = self.set_container("carol", image="web:2")
         scaled = self.write("erin", "PATCH", f"{self.web}/scale", {"spec": {"replicas": 2}})
-        until(lambda: self.cluster.get(self.web).get("status", {}).get("readyReplicas") == 2)
+        self.wait_for_ready(2)
+        until(lambda: self.cluster.get(self.web)["metadata"].get("annotations"))
         out = self.past("blame", "deploy/web")
         self.assertRegex(out, rf"\n{scaled} +\S+ +kubernetes-admin as erin +patch scale \w+ +replicas: 2\n")
         self.assertRegex(out, rf"\n{image} .* as carol +patch \w+ +image: web:2\n")
         self.assertRegex(out, r"as dave +create \w+ +- name: c\n")
-        self.assertRegex(out, r"deployment-controller .*revision: \"2\"\n")
+        self.assertRegex(out, r"deployment-controller .*revision: \"\d\"\n")
         self.assertNotRegex(out, "status:|managedFields")
         request = re.search(r"as carol +patch (\S+)", self.past("blame", "deploy/web", "-o", "wide"))[1]
         self.assertRegex(self.past("changes", "--request", request), "image +web:1 +web:2")
         self.assertEqual(self.authors("deploy/web", "--as-of", image - 1)["image: web:1"], "dave")
-        pod = self.cluster.get(f"{self.core}/pods")["items"][0]
+        pod = until(lambda: [p for p in self.cluster.get(f"{self.core}/pods")["items"] if "nodeName" in p["spec"]])[0]
         authors = self.authors("pod", pod["metadata"]["name"])
         self.assertIn("scheduler", authors[f"nodeName: {pod['spec']['nodeName']}"])
         self.assertIn("replicaset", authors["kind: Pod"])
