@@ -125,6 +125,14 @@ class KeepPast(unittest.TestCase):
                 revisions += [item["revision"] for item in page["items"]]
             self.assertEqual((sorted(revisions, reverse=order == "newest"), len(revisions)), (revisions, 3))
             self.assertEqual({min(revisions), max(revisions)}, {first, last})
+        search = ("search", "st-value", "cm", "-o", "json")
+        found = json.loads(self.past(*search).stdout)["items"]
+        self.assertEqual({(i["from"]["revision"], i["present"]) for i in found}, {(first, False)})
+        page = json.loads(self.past(*search, "--limit", 1).stdout)
+        rest = json.loads(self.past(*search, "--continue", page["continue"]).stdout)
+        self.assertEqual(page["items"] + rest["items"], found)
+        found = json.loads(self.past("search", "second-value", "cm", "-o", "json").stdout)["items"]
+        self.assertIn(last, [i.get("until", {}).get("revision") for i in found])
         self.assertEqual(c.get(f"/logship/at/{last - 1}{MAPS}/settings")["data"]["v"], "second-value")
         for where in (("--dir", c.dir), ("--kubeconfig", c.kubeconfig)):
             told = c.logship("verify", *where, "--anchor", heads, "--public-key", f"{key}.pub").stdout

@@ -73,7 +73,7 @@ class Streams:
         cls.binary = cls.find()
         if not cls.binary:
             raise unittest.SkipTest("no such kubectl on this machine")
-        cls.cluster = Cluster("--nodes", "1", "--runtime", "oci")
+        cls.cluster = Cluster("--nodes", "1", "--runtime", "oci", "--audit", "all")
         cls.addClassCleanup(cls.cluster.close)
         subprocess.run([HERE.parent.parent / "scripts/make-image", cls.cluster.dir / "images", "busybox"],
                        check=True, capture_output=True)
@@ -110,6 +110,13 @@ class Streams:
         done = self.k("exec", "-i", "web", "--", "md5sum", stdin=text)
         local = subprocess.run(["md5sum"], input=text, capture_output=True, text=True, check=True)
         self.assertEqual(done.stdout, local.stdout)
+
+    def test_exec_is_recorded_once(self):
+        """kubectl may try one protocol after the other."""
+        self.k("exec", "web", "--", "echo", "recorded")
+        question = "/logship/past/access?resource=pods&namespace=default&name=web"
+        found = until(lambda: [i for i in self.cluster.get(question)["items"] if i.get("detail") == "echo recorded"])
+        self.assertEqual([(i["who"], i["verb"]) for i in found], [("kubernetes-admin", "exec")])
 
     def test_exec_on_a_terminal(self):
         shell = self.terminal("exec", "-it", "web", "--", "sh")
