@@ -107,6 +107,7 @@ struct world {
     uint64_t index;            /* of the last folded entry */
     int64_t time_ms;           /* of the last folded entry */
     uint64_t format;           /* of the log: the newest so far (enum log_format) */
+    uint64_t borrowed;         /* world_borrow: the revision of the image; else 0 */
     struct digest digest;      /* the sum of all versions that are sealed */
     bool bulk;                 /* between world_begin_bulk and world_end_bulk */
     bool knows_uids;           /* by_uid is kept up to date */
@@ -214,6 +215,9 @@ struct world_image {
 };
 struct world_image *world_image_take(struct world *w);
 void world_image_free(struct world_image *image);
+/* A world that goes on from an image of world_image_take, with the very same objects. It is only for replays: since
+ * the documents belong to the tables of other worlds, it keeps none. */
+struct world *world_borrow(const struct world_image *image);
 /* Take and free an image in pieces, so that a master with a million objects can do other work between
  * two calls. Each call visits `most` objects at most, and returns whether the image is finished. */
 struct world_image *world_image_begin(struct world *w); /* one at a time */

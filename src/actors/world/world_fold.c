@@ -87,8 +87,8 @@ static void world_finish_version(struct world *w, struct object *o, const struct
         o->id->created_revision = revision;
         if (!o->id->created_s) o->id->created_s = time_ms / 1000;
     }
-    o->body = docs_intern(&w->docs, o->body);
-    if (event_shares_status(e) && !o->status.own)
+    if (!w->borrowed) o->body = docs_intern(&w->docs, o->body);
+    if (!w->borrowed && event_shares_status(e) && !o->status.own)
         o->status.form = docs_intern(&w->docs, o->status.form);
     o->revision = revision;
     if (w->bulk) return;

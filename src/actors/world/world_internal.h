@@ -76,7 +76,9 @@ void image_lose(struct world *w);
 /* To be called for a status that no other pod has as a whole. */
 static inline void world_share_status(struct world *w, struct object *o)
 {
-    if (o->id->kind == kind_pod && o->status.form && !o->status.form->interned)
+    if (o->id->kind != kind_pod || !o->status.form) return;
+    /* Other threads may be reading what is borrowed. */
+    if (w->borrowed ? o->revision > w->borrowed : !o->status.form->interned)
         status_share(&w->forms, &o->status);
 }
 

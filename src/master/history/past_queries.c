@@ -37,6 +37,7 @@ struct past_replay {
     uint64_t revision;
     uint64_t folded; /* the last entry that this master has folded */
     uint64_t erased;
+    struct checkpoints checkpoints; /* while it runs */
     bool running;
     atomic_bool left; /* all clients have left */
     int status;
@@ -110,27 +111,12 @@ void past_queries_tick(struct core *core)
 
 /* --- replays --- */
 
-static int replay_state(struct past_replay *job)
-{
-    struct replay *r = NULL;
-    struct error *err = &job->err;
-    int rc = replay_open_for(&r, job->core->store, job->revision, &job->left, err);
-    if (rc) return rc;
-    replay_trust(r, job->folded);
-    rc = replay_to(r, job->revision, err);
-    if (rc) {
-        replay_close(r);
-        return rc;
-    }
-    job->world = replay_finish(r);
-    job->gate = replay_gate_new(job->world, NULL);
-    return 0;
-}
-
 static void replay_work(struct bulk_job *bulk)
 {
     struct past_replay *r = container_of(bulk, struct past_replay, bulk);
-    r->status = replay_state(r);
+    const struct checkpoint_replay wanted = {r->core->store, r->revision, r->folded, &r->left};
+    r->status = checkpoints_replay(&r->checkpoints, &wanted, &r->world, &r->err);
+    if (!r->status) r->gate = replay_gate_new(r->world, NULL);
 }
 
 static void replay_next(struct core *core);
@@ -140,6 +126,7 @@ static void replay_done(struct bulk_job *bulk, int ran)
     struct past_replay *r = container_of(bulk, struct past_replay, bulk);
     struct core *core = r->core;
     struct replayed_state *s = NULL;
+    replayed_states_take_back(core, r->checkpoints, r->erased);
     if (ran) r->status = error_set(&r->err, ran, "this master ends");
     if (!r->status) s = replayed_state_new(core, r->world, r->gate, r->erased);
     list_each_safe(it, &r->waiting)
@@ -161,6 +148,7 @@ static void replay_submit(struct past_replay *r)
     r->running = true;
     r->folded = r->core->world->index;
     r->erased = r->core->members.own.erased;
+    r->checkpoints = replayed_states_lend(r->core);
     r->bulk = (struct bulk_job){replay_work, replay_done};
     bulk->submit(bulk, &r->bulk);
 }

@@ -114,18 +114,17 @@ int replay_open(struct replay **out, struct store *s, uint64_t revision, struct 
     return replay_open_for(out, s, revision, NULL, err);
 }
 
-int replay_open_for(struct replay **out, struct store *s, uint64_t revision,
-                    const atomic_bool *left, struct error *err)
+static struct replay *replay_new(struct store *s, struct world *w, const atomic_bool *left)
 {
-    struct store_identity identity;
-    int rc = store_identity_get(s, &identity, err);
-    if (rc) return rc;
     struct replay *r = mem_new(struct replay);
-    r->store = s;
-    r->left = left;
-    r->world = world_new(identity.cluster);
-    r->committed = store_committed_get(s);
-    rc = replay_from_keyframe(r, revision, err);
+    *r = (struct replay){.store = s, .world = w, .left = left, .committed = store_committed_get(s)};
+    return r;
+}
+
+/* Opens the log behind the world, unless `rc` is an error already. */
+static int replay_begin(struct replay **out, struct replay *r, int rc, struct error *err)
+{
+    struct store *s = r->store;
     struct log_bounds bounds = store_bounds(s);
     uint64_t from = r->world->index + 1;
     if (!rc && from < bounds.first_index) {
@@ -138,6 +137,22 @@ int replay_open_for(struct replay **out, struct store *s, uint64_t revision,
     else
         *out = r;
     return rc;
+}
+
+int replay_open_for(struct replay **out, struct store *s, uint64_t revision,
+                    const atomic_bool *left, struct error *err)
+{
+    struct store_identity identity;
+    int rc = store_identity_get(s, &identity, err);
+    if (rc) return rc;
+    struct replay *r = replay_new(s, world_new(identity.cluster), left);
+    return replay_begin(out, r, replay_from_keyframe(r, revision, err), err);
+}
+
+int replay_open_at(struct replay **out, struct store *s, struct world *w, const atomic_bool *left,
+                   struct error *err)
+{
+    return replay_begin(out, replay_new(s, w, left), 0, err);
 }
 
 void replay_go_on_for(struct replay *r, const atomic_bool *left)
@@ -212,6 +227,11 @@ int replay_step(struct replay *r, uint64_t seen, struct error *err)
 
 int replay_to(struct replay *r, uint64_t revision, struct error *err)
 {
+    return replay_towards(r, revision, revision, err);
+}
+
+int replay_towards(struct replay *r, uint64_t revision, uint64_t at_most, struct error *err)
+{
     int rc = r->world->revision < revision ? replay_go_on(r, err) : 0;
     if (rc || r->world->revision >= revision) return rc;
     store_cursor_hurry(r->cursor);
@@ -222,7 +242,7 @@ int replay_to(struct replay *r, uint64_t revision, struct error *err)
         struct opened_entry *entry;
         rc = check_left(r->left, err);
         if (!rc) rc = read_ahead_next(ahead, &index, &entry, err);
-        if (!rc) rc = world_fold_entry(r->world, index, entry, revision, err);
+        if (!rc) rc = world_fold_entry(r->world, index, entry, at_most, err);
     }
     world_end_bulk(r->world);
     read_ahead_stop(ahead);

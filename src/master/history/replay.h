@@ -28,6 +28,9 @@ int replay_open(struct replay **out, struct store *s, uint64_t revision, struct 
  * replay_step end with E_CLOSED. NULL: nobody leaves. */
 int replay_open_for(struct replay **out, struct store *s, uint64_t revision,
                     const atomic_bool *left, struct error *err);
+/* The same behind a world that ends with an entry. Takes the world, also if it fails. */
+int replay_open_at(struct replay **out, struct store *s, struct world *w, const atomic_bool *left,
+                   struct error *err);
 void replay_go_on_for(struct replay *r, const atomic_bool *left); /* from now on for another one */
 struct world *replay_world(struct replay *r);
 /* From now on `m` is told of the entries that are read: with replay_to, those up to the last committed one. */
@@ -42,6 +45,8 @@ int replay_to(struct replay *r, uint64_t revision, struct error *err);
  * were changed often (actors/world/survey.h). No erasure or drop may go on meanwhile. After an error the replay
  * can only be closed. */
 int replay_to_end(struct replay *r, struct error *err);
+/* The same, but goes on to the end of that entry, or to `at_most` if that comes first. */
+int replay_towards(struct replay *r, uint64_t revision, uint64_t at_most, struct error *err);
 /* Folds one whole entry; E_NOTFOUND at the end. E_GONE: the entry leaves out the revision `seen`
  * (0: none), which a client has seen in a cluster that was lost and restored since. */
 int replay_step(struct replay *r, uint64_t seen, struct error *err);

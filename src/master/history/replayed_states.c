@@ -61,11 +61,61 @@ static bool state_is_outdated(const struct replayed_state *s)
     return s->erased != s->core->members.own.erased;
 }
 
+/* --- checkpoints --- */
+
+struct checkpoints_end {
+    struct bulk_job bulk;
+    struct checkpoints checkpoints;
+};
+
+static void checkpoints_destroy(struct bulk_job *bulk)
+{
+    checkpoints_clear(&container_of(bulk, struct checkpoints_end, bulk)->checkpoints);
+}
+
+static void checkpoints_destroyed(struct bulk_job *bulk, int ran)
+{
+    (void)ran;
+    mem_free(container_of(bulk, struct checkpoints_end, bulk));
+}
+
+/* They go when nobody has used them for a while, and when they may hold erased values. */
+static void checkpoints_expire(struct core *core, uint64_t now_ms)
+{
+    struct replayed_states *all = core->replayed_states;
+    bool outdated = all->checkpoints_erased != core->members.own.erased;
+    if (!all->checkpoints.count || (!outdated && now_ms < all->checkpoints_used_ms + IDLE_MS))
+        return;
+    struct checkpoints_end *end = mem_new(struct checkpoints_end);
+    *end = (struct checkpoints_end){{checkpoints_destroy, checkpoints_destroyed}, all->checkpoints};
+    all->checkpoints.count = 0;
+    core->options.bulk->submit(core->options.bulk, &end->bulk);
+}
+
+struct checkpoints replayed_states_lend(struct core *core)
+{
+    checkpoints_expire(core, core_now_ms(core));
+    struct checkpoints lent = core->replayed_states->checkpoints;
+    core->replayed_states->checkpoints.count = 0;
+    return lent;
+}
+
+void replayed_states_take_back(struct core *core, struct checkpoints c, uint64_t erased)
+{
+    struct replayed_states *all = core->replayed_states;
+    all->checkpoints = c;
+    all->checkpoints_erased = erased;
+    all->checkpoints_used_ms = core_now_ms(core);
+}
+
+/* --- states --- */
+
 void replayed_states_tick(struct core *core, uint64_t now_ms)
 {
     unsigned idle = 0;
     if (!core->replayed_states) return;
     past_queries_tick(core);
+    checkpoints_expire(core, now_ms);
     list_each(it, &core->replayed_states->states) idle +=
         !container_of(it, struct replayed_state, link)->readers;
     list_each_safe(it, &core->replayed_states->states)

@@ -10,6 +10,7 @@
 #define LOGSHIP_MASTER_HISTORY_REPLAYED_STATES_H
 
 #include "master/core.h"
+#include "master/history/checkpoints.h"
 
 struct replayed_states {
     struct list states;     /* struct replayed_state; the one that was used last comes last */
@@ -19,6 +20,9 @@ struct replayed_states {
     struct list replays;    /* struct past_replay, in the order in which they were asked for */
     unsigned waiting_count; /* clients in both */
     bool finds;             /* the first question's moment is being looked up */
+    struct checkpoints checkpoints; /* none while a replay has them */
+    uint64_t checkpoints_erased;    /* the last erasure that their log had been through */
+    uint64_t checkpoints_used_ms;
 };
 
 struct replayed_states *replayed_states_of(struct core *core);
@@ -32,6 +36,10 @@ struct replayed_state *replayed_state_new(struct core *core, struct world *w, st
                                           uint64_t erased);
 /* Makes the client that asks a reader. */
 void replayed_state_give(struct replayed_state *s, struct past_query *q);
+
+/* A replay takes the checkpoints, and gives them back when it has ended. */
+struct checkpoints replayed_states_lend(struct core *core);
+void replayed_states_take_back(struct core *core, struct checkpoints c, uint64_t erased);
 
 /* Lets those go who have left, and ends the replays that nobody waits for. */
 void past_queries_tick(struct core *core);

@@ -4,6 +4,7 @@
 
 #include "actors/system/gate_status.h"
 #include "master/history/history.h"
+#include "master/history/replayed_states.h"
 
 enum { LOG_END = 60, SECOND = 1000 };
 
@@ -243,6 +244,27 @@ static void a_replay_ends_with_its_last_client(void **state)
     client_release(&late);
 }
 
+static void checkpoints_go_after_an_erasure_and_after_a_minute(void **state)
+{
+    enum { LONGER = 4200 };
+    struct fixture *f = *state;
+    struct client c;
+    for (unsigned i = LOG_END + 1; i <= LONGER; i++)
+        append_change(&f->scratch, i, EVENT_UPDATED, 1);
+    f->core.world->revision = f->core.world->index = LONGER;
+    for (unsigned erases = 0; erases < 2; erases++) {
+        client_ask(f, &c, LONGER - erases);
+        run_all(f);
+        assert_reads(&c, LONGER - erases);
+        client_release(&c);
+        pass_time(f, 5);
+        assert_int_equal(f->core.replayed_states->checkpoints.count, 1);
+        f->core.members.own.erased += erases;
+        pass_time(f, erases ? 1 : 60);
+        assert_int_equal(f->core.replayed_states->checkpoints.count, 0);
+    }
+}
+
 static void a_future_revision_is_refused_without_a_replay(void **state)
 {
     struct fixture *f = *state;
@@ -353,6 +375,8 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(a_replay_ends_with_its_last_client, setup, teardown),
         cmocka_unit_test_setup_teardown(a_future_revision_is_refused_without_a_replay, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(checkpoints_go_after_an_erasure_and_after_a_minute, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(clients_that_come_and_leave_at_random_harm_nobody, setup,
                                         teardown),
