@@ -13,7 +13,19 @@ static const char about[] =
     "of\n"
     "the past. A kubeconfig is enough. The page is served on this machine, and only the printed "
     "address\n"
-    "lets it in. Each master has the same page at /logship/ui/, for those who log in with a token.";
+    "lets it in. Each master has the same page at /logship/ui/, for those who log in with a "
+    "token.\n"
+    "'logship ui LINK' opens a link that somebody copied from the page, with your own kubeconfig.";
+
+/* The part behind '#', if it has only what the page writes there; else NULL. It goes into a file that the browser
+ * opens. */
+static const char *view_of(const char *link)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789%&=+*-._:/";
+    const char *view = strchr(link, '#');
+    return view && !view[1 + strspn(view + 1, plain)] ? view + 1 : NULL;
+}
 
 static int cmd_ui(int argc, char **argv)
 {
@@ -25,8 +37,14 @@ static int cmd_ui(int argc, char **argv)
         {"port", OPTION_NUMBER, &port, "PORT  on 127.0.0.1 (default: any free one)", false},
         {"no-browser", OPTION_FLAG, &quiet, "only print the address", false},
     };
-    int rc = OPTIONS_PARSE("ui", about, rows, argc, argv, NULL);
+    int links = 0, rc = OPTIONS_PARSE("ui", about, rows, argc, argv, &links);
     if (rc) return rc > 0 ? 0 : 2;
+    const char *view = links ? view_of(argv[1]) : NULL;
+    if (links > 1 || (links && !view)) {
+        fputs("logship ui: the only argument is a link from the page's 'Copy link', in quotes\n",
+              stderr);
+        return 2;
+    }
     struct error err = {0};
     struct ui_server *server;
     uv_loop_t *loop = uv_default_loop();
@@ -41,10 +59,10 @@ static int cmd_ui(int argc, char **argv)
             stderr);
         return 1;
     }
-    if (ui_server_start(
-            &server,
-            &(struct ui_server_options){.loop = loop, .access = &access, .port = (unsigned)port},
-            &err))
+    if (ui_server_start(&server,
+                        &(struct ui_server_options){
+                            .loop = loop, .access = &access, .port = (unsigned)port, .view = view},
+                        &err))
         return cli_fail("ui", &err);
     printf("%s\nshows %s until Ctrl-C. Whoever has the address acts as you.\n",
            ui_server_link(server), ui_server_cluster(server));

@@ -45,3 +45,21 @@ const char *ui_guard_api(const struct ui_caller *c, const char *secret)
                : "Open the whole address that 'logship ui' has printed: it ends in the secret that "
                  "lets this page in.";
 }
+
+/* /api/v1/namespaces/NAMESPACE/pods/NAME/exec */
+static bool is_shell(struct str path)
+{
+    static const char *const parts[] = {"", "api", "v1", "namespaces", NULL, "pods", NULL, "exec"};
+    struct str part;
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        if (!str_split(&path, '/', &part) || (parts[i] ? !str_is(part, parts[i]) : !part.n))
+            return false;
+    return !path.n;
+}
+
+const char *ui_guard_upgrade(const struct ui_caller *c, struct str path, bool websocket)
+{
+    if (!websocket || !is_shell(path))
+        return "Only the shell of a pod may change the protocol here.";
+    return c->origin.p && is_same_site(c) ? NULL : "Only the page itself may open a shell.";
+}

@@ -18,5 +18,8 @@ struct ui_caller { /* headers; p == NULL: not given */
 /* Why the request is refused, as a text for the user; NULL: it may pass. */
 const char *ui_guard_page(const struct ui_caller *c);                    /* the page's own files */
 const char *ui_guard_api(const struct ui_caller *c, const char *secret); /* UI_SECRET_TEXT */
+/* A request for another protocol, which has passed ui_guard_api: only the page's own WebSocket to a shell may. Browsers
+ * let every site open WebSockets to any address, but always name that site. */
+const char *ui_guard_upgrade(const struct ui_caller *c, struct str path, bool websocket);
 
 #endif

@@ -1,5 +1,6 @@
 #include "cli/ui/ui_server.h"
 
+#include "api/auth/credentials/websocket_token.h"
 #include "api/encoding/status.h"
 #include "api/page/page.h"
 #include "base/mem.h"
@@ -11,7 +12,7 @@
 
 #include <sodium.h>
 
-enum { UI_SILENCE_MS = 60 * 1000 };
+enum { UI_SILENCE_MS = 60 * 1000, UI_STREAM_SILENCE_MS = 4 * 60 * 60 * 1000 };
 
 struct ui_server {
     struct uv_loop_s *loop;
@@ -42,8 +43,10 @@ static void ui_refuse(struct http_exchange *x, int status, const char *why)
 
 static enum http_forward_way ui_response(void *ctx, int status, struct buf *headers)
 {
-    (void)ctx;
-    (void)headers;
+    const struct ui_passage *p = ctx;
+    /* For links that are sent to others, to whom this machine's address is of no use. */
+    buf_printf(headers, "Logship-Server: https://%s%s\r\n", p->server->url.address,
+               p->server->url.prefix);
     return status == 401 ? FORWARD_REFUSE : FORWARD_PASS;
 }
 
@@ -90,25 +93,27 @@ static void ui_pass(struct ui_server *s, struct http_exchange *x, bool renewed)
 {
     static const char *const of_browser[] = {"user-agent", "origin", "referer", "cookie", NULL};
     struct str target = http_target(x);
+    bool streams = http_wants_websocket(x) || str_is(http_param(x, "follow"), "true");
     struct ui_passage *p = mem_new(struct ui_passage);
     *p = (struct ui_passage){.server = s, .renewed = renewed};
     mem_auto char *path = mem_printf("%s%.*s", s->url.prefix, STR_ARGS(target));
     buf_auto struct buf headers = BUF_INIT;
     buf_puts(&headers, "User-Agent: logship-ui/" LOGSHIP_VERSION "\r\n");
     buf_append(&headers, s->credentials.headers.data, s->credentials.headers.len);
-    http_forward(x, &(struct http_forward_options){.loop = s->loop,
-                                                   .address = s->url.address,
-                                                   .tls = s->credentials.tls,
-                                                   .tls_name = s->access.tls_server_name,
-                                                   .target = path,
-                                                   .host = s->url.address,
-                                                   .headers = headers.data,
-                                                   .without = of_browser,
-                                                   .idle_ms = UI_SILENCE_MS,
-                                                   .ctx = p,
-                                                   .response = ui_response,
-                                                   .refused = ui_refused,
-                                                   .ended = ui_ended});
+    http_forward(
+        x, &(struct http_forward_options){.loop = s->loop,
+                                          .address = s->url.address,
+                                          .tls = s->credentials.tls,
+                                          .tls_name = s->access.tls_server_name,
+                                          .target = path,
+                                          .host = s->url.address,
+                                          .headers = headers.data,
+                                          .without = of_browser,
+                                          .idle_ms = streams ? UI_STREAM_SILENCE_MS : UI_SILENCE_MS,
+                                          .ctx = p,
+                                          .response = ui_response,
+                                          .refused = ui_refused,
+                                          .ended = ui_ended});
 }
 
 /* --- requests of the browser --- */
@@ -121,16 +126,19 @@ static bool ui_passes_method(struct str method)
 static void ui_handle(void *ctx, struct http_exchange *x)
 {
     struct ui_server *s = ctx;
+    const char *why = websocket_token_move(x); /* which has the secret */
     const struct ui_caller caller = {http_header(x, "Host"), http_header(x, "Origin"),
                                      http_header(x, "Authorization")};
     struct str path = http_path(x), protocol;
     bool page = str_starts(path, PAGE_ROOT) || str_is(path, "/") || str_is(path, "/logship/ui");
-    const char *why = page ? ui_guard_page(&caller) : ui_guard_api(&caller, s->secret);
+    if (!why) why = page ? ui_guard_page(&caller) : ui_guard_api(&caller, s->secret);
+    if (!why && !page && http_wants_upgrade(x, &protocol))
+        why = ui_guard_upgrade(&caller, path, http_wants_websocket(x));
     if (why)
         ui_refuse(x, 403, why);
     else if (page)
         page_reply(x, path);
-    else if (!ui_passes_method(http_method(x)) || http_wants_upgrade(x, &protocol))
+    else if (!ui_passes_method(http_method(x)))
         ui_refuse(x, 405,
                   "The page reads, creates and replaces objects; nothing else passes here.");
     else
@@ -156,8 +164,8 @@ int ui_server_start(struct ui_server **out, const struct ui_server_options *opti
                                .loop = s->loop, .address = address, .handle = ui_handle, .ctx = s},
                            err);
     if (rc) return rc;
-    s->link =
-        mem_printf("http://%s" PAGE_ROOT "#token=%s", http_server_address(s->http), s->secret);
+    s->link = mem_printf("http://%s" PAGE_ROOT "#token=%s%s%s", http_server_address(s->http),
+                         s->secret, options->view ? "&" : "", options->view ? options->view : "");
     *out = s;
     return 0;
 }

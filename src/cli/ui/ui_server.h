@@ -11,7 +11,8 @@ struct ui_server;
 struct ui_server_options {
     struct uv_loop_s *loop;
     const struct access_options *access;
-    unsigned port; /* on 127.0.0.1; 0: any free one */
+    unsigned port;    /* on 127.0.0.1; 0: any free one */
+    const char *view; /* what the page shows at first: the part of a link behind '#'; or NULL */
 };
 
 int ui_server_start(struct ui_server **out, const struct ui_server_options *options,

@@ -49,8 +49,39 @@ static void only_the_page_with_the_secret_gets_in(void **state)
     }
 }
 
+#define POD "/api/v1/namespaces/shop/pods/web"
+
+static void only_the_page_opens_a_shell_and_nothing_else(void **state)
+{
+    static const struct {
+        const char *origin, *path;
+        bool websocket, passes;
+    } upgrades[] = {
+        {"http://localhost:9000", POD "/exec", true, true},
+        {"http://localhost:9000", POD "/exec", false, false},
+        {NULL, POD "/exec", true, false},
+        {"null", POD "/exec", true, false},
+        {"http://example.org", POD "/exec", true, false},
+        {"http://localhost:9001", POD "/exec", true, false},
+        {"http://localhost:9000", POD "/portforward", true, false},
+        {"http://localhost:9000", POD "/proxy/exec", true, false},
+        {"http://localhost:9000", POD "/exec/more", true, false},
+        {"http://localhost:9000", "/api/v1/namespaces//pods/web/exec", true, false},
+        {"http://localhost:9000", "/api/v1/nodes/n1/proxy/exec", true, false},
+        {"http://localhost:9000", "", true, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof upgrades / sizeof *upgrades; i++) {
+        const struct ui_caller c = {STR("localhost:9000"), str_of(upgrades[i].origin), {0}};
+        const char *why = ui_guard_upgrade(&c, str_of(upgrades[i].path), upgrades[i].websocket);
+        if (!why != upgrades[i].passes) fail_msg("row %zu: %s", i, why ? why : "passes");
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_the_page_with_the_secret_gets_in)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_the_page_with_the_secret_gets_in),
+        cmocka_unit_test(only_the_page_opens_a_shell_and_nothing_else)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
