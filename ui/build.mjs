@@ -6,6 +6,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { gzipSync } from "node:zlib";
 import { buildSync } from "esbuild";
 
 const here = dirname(fileURLToPath(import.meta.url));
@@ -23,28 +24,37 @@ const types = {
   ".html": "text/html; charset=utf-8",
   ".js": "text/javascript; charset=utf-8",
   ".css": "text/css; charset=utf-8",
+  ".txt": "text/plain; charset=utf-8",
   ".svg": "image/svg+xml",
 };
+
+/** The packages that become part of the program ask that their licences go with them. */
+function licences() {
+  const read = (name) => `${name}\n\n${readFileSync(join(here, "node_modules", name, "LICENSE"))}`;
+  return Buffer.from(["preact", "@xterm/xterm", "@xterm/addon-fit"].map(read).join("\n\n"));
+}
 
 function bundle() {
   const { outputFiles } = buildSync({
     ...common,
-    entryPoints: ["src/page.tsx", "src/page.css"],
+    entryPoints: ["src/page.tsx", "src/page.css", "src/shell.ts", "src/shell.css"],
     outdir: "out",
     minify: true,
     format: "esm",
   });
   const built = outputFiles.map((f) => [f.path.split("/").pop(), Buffer.from(f.contents)]);
-  const plain = ["index.html", "icon.svg"].map((name) => [name, readFileSync(join(here, "src", name))]);
-  return [...plain, ...built];
+  const plain = ["index.html", "shell.html", "icon.svg"].map((name) => [name, readFileSync(join(here, "src", name))]);
+  return [...plain, ...built, ["licences.txt", licences()]];
 }
 
 function toC(files) {
   const rows = [];
   const arrays = files.map(([name, bytes], i) => {
     const etag = createHash("sha256").update(bytes).digest("hex").slice(0, 32);
-    rows.push(`    {"${name}", "${types[extname(name)]}", "\\"${etag}\\"", (const char *)file${i}, ${bytes.length}},`);
-    return `static const unsigned char file${i}[] = {${Array.from(bytes).join(",")}};\n`;
+    const forms = Object.entries({ [`file${i}`]: bytes, [`packed${i}`]: gzipSync(bytes, { level: 9 }) });
+    const places = forms.map(([array, data]) => `(const char *)${array}, ${data.length}`).join(", ");
+    rows.push(`    {"${name}", "${types[extname(name)]}", "W/\\"${etag}\\"", ${places}},`);
+    return forms.map(([array, data]) => `static const unsigned char ${array}[] = {${data.join(",")}};\n`).join("");
   });
   return `#include "api/page/page_files.h"\n\n${arrays.join("")}const struct page_file page_files[] = {\n${rows.join("\n")}\n    {0},\n};\n`;
 }

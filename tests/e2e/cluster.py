@@ -295,6 +295,13 @@ class Cluster:
         assert found and revision in (None, int(found[1])), (revision, first)
         return found[2]
 
+    def serve_page(self, test, *args):
+        """Runs `logship ui` until the test is over. Returns the address that it prints."""
+        server = subprocess.Popen([self.program, "ui", "--no-browser", "--kubeconfig", self.kubeconfig, *args],
+                                  stdout=subprocess.PIPE, text=True)
+        test.addCleanup(lambda: (server.kill(), server.communicate()))
+        return server.stdout.readline().strip()
+
     def process_log(self, name):
         """All that a process has logged, over all its restarts."""
         return (self.dir / "logs" / f"{name}.log").read_text()

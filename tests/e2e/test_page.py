@@ -1,16 +1,21 @@
 """The page that shows the cluster, in a real browser: by `logship ui`, and at a master.
 
 PICTURES=docs/images writes the screenshots of the docs."""
+import functools
+import gzip
 import json
 import os
 import shutil
+import ssl
 import subprocess
 import unittest
+import urllib.request
 
-from cluster import HERE, LOGSHIP, ClusterTest, config_map, until
+from cluster import HERE, ClusterTest, config_map, until
 
 UI = HERE.parent.parent / "ui"
 MARKUP = "<img src=x onerror=alert(1)><script>alert(2)</script>"
+OPERATOR = "system:serviceaccount:shop:operator"
 WORKLOADS = {"shop": {"web": 8, "cart": 5, "checkout": 14, "images": 24, "stock": 18, "mail": 3},
              "payments": {"api": 6, "ledger": 4, "invoices": 11}, "search": {"crawler": 30, "query": 26}}
 
@@ -36,25 +41,42 @@ class Page(ClusterTest):
             raise unittest.SkipTest(f"npm could not install the packages: {installed.stderr[-500:]}")
         super().setUpClass()
 
+    @functools.cache
+    def tls_of(self, user):
+        pki, own = self.cluster.dir / "pki", self.cluster.dir / f"{user}.pem"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", f"/O=system:masters/CN={user}", "-CA", pki / "ca.crt", "-CAkey", pki / "ca.key",
+                        "-addext", "basicConstraints=CA:FALSE", "-keyout", f"{own}.key", "-out", own],
+                       check=True, capture_output=True)
+        tls = ssl.create_default_context(cafile=pki / "ca.crt")
+        tls.load_cert_chain(own, f"{own}.key")
+        return tls
+
     def put(self, method, path, body, user):
-        headers = {"Content-Type": "application/merge-patch+json" if method == "PATCH" else "application/json",
-                   "Impersonate-User": user, "Impersonate-Group": "system:masters"}
-        status, answer = self.cluster.call(method, path, body, headers=headers)
-        self.assertIn(status, (200, 201), answer)
-        return answer
+        """With a certificate of the user's own: the page says so if somebody only uses the name."""
+        kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
+        request = urllib.request.Request(f"https://127.0.0.1:{self.cluster.port}{path}", json.dumps(body).encode(),
+                                         {"Content-Type": kind}, method=method)
+        with urllib.request.urlopen(request, context=self.tls_of(user), timeout=60) as answer:
+            return json.load(answer)
 
     def ready(self, count):
         return until(lambda: count == sum(d["status"].get("readyReplicas", 0) for d in
                                           self.cluster.get("/apis/apps/v1/deployments")["items"]))
 
     def make_history(self):
-        """An incident: a job has failed, and after a change by carol a workload is not ready any more."""
+        """An incident: a job has failed, dave has scaled a Service's pods away, and after a change by carol a workload
+        is not ready any more. A program writes all the time."""
         for ns, workloads in WORKLOADS.items():
             self.put("POST", "/api/v1/namespaces", {"metadata": {"name": ns}}, "alice")
             for name, replicas in workloads.items():
                 self.put("POST", f"/apis/apps/v1/namespaces/{ns}/deployments", deployment(name, replicas, 1), "alice")
+        for name in ("web", "cart", "mail"):
+            service = {"metadata": {"name": name}, "spec": {"selector": {"app": name}, "ports": [{"port": 80}]}}
+            self.put("POST", "/api/v1/namespaces/shop/services", service, "alice")
         pods = sum(sum(workloads.values()) for workloads in WORKLOADS.values())
         self.ready(pods)
+        self.viewer = self.make_viewer()
         containers = [{"name": "main", "image": "registry.example/report:1"}]
         pod = {"metadata": {"annotations": {"sim.logship/exit-code": "1"}},
                "spec": {"restartPolicy": "Never", "containers": containers}}
@@ -67,19 +89,20 @@ class Page(ClusterTest):
         self.put("PATCH", f"{notes}/customers", {"data": {"carol": "\u202eabc"}}, "bob")
         self.put("POST", "/logship/past/erase?resource=configmaps&namespace=shop&name=customers&field=data.carol", {},
                  "alice")
+        self.put("POST", notes, config_map("renewed", round="0"), OPERATOR)
+        for n in range(50):
+            self.put("PATCH", f"{notes}/renewed", {"data": {"round": str(n + 1)}}, OPERATOR)
+        self.put("PATCH", "/apis/apps/v1/namespaces/payments/deployments/ledger", {"spec": {"minReadySeconds": 1}},
+                 "alice")
+        until(lambda: len(self.cluster.get("/api/v1/namespaces/shop/endpoints/mail")["subsets"][0]["addresses"]) == 3)
+        self.put("PATCH", "/apis/apps/v1/namespaces/shop/deployments/mail", {"spec": {"replicas": 0}}, "dave")
+        until(lambda: not self.cluster.get("/api/v1/namespaces/shop/pods?labelSelector=app%3Dmail")["items"])
         change = deployment("web", 8, 2, **{"sim.logship/ready": "false"})
         self.put("PATCH", "/apis/apps/v1/namespaces/shop/deployments/web", {"spec": change["spec"]}, "carol")
         until(lambda: self.cluster.get("/apis/apps/v1/namespaces/shop/deployments/web")["status"]
               .get("updatedReplicas", 0) >= 2)
         self.cluster.wait_until_idle()
-        return pods + 1
-
-    def serve_page(self):
-        """Runs `logship ui` until the test is over. Returns the address that it prints."""
-        server = subprocess.Popen([LOGSHIP, "ui", "--no-browser", "--kubeconfig", self.cluster.kubeconfig],
-                                  stdout=subprocess.PIPE, text=True)
-        self.addCleanup(lambda: (server.kill(), server.communicate()))
-        return server.stdout.readline().strip()
+        return pods + 1 - WORKLOADS["shop"]["mail"]
 
     def make_token(self):
         account = "/api/v1/namespaces/default/serviceaccounts/default"
@@ -90,18 +113,50 @@ class Page(ClusterTest):
                               "name": "cluster-admin"}}, "alice")
         return self.put("POST", f"{account}/token", {"spec": {}}, "alice")["status"]["token"]
 
+    def make_viewer(self):
+        """A token of somebody who may read the namespace payments, and its past."""
+        rbac = "/apis/rbac.authorization.k8s.io/v1"
+        rule = {"verbs": ["get"], "nonResourceURLs": ["/logship/past/*", "/logship/at/*"]}
+        self.put("POST", f"{rbac}/clusterroles", {"metadata": {"name": "past"}, "rules": [rule]}, "alice")
+        for bindings, role in (("clusterrolebindings", "past"), ("namespaces/payments/rolebindings", "view")):
+            self.put("POST", f"{rbac}/{bindings}",
+                     {"metadata": {"name": role}, "subjects": [{"kind": "ServiceAccount", "name": "default",
+                                                                "namespace": "payments"}],
+                      "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": role}},
+                     "alice")
+        account = "/api/v1/namespaces/payments/serviceaccounts/default"
+        return self.put("POST", f"{account}/token", {"spec": {}}, "alice")["status"]["token"]
+
     def test_page(self):
         token, pods = self.make_token(), self.make_history()
         pictures = os.environ.get("PICTURES")
-        facts = {"chromium": shutil.which("chromium"), "page": self.serve_page(),
-                 "master": f"https://127.0.0.1:{self.cluster.port}/logship/ui/", "token": token, "markup": MARKUP,
-                 "now": "1 problem", "before": f"· {pods} pods",
+        facts = {"chromium": shutil.which("chromium"), "page": self.cluster.serve_page(self),
+                 "master": f"https://127.0.0.1:{self.cluster.port}/logship/ui/", "token": token,
+                 "viewer": self.viewer, "markup": MARKUP,
+                 "now": "2 problems", "before": f"· {pods} pods",
                  "pictures": pictures and str(UI.parent / pictures)}
         done = subprocess.run(["node", UI / "tests/browser.mjs", json.dumps(facts)], capture_output=True, text=True,
-                              timeout=120)
+                              timeout=300)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
         notes = self.cluster.get("/api/v1/namespaces/shop/configmaps/notes")
         self.assertEqual("the old text", notes["data"]["text"])
+        self.check_compression()
+
+    def check_compression(self):
+        connection = self.cluster.connect()
+        self.addCleanup(connection.close)
+        for path in ("/logship/overview", "/logship/past/changes?limit=1000", "/logship/ui/page.js"):
+            connection.request("GET", path, headers={"Accept-Encoding": "gzip"})
+            packed = connection.getresponse().read()
+            self.assertLess(2 * len(packed), len(gzip.decompress(packed)), path)
+
+    def test_a_link_is_opened_and_nothing_else_is_taken_for_one(self):
+        address = self.cluster.serve_page(self, "https://master:6443/logship/ui/#view=services&filter=ns:shop")
+        self.assertRegex(address, r"^http://127.0.0.1:\d+/logship/ui/#token=\w+&view=services&filter=ns:shop$")
+        for wrong in ("services", '#"><script>'):
+            done = self.cluster.logship("ui", "--no-browser", wrong, check=False)
+            self.assertEqual(2, done.returncode)
+            self.assertIn("Copy link", done.stderr)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,5 @@
 """kubectl exec, attach, cp, port-forward, run -it, logs -f and the proxies, with real containers. Needs root."""
+import base64
 import contextlib
 import os
 import pty
@@ -237,6 +238,30 @@ class StreamsCurrent(Streams, unittest.TestCase):
                          command=["sh", "-c", "echo out; echo err >&2; exit 3"], _preload_content=False)
         command.run_forever(timeout=60)
         self.assertEqual((command.read_stdout(), command.read_stderr(), command.returncode), ("out\n", "err\n", 3))
+
+    def test_only_the_page_gets_a_shell_through_logship_ui(self):
+        try:
+            import websocket
+        except ImportError:
+            self.skipTest("python3-websocket is not installed")
+        address = self.cluster.serve_page(self)
+        if not address:
+            self.skipTest("this build has no page")
+        host, secret = address.split("/")[2], address.split("#token=")[1]
+
+        def connect(origin=f"http://{host}", secret=secret, verb="exec"):
+            token = base64.urlsafe_b64encode(secret.encode()).decode().rstrip("=")
+            return websocket.create_connection(
+                f"ws://{host}{PODS}/web/{verb}?command=cat&stdin=true&stdout=true", timeout=60, origin=origin,
+                subprotocols=["v4.channel.k8s.io", f"base64url.bearer.authorization.k8s.io.{token}"])
+
+        for wrong in ({"origin": "http://example.org"}, {"secret": "0" * len(secret)}, {"verb": "portforward"}):
+            with self.assertRaisesRegex(websocket.WebSocketBadStatusException, "403"):
+                connect(**wrong)
+        shell = connect()
+        self.addCleanup(shell.shutdown)
+        shell.send_binary(b"\0hello\n")
+        self.assertIn(b"\1hello\n", iter(shell.recv, None))
 
     def test_a_log_over_a_websocket_answers_pings_and_closes(self):
         try:

@@ -4,6 +4,8 @@ const root = new URL("../../", location.href);
 const tokenKey = "logship-token";
 const noAnswer = "No answer from the cluster. The page goes on trying.";
 
+let server = root.href; // as others reach it
+
 export class Refusal extends Error {
   readonly status: number; // 0: there was no answer
 
@@ -57,6 +59,8 @@ async function send(path: string, q: Question): Promise<Response> {
     if (q.signal?.aborted) throw error;
     throw new Refusal(0, noAnswer);
   }
+  const behind = response.headers.get("Logship-Server");
+  if (behind) server = `${behind}/`;
   if (!response.ok) throw new Refusal(response.status, messageOf(await response.text(), response));
   return response;
 }
@@ -67,6 +71,30 @@ export async function ask<T>(path: string, q: Question = {}): Promise<T> {
 
 export async function askText(path: string, q: Question = {}): Promise<string> {
   return (await send(path, q)).text();
+}
+
+/** Gives the text of an answer as it comes, until its end. */
+export async function askStream(path: string, q: Question, take: (text: string) => void): Promise<void> {
+  const reader = (await send(path, q)).body?.pipeThrough(new TextDecoderStream()).getReader();
+  for (let piece = await reader?.read(); piece && !piece.done; piece = await reader?.read()) take(piece.value);
+}
+
+/** Browsers set no headers on a WebSocket, so the token is one of the protocols. */
+export function openSocket(target: string, protocol: string): WebSocket {
+  const url = new URL(target, root);
+  url.protocol = url.protocol.replace("http", "ws");
+  const token = btoa(sessionStorage.getItem(tokenKey) ?? "")
+    .replaceAll("+", "-")
+    .replaceAll("/", "_");
+  const bearer = token ? [`base64url.bearer.authorization.k8s.io.${token.replaceAll("=", "")}`] : [];
+  const socket = new WebSocket(url, [protocol, ...bearer]);
+  socket.binaryType = "arraybuffer";
+  return socket;
+}
+
+/** The page at the master, which others can open too; that of `logship ui` is only for this machine. */
+export function publicAddress(): string {
+  return new URL("logship/ui/", server).href;
 }
 
 export function isRefusal(error: unknown, ...statuses: number[]): boolean {

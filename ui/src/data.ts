@@ -1,20 +1,9 @@
 // What the page knows of the cluster, kept up to date.
 import { useEffect, useRef, useState } from "preact/hooks";
 import { ask, isPassing, isRefusal, within } from "./api.ts";
-import { type Change, saysSomething } from "./model/change.ts";
+import { type Discovery, type Kind, readKinds } from "./model/kinds.ts";
 import { type Answer, type Overview, readOverview } from "./model/overview.ts";
-import { placeOfSelected, type Selected } from "./model/selected.ts";
-import type { Timeline } from "./model/time.ts";
-
-/** undefined: now. The revision is exact; without it, the time decides. */
-export interface Moment {
-  time: number;
-  revision?: number | undefined;
-}
-
-export function momentName(m: Moment): string {
-  return m.revision === undefined ? new Date(m.time).toISOString() : String(m.revision);
-}
+import { type Moment, momentName } from "./model/time.ts";
 
 export interface Loaded<T> {
   value: T | undefined; // the last one that came, also while the next is on its way
@@ -23,7 +12,6 @@ export interface Loaded<T> {
   other?: boolean; // the value is that of another key
 }
 
-const steps = 240;
 const retryMs = 2000;
 const kept = 24; // past states, for moving the slider back and forth
 const past = new Map<string, Overview>();
@@ -115,7 +103,7 @@ async function follow(signal: AbortSignal, tell: Tell): Promise<void> {
   }
 }
 
-export function useOverview(moment: Moment | undefined, session: number): Shown {
+export function useOverview(moment: Moment | undefined): Shown {
   const [state, setState] = useState<Shown>({ value: undefined, error: undefined, loading: true, pulse: undefined });
   const name = moment && momentName(moment);
   // biome-ignore lint/correctness/useExhaustiveDependencies: a moment is known by its name
@@ -134,7 +122,7 @@ export function useOverview(moment: Moment | undefined, session: number): Shown 
     if (moment) showPast(moment, stop.signal, tell);
     else follow(stop.signal, tell);
     return () => stop.abort();
-  }, [name, session]);
+  }, [name]);
   return state;
 }
 
@@ -162,6 +150,7 @@ export function useLoaded<T>(key: string | undefined, load: Load<T>, version: un
     const run = async (): Promise<void> => {
       while (!stop.signal.aborted) {
         const { load, version } = newest.current;
+        const began = Date.now();
         let again = false;
         set((s) => ({ ...s, loading: true }));
         try {
@@ -173,12 +162,13 @@ export function useLoaded<T>(key: string | undefined, load: Load<T>, version: un
           set((s) => ({ value: s.other ? undefined : s.value, error, loading: false }));
           again = isPassing(error);
         }
+        const rested = Date.now() + Math.min(15_000, 4 * (Date.now() - began)); // what is much work is asked less often
         if (again) await pause(retryMs, stop.signal);
         else if (newest.current.version === version)
           await new Promise<void>((resolve) => {
             newest.current.wake = resolve;
           });
-        await pause(1000, stop.signal);
+        await pause(Math.max(1000, rested - Date.now()), stop.signal);
       }
     };
     run();
@@ -187,91 +177,14 @@ export function useLoaded<T>(key: string | undefined, load: Load<T>, version: un
   return state;
 }
 
-interface TimelineAnswer {
-  first: { time: string; revision: number };
-  since: string;
-  until: string;
-  revisions: number[];
+const noKinds: Kind[] = [];
+
+async function loadKinds(signal: AbortSignal): Promise<Kind[]> {
+  const accept = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
+  return readKinds(await Promise.all(["api", "apis"].map((path) => ask<Discovery>(path, { accept, signal }))));
 }
 
-export interface Stretch extends Timeline {
-  first: { time: number; revision: number }; // when the log begins
-}
-
-/** since, until: undefined is the beginning of the log, and now. */
-export async function loadTimeline(
-  since: number | undefined,
-  until: number | undefined,
-  signal: AbortSignal,
-): Promise<Stretch> {
-  const text = (ms: number | undefined): string | undefined => (ms === undefined ? ms : new Date(ms).toISOString());
-  const answer = await ask<TimelineAnswer>("logship/past/timeline", {
-    params: { since: text(since), until: text(until), steps },
-    signal,
-  });
-  return {
-    first: { time: Date.parse(answer.first.time), revision: answer.first.revision },
-    since: Date.parse(answer.since),
-    until: Date.parse(answer.until),
-    revisions: answer.revisions,
-  };
-}
-
-export interface ChangeList {
-  items: Change[];
-  more?: boolean; // there are others, further away
-}
-
-/** So many changes are read at once: finding out what each of them changed takes the masters a while. */
-export const piece = 40;
-const piecesInVain = 4; // for each with something to show
-
-interface Asked {
-  until?: Moment | undefined; // the newest before it, or now
-  after?: Moment | undefined; // instead: the first ones after it
-  about?: Selected | undefined;
-  all: boolean; // also those of nodes and controllers
-  count?: number;
-}
-
-async function askChanges(q: Asked, next: string | undefined, signal: AbortSignal) {
-  return ask<{ items: Change[]; continue: string }>("logship/past/changes", {
-    params: {
-      order: q.after ? "oldest" : "newest",
-      limit: Math.min(q.count ?? piece, piece),
-      since: q.after && momentName(q.after),
-      until: q.until && momentName(q.until),
-      resource: q.about && placeOfSelected(q.about)?.resource,
-      namespace: q.about?.ns,
-      name: q.about?.name,
-      people: String(!q.all),
-      continue: next,
-    },
-    signal,
-  });
-}
-
-/**
- * Some changes, the nearest first. `tell` gets what there is so far. When agents
- * start, all nodes report once more: what says nothing new is passed over, unless there is nothing else for long.
- */
-export async function loadChanges(
-  q: Asked,
-  signal: AbortSignal,
-  tell?: (list: ChangeList) => void,
-): Promise<ChangeList> {
-  const count = q.count ?? piece;
-  const items: Change[] = [];
-  const rest: Change[] = [];
-  let next: string | undefined;
-  let pieces = Math.ceil(count / piece) * (1 + piecesInVain);
-  do {
-    const page = await askChanges(q, next, signal);
-    for (const c of page.items) (saysSomething(c) ? items : rest).push(c);
-    next = page.continue;
-    pieces--;
-    if (next && items.length < count) tell?.({ items: [...items] });
-  } while (next && items.length < count && pieces);
-  const more = Boolean(next) || items.length > count;
-  return { items: (items.length ? items : rest).slice(0, count), more };
+/** Empty until they are known. Definitions come and go, but seldom. */
+export function useKinds(): Kind[] {
+  return useLoaded("kinds", loadKinds, Math.floor(Date.now() / 120_000)).value ?? noKinds;
 }

@@ -1,46 +1,19 @@
 // Drives the page in a real browser, for tests/e2e/test_page.py: node browser.mjs FACTS
-// FACTS is JSON: chromium (path), page and master (addresses), token, pictures (a folder, or null).
+// FACTS is JSON: chromium (path), page and master (addresses), token, viewer (the token of one who may read one namespace),
+// pictures (a folder, or null).
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { chromium } from "playwright-core";
+import { button, drag, launch, open, shows } from "./tabs.mjs";
 
 const facts = JSON.parse(process.argv[2]);
-const quiet = ["--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update"];
-const browser = await chromium.launch({ executablePath: facts.chromium, args: [...quiet, "--disable-sync"] });
+const browser = await launch(facts.chromium);
 
-/** A tab that fails the test when the page does what it must not do. */
-async function open(address, scheme = "light") {
-  const context = await browser.newContext({
-    colorScheme: scheme,
-    ignoreHTTPSErrors: true, // the cluster's own authority
-    viewport: { width: 1280, height: 800 },
-    timezoneId: "UTC",
-  });
-  const page = await context.newPage();
-  const wrong = [];
-  page.setDefaultTimeout(20000);
-  page.on("pageerror", (error) => wrong.push(error.message));
-  page.on("dialog", (dialog) => wrong.push(`a dialog: ${dialog.message()}`));
-  page.on("console", (m) => m.text().includes("Content Security Policy") && wrong.push(m.text()));
-  page.on("request", (r) => new URL(r.url()).origin !== new URL(address).origin && wrong.push(`request to ${r.url()}`));
-  await load(page, address);
-  return { page, close: () => context.close().then(() => assert.deepEqual(wrong, [])) };
+const lacks = (page, text) => page.getByText(text).first().waitFor({ state: "detached" });
+
+async function filter(page, text) {
+  await page.getByLabel("Filter").fill(text);
+  await page.keyboard.press("Enter");
 }
-
-/** Chromium gives up a page when a network device comes or goes, as those of other tests' pods do. */
-async function load(page, address) {
-  for (let tries = 1; ; tries++) {
-    try {
-      return await page.goto(address);
-    } catch (error) {
-      // Its own page about that error may arrive late, and interrupt the next try.
-      if (tries === 10 || !/ERR_NETWORK_CHANGED|chrome-error:/.test(error.message)) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 200));
-    }
-  }
-}
-
-const shows = (page, text) => page.getByText(text).first().waitFor();
 
 const steps = {
   async "the slider moves by keyboard to earlier states and back"(page) {
@@ -71,14 +44,96 @@ const steps = {
       .last()
       .click();
     await shows(page.locator(".why"), "carol");
-    await page.getByRole("button", { name: "YAML" }).click();
+    await shows(page.locator(".news"), "web started");
+    await button(page, "Manifest").click();
+    await button(page, "YAML with status").click();
     await shows(page, "kind: Pod");
     assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), "the page fits");
-    await page.getByRole("button", { name: "Close" }).click();
+    await page.getByRole("button", { name: "Close", exact: true }).click();
+  },
+  async "a program's routine does not drown people, and each of their changes has a dot"(page) {
+    await shows(page.locator(".routines"), "shop/operator (51 changes of configmaps)");
+    await lacks(page.locator(".change"), "shop/operator");
+    await page.locator('.mark:not(.routine)[title*="alice"]').first().waitFor();
+    await button(page, "Show it").click();
+    await shows(page.locator(".change"), "shop/operator");
+    await button(page, "Leave it out").click();
+  },
+  async "the filter narrows map, changes and dots"(page) {
+    await page.keyboard.press("/");
+    await page.keyboard.type("ns:pay");
+    await page.getByRole("option", { name: /^ns:payments/ }).click();
+    await shows(page, /^22 of \d+ pods fit/);
+    await lacks(page.locator(".change"), "carol");
+    await filter(page, "user:bob kind:cm NOT");
+    await lacks(page.locator(".change"), "alice");
+    await page.locator('.mark[title*="alice"]').first().waitFor({ state: "detached" });
+    assert.match(await page.locator(".change").innerText(), /bob changed ConfigMap notes/);
+    await page.keyboard.press("Escape");
+  },
+  async "dragging zooms, and Back undoes it"(page) {
+    await drag(page, page.locator(".over-bars"), 0.2, 0.6);
+    await lacks(page.locator(".scale .end"), "now");
+    assert.match(page.url(), /#from=.*&to=/);
+    await page.goBack();
+    await shows(page.locator(".scale .end"), "now");
+  },
+  async "objects of any kind are listed, and a manifest says who wrote each line"(page) {
+    await button(page, "Objects").click();
+    await page.getByLabel("Kind", { exact: true }).selectOption("configmaps");
+    await page.getByRole("table").getByRole("button", { name: "notes" }).click();
+    await button(page, "Manifest").click();
+    await shows(page.locator(".blame > li").filter({ hasText: "onerror" }), "bob");
+    await shows(page.locator(".blame > li").filter({ hasText: "name: notes" }), "alice");
+    await button(page, "Close").click();
+    await filter(page, "");
+    await button(page, "Pods").click();
+  },
+  async "a Service without endpoints needs attention, and the page says what broke it"(page) {
+    await shows(page, "Service mail has no endpoints");
+    await button(page, "What broke it? Service mail").click();
+    await shows(page.locator(".likely"), "dave");
+    await button(page, "Show the change").first().click();
+    await button(page.locator(".likely"), "Restore Deployment mail…").waitFor();
+    await button(page, "Close").click();
+  },
+  async "outages lie in lanes over people's changes, and a link shows them to others"(page) {
+    await button(page, "Services").click();
+    await page.locator(".lane").filter({ hasText: "mail" }).locator(".outage").first().waitFor();
+    await page.locator(".lane").filter({ hasText: "dave" }).locator(".mark").waitFor();
+    await button(page, "Copy link").click();
+    facts.link = await page.getByLabel("Link", { exact: true }).inputValue();
+    assert.match(facts.link, /#view=services&from=[^&]+&to=[^&]+$/);
+    assert.ok(facts.link.startsWith(facts.master), facts.link);
+    await button(page, "Pods").click();
+  },
+  // Simulated pods have neither, so the browser plays the container. test_streams has a real one behind `logship ui`.
+  async "a pod has its log and a shell, whose terminal is loaded only then"(page) {
+    await page.route("**/log?*", (route) => route.fulfill({ body: `started\n${facts.markup}\n` }));
+    await page.routeWebSocket(/\/exec\?/, (socket) =>
+      socket.onMessage((m) => socket.send(Buffer.from(m[0] === 0 ? `\x01got ${m.subarray(1)}` : "\x01has a size\r\n"))),
+    );
+    await page.getByLabel("Filter").fill("ledger-");
+    await page
+      .getByRole("option", { name: /Pod in payments/ })
+      .first()
+      .click();
+    await button(page, "Logs").click();
+    await shows(page.locator(".log"), facts.markup);
+    const loaded = await page.evaluate(() => performance.getEntriesByType("resource").map((r) => r.name));
+    assert.ok(!loaded.some((name) => name.includes("shell")));
+    await button(page, "Shell").click();
+    const terminal = page.frameLocator("iframe").locator(".xterm");
+    await shows(terminal, "has a size");
+    await terminal.click();
+    await page.keyboard.type("/");
+    await shows(terminal, "got /");
+    await button(page, "Close").click();
   },
   async "changes of the cluster itself are listed when asked for, also earlier ones"(page) {
     const changes = page.locator(".change");
-    assert.equal(await changes.getByText(/controller|scheduler|apiserver/).count(), 0);
+    await shows(changes, "carol");
+    await lacks(changes, /controller|scheduler|apiserver/);
     await page.getByRole("checkbox", { name: "also by nodes and controllers" }).check();
     await changes
       .getByText(/controller|scheduler|apiserver/)
@@ -148,7 +203,30 @@ const firstEvent = (token) =>
   });
 
 try {
-  const { page, close } = await open(facts.page);
+  for (const scheme of facts.pictures ? ["light", "dark"] : []) {
+    const picture = await open(browser, facts.page, scheme);
+    await shows(picture.page, facts.now);
+    const take = async (name) => {
+      await picture.page.waitForTimeout(2000);
+      await picture.page.screenshot({ path: join(facts.pictures, `page-${name}.png`) });
+    };
+    if (scheme === "light") {
+      await button(picture.page, "Workload").click();
+      await picture.page
+        .getByRole("button", { name: /^Deployment web/ })
+        .first()
+        .click();
+      await take("light");
+      await button(picture.page, "What broke it?").click();
+      await take("broke");
+    } else {
+      await button(picture.page, "Services").click();
+      await take("dark");
+    }
+    await picture.close();
+  }
+
+  const { page, close } = await open(browser, facts.page);
   for (const [name, step] of Object.entries(steps)) {
     console.log(name);
     await step(page).catch(async (error) => {
@@ -159,26 +237,32 @@ try {
   await close();
 
   console.log("a master asks for a token");
-  const login = await open(facts.master);
+  const login = await open(browser, facts.link);
   await login.page.getByLabel("Token").fill(facts.token);
   await login.page.keyboard.press("Enter");
   await shows(login.page, facts.now);
+  await login.page.locator(".outage").first().waitFor();
   console.log("a watch comes over a WebSocket");
   const { protocol, event } = await login.page.evaluate(firstEvent, facts.token);
   assert.deepEqual([protocol, event.type, event.object.kind], ["base64.binary.k8s.io", "ADDED", "Namespace"]);
   await login.close();
 
-  for (const scheme of facts.pictures ? ["light", "dark"] : []) {
-    const picture = await open(facts.page, scheme);
-    await shows(picture.page, facts.now);
-    await picture.page.getByRole("button", { name: "15 min" }).click();
-    await picture.page.getByRole("button", { name: "Workload", exact: true }).click();
-    await picture.page.getByRole("button", { name: /^Deployment web/ }).click();
-    await shows(picture.page.locator(".changes"), "carol");
-    await picture.page.waitForTimeout(1000);
-    await picture.page.screenshot({ path: join(facts.pictures, `page-${scheme}.png`) });
-    await picture.close();
-  }
+  console.log("who may read a part is told so, and offered nothing more");
+  const viewer = await open(browser, `${facts.master}#token=${facts.viewer}&filter=ledger-`);
+  await shows(viewer.page, /Your rights hide 12 nodes, 8 workloads, \d+ Services, \d+ pods/);
+  await viewer.page.getByLabel("Filter").click();
+  await viewer.page
+    .getByRole("option", { name: /Pod in payments/ })
+    .first()
+    .click();
+  await button(viewer.page, "Logs").waitFor();
+  await button(viewer.page, "Its namespace").click();
+  await shows(viewer.page.locator(".change"), "spec.minReadySeconds");
+  assert.equal(await viewer.page.getByRole("button", { name: /^(Shell|Restore)/ }).count(), 0);
+  assert.doesNotMatch(await viewer.page.locator("body").innerText(), /shop|carol/);
+  await button(viewer.page, "Objects").click();
+  await viewer.page.getByRole("table").getByRole("button", { name: "ledger" }).waitFor();
+  await viewer.close();
 } finally {
   await browser.close();
 }

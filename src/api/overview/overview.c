@@ -8,7 +8,7 @@
 #include "proto/record/record.h"
 
 enum { OVERVIEW_PIECE = 64 * 1024, OVERVIEW_AHEAD = 1024 * 1024 };
-enum { OVERVIEW_COMPRESS_ABOVE = 200 }; /* objects: less fits a few packets */
+enum { OVERVIEW_COMPRESS_ABOVE = 100 }; /* objects: less fits a few packets */
 
 struct overview {
     struct gate_query query;

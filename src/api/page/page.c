@@ -1,15 +1,21 @@
 #include "api/page/page.h"
 
+#include "api/encoding/accept.h"
+#include "api/encoding/gzip.h"
 #include "api/page/page_files.h"
 #include "api/server/request.h"
 #include "net/http_server/http_server.h"
 
 /* Names and messages that users chose are shown as text. Should a mistake ever let markup through, the
  * browser still runs no script, and loads and sends nothing elsewhere. */
+#define PAGE_POLICY                                                                                \
+    "Content-Security-Policy: default-src 'none'; script-src 'self'; img-src 'self'; "             \
+    "connect-src 'self'; base-uri 'none'; form-action 'none'; "                                    \
+    "require-trusted-types-for 'script'; trusted-types 'none'; "
+#define POLICY_OF_PAGE PAGE_POLICY "style-src 'self'; frame-src 'self'; frame-ancestors 'none'\r\n"
+/* The terminal writes style sheets of its own, so it has a frame of its own within the page. */
+#define POLICY_OF_SHELL PAGE_POLICY "style-src 'self' 'unsafe-inline'; frame-ancestors 'self'\r\n"
 #define PAGE_HEADERS                                                                               \
-    "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; "           \
-    "img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; "                    \
-    "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'\r\n"         \
     "X-Content-Type-Options: nosniff\r\n"                                                          \
     "Referrer-Policy: no-referrer\r\n"                                                             \
     "Cross-Origin-Opener-Policy: same-origin\r\n"                                                  \
@@ -54,9 +60,13 @@ void page_reply(struct http_exchange *x, struct str path)
         return;
     }
     buf_auto struct buf headers = BUF_INIT;
-    buf_printf(&headers, PAGE_HEADERS "ETag: %s\r\n", f->etag);
+    bool packed = accept_gzip(http_header(x, "Accept-Encoding"));
+    struct str body =
+        packed ? (struct str){f->packed, f->packed_size} : (struct str){f->bytes, f->size};
+    buf_puts(&headers, strcmp(f->name, "shell.html") == 0 ? POLICY_OF_SHELL : POLICY_OF_PAGE);
+    buf_printf(&headers, PAGE_HEADERS "ETag: %s\r\n%s", f->etag, packed ? GZIP_HEADERS : "");
     bool known = str_is(http_header(x, "If-None-Match"), f->etag);
-    http_reply(x, known ? 304 : 200, f->type, headers.data, f->bytes, known ? 0 : f->size);
+    http_reply(x, known ? 304 : 200, f->type, headers.data, body.p, known ? 0 : body.n);
 }
 
 void serve_page(struct request *r)

@@ -9,6 +9,8 @@ struct page_file {
     const char *etag;        /* changes with the content */
     const char *bytes;
     size_t size;
+    const char *packed; /* the same with gzip */
+    size_t packed_size;
 };
 extern const struct page_file
     page_files[]; /* the first one is the document; ends with a NULL name */

@@ -6,19 +6,23 @@ export interface Field {
   new?: unknown;
 }
 
-export interface Change {
+/** Who made a change, and when. */
+export interface Authored {
   revision: number;
   time: string;
-  change: string; // "Created", "Updated", "Removed", ...
+  who?: string;
+  // The client, also if it used another user's name.
+  caller?: Partial<Record<"user" | "agent" | "address" | "verb" | "subresource", string>>;
+  auditID?: string;
+}
+
+export interface Change extends Authored {
+  change: string; // "Created", "Updated", "Deleted", ...
   resource: string;
   apiVersion: string;
   kind: string;
   namespace?: string;
   name: string;
-  who?: string;
-  caller?: { user?: string }; // the client, also if it used another user's name
-  cause?: number;
-  followed?: number;
   fields?: Field[];
 }
 
@@ -55,7 +59,7 @@ export function showWho(who: string | undefined): string {
 }
 
 /** "admin as carol" if the admin used her name. */
-export function showActor(change: Change): string {
+export function showActor(change: Pick<Authored, "who" | "caller">): string {
   const caller = change.caller?.user;
   const borrowed = caller && caller !== change.who && change.who !== "system:audit";
   return borrowed ? `${showWho(caller)} as ${showWho(change.who)}` : showWho(change.who);
@@ -90,14 +94,9 @@ export function saysSomething(change: Change): boolean {
   return change.change !== "StatusChanged" || tellingFields(change.fields).length > 0;
 }
 
-/** Is there more to tell than that a person did it? */
-export function hasCause(change: Change): boolean {
-  return change.cause !== undefined || !change.who || change.who.startsWith("system:");
-}
-
 /** Reports of controllers and nodes cannot be taken back, and nothing stood before a creation. */
 export function isRestorable(change: Change): boolean {
-  if (change.change === "Created") return false;
+  if (change.change === "Created" || change.change === "Bound") return false;
   return /^Delet|^Removed/.test(change.change) || tellingFields(change.fields).some((f) => !/^status\b/.test(f.path));
 }
 

@@ -1,4 +1,5 @@
 // Pods, put together by node or by workload, for the map.
+import { type Filter, matches, narrowsObjects } from "./filter.ts";
 import { Health, type Overview } from "./overview.ts";
 import type { Selected } from "./selected.ts";
 import { plural } from "./troubles.ts";
@@ -72,8 +73,22 @@ function byWorkload(o: Overview): Group[] {
   return [...groups.values()].sort((a, b) => compareNames(a.section, b.section) || compareNames(a.label, b.label));
 }
 
-export function groupPods(o: Overview, grouping: Grouping): Group[] {
-  const groups = grouping === "nodes" ? byNode(o) : byWorkload(o);
+/** A pod is found by its own name, and by those of its workload and its node. */
+function narrow(o: Overview, groups: Group[], filter: Filter): Group[] {
+  const fits = (pod: number): boolean => {
+    const w = o.workloads[o.podRoot[pod] ?? -1];
+    const names = [o.podName[pod] ?? "", w?.name ?? "", o.nodes[o.podNode[pod] ?? -1]?.name ?? ""];
+    return matches(filter, ["Pod", "Node", w?.kind ?? ""], o.namespaces[o.podNamespace[pod] ?? 0] ?? "", names);
+  };
+  for (const group of groups) group.pods = group.pods.filter(fits);
+  return groups.filter(
+    ({ pods, about }) => pods.length || (about && matches(filter, [about.kind], about.ns, [about.name])),
+  );
+}
+
+export function groupPods(o: Overview, grouping: Grouping, filter?: Filter): Group[] {
+  const all = grouping === "nodes" ? byNode(o) : byWorkload(o);
+  const groups = filter && narrowsObjects(filter) ? narrow(o, all, filter) : all;
   for (const group of groups) orderPods(o, group.pods);
   return groups;
 }

@@ -25,13 +25,18 @@ type PodRow = [
   since?: number, // seconds since the last restart
 ];
 
+/** How many objects the reader may not see. */
+type Hidden = Partial<Record<"nodes" | "workloads" | "services" | "pods", number>>;
+
 export interface Answer {
   revision: number;
   time: string;
   cluster: string;
   nodes: NodeRow[];
   workloads: WorkloadRow[];
+  services?: [ns: string, name: string, ready?: number, notReady?: number][];
   pods: Record<string, PodRow[]>;
+  hidden?: Hidden;
 }
 
 export interface ClusterNode {
@@ -52,13 +57,22 @@ export interface Workload {
   state: string;
 }
 
+export interface Service {
+  ns: string;
+  name: string;
+  ready: number | undefined; // addresses; undefined: it has no Endpoints, or none that the reader may see
+  notReady: number;
+}
+
 export interface Overview {
   revision: number;
   time: number;
   cluster: string;
   nodes: ClusterNode[];
   workloads: Workload[];
-  namespaces: string[];
+  services: Service[];
+  hidden: Hidden | undefined;
+  namespaces: string[]; // those with pods
   count: number; // of pods
   podName: string[];
   podNamespace: Int32Array;
@@ -114,6 +128,8 @@ export function readOverview(answer: Answer): Overview {
     cluster: answer.cluster,
     nodes,
     workloads: readWorkloads(answer.workloads),
+    services: (answer.services ?? []).map(([ns, name, ready, notReady = 0]) => ({ ns, name, ready, notReady })),
+    hidden: answer.hidden,
     namespaces,
     count,
     podName: new Array(count),
@@ -154,6 +170,17 @@ function readPods(o: Overview, pods: Answer["pods"]): void {
       i++;
     }
   });
+}
+
+/** All in which the reader sees something. */
+export function namespacesOf(o: Overview): string[] {
+  return [...new Set([...o.namespaces, ...[...o.workloads, ...o.services].map((x) => x.ns)])].sort();
+}
+
+export function serviceText({ ready, notReady }: Service): string {
+  if (ready === undefined) return "addresses unknown";
+  if (notReady) return `${ready} of ${ready + notReady} ready`;
+  return ready ? `${ready} ready` : "no endpoints";
 }
 
 export function podText(o: Overview, pod: number): string {

@@ -28,25 +28,54 @@ export function showAgo(ms: number, now: number): string {
   return now - ms < 1500 ? "just now" : `${showSpan(now - ms)} ago`;
 }
 
-export interface Range {
-  label: string;
-  name: string; // for screen readers
-  ms: number; // Infinity: the whole log
+/** undefined: now. The revision is exact; without it, the time decides. */
+export interface Moment {
+  time: number;
+  revision?: number | undefined;
 }
 
-export const ranges: Range[] = [
-  { label: "15 min", name: "the last 15 minutes", ms: 15 * 60_000 },
-  { label: "1 h", name: "the last hour", ms: 3_600_000 },
-  { label: "6 h", name: "the last 6 hours", ms: 6 * 3_600_000 },
-  { label: "1 day", name: "the last day", ms: 86_400_000 },
-  { label: "7 days", name: "the last 7 days", ms: 7 * 86_400_000 },
-  { label: "All", name: "the whole log", ms: Number.POSITIVE_INFINITY },
+export function momentName(m: Moment): string {
+  return m.revision === undefined ? new Date(m.time).toISOString() : String(m.revision);
+}
+
+export interface Span {
+  ms: number; // Infinity: the whole log
+  until?: number; // undefined: up to now
+}
+
+export const ranges: (Span & { label: string })[] = [
+  { label: "15 min", ms: 15 * 60_000 },
+  { label: "1 h", ms: 3_600_000 },
+  { label: "12 h", ms: 12 * 3_600_000 },
+  { label: "1 day", ms: 86_400_000 },
+  { label: "7 days", ms: 7 * 86_400_000 },
+  { label: "All", ms: Number.POSITIVE_INFINITY },
 ];
 
 export interface Timeline {
   since: number;
   until: number;
   revisions: number[]; // the last one by the beginning, and by the end of each step
+}
+
+type Ends = Pick<Timeline, "since" | "until">;
+const shortestMs = 1000;
+
+/** `part`: from 0 at the beginning to 1 at the end. */
+export function timeAt(t: Ends, part: number): number {
+  return Math.round(t.since + (t.until - t.since) * part);
+}
+
+export function spanBetween(t: Ends, a: number, b: number): Span {
+  const until = timeAt(t, Math.max(a, b));
+  return { ms: Math.max(shortestMs, until - timeAt(t, Math.min(a, b))), until };
+}
+
+/** So many times as long, around the moment if that is within, and never into the future. */
+export function zoomed(t: Ends, factor: number, moment: number | undefined, now: number): Span {
+  const ms = Math.max(shortestMs, Math.round((t.until - t.since) * factor));
+  const centre = moment !== undefined && moment >= t.since && moment <= t.until ? moment : timeAt(t, 0.5);
+  return { ms, until: Math.min(now, Math.round(centre + ms / 2)) };
 }
 
 export function timeOfStep(t: Timeline, step: number): number {

@@ -69,9 +69,21 @@ function nodeTroubles(o: Overview, byNode: Int32Array): Trouble[] {
   );
 }
 
+/** A Service that lacks some addresses has a workload that says so. */
+function serviceTroubles(o: Overview): Trouble[] {
+  return o.services
+    .filter((s) => s.ready === 0)
+    .map(({ ns, name, notReady }) => ({
+      severity: 2,
+      title: `Service ${name} has no endpoints`,
+      detail: `${ns} · ${notReady ? `${plural(notReady, "pod")} not ready` : "no pod is behind it"}`,
+      about: { kind: "Service", ns, name },
+    }));
+}
+
 export function findTroubles(o: Overview): Trouble[] {
   const { byRoot, alone, byNode } = tallyPods(o);
-  const troubles = nodeTroubles(o, byNode);
+  const troubles = [...nodeTroubles(o, byNode), ...serviceTroubles(o)];
   o.workloads.forEach((w, i) => {
     if (w.root !== i) return;
     const tally = byRoot.get(i);

@@ -1,177 +1,108 @@
 import { useState } from "preact/hooks";
-import { ask } from "../api.ts";
-import { type ChangeList, type Loaded, type Moment, useLoaded } from "../data.ts";
-import {
-  type Change,
-  type Field,
-  hasCause,
-  isRestorable,
-  isShort,
-  type Link,
-  showActor,
-  showValue,
-  tellingFields,
-  verbOf,
-  visible,
-} from "../model/change.ts";
-import { showAgo, showTime } from "../model/time.ts";
+import { piece, type Scope, useChanges } from "../history.ts";
+import type { Routine } from "../model/activity.ts";
+import { showWho } from "../model/change.ts";
+import { type Filter, paramsOf } from "../model/filter.ts";
+import { type Selected, sameObject, scopeOf, selectedOf } from "../model/selected.ts";
+import { plural } from "../model/troubles.ts";
+import { ChangeEntry } from "./change.tsx";
+import { Choice } from "./choice.tsx";
+import { useShared } from "./context.ts";
 import { Problem } from "./problem.tsx";
 
-function Value({ field, side }: { field: Field; side: "old" | "new" }) {
-  if (field[side] === undefined) return null;
+type Reach = "object" | "namespace" | "cluster";
+
+/** People change a workload by what is around it, too. Pods and nodes mostly report on themselves. */
+function usualReach(s: Selected | undefined): Reach {
+  if (!s) return "cluster";
+  return s.kind === "Pod" || !s.ns || s.type ? "object" : "namespace";
+}
+
+function Routines({ routines, shown, show }: { routines: Routine[]; shown: boolean; show: (all: boolean) => void }) {
+  const text = ({ last, changes }: Routine): string =>
+    `${showWho(last.who)} (${plural(changes, "change")} of ${last.resource.split(".")[0]})`;
+  const others = routines.length > 3 ? ` and ${plural(routines.length - 3, "other")}` : "";
   return (
-    <dd class={side}>
-      <span class="spoken">{side === "old" ? "before: " : "after: "}</span>
-      {showValue(field[side])}
-    </dd>
-  );
-}
-
-/** Long paths go on in the next line between their words. */
-function foldable(path: string) {
-  return path.split(/(?=[.[])/).map((part, i) => [i > 0 && <wbr key={part} />, part]);
-}
-
-export function Fields({ fields }: { fields: Field[] }) {
-  return (
-    <dl class="fields">
-      {fields.map((f) => (
-        <div key={f.path} class={isShort(f) ? "short" : ""}>
-          <dt>{foldable(f.path)}</dt>
-          <Value field={f} side="old" />
-          <Value field={f} side="new" />
-        </div>
-      ))}
-    </dl>
-  );
-}
-
-function Why({ change, now, choose }: { change: Change; now: number; choose: (m: Moment) => void }) {
-  const { value, error } = useLoaded(`why/${change.revision}`, (signal) =>
-    ask<{ chain: Link[] }>("logship/past/why", {
-      params: { resource: change.resource, namespace: change.namespace, name: change.name, at: change.revision },
-      signal,
-    }),
-  );
-  if (error) return <Problem error={error} what="The cause cannot be read" />;
-  if (!value) return <p class="quiet">Looking for the cause…</p>;
-  return (
-    <ol class="why">
-      {value.chain.map((link) => {
-        const time = link.time ? Date.parse(link.time) : undefined;
-        return (
-          <li key={`${link.revision}/${link.text}`}>
-            {visible(link.text)}
-            {time !== undefined && (
-              <button type="button" class="link" onClick={() => choose({ time, revision: link.revision })}>
-                {showTime(time, now)}
-              </button>
-            )}
-          </li>
-        );
-      })}
-    </ol>
-  );
-}
-
-interface EntryProps {
-  change: Change;
-  now: number;
-  current: boolean;
-  choose: (m: Moment) => void;
-  restore: (c: Change) => void;
-}
-
-function Entry({ change, now, current, choose, restore }: EntryProps) {
-  const [why, setWhy] = useState(false);
-  const [all, setAll] = useState(false);
-  const time = Date.parse(change.time);
-  const fields = tellingFields(change.fields);
-  const shown = all ? fields : fields.slice(0, 4);
-  const title = `${change.kind} ${change.name}`;
-  return (
-    <li class={current ? "change current" : "change"} aria-current={current ? "true" : undefined}>
-      <button
-        type="button"
-        class="when"
-        title={`Show the cluster at this moment, ${change.time}`}
-        onClick={() => choose({ time, revision: change.revision })}
-      >
-        <time dateTime={change.time}>{showTime(time, now)}</time>
-        <span>{showAgo(time, now)}</span>
+    <p class="routines">
+      {shown ? "With" : "Left out:"} the routine of {routines.slice(0, 3).map(text).join(", ")}
+      {others}.{" "}
+      <button type="button" class="link" onClick={() => show(!shown)}>
+        {shown ? "Leave it out" : "Show it"}
       </button>
-      <div class="what">
-        <p>
-          <b>{showActor(change)}</b> {verbOf(change)} <b class="object">{title}</b>
-          {change.namespace && <span class="quiet"> in {change.namespace}</span>}
-        </p>
-        {change.change !== "Created" && <Fields fields={shown} />}
-        <p class="actions">
-          {change.change !== "Created" && fields.length > shown.length && (
-            <button type="button" class="link" onClick={() => setAll(true)}>
-              {fields.length - shown.length} more fields
-            </button>
-          )}
-          {hasCause(change) && (
-            <button
-              type="button"
-              class="link"
-              aria-expanded={why}
-              aria-label={`Why? ${title}`}
-              onClick={() => setWhy(!why)}
-            >
-              Why?
-            </button>
-          )}
-          {isRestorable(change) && (
-            <button type="button" class="link" aria-label={`Restore ${title}…`} onClick={() => restore(change)}>
-              Restore…
-            </button>
-          )}
-        </p>
-        {why && <Why change={change} now={now} choose={choose} />}
-      </div>
-    </li>
+    </p>
   );
 }
 
-interface Props extends Omit<EntryProps, "change" | "current"> {
-  list: Loaded<ChangeList>;
-  title: string;
-  moment: Moment | undefined;
-  all: boolean; // also those of nodes and controllers
-  setAll: (all: boolean) => void;
-  showMore: () => void;
+interface Props {
+  filter: Filter;
+  routines: Routine[];
+  version: unknown; // changes with the cluster
 }
 
-export function Changes({ list, title, moment, all, setAll, showMore, ...rest }: Props) {
+export function Changes({ filter, routines, version }: Props) {
+  const { moment, selected } = useShared().address;
+  const subject = JSON.stringify(selected);
+  const [chosen, choose] = useState<{ subject: string; reach?: Reach; all?: boolean }>();
+  const own = chosen?.subject === subject ? chosen : undefined; // another object begins with the usual again
+  const reach = own?.reach ?? usualReach(selected);
+  const alone = selected !== undefined && reach === "object";
+  const all = own?.all ?? (alone && (selected.kind === "Pod" || selected.kind === "Node"));
+  const [withRoutine, showRoutine] = useState(false);
+  const scope: Scope = { ...paramsOf(filter), people: String(!all && !filter.user) };
+  if (alone) Object.assign(scope, scopeOf(selected), { search: "" });
+  if (reach === "namespace") scope.namespace = selected?.ns;
+  const near = alone ? [] : routines.filter((r) => !scope.namespace || r.last.namespace === scope.namespace);
+  const keys = near.map((r) => r.key).sort();
+  if (!withRoutine) scope.except = keys.join(",");
+  const asked = JSON.stringify([scope, moment]);
+  const [longer, setLonger] = useState({ asked: "", count: piece });
+  const count = longer.asked === asked ? longer.count : piece; // another list begins short again
+  const list = useChanges({ scope, until: moment, count }, version);
   const items = list.value?.items ?? [];
+  const where = alone
+    ? `Changes of ${selected.name}`
+    : scope.namespace
+      ? `Changes in ${scope.namespace}`
+      : "Last changes";
+  const reaches: [Reach, string][] = [
+    ["object", `This ${selected?.kind}`],
+    ...(selected?.ns ? [["namespace", "Its namespace"] as [Reach, string]] : []),
+    ["cluster", "Everything"],
+  ];
+  const narrowed = scope.user || scope.search || (!alone && scope.resource);
+  const nothing = narrowed ? "No change fits the filter" : all ? "Nothing was changed" : "No person changed anything";
   return (
-    <section class="changes" aria-labelledby="changes-title" aria-busy={list.loading}>
+    <section class="card changes" aria-labelledby="changes-title" aria-busy={list.loading}>
       <header>
-        <h2 id="changes-title">{title}</h2>
+        <h2 id="changes-title">{`${where}${moment ? " until then" : ""}`}</h2>
         <label>
-          <input type="checkbox" checked={all} onChange={(event) => setAll(event.currentTarget.checked)} /> also by
-          nodes and controllers
+          <input type="checkbox" checked={all} onChange={() => choose({ ...own, subject, all: !all })} /> also by nodes
+          and controllers
         </label>
       </header>
+      {selected && (
+        <Choice name="Changes of" options={reaches} value={reach} choose={(reach) => choose({ subject, reach })} />
+      )}
+      {near.length > 0 && <Routines routines={near} shown={withRoutine} show={showRoutine} />}
       {list.error !== undefined && <Problem error={list.error} what="The changes cannot be read" />}
-      {!list.error && (list.other || !items.length) && (
+      {!list.error && !items.length && (
         <p class="quiet">
-          {list.loading
+          {list.loading && (list.other || !list.value)
             ? "Reading the log…"
-            : all
-              ? "Nothing was changed until then."
-              : "No person changed anything until then."}
+            : `${nothing}${moment ? " until then" : ""}.`}
         </p>
       )}
       <ol class={list.other ? "other" : ""}>
         {items.map((c, i) => (
-          <Entry key={c.revision} change={c} current={moment !== undefined && i === 0} {...rest} />
+          <ChangeEntry
+            key={c.revision}
+            change={c}
+            look={`${moment && i === 0 ? "current" : ""} ${selected && !alone && sameObject(selectedOf(c), selected) ? "own" : ""}`}
+          />
         ))}
       </ol>
       {list.value?.more && (
-        <button type="button" class="link" disabled={list.loading} onClick={showMore}>
+        <button type="button" class="link" onClick={() => setLonger({ asked, count: 2 * count })}>
           Earlier changes
         </button>
       )}

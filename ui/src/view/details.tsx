@@ -1,13 +1,13 @@
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { askText, at } from "../api.ts";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { ask, at } from "../api.ts";
 import { useLoaded } from "../data.ts";
-import { showManifest } from "../model/change.ts";
-import { Health, type Overview, podText } from "../model/overview.ts";
-import { pathOf, placeOfSelected, type Selected } from "../model/selected.ts";
+import { Health, type Overview, podText, serviceText } from "../model/overview.ts";
+import { pathOf, placeOf, runsSomething, type Selected } from "../model/selected.ts";
 import { plural } from "../model/troubles.ts";
-import { Problem } from "./problem.tsx";
+import { useShared } from "./context.ts";
+import { panelTitles, usePanels } from "./panel.tsx";
 
-const few = 12;
+const few = 5;
 const most = 1000; // more would make the page slow
 
 function findPod(o: Overview, s: Selected): number {
@@ -24,12 +24,36 @@ function placesOf(o: Overview, s: Selected): Selected[] {
   return node ? [...places, { kind: "Node", ns: "", name: node.name }] : places;
 }
 
-function podsOf(o: Overview, s: Selected): number[] {
+type Addresses = { targetRef?: { name?: string } }[];
+
+/** The names of the pods behind a Service. */
+function useBehind(o: Overview, s: Selected, past: boolean): Set<string | undefined> | undefined {
+  const path = at(past ? o.revision : undefined, pathOf(placeOf("api/v1", "endpoints", s.ns, s.name)));
+  const load = async (signal: AbortSignal) => {
+    const { subsets } = await ask<{ subsets?: { addresses?: Addresses; notReadyAddresses?: Addresses }[] }>(path, {
+      signal,
+    });
+    const all = subsets?.flatMap((set) => [...(set.addresses ?? []), ...(set.notReadyAddresses ?? [])]);
+    return new Set(all?.map((address) => address.targetRef?.name));
+  };
+  const wanted = s.kind === "Service" && runsSomething(s);
+  const { value, other } = useLoaded(wanted ? path : undefined, load, o.revision);
+  return wanted && !other ? value : undefined;
+}
+
+function podsOf(o: Overview, s: Selected, behind: Set<string | undefined> | undefined): number[] {
   const node = s.kind === "Node" ? o.nodes.findIndex((n) => n.name === s.name) : -1;
   const root = o.workloads.findIndex((w) => w.kind === s.kind && w.ns === s.ns && w.name === s.name);
+  const ns = o.namespaces.indexOf(s.ns);
   const found: number[] = [];
-  if (node < 0 && root < 0) return found;
-  for (let i = 0; i < o.count; i++) if (node >= 0 ? o.podNode[i] === node : o.podRoot[i] === root) found.push(i);
+  if (s.type || (node < 0 && root < 0 && !behind)) return found;
+  const belongs = (i: number): boolean =>
+    behind
+      ? o.podNamespace[i] === ns && behind.has(o.podName[i])
+      : node >= 0
+        ? o.podNode[i] === node
+        : o.podRoot[i] === root;
+  for (let i = 0; i < o.count; i++) if (belongs(i)) found.push(i);
   const urgent = (pod: number): number => [2, 1, 0, 3, 4][o.podHealth[pod] ?? 0] ?? 0;
   return found.sort((a, b) => urgent(a) - urgent(b) || a - b);
 }
@@ -38,6 +62,7 @@ function stateOf(o: Overview, s: Selected): string {
   if (s.kind === "Node") {
     const node = o.nodes.find((n) => n.name === s.name);
     if (!node) return "not there at this moment";
+    if (node.missing) return "its state is unknown";
     return `${node.ready ? "ready" : "not ready"}${node.closed ? ", closed to new pods" : ""}`;
   }
   if (s.kind === "Pod") {
@@ -45,33 +70,26 @@ function stateOf(o: Overview, s: Selected): string {
     if (pod < 0) return "not there at this moment";
     return `${podText(o, pod)}${(o.podNode[pod] ?? -1) < 0 ? ", without a node" : ""}`;
   }
+  if (s.kind === "Service") {
+    const service = o.services.find((x) => x.ns === s.ns && x.name === s.name);
+    return service ? serviceText(service) : "not there at this moment";
+  }
   const w = o.workloads.find((x) => x.kind === s.kind && x.ns === s.ns && x.name === s.name);
   if (!w) return "not there at this moment";
   return w.state && !w.wanted ? w.state.toLowerCase() : `${w.ready} of ${w.wanted} ready`;
 }
 
-function Manifest({ selected, revision }: { selected: Selected; revision: number | undefined }) {
-  const place = placeOfSelected(selected);
-  const path = place && at(revision, pathOf(place));
-  const { value, error } = useLoaded(path, (signal) => askText(path ?? "", { accept: "application/yaml", signal }));
-  if (error) return <Problem error={error} what="It cannot be read" />;
-  return <pre class="scroll">{value === undefined ? "…" : showManifest(value)}</pre>;
-}
-
-interface Props {
-  overview: Overview;
-  selected: Selected;
-  past: boolean;
-  select: (s: Selected | undefined) => void;
-}
-
-export function Details({ overview, selected, past, select }: Props) {
-  const [yaml, setYaml] = useState(false);
+export function Details({ overview, selected }: { overview: Overview; selected: Selected }) {
+  const { address, go } = useShared();
+  const select = (s: Selected | undefined): void => go({ selected: s });
+  const panels = usePanels(selected);
+  const behind = useBehind(overview, selected, address.moment !== undefined);
   const [all, setAll] = useState(false);
   const section = useRef<HTMLElement>(null);
   // On a small screen it stands below the map.
   // biome-ignore lint/correctness/useExhaustiveDependencies: each time that another object is chosen
   useEffect(() => {
+    if (address.panel) return; // which is what the reader has asked for
     section.current?.scrollIntoView({ block: "nearest" });
     // The button that chose it may have gone with the list that it was in.
     if (document.activeElement === document.body) section.current?.focus({ preventScroll: true });
@@ -84,10 +102,10 @@ export function Details({ overview, selected, past, select }: Props) {
       if (own?.contains(document.activeElement) && opener instanceof HTMLElement) opener.focus();
     };
   }, []);
-  const pods = podsOf(overview, selected);
+  const pods = useMemo(() => podsOf(overview, selected, behind), [overview, selected, behind]);
   const well = pods.filter((pod) => overview.podHealth[pod] === Health.well).length;
   return (
-    <section class="details" aria-labelledby="details-title" ref={section} tabIndex={-1}>
+    <section class="card details" aria-labelledby="details-title" ref={section} tabIndex={-1}>
       <header>
         <h2 id="details-title">
           <small>
@@ -100,8 +118,8 @@ export function Details({ overview, selected, past, select }: Props) {
           ×
         </button>
       </header>
-      <p>{stateOf(overview, selected)}</p>
-      {selected.kind !== "Pod" && (
+      {runsSomething(selected) && <p>{stateOf(overview, selected)}</p>}
+      {runsSomething(selected) && selected.kind !== "Pod" && (
         <p class="quiet">
           {plural(pods.length, "pod")}
           {well < pods.length && `, ${well} running well`}
@@ -115,6 +133,18 @@ export function Details({ overview, selected, past, select }: Props) {
           </button>
         </p>
       ))}
+      <p class="panels">
+        {panels.map((panel) => (
+          <button
+            type="button"
+            key={panel}
+            aria-pressed={panel === address.panel}
+            onClick={() => go({ panel: panel === address.panel ? undefined : panel })}
+          >
+            {panelTitles[panel]}
+          </button>
+        ))}
+      </p>
       <ul class="pods">
         {pods.slice(0, all ? most : few).map((pod) => {
           const ns = overview.namespaces[overview.podNamespace[pod] ?? 0] ?? "";
@@ -137,10 +167,6 @@ export function Details({ overview, selected, past, select }: Props) {
         </p>
       )}
       {all && pods.length > most && <p class="quiet">and {plural(pods.length - most, "other")}</p>}
-      <button type="button" class="link" aria-expanded={yaml} onClick={() => setYaml(!yaml)}>
-        {past ? "YAML as it was" : "YAML"}
-      </button>
-      {yaml && <Manifest selected={selected} revision={past ? overview.revision : undefined} />}
     </section>
   );
 }

@@ -1,13 +1,17 @@
 import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { type Filter, narrowsObjects } from "../model/filter.ts";
 import { describeGroup, type Grouping, groupPods } from "../model/groups.ts";
 import { hit, type Layout, layOut } from "../model/layout.ts";
 import { Health, type Overview, podText } from "../model/overview.ts";
 import { type Selected, sameObject } from "../model/selected.ts";
+import { plural } from "../model/troubles.ts";
+import { Choice } from "./choice.tsx";
 import { drawPods } from "./pixels.ts";
 
 interface Props {
   overview: Overview;
+  filter: Filter;
   selected: Selected | undefined;
   select: (s: Selected | undefined) => void;
 }
@@ -81,15 +85,19 @@ function moveFocus(event: KeyboardEvent, layout: Layout): void {
   all[targets[event.key] ?? at]?.focus();
 }
 
+const groupings: [Grouping, string][] = [
+  ["nodes", "Node"],
+  ["workloads", "Workload"],
+];
 const labelled = 3000; // more groups are drawn, but have no label
 
-export function ClusterMap({ overview, selected, select }: Props) {
+export function ClusterMap({ overview, filter, selected, select }: Props) {
   const [grouping, setGrouping] = useState<Grouping>("nodes");
   const [ref, width] = useWidth();
   const canvas = useRef<HTMLCanvasElement>(null);
   const [tip, setTip] = useState<{ x: number; y: number; text: string }>();
   const dark = useAppearance();
-  const groups = useMemo(() => groupPods(overview, grouping), [overview, grouping]);
+  const groups = useMemo(() => groupPods(overview, grouping, filter), [overview, grouping, filter]);
   const layout = useMemo(() => {
     const sizes = groups.map((g) => ({ pods: g.pods.length, section: g.section }));
     return layOut(sizes, Math.max(width, 200), Math.max(560, window.innerHeight * 0.8));
@@ -122,16 +130,16 @@ export function ClusterMap({ overview, selected, select }: Props) {
   };
   const chosen = groups.findIndex((g) => g.about && sameObject(g.about, selected));
   return (
-    <section class="map" aria-labelledby="map-title">
+    <section class="card map" aria-labelledby="map-title">
       <header>
         <h2 id="map-title">Pods by</h2>
-        <span class="choice">
-          {(["nodes", "workloads"] as const).map((g) => (
-            <button type="button" key={g} aria-pressed={g === grouping} onClick={() => setGrouping(g)}>
-              {g === "nodes" ? "Node" : "Workload"}
-            </button>
-          ))}
-        </span>
+        <Choice name="Pods by" options={groupings} value={grouping} choose={setGrouping} />
+        {narrowsObjects(filter) && (
+          <span class="quiet" role="status">
+            {groups.reduce((sum, g) => sum + g.pods.length, 0).toLocaleString("en")} of {plural(overview.count, "pod")}{" "}
+            fit the filter
+          </span>
+        )}
         <ul class="legend" aria-hidden="true">
           {kinds.slice(0, 4).map((k) => (
             <li key={k.name} class={k.name}>

@@ -3,7 +3,7 @@ import { ask, isRefusal } from "../api.ts";
 import { useLoaded } from "../data.ts";
 import { controllerOf, type Doc, hadEnded, reasonToLeave, restoreChanges, restored } from "../model/restore.ts";
 import { type Place, pathOf } from "../model/selected.ts";
-import { Fields } from "./changes.tsx";
+import { Fields } from "./change.tsx";
 import { Problem } from "./problem.tsx";
 
 export interface Wanted {

@@ -1,17 +1,22 @@
 import { useMemo } from "preact/hooks";
-import type { Moment, Stretch } from "../data.ts";
-import type { Change } from "../model/change.ts";
-import { heights, type Range, ranges, showAgo, showTime, stepOfTime, timeOfStep } from "../model/time.ts";
-
-interface Props {
-  stretch: Stretch | undefined;
-  marks: Change[]; // people's changes, newest first
-  moment: Moment | undefined;
-  range: Range;
-  now: number;
-  choose: (moment: Moment | undefined) => void;
-  chooseRange: (range: Range) => void;
-}
+import { useLoaded } from "../data.ts";
+import { loadChanges, type Scope, type Stretch } from "../history.ts";
+import type { Mark } from "../model/activity.ts";
+import {
+  heights,
+  type Moment,
+  ranges,
+  type Span,
+  showAgo,
+  showTime,
+  stepOfTime,
+  timeOfStep,
+  zoomed,
+} from "../model/time.ts";
+import { Choice } from "./choice.tsx";
+import { useShared } from "./context.ts";
+import { Dots } from "./dots.tsx";
+import { Zoom } from "./zoom.tsx";
 
 function Bars({ stretch, chosen }: { stretch: Stretch; chosen: number }) {
   const bars = useMemo(() => heights(stretch), [stretch]);
@@ -28,77 +33,117 @@ function Bars({ stretch, chosen }: { stretch: Stretch; chosen: number }) {
   );
 }
 
-/** Moves to the neighbouring change of a person. */
-function Jump({ marks, moment, choose }: Pick<Props, "marks" | "moment" | "choose">) {
-  const at = moment ? (moment.revision ?? Number.POSITIVE_INFINITY) : Number.POSITIVE_INFINITY;
-  const time = moment?.time ?? Number.POSITIVE_INFINITY;
-  const isBefore = (c: Change): boolean => (moment?.revision ? c.revision < at : Date.parse(c.time) < time);
-  const before = marks.find(isBefore);
-  const after = marks.filter((c) => !isBefore(c) && c.revision !== moment?.revision).at(-1);
-  const go = (c: Change | undefined) => () => c && choose({ time: Date.parse(c.time), revision: c.revision });
+/** The changes before and after a moment. One at the moment itself is neither. */
+async function loadNeighbours(scope: Scope, moment: Moment | undefined, signal: AbortSignal) {
+  const beside = (by: number): Moment | undefined =>
+    moment?.revision ? { ...moment, revision: Math.max(1, moment.revision + by) } : moment;
+  const sides = [{ until: beside(-1) }, ...(moment ? [{ after: beside(1) }] : [])];
+  const lists = await Promise.all(sides.map((side) => loadChanges({ ...side, scope, count: 1 }, signal)));
+  return lists.map(({ items: [c] }) => c && { time: Date.parse(c.time), revision: c.revision });
+}
+
+/** Moves to the neighbouring change of a person. `newest` changes when there is another one. */
+function Jump({ scope, newest }: { scope: Scope; newest: unknown }) {
+  const { address, go } = useShared();
+  const key = JSON.stringify([scope, address.moment]);
+  const near = useLoaded(key, (signal) => loadNeighbours(scope, address.moment, signal), newest);
+  const [before, after] = near.value ?? [];
+  const button = (moment: Moment | undefined, sign: string, name: string) => (
+    <button
+      type="button"
+      disabled={!moment}
+      onClick={() => !near.other && go({ moment })}
+      aria-disabled={near.other}
+      title={name}
+      aria-label={name}
+    >
+      {sign}
+    </button>
+  );
   return (
     <span class="jump">
-      <button type="button" disabled={!before} onClick={go(before)} title="Previous change">
-        <span aria-hidden="true">‹</span>
-        <span class="spoken">Previous change</span>
-      </button>
-      <button type="button" disabled={!moment || !after} onClick={go(after)} title="Next change">
-        <span aria-hidden="true">›</span>
-        <span class="spoken">Next change</span>
-      </button>
+      {button(before, "‹", "Previous change")}
+      {button(after, "›", "Next change")}
     </span>
   );
 }
 
-export function Slider({ stretch, marks, moment, range, now, choose, chooseRange }: Props) {
+interface Props {
+  stretch: Stretch | undefined;
+  span: Span;
+  marks: Mark[]; // people's changes
+  routine: Mark[];
+  cut: boolean; // the oldest marks are missing
+  scope: Scope; // of the marks
+}
+
+export function Slider({ stretch, span, marks, routine, cut, scope }: Props) {
+  const { now, address, go, mayTravel } = useShared();
+  const { moment } = address;
   const steps = stretch ? stretch.revisions.length - 1 : 240;
   const step = stretch && moment ? stepOfTime(stretch, moment.time) : steps;
   const move = (to: number): void => {
     if (!stretch) return;
     const time = Math.round(timeOfStep(stretch, to));
-    const live = to === steps && now - stretch.until < 60_000 + (stretch.until - stretch.since) / steps;
     const revision = stretch.revisions[to] ?? 0;
-    choose(live ? undefined : revision < stretch.first.revision ? stretch.first : { time, revision });
+    const then = revision < stretch.first.revision ? stretch.first : { time, revision };
+    go({ moment: to === steps && stretch.open ? undefined : then });
   };
+  const zoom = (factor: number, sign: string, name: string) => (
+    <button
+      type="button"
+      disabled={!stretch}
+      title={name}
+      aria-label={name}
+      onClick={() => stretch && go({ span: zoomed(stretch, factor, moment?.time, stretch.open ? stretch.until : now) })}
+    >
+      {sign}
+    </button>
+  );
   const spoken = moment ? `${showTime(moment.time, now)}, ${showAgo(moment.time, now)}` : "now, live";
   return (
     <section class="slider" aria-label="Time">
       <div class="track">
-        {stretch && <Bars stretch={stretch} chosen={step} />}
-        {stretch &&
-          marks.map((c) => {
-            const at = (Date.parse(c.time) - stretch.since) / (stretch.until - stretch.since);
-            return at >= 0 && at <= 1 && <i key={c.revision} class="mark" style={{ left: `${at * 100}%` }} />;
-          })}
-        <input
-          type="range"
-          min={0}
-          max={steps}
-          value={step}
-          disabled={!stretch}
-          aria-label="Moment that is shown"
-          aria-valuetext={spoken}
-          onInput={(event) => move(event.currentTarget.valueAsNumber)}
-        />
+        {stretch && (
+          <Zoom stretch={stretch} look="over-bars">
+            <Bars stretch={stretch} chosen={step} />
+            <Dots stretch={stretch} marks={routine} routine />
+            <Dots stretch={stretch} marks={marks} />
+            {mayTravel && <i class="needle" style={{ left: `${(step / steps) * 100}%` }} />}
+          </Zoom>
+        )}
+        {mayTravel && (
+          <input
+            type="range"
+            min={0}
+            max={steps}
+            value={step}
+            disabled={!stretch}
+            aria-label="Moment that is shown"
+            aria-valuetext={spoken}
+            onInput={(event) => move(event.currentTarget.valueAsNumber)}
+          />
+        )}
       </div>
       <div class="scale">
-        <span>{stretch && showTime(stretch.since, now)}</span>
-        <Jump marks={marks} moment={moment} choose={choose} />
-        <fieldset class="choice">
-          <legend class="spoken">Stretch of time</legend>
-          {ranges.map((r) => (
-            <button
-              type="button"
-              key={r.label}
-              aria-pressed={r === range}
-              title={r.name}
-              onClick={() => chooseRange(r)}
-            >
-              {r.label}
-            </button>
-          ))}
-        </fieldset>
-        <span class="end">{stretch && (now - stretch.until < 60_000 ? "now" : showTime(stretch.until, now))}</span>
+        <span>
+          {stretch && showTime(stretch.since, now)}
+          {cut && " · too many changes: zoom in for the older dots"}
+        </span>
+        <span class="tools">
+          {mayTravel && <Jump scope={scope} newest={marks[0]?.revision} />}
+          <Choice
+            name="Stretch of time"
+            options={ranges.map((r) => [r.ms, r.label])}
+            value={span.until ? 0 : span.ms}
+            choose={(ms) => go({ span: { ms } })}
+          />
+          <span class="jump">
+            {zoom(3, "−", "Zoom out")}
+            {zoom(1 / 3, "+", "Zoom in")}
+          </span>
+        </span>
+        <span class="end">{stretch && (stretch.open ? "now" : showTime(stretch.until, now))}</span>
       </div>
     </section>
   );

@@ -1,0 +1,133 @@
+import type { ComponentChildren } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import {
+  type Change,
+  type Field,
+  isRestorable,
+  isShort,
+  showActor,
+  showValue,
+  tellingFields,
+  verbOf,
+  visible,
+} from "../model/change.ts";
+import { flatten, podNews } from "../model/fields.ts";
+import { withTerm } from "../model/filter.ts";
+import { apiOf, groupOf } from "../model/kinds.ts";
+import { allows } from "../model/rules.ts";
+import { showAgo } from "../model/time.ts";
+import { plural } from "../model/troubles.ts";
+import { useRules } from "../rights.ts";
+import { useShared } from "./context.ts";
+import { ObjectLink, When } from "./links.tsx";
+import { Why } from "./why.tsx";
+
+function Value({ field, side }: { field: Field; side: "old" | "new" }) {
+  if (field[side] === undefined) return null;
+  return (
+    <dd class={side}>
+      <span class="spoken">{side === "old" ? "before: " : "after: "}</span>
+      {showValue(field[side])}
+    </dd>
+  );
+}
+
+/** Long paths go on in the next line between their words. */
+function foldable(path: string) {
+  return path.split(/(?=[.[])/).map((part, i) => [i > 0 && <wbr key={part} />, part]);
+}
+
+export function Fields({ fields }: { fields: Field[] }) {
+  return (
+    <dl class="fields">
+      {fields.map((f) => (
+        <div key={f.path} class={isShort(f) ? "short" : ""}>
+          <dt>{foldable(f.path)}</dt>
+          <Value field={f} side="old" />
+          <Value field={f} side="new" />
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+function RestoreButton({ change }: { change: Change }) {
+  const { restore, mayTravel } = useShared();
+  const rules = useRules(change.namespace ?? "");
+  const target = { group: groupOf(apiOf(change.apiVersion ?? "")), resource: change.resource.split(".")[0] ?? "" };
+  const may = (verb: string, resource = target.resource): boolean =>
+    allows(rules, { ...target, verb, resource, ...(verb !== "create" && { name: change.name }) });
+  const reads = may("get") && (change.resource !== "secrets" || may("get", "secrets/past"));
+  if (!mayTravel || !reads || !may(/^Delet/.test(change.change) ? "create" : "update")) return null;
+  return (
+    <button
+      type="button"
+      class="link"
+      aria-label={`Restore ${change.kind} ${change.name}…`}
+      onClick={() => restore(change)}
+    >
+      Restore…
+    </button>
+  );
+}
+
+interface Props {
+  change: Change;
+  look?: string; // further classes
+  children?: ComponentChildren; // what there is to say of it
+}
+
+export function ChangeEntry({ change, look = "", children }: Props) {
+  const { now, address, go, mayAsk } = useShared();
+  const [why, setWhy] = useState(false);
+  const [all, setAll] = useState(false);
+  const whole = change.change === "Created" || change.change === "Deleted"; // all of its fields came or went
+  const fields = useMemo(() => (whole ? [] : tellingFields(flatten(change.fields ?? []))), [change, whole]);
+  const news = useMemo(() => (change.resource === "pods" ? podNews(fields) : []), [change, fields]);
+  const shown = all ? fields : fields.slice(0, news.length ? 0 : 4);
+  const user = change.caller?.user ?? change.who;
+  return (
+    <li class={`change ${look}`} aria-current={look.includes("current") ? "true" : undefined}>
+      <When time={change.time} revision={change.revision} look="when">
+        <span>{showAgo(Date.parse(change.time), now)}</span>
+      </When>
+      <div class="what">
+        <p>
+          <button
+            type="button"
+            class="who"
+            disabled={!user}
+            title={user && "Only the changes by this user"}
+            onClick={() => go({ filter: withTerm(address.filter, "user", user ?? "") })}
+          >
+            {showActor(change)}
+          </button>{" "}
+          {verbOf(change)} <ObjectLink to={change} />
+        </p>
+        {children}
+        {news.length > 0 && <p class="news">{visible(news.join(" · "))}</p>}
+        <Fields fields={shown} />
+        <p class="actions">
+          {fields.length > shown.length && (
+            <button type="button" class="link" onClick={() => setAll(true)}>
+              {plural(fields.length - shown.length, shown.length ? "more field" : "field")}
+            </button>
+          )}
+          {mayAsk("why") && (
+            <button
+              type="button"
+              class="link"
+              aria-expanded={why}
+              aria-label={`Why? ${change.kind} ${change.name}`}
+              onClick={() => setWhy(!why)}
+            >
+              Why?
+            </button>
+          )}
+          {isRestorable(change) && <RestoreButton change={change} />}
+        </p>
+        {why && <Why of={change} change={change} />}
+      </div>
+    </li>
+  );
+}

@@ -1,0 +1,22 @@
+// What every part of the page may need: the time, and ways to show something else.
+import { createContext } from "preact";
+import { useContext } from "preact/hooks";
+import type { Address } from "../model/address.ts";
+import type { Change } from "../model/change.ts";
+
+export interface Shared {
+  now: number;
+  address: Address;
+  go: (to: Partial<Address>) => void;
+  restore: (c: Change) => void;
+  mayAsk: (question: string) => boolean; // below /logship/past/
+  mayTravel: boolean; // to earlier moments
+}
+
+export const SharedContext = createContext<Shared | undefined>(undefined);
+
+export function useShared(): Shared {
+  const shared = useContext(SharedContext);
+  if (!shared) throw new Error("a part of the page stands outside of it");
+  return shared;
+}

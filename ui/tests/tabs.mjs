@@ -1,0 +1,52 @@
+// A browser and its tabs, for the test of the page and for bench/page_views.py.
+import assert from "node:assert/strict";
+import { chromium } from "playwright-core";
+
+export function launch(executablePath) {
+  const quiet = ["--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update"];
+  return chromium.launch({ executablePath, args: [...quiet, "--disable-sync"] });
+}
+
+/** A tab that fails the test when the page does what it must not do. */
+export async function open(browser, address, scheme = "light") {
+  const context = await browser.newContext({
+    colorScheme: scheme,
+    ignoreHTTPSErrors: true, // the cluster's own authority
+    viewport: { width: 1280, height: 800 },
+    timezoneId: "UTC",
+  });
+  const page = await context.newPage();
+  const wrong = [];
+  page.setDefaultTimeout(45000);
+  page.on("pageerror", (error) => wrong.push(error.message));
+  page.on("dialog", (dialog) => wrong.push(`a dialog: ${dialog.message()}`));
+  page.on("console", (m) => m.text().includes("Content Security Policy") && wrong.push(m.text()));
+  page.on("request", (r) => new URL(r.url()).origin !== new URL(address).origin && wrong.push(`request to ${r.url()}`));
+  await load(page, address);
+  return { page, close: () => context.close().then(() => assert.deepEqual(wrong, [])) };
+}
+
+/** Chromium gives up a page when a network device comes or goes, as those of other tests' pods do. */
+async function load(page, address) {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await page.goto(address);
+    } catch (error) {
+      // Its own page about that error may arrive late, and interrupt the next try.
+      if (tries === 10 || !/ERR_NETWORK_CHANGED|chrome-error:/.test(error.message)) throw error;
+      await new Promise((resolve) => setTimeout(resolve, 200));
+    }
+  }
+}
+
+export const shows = (page, text) => page.getByText(text).first().waitFor();
+
+export const button = (page, name) => page.getByRole("button", { name, exact: true });
+
+export async function drag(page, area, from, to) {
+  const box = await area.boundingBox();
+  await page.mouse.move(box.x + from * box.width, box.y + 3);
+  await page.mouse.down();
+  await page.mouse.move(box.x + to * box.width, box.y + 3);
+  await page.mouse.up();
+}
