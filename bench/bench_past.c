@@ -3,8 +3,10 @@
  *
  *   bench_past [EVENTS [DIR]]   default: 10 million, in a new directory below the working directory */
 #include "base/mem.h"
+#include "master/incident/incident.h"
 #include "master/past/past_index.h"
 #include "master/past/question.h"
+#include "proto/codec/json.h"
 #include "proto/log/event.h"
 #include "store/store.h"
 
@@ -68,6 +70,51 @@ static bool add_node_event(struct entry_writer *w, uint64_t revision, uint64_t e
     return true;
 }
 
+static struct doc *doc_of_json(const char *text)
+{
+    buf_auto struct buf b = BUF_INIT;
+    struct error err = {0};
+    check(json_parse(text, strlen(text), &b, &err), &err);
+    return doc_from_buf(&b);
+}
+
+/* A shop is set up at the beginning of the log. Shortly before its end, somebody scales it to zero. */
+static bool add_incident_event(struct entry_writer *w, uint64_t revision, uint64_t events)
+{
+    enum { SETUP = NODES + 2, BEFORE_END = 20000 };
+    static const char served[] =
+        "{\"subsets\":[{\"addresses\":[{\"targetRef\":{\"name\":\"shop-0\"}}]}]}",
+                      owned[] =
+                          "{\"metadata\":{\"ownerReferences\":[{\"apiVersion\":\"apps/v1\","
+                          "\"kind\":\"StatefulSet\",\"name\":\"shop\",\"controller\":true}]}}",
+                      controller[] = "system:serviceaccount:kube-system:controller";
+    const struct {
+        uint64_t revision;
+        const char *user, *key, *name, *body;
+    } steps[] = {
+        {SETUP, "dave", "statefulsets.apps", "shop", "{\"spec\":{\"replicas\":1}}"},
+        {SETUP + 1, "dave", "services", "shop", "{\"spec\":{}}"},
+        {SETUP + 2, controller, "pods", "shop-0", owned},
+        {SETUP + 3, controller, "endpoints", "shop", served},
+        {events - BEFORE_END + 2, "erin", "statefulsets.apps", "shop",
+         "{\"spec\":{\"replicas\":0}}"},
+        {events - BEFORE_END + 3, controller, "endpoints", "shop", "{}"},
+    };
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        if (steps[i].revision != revision) continue;
+        struct event e = {.type = revision < SETUP + 4 ? EVENT_CREATED : EVENT_UPDATED,
+                          .kind = kind_by_key(str_of(steps[i].key)),
+                          .ns = STR("shop"),
+                          .name = str_of(steps[i].name),
+                          .body = doc_of_json(steps[i].body)};
+        entry_txn(w, &(struct txn){.user = str_of(steps[i].user)});
+        entry_event(w, &e);
+        doc_unref(e.body);
+        return true;
+    }
+    return false;
+}
+
 /* Pods come and go; now and then a person changes a config map. */
 static void add_event(struct entry_writer *w, uint64_t revision, struct doc *body,
                       struct doc *status)
@@ -112,7 +159,8 @@ static void write_log(struct store *s, uint64_t events)
     for (uint64_t first = 1, index = 1; first <= events; first += ENTRY_EVENTS, index++) {
         entry_begin(&w);
         for (uint64_t i = 0; i < ENTRY_EVENTS; i++)
-            if (!add_node_event(&w, first + i, events, body, status))
+            if (!add_node_event(&w, first + i, events, body, status) &&
+                !add_incident_event(&w, first + i, events))
                 add_event(&w, first + i, body, status);
         int64_t time_ms = START_S * INT64_C(1000) + (int64_t)first;
         buf_clear(&entry);
@@ -136,7 +184,8 @@ static bool may_all(struct past_reader *r, enum past_right right, const struct k
     return true;
 }
 
-static void ask(const char *what, int (*answer)(struct past_question *, struct past_log *),
+/* Returns whether the answer names erin as a likely cause. */
+static bool ask(const char *what, int (*answer)(struct past_question *, struct past_log *),
                 struct past_log *log, struct past_params params)
 {
     struct past_reader reader = {.may = may_all};
@@ -147,7 +196,10 @@ static void ask(const char *what, int (*answer)(struct past_question *, struct p
     if (rc) fprintf(stderr, "bench_past: %s: %s\n", what, q.err.text);
     printf("%-52s %8.1f ms, %8.1f ms of CPU %10zu bytes\n", what, (now() - start) * 1000,
            (clock_s(CLOCK_PROCESS_CPUTIME_ID) - cpu) * 1000, q.json.len);
+    const char *likely = q.json.len ? strstr(q.json.data, "\"likely\":[{") : NULL;
+    bool blames_erin = likely && strstr(likely, "changed by erin");
     buf_free(&q.json);
+    return blames_erin;
 }
 
 static int64_t bytes_below;
@@ -217,7 +269,14 @@ int main(int argc, char **argv)
         (struct past_params){.resource = "pods", .ns = "default", .name = "never"});
     ask("what 5,000 events changed in a namespace", past_diff, &log,
         (struct past_params){.ns = "shop", .since = late});
+    bool right = ask("what broke a Service", incident_what_broke, &log,
+                     (struct past_params){.resource = "svc", .ns = "shop", .name = "shop"});
+    right &= ask("what broke in a namespace", incident_what_broke, &log,
+                 (struct past_params){.ns = "shop"});
+    right &= ask("what broke in the cluster", incident_what_broke, &log, (struct past_params){0});
+    right &= ask("the outages of all Services", incident_outages, &log, (struct past_params){0});
+    if (!right) fputs("bench_past: the cause of the incident was not found\n", stderr);
     store_close(s);
     if (argc <= 2) nftw(dir, remove_one, 16, FTW_DEPTH | FTW_PHYS);
-    return 0;
+    return !right;
 }

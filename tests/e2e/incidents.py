@@ -6,6 +6,7 @@ and after each cause, so that theirs are the last changes before a trouble that 
 """
 import base64
 import json
+import re
 import subprocess
 
 from cluster import until
@@ -15,7 +16,7 @@ GROUPS = {"Deployment": "apps", "CronJob": "batch", "Job": "batch", "HorizontalP
           "NetworkPolicy": "networking.k8s.io", "Ingress": "networking.k8s.io", "PriorityClass": "scheduling.k8s.io",
           "ClusterRole": "rbac.authorization.k8s.io", "ClusterRoleBinding": "rbac.authorization.k8s.io",
           "Role": "rbac.authorization.k8s.io", "RoleBinding": "rbac.authorization.k8s.io"}
-NODES = 8  # the first and the last one are for pods that need none of their own
+NODES = 10  # the first and the last one are for pods that need none of their own
 
 
 class Stage:
@@ -31,9 +32,9 @@ class Stage:
         self.wait_ready("other", 2)
 
     def path(self, kind, name=None):
-        group = GROUPS.get(kind)
-        plural = kind.lower().replace("policy", "policie") + ("es" if kind.endswith("s") else "s")
-        place = "" if kind.startswith(("Cluster", "Priority")) or kind == "Node" else f"namespaces/{self.ns}/"
+        group = "admissionregistration.k8s.io" if kind.startswith("Validating") else GROUPS.get(kind)
+        plural = re.sub("y$", "ie", kind.lower()) + ("es" if kind.endswith("s") else "s")
+        place = "" if re.match("Cluster|Priority|Validating|Node|Namespace", kind) else f"namespaces/{self.ns}/"
         version = "v2" if group == "autoscaling" else "v1"
         return f"{'/apis/' + group if group else '/api'}/{version}/{place}{plural}{'/' + name if name else ''}"
 
@@ -203,8 +204,8 @@ def replaced_certificate(s):
     s.create("setup", "Ingress", "shop", spec={"tls": [{"hosts": ["shop.example"], "secretName": "tls"}],
                                                "defaultBackend": {"service": {"name": "web", "port": {"number": 80}}}})
     s.innocents()
-    s.patch("cecil" if s.caused else "irene", "Secret", "tls",
-            data=s.certificate("staging.example" if s.caused else "shop.example"))
+    if s.caused:
+        s.patch("cecil", "Secret", "tls", data=s.certificate("staging.example"))
     s.innocents()
     if not s.caused:
         s.fail("web", 2)

@@ -5,6 +5,7 @@ import unittest
 
 from cluster import Cluster, until
 from incidents import BY, INCIDENTS, INNOCENT, NODES, Stage, full_node, stage
+from small_incidents import SMALL_INCIDENTS
 
 
 class WhatBroke(unittest.TestCase):
@@ -17,6 +18,7 @@ class WhatBroke(unittest.TestCase):
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.wait_for_nodes(NODES)
         cases = [(incident, caused) for incident in INCIDENTS for caused in (True, False)]
+        cases += [(incident, True) for incident in SMALL_INCIDENTS]
         with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
             cls.staged = {case: pool.submit(stage, cls.cluster, *case) for case in cases}
 
@@ -47,6 +49,15 @@ class WhatBroke(unittest.TestCase):
                 of_namespace = self.troubles(ns)
                 self.assertRegex(of_namespace[0]["likely"][0]["text"], cause.partition(r" \(in ")[0])
                 self.assert_blames_no_innocent(of_namespace + self.troubles(ns, target))
+
+    def test_other_causes(self):
+        for incident, (cause, reason) in SMALL_INCIDENTS.items():
+            with self.subTest(incident=incident.__name__):
+                ns = self.staged[incident, True].result().ns
+                for troubles in self.troubles(ns), self.troubles(ns, "deploy/web"):
+                    self.assertEqual(troubles[0]["reason"], reason, troubles)
+                    self.assertRegex(json.dumps(troubles[0]["likely"]), f'^.."text": "{cause} {BY} mallory', troubles)
+                    self.assert_blames_no_innocent(troubles)
 
     def test_without_a_cause_it_is_unknown(self):
         for incident, (target, _, reason) in INCIDENTS.items():

@@ -42,7 +42,7 @@ static void put_text(struct report *r, const struct trouble *t, struct buf *text
     for (size_t i = 0; i < r->troubles.count; i++) {
         const struct trouble *other = r->troubles.items[i];
         if (other->reason > TROUBLE_REFUSED || !trouble_affects(t, other->subject) ||
-            !trouble_overlaps(other, t->onset, t->from) || !report_may_see(r, other->subject))
+            !trouble_may_follow(t, other) || !report_may_see(r, other->subject))
             continue;
         buf_puts(text, "; ");
         report_put_text(r, other, text);

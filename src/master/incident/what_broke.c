@@ -169,8 +169,10 @@ static void add_trouble(struct report *r, struct trouble *t, struct record_list 
     report_put_text(r, t, &text);
     report_add_time(r, t, &members);
     report_add_verdict(r, t, &members);
-    struct str message =
-        t->message.n && report_may_see(r, t->source) ? t->message : (struct str){0};
+    struct history *events = scene_history(&r->scene, kind_event, t->subject->ns, (struct str){0});
+    bool shown = t->message.n && report_may_see(r, t->source) &&
+                 (!t->told_by_event || report_may_see(r, events));
+    struct str message = shown ? t->message : (struct str){0};
     while (message.n && message.p[message.n - 1] == '\n') message.n--;
     record_list_add_json(items, RECORD(FIELD_TEXT("resource", t->subject->kind->key),
                                        OMIT_EMPTY(FIELD_TEXT("namespace", t->subject->ns)),

@@ -96,6 +96,25 @@ bool pki_is_for_host(struct str certificate, struct str host)
     return fits;
 }
 
+static bool issuers_differ(X509 *a, X509 *b)
+{
+    const ASN1_OCTET_STRING *key_a = X509_get0_authority_key_id(a),
+                            *key_b = X509_get0_authority_key_id(b);
+    if (X509_issuer_name_cmp(a, b) != 0) return true;
+    if (key_a && key_b) return ASN1_OCTET_STRING_cmp(key_a, key_b) != 0;
+    return X509_self_signed(a, 1) == 1 && X509_verify(b, X509_get0_pubkey(a)) != 1;
+}
+
+bool pki_issuers_differ(struct str one, struct str other)
+{
+    X509 *a = first_certificate(one), *b = first_certificate(other);
+    bool differ = a && b && issuers_differ(a, b);
+    X509_free(a);
+    X509_free(b);
+    ERR_clear_error();
+    return differ;
+}
+
 int pki_check_pair(struct str certificate, struct str key, struct error *err)
 {
     BIO *key_in = BIO_new_mem_buf(key.n ? key.p : "", (int)key.n);

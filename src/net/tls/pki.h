@@ -39,5 +39,7 @@ int pki_check_pair(struct str certificate, struct str key, struct error *err);
  * accept it for this host. */
 int64_t pki_expires(struct str certificate);
 bool pki_is_for_host(struct str certificate, struct str host);
+/* Are both certificates, and signed by different keys, as far as they tell? */
+bool pki_issuers_differ(struct str one, struct str other);
 
 #endif

@@ -75,6 +75,8 @@ clue_test changed_what_pods_read, removed_named_key, changed_named_key, tightene
 /* Was a pod of the workload made between the change and the trouble, and ready for so long until this instant? -1:
  * it need not have been ready. */
 bool clue_pod_worked(struct clue *clue, int64_t ms, struct instant until);
+/* How long a pod must have been ready to count as one that worked. */
+int64_t clue_working_ms(const struct clue *clue);
 /* Was the object made before the workload, or together with it? */
 bool clue_is_setup(const struct object_change *c, const struct inquiry *in);
 /* What a pod asks for of the resource that the trouble's message says is short, in thousandths. */

@@ -83,9 +83,7 @@ static bool is_read_and_named(struct clue *clue, struct str key)
 
 static bool no_pod_worked_with_it(struct clue *clue)
 {
-    enum { RUNNING_MS = 3 * SECOND_MS };
-    return !clue_pod_worked(clue, clue->trouble->reason == TROUBLE_PROBE ? 0 : RUNNING_MS,
-                            clue->trouble->onset);
+    return !clue_pod_worked(clue, clue_working_ms(clue), clue->trouble->onset);
 }
 
 bool changed_named_key(struct clue *clue)

@@ -5,6 +5,7 @@
 enum {
     PROMPT_MS = 5 * SECOND_MS,  /* controllers take no longer to act */
     RUNNING_MS = 3 * SECOND_MS, /* a container without a probe is ready until it crashes */
+    RUNNING_MAX_MS = 8 * SECOND_MS,
     PROBED_MS = 30 * SECOND_MS, /* a liveness probe takes its time to kill */
 };
 
@@ -53,20 +54,27 @@ static struct instant end_of_trouble(const struct clue *clue)
     return to.revision ? (struct instant){to.revision - 1, to.ms} : clue->in->scene->end;
 }
 
-static int64_t proof_of_work_ms(const struct clue *clue)
+int64_t clue_working_ms(const struct clue *clue)
 {
     enum trouble_reason reason = clue->trouble->reason;
     const struct kind *kind = clue->in->workload->kind;
     bool fails = reason == TROUBLE_CRASH || reason == TROUBLE_MEMORY;
     if ((fails || reason == TROUBLE_PILE_UP) && (kind == kind_job || kind == kind_cronjob))
         return INT64_MAX; /* they have to succeed */
-    return fails ? RUNNING_MS : 0;
+    if (!fails) return 0;
+    /* A slow node takes longer to see a crash: the runs between the crashes tell how long. */
+    const struct trouble *t = clue->trouble;
+    int64_t run =
+        pod_ready_ms(clue->in->scene,
+                     scene_history(clue->in->scene, kind_pod, t->subject->ns, clue->in->pod_name),
+                     t->onset.revision, end_of_trouble(clue));
+    return run < RUNNING_MS / 2 ? RUNNING_MS : run < RUNNING_MAX_MS / 2 ? 2 * run : RUNNING_MAX_MS;
 }
 
 bool made_pods_that_never_worked(struct clue *clue)
 {
     return clue->in->workload && made_the_pods(clue) &&
-           !clue_pod_worked(clue, proof_of_work_ms(clue), end_of_trouble(clue));
+           !clue_pod_worked(clue, clue_working_ms(clue), end_of_trouble(clue));
 }
 
 bool made_pods_that_soon_failed(struct clue *clue)

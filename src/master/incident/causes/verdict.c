@@ -68,6 +68,15 @@ static void tell_more(struct clue *clue, struct suspect *suspect)
     }
 }
 
+/* Its creation, and what was created for it, are no news. */
+static bool came_with_workload(const struct inquiry *in, struct history *of,
+                               const struct past_event *e)
+{
+    return e->event.type == EVENT_CREATED &&
+           (of == in->trouble->subject ||
+            clue_is_setup(&(struct object_change){.of = of, .event = e}, in));
+}
+
 static void consider(struct hearing *h, struct scene *s, struct history *of,
                      const struct past_event *e)
 {
@@ -76,6 +85,7 @@ static void consider(struct hearing *h, struct scene *s, struct history *of,
     if (e->revision > t->onset.revision) return;
     const struct connection *c = connection_of(&clue);
     if (!c && (e->time_ms < t->onset.ms - BEFORE_TROUBLE_MS || !scene_is_deed(s, e))) return;
+    if (!c && came_with_workload(&h->in, of, e)) return;
     struct suspect suspect = {s, of, e, c ? c->evidence : NULL, .has_author = true};
     if (c) tell_more(&clue, &suspect);
     hearing_add(h,
@@ -238,7 +248,7 @@ static struct inheritance inheritance_of(const struct inquiry *in, const struct 
 static void inherit(struct hearing *h, const struct troubles *all, struct trouble *other)
 {
     const struct trouble *t = h->in.trouble;
-    if (other == t || !trouble_overlaps(other, t->onset, t->from)) return;
+    if (other == t || !trouble_may_follow(t, other)) return;
     struct inheritance rule = inheritance_of(&h->in, other);
     const struct trouble_verdict *v = rule.most ? verdict_of(all, other) : NULL;
     for (size_t i = 0; v && i < v->count && v->items[i].weight; i++) {

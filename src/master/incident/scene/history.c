@@ -2,8 +2,9 @@
 #include "master/incident/scene/facts.h"
 #include "proto/apply/difference.h"
 
-/* An object is followed through so many blocks at most; those of its status may be thousands. */
-enum { OLDER_BLOCKS_MAX = 256, OWNERS_MAX = 3 };
+/* An object is followed through so many blocks at most, and so many count as one more lookup: those of its status may
+ * be thousands. */
+enum { OLDER_BLOCKS_MAX = 256, LOOKUP_BLOCKS = 16, OWNERS_MAX = 3 };
 
 bool event_is_status(const struct event *e)
 {
@@ -51,6 +52,7 @@ static bool read_older(struct scene *s, struct history *h)
         struct past_events found = {0};
         block = past_filter_before(&f, block);
         if (block == NO_BLOCK) return false;
+        if (n % LOOKUP_BLOCKS == LOOKUP_BLOCKS - 1 && s->lookups) s->lookups--;
         s->rc = past_filter_block(&f, block, &found, &s->describer->q->err);
         for (size_t i = found.count; i-- && !knows_enough(h, &o);) {
             const struct event *e = &found.items[i].event;

@@ -46,6 +46,20 @@ static struct trouble *flaw_add(struct troubles *all, struct history *user, stru
                                                .from = from});
 }
 
+static void put_certificate(struct scene *s, const struct object *secret, struct buf *out)
+{
+    base64_decode(mp_str(mp_get(mp_get(object_contents(s, secret), "data"), "tls.crt")), out);
+}
+
+/* Clients that trusted the earlier certificate need not trust this one. */
+static bool changes_issuer(struct scene *s, const struct object_change *c)
+{
+    buf_auto struct buf before = BUF_INIT, after = BUF_INIT;
+    put_certificate(s, c->before, &before);
+    put_certificate(s, c->after, &after);
+    return pki_issuers_differ(buf_str(&before), buf_str(&after));
+}
+
 static void follow_secret(struct certificate_search *search, struct history *user,
                           struct history *secret, struct mp hosts)
 {
@@ -57,7 +71,16 @@ static void follow_secret(struct certificate_search *search, struct history *use
         struct object_change *c = &secret->changes[i];
         if (!change_touches(s, c, "sealed data (created) (deleted)")) continue;
         const char *flaw = flaw_of(search, c->after, hosts, c->event->time_ms, &ends_ms);
-        if (t && !flaw) t->to = instant_of(c->event), t = NULL;
+        if (!t && !flaw && changes_issuer(s, c)) {
+            t = flaw_add(search->all, user, secret,
+                         "its certificate is from another issuer than before",
+                         instant_of(c->event));
+            t->text = "serves TLS with a replaced";
+            t->made_by = c;
+            t->minor = true;
+            continue;
+        }
+        if (t && (!flaw || t->minor)) t->to = instant_of(c->event), t = NULL;
         if (!flaw || (t && !t->doubtful)) continue;
         if (t) t->to = instant_of(c->event);
         bool was_good =
@@ -67,7 +90,7 @@ static void follow_secret(struct certificate_search *search, struct history *use
         t->doubtful = !was_good;
     }
     const struct object *last = history_at(s, secret, s->end.revision);
-    const char *flaw = t || !last || search->checks >= CHECKS_MAX
+    const char *flaw = (t && !t->minor) || !last || search->checks >= CHECKS_MAX
                            ? NULL
                            : flaw_of(search, last, hosts, s->end.ms, &ends_ms);
     if (flaw && ends_ms && ends_ms < s->end.ms) /* by the mere passing of time */

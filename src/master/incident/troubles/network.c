@@ -1,7 +1,8 @@
 /* Connections that a NetworkPolicy has cut. No status tells of that: it is worked out from the policies. */
 #include "master/incident/troubles/trouble.h"
 
-enum { CHANGES_MAX = 16, SERVICES_MAX = 64 };
+/* A check is that of one policy for one pair of workloads, before and after a change. */
+enum { CHANGES_MAX = 16, CHECKS_MAX = 100000 };
 
 struct connection_ends {
     struct mp own, peer; /* pods: the one that a policy may select, and the other one */
@@ -155,29 +156,34 @@ static void look_at_service(struct cut_search *search, struct history *service,
     troubles_add(search->all, &t);
 }
 
-static void look_at_change(struct troubles *all, struct object_change *c)
+static void look_at_change(struct troubles *all, struct object_change *c, size_t *checks)
 {
     struct scene *s = all->scene;
     struct cut_search search = {.all = all, .change = c};
-    unsigned services = 0;
+    size_t policies = 0;
+    scene_each(h, s, kind_networkpolicy, c->of->ns) policies++;
     search.count = scene_samples(s, c->of->ns, c->event->revision, search.samples);
     scene_each(h, s, kind_service, c->of->ns)
     {
-        if (++services > SERVICES_MAX) return;
+        s->incomplete |= *checks > CHECKS_MAX;
+        if (*checks > CHECKS_MAX) return;
         const struct object *service = history_at(s, h, c->event->revision);
         size_t i = 0;
         while (i < search.count && !service_selects(service, labels_of(search.samples[i].pod))) i++;
-        if (i < search.count) look_at_service(&search, h, &search.samples[i]);
+        if (i == search.count) continue;
+        *checks += policies * search.count;
+        look_at_service(&search, h, &search.samples[i]);
     }
 }
 
 void find_cut_connections(struct troubles *all)
 {
     struct scene *s = all->scene;
-    unsigned count = 0;
+    size_t count = 0, checks = 0;
     for (size_t i = 0; i < s->deed_count && count < CHANGES_MAX; i++) {
         if (s->deeds[i].of->kind != kind_networkpolicy) continue;
         struct object_change *c = history_change(s, s->deeds[i].of, s->deeds[i].event->revision);
-        if (c && change_touches(s, c, "spec (created) (deleted)")) count++, look_at_change(all, c);
+        if (c && change_touches(s, c, "spec (created) (deleted)"))
+            count++, look_at_change(all, c, &checks);
     }
 }

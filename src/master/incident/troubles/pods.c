@@ -165,6 +165,7 @@ static void symptom_end(struct troubles *all, struct trouble *t, const struct ob
     if (killed || (probe && t->reason == TROUBLE_PROBE)) {
         t->reason = TROUBLE_PROBE;
         t->message = probe->message;
+        t->told_by_event = true;
     }
     t->doubtful = t->reason == TROUBLE_PROBE && !probe && !t->to.revision &&
                   pod_ready_ms(s, t->source, t->pod->id->created_revision, t->from) < 0 &&
@@ -194,6 +195,7 @@ static void add_failed_mount(struct troubles *all, struct history *h)
     if (!pod) return;
     struct trouble t = {.reason = TROUBLE_CONFIG,
                         .message = w->message,
+                        .told_by_event = true,
                         .subject = history_top_owner(all->scene, h),
                         .source = h,
                         .pod = pod,
@@ -287,9 +289,13 @@ static void follow_node(struct troubles *all, struct history *h)
     }
 }
 
-void find_pod_troubles(struct troubles *all)
+void find_lost_nodes(struct troubles *all)
 {
     const struct str everywhere = {0};
     scene_each(h, all->scene, kind_node, everywhere) follow_node(all, h);
+}
+
+void find_pod_troubles(struct troubles *all)
+{
     scene_each(h, all->scene, kind_pod, all->scene->ns) if (may_have_ailed(h)) follow_pod(all, h);
 }

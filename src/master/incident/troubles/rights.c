@@ -151,7 +151,13 @@ static void look_at_holder(struct troubles *all, struct object_change *c,
     t.text = is_account(h) ? "has lost rights"
                            : scene_printf(s, "no longer gives %.*s %.*s the same rights",
                                           STR_ARGS(h->kind), STR_ARGS(h->name));
-    t.doubtful = !was_in_use(s, h, &t);
+    t.minor = !was_in_use(s, h, &t);
+    t.doubtful = t.minor && !(is_account(h) && history_at(s, t.subject, t.from.revision));
+    const struct warning *refusal = refusal_of(s, h->name, t.from.revision);
+    if (s->ns.n &&
+        !t.subject->ns
+             .n) /* a user of the whole cluster may have nothing to do with this namespace */
+        t.minor = !refusal || !text_names(refusal->message, s->ns);
     for (size_t i = 0, tried = 0; i < s->deed_count && tried < CHANGES_MAX; i++) {
         const struct past_event *e = s->deeds[i].event;
         if (e->revision <= t.from.revision || !rbac_holds(e->event.kind)) continue;

@@ -24,7 +24,7 @@ const char *trouble_word(enum trouble_reason reason)
 
 int trouble_gravity(const struct trouble *t)
 {
-    return t->doubtful ? 1 : reasons[t->reason].gravity;
+    return t->doubtful || t->minor ? 1 : reasons[t->reason].gravity;
 }
 
 struct trouble *troubles_add(struct troubles *all, const struct trouble *symptom)
@@ -58,6 +58,14 @@ bool trouble_overlaps(const struct trouble *t, struct instant from, struct insta
 {
     return (!t->to.revision || t->to.ms + MOMENT_MS >= from.ms) &&
            (!to.revision || t->from.ms - MOMENT_MS <= to.ms);
+}
+
+bool trouble_may_follow(const struct trouble *t, const struct trouble *other)
+{
+    struct instant latest = t->from;
+    if (t->is_planned) latest.ms += MINUTE_MS;
+    if (t->is_planned && t->to.revision && t->to.ms < latest.ms) latest = t->to;
+    return trouble_overlaps(other, t->onset, latest);
 }
 
 int64_t trouble_ms(const struct scene *s, const struct trouble *t)
@@ -143,9 +151,11 @@ static void absorb(struct trouble *t, const struct trouble *next)
     if (t->to.revision && (!next->to.revision || next->to.revision > t->to.revision))
         t->to = next->to;
     t->doubtful &= next->doubtful;
+    t->minor &= next->minor;
     if (t->message.n) return;
     t->message = next->message;
     t->source = next->source;
+    t->told_by_event = next->told_by_event;
 }
 
 static void join_symptoms(struct troubles *all)
@@ -166,18 +176,51 @@ static void join_symptoms(struct troubles *all)
     all->count = kept;
 }
 
+static bool is_remedy(const struct troubles *all, const struct trouble *t)
+{
+    if (!t->made_by || reasons[t->reason].gravity > 1) return false;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct trouble *ill = all->items[i];
+        if (ill->subject == t->subject && reasons[ill->reason].gravity > 1 &&
+            ill->from.revision < t->from.revision &&
+            (!ill->to.revision || ill->to.revision >= t->from.revision ||
+             (ill->reason <= TROUBLE_PROBE && ill->times > 1 &&
+              t->from.ms - ill->to.ms < MINUTE_MS)))
+            return true;
+    }
+    return false;
+}
+
+/* Who undoes a bad rollout, or stops what fails, makes no trouble. */
+static void drop_remedies(struct troubles *all)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < all->count; i++)
+        if (is_remedy(all, all->items[i])) all->items[i]->times = 0;
+    for (size_t i = 0; i < all->count; i++)
+        if (all->items[i]->times) all->items[kept++] = all->items[i];
+    all->count = kept;
+}
+
+/* No finder may use up the lookups: a thousand lost nodes must not hide a Service. */
+static void find_with_half(struct troubles *all, void (*find)(struct troubles *all))
+{
+    unsigned kept = all->scene->lookups / 2;
+    all->scene->lookups -= kept;
+    find(all);
+    all->scene->lookups += kept;
+}
+
 struct troubles troubles_find(struct scene *s)
 {
+    static void (*const finders[])(struct troubles *) = {
+        find_workload_troubles, find_fights,           find_cut_connections,
+        find_lost_rights,       find_bad_certificates, find_warned_troubles,
+        find_piles_of_jobs,     find_pod_troubles,     find_lost_nodes};
     struct troubles all = {.scene = s};
-    find_workload_troubles(&all);
-    find_piles_of_jobs(&all);
-    find_fights(&all);
-    find_pod_troubles(&all);
-    find_warned_troubles(&all);
-    find_cut_connections(&all);
-    find_lost_rights(&all);
-    find_bad_certificates(&all);
+    for (size_t i = 0; i < sizeof finders / sizeof *finders; i++) find_with_half(&all, finders[i]);
     join_symptoms(&all);
-    find_service_troubles(&all);
+    drop_remedies(&all);
+    find_with_half(&all, find_service_troubles);
     return all;
 }

@@ -56,6 +56,9 @@ struct trouble {
     struct str message;     /* what the cluster said */
     struct history *source; /* whose message that is: only who may see this gets it */
     bool doubtful; /* it may be no trouble: a pod that is only starting, a right that nobody uses */
+    bool minor;    /* it may be meant so */
+    bool
+        told_by_event; /* the message is that of an Event, which the client must be allowed to see, too */
     const struct object *pod;      /* the first one that had it */
     const struct past_event *sign; /* the change in which it showed */
     struct object_change *made_by; /* the change that is the trouble, such as replicas set to 0 */
@@ -82,6 +85,8 @@ int trouble_gravity(const struct trouble *t);
 bool trouble_affects(const struct trouble *t, const struct history *workload);
 /* Did it go on at some time between the two, give or take a moment? */
 bool trouble_overlaps(const struct trouble *t, struct instant from, struct instant to);
+/* Was the other one there when this one began? Pods that were deleted are missed until their successors have failed. */
+bool trouble_may_follow(const struct trouble *t, const struct trouble *other);
 int64_t trouble_ms(const struct scene *s, const struct trouble *t);
 /* Each pod once. Returns their number, which may be above `max`. */
 size_t trouble_pods(const struct trouble *t, const struct object **out, size_t max);
@@ -95,13 +100,14 @@ void trouble_add_affected(struct trouble *t, struct history *workload);
 
 /* How long the pod was ready without a break at most, between this revision and this instant; -1: never. */
 int64_t pod_ready_ms(struct scene *s, struct history *pod, uint64_t first, struct instant until);
-/* Does it give a workload a template that it had before, and that was replaced? */
+/* Does it give the template of a workload a value that it had before, and that was replaced? */
 bool change_sets_back(struct scene *s, struct object_change *c);
 /* Can the client reach the server, as far as the NetworkPolicies of their namespace go? Both are pods or templates. */
 bool network_allows(struct scene *s, struct str ns, struct mp client, struct mp server,
                     uint64_t revision);
 
 void find_pod_troubles(struct troubles *all);
+void find_lost_nodes(struct troubles *all);
 void find_workload_troubles(struct troubles *all);
 void find_piles_of_jobs(struct troubles *all);
 void find_warned_troubles(struct troubles *all);

@@ -47,6 +47,7 @@ static void follow_complaint(struct troubles *all, struct history *h, const stru
                                   .subject = h,
                                   .text = c->text,
                                   .message = w->message,
+                                  .told_by_event = true,
                                   .from = instant_of(w->event),
                                   .to = end_of(s, w)};
         const struct object *o = history_at(s, h, t.from.revision);

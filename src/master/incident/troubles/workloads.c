@@ -70,6 +70,7 @@ static void follow_failed_creations(struct troubles *all, struct history *h)
         last = w->event->revision;
     }
     if (!last) return;
+    t.told_by_event = true;
     for (size_t i = 0; i < h->events.count; i++)
         if (!event_is_status(&h->events.items[i].event))
             end_no_later(&t, &h->events.items[i], last);
@@ -146,6 +147,27 @@ static struct mp pod_spec(const struct object *workload)
     return mp_get(object_pod_template(workload), "spec");
 }
 
+struct undo_search {
+    const struct object_change *old;
+    const struct difference *field;
+    bool found;
+};
+
+static void see_old_field(void *ctx, const struct difference *d)
+{
+    struct undo_search *u = ctx;
+    u->found |= str_eq(d->path, u->field->path) && mp_same(d->before, u->field->after);
+}
+
+static void see_new_field(void *ctx, const struct difference *d)
+{
+    struct undo_search *u = ctx;
+    u->field = d;
+    if (!u->found && d->after.type != MP_END && text_has(d->path, "template.spec"))
+        object_each_difference(u->old->before, u->old->after, see_old_field, u);
+}
+
+/* kubectl apply keeps what others have added, so a single field with its old value counts, too. */
 bool change_sets_back(struct scene *s, struct object_change *c)
 {
     enum { EARLIER_MAX = 20 };
@@ -153,8 +175,10 @@ bool change_sets_back(struct scene *s, struct object_change *c)
     if (event_is_status(&c->event->event) || !change_touches(s, c, "template.spec")) return false;
     for (const struct object_change *old = c; old > c->of->changes && count < EARLIER_MAX;) {
         if (event_is_status(&(--old)->event->event) || !changes_template(old)) continue;
+        struct undo_search search = {.old = old};
         count++;
-        if (mp_same(pod_spec(old->before), pod_spec(c->after))) return true;
+        object_each_difference(c->before, c->after, see_new_field, &search);
+        if (search.found || mp_same(pod_spec(old->before), pod_spec(c->after))) return true;
     }
     return false;
 }
