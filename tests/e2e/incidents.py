@@ -27,6 +27,9 @@ class Stage:
         self.nodes = sorted(cluster.get("/api/v1/nodes")["items"], key=lambda node: node["metadata"]["name"])
         self.rounds = 0
         cluster.create_namespace(name)
+
+    def furnish(self):
+        """What the innocent change."""
         self.create("setup", "ConfigMap", "notes", data={"round": "0"})
         self.deploy("setup", "other")
         self.wait_ready("other", 2)
@@ -335,5 +338,7 @@ INCIDENTS = {
 
 def stage(cluster, incident, caused):
     s = Stage(cluster, incident.__name__.replace("_", "-") + ("" if caused else "-by-itself"), caused)
+    if incident in INCIDENTS:
+        s.furnish()
     incident(s)
     return s

@@ -88,7 +88,7 @@ def webhook(s):
 
 @incident("Deployment batch was created", "quota")
 def quota_used_up(s):
-    s.create("setup", "ResourceQuota", "budget", spec={"hard": {"pods": "5"}})
+    s.create("setup", "ResourceQuota", "budget", spec={"hard": {"pods": "3"}})
     s.serve("web", 1)
     s.deploy("mallory", "batch")
     s.wait_ready("batch", 2)

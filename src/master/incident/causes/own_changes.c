@@ -139,10 +139,20 @@ bool came_just_before(struct clue *clue)
     return clue->trouble->onset.ms - clue->event->time_ms <= PROMPT_MS;
 }
 
+/* If all that it asked for were there, the pods that find no room are successors, or those of a later change. */
 bool added_replicas(struct clue *clue)
 {
-    return made_the_pods(clue) && came_just_before(clue) &&
-           object_wanted_pods(clue->change->after) > object_wanted_pods(clue->change->before);
+    int64_t wanted = object_wanted_pods(clue->change->after);
+    if (!made_the_pods(clue) || !came_just_before(clue) ||
+        wanted <= object_wanted_pods(clue->change->before) ||
+        wanted < object_wanted_pods(clue->then))
+        return false;
+    const struct object_change *end = clue->of->changes + clue->of->count;
+    for (const struct object_change *c = clue->change + 1;
+         c < end && c->event->revision < clue->trouble->onset.revision; c++)
+        if (c->after && mp_i64(status_path(c->after->status, "readyReplicas"), 0) >= wanted)
+            return false;
+    return true;
 }
 
 bool left_no_replicas(struct clue *clue)
