@@ -59,6 +59,16 @@ class WhatBroke(unittest.TestCase):
                     self.assertRegex(json.dumps(troubles[0]["likely"]), f'^.."text": "{cause} {BY} mallory', troubles)
                     self.assert_blames_no_innocent(troubles)
 
+    def test_any_object_can_be_named(self):
+        pod = self.staged[full_node, True].result().pods("web")[0]["metadata"]["name"]
+        for ns, target, cause in (("full-node", f"pod/{pod}", "frank"), ("full-node", "node/sim-5", "frank"),
+                                  ("default", "ns/quota", "quentin"), ("quota", "quota/budget", "quentin"),
+                                  ("fight", "hpa/web", "deployer"), ("deleted-binding", "sa/reporter", "bea"),
+                                  ("network-policy", "netpol/guard-db", "nora"), ("network-policy", "svc/db", "nora"),
+                                  ("default", "node/sim-1", "was lost"), ("default", "node/sim-7", "mallory")):
+            with self.subTest(target=target):
+                self.assertIn(cause, self.troubles(ns, target)[0]["likely"][0]["text"])
+
     def test_without_a_cause_it_is_unknown(self):
         for incident, (target, _, reason) in INCIDENTS.items():
             with self.subTest(incident=incident.__name__):
@@ -107,6 +117,8 @@ class WhatBroke(unittest.TestCase):
         self.assertRegex(then.stdout, cause + "Service web has no endpoints, since ")
         for window in ["--until", before], ["--since", after]:
             self.assertIn("No trouble is seen", self.past("what-broke", "-n", "over", *window).stdout)
+        s.create("sam", "Service", "typo", spec={"selector": {"app": "wbe"}, "ports": [{"port": 80}]})
+        self.assertEqual(self.troubles("over", "svc/typo")[0]["text"], "Service typo selects no pod that runs")
 
     def test_what_one_may_not_read_is_counted_and_not_named(self):
         s = self.staged[full_node, True].result()

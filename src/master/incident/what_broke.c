@@ -184,6 +184,18 @@ static void add_trouble(struct report *r, struct trouble *t, struct record_list 
                                        FIELD_UINT("podCount", count), FIELD_PAIRS(&members)));
 }
 
+/* A Service that never had endpoints has had no outage. */
+static const char *unseen_text(struct scene *s, struct history *h)
+{
+    const struct object *o = history_at(s, h, s->end.revision);
+    if (!o) return "does not exist";
+    if (h->kind != kind_service || object_field(o, "spec.selector").type != MP_MAP)
+        return "shows no trouble";
+    struct history *endpoints = scene_history(s, kind_endpoints, h->ns, h->name);
+    struct mp subsets = history_field(s, endpoints, s->end.revision, "subsets");
+    return mp_at(subsets, 0).type == MP_MAP ? "shows no trouble" : "selects no pod that runs";
+}
+
 /* Who asks about an object knows of a trouble that its state may not show. */
 static int add_unseen(struct report *r, struct focus *f, struct record_list *items)
 {
@@ -197,7 +209,7 @@ static int add_unseen(struct report *r, struct focus *f, struct record_list *ite
     t->subject = t->source = h;
     t->from = t->onset = r->scene.end;
     t->times = 1;
-    t->text = history_at(&r->scene, h, t->from.revision) ? "shows no trouble" : "does not exist";
+    t->text = unseen_text(&r->scene, h);
     add_trouble(r, t, items);
     return 0;
 }
