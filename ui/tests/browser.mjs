@@ -26,7 +26,7 @@ const steps = {
     assert.match(await slider.getAttribute("aria-valuetext"), /ago|just now/);
     await page.keyboard.press("End");
     await shows(page, facts.now);
-    await page.getByRole("button", { name: "Previous change" }).press("Enter");
+    await page.getByRole("button", { name: "Previous change" }).click();
     await shows(page, "Back to now");
     await shows(page, facts.before);
   },
@@ -66,6 +66,7 @@ const steps = {
     await shows(page, /^22 of \d+ pods fit/);
     await lacks(page.locator(".change"), "carol");
     await filter(page, "user:bob kind:cm NOT");
+    await shows(page.locator(".change"), "bob");
     await lacks(page.locator(".change"), "alice");
     await page.locator('.mark[title*="alice"]').first().waitFor({ state: "detached" });
     assert.match(await page.locator(".change").innerText(), /bob changed ConfigMap notes/);
