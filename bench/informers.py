@@ -2,7 +2,8 @@
 """What the informers of one Go client cost a master: bench/informers.py KUBE_CONTROLLER_MANAGER [LOGSHIP ...]
 
 The client is Kubernetes' garbage collector, which has an informer for each kind; 100 custom kinds are added. For each
-build and protocol it prints the connections, and the master's memory and processor time until all informers are in step."""
+build and protocol it prints the connections, and the master's memory and processor time until all informers are in
+step."""
 import json
 import os
 import pathlib
@@ -20,7 +21,8 @@ def define_kind(master: Master, number: int) -> None:
     schema = {"openAPIV3Schema": {"type": "object"}}
     master.post("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", json.dumps({
         "metadata": {"name": f"k{number}s.example.com"},
-        "spec": {"group": "example.com", "scope": "Namespaced", "names": {"kind": f"K{number}", "plural": f"k{number}s"},
+        "spec": {"group": "example.com", "scope": "Namespaced",
+                 "names": {"kind": f"K{number}", "plural": f"k{number}s"},
                  "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}]}}))
 
 
@@ -34,8 +36,8 @@ def measure(program: str, http2: bool, master: Master) -> str:
     for number in range(KINDS):
         define_kind(master, number)
     others, kib, cpu_s = connections(), master.memory_kib(), master.cpu_s()
-    command = [program, f"--kubeconfig={master.folder}/kubeconfig", "--controllers=garbagecollector", "--leader-elect=false",
-               "--secure-port=0", "--kube-api-qps=1000", "--kube-api-burst=1000"]
+    command = [program, f"--kubeconfig={master.folder}/kubeconfig", "--controllers=garbagecollector",
+               "--leader-elect=false", "--secure-port=0", "--kube-api-qps=1000", "--kube-api-burst=1000"]
     log = master.folder / "client.log"
     with log.open("w") as output:
         client = subprocess.Popen(command, stderr=output, env=os.environ | ({} if http2 else {"DISABLE_HTTP2": "1"}))
