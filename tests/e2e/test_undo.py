@@ -119,6 +119,7 @@ class Undo(ClusterTest):
         self.assertRegex(out, rf"\n{image} .* as carol +patch \w+ +image: web:2\n")
         self.assertRegex(out, r"as dave +create \w+ +- name: c\n")
         self.assertRegex(out, r"deployment-controller .*revision: \"\d\"\n")
+        self.assertEqual(len(set(re.findall(r" as \w+ +(?:create|patch scale|patch) (\w+)", out))), 3, "three requests")
         self.assertNotRegex(out, "status:|managedFields")
         request = re.search(r"as carol +patch (\S+)", self.past("blame", "deploy/web", "-o", "wide"))[1]
         self.assertRegex(self.past("changes", "--request", request), "image +web:1 +web:2")

@@ -16,15 +16,16 @@ static const char about[] =
     "    kubectl past blame deploy/web\n"
     "    kubectl past blame cm/nginx --as-of 00:05";
 
-/* "patch scale 5f0c1a2b"; a controller has no request, but a change that it reacted to. */
+/* "patch scale 0012c4"; a controller has no request, but a change that it reacted to. */
 static void put_request(struct mp change, bool wide, struct buf *out)
 {
-    enum { SHORT_ID = 8 };
+    enum { NUMBER_AT = 24, NUMBER_DIGITS = 6 }; /* the ids of one master differ only here */
     struct mp caller = mp_get(change, "caller");
     struct str id = mp_str(mp_get(change, "auditID")), agent = mp_str(mp_get(caller, "agent")),
                program = {0};
     int64_t cause = mp_i64(mp_get(change, "cause"), 0);
-    if (!wide && id.n > SHORT_ID) id.n = SHORT_ID;
+    if (!wide && id.n >= NUMBER_AT + NUMBER_DIGITS)
+        id = (struct str){id.p + NUMBER_AT, NUMBER_DIGITS};
     if (wide) str_split(&agent, ' ', &program);
     const struct str words[] = {mp_str(mp_get(caller, "verb")),
                                 mp_str(mp_get(caller, "subresource")), id, program};
