@@ -43,21 +43,5 @@ static int why_run(struct past_cli *p, struct past_target *t, const char *as_of,
 
 int past_verb_why(int argc, char **argv)
 {
-    struct past_cli p = {0};
-    struct past_target t = {0};
-    const char *as_of = NULL;
-    int words = 0;
-    const struct option_row rows[] = {
-        {"as-of", OPTION_TEXT, &as_of, "TIME  as it was at this time or revision (default: now)",
-         false},
-        PAST_OPTIONS(p),
-    };
-    struct error err = {0};
-    int rc = OPTIONS_PARSE("past why", about, rows, argc, argv, &words);
-    if (rc) return rc > 0 ? 0 : 2;
-    rc = past_target_parse(argv + 1, words, &t, &err);
-    if (!rc) rc = why_run(&p, &t, as_of, &err);
-    past_target_free(&t);
-    past_cli_close(&p);
-    return rc ? cli_fail("past why", &err) : 0;
+    return past_cli_object_verb("past why", about, why_run, argc, argv);
 }

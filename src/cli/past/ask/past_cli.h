@@ -66,4 +66,10 @@ int past_cli_resolve(struct past_cli *p, struct past_target *t, struct error *er
 void past_cli_target_params(const struct past_cli *p, const struct past_target *t,
                             struct buf *target);
 
+/* A whole verb of the form `VERB TYPE/NAME [--as-of TIME]`; returns the exit status. as_of is NULL for now. */
+typedef int past_object_fn(struct past_cli *p, struct past_target *t, const char *as_of,
+                           struct error *err);
+int past_cli_object_verb(const char *verb, const char *about, past_object_fn *run, int argc,
+                         char **argv);
+
 #endif
