@@ -4,8 +4,8 @@
 
 #include "actors/world/world.h"
 
-/* Adds a sealed version with an ident of its own, and takes over the reference. Subscribers are not told. False: the
- * name is taken. */
+/* Adds a finished object whose `id` no other world uses, and takes over the reference. Subscribers are not told.
+ * False: the name is taken. */
 bool world_put(struct world *w, struct object *o);
 /* Folds one event as this revision, whichever came before. */
 void world_fold_event(struct world *w, const struct entry_head *head, const struct txn *txn,

@@ -34,7 +34,7 @@ void audit_decided(struct request *r, const struct rbac_access *a, bool allowed,
  * finds it. It has only their names: their messages may quote a Secret. */
 void audit_refused(struct request *r, const struct command *c, struct mp by);
 bool audit_records(const struct request *r, unsigned words); /* any of them */
-/* These call `then` when the client may have what it asked for, unless it leaves. */
+/* These two record the access first, and call `then` to answer the request; not if the client has disconnected. */
 void audit_access(struct request *r, const struct access_record *access, request_handler *then);
 /* The token has the id of the request. */
 void audit_issued(struct request *r, const struct object *account, request_handler *then);

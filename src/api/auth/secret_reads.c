@@ -4,7 +4,7 @@
 #include "api/routing/verbs.h"
 #include "proto/selector/field_selector.h"
 
-/* A patch that changes nothing, or a deletion that is only tried, is answered with the values and leaves no change. */
+/* Patches and dry runs of deletions count as reads: they return the values, and may write nothing to the log. */
 static bool shows_secrets(struct request *r, uint32_t verb)
 {
     return (verb & (VERB_GET | VERB_LIST | VERB_WATCH | VERB_PATCH)) ||

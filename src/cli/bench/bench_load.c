@@ -85,7 +85,7 @@ static void rest_reached(uv_timer_t *timer)
     load_finish(timer->data);
 }
 
-/* The time of rest begins anew. */
+/* A pod has changed: restarts the wait before --memory measures. */
 static void rest_restart(struct load *l)
 {
     uint64_t now = uv_now(&l->loop), early = l->rest_from_ms > now ? l->rest_from_ms - now : 0;

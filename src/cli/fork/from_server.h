@@ -5,7 +5,7 @@
 #include "cli/access/access.h"
 #include "master/capsule/extract.h"
 
-/* Writes it to `path`. at: the moment from which the log is needed; NULL: now. */
+/* Downloads a backup of the cluster to `path`, with the log from the moment `at` on (NULL: now). */
 int fork_from_server(const struct access_options *access, const char *at, const char *path,
                      struct error *err);
 

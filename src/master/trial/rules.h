@@ -22,7 +22,7 @@ struct trial_rules {
 enum { TRIAL_RULES_MAX = 1000 };
 
 /* Checks a manifest as the API does. `ns`: for one that names none. `w` has the definitions of custom kinds.
- * E_INVALID also for kinds that have no effect on a trial. */
+ * E_INVALID: it is not valid, or its kind cannot change the result of `fork --replay`. */
 int trial_rules_add(struct trial_rules *r, struct mp manifest, const char *ns, struct world *w,
                     struct error *err);
 void trial_rules_free(struct trial_rules *r);

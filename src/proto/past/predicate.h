@@ -1,4 +1,4 @@
-/* A statement about the state of objects, by which the past is bisected. Pure.
+/* A condition on objects, as `kubectl past bisect` takes it. Pure.
  *
  *   ready >= 4                 a count: ready, available, updated, replicas, restarts, endpoints, count
  *   ready                      as many as are wanted

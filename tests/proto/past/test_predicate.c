@@ -1,4 +1,4 @@
-/* The conditions by which the past is bisected. */
+/* The conditions that `kubectl past bisect` accepts. */
 #include "proto/past/documents.h"
 
 #include "proto/past/predicate.h"
