@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -76,21 +77,48 @@ int files_write_at(int fd, const void *bytes, size_t n, uint64_t offset)
     return 0;
 }
 
+/* Waits until nobody else writes the open file. False: it has lost this name meanwhile. */
+static bool lock_named(int fd, const char *path)
+{
+    while (flock(fd, LOCK_EX) && errno == EINTR) {
+    }
+    struct stat opened, named;
+    return !fstat(fd, &opened) && !lstat(path, &named) && opened.st_ino == named.st_ino;
+}
+
+int files_create_locked(const char *path, unsigned mode)
+{
+    for (;;) {
+        int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+        bool created = fd >= 0;
+        if (!created && errno != EEXIST) return -1;
+        if (!created) fd = open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+        if (fd < 0 && errno == ENOENT) continue;
+        if (fd < 0 && unlink(path)) return -1;
+        if (fd < 0) continue;
+        bool named = lock_named(fd, path);
+        if (named && created) return fd;
+        int failure = named && unlink(path) ? errno : 0; /* a writer that was killed has left it */
+        close(fd);
+        errno = failure;
+        if (failure) return -1;
+    }
+}
+
 int files_replace(const char *path, const void *bytes, size_t n, unsigned mode, bool sync,
                   struct error *err)
 {
     mem_auto char *temporary = mem_printf("%s.tmp", path);
-    int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+    int fd = files_create_locked(temporary, mode);
     if (fd < 0) return files_errno(err, "create", temporary);
     int rc = files_write_at(fd, bytes, n, 0);
     if (!rc && sync && fsync(fd)) rc = -errno;
-    close(fd);
     if (!rc && rename(temporary, path)) rc = -errno;
+    if (rc) unlink(temporary);
+    close(fd);
     if (rc) {
         errno = -rc;
-        rc = files_errno(err, "write", path);
-        unlink(temporary);
-        return rc;
+        return files_errno(err, "write", path);
     }
     const char *name = strrchr(path, '/');
     mem_auto char *dir =

@@ -21,7 +21,10 @@ int files_read(const char *path, void *bytes, size_t n, size_t *out_n, struct er
 /* Appends all of it to out and a NUL that is not counted. Also for files of /proc, which have no
  * size. */
 int files_read_all(const char *path, struct buf *out, struct error *err);
-/* Writes PATH.tmp and renames it. With sync, both the content and the name are durable on return. */
+/* A new file to write and then rename; -1 with errno. Others who ask for the same path wait until it is closed. */
+int files_create_locked(const char *path, unsigned mode);
+/* Writes PATH.tmp and renames it; several processes may do so at once. With sync, both the content and the name are
+ * durable on return. */
 int files_replace(const char *path, const void *bytes, size_t n, unsigned mode, bool sync,
                   struct error *err);
 /* The same, durably, unless the file holds this already. */

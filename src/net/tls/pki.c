@@ -1,6 +1,7 @@
 /* Issues certificates. */
 #include "net/tls/pki.h"
 
+#include "base/files.h"
 #include "base/mem.h"
 #include "net/tls/pem.h"
 #include "net/tls/pki_internal.h"
@@ -58,13 +59,13 @@ static void pki_key_drop(EVP_PKEY **k)
 static int pki_write(const char *path, X509 *cert, EVP_PKEY *key, struct error *err)
 {
     mem_auto char *fresh = mem_printf("%s.new", path);
-    unlink(fresh);
-    int fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, key ? 0600 : 0644);
+    int fd = files_create_locked(fresh, key ? 0600 : 0644);
     if (fd < 0) return error_set(err, E_IO, "%s: %s", fresh, strerror(errno));
-    if (pem_write(fd, cert, key) && rename(fresh, path) == 0) return 0;
-    int result = error_set(err, E_IO, "%s: cannot be written", path);
-    unlink(fresh);
-    return result;
+    int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0); /* pem_write closes it, and the lock has to stay */
+    bool written = copy >= 0 && pem_write(copy, cert, key) && rename(fresh, path) == 0;
+    if (!written) unlink(fresh);
+    close(fd);
+    return written ? 0 : error_set(err, E_IO, "%s: cannot be written", path);
 }
 
 static void pki_set_serial(X509 *cert)
