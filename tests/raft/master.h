@@ -43,7 +43,7 @@ struct master {
     struct host host;
     uint64_t random;
     struct quorum *q; /* NULL: down */
-    bool paused;
+    bool paused, skips_ticks;
     uint64_t incarnation;
     struct entry_list state; /* values of commands, in order: the state machine */
     uint64_t applied, leads_term;

@@ -40,7 +40,7 @@ static inline void master_tick(struct fake_event *e)
         return;
     }
     fake_schedule(&m->cluster->world, e, m->cluster->options.heartbeat_ms);
-    if (m->paused) return;
+    if (m->paused || m->skips_ticks) return;
     quorum_tick(m->q);
     cluster_check_leader(m->cluster, m);
 }

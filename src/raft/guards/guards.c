@@ -90,12 +90,24 @@ void guard_s9_new_term(struct quorum *q)
     struct raft *r = &q->raft;
     struct error err;
     bool alone = libraft_voters(q) == 1 && libraft_is_voter(q, q->options.id);
-    if (!alone || !q->history.count || is_leader(q) || !guard_members(q, GUARD_S9)) return;
+    bool had_others = q->history.count || r->voted_for == q->options.id;
+    if (!alone || !had_others || is_leader(q) || !guard_members(q, GUARD_S9)) return;
     if (store_hard_state_set(q->options.disk->store, r->current_term + 1, q->options.id, &err))
         trace_fatal("quorum", "cannot store a new term: %s", err.text);
     r->current_term++;
     r->voted_for = q->options.id;
     mark(q, MARK_S9_new_term);
+}
+
+/* The first list may reach a learner and not this disk. The vote, which libraft leaves out for a single master, tells
+ * the next start that there was one. */
+int guard_s9_first_list(struct quorum *q, struct error *err)
+{
+    struct raft *r = &q->raft;
+    if (r->voted_for || libraft_voters(q) != 1) return 0;
+    int rc = store_hard_state_set(q->options.disk->store, r->current_term, q->options.id, err);
+    if (!rc) r->voted_for = q->options.id;
+    return rc;
 }
 
 /* L1. A refused pre-vote has to carry the voter's term when that is the higher one. libraft answers

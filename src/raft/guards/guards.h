@@ -23,6 +23,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct error;
 struct quorum;
 struct raft_append_entries;
 struct raft_append_entries_result;
@@ -49,6 +50,7 @@ bool guard_s8_foreign_change(struct quorum *q, uint64_t index, const struct raft
                              unsigned n);
 /* Before libraft may make the only voter a leader: at a start, and before a tick. */
 void guard_s9_new_term(struct quorum *q);
+int guard_s9_first_list(struct quorum *q, struct error *err); /* before a change of the members */
 void guard_l1_hidden_term(struct quorum *q, struct raft_request_vote_result *result);
 
 /* Bits of guards_off beside those of S1 to S8 and those of the core (master/core.h). */

@@ -2,6 +2,7 @@
  * failure is reported at the end of an event, and libraft then goes back to probing that peer. */
 #include "raft/guards/guards.h"
 #include "raft/io/io.h"
+#include "raft/members/membership.h"
 #include "raft/snapshot/install.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/libraft.h"
@@ -137,6 +138,7 @@ static void io_send_small(struct quorum *q, const struct peer *to, const struct 
         w = (struct wire){.type = WIRE_APPENDED, .term = r.term};
         w.appended.rejected = r.rejected;
         w.appended.last_index = r.last_log_index;
+        w.appended.abstains = q->lists_members && membership_is_catching_up(q);
     } else if (m->type == RAFT_IO_REQUEST_VOTE) {
         struct raft_request_vote v = m->request_vote;
         guard_s4_request_vote(q, &v);

@@ -82,6 +82,7 @@ static int change_propose(struct quorum *q, struct proposal *p, const struct mem
         return error_set(err, E_LOCKED, "m%llu leads: another master has to lead first",
                          (ull)q->member);
     int rc = change_check_majority(q, next, err);
+    if (!rc) rc = guard_s9_first_list(q, err);
     if (rc) return rc;
     assert(member_list_is_step(now, next));
     dispatch_begin(q);
@@ -148,12 +149,13 @@ static void change_promoted(void *arg, int status, uint64_t index)
 }
 
 /* A round ends when the learner has what the log had at its beginning. If that took less than an election
- * timeout, hardly anything is missing, and a majority that needs the new voter will not wait for long. */
+ * timeout, hardly anything is missing, and a majority that needs the new voter will not wait for long.
+ * A learner that still abstains needs a leader to get over that, which a list with its vote might never elect. */
 static bool change_has_caught_up(struct quorum *q, struct peer *p)
 {
     const struct raft_progress *progress = libraft_progress(q, p->id);
     if (!guard_members(q, GUARD_MEMBERS_CATCH_UP)) return true;
-    if (!progress || !p->up || !membership_is_admitted(q, p)) {
+    if (!progress || !p->up || !membership_is_admitted(q, p) || p->abstains) {
         p->round_index = 0;
         return false;
     }

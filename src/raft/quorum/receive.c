@@ -188,6 +188,7 @@ static void receive_vote_or_result(struct quorum *q, struct peer *from, const st
     receive_observe_disk(q, from, w);
     struct raft_message m = {.server_id = from->id, .server_address = from->address};
     if (w->type == WIRE_APPENDED) {
+        from->abstains = w->appended.abstains;
         m.type = RAFT_IO_APPEND_ENTRIES_RESULT;
         m.append_entries_result =
             (struct raft_append_entries_result){.term = w->term,

@@ -47,6 +47,7 @@ struct peer {
     uint64_t admitted; /* id of the master whose hello from there was accepted last; 0: none */
     char address[MEMBER_ADDRESS_MAX];
     uint64_t round_index, round_ms; /* of a learner: it catches up to there (member_change.c) */
+    bool abstains;                  /* a learner: it said last that it would not vote yet */
     struct store_peer hello;        /* what that hello said about its disk (stale_disk.h) */
     bool up, lost;                  /* lost: it was up, and is not any more */
     uint64_t heard_ms;              /* its last AppendEntries */

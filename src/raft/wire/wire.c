@@ -177,6 +177,7 @@ static int wire_fields(struct fields *f, struct wire *w, struct error *err)
     case WIRE_APPENDED:
         w->appended.rejected = fields_number(f);
         w->appended.last_index = fields_number(f);
+        w->appended.abstains = f->it.left && fields_bool(f);
         return 0;
     case WIRE_VOTE:
         w->vote.last_index = fields_number(f);

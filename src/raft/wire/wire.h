@@ -2,7 +2,7 @@
  *
  * Of libraft:
  *     APPEND       term, previous index, previous term, commit, [[term, type, bytes], ...]
- *     APPENDED     term, rejected, last index
+ *     APPENDED     term, rejected, last index, [abstains]: of a learner that would not vote yet
  *     VOTE         term, last index, last term, pre-vote
  *     VOTED        term, granted, pre-vote
  * A keyframe for a follower (snapshot/install.h):
@@ -84,6 +84,7 @@ struct wire {
         } append;
         struct {
             uint64_t rejected, last_index;
+            bool abstains;
         } appended;
         struct {
             uint64_t last_index, last_term;

@@ -91,10 +91,11 @@ void wire_write(struct buf *out, const struct wire *w)
         wire_write_append(out, w, NULL, 0);
         break;
     case WIRE_APPENDED:
-        wire_head(out, w, 3);
+        wire_head(out, w, 3 + w->appended.abstains);
         mp_put_uint(out, w->term);
         mp_put_uint(out, w->appended.rejected);
         mp_put_uint(out, w->appended.last_index);
+        if (w->appended.abstains) mp_put_bool(out, true);
         break;
     case WIRE_VOTE:
         wire_head(out, w, 4);

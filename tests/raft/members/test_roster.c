@@ -186,6 +186,51 @@ static void one_master_becomes_three_and_five_and_one_again(void **state)
     cluster_close(&c);
 }
 
+/* Else the leader would need its vote after a crash, and it would need a leader to get one. */
+static void a_learner_gets_no_vote_before_it_would_give_it(void **state)
+{
+    struct cluster c;
+    (void)state;
+    members_open(&c, 1, 11);
+    struct master *first = &c.masters[0], *learner = &c.masters[1];
+    learner->id = members_add(&c, 1);
+    members_start(learner);
+    learner->skips_ticks = true; /* at a tick it would note that it has caught up */
+    members_run(&c, 3000);
+    assert_int_equal(libraft_last_index(learner->q), libraft_last_index(first->q));
+    assert_false(quorum_can_vote(learner->q));
+    master_crash(first);
+    master_crash(learner);
+    members_restart(first);
+    assert_int_equal(libraft_voters(first->q), 1);
+    learner->skips_ticks = false;
+    members_start(learner);
+    members_await_voters(&c, 2);
+    cluster_commit(&c, 5, 10000);
+    cluster_close(&c);
+}
+
+/* A learner may have got the entry. */
+static void a_single_master_that_has_lost_its_first_list_begins_a_new_term(void **state)
+{
+    struct cluster c;
+    struct answer answer = {0};
+    uint64_t id;
+    (void)state;
+    members_open(&c, 1, 12);
+    struct master *m = &c.masters[0];
+    const struct quorum_change add = {.kind = QUORUM_ADD, .address = c.servers[1].address};
+    uint64_t term = quorum_status(m->q).term;
+    members_allow(&c);
+    assert_int_equal(quorum_change_members(m->q, &add, &id, members_answered, &answer, NULL), 0);
+    master_crash(m);
+    members_restart(m);
+    assert_int_equal(m->q->history.count, 0);
+    assert_true(quorum_status(m->q).term > term);
+    cluster_commit(&c, 5, 10000);
+    cluster_close(&c);
+}
+
 static void a_master_starts_with_the_list_of_before_and_goes_by_the_log(void **state)
 {
     struct cluster c;
@@ -421,6 +466,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_master_becomes_three_and_five_and_one_again),
+        cmocka_unit_test(a_learner_gets_no_vote_before_it_would_give_it),
+        cmocka_unit_test(a_single_master_that_has_lost_its_first_list_begins_a_new_term),
         cmocka_unit_test(a_master_starts_with_the_list_of_before_and_goes_by_the_log),
         cmocka_unit_test(a_master_that_was_not_added_waits),
         cmocka_unit_test(a_removed_master_is_refused_and_ends),
