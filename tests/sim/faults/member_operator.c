@@ -19,6 +19,7 @@ static struct {
 struct request {
     struct master_process *leader;
     struct quorum_change change;
+    unsigned number; /* of its task: a paused master answers when the operator is at another one */
 };
 
 static uint64_t task_below(uint64_t n)
@@ -124,13 +125,14 @@ static void member_request(void *arg)
     uint64_t id = 0;
     int rc = quorum_change_members(q, &r->change, &id, member_answered, s, &err);
     process_wake(r->leader);
-    if (rc == E_EXISTS && task.busy)
+    bool awaited = task.busy && r->number == task.addresses;
+    if (rc == E_EXISTS && awaited)
         member_done(s, id);
     else
         sim_log(s, "%s is asked to change the masters: %s", r->leader->m->name,
                 rc ? err.text : "it will");
     if (rc == E_LOCKED) quorum_resign(q);
-    if (rc == E_CONFLICT && task.busy) member_give_up(s);
+    if (rc == E_CONFLICT && awaited) member_give_up(s);
     mem_free(r);
 }
 
@@ -152,7 +154,7 @@ static void member_check(void *arg)
     struct sim_master *leader = sim_leader(s);
     if (!task.busy || !leader) return;
     struct request *r = mem_new(struct request);
-    *r = (struct request){leader->process, task.change};
+    *r = (struct request){leader->process, task.change, task.addresses};
     sim_after(s, leader->process, 0, member_request, r);
 }
 

@@ -13,12 +13,21 @@ static struct node_agent *kubelet_agent(const char *id)
     return agent;
 }
 
+/* An agent is told which masters there are, so it does not try slots that nobody holds. */
+static struct sim_master *kubelet_pick_master(struct sim *s)
+{
+    struct sim_master *m;
+    do m = &s->masters[random_below(s, s->master_count)];
+    while (m->absent);
+    return m;
+}
+
 static void kubelet_connect(void *arg)
 {
     struct kubelet *k = arg;
     struct sim *s = k->sim;
     if (k->at) return;
-    struct master_process *proc = s->masters[random_below(s, s->master_count)].process;
+    struct master_process *proc = kubelet_pick_master(s)->process;
     if (!proc || k->silent_until > s->now_us) {
         kubelet_connect_later(k, random_between(s, 100 * MS, 1 * US));
         return;
