@@ -131,11 +131,15 @@ void list_reply(struct request *r, uint64_t revision, struct object **objects, s
     list_encode(r, l);
 }
 
-static bool list_matches(const struct listing *l, const struct request *r, const struct object *o)
+static bool list_matches(struct listing *l, const struct request *r, const struct object *o)
 {
     /* A snapshot from the log holds all namespaces. */
     if (r->route.ns.p && !str_eq(istr_str(o->id->ns), r->route.ns)) return false;
-    return filter_matches(&l->filter, o);
+    if (l->filter.labels && o->body != l->labelled) { /* neighbours mostly share their body */
+        l->labelled = o->body;
+        l->labels_match = selector_matches(l->filter.labels, object_labels(o));
+    }
+    return (!l->filter.labels || l->labels_match) && field_selector_matches(l->filter.fields, o);
 }
 
 /* Filters some more objects for the page. True: the page is complete, and `next` is where the next
@@ -145,6 +149,7 @@ static bool list_choose(struct listing *l, const struct request *r)
     const struct snapshot *s = l->snapshot;
     size_t end = s->count - l->next > LIST_FILTERED ? l->next + LIST_FILTERED : s->count;
     for (; l->next < end; l->next++) {
+        objects_prefetch(s->objects, l->next, s->count);
         if (!list_matches(l, r, s->objects[l->next])) continue;
         if (l->limit && l->count == l->limit) return true;
         l->page[l->count++] = s->objects[l->next];
@@ -221,6 +226,7 @@ static void list_answer(struct request *r, struct snapshot *s, uint64_t revision
 {
     struct listing *l = r->state;
     l->snapshot = s;
+    l->labelled = NULL;
     l->listed = revision;
     l->next = l->token.revision ? snapshot_after(s, l->token.ns, l->token.name) : 0;
     if (request_converts(r) && !l->converted) {

@@ -29,9 +29,11 @@ struct listing {
     struct snapshot_query query;
     struct request *request;
     struct snapshot *snapshot;
-    struct object **page; /* borrowed from the snapshot */
-    size_t next;          /* index in the snapshot: the next to be filtered */
-    size_t count, at;     /* of the page; how many of them are written */
+    struct object **page;       /* borrowed from the snapshot */
+    const struct doc *labelled; /* the body whose labels were looked at last */
+    bool labels_match;
+    size_t next;      /* index in the snapshot: the next to be filtered */
+    size_t count, at; /* of the page; how many of them are written */
     struct encoder encoder;
     struct buf out;
     struct json_indent indent;

@@ -16,7 +16,10 @@ void api_query(struct api *a, struct gate_query *query, enum freshness freshness
 void objects_free(struct object **objects, size_t count)
 {
     if (!objects) return;
-    for (size_t i = 0; i < count; i++) object_unref(objects[i]);
+    for (size_t i = 0; i < count; i++) {
+        objects_prefetch(objects, i, count);
+        object_unref(objects[i]);
+    }
     mem_free(objects);
 }
 
@@ -46,7 +49,11 @@ static void fetch_all(struct fetch *f, struct world *w, istr ns)
             cap = cap * 2 + 1;
             f->objects = mem_resize(f->objects, (cap + 1) * sizeof(struct object *));
         }
-        f->objects[f->count++] = object_ref(a->object);
+        f->objects[f->count++] = a->object;
+    }
+    for (size_t i = 0; i < f->count; i++) {
+        objects_prefetch(f->objects, i, f->count);
+        object_ref(f->objects[i]);
     }
 }
 

@@ -80,6 +80,14 @@ struct object *object_ref(struct object *o);
 /* A new reference to this version, or to an equal one whose status is a document (status_doc). NULL stays NULL. */
 struct object *object_whole(struct object *o);
 void object_unref(struct object *o);
+/* For a loop over many objects that is at number i: else it waits for the memory of each. */
+static inline void objects_prefetch(struct object *const *objects, size_t i, size_t count)
+{
+    enum { AHEAD = 16 };
+    if (i + AHEAD >= count) return;
+    __builtin_prefetch(objects[i + AHEAD]);
+    __builtin_prefetch(&objects[i + AHEAD]->node);
+}
 /* Nobody else has a reference: the owner may still change it. */
 static inline bool object_is_alone(struct object *o)
 {
