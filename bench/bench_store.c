@@ -2,10 +2,12 @@
  * checks.
  *
  *   bench_store [DIR]   a directory on the disk to be measured; default: the working directory */
+#include "base/files.h"
 #include "base/mem.h"
 #include "store/keyframe/keyframe.h"
 #include "store/store.h"
 
+#include <fcntl.h>
 #include <ftw.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -59,6 +61,40 @@ static void bench_append(struct store *s, size_t batch, size_t payload, double s
     double n = (double)(index - begin), t = end - start;
     printf("append  %7zu B x %4zu a commit  %10.0f records/s %8.0f commits/s %8.1f MB/s\n", payload,
            batch, n / t, (double)commits / t, n * (double)payload / t / 1e6);
+}
+
+static double processor_us(void)
+{
+    return (double)clock() * 1e6 / CLOCKS_PER_SEC;
+}
+
+/* The alternative to LMDB's two waits for the disk: a file that was written in advance, with one. Its entries would
+ * still have to go into LMDB later. */
+static void bench_one_wait(struct store *s, const char *dir)
+{
+    enum { ENTRIES = 1000, BYTES = 12 << 10 }; /* about 20 pods */
+    struct error err = {0};
+    mem_auto char *path = mem_printf("%s/in-advance", dir),
+                  *bytes = mem_zalloc((size_t)ENTRIES * BYTES);
+    check(files_replace(path, bytes, (size_t)ENTRIES * BYTES, 0600, true, &err), &err);
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    for (int lmdb = 0; lmdb < 2; lmdb++) {
+        double start = now(), used = processor_us();
+        for (uint64_t i = 0; i < ENTRIES; i++) {
+            const struct record r = {.index = store_bounds(s).last_index + 1,
+                                     .term = 1,
+                                     .type = 1,
+                                     .payload = {bytes, BYTES}};
+            if (lmdb)
+                check(store_append(s, &r, 1, &err), &err);
+            else if (files_write_at(fd, bytes, BYTES, i * BYTES) || fdatasync(fd))
+                check(files_errno(&err, "write", path), &err);
+        }
+        printf("an entry of 12 KB, %-22s %6.0f us, %4.0f us of processor time\n",
+               lmdb ? "into the store:" : "into a prepared file:", (now() - start) * 1e6 / ENTRIES,
+               (processor_us() - used) / ENTRIES);
+    }
+    close(fd);
 }
 
 static void bench_scan(struct store *s)
@@ -130,6 +166,7 @@ int main(int argc, char **argv)
     bench_append(s, 1000, RECORD_BYTES, 1);
     bench_append(s, 1, 64 << 10, 1);
     bench_append(s, 1, 1 << 20, 1);
+    bench_one_wait(s, dir);
     bench_scan(s);
     bench_slots(s);
     bench_keyframe(s);

@@ -12,16 +12,35 @@ void inbox_close(struct inbox *in)
     pthread_mutex_destroy(&in->lock);
 }
 
+/* task may be NULL. */
+static void inbox_add(struct inbox *in, struct inbox_task *task, bool wake)
+{
+    pthread_mutex_lock(&in->lock);
+    if (task) {
+        task->next = NULL;
+        *in->tail = task;
+        in->tail = &task->next;
+        in->count++;
+    }
+    wake = wake && in->head && !in->woken;
+    in->woken |= wake;
+    pthread_mutex_unlock(&in->lock);
+    if (wake && in->wake) in->wake(in->wake_arg);
+}
+
 void inbox_post(struct inbox *in, struct inbox_task *task)
 {
-    task->next = NULL;
-    pthread_mutex_lock(&in->lock);
-    bool was_empty = in->head == NULL;
-    *in->tail = task;
-    in->tail = &task->next;
-    in->count++;
-    pthread_mutex_unlock(&in->lock);
-    if (was_empty && in->wake) in->wake(in->wake_arg);
+    inbox_add(in, task, true);
+}
+
+void inbox_post_quietly(struct inbox *in, struct inbox_task *task)
+{
+    inbox_add(in, task, false);
+}
+
+void inbox_wake(struct inbox *in)
+{
+    inbox_add(in, NULL, true);
 }
 
 size_t inbox_drain(struct inbox *in)
@@ -31,6 +50,7 @@ size_t inbox_drain(struct inbox *in)
     in->head = NULL;
     in->tail = &in->head;
     in->count = 0;
+    in->woken = false;
     pthread_mutex_unlock(&in->lock);
     size_t n = 0;
     while (task) {

@@ -96,6 +96,7 @@ struct core_options {
     enum scoring_strategy scoring_strategy;
     const char *keep_past;     /* see retention/policy.h; NULL: all of it */
     uint32_t catch_up_pods;    /* see system.h */
+    unsigned hold_clients;     /* likewise */
     uint32_t image_objects;    /* of a keyframe that are taken in a turn */
     uint64_t trailing_entries; /* this and the next line: see quorum.h */
     size_t piece_bytes, window_bytes, chunk_bytes;
@@ -111,12 +112,20 @@ enum {
     GUARD_KEYS = 1 << 10,
     GUARD_STATES = 1 << 11,
     GUARD_FORMATS = 1 << 12,
+    GUARD_LATE_FOLD = 1 << 21,
 };
 
 /* For metrics (core/core_metrics.c). */
 struct core_counts {
     uint64_t leader; /* as it was seen last; 0: none yet */
     uint64_t leader_changes, failed_proposals;
+};
+
+/* Committed entries that are not folded yet (core/late_fold.c). */
+struct late_work {
+    struct list entries;
+    size_t bytes;
+    uint64_t due_ms; /* 0: nothing was put off */
 };
 
 struct core {
@@ -136,6 +145,8 @@ struct core {
     struct key_check seal_check, account_check;
     struct state_check state_check;
     struct feed_publisher *feed_publisher;
+    struct late_work late;
+    bool answered_peer; /* in this turn: its client waits until it learns of the commit */
     struct controllers *controllers;
     bool has_leader_actors; /* controllers and scheduler run, unless left to others */
     struct scheduler *scheduler;
@@ -165,6 +176,9 @@ int core_open(struct core *core, const struct core_options *options, struct erro
 int core_start(struct core *core, struct error *err); /* loads the log and joins the quorum */
 bool core_turn(struct core *core);                    /* true: call it again soon */
 void core_tick(struct core *core);                    /* every heartbeat_ms */
+
+/* The next turn is due after so many milliseconds, also if nothing happens; 0: there is no such time. */
+uint64_t core_wake_in_ms(struct core *core);
 
 /* "m2": the master in this member slot; "" for slot 0. Valid until the next call. */
 const char *core_member_name(struct core *core, uint64_t slot);

@@ -154,6 +154,7 @@ static inline struct fixture *fixture_open_as(const struct controller_times *tim
                                             .reviewer = more->reviewer,
                                             .api_caller = more->api_caller,
                                             .reviews_max = more->reviews_max,
+                                            .hold_clients = more->hold_clients,
                                             .catch_up_pods = more->catch_up_pods});
     fixture_start_controllers(s, times);
     system_lead(s->system, true);

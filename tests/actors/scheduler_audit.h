@@ -29,6 +29,11 @@ static inline void audit_fill(struct placer *fresh, struct scheduler *s, struct 
         if (p->assumed || p->nominated)
             placer_use(fresh, p->assumed ? p->assumed : p->nominated,
                        placer_view(&s->placer, p->ns, p->body), 1);
+    list_each(it, &s->at_once.under_way)
+    {
+        const struct placement *new = container_of(it, struct placement, link);
+        placer_use(fresh, new->node, placer_view(&s->placer, new->command->ns, new->body), 1);
+    }
 }
 
 static inline void audit_row(const struct node_table *kept, const struct node_row *row,
@@ -158,6 +163,14 @@ static inline void audit_choices(struct scheduler *s, struct placer *fresh, stru
 static inline void audit_resident(struct scheduler *s, struct world *w, istr node,
                                   const struct resident *r)
 {
+    list_each(it, &s->at_once.under_way)
+    {
+        const struct placement *new = container_of(it, struct placement, link);
+        if (new->order != r->order) continue;
+        assert_ptr_equal(new->node, node);
+        assert_null(world_get(w, kind_pod, new->command->ns, str_of(new->command->name)));
+        return;
+    }
     struct uid uid = world_uid(w, r->order);
     struct actor *a = world_by_uid(w, &uid);
     assert_non_null(a);

@@ -1,5 +1,6 @@
 """`kubectl past blame`, `undo` and `bisect` on one cluster; each test has a namespace of its own."""
 import base64
+import itertools
 import json
 import re
 import shlex
@@ -128,6 +129,23 @@ class Undo(ClusterTest):
         authors = self.authors("pod", pod["metadata"]["name"])
         self.assertIn("scheduler", authors[f"nodeName: {pod['spec']['nodeName']}"])
         self.assertIn("replicaset", authors["kind: Pod"])
+
+    def test_a_pod_that_is_placed_at_once_names_its_creator_and_the_scheduler(self):
+        until(lambda: self.exists(f"{self.core}/serviceaccounts/default"))
+        names = (f"p{i}" for i in itertools.count())
+
+        def placed_at_once():  # not while pods of other tests wait for the scheduler
+            pod = {"metadata": {"name": next(names)}, "spec": {"containers": [{"name": "c", "image": "web:1"}]}}
+            revision = self.write("dave", "POST", f"{self.core}/pods", pod)
+            lines = self.cluster.logship("log", "--dir", self.cluster.dir, "-o", "json").stdout.splitlines()
+            return next((e for e in map(json.loads, lines) if e["revision"] == revision and "node" in e), None)
+
+        event = until(placed_at_once)
+        self.assertEqual([event[key] for key in ("event", "who", "placedBy")], ["Created", "dave", "system:kube-scheduler"])
+        authors = self.authors("pod", event["name"])
+        self.assertEqual(authors[f"nodeName: {event['node']}"], "system:kube-scheduler")
+        self.assertEqual(authors["kind: Pod"], "dave")
+        self.assertIn(f"dave and placed on node {event['node']} by the scheduler", self.past("why", "pod", event["name"]))
 
     def test_blame_of_what_is_gone_or_erased(self):
         self.write("dave", "POST", self.maps, config_map("a", same="1", changed="1"))

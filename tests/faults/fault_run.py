@@ -190,7 +190,7 @@ def foreign_reports(events):
     for e in events:
         if e["kind"] != "pods":
             continue
-        if e["event"] == "Bound":
+        if e["event"] == "Bound" or "placedBy" in e:
             bound[e["name"]] = f"system:node:{e['node']}"
         elif e["who"].startswith("system:node:") and e["who"] != bound.get(e["name"]):
             found.append(f"{e['who']} reports on {e['name']} at {e['revision']}")

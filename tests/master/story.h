@@ -62,7 +62,10 @@ static inline int story_pod(struct story *s, const char *user, const char *name,
         mem_printf("{'metadata':{'name':'%s'},'spec':{'containers':[{'name':'c','image':'i',"
                    "'resources':{'requests':{'cpu':'%u'}}}]}}",
                    name, cpu);
-    return story_send(s, user, fixture_command(COMMAND_CREATE, kind_pod, text));
+    struct command *c = fixture_command(COMMAND_CREATE, kind_pod, text);
+    if (s->requests % 2)
+        c->api_version = "v1"; /* placed at once; the others by an event of their own */
+    return story_send(s, user, c);
 }
 
 static inline void story_set(struct story *s, const char *user, enum command_op op,

@@ -98,6 +98,8 @@ struct command {
     struct quota_hold *quota_hold;     /* leader: what it will use of quotas */
     struct service_hold *service_hold; /* leader: the addresses and ports that it will use */
     struct range_hold *range_hold;     /* leader: the pod ranges that it will use */
+    struct placement *placement;       /* leader: the room that the new pod will use on its node */
+    bool placed;                       /* leader: the scheduler has given the new pod a node */
     struct command_review *review;     /* leader: what webhooks say of it, or NULL */
     bool
         changes_follow; /* leader: webhooks may still change it, so what refuses objects comes later */

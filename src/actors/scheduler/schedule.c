@@ -16,14 +16,20 @@ enum { WORK_PER_S = 2000000, WORK_BURST = 200000 };
 
 const struct rate_limit schedule_rate = {.per_s = WORK_PER_S, .burst = WORK_BURST};
 
+void pod_report_bound(struct scheduler *s, const struct result *r)
+{
+    const struct object *pod = r->removed ? NULL : r->object;
+    s->counts.bound++;
+    if (pod && pod->node)
+        recorder_event(s->recorder, pod, "Normal", "Scheduled", "Successfully assigned %s/%s to %s",
+                       pod->id->ns, pod->id->name, pod->node);
+}
+
 static void bind_answered(struct command *c, const struct result *r)
 {
     struct scheduler *s = c->data;
     if (r->http < 400) {
-        s->counts.bound++;
-        if (r->object && !r->removed)
-            recorder_event(s->recorder, r->object, "Normal", "Scheduled",
-                           "Successfully assigned %s/%s to %s", c->ns, c->name, c->node);
+        pod_report_bound(s, r);
         return;
     }
     struct pending *p = queue_find(&s->queue, &c->uid);

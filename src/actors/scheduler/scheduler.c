@@ -129,6 +129,7 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
     const struct kind *kind = (c->after ? c->after : c->before)->id->kind;
     if (kind == kind_pod) {
         if (!c->before) pod_uids_add(&s->uids, system_world(s->system), c->after);
+        if (!c->before) at_once_created(s, c->after);
         pod_changed(s, c->before, c->after);
         if (!c->after) pod_uids_remove(&s->uids, c->before);
     } else if (kind == kind_node) {
@@ -156,6 +157,7 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
 
 static void scheduler_forget(struct scheduler *s)
 {
+    at_once_forget(s);
     queue_clear(&s->queue);
     pod_uids_clear(&s->uids);
     preemption_clear(&s->preemption);
@@ -200,6 +202,7 @@ struct scheduler *scheduler_start(struct system *system, enum scoring_strategy s
     s->placer.strategy = strategy;
     preemption_init(&s->preemption, &s->placer);
     queue_init(&s->queue);
+    at_once_start(s);
     s->subscriber = (struct subscriber){.name = "scheduler",
                                         .changed = scheduler_changed,
                                         .restored = scheduler_restored,
@@ -215,6 +218,7 @@ void scheduler_free(struct scheduler *s)
 {
     if (!s) return;
     list_remove(&s->subscriber.link);
+    s->at_once.world->placer = NULL;
     scheduler_forget(s);
     volume_index_free(&s->volumes);
     driver_index_free(&s->drivers);

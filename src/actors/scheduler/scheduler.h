@@ -5,9 +5,10 @@
  * as if it were on its node; after a refused binding it is tried again a second later. A pod that
  * fits nowhere gets a FailedScheduling event and the PodScheduled condition, in Kubernetes' words,
  * and waits for a change that could help. The cost of a turn is bounded, however many pods wait.
- * Core thread.
+ * A client's pod gets its node in the event that creates it, if no other pod waits and it needs neither volumes nor
+ * preemption. Core thread.
  *
- * scheduler.c follows the world, schedule.c places pods, report.c reports those that fit nowhere;
+ * scheduler.c follows the world, schedule.c and at_once.c place pods, report.c reports those that fit nowhere;
  * placer.h chooses nodes, queue.h holds the pods that wait. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_H
 #define LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_H

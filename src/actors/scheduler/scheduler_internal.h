@@ -1,5 +1,5 @@
 /* Shared by scheduler.c (follows the world), pending.c (where pending pods count), schedule.c (places
- * pods), claim_volumes.c (gets their volumes), evict.c (makes room for them) and report.c (reports
+ * pods), at_once.c (while they are created), claim_volumes.c (gets their volumes), evict.c (makes room for them) and report.c (reports
  * those that fit nowhere), and read by their tests. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_INTERNAL_H
 #define LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_INTERNAL_H
@@ -19,6 +19,23 @@ struct scheduler_counts {
     struct histogram times;                 /* from a pod's arrival to its binding */
 };
 
+/* A pod that counts on its node until its event is folded, or its creation has failed. */
+struct placement {
+    struct list link; /* in at_once.under_way */
+    struct command *command;
+    struct doc *body;
+    istr node;
+    uint64_t order;
+};
+
+struct at_once {
+    struct world *world;
+    struct pod_placer hook;
+    struct list under_way; /* struct placement, in the order of their events */
+    uint64_t count;
+    struct bound_status status; /* of the last one */
+};
+
 struct scheduler {
     struct subscriber subscriber;
     struct system *system;
@@ -26,6 +43,7 @@ struct scheduler {
     struct preemption preemption;
     struct queue queue;
     struct pod_uids uids;
+    struct at_once at_once;
     bool helped;                /* something changed that may make room for blocked groups */
     uint64_t woken_ms;          /* when they were last tried again */
     struct rate_limit work;     /* nodes that may be looked at */
@@ -78,7 +96,14 @@ extern const struct rate_limit schedule_rate;
 /* The pod gets this node: at once, or when its claims have their volumes there. */
 void pod_bind(struct scheduler *s, struct pending *p, istr node);
 void pod_send_binding(struct scheduler *s, struct pending *p);
+void pod_report_bound(struct scheduler *s,
+                      const struct result *r); /* counts it, and records an Event */
 void schedule_turn(struct subscriber *sub, uint64_t now_ms);
+
+void at_once_start(struct scheduler *s);
+void at_once_created(struct scheduler *s,
+                     const struct object *pod); /* it counts by itself from now on */
+void at_once_forget(struct scheduler *s);
 
 /* Gets volumes on the pod's node for those of its claims that wait for it. False: there are none. */
 bool pod_claims_volumes(struct scheduler *s, struct pending *p);

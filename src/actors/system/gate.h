@@ -52,6 +52,8 @@ struct feed_listener {
     void (*batch)(struct feed_listener *l, struct feed_batch *b);
     /* Home thread, first call: the revision after which batches begin. */
     void (*started)(struct feed_listener *l, uint64_t revision);
+    /* Nobody waits for changes there: under load it may get those of pods and Events some milliseconds late. */
+    atomic_bool unwatched;
 };
 
 /* Reads earlier changes from the log. */

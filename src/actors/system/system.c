@@ -153,6 +153,17 @@ static bool system_refuses_erasure(struct system *s, struct command *c)
     return true;
 }
 
+/* Not the pods of controllers: they come by the thousand, and the scheduler's queue puts them in order. */
+static void system_place(struct system *s, struct command *c, struct event *e)
+{
+    struct pod_placer *placer = s->world->placer;
+    if (!placer || c->kind != kind_pod || e->type != EVENT_CREATED || e->node.n ||
+        !c->api_version || system_format(s) < LOG_FORMAT_PLACED)
+        return;
+    placer->place(placer, c, e, batch_time(s));
+    c->placed = e->placed_by.p != NULL;
+}
+
 static void system_decide(struct system *s, struct actor *a, struct command *c)
 {
     if (command_answer_repeated(s, c)) return;
@@ -176,6 +187,7 @@ static void system_decide(struct system *s, struct actor *a, struct command *c)
         c->held = object_ref(a->object);
         a->persisting = c;
         admission_hold(s->admission, c, &d);
+        system_place(s, c, &d.events[0]);
         batch_add(s, c, &d);
     } else if (d.result.http < 400 && d.count) {
         command_answer_dry_run(s, c, &d);
@@ -246,14 +258,13 @@ static bool command_is_vital(const struct command *c)
 /* Controllers and node links send without a request id. Their Events can wait. */
 static bool system_has_room(struct system *s, const struct command *c)
 {
-    static const struct request_id none;
     if (s->space == SYSTEM_SPACE_ENOUGH || (c->op != COMMAND_CREATE && c->op != COMMAND_UPDATE))
         return true;
     const struct object *o =
         c->op == COMMAND_UPDATE ? world_get(s->world, c->kind, c->ns, str_of(c->name)) : NULL;
     if (o && o->deleted_s) return true;
     return s->space == SYSTEM_SPACE_LOW && c->kind != kind_event &&
-           (!memcmp(&c->request, &none, sizeof none) || command_is_vital(c));
+           (!request_id_is_given(&c->request) || command_is_vital(c));
 }
 
 void system_send(struct system *s, struct command *c)
@@ -357,14 +368,21 @@ void system_turn(struct system *s, uint64_t now_ms)
     system_take(s, &s->backlog, &s->backlog_count, whole);
     /* While an entry is in flight, other commands for the next one may still come. */
     system_take(s, &s->reports, &s->report_count, s->in_flight ? whole / 2 : whole);
-    if (s->leads && !s->in_flight && s->open.event_count) batch_propose(s);
+    bool waits = batch_waits(s, now_ms);
+    if (s->leads && !s->in_flight && s->open.event_count && !waits) batch_propose(s);
 }
 
 bool system_has_work(const struct system *s)
 {
     if (!s->leads) return false;
     return s->world->catch_up.under_way ||
-           (!s->in_flight && (s->open.event_count || s->backlog_count || s->report_count));
+           (!s->in_flight && !s->held_until_ms &&
+            (s->open.event_count || s->backlog_count || s->report_count));
+}
+
+uint64_t system_held_until(const struct system *s)
+{
+    return s->held_until_ms;
 }
 
 struct system_load system_load(const struct system *s)

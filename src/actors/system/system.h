@@ -3,7 +3,8 @@
  * system_send -> mailbox -> decision -> batch -> proposed entry -> committed and folded -> answer
  *
  * A command waits in its actor's mailbox while events of that actor are not committed. One entry is
- * in flight; whatever is decided meanwhile gathers in the next batch (group commit). Statuses of pods
+ * in flight; whatever is decided meanwhile gathers in the next batch (group commit). After an entry of many
+ * clients that batch waits SYSTEM_HOLD_MS at most for their next requests. Statuses of pods
  * get what other commands leave free of it, or a quarter. Bounded: mailbox_max commands wait for one
  * actor and backlog_max in all; more are refused with 429. Core thread only. Time and randomness come
  * from the host. */
@@ -20,6 +21,8 @@ struct api_caller;
 struct review;
 struct reviewer;
 struct system;
+
+enum { SYSTEM_HOLD_MS = 2 };
 
 struct system_options {
     struct world *world;
@@ -46,6 +49,7 @@ struct system_options {
     uint32_t reviews_max;                  /* that are under way at a time; 0: 4,096 */
     size_t batch_bytes;                    /* 0: 1 MiB */
     uint32_t batch_events;                 /* 0: 16,384 */
+    unsigned hold_clients;  /* so many make the next batch wait for them; 0: it never waits */
     uint32_t catch_up_pods; /* which subscribers get in one turn (world_catch_up); 0: 1,000 */
     uint32_t mailbox_max;   /* 0: 1,024 */
     uint32_t backlog_max;   /* 0: 262,144 */
@@ -67,6 +71,13 @@ const struct claim_users *system_claim_users(const struct system *s);
 /* Takes over the command. Its `done` runs on this thread, for most refusals before system_send returns.
  * A master that does not lead refuses with 503. */
 void system_send(struct system *s, struct command *c);
+/* The scheduler (world.placer), which may place a client's pod in the event that creates it. */
+struct pod_placer {
+    /* Sets the node, the status and placed_by of the event, or leaves it as it is. */
+    void (*place)(struct pod_placer *p, struct command *c, struct event *created, int64_t time_ms);
+    void (*answered)(struct pod_placer *p, struct command *c,
+                     const struct result *r); /* if it was placed */
+};
 /* Does any webhook want to see connections to pods or nodes? */
 bool system_reviews_connections(struct system *s);
 bool system_reviews_changes(struct system *s); /* is there any that may change objects? */
@@ -100,6 +111,8 @@ void system_proposed(struct system *s, int status);
 void system_turn(struct system *s, uint64_t now_ms);
 /* There is work for a turn now; else the next timer is soon enough. */
 bool system_has_work(const struct system *s);
+/* When the batch stops waiting for clients, and needs a turn; 0: it does not wait. */
+uint64_t system_held_until(const struct system *s);
 
 struct system_load {
     uint32_t backlog, reports, in_flight_events, open_events; /* reports: statuses of pods */

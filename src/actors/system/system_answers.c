@@ -16,11 +16,17 @@ void command_answer(struct command *c, const struct result *r)
     command_free(c);
 }
 
-void command_refuse(struct command *c, int http, const char *reason, const char *message)
+struct result command_refusal(int http, const char *reason, const char *message)
 {
     struct result r = {0};
     result_refuse(&r, http, reason, "%s", message);
     if (http == 429 || http == 503) r.retry_after_s = 1;
+    return r;
+}
+
+void command_refuse(struct command *c, int http, const char *reason, const char *message)
+{
+    struct result r = command_refusal(http, reason, message);
     command_answer(c, &r);
 }
 

@@ -35,6 +35,7 @@ void batch_add(struct system *s, struct command *c, const struct decision *d)
     s->open_txn = txn;
     for (unsigned i = 0; i < d->count; i++) entry_event(&s->open, &d->events[i]);
     list_push(&s->open_commands, &c->link);
+    s->open_clients += request_id_is_given(&c->request);
 }
 
 static void batch_reset(struct system *s)
@@ -43,6 +44,34 @@ static void batch_reset(struct system *s)
     entry_begin(&s->open);
     s->open_time_ms = 0;
     s->open_txn = (struct txn){0};
+    s->open_clients = 0;
+    s->held_until_ms = 0;
+}
+
+/* Each entry costs frames and waits for disks, whatever it holds. Clients that get their answers now are likely to
+ * send more at once. */
+static void batch_await_clients(struct system *s, const struct list *answered)
+{
+    s->awaited_clients = s->open_clients;
+    list_each(it, answered) s->awaited_clients +=
+        request_id_is_given(&container_of(it, struct command, link)->request);
+    if (s->options.hold_clients && s->awaited_clients >= s->options.hold_clients)
+        s->held_until_ms = s->options.host->monotonic_ms(s->options.host) + SYSTEM_HOLD_MS;
+}
+
+bool batch_waits(struct system *s, uint64_t now_ms)
+{
+    if (now_ms >= s->held_until_ms || s->open_clients >= s->awaited_clients ||
+        entry_size(&s->open) >= s->options.batch_bytes / 4 || batch_full(s))
+        s->held_until_ms = 0;
+    return s->held_until_ms != 0;
+}
+
+static void answer_persisting(struct system *s, struct command *c, const struct result *r)
+{
+    struct pod_placer *placer = s->world->placer;
+    if (c->placed && placer) placer->answered(placer, c, r);
+    command_answer(c, r);
 }
 
 static void refuse_persisting(struct system *s, struct list *commands, int http, const char *reason,
@@ -51,7 +80,8 @@ static void refuse_persisting(struct system *s, struct list *commands, int http,
     for (struct list *it; (it = list_shift(commands));) {
         struct command *c = container_of(it, struct command, link);
         struct actor *a = c->actor;
-        command_refuse(c, http, reason, message);
+        struct result r = command_refusal(http, reason, message);
+        answer_persisting(s, c, &r);
         actor_resume(s, a, false);
     }
 }
@@ -73,7 +103,7 @@ static void answer_committed(struct system *s, struct command *c)
     if (c->op == COMMAND_ERASE) r.revision = world_last_erasure(s->world);
     if (!r.revision)
         r.revision = s->world->revision; /* commands of controllers have no request id */
-    command_answer(c, &r);
+    answer_persisting(s, c, &r);
     actor_resume(s, a, s->leads);
 }
 
@@ -107,6 +137,7 @@ void system_proposed(struct system *s, int status)
             s, &commands, 504, "Timeout",
             "the leader was lost while this was being written: it may or may not have been done");
     } else {
+        batch_await_clients(s, &commands);
         for (struct list *it; (it = list_shift(&commands));)
             answer_committed(s, container_of(it, struct command, link));
     }

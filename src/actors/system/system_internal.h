@@ -25,6 +25,9 @@ struct system {
     struct list in_flight_commands; /* commands of the entry in flight */
     struct list backlog;            /* commands that found the batch full */
     struct list reports;            /* statuses of pods, which give way to all other commands */
+    uint32_t open_clients,
+        awaited_clients;    /* commands of clients in the next entry: now, and when all are back */
+    uint64_t held_until_ms; /* it waits for them; 0: it does not */
     uint32_t backlog_count, report_count, in_flight_events;
     struct list
         reviewed; /* struct command_review: set aside until somebody has answered, in the order
@@ -46,6 +49,8 @@ void system_go_on(struct system *s, struct command *c);
 
 /* system_answers.c. Each ends the command and frees it. */
 void command_answer(struct command *c, const struct result *r);
+struct result command_refusal(int http, const char *reason,
+                              const char *message); /* only makes the answer */
 void command_refuse(struct command *c, int http, const char *reason, const char *message);
 void command_refuse_all(struct list *commands, int http, const char *reason, const char *message);
 /* The version of its object that the decision would make; NULL: it removes it, or there is none. The caller
@@ -70,6 +75,7 @@ void reviews_abandon(struct system *s);
 int64_t batch_time(struct system *s);
 bool batch_full(const struct system *s);
 void batch_add(struct system *s, struct command *c, const struct decision *d);
+bool batch_waits(struct system *s, uint64_t now_ms); /* for more clients */
 void batch_propose(struct system *s);
 /* Refuses the commands of the batch: this master no longer leads. */
 void batch_abandon(struct system *s);

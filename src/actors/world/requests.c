@@ -29,8 +29,7 @@ void requests_free(struct requests *r)
 
 void requests_add(struct requests *r, const struct request_id *id, uint64_t revision)
 {
-    static const struct request_id none;
-    if (memcmp(id, &none, sizeof none) == 0) return;
+    if (!request_id_is_given(id)) return;
     struct request_slot *known = map_get(&r->by_id, id, sizeof *id);
     if (known) {
         known->revision = revision;

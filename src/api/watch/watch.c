@@ -17,6 +17,7 @@ static void watch_free(void *state)
     struct watch *w = state;
     topic_leave(w);
     list_remove(&w->link);
+    watch_hub_note_watches(w->hub);
     filter_free(&w->filter);
     watch_backlog_free(w->backlog);
     objects_free(w->objects, w->count);
@@ -81,6 +82,7 @@ static void watch_begin(struct watch *w)
                           reply_headers(r));
     http_set_data(r->x, r, watch_disconnected);
     list_push(&w->hub->watches, &w->link);
+    watch_hub_note_watches(w->hub);
     if (watch_is_outdated(r))
         watch_end(w); /* the client reconnects and sees the kind as it is now */
     else

@@ -70,6 +70,7 @@ void watch_hub_free(struct watch_hub *h);
 void watch_hub_tick(struct watch_hub *h, uint64_t now_ms); /* deadlines, bookmarks */
 /* Ends all watches of the kind. */
 void watch_hub_end_kind(struct watch_hub *h, const struct kind *kind);
+void watch_hub_note_watches(struct watch_hub *h); /* one has come or gone */
 void watch_hub_follow(struct watch_hub *h, struct hub_follower *f);
 /* The index in the ring of the first batch with a change after this revision, which is not before
  * h->first_after; and the batch at an index, NULL behind the last. */

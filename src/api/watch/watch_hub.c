@@ -54,6 +54,11 @@ struct feed_batch *watch_hub_batch(const struct watch_hub *h, size_t index)
     return index < h->batches ? h->ring[(h->head + index) % RING_BATCHES] : NULL;
 }
 
+void watch_hub_note_watches(struct watch_hub *h)
+{
+    atomic_store(&h->listener.unwatched, list_empty(&h->watches));
+}
+
 void watch_hub_follow(struct watch_hub *h, struct hub_follower *f)
 {
     list_push(&h->followers, &f->link);
@@ -168,6 +173,7 @@ struct watch_hub *watch_hub_new(struct api *a)
     list_init(&h->followers);
     h->listener =
         (struct feed_listener){.home = a->options.home, .batch = hub_batch, .started = hub_started};
+    watch_hub_note_watches(h);
     gate_listen(a->options.gate, &h->listener);
     return h;
 }

@@ -140,11 +140,10 @@ void trial_report_text(const struct trial_report *r, size_t limit, struct buf *o
 
 static void list_finding(struct record_list *list, const struct trial_finding *f)
 {
-    static const struct request_id none;
     char request[UID_TEXT] = "";
     struct uid id;
     memcpy(id.bytes, f->request.bytes, sizeof id.bytes);
-    if (memcmp(&f->request, &none, sizeof none) != 0) uid_text(&id, request);
+    if (request_id_is_given(&f->request)) uid_text(&id, request);
     record_list_add(
         list,
         RECORD(FIELD_TIME_MS("time", f->time_ms), FIELD_TEXT("outcome", outcomes[f->outcome].key),

@@ -171,8 +171,8 @@ static void client_command_begin(struct inbox_task *n)
 {
     struct client_command *x = container_of(n, struct client_command, task);
     struct core *core = x->core;
-    static const struct request_id none;
-    if (memcmp(&x->c->request, &none, sizeof none) == 0)
+    late_fold_now(core);
+    if (!request_id_is_given(&x->c->request))
         core->host->random(core->host, &x->c->request, sizeof x->c->request);
     x->sequence = ++core->gate.next_sequence;
     x->deadline_ms = core_now_ms(core) + COMMAND_TIMEOUT_MS;

@@ -9,21 +9,21 @@
 #include "master/history/history.h"
 #include "master/history/replay.h"
 
+/* Fewer clients gain less from a shared entry than the wait costs them. */
+enum { HOLD_CLIENTS = 8 };
+
 /* Callbacks of the quorum: the state machine. */
 
 static void core_apply(void *ctx, uint64_t index, uint64_t term, struct str payload)
 {
-    struct core *core = ctx;
     (void)term;
-    system_committed(core->system, index, payload);
-    state_check_folded(&core->state_check, core->world->revision, &core->world->digest);
-    client_commands_applied(&core->gate);
-    erasure_job_applied(core->erasure, payload);
+    late_fold_add(ctx, index, payload);
 }
 
 static int core_restore(void *ctx, struct keyframe *k, struct error *err)
 {
     struct core *core = ctx;
+    late_fold_now(core);
     int rc = replay_load_keyframe(core->world, k, err);
     state_check_folded(&core->state_check, core->world->revision, &core->world->digest);
     if (!rc) client_commands_applied(&core->gate);
@@ -34,6 +34,7 @@ static int core_restore(void *ctx, struct keyframe *k, struct error *err)
 static void core_keyframe(void *ctx, const struct keyframe_meta *meta)
 {
     struct core *core = ctx;
+    late_fold_now(core);
     /* A wrong state must not outlast a restart with another build. */
     if (core->concerns.of[CONCERN_STATE].effects & CONCERN_SERVES_NOT)
         quorum_keyframe_done(core->quorum, meta, 0, E_CORRUPT);
@@ -44,6 +45,7 @@ static void core_keyframe(void *ctx, const struct keyframe_meta *meta)
 static void core_lead(void *ctx, bool leads, uint64_t term)
 {
     struct core *core = ctx;
+    late_fold_now(core);
     trace_info("core",
                leads ? "leads in term %llu at revision %llu"
                      : "does not lead any more (term %llu, revision %llu)",
@@ -55,6 +57,7 @@ static void core_lead(void *ctx, bool leads, uint64_t term)
 static void core_receive(void *ctx, uint64_t from, struct str bytes)
 {
     struct core *core = ctx;
+    late_fold_now(core);
     client_commands_receive(&core->gate, from, bytes);
     usage_request_receive(core, from, bytes);
     member_exchange_receive(core, from, bytes);
@@ -114,17 +117,31 @@ static void core_beat(void *beats, istr node, uint64_t now_ms)
 
 bool core_turn(struct core *core)
 {
+    late_work_turn(core);
     leader_actors_turn(core);
     system_turn(core->system, core_now_ms(core));
     struct system_load load = system_load(core->system);
-    quorum_turn_ends(core->quorum, load.open_events || load.backlog || load.reports);
+    bool peer_waits = core->answered_peer && system_held_until(core->system);
+    core->answered_peer = false;
+    quorum_turn_ends(core->quorum,
+                     !peer_waits && (load.open_events || load.backlog || load.reports));
     bool more = keyframe_job_turn(core);
     return more || system_has_work(core->system) || remotes_have_work(core->remotes);
+}
+
+uint64_t core_wake_in_ms(struct core *core)
+{
+    uint64_t held = system_held_until(core->system), late = core->late.due_ms;
+    uint64_t due = held && (!late || held < late) ? held : late;
+    if (!due) return 0;
+    uint64_t now = core_now_ms(core);
+    return due > now ? due - now : 1;
 }
 
 void core_tick(struct core *core)
 {
     quorum_tick(core->quorum);
+    late_fold_now(core);
     core_metrics_tick(core);
     member_exchange_tick(core);
     member_requests_tick(core);
@@ -145,28 +162,30 @@ void core_tick(struct core *core)
 static void core_open_actors(struct core *core)
 {
     core->world = world_new(core->options.cluster);
+    list_init(&core->late.entries);
     list_init(&core->idle_replays);
     list_init(&core->waiting_replays);
     list_init(&core->member_requests);
-    core->system = system_new(
-        &(struct system_options){.world = core->world,
-                                 .host = &core->clock.host,
-                                 .propose = core_propose,
-                                 .ctx = core,
-                                 .token_issuer = core->options.token_issuer,
-                                 .certificate_issuer = core->options.certificate_issuer,
-                                 .api_addresses = core->options.api_addresses,
-                                 .api_count = core->options.api_count,
-                                 .advertised_node = core->options.advertised_node,
-                                 .pod_ranges = core->options.pod_ranges,
-                                 .pod_range_count = core->options.pod_range_count,
-                                 .service_ranges = core->options.service_ranges,
-                                 .service_range_count = core->options.service_range_count,
-                                 .default_class = core->options.default_class,
-                                 .reviewer = core->options.reviewer,
-                                 .api_caller = core->options.api_caller,
-                                 .review_ms = core->options.review_ms,
-                                 .catch_up_pods = core->options.catch_up_pods});
+    core->system = system_new(&(struct system_options){
+        .world = core->world,
+        .host = &core->clock.host,
+        .propose = core_propose,
+        .ctx = core,
+        .token_issuer = core->options.token_issuer,
+        .certificate_issuer = core->options.certificate_issuer,
+        .api_addresses = core->options.api_addresses,
+        .api_count = core->options.api_count,
+        .advertised_node = core->options.advertised_node,
+        .pod_ranges = core->options.pod_ranges,
+        .pod_range_count = core->options.pod_range_count,
+        .service_ranges = core->options.service_ranges,
+        .service_range_count = core->options.service_range_count,
+        .default_class = core->options.default_class,
+        .reviewer = core->options.reviewer,
+        .api_caller = core->options.api_caller,
+        .review_ms = core->options.review_ms,
+        .hold_clients = core->options.hold_clients ? core->options.hold_clients : HOLD_CLIENTS,
+        .catch_up_pods = core->options.catch_up_pods});
     core->feed_publisher = feed_publisher_new(core);
     core_gate_init(&core->gate, core);
     struct controller_times times = controller_times_default;
@@ -236,6 +255,7 @@ int core_open(struct core *core, const struct core_options *options, struct erro
 int core_start(struct core *core, struct error *err)
 {
     int rc = quorum_start(core->quorum, err);
+    late_fold_now(core);
     member_exchange_look(core);
     if (!rc) agreement_tick(core); /* before the first client comes */
     return rc;

@@ -30,6 +30,7 @@ struct waiting_query {
 static void query_at_read_point(void *arg, int status)
 {
     struct waiting_query *r = arg;
+    if (!(r->core->options.guards_off & GUARD_LATE_FOLD)) late_fold_now(r->core);
     if (!status && r->query->on_core) r->query->on_core(r->query, r->core->system);
     query_answer(r->query, status);
     mem_free(r);
@@ -46,6 +47,7 @@ static void query_on_core(struct inbox_task *n)
     struct posted_query *p = container_of(n, struct posted_query, task);
     struct gate_query *a = p->query;
     if (a->freshness == FRESH_ANY) {
+        late_fold_now(p->core);
         if (a->on_core) a->on_core(a, p->core->system);
         query_answer(a, 0);
     } else {
@@ -83,6 +85,38 @@ static void core_gate_listen(struct gate *gate, struct feed_listener *l)
     struct posted_listener *p = mem_new(struct posted_listener);
     *p = (struct posted_listener){.task.run = listen_on_core, l, g->core};
     inbox_post(g->core->inbox, &p->task);
+}
+
+static void fold_first(struct inbox_task *n)
+{
+    struct posted_query *p = container_of(n, struct posted_query, task);
+    late_fold_now(p->core);
+    mem_free(p);
+}
+
+/* For queries of the past, which may name any revision that is committed here. */
+static struct gate *folded_gate(struct gate *gate)
+{
+    struct core *core = container_of(gate, struct core_gate, gate)->core;
+    struct posted_query *p = mem_new(struct posted_query);
+    *p = (struct posted_query){.task.run = fold_first, .core = core};
+    inbox_post_quietly(core->inbox, &p->task);
+    return gate;
+}
+
+static void core_gate_history(struct gate *gate, struct history_query *q)
+{
+    history_query_start(folded_gate(gate), q);
+}
+
+static void core_gate_snapshot(struct gate *gate, struct snapshot_query *q)
+{
+    snapshot_query_start(folded_gate(gate), q);
+}
+
+static void core_gate_past(struct gate *gate, struct past_query *q)
+{
+    past_query_start(folded_gate(gate), q);
 }
 
 const char *core_member_name(struct core *core, uint64_t id)
@@ -180,9 +214,9 @@ void core_gate_init(struct core_gate *g, struct core *core)
                             .gate = {.query = core_gate_query,
                                      .command = client_command_start,
                                      .listen = core_gate_listen,
-                                     .history = history_query_start,
-                                     .snapshot = snapshot_query_start,
-                                     .past = past_query_start,
+                                     .history = core_gate_history,
+                                     .snapshot = core_gate_snapshot,
+                                     .past = core_gate_past,
                                      .release = replayed_state_release,
                                      .status = core_gate_status,
                                      .metrics = core_metrics_put,

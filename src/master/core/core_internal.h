@@ -9,10 +9,20 @@
 /* feed_publisher.c: sends all changes to the edges in batches, and keeps the recent ones. */
 struct feed_publisher *feed_publisher_new(struct core *core);
 void feed_publisher_add(struct feed_publisher *f, struct feed_listener *l);
+bool feed_publisher_is_watched(struct feed_publisher *f); /* at any edge */
+void feed_publisher_wake(
+    struct feed_publisher *f); /* the edges that got batches without being woken */
 /* Drops earlier versions here and at the edges, after old values were erased. */
 void feed_publisher_forget(struct feed_publisher *f);
 /* The object as that revision left it; borrowed. NULL: the revision is too old. */
 struct object *feed_publisher_recent(struct feed_publisher *f, uint64_t revision);
+
+/* late_fold.c: folds committed entries, at once or some together. */
+enum { LATE_MS = 10 }; /* the longest that folding, or waking an edge, is put off */
+void late_fold_add(struct core *core, uint64_t index, struct str entry);
+void late_fold_now(struct core *core); /* before the state is read for a client */
+void late_work_add(struct core *core); /* something was put off */
+void late_work_turn(struct core *core);
 
 /* core_gate.c: queries from the edges, and the status of this master. */
 void core_gate_init(struct core_gate *g, struct core *core);

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 
 enum { RECENT_MAX = 8192 }; /* changes kept for feed_publisher_recent */
+enum { BUSY_CHANGES = 8 };  /* in a batch */
 
 struct feed_publisher {
     struct subscriber subscriber;
@@ -36,21 +37,54 @@ static void feed_task_run(struct inbox_task *n)
     mem_free(t);
 }
 
-static void feed_publisher_post(struct feed_listener *l, struct feed_batch *b, uint64_t revision)
+static struct inbox_task *feed_task_new(struct feed_listener *l, struct feed_batch *b,
+                                        uint64_t revision)
 {
     struct feed_task *t = mem_new(struct feed_task);
     *t = (struct feed_task){.task.run = feed_task_run, l, b, revision};
-    inbox_post(l->home, &t->task);
+    return &t->task;
+}
+
+/* Other kinds decide how an edge answers its next request: roles, definitions, namespaces. */
+static bool batch_may_wait(const struct feed_batch *b)
+{
+    for (size_t i = 0; i < b->count; i++) {
+        const struct feed_change *c = &b->changes[i];
+        const struct kind *kind = (c->after ? c->after : c->before)->id->kind;
+        if (kind != kind_pod && kind != kind_event) return false;
+    }
+    return b->count >= BUSY_CHANGES;
 }
 
 static void feed_publisher_send(struct feed_publisher *f, struct feed_batch *b)
 {
+    bool may_wait = batch_may_wait(b);
     list_each(it, &f->listeners)
     {
+        struct feed_listener *l = container_of(it, struct feed_listener, link);
         feed_batch_ref(b);
-        feed_publisher_post(container_of(it, struct feed_listener, link), b, 0);
+        if (may_wait && atomic_load(&l->unwatched)) {
+            inbox_post_quietly(l->home, feed_task_new(l, b, 0));
+            late_work_add(f->core);
+        } else {
+            inbox_post(l->home, feed_task_new(l, b, 0));
+        }
     }
     feed_batch_unref(b);
+}
+
+void feed_publisher_wake(struct feed_publisher *f)
+{
+    list_each(it, &f->listeners) inbox_wake(container_of(it, struct feed_listener, link)->home);
+}
+
+bool feed_publisher_is_watched(struct feed_publisher *f)
+{
+    list_each(it, &f->listeners)
+    {
+        if (!atomic_load(&container_of(it, struct feed_listener, link)->unwatched)) return true;
+    }
+    return false;
 }
 
 static void feed_publisher_changed(struct subscriber *s, const struct change *c)
@@ -128,7 +162,7 @@ struct feed_publisher *feed_publisher_new(struct core *core)
 void feed_publisher_add(struct feed_publisher *f, struct feed_listener *l)
 {
     list_push(&f->listeners, &l->link);
-    feed_publisher_post(l, NULL, f->core->world->revision);
+    inbox_post(l->home, feed_task_new(l, NULL, f->core->world->revision));
 }
 
 struct object *feed_publisher_recent(struct feed_publisher *f, uint64_t revision)

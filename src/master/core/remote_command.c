@@ -56,6 +56,7 @@ static void remote_command_tell(struct core *core, const struct remote_command *
 static void remote_command_reply(struct core *core, const struct remote_command *e)
 {
     remote_command_tell(core, e, "result");
+    core->answered_peer = true;
 }
 
 /* Webhooks may take longer than the other master waits for a leader. */

@@ -91,6 +91,7 @@ static void put_details(const struct event *e, struct buf *out)
         return;
     }
     if (e->node.p) buf_printf(out, " node=%.*s", STR_ARGS(e->node));
+    if (e->placed_by.p) buf_printf(out, " placedBy=%.*s", STR_ARGS(e->placed_by));
     if (e->type == EVENT_DELETING) buf_printf(out, " grace=%ds", e->grace_s);
     for (int i = 0; i < 4; i++)
         if (e->condition.all[i].n)
@@ -158,7 +159,7 @@ void event_line_json(const struct logged_event *l, struct buf *out, struct buf *
         OMIT_EMPTY(FIELD_UINT("cause", l->txn->cause)), OMIT_EMPTY(FIELD_TEXT("request", request)),
         FIELD_IF(*audit_id,
                  FIELD_GROUP(FIELD_TEXT("auditID", audit_id), FIELD_VALUE("caller", l->caller))),
-        FIELD_GIVEN_TEXT("node", e->node),
+        FIELD_GIVEN_TEXT("node", e->node), FIELD_GIVEN_TEXT("placedBy", e->placed_by),
         FIELD_IF(e->type == EVENT_DELETING,
                  FIELD_GROUP(FIELD_TIME("deletionTimestamp", e->deleted_s),
                              FIELD_INT("gracePeriodSeconds", e->grace_s))),

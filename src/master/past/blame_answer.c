@@ -125,6 +125,15 @@ static int find_node(struct blaming *b, const struct past_event *last)
     return rc;
 }
 
+static void note_placement(struct blaming *b, const struct past_event *created)
+{
+    struct event binding;
+    struct txn txn;
+    event_binding_of(&created->event, &binding, &txn);
+    past_events_add(&b->bound, &(struct entry_head){.time_ms = created->time_ms}, &txn,
+                    created->revision, &binding);
+}
+
 static int take_event(struct blaming *b, struct past_event *p)
 {
     enum event_type type = p->event.type;
@@ -136,6 +145,7 @@ static int take_event(struct blaming *b, struct past_event *p)
     }
     int rc = p->event.kind == kind_pod && !b->knows_node ? find_node(b, p) : 0;
     if (!rc && type == EVENT_BOUND) past_events_move(&b->bound, p);
+    if (!rc && p->event.placed_by.p) note_placement(b, p);
     struct object *o = rc || type == EVENT_BOUND ? NULL : version_made_by(b, p);
     if (!o) return rc;
     rc = go_back_with_node(b, o);

@@ -32,10 +32,10 @@ void past_events_add(struct past_events *list, const struct entry_head *head, co
     *p = (struct past_event){*e, *txn, revision, head->time_ms, NULL};
     struct event *to = &p->event;
     union condition_texts *condition = &to->condition;
-    struct str *const texts[] = {&p->txn.user,       &to->ns,
-                                 &to->name,          &to->node,
-                                 &condition->type,   &condition->status,
-                                 &condition->reason, &condition->message};
+    struct str *const texts[] = {
+        &p->txn.user,       &to->ns,          &to->name,          &to->node,
+        &to->placed_by,     &condition->type, &condition->status, &condition->reason,
+        &condition->message};
     enum { TEXTS = sizeof texts / sizeof(struct str *) };
     size_t length = 1;
     for (int i = 0; i < TEXTS; i++) length += texts[i]->n;

@@ -130,7 +130,6 @@ static bool add_user(struct postings *p, const struct txn *txn)
 /* Wants none of the events: their heads are enough. */
 static bool index_event(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
 {
-    static const struct request_id none;
     struct postings *p = ctx;
     if (revision <= p->revision) return false;
     p->revision = revision;
@@ -143,8 +142,7 @@ static bool index_event(void *ctx, const struct txn *txn, uint64_t revision, con
     postings_add(p, term_of_kind(e->kind).hash);
     bool person = add_user(p, txn);
     if (e->ns.n) postings_add(p, term_of_namespace(e->ns).hash);
-    if (memcmp(&txn->request, &none, sizeof none) != 0)
-        postings_add(p, term_of_request(&txn->request).hash);
+    if (request_id_is_given(&txn->request)) postings_add(p, term_of_request(&txn->request).hash);
     if (past_is_origin(txn, e)) {
         postings_add(p, term_of_origins().hash);
         if (person) postings_add(p, term_of_people().hash);

@@ -192,6 +192,12 @@ static void put_created(const struct described_change *c, struct buf *out)
     buf_printf(out, "%.*s %.*s", STR_ARGS(kind), STR_ARGS(name));
 }
 
+static void put_placement(const struct event *created, struct buf *out)
+{
+    buf_printf(out, " and placed on node %.*s by ", STR_ARGS(created->node));
+    put_user(created->placed_by, out);
+}
+
 static void put_text(const char *before, struct str text, struct buf *out)
 {
     if (!text.n) return;
@@ -219,6 +225,7 @@ void sentence_put(const struct described_change *c, struct buf *out)
     switch (e->type) {
     case EVENT_CREATED:
         put_created(c, out);
+        if (e->placed_by.p) put_placement(e, out);
         break;
     case EVENT_UPDATED:
         buf_puts(out, " was changed by ");

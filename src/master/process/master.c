@@ -45,10 +45,23 @@ static void loop_drain(uv_async_t *async)
     inbox_drain(&m->inbox);
 }
 
+/* The turn follows, as after anything else that has woken the loop. */
+static void loop_alarm(uv_timer_t *timer)
+{
+    uv_async_send(&container_of(timer, struct master, alarm)->wake);
+}
+
 static void loop_check(uv_check_t *check)
 {
     struct master *m = container_of(check, struct master, check);
     if (core_turn(&m->core)) uv_async_send(&m->wake);
+    uint64_t ms = core_wake_in_ms(&m->core);
+    if (!ms) {
+        uv_timer_stop(&m->alarm);
+        return;
+    }
+    uv_update_time(m->loop);
+    uv_timer_start(&m->alarm, loop_alarm, ms, 0);
 }
 
 static void loop_heartbeat(uv_timer_t *timer)
@@ -90,6 +103,7 @@ static void loop_open_handles(struct master *m)
     uv_check_init(m->loop, &m->check);
     uv_check_start(&m->check, loop_check);
     uv_timer_init(m->loop, &m->heartbeat);
+    uv_timer_init(m->loop, &m->alarm);
     uv_signal_init(m->loop, &m->terminate);
     uv_signal_init(m->loop, &m->interrupt);
     m->terminate.data = m->interrupt.data = m;

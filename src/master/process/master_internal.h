@@ -28,7 +28,7 @@ struct master {
     uv_loop_t *loop;
     uv_async_t wake;
     uv_check_t check;
-    uv_timer_t heartbeat;
+    uv_timer_t heartbeat, alarm;
     uv_signal_t terminate, interrupt, hangup;
     struct inbox inbox;
     struct host host;

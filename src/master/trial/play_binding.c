@@ -3,6 +3,12 @@
 
 #include "actors/scheduler/would_place.h"
 
+/* A binding may have the revision of the request that created the pod. */
+static uint64_t key_of(const struct played *binding)
+{
+    return binding->revision | UINT64_C(1) << 63;
+}
+
 bool play_binding(struct pass *p, struct played *e)
 {
     const struct object *pod = world_get(p->world, kind_pod, e->ns, e->event.name);
@@ -13,11 +19,11 @@ bool play_binding(struct pass *p, struct played *e)
     if (p->result) p->result->bindings++;
     if (node == real) return true;
     if (!p->result) {
-        oddity_add(p, e->revision)->node = node;
+        oddity_add(p, key_of(e))->node = node;
         p->baseline->odd_bindings++;
         return true;
     }
-    const struct oddity *odd = oddity_of(p, e->revision);
+    const struct oddity *odd = oddity_of(p, key_of(e));
     if (odd && odd->node == node) return true;
     pass_find(p, e,
               (struct trial_finding){.outcome = node ? TRIAL_MOVED : TRIAL_NO_NODE,

@@ -71,16 +71,13 @@ static bool pass_wants(void *ctx, const struct txn *txn, uint64_t revision,
            (head->kind != kind_event || is_of_client(txn) || head->type == EVENT_REMOVED);
 }
 
-static int pass_event(void *ctx, const struct entry_head *head, const struct txn *txn,
+static void pass_play(struct pass *p, const struct entry_head *head, const struct txn *txn,
                       uint64_t revision, const struct event *original)
 {
-    struct pass *p = ctx;
     struct played e = {head, txn, revision, *original,
                        original->ns.p ? istr_get(original->ns) : NULL};
     const struct trial_rule *rule = p->rules ? trial_rules_meet(p->rules, original) : NULL;
-    istr origin = is_of_client(txn) ? istr_get(txn->user) : origin_of(p, txn->cause);
-    p->origins[revision % ORIGINS] = (struct origin){revision, origin};
-    if (rule && !rule->merges) return 0;
+    if (rule && !rule->merges) return;
     e.event.body = trial_rule_merge(original->body, rule ? rule->body : NULL);
     e.event.status = trial_rule_merge(original->status, rule ? rule->status : NULL);
     p->world->revision = revision - 1; /* for the uid of a new object */
@@ -89,6 +86,23 @@ static int pass_event(void *ctx, const struct entry_head *head, const struct txn
         world_fold_event(p->world, head, txn, revision, &e.event);
     doc_unref(e.event.body);
     doc_unref(e.event.status);
+}
+
+/* A pod that was placed at once is admitted first, and then placed. */
+static int pass_event(void *ctx, const struct entry_head *head, const struct txn *txn,
+                      uint64_t revision, const struct event *original)
+{
+    struct pass *p = ctx;
+    struct event e = *original;
+    struct txn placer;
+    istr origin = is_of_client(txn) ? istr_get(txn->user) : origin_of(p, txn->cause);
+    p->origins[revision % ORIGINS] = (struct origin){revision, origin};
+    if (original->placed_by.p) e.node = e.placed_by = (struct str){0};
+    pass_play(p, head, txn, revision, &e);
+    if (!original->placed_by.p) return 0;
+    event_binding_of(original, &e, &placer);
+    placer.cause = revision;
+    pass_play(p, head, &placer, revision, &e);
     return 0;
 }
 

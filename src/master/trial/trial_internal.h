@@ -56,8 +56,7 @@ void pass_find(struct pass *p, const struct played *e, struct trial_finding f);
 
 static inline bool is_of_client(const struct txn *txn)
 {
-    static const struct request_id none;
-    return memcmp(&txn->request, &none, sizeof none) != 0;
+    return request_id_is_given(&txn->request);
 }
 
 #endif

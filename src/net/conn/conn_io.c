@@ -150,6 +150,8 @@ static bool conn_flush_tls(struct conn *c, bool *progress)
     if (n > CONN_PIECE) n = CONN_PIECE;
     if (c->state == CONN_HANDSHAKE) n = 0;
     if (n) {
+        if (!c->out.data) conn_loop_lend_buffer(c->loop, &c->out);
+        buf_reserve(&c->out, n + n / 256 + 64); /* with the headers of records: it grows once */
         if (!conn_tls_encrypt(c, n)) return false;
         conn_consume_output(c, n);
         c->out_plain += n;

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "proto/log/event_internal.h"
+#include "proto/log/split_status.h"
 
 enum { FIELDS = 5 };
 
@@ -88,6 +89,46 @@ static int note_needed(void *ctx, const struct entry_head *head, const struct tx
     return 0;
 }
 
+struct rewritten_doc {
+    struct listed_doc listed;
+    struct str raw;
+    bool stays;
+};
+
+/* A form stays with the last status that has it. The entry was read before, so its statuses can be joined. */
+static void choose_doc(struct rewriting *w, struct rewritten_doc *all, struct rewritten_doc *d)
+{
+    buf_auto struct buf joined = BUF_INIT;
+    bool split = d->listed.type == LISTED_SPLIT;
+    if (d->listed.type == LISTED_FORM) return;
+    if (split)
+        split_status_join(all[d->listed.form].listed.bytes, d->listed.bytes, SIZE_MAX, &joined);
+    struct str whole = split ? buf_str(&joined) : d->listed.bytes;
+    struct digest digest = digest_of(whole.p, whole.n);
+    d->stays = doc_index_find(&w->needed, &digest) != NULL;
+    if (split && d->stays) all[d->listed.form].stays = true;
+}
+
+static bool put_docs(struct rewriting *w, struct mp docs, struct buf *out)
+{
+    mem_auto struct rewritten_doc *all = mem_zalloc(((size_t)docs.count + 1) * sizeof *all);
+    uint32_t n = 0;
+    for (struct mp_iter it = mp_items(docs); mp_iter_next(&it); n++) {
+        struct mp_cursor c = {it.value.raw.p, it.value.raw.p + it.value.raw.n};
+        if (!listed_doc_read(&c, &all[n].listed)) return false;
+        all[n].raw = it.value.raw;
+    }
+    for (uint32_t i = 0; i < n; i++) choose_doc(w, all, &all[i]);
+    mp_put_array(out, n);
+    for (uint32_t i = 0; i < n; i++) {
+        if (all[i].stays)
+            buf_append(out, all[i].raw.p, all[i].raw.n);
+        else
+            mp_put_bin(out, "\x80", 1);
+    }
+    return true;
+}
+
 /* Copies the entry. Its elements stay where they are, since events name documents by number. */
 static bool put_entry(struct rewriting *w, struct str entry, struct buf *out)
 {
@@ -100,14 +141,7 @@ static bool put_entry(struct rewriting *w, struct str entry, struct buf *out)
             mp_put(out, it.value);
             continue;
         }
-        mp_put_array(out, it.value.count);
-        for (struct mp_iter docs = mp_items(it.value); mp_iter_next(&docs);) {
-            struct digest d = digest_of(docs.value.s.p, docs.value.s.n);
-            if (doc_index_find(&w->needed, &d))
-                mp_put(out, docs.value);
-            else
-                mp_put_bin(out, "\x80", 1);
-        }
+        if (!put_docs(w, it.value, out)) return false;
     }
     return true;
 }

@@ -10,9 +10,10 @@ enum {
 
 /* The order is that of the encoding: new items go to the end, as optional ones. */
 static const struct event_form event_forms[] = {
-    [EVENT_CREATED] = {3,
+    [EVENT_CREATED] = {4,
                        {BODY, OPTIONAL | STATUS, OPTIONAL | NODE, OPTIONAL | PAYLOAD_CREATED_S,
-                        OPTIONAL | PAYLOAD_EMBEDS_UID, OPTIONAL | PAYLOAD_EMBEDS_PREFIXED}},
+                        OPTIONAL | PAYLOAD_EMBEDS_UID, OPTIONAL | PAYLOAD_EMBEDS_PREFIXED,
+                        OPTIONAL | PAYLOAD_PLACED_BY}},
     [EVENT_UPDATED] = {1, {BODY, PAYLOAD_BUMPS_GENERATION}},
     [EVENT_STATUS] = {2, {STATUS, OPTIONAL | BODY}},
     [EVENT_BOUND] = {1, {NODE}},
@@ -35,6 +36,16 @@ const struct event_form *event_form(unsigned type)
 {
     bool known = type < sizeof event_forms / sizeof *event_forms && event_forms[type].version;
     return known ? &event_forms[type] : NULL;
+}
+
+void event_binding_of(const struct event *created, struct event *binding, struct txn *txn)
+{
+    *binding = (struct event){.type = EVENT_BOUND,
+                              .kind = created->kind,
+                              .ns = created->ns,
+                              .name = created->name,
+                              .node = created->node};
+    *txn = (struct txn){.user = created->placed_by};
 }
 
 const char *event_type_name(enum event_type type)

@@ -7,7 +7,7 @@
  * Encoding: msgpack arrays. Readers skip unknown elements at the end, so that fields can be added.
  *
  *   entry = [format, time_ms, first_revision, [doc ...], [txn ...], callers, [number ...]]
- *   doc   = bin, each document once
+ *   doc   = bin, each document once; statuses of pods may be split (split_status.h)
  *   txn   = [user, request, cause, [event ...]]                  request: bin(16) or nil
  *   event = [type, version, kind key, namespace or nil, name, payload ...]
  *
@@ -36,7 +36,7 @@
 /* The types, with their numbers in the log. Their payloads, with optional elements in brackets:
  *
  *   Created            the object exists       body, [status], [node], [created_s], [embeds_uid],
- *                                            [embeds_prefixed]
+ *                                            [embeds_prefixed], [placed_by]
  *   Updated            it has a new body       body, bumps_generation
  *   StatusChanged      it has a new status     status, [body]
  *   Bound              a pod got a node        node
@@ -88,6 +88,8 @@ enum log_format {
     LOG_FORMAT_ERASURES = 4,   /* old values can be erased: Erased, erased_entry.h, doc_store */
     /* A custom object's body may name its version; APIServices with a server take effect. */
     LOG_FORMAT_EXTENSIONS = 5,
+    LOG_FORMAT_PLACED = 5, /* Created may say who has placed the pod */
+    LOG_FORMAT_SPLIT = 5,  /* split_status.h */
     /* PastDropped, and erasures of what has expired. Written only once --keep-past drops something, so that until
      * then there is a way back to builds without it. */
     LOG_FORMAT_DROPS = 6,
@@ -99,8 +101,9 @@ struct event {
     const struct kind *kind;
     struct str ns; /* p == NULL: cluster-scoped */
     struct str name;
-    struct doc *body, *status;       /* references of the event's creator */
-    struct str node;                 /* or p == NULL; unschedulable: status.nominatedNodeName */
+    struct doc *body, *status; /* references of the event's creator */
+    struct str node;           /* or p == NULL; unschedulable: status.nominatedNodeName */
+    struct str placed_by;      /* created: who chose `node`, if not the creator; else p == NULL */
     union condition_texts condition; /* unschedulable: only the message */
     int64_t created_s;               /* created: creationTimestamp, or 0: the entry's time */
     int64_t deleted_s;               /* deleting: deletionTimestamp */
@@ -121,6 +124,12 @@ struct request_id {
     unsigned char bytes[16]; /* all zero: none */
 };
 
+static inline bool request_id_is_given(const struct request_id *id)
+{
+    static const struct request_id none;
+    return memcmp(id, &none, sizeof none) != 0;
+}
+
 struct txn {
     struct str user; /* "kubernetes-admin", "system:controller:replicaset", "system:node:n1" */
     struct request_id request;
@@ -129,13 +138,17 @@ struct txn {
     struct caller caller; /* when reading */
 };
 
+/* Of a pod that was placed while it was created: the binding that this stands for, which has the same revision. */
+void event_binding_of(const struct event *created, struct event *binding, struct txn *txn);
+
 /* Writing an entry: entry_begin, then for each transaction entry_txn and its events, then
  * entry_finish. Equal documents are written once; the writer holds a reference to each until the
  * entry is finished or freed. */
 struct entry_writer {
-    uint64_t format;   /* enum log_format; 0: the first */
-    struct buf events; /* the encoded transactions so far */
-    struct buf docs;   /* struct doc *, in the order of their index */
+    uint64_t format;     /* enum log_format; 0: the first */
+    struct buf events;   /* the encoded transactions so far */
+    struct buf docs;     /* struct doc *, in the order of their index */
+    struct buf statuses; /* uint32_t: the numbers of those that nodes report of pods */
     struct map doc_index;
     size_t doc_bytes;
     uint32_t doc_count, txn_count, event_count;

@@ -4,7 +4,7 @@
 
 #include "proto/log/event.h"
 
-enum { ENTRY_FIELDS = 5, ENTRY_DOCS = 3, TXN_FIELDS = 4, EVENT_FIELDS = 5, PAYLOAD_MAX = 6 };
+enum { ENTRY_FIELDS = 5, ENTRY_DOCS = 3, TXN_FIELDS = 4, EVENT_FIELDS = 5, PAYLOAD_MAX = 7 };
 enum { CALLER_FIELDS = 2 }; /* optional ones at the end of an entry */
 
 /* An element of a payload. */
@@ -19,6 +19,7 @@ enum payload_item {
     PAYLOAD_BUMPS_GENERATION,
     PAYLOAD_EMBEDS_UID, /* true or nil */
     PAYLOAD_EMBEDS_PREFIXED,
+    PAYLOAD_PLACED_BY,
     PAYLOAD_CONDITION_TYPE,
     PAYLOAD_CONDITION_STATUS,
     PAYLOAD_CONDITION_REASON,

@@ -4,13 +4,14 @@
 #include "proto/log/erased_entry.h"
 #include "proto/log/event_internal.h"
 #include "proto/log/outline.h"
+#include "proto/log/split_status.h"
 
 #include <assert.h>
 
 /* A document of the entry. It is made when an event needs it, on the thread that folds: its digest takes as
  * long as all checks together. */
 struct reader_doc {
-    struct str bytes;
+    struct listed_doc listed;
     struct doc *made;
 };
 
@@ -20,6 +21,9 @@ struct reader {
     uint32_t extra; /* unknown elements at the end */
     struct reader_doc *docs;
     uint32_t doc_count, txn_count;
+    struct buf joined;     /* the last split status */
+    size_t joined_bytes;   /* of all so far */
+    bool outline;          /* outline.h */
     struct doc *stand_in;  /* for all documents, or NULL */
     entry_wants_fn *wants; /* NULL: every event */
     void *ctx;
@@ -121,23 +125,45 @@ static int reader_count(struct reader *r, bool callers)
     return 0;
 }
 
-static bool reader_check_doc(const struct reader_doc *d)
+static bool is_document(struct str bytes)
 {
-    return mp_valid(d->bytes.p, d->bytes.n) && mp_whole(d->bytes.p, d->bytes.n).type == MP_MAP;
+    return mp_valid(bytes.p, bytes.n) && mp_whole(bytes.p, bytes.n).type == MP_MAP;
+}
+
+/* A split status can only be checked as a whole, so it is made at once. */
+static bool reader_join(struct reader *r, struct reader_doc *d)
+{
+    uint32_t form = d->listed.form;
+    buf_clear(&r->joined);
+    if (form >= r->doc_count || r->docs[form].listed.type != LISTED_FORM ||
+        !split_status_join(r->docs[form].listed.bytes, d->listed.bytes,
+                           SPLIT_STATUS_BYTES_MAX - r->joined_bytes, &r->joined) ||
+        !is_document(buf_str(&r->joined)))
+        return false;
+    r->joined_bytes += r->joined.len;
+    d->made = doc_new(r->joined.data, r->joined.len);
+    return true;
+}
+
+static bool reader_check_doc(struct reader *r, struct reader_doc *d)
+{
+    if (d->listed.type == LISTED_SPLIT) return reader_join(r, d);
+    return d->listed.type == LISTED_FORM || is_document(d->listed.bytes);
 }
 
 static int reader_docs(struct reader *r)
 {
-    struct mp all, bytes;
+    struct mp all;
     if (!reader_step(r, MP_ARRAY, &all) || all.count > (size_t)(r->at.end - r->at.p))
         return reader_damaged(r, "entry");
     r->docs = mem_alloc(((size_t)all.count + 1) * sizeof *r->docs);
     for (; r->doc_count < all.count; r->doc_count++) {
         struct reader_doc *d = &r->docs[r->doc_count];
-        if (!reader_step(r, MP_BIN, &bytes)) return reader_damaged(r, "a document");
-        *d = (struct reader_doc){.bytes = bytes.s};
-        if (!r->wants && !reader_check_doc(d)) return reader_damaged(r, "a document");
+        d->made = NULL;
+        if (!listed_doc_read(&r->at, &d->listed)) return reader_damaged(r, "a document");
     }
+    for (uint32_t i = 0; !r->wants && !r->outline && i < r->doc_count; i++)
+        if (!reader_check_doc(r, &r->docs[i])) return reader_damaged(r, "a document");
     return 0;
 }
 
@@ -145,9 +171,10 @@ static bool reader_doc(struct reader *r, struct mp v, struct doc **out)
 {
     if (v.type != MP_INT || v.i < 0 || v.i >= r->doc_count) return false;
     struct reader_doc *d = &r->docs[v.i];
+    if (d->listed.type == LISTED_FORM) return false;
     if ((*out = r->stand_in)) return true;
-    if (!d->made && r->wants && !reader_check_doc(d)) return false;
-    if (!d->made) d->made = doc_new(d->bytes.p, d->bytes.n);
+    if (!d->made && r->wants && !reader_check_doc(r, d)) return false;
+    if (!d->made) d->made = doc_new(d->listed.bytes.p, d->listed.bytes.n);
     *out = d->made;
     return true;
 }
@@ -171,6 +198,8 @@ static bool reader_payload(struct reader *r, uint8_t item, struct event *e)
         return reader_doc(r, v, &e->status);
     case PAYLOAD_NODE:
         return reader_text(v, &e->node);
+    case PAYLOAD_PLACED_BY:
+        return reader_text(v, &e->placed_by);
     case PAYLOAD_CREATED_S:
         e->created_s = v.i;
         return v.type == MP_INT;
@@ -334,10 +363,11 @@ static int reader_open(struct reader *r, struct str bytes)
     struct mp txns;
     int rc = reader_head(r, bytes);
     if (!rc) rc = reader_docs(r);
-    if (!rc) rc = reader_count(r, r->extra >= CALLER_FIELDS);
+    if (!rc && !r->outline) rc = reader_count(r, r->extra >= CALLER_FIELDS);
     if (rc) return rc;
     if (!reader_step(r, MP_ARRAY, &txns)) return reader_damaged(r, "entry");
     r->txn_count = txns.count;
+    if (r->outline) r->head.event_count = txns.count;
     return 0;
 }
 
@@ -356,6 +386,7 @@ static void reader_close(struct reader *r)
     struct doc **made = (struct doc **)r->made.data;
     for (size_t i = 0; i < r->made.len / sizeof(struct doc *); i++) doc_unref(made[i]);
     buf_free(&r->made);
+    buf_free(&r->joined);
     for (uint32_t i = 0; i < r->doc_count; i++) doc_unref(r->docs[i].made);
     mem_free(r->docs);
     caller_table_free(&r->callers);
@@ -376,9 +407,10 @@ int entry_read(struct str bytes, entry_event_fn *fn, void *ctx, struct error *er
     return entry_find(bytes, NULL, fn, ctx, err);
 }
 
-int entry_open(struct opened_entry **out, struct str bytes, struct error *err)
+static int open_as(struct opened_entry **out, struct str bytes, bool outline, struct error *err)
 {
     struct opened_entry *e = mem_new(struct opened_entry);
+    e->reader.outline = outline;
     e->reader.err = err;
     int rc = reader_open(&e->reader, bytes);
     if (rc)
@@ -386,6 +418,16 @@ int entry_open(struct opened_entry **out, struct str bytes, struct error *err)
     else
         *out = e;
     return rc;
+}
+
+int entry_open(struct opened_entry **out, struct str bytes, struct error *err)
+{
+    return open_as(out, bytes, false, err);
+}
+
+int entry_open_outline(struct opened_entry **out, struct str bytes, struct error *err)
+{
+    return open_as(out, bytes, true, err);
 }
 
 const struct entry_head *entry_head(const struct opened_entry *e)
@@ -404,6 +446,7 @@ int entry_outlines(struct opened_entry *e, entry_event_fn *fn, void *ctx, struct
     e->reader.stand_in = doc_empty();
     int rc = entry_events(e, fn, ctx, err);
     doc_unref(e->reader.stand_in);
+    e->reader.head.event_count = (uint32_t)(e->reader.revision - e->reader.head.first_revision);
     return rc;
 }
 

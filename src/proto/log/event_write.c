@@ -2,6 +2,7 @@
  * are collected and written when it is finished. */
 #include "base/mem.h"
 #include "proto/log/event_internal.h"
+#include "proto/log/split_status.h"
 
 #include <assert.h>
 
@@ -16,6 +17,7 @@ static void entry_reset(struct entry_writer *w)
     for (uint32_t i = 0; i < w->doc_count; i++) doc_unref(docs[i]);
     map_free(&w->doc_index);
     buf_clear(&w->docs);
+    buf_clear(&w->statuses);
     buf_clear(&w->events);
     buf_clear(&w->caller_numbers);
     caller_list_clear(&w->callers);
@@ -27,6 +29,7 @@ void entry_free(struct entry_writer *w)
 {
     entry_reset(w);
     buf_free(&w->docs);
+    buf_free(&w->statuses);
     buf_free(&w->events);
     buf_free(&w->caller_numbers);
 }
@@ -38,7 +41,6 @@ static void entry_end_txn(struct entry_writer *w)
 
 void entry_txn(struct entry_writer *w, const struct txn *txn)
 {
-    static const struct request_id none;
     entry_end_txn(w);
     if (txn->client)
         mp_put_uint(&w->caller_numbers, caller_list_add(&w->callers, txn->client));
@@ -46,7 +48,7 @@ void entry_txn(struct entry_writer *w, const struct txn *txn)
         mp_put_nil(&w->caller_numbers);
     mp_put_array(&w->events, TXN_FIELDS);
     mp_put_str(&w->events, txn->user);
-    if (memcmp(&txn->request, &none, sizeof none) == 0)
+    if (!request_id_is_given(&txn->request))
         mp_put_nil(&w->events);
     else
         mp_put_bin(&w->events, txn->request.bytes, sizeof txn->request.bytes);
@@ -82,6 +84,14 @@ static void entry_put_doc(struct entry_writer *w, struct doc *d, bool optional)
         mp_put_nil(&w->events);
 }
 
+static void entry_put_status(struct entry_writer *w, const struct event *e, bool optional)
+{
+    uint32_t next = w->doc_count;
+    entry_put_doc(w, e->status, optional);
+    if (w->doc_count > next && e->type == EVENT_STATUS && e->kind == kind_pod)
+        buf_append(&w->statuses, &next, sizeof next);
+}
+
 static void entry_put_text(struct entry_writer *w, struct str s, bool optional)
 {
     if (s.p || !optional)
@@ -99,7 +109,10 @@ static void entry_put_payload(struct entry_writer *w, const struct event *e, uin
         entry_put_doc(w, e->body, optional);
         break;
     case PAYLOAD_STATUS:
-        entry_put_doc(w, e->status, optional);
+        entry_put_status(w, e, optional);
+        break;
+    case PAYLOAD_PLACED_BY:
+        entry_put_text(w, e->placed_by, optional);
         break;
     case PAYLOAD_NODE:
         assert(e->node.p || optional);
@@ -136,7 +149,8 @@ static void entry_put_payload(struct entry_writer *w, const struct event *e, uin
  * which older builds can read. Returns how many elements, and versions, can be left out. */
 static uint32_t event_spare(const struct event *e)
 {
-    if (e->type == EVENT_CREATED) return e->embeds_prefixed ? 0 : e->embeds_uid ? 1 : 2;
+    if (e->type == EVENT_CREATED)
+        return e->placed_by.p ? 0 : e->embeds_prefixed ? 1 : e->embeds_uid ? 2 : 3;
     return e->type == EVENT_UNSCHEDULABLE && !e->node.p;
 }
 
@@ -173,8 +187,9 @@ void entry_finish(struct entry_writer *w, int64_t time_ms, uint64_t first_revisi
     mp_put_uint(out, w->format ? w->format : LOG_FORMAT_FIRST);
     mp_put_int(out, time_ms);
     mp_put_uint(out, first_revision);
-    mp_put_array(out, w->doc_count);
-    for (uint32_t i = 0; i < w->doc_count; i++) mp_put_bin(out, docs[i]->bytes, docs[i]->len);
+    size_t statuses = w->format >= LOG_FORMAT_SPLIT ? w->statuses.len / sizeof(uint32_t) : 0;
+    split_status_put_docs(docs, w->doc_count, (const uint32_t *)w->statuses.data,
+                          (uint32_t)statuses, out);
     mp_put_array(out, w->txn_count);
     buf_append(out, w->events.data, w->events.len);
     if (w->callers.count) {

@@ -29,7 +29,7 @@ static const struct {
     {STR("initContainerStatuses"), FIELD_ABOVE},
     {STR("ephemeralContainerStatuses"), FIELD_ABOVE},
 };
-enum { FIELDS = sizeof fields / sizeof *fields, OWN_VALUES_MAX = 24 };
+enum { FIELDS = sizeof fields / sizeof *fields };
 enum { FORMS_SWEPT = 256 }; /* at least so many */
 
 /* Encoded texts, one behind the other, in the order of their numbers. */
@@ -132,6 +132,7 @@ struct splitter {
     struct buf *form;
     struct str own[OWN_VALUES_MAX];
     unsigned count;
+    bool for_log; /* a hole means something in this process only */
 };
 
 static enum field field_of(struct str key)
@@ -141,6 +142,14 @@ static enum field field_of(struct str key)
     return FIELD_SHARED;
 }
 
+static void split_piece(struct splitter *s, const char *end)
+{
+    if (s->for_log)
+        mp_put_bin(s->form, s->copied, (size_t)(end - s->copied));
+    else
+        buf_append(s->form, s->copied, (size_t)(end - s->copied));
+}
+
 /* Equal values get one hole: most times of a pod are the same. */
 static bool split_value(struct splitter *s, struct str value)
 {
@@ -148,8 +157,11 @@ static bool split_value(struct splitter *s, struct str value)
     while (i < s->count && !str_eq(s->own[i], value)) i++;
     if (i == OWN_VALUES_MAX) return false;
     if (i == s->count) s->own[s->count++] = value;
-    buf_append(s->form, s->copied, (size_t)(value.p - s->copied));
-    mp_put_hole(s->form, (uint8_t)i);
+    split_piece(s, value.p);
+    if (s->for_log)
+        mp_put_uint(s->form, i);
+    else
+        mp_put_hole(s->form, (uint8_t)i);
     s->copied = s->c.p;
     return true;
 }
@@ -183,15 +195,21 @@ static bool split_next(struct splitter *s, enum field field)
 }
 
 /* False: the status has no values of its own, or too many. */
-static bool split_status(const struct doc *whole, struct buf *form, struct buf *own)
+static bool split_status(const struct doc *whole, bool for_log, struct buf *form, struct buf *own)
 {
-    struct splitter s = {{whole->bytes, whole->bytes + whole->len}, whole->bytes, form, {{0}}, 0};
+    struct splitter s = {
+        {whole->bytes, whole->bytes + whole->len}, whole->bytes, form, {{0}}, 0, for_log};
     buf_clear(form);
     buf_clear(own);
     if (!split_next(&s, FIELD_ABOVE) || !s.count) return false;
-    buf_append(form, s.copied, (size_t)(s.c.end - s.copied));
+    split_piece(&s, s.c.end);
     for (unsigned i = 0; i < s.count; i++) buf_append(own, s.own[i].p, s.own[i].n);
     return true;
+}
+
+bool status_split_for_log(const struct doc *whole, struct buf *form, struct buf *own)
+{
+    return split_status(whole, true, form, own);
 }
 
 /* --- forms --- */
@@ -223,7 +241,7 @@ static void sweep_forms(struct status_forms *forms)
 void status_share(struct status_forms *forms, struct object_status *s)
 {
     if (!s->form || s->own || s->form->stored) return;
-    if (!split_status(s->form, &forms->form, &forms->own)) return;
+    if (!split_status(s->form, false, &forms->form, &forms->own)) return;
     uint64_t hash = hash_bytes(forms->form.data, forms->form.len);
     struct doc *form = hash_set_find(&forms->all, hash, form_is, &forms->form);
     if (!form) {

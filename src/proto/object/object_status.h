@@ -55,6 +55,10 @@ static inline bool status_is(struct object_status a, struct object_status b)
     return a.form == b.form && a.own == b.own;
 }
 
+/* The two parts as the log has them (log/split_status.h). False: the status has no values of its own, or too many. */
+enum { OWN_VALUES_MAX = 24 };
+bool status_split_for_log(const struct doc *whole, struct buf *form, struct buf *own);
+
 /* The forms of one world. Not thread-safe. */
 struct status_forms {
     struct hash_set all;  /* struct doc *, a reference to each */

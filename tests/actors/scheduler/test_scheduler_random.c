@@ -77,7 +77,9 @@ static void pod_comes(struct chaos *c)
         "'resources':{'requests':{'cpu':'%s','example.com/x%u':'1'}}%s}]}}",
         pick(c, PODS), pick(c, 3), owner, wishes[pick(c, sizeof wishes / sizeof wishes[0])],
         cpu[pick(c, 4)], pick(c, 3), ports);
-    wish(c, fixture_command(COMMAND_CREATE, kind_pod, text));
+    struct command *command = fixture_command(COMMAND_CREATE, kind_pod, text);
+    if (pick(c, 2)) command->api_version = "v1"; /* of a client: it may be placed at once */
+    wish(c, command);
 }
 
 static void pod_alters(struct chaos *c)
@@ -301,6 +303,7 @@ static void chaos(uint64_t seed)
     audit(c->follower.scheduler, c->follower.world);
     follower_compare(&c->follower, c->sched.scheduler);
     assert_true(c->restored > 0 && c->behind > 0 && c->lost > 0 && c->placed > STEPS);
+    assert_true(c->sched.scheduler->at_once.count > 0);
     follower_close(&c->follower);
     sched_close(&c->sched);
     mem_free(c->world.matches);

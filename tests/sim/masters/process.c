@@ -28,6 +28,13 @@ static void process_random(struct host *h, void *bytes, size_t n)
         ((unsigned char *)bytes)[i] = (unsigned char)(sim_random(proc->m->sim) >> 32);
 }
 
+static void process_alarm(void *arg)
+{
+    struct master_process *proc = arg;
+    proc->alarm_set = false;
+    process_wake(proc);
+}
+
 /* One turn of the core thread: posted tasks first, then the core. */
 static void process_turn(void *arg)
 {
@@ -35,6 +42,10 @@ static void process_turn(void *arg)
     proc->turn_scheduled = false;
     inbox_drain(&proc->inbox);
     if (core_turn(&proc->core)) process_wake(proc);
+    uint64_t ms = core_wake_in_ms(&proc->core);
+    if (!ms || proc->alarm_set) return;
+    proc->alarm_set = true;
+    sim_after(proc->m->sim, proc, ms * MS, process_alarm, proc);
 }
 
 void process_wake(struct master_process *proc)

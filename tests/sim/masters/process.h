@@ -40,7 +40,7 @@ struct sim_token_issuer {
 struct master_process {
     struct sim_master *m;
     uint64_t incarnation;
-    bool dead, turn_scheduled, edge_turn_scheduled;
+    bool dead, turn_scheduled, edge_turn_scheduled, alarm_set;
     uint64_t paused_until;
     struct host host;
     uint64_t clock_base_us, clock_jump_us, born_us;

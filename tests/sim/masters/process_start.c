@@ -45,6 +45,7 @@ static int process_open(struct master_process *proc, struct error *err)
                                 .scrub_round_ms = s->scrub_round_ms,
                                 .reviewer = sim_reviewer(proc),
                                 .review_ms = 10000,
+                                .hold_clients = 2, /* there are few */
                                 .keep_past = s->keep_past,
                                 /* Else clients/job_client.c is the controller of Jobs. */
                                 .controllers = s->workloads ? "*" : "*,-job",

@@ -125,6 +125,7 @@ const struct guard_name guard_names[GUARD_NAMES] = {
     {"keys", GUARD_KEYS, "keys"},
     {"states", GUARD_STATES, "states"},
     {"formats", GUARD_FORMATS, "upgrade"},
+    {"late-fold", GUARD_LATE_FOLD, "harass"},
     {"S9", GUARD_S9, "members"},
     {"members-pending", GUARD_MEMBERS_PENDING, "members"},
     {"members-own-term", GUARD_MEMBERS_OWN_TERM, "members"},

@@ -46,6 +46,11 @@ struct pending *pod_group_after(const struct pod_group *group, uint64_t order)
     return node ? container_of(node, struct pending, node) : NULL;
 }
 
+bool queue_has_group(const struct queue *q, const struct pod_group_id *id)
+{
+    return map_get(&q->groups, id, sizeof *id) != NULL;
+}
+
 static struct pod_group *pod_group_get(struct queue *q, const struct pod_group_id *id)
 {
     struct pod_group *group = map_get(&q->groups, id, sizeof *id);

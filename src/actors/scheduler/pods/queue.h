@@ -73,6 +73,7 @@ struct pending *queue_find(const struct queue *q, const struct uid *uid);
 /* Makes a pending pod that is in no group yet. */
 struct pending *queue_add(struct queue *q, const struct object *pod);
 void queue_remove(struct queue *q, struct pending *p);
+bool queue_has_group(const struct queue *q, const struct pod_group_id *id);
 /* Puts the pod into this group. */
 void queue_enter(struct queue *q, struct pending *p, const struct pod_group_id *id);
 /* Takes the pod out of its group, or out of `later`. */

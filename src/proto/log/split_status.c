@@ -1,0 +1,128 @@
+#include "proto/log/split_status.h"
+
+#include "base/mem.h"
+#include "proto/codec/mp_pairs.h"
+#include "proto/object/object_status.h"
+
+struct form {
+    uint32_t uses, number; /* in the list; 0: not given yet */
+    size_t len;
+    char bytes[];
+};
+
+struct parts {
+    struct form *form; /* NULL: it stays whole */
+    size_t own_at, own_len;
+};
+
+struct splitting {
+    struct parts *parts; /* by the numbers of the documents */
+    struct map forms;    /* by their bytes */
+    struct buf own;      /* the values of all statuses */
+    struct buf listed;   /* the forms that are used, as elements of the list */
+};
+
+static struct form *form_get(struct splitting *s, const struct buf *bytes)
+{
+    struct form *f = map_get(&s->forms, bytes->data, bytes->len);
+    if (f) return f;
+    f = mem_alloc(sizeof *f + bytes->len);
+    *f = (struct form){.len = bytes->len};
+    memcpy(f->bytes, bytes->data, f->len);
+    map_put(&s->forms, f->bytes, f->len, f);
+    return f;
+}
+
+static void split_all(struct splitting *s, struct doc *const *docs, const uint32_t *statuses,
+                      uint32_t count)
+{
+    buf_auto struct buf form = BUF_INIT, own = BUF_INIT;
+    size_t joined = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct doc *d = docs[statuses[i]];
+        joined += d->len;
+        if (joined > SPLIT_STATUS_BYTES_MAX) return;
+        if (!status_split_for_log(d, &form, &own)) continue;
+        struct form *f = form_get(s, &form);
+        f->uses++;
+        s->parts[statuses[i]] = (struct parts){f, s->own.len, own.len};
+        buf_append(&s->own, own.data, own.len);
+    }
+}
+
+/* Returns the length of the list. */
+static uint32_t list_forms(struct splitting *s, uint32_t docs)
+{
+    uint32_t count = docs;
+    for (uint32_t i = 0; i < docs; i++) {
+        struct form *f = s->parts[i].form;
+        if (!f || f->uses < 2 || f->number) continue;
+        f->number = count++;
+        mp_put_array(&s->listed, 1);
+        mp_put_bin(&s->listed, f->bytes, f->len);
+    }
+    return count;
+}
+
+void split_status_put_docs(struct doc *const *docs, uint32_t count, const uint32_t *statuses,
+                           uint32_t status_count, struct buf *out)
+{
+    struct splitting s = {.parts = mem_zalloc(((size_t)count + 1) * sizeof *s.parts)};
+    if (status_count > 1) split_all(&s, docs, statuses, status_count);
+    mp_put_array(out, list_forms(&s, count));
+    for (uint32_t i = 0; i < count; i++) {
+        const struct parts *p = &s.parts[i];
+        if (!p->form || !p->form->number) {
+            mp_put_bin(out, docs[i]->bytes, docs[i]->len);
+            continue;
+        }
+        mp_put_array(out, 2);
+        mp_put_uint(out, p->form->number);
+        mp_put_bin(out, s.own.data + p->own_at, p->own_len);
+    }
+    buf_append(out, s.listed.data, s.listed.len);
+    struct form *f;
+    for (size_t i = 0; (f = map_next(&s.forms, &i));) mem_free(f);
+    map_free(&s.forms);
+    buf_free(&s.own);
+    buf_free(&s.listed);
+    mem_free(s.parts);
+}
+
+bool listed_doc_read(struct mp_cursor *c, struct listed_doc *out)
+{
+    struct mp v;
+    *out = (struct listed_doc){.type = LISTED_WHOLE};
+    if (!mp_step_inline(c, &v)) return false;
+    if (v.type == MP_ARRAY) {
+        if (v.count != 1 && v.count != 2) return false;
+        out->type = v.count == 1 ? LISTED_FORM : LISTED_SPLIT;
+        if (!mp_step_inline(c, &v)) return false;
+    }
+    if (out->type == LISTED_SPLIT) {
+        if (v.type != MP_INT || v.i < 0 || v.i > UINT32_MAX) return false;
+        out->form = (uint32_t)v.i;
+        if (!mp_step_inline(c, &v)) return false;
+    }
+    if (v.type != MP_BIN) return false;
+    out->bytes = v.s;
+    return true;
+}
+
+bool split_status_join(struct str form, struct str own, size_t most, struct buf *out)
+{
+    struct mp values[OWN_VALUES_MAX], v;
+    struct mp_cursor c = {own.p, own.p + own.n};
+    int64_t count = 0;
+    for (; c.p < c.end; count++)
+        if (count == OWN_VALUES_MAX || !mp_next(&c, &values[count])) return false;
+    c = (struct mp_cursor){form.p, form.p + form.n};
+    for (bool is_piece = true; c.p < c.end; is_piece = !is_piece) {
+        if (!mp_step_inline(&c, &v) || v.type != (is_piece ? MP_BIN : MP_INT)) return false;
+        if (!is_piece && (v.i < 0 || v.i >= count)) return false;
+        struct str next = is_piece ? v.s : values[v.i].raw;
+        if (out->len + next.n > most) return false;
+        buf_append(out, next.p, next.n);
+    }
+    return true;
+}

@@ -1,0 +1,82 @@
+/* After an entry of many clients the next one waits a little for them. */
+#include "actors/fixture.h"
+
+enum { MANY = 10 };
+
+static struct fixture *open_holding(void)
+{
+    struct fixture *s = fixture_open_as(NULL, &(struct system_options){.hold_clients = MANY});
+    fixture_advance(s, 1000);
+    return s;
+}
+
+/* Returns how many entries the turn after them has written. The clock stands still. */
+static uint64_t send(struct fixture *s, unsigned clients)
+{
+    uint64_t before = s->entries;
+    for (unsigned i = 0; i < clients; i++) {
+        mem_auto char *text =
+            mem_printf("{'metadata':{'name':'c%llu'}}", (unsigned long long)fixture_random64(s));
+        struct command *c = fixture_command(COMMAND_CREATE, kind_configmap, text);
+        fixture_random(&s->host, &c->request, sizeof c->request);
+        system_send(s->system, c);
+    }
+    fixture_turn(s);
+    return s->entries - before;
+}
+
+static void a_lone_client_never_waits(void **state)
+{
+    (void)state;
+    struct fixture *s = open_holding();
+    for (int i = 0; i < 3 * MANY; i++) assert_int_equal(send(s, 1), 1);
+    assert_int_equal(system_held_until(s->system), 0);
+    fixture_close(s);
+}
+
+static void the_wait_ends_when_all_are_back(void **state)
+{
+    (void)state;
+    struct fixture *s = open_holding();
+    assert_int_equal(send(s, MANY), 1);
+    assert_int_equal(send(s, MANY - 1), 0);
+    assert_false(system_has_work(s->system)); /* the loop may sleep */
+    assert_int_equal(send(s, 1), 1);
+    fixture_close(s);
+}
+
+static void the_wait_ends_in_time_and_does_not_repeat(void **state)
+{
+    (void)state;
+    struct fixture *s = open_holding();
+    assert_int_equal(send(s, MANY), 1);
+    assert_int_equal(send(s, 1), 0);
+    assert_int_equal(system_held_until(s->system), s->now_ms + SYSTEM_HOLD_MS);
+    s->now_ms += SYSTEM_HOLD_MS;
+    assert_int_equal(send(s, 0), 1);
+    assert_int_equal(send(s, 1), 1);
+    fixture_close(s);
+}
+
+static void a_new_lead_does_not_wait(void **state)
+{
+    (void)state;
+    struct fixture *s = open_holding();
+    assert_int_equal(send(s, MANY), 1);
+    system_lead(s->system, false);
+    assert_int_equal(system_held_until(s->system), 0);
+    system_lead(s->system, true);
+    assert_int_equal(send(s, 1), 1);
+    fixture_close(s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_lone_client_never_waits),
+        cmocka_unit_test(the_wait_ends_when_all_are_back),
+        cmocka_unit_test(the_wait_ends_in_time_and_does_not_repeat),
+        cmocka_unit_test(a_new_lead_does_not_wait),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
