@@ -1,6 +1,6 @@
 /* Input: an entry of the log, or a version of an object. Decoding never reads out of bounds, and
  * returns either valid data or an error. */
-#include "proto/log/event.h"
+#include "proto/log/outline.h"
 
 #include <assert.h>
 #include <stdint.h>
@@ -24,6 +24,17 @@ static struct doc *fuzz_find(void *ctx, const struct digest *d)
     return doc_empty();
 }
 
+/* `whole`: the head of an entry that could be read, or NULL. */
+static void fuzz_outline(struct str bytes, const struct entry_head *whole)
+{
+    struct opened_entry *e = NULL;
+    uint32_t seen = 0;
+    int rc = entry_open_outline(&e, bytes, NULL);
+    if (!rc) rc = entry_outlines(e, fuzz_event, &seen, NULL);
+    if (whole) assert(!rc && entry_head(e)->event_count == whole->event_count);
+    entry_close(e);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct str bytes = {(const char *)data, size};
@@ -37,6 +48,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(rc == 0 || err.text[0]);
     assert(seen <= head.event_count || peeked);
     if (rc == 0) assert(peeked == 0 && seen == head.event_count);
+    fuzz_outline(bytes, rc ? NULL : &head);
     struct mp caller = entry_caller(bytes, head.first_revision);
     assert(caller.type == MP_END || mp_valid(caller.raw.p, caller.raw.n));
     if (object_decode(bytes, fuzz_find, NULL, &o, NULL)) return 0;

@@ -178,11 +178,12 @@ struct survey *survey_begin(struct world *w)
 
 int survey_see(struct survey *s, uint64_t index, struct opened_entry *e, struct error *err)
 {
-    const struct entry_head head = *entry_head(e);
+    struct entry_head head = *entry_head(e);
     s->index = index;
     int rc = entry_check_place(&head, index, s->revision, err);
     if (!rc && (rc = entry_outlines(e, see_event, s, err)))
         rc = error_wrap(err, rc, "entry %llu", (unsigned long long)index);
+    head = *entry_head(e);
     entry_close(e);
     if (rc) return rc;
     const struct gap gap = {head.first_revision, head.first_revision - 1 - s->revision};

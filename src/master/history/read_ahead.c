@@ -7,7 +7,7 @@
 #include <pthread.h>
 
 enum {
-    STRETCHES = 4,
+    STRETCHES = 8,
     STRETCH_BYTES = 256 << 10,
     STRETCH_ENTRIES = 256,
     ENTRY_BYTES = 1 << 20, /* of the longest common entries */
@@ -31,6 +31,7 @@ struct stretch {
 struct read_ahead {
     read_ahead_source *next;
     void *ctx;
+    read_ahead_opener *open;
     pthread_t thread;
     bool threaded; /* else read_ahead_next reads */
     pthread_mutex_t lock;
@@ -55,7 +56,7 @@ static void stretch_read(struct read_ahead *a, struct stretch *s)
     }
     for (size_t i = 0; i < s->count; i++) {
         struct ahead_entry *e = &s->entries[i];
-        int rc = entry_open(&e->entry, (struct str){s->bytes.data + e->at, e->n}, &s->err);
+        int rc = a->open(&e->entry, (struct str){s->bytes.data + e->at, e->n}, &s->err);
         if (!rc) continue;
         s->rc = error_wrap(&s->err, rc, "entry %llu", (unsigned long long)e->index);
         s->count = i;
@@ -95,11 +96,12 @@ static void *ahead_main(void *ctx)
     return NULL;
 }
 
-struct read_ahead *read_ahead_start(read_ahead_source *next, void *ctx)
+struct read_ahead *read_ahead_start(read_ahead_source *next, void *ctx, read_ahead_opener *opener)
 {
     struct read_ahead *a = mem_new(struct read_ahead);
     a->next = next;
     a->ctx = ctx;
+    a->open = opener;
     pthread_mutex_init(&a->lock, NULL);
     pthread_cond_init(&a->changed, NULL);
     /* Here and not on the new thread, whose memory comes in small pages. */

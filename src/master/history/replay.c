@@ -5,6 +5,7 @@
 #include "master/history/kept_past.h"
 #include "master/history/read_ahead.h"
 #include "master/real_host.h"
+#include "proto/log/outline.h"
 #include "proto/scalar/moment.h"
 #include "proto/scalar/time_zone.h"
 
@@ -235,7 +236,7 @@ int replay_towards(struct replay *r, uint64_t revision, uint64_t at_most, struct
     int rc = r->world->revision < revision ? replay_go_on(r, err) : 0;
     if (rc || r->world->revision >= revision) return rc;
     store_cursor_hurry(r->cursor);
-    struct read_ahead *ahead = read_ahead_start(replay_next, r);
+    struct read_ahead *ahead = read_ahead_start(replay_next, r, entry_open);
     world_begin_bulk(r->world);
     while (!rc && r->world->revision < revision) {
         uint64_t index;
@@ -278,10 +279,9 @@ static int next_needed(void *ctx, struct record *out, struct error *err)
 typedef int survey_step(struct survey *s, uint64_t index, struct opened_entry *e,
                         struct error *err);
 
-static int read_all(read_ahead_source *next, void *ctx, survey_step *step, struct survey *s,
+static int read_all(struct read_ahead *ahead, survey_step *step, struct survey *s,
                     struct error *err)
 {
-    struct read_ahead *ahead = read_ahead_start(next, ctx);
     struct opened_entry *entry;
     uint64_t index;
     int rc;
@@ -299,11 +299,11 @@ int replay_to_end(struct replay *r, struct error *err)
     struct survey *s = survey_begin(r->world);
     struct second_reading again = {r->store, s, NULL, r->world->index + 1};
     store_cursor_hurry(r->cursor);
-    rc = read_all(replay_next, r, survey_see, s, err);
+    rc = read_all(read_ahead_start(replay_next, r, entry_open_outline), survey_see, s, err);
     store_cursor_close(r->cursor);
     r->cursor = NULL;
     survey_choose(s);
-    if (!rc) rc = read_all(next_needed, &again, survey_fold, s, err);
+    if (!rc) rc = read_all(read_ahead_start(next_needed, &again, entry_open), survey_fold, s, err);
     store_cursor_close(again.cursor);
     survey_end(s);
     return rc;

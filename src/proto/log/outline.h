@@ -4,7 +4,10 @@
 
 #include "proto/log/event.h"
 
-/* As entry_events, with the same checks, but an empty document stands for each body and status. */
+/* As entry_open, but checks no document and leaves out the callers. Until entry_outlines has returned, the head's
+ * event_count only tells whether there are any. */
+int entry_open_outline(struct opened_entry **out, struct str bytes, struct error *err);
+/* As entry_events, but an empty document stands for each body and status. */
 int entry_outlines(struct opened_entry *e, entry_event_fn *fn, void *ctx, struct error *err);
 
 #endif

@@ -1,12 +1,19 @@
 /* Reading many records at once. */
 #include "store/log/log_internal.h"
 
+/* So many records keep digest_many busy. More would leave the processor's cache, and let a reader on another thread
+ * run dry meanwhile. */
+static bool batch_is_enough(const struct batch *b)
+{
+    return b->count >= 64 && b->bytes.len >= 512 << 10;
+}
+
 int batch_read(struct batch *b, struct reader *r, uint64_t index, size_t bytes, struct error *err)
 {
     int rc = 0;
     buf_clear(&b->bytes);
     b->count = 0;
-    for (; !rc && index <= r->last && b->bytes.len < bytes; index++) {
+    for (; !rc && index <= r->last && b->bytes.len < bytes && !batch_is_enough(b); index++) {
         mem_grow(b->links, b->count, b->cap, 16);
         struct chain_link *l = &b->links[b->count];
         rc = reader_copy(r, index, &b->bytes, &l->record, &l->previous, err);
