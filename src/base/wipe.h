@@ -13,6 +13,8 @@
 
 /* Set by a master before it starts threads. Other programs do not pay for it. */
 extern bool wipe_when_freed;
+/* Set around a call that frees only ciphertext. */
+extern _Thread_local bool wipe_paused;
 
 void buf_wipe(struct buf *b); /* buf_clear, which overwrites the content */
 /* What the calls of the caller have left behind on this thread's stack. In an event loop it belongs in a timer: the

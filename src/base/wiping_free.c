@@ -47,7 +47,7 @@ void free(void *p) // NOLINT(readability-inconsistent-declaration-parameter-name
 {
     if (!p) return;
     if (!next_free) find_allocator();
-    if (wipe_when_freed) wipe_block(p, malloc_usable_size(p));
+    if (wipe_when_freed && !wipe_paused) wipe_block(p, malloc_usable_size(p));
     if (next_free) next_free(p);
 }
 

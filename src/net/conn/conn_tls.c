@@ -1,6 +1,7 @@
 /* TLS inside a connection. OpenSSL reads and writes through a BIO of our own, which takes
  * ciphertext from the loop's read buffer and appends to the connection's output, so an idle
  * connection keeps no buffers. */
+#include "base/wipe.h"
 #include "net/conn/conn_internal.h"
 #include "net/tls/tls_internal.h"
 
@@ -159,7 +160,10 @@ bool conn_tls_encrypt(struct conn *c, size_t n)
 {
     size_t written = 0;
     ERR_clear_error();
-    if (SSL_write_ex(c->ssl, c->plain.data + c->plain_at, n, &written) == 1) {
+    wipe_paused = true; /* OpenSSL encrypts in place, in 16 KB that it frees after each write */
+    int result = SSL_write_ex(c->ssl, c->plain.data + c->plain_at, n, &written);
+    wipe_paused = false;
+    if (result == 1) {
         assert(written == n);
         return true;
     }
