@@ -16,7 +16,7 @@
 enum {
     LIST_PIECE = 64 * 1024,       /* written in one step */
     LIST_FILTERED = 1024,         /* objects filtered in one step */
-    LIST_AHEAD = 1024 * 1024,     /* may be buffered for a slow client */
+    LIST_AHEAD = 128 * 1024,      /* may be buffered: so little fits a buffer that is used again */
     LIST_WHOLE = 2 * 1024 * 1024, /* sent with its length, not as a stream */
     LIST_PROTOBUF = 16 * 1024 * 1024,
 };

@@ -161,6 +161,7 @@ static bool conn_flush_tls(struct conn *c, bool *progress)
     c->out_plain = 0;
     if (conn_write_now(c, c->out.data, c->out.len, plain) < 0) return false;
     *progress = *progress || plain;
+    buf_clear(&c->out); /* ciphertext need not be overwritten */
     conn_loop_reclaim_buffer(c->loop, &c->out);
     return true;
 }

@@ -9,7 +9,9 @@
 #include <signal.h>
 
 enum {
-    CONN_LOOP_SPARE_MAX = 32 * 1024, /* larger buffers go back to the allocator */
+    CONN_LOOP_SPARE_MAX =
+        256 * 1024, /* holds a piece of a list; larger buffers go back to the allocator */
+    CONN_LOOP_SPARE_BYTES = 2 * 1024 * 1024, /* of all */
     CONN_LOOP_PASSES = 4, /* rounds of connections before the loop polls the sockets again */
 };
 
@@ -112,15 +114,19 @@ void conn_loop_put(struct conn_loop *cl)
 void conn_loop_lend_buffer(struct conn_loop *cl, struct buf *b)
 {
     assert(!b->data);
-    if (cl->spare_count) *b = cl->spare[--cl->spare_count];
+    if (!cl->spare_count) return;
+    *b = cl->spare[--cl->spare_count];
+    cl->spare_bytes -= b->cap;
 }
 
 void conn_loop_reclaim_buffer(struct conn_loop *cl, struct buf *b)
 {
     if (b->data && b->cap <= CONN_LOOP_SPARE_MAX &&
+        cl->spare_bytes + b->cap <= CONN_LOOP_SPARE_BYTES &&
         cl->spare_count < sizeof cl->spare / sizeof cl->spare[0]) {
         buf_wipe(b);
         cl->spare[cl->spare_count++] = *b;
+        cl->spare_bytes += b->cap;
         *b = BUF_INIT;
     } else {
         buf_free(b);

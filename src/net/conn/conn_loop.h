@@ -28,6 +28,7 @@ struct conn_loop {
     unsigned open_handles;
     struct buf spare[64];
     unsigned spare_count;
+    size_t spare_bytes;
     char read[CONN_LOOP_READ];
     char plain[CONN_LOOP_PLAIN];
 };
