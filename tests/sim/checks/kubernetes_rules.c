@@ -37,9 +37,13 @@ static bool is_held(struct sim *s, const struct change *c)
               spec = doc_path(body, "spec.finalizers");
     bool own = str_is(c->txn->user, collector);
     if (lie_now(s, LIE_FINALIZER)) return true;
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+    /* It gives up its own finalizer in the command that deletes a pod which must not count. */
+    bool tracks = str_is(c->txn->user, "system:serviceaccount:kube-system:job-controller");
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+        if (tracks && mp_is(it.value, "batch.kubernetes.io/job-tracking")) continue;
         if (own || (!mp_is(it.value, "foregroundDeletion") && !mp_is(it.value, "orphan")))
             return true;
+    }
     return c->before->id->kind == kind_namespace && spec.type == MP_ARRAY && spec.count;
 }
 

@@ -61,11 +61,23 @@ static const struct object *outage_pod_bound_to(struct sim *s, istr node)
     return NULL;
 }
 
+/* One that has a pod to lose, if there is any. */
+static unsigned outage_pick_node(struct sim *s)
+{
+    unsigned first = (unsigned)random_below(s, s->node_count);
+    for (unsigned n = 0; n < s->node_count; n++) {
+        unsigned i = (first + n) % s->node_count;
+        mem_auto char *name = mem_printf("n%u", i + 1);
+        if (outage_pod_bound_to(s, istr_of(name))) return i;
+    }
+    return first;
+}
+
 /* Pods are evicted 300 s after their node is declared silent, and evictions are rate limited. */
 void outage_of_node_play(struct sim *s)
 {
     enum { GONE_US = 450 * US };
-    unsigned i = (unsigned)random_below(s, s->node_count);
+    unsigned i = outage_pick_node(s);
     mem_auto char *name = mem_printf("n%u", i + 1);
     sim_log(s, "--- node %s dies", name);
     kubelet_node_dies(s, i, GONE_US + 5 * (uint64_t)US);
