@@ -141,11 +141,13 @@ class Undo(ClusterTest):
             return next((e for e in map(json.loads, lines) if e["revision"] == revision and "node" in e), None)
 
         event = until(placed_at_once)
-        self.assertEqual([event[key] for key in ("event", "who", "placedBy")], ["Created", "dave", "system:kube-scheduler"])
+        self.assertEqual([event[key] for key in ("event", "who", "placedBy")],
+                         ["Created", "dave", "system:kube-scheduler"])
         authors = self.authors("pod", event["name"])
         self.assertEqual(authors[f"nodeName: {event['node']}"], "system:kube-scheduler")
         self.assertEqual(authors["kind: Pod"], "dave")
-        self.assertIn(f"dave and placed on node {event['node']} by the scheduler", self.past("why", "pod", event["name"]))
+        self.assertIn(f"dave and placed on node {event['node']} by the scheduler",
+                      self.past("why", "pod", event["name"]))
 
     def test_blame_of_what_is_gone_or_erased(self):
         self.write("dave", "POST", self.maps, config_map("a", same="1", changed="1"))

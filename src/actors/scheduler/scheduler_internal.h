@@ -1,6 +1,6 @@
 /* Shared by scheduler.c (follows the world), pending.c (where pending pods count), schedule.c (places
- * pods), at_once.c (while they are created), claim_volumes.c (gets their volumes), evict.c (makes room for them) and report.c (reports
- * those that fit nowhere), and read by their tests. */
+ * pods), at_once.c (while they are created), claim_volumes.c (gets their volumes), evict.c (makes room
+ * for them) and report.c (reports those that fit nowhere), and read by their tests. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_INTERNAL_H
 #define LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_INTERNAL_H
 

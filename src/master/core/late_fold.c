@@ -1,5 +1,5 @@
 /* A busy follower stores and confirms each entry at once, but folds several together: its caches stay warm, and the
- * edges are woken once. It does so only while nobody watches or writes here, and whoever reads gets all folded first. */
+ * edges are woken once. It does so only while nobody watches or writes here, and a read folds all first. */
 #include "master/core/core_internal.h"
 
 #include "base/mem.h"
