@@ -114,6 +114,13 @@ static inline void report_in_use(void)
     pthread_mutex_unlock(&node.lock);
 }
 
+/* The real one would take what stands in for `api` for its own. */
+bool node_api_finds_outdated(struct node_api *api, struct str token)
+{
+    (void)api, (void)token;
+    return false;
+}
+
 int node_api_call(struct node_api *api, const char *method, const char *path, struct str body,
                   unsigned timeout_ms, struct buf *answer, struct error *err)
 {

@@ -15,6 +15,13 @@ struct answer {
 static const struct answer *answers; /* ends with an empty one */
 static struct buf calls;             /* a line for each: method, path, body */
 
+/* The real one would take what stands in for `api` for its own. */
+bool node_api_finds_outdated(struct node_api *api, struct str token)
+{
+    (void)api, (void)token;
+    return false;
+}
+
 int node_api_call(struct node_api *api, const char *method, const char *path, struct str json_body,
                   unsigned timeout_ms, struct buf *answer, struct error *err)
 {
