@@ -16,6 +16,9 @@ void sim_open(struct sim *s, uint64_t seed)
     snprintf(s->root, sizeof s->root, "%s/logship-sim-%ld",
              access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp", (long)getpid());
     mkdir(s->root, 0700);
+    /* Masters tell each other the paths of damaged files, so these must be the same in each run. */
+    if (chdir(s->root)) sim_fail(s, "cannot enter %s", s->root);
+    snprintf(s->root, sizeof s->root, "/proc/self/cwd");
     static const char *const addresses[] = {"m1:1", "m2:1", "m3:1", "m4:1", "m5:1",
                                             "m6:1", "m7:1", "m8:1", "m9:1"};
     if (!s->founders) s->founders = s->master_count;
