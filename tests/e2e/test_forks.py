@@ -1,12 +1,14 @@
 """Rules that are tried on the past, forks of one namespace, and capsules. All tests read one story."""
 import json
+import os
 import pathlib
 import re
 import shutil
+import subprocess
 import tempfile
 import unittest
 
-from cluster import Cluster, config_map, until
+from cluster import LOGSHIP, Cluster, config_map, until
 from test_backup import Fork
 from webhook_server import WebhookServer, configuration
 
@@ -122,6 +124,14 @@ class Forks(unittest.TestCase):
         self.assertIn("\nNo difference.\n", told)
         self.assertIn("Requests that were refused at that time are missing", told)
         self.assertNotIn("without any change", told)
+
+    def test_a_replay_that_is_killed_leaves_no_copy(self):
+        with tempfile.TemporaryDirectory() as tmp:
+            command = [LOGSHIP, "fork", "--replay", str(self.begin), "--kubeconfig", self.ship.kubeconfig, "-f", "-"]
+            with subprocess.Popen(command, stdin=subprocess.PIPE, env={**os.environ, "TMPDIR": tmp}) as waiting:
+                until(lambda: list(pathlib.Path(tmp).rglob("*.mdb")))
+                waiting.kill()
+            until(lambda: not os.listdir(tmp))
 
     def test_rules_are_tried(self):
         self.assertEqual(self.findings(quota(pods="5")), [("refused", ALICE, "pods", "web")])

@@ -6,7 +6,10 @@
 #include "cli/commands/fork_source.h"
 #include "cli/fork/report.h"
 #include "cli/manifests/manifests.h"
+#include "node/host/paths.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -134,6 +137,26 @@ static int replay_check_args(const struct replay_args *a, struct error *err)
     return 0;
 }
 
+/* The copy holds the cluster's past, so it must not stay when this process is interrupted or killed. A child waits
+ * for the end of a pipe that only this process holds open. */
+static void remove_at_end(const char *dir)
+{
+    int ends[2];
+    char none;
+    if (pipe2(ends, O_CLOEXEC)) return;
+    if (fork() != 0) {
+        close(ends[0]);
+        return;
+    }
+    setsid(); /* Ctrl-C is for the parent */
+    close(ends[1]);
+    for (int fd = 0; fd <= STDERR_FILENO; fd++)
+        if (fd != ends[0]) close(fd);
+    while (read(ends[0], &none, 1) < 0 && errno == EINTR) continue;
+    path_remove_tree(dir);
+    _exit(0);
+}
+
 static int replay_run(const struct replay_args *a, struct error *err)
 {
     const char *tmp = getenv("TMPDIR");
@@ -141,6 +164,7 @@ static int replay_run(const struct replay_args *a, struct error *err)
     int rc = replay_check_args(a, err);
     if (rc) return rc;
     if (!mkdtemp(dir)) return files_errno(err, "make", dir);
+    remove_at_end(dir);
     mem_auto char *copy = mem_printf("%s/past", dir);
     rc = replay_from(a, copy, err);
     (void)rmdir(dir);
