@@ -92,6 +92,28 @@ def read_moments(master: Master, revisions: range) -> None:
           f"{sum(status != 200 for status, _ in answers)} refused", flush=True)
 
 
+def time_writes(master: Master, what: str) -> None:
+    connection = http.client.HTTPSConnection("127.0.0.1", PORT, context=master.tls)
+    body, times = json.dumps({"metadata": {"generateName": "w-"}}), []
+    for _ in range(500):
+        began = time.monotonic()
+        connection.request("POST", "/api/v1/namespaces/default/configmaps", body, {"Content-Type": "application/json"})
+        connection.getresponse().read()
+        times.append((time.monotonic() - began) * 1000)
+        time.sleep(0.005)
+    times.sort()
+    print(f"a write {what}: p50 {times[250]:.1f} ms, p99 {times[495]:.1f} ms", flush=True)
+
+
+def write_beside_questions(master: Master) -> None:
+    time_writes(master, "alone")
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        writing = pool.submit(time_writes, master, "while what-broke is asked without a pause")
+        while not writing.done():
+            master.ask("GET", "/logship/past/what-broke")
+        writing.result()
+
+
 def browse(folder: pathlib.Path, master: Master, pictures: str | None) -> None:
     subprocess.run([ROOT / "ui/install-packages"], check=True)
     command = [LOGSHIP, "ui", "--no-browser", "--kubeconfig", str(folder / "kubeconfig")]
@@ -120,6 +142,7 @@ def main() -> None:
                 last -= 1 + readers
                 read_moments(master, range(last, last + readers))
             browse(pathlib.Path(name), master, sys.argv[1] if sys.argv[1:] else None)
+            write_beside_questions(master)
         finally:
             subprocess.run([LOGSHIP, "down", "--dir", name], stdout=subprocess.DEVNULL)
 
