@@ -84,7 +84,7 @@ void object_unref(struct object *o);
 static inline void objects_prefetch(struct object *const *objects, size_t i, size_t count)
 {
     enum { AHEAD = 16 };
-    if (i + AHEAD >= count) return;
+    if (i + AHEAD >= count || !objects[i + AHEAD]) return;
     __builtin_prefetch(objects[i + AHEAD]);
     __builtin_prefetch(&objects[i + AHEAD]->node);
 }

@@ -50,10 +50,14 @@ static void every_message_survives_writing_and_reading(void **state)
     struct raft_configuration conf = three_servers();
     size_t n;
     void *bytes = configuration_write(&conf, &n);
-    struct wire w = {.type = WIRE_APPENDED, .term = 3, .appended = {4, 5}}, back;
+    struct wire w = {.type = WIRE_APPENDED, .term = 3, .appended = {4, 5, false}}, back;
     reads_back(&w, &back);
     assert_int_equal(back.appended.rejected, 4);
     assert_int_equal(back.appended.last_index, 5);
+    assert_false(back.appended.abstains);
+    w.appended.abstains = true;
+    reads_back(&w, &back);
+    assert_true(back.appended.abstains);
     w = (struct wire){.type = WIRE_VOTE, .term = 7, .vote = {9, 6, true}};
     reads_back(&w, &back);
     assert_int_equal(back.vote.last_term, 6);
