@@ -1,7 +1,5 @@
 #include "api/read/snapshot.h"
 
-#include "api/server/core_access.h"
-
 /* In the memory of a master: a reference, and about what an object takes that nothing else refers to. */
 enum { REFERENCE_BYTES = 8, OWN_OBJECT_BYTES = 512 };
 
@@ -28,7 +26,8 @@ struct snapshot *snapshot_ref(struct snapshot *s)
 void snapshot_unref(struct snapshot *s)
 {
     if (!s || --s->refs) return;
-    objects_free(s->objects, s->count);
+    for (size_t i = 0; i < s->count; i++) object_unref(s->objects[i]);
+    mem_free(s->objects);
     mem_free(s->ns);
     mem_free(s);
 }
