@@ -13,7 +13,7 @@
 
 /* Set by a master before it starts threads. Other programs do not pay for it. */
 extern bool wipe_when_freed;
-/* Set around a call that frees only ciphertext. */
+/* While true, free() on this thread overwrites nothing. For calls that free only encrypted data. */
 extern _Thread_local bool wipe_paused;
 
 void buf_wipe(struct buf *b); /* buf_clear, which overwrites the content */

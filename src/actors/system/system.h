@@ -111,7 +111,7 @@ void system_proposed(struct system *s, int status);
 void system_turn(struct system *s, uint64_t now_ms);
 /* There is work for a turn now; else the next timer is soon enough. */
 bool system_has_work(const struct system *s);
-/* When the batch stops waiting for clients, and needs a turn; 0: it does not wait. */
+/* The time until which the next entry waits for more clients; call system_turn then. 0: it does not wait. */
 uint64_t system_held_until(const struct system *s);
 
 struct system_load {

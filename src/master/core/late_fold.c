@@ -1,5 +1,6 @@
 /* A busy follower stores and confirms each entry at once, but folds several together: its caches stay warm, and the
- * edges are woken once. It does so only while nobody watches or writes here, and a read folds all first. */
+ * edges are woken once. It does so only while no client watches or writes at this master. Before a read is answered,
+ * all entries that wait are folded. */
 #include "master/core/core_internal.h"
 
 #include "base/mem.h"

@@ -45,7 +45,7 @@ static void loop_drain(uv_async_t *async)
     inbox_drain(&m->inbox);
 }
 
-/* The turn follows, as after anything else that has woken the loop. */
+/* Only wakes the loop: loop_check then calls core_turn. */
 static void loop_alarm(uv_timer_t *timer)
 {
     uv_async_send(&container_of(timer, struct master, alarm)->wake);

@@ -58,7 +58,7 @@ static void the_wait_ends_in_time_and_does_not_repeat(void **state)
     fixture_close(s);
 }
 
-static void a_new_lead_does_not_wait(void **state)
+static void a_new_leader_does_not_wait(void **state)
 {
     (void)state;
     struct fixture *s = open_holding();
@@ -76,7 +76,7 @@ int main(void)
         cmocka_unit_test(a_lone_client_never_waits),
         cmocka_unit_test(the_wait_ends_when_all_are_back),
         cmocka_unit_test(the_wait_ends_in_time_and_does_not_repeat),
-        cmocka_unit_test(a_new_lead_does_not_wait),
+        cmocka_unit_test(a_new_leader_does_not_wait),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -186,7 +186,8 @@ static void one_master_becomes_three_and_five_and_one_again(void **state)
     cluster_close(&c);
 }
 
-/* Else the leader would need its vote after a crash, and it would need a leader to get one. */
+/* Else a crash ends in a deadlock: no leader without the learner's vote, and no vote before a leader has told the
+ * learner what is committed. */
 static void a_learner_gets_no_vote_before_it_would_give_it(void **state)
 {
     struct cluster c;
