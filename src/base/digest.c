@@ -42,7 +42,7 @@ void digest_hex(const struct digest *d, char out[DIGEST_HEX])
 
 static uint32_t crc32c_table[256];
 
-__attribute__((constructor)) static void crc32c_fill(void)
+__attribute__((constructor(102))) static void crc32c_fill(void)
 {
     for (uint32_t i = 0; i < 256; i++) {
         uint32_t c = i;
@@ -58,15 +58,48 @@ static uint32_t crc32c_plain(uint32_t c, const unsigned char *p, size_t n)
 }
 
 #ifdef __x86_64__
+/* The instruction takes three cycles, but one can begin in each. So three parts are summed side by side, and joined:
+ * a CRC is linear, and the table says what each of its bytes becomes behind a part of zeros. */
+enum { CRC_PART = 256 };
+static uint32_t crc32c_behind_part[4][256];
+
+__attribute__((constructor(103))) static void crc32c_fill_parts(void)
+{
+    static const unsigned char zeros[CRC_PART];
+    for (unsigned bit = 0; bit < 32; bit++) {
+        uint32_t *row = crc32c_behind_part[bit / 8], one = 1u << bit % 8;
+        uint32_t behind = crc32c_plain(1u << bit, zeros, CRC_PART);
+        for (uint32_t lower = 0; lower < one; lower++) row[one | lower] = behind ^ row[lower];
+    }
+}
+
+static uint64_t crc32c_join(uint64_t first, uint64_t second)
+{
+    for (unsigned i = 0; i < 4; i++) second ^= crc32c_behind_part[i][first >> 8 * i & 0xff];
+    return second;
+}
+
+__attribute__((target("sse4.2"))) static uint64_t crc32c_word(uint64_t c, const unsigned char *p)
+{
+    uint64_t word;
+    memcpy(&word, p, sizeof word);
+    return __builtin_ia32_crc32di(c, word);
+}
+
 __attribute__((target("sse4.2"))) static uint32_t crc32c_sse(uint32_t c, const unsigned char *p,
                                                              size_t n)
 {
     uint64_t wide = c;
-    for (; n >= 8; n -= 8, p += 8) {
-        uint64_t word;
-        memcpy(&word, p, 8);
-        wide = __builtin_ia32_crc32di(wide, word);
+    for (; n >= 3 * CRC_PART; n -= 3 * CRC_PART, p += 3 * CRC_PART) {
+        uint64_t second = 0, third = 0;
+        for (size_t i = 0; i < CRC_PART; i += 8) {
+            wide = crc32c_word(wide, p + i);
+            second = crc32c_word(second, p + CRC_PART + i);
+            third = crc32c_word(third, p + 2 * CRC_PART + i);
+        }
+        wide = crc32c_join(crc32c_join(wide, second), third);
     }
+    for (; n >= 8; n -= 8, p += 8) wide = crc32c_word(wide, p);
     c = (uint32_t)wide;
     while (n--) c = __builtin_ia32_crc32qi(c, *p++);
     return c;

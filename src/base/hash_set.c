@@ -65,6 +65,7 @@ static void set_grow(struct hash_set *s)
     struct hash_set old = *s;
     size_t cap = 8;
     while (cap * 5 < old.count * 8 + 8) cap *= 2;
+    if (s->roomy) cap *= 2;
     s->slots = mem_zalloc(cap * sizeof *s->slots);
     s->cap = cap;
     s->count = s->used = 0;
@@ -114,5 +115,5 @@ void *hash_set_next(const struct hash_set *s, size_t *i)
 void hash_set_free(struct hash_set *s)
 {
     mem_free(s->slots);
-    *s = (struct hash_set){.hash = s->hash};
+    *s = (struct hash_set){.roomy = s->roomy, .hash = s->hash};
 }

@@ -14,6 +14,7 @@ struct hash_set {
     size_t cap;      /* a power of two, or 0 */
     size_t count;    /* items */
     size_t used;     /* items and removed ones */
+    bool roomy;      /* twice the slots: for a table in which items come and go all the time */
     uint64_t (*hash)(
         const void *item); /* set it before the first hash_set_add: a full table is hashed anew */
 };

@@ -66,11 +66,35 @@ static void many_at_once_are_the_same(void **state)
     }
 }
 
+static uint32_t crc_bit_by_bit(uint32_t seed, const unsigned char *bytes, size_t n)
+{
+    uint32_t c = ~seed;
+    for (size_t i = 0; i < n; i++) {
+        c ^= bytes[i];
+        for (int k = 0; k < 8; k++) c = c & 1 ? c >> 1 ^ 0x82f63b78U : c >> 1;
+    }
+    return ~c;
+}
+
+static void checksums_are_crc32c_at_any_length_and_address(void **state)
+{
+    (void)state;
+    unsigned char bytes[4 * LONGEST];
+    unsigned seed = 5;
+    assert_int_equal(crc32c(0, "123456789", 9), 0xe3069283);
+    for (size_t i = 0; i < sizeof bytes; i++) bytes[i] = (unsigned char)rand_r(&seed);
+    for (size_t n = 0; n + 8 <= sizeof bytes; n++) {
+        uint32_t first = (uint32_t)rand_r(&seed);
+        assert_int_equal(crc32c(first, bytes + n % 7, n), crc_bit_by_bit(first, bytes + n % 7, n));
+    }
+}
+
 int main(void)
 {
     if (sodium_init() < 0) return 1;
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_length_in_any_parts),
+        cmocka_unit_test(checksums_are_crc32c_at_any_length_and_address),
         cmocka_unit_test(many_at_once_are_the_same),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 /* Slices, numbers in them, and interned strings. */
-#include "base/str.h"
+#include "base/str_inline.h"
 
 #include <pthread.h>
 #include <setjmp.h>
@@ -95,10 +95,24 @@ static void an_interned_text_is_one_pointer_in_every_thread(void **state)
     assert_ptr_equal(istr_get((struct str){"interned-7xyz", 10}), names[0][7]);
 }
 
+static void the_inline_comparison_sees_each_byte_and_no_other(void **state)
+{
+    (void)state;
+    for (size_t n = 0; n < 40; n++) {
+        for (size_t differs = 0; differs <= n; differs++) {
+            char a[40] = {0}, b[40] = {0};
+            b[differs] = 1;
+            assert_int_equal(str_eq_inline((struct str){a, n}, (struct str){b, n}), differs == n);
+            assert_false(str_eq_inline((struct str){a, n}, (struct str){a, n + 1}));
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slices_compare_bytewise),
+        cmocka_unit_test(the_inline_comparison_sees_each_byte_and_no_other),
         cmocka_unit_test(invalid_utf8_is_detected),
         cmocka_unit_test(splitting_returns_every_part_and_ends),
         cmocka_unit_test(numbers_are_read_without_overflow),

@@ -27,12 +27,10 @@ static struct doc *fuzz_find(void *ctx, const struct digest *d)
 /* `whole`: the head of an entry that could be read, or NULL. */
 static void fuzz_outline(struct str bytes, const struct entry_head *whole)
 {
-    struct opened_entry *e = NULL;
+    struct entry_head head;
     uint32_t seen = 0;
-    int rc = entry_open_outline(&e, bytes, NULL);
-    if (!rc) rc = entry_outlines(e, fuzz_event, &seen, NULL);
-    if (whole) assert(!rc && entry_head(e)->event_count == whole->event_count);
-    entry_close(e);
+    int rc = entry_outlines(bytes, fuzz_event, &seen, &head, NULL);
+    if (whole) assert(!rc && head.event_count == whole->event_count);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -1,9 +1,8 @@
 #include "actors/world/survey.h"
 
-#include "actors/fold/fold.h"
 #include "actors/world/world_internal.h"
 #include "base/mem.h"
-#include "proto/log/outline.h"
+#include "base/str_inline.h"
 
 /* Events and entries are numbered from the survey's beginning on. Revisions will not do: they can have huge gaps. */
 struct place {
@@ -15,32 +14,35 @@ struct gap {
     uint64_t end, length;
 };
 
-enum { OPEN_MAX = 6 };
+enum { OPEN_MAX = 6, NAMES_STEP = 16, SPARES_MAX = 4096 };
 
 /* An object, and those of its events that are needed unless later ones say otherwise. */
 struct trail {
     const struct kind *kind;
-    istr ns;
-    uint64_t hash;
-    bool exists;
+    union {
+        uint64_t hash;
+        struct trail *next_spare;
+    };
+    bool has_ns, exists;
     bool is_old; /* the world had one of this name at the beginning */
     bool folded; /* the world has it, or will have it for a while: so its removal is needed */
     uint8_t count;
     uint8_t parts[OPEN_MAX]; /* what is left of the work of each event: enum fold_part */
-    uint32_t name_len;
+    uint32_t name_len, ns_len, names_room;
     struct place open[OPEN_MAX];
-    char name[];
+    char names[]; /* its own, then that of its namespace */
 };
 
 struct survey {
     struct world *world;
     struct hash_set trails;
+    struct trail *spare; /* trails that have ended */
+    size_t spare_count;
     struct buf events, entries; /* bits: it is needed */
     uint64_t first_index;
     struct buf gaps;          /* struct gap, in order */
     size_t gap;               /* the next one, in the second reading */
     uint64_t zero;            /* an event's revision less its number */
-    struct str ns;            /* of the last event; interned */
     uint64_t index, revision; /* of the last entry that was seen */
     uint64_t start;           /* the world's revision at the beginning */
 };
@@ -66,11 +68,6 @@ static void survey_need(struct survey *s, struct place p)
     bit_set(&s->entries, p.entry);
 }
 
-struct trail_key {
-    const struct kind *kind;
-    struct actor_key actor;
-};
-
 static uint64_t trail_hash(const void *item)
 {
     return ((const struct trail *)item)->hash;
@@ -79,28 +76,64 @@ static uint64_t trail_hash(const void *item)
 static bool trail_has_key(const void *item, const void *key)
 {
     const struct trail *t = item;
-    const struct trail_key *k = key;
-    return t->kind == k->kind && t->ns == k->actor.ns &&
-           str_eq((struct str){t->name, t->name_len}, k->actor.name);
+    const struct sighting *e = key;
+    return t->hash == e->hash && t->kind == e->kind && t->has_ns == (e->ns != NULL) &&
+           str_eq_inline((struct str){t->names, t->name_len}, (struct str){e->name, e->name_len}) &&
+           str_eq_inline((struct str){t->names + t->name_len, t->ns_len},
+                         (struct str){e->ns, e->ns_len});
 }
 
-static struct trail *trail_of(struct survey *s, const struct event *e)
+static bool world_has(const struct world *w, const struct sighting *e)
 {
-    if (e->ns.p && (!s->ns.p || !str_eq(e->ns, s->ns))) s->ns = istr_str(istr_get(e->ns));
-    const struct trail_key key = {e->kind, {e->ns.p ? s->ns.p : NULL, e->name}};
-    uint64_t hash = actor_key_hash(&key.actor);
-    struct trail *t = hash_set_find(&s->trails, hash, trail_has_key, &key);
+    struct actor_key key = {NULL, {e->name, e->name_len}};
+    if (!w->revision || (e->ns && !(key.ns = istr_find((struct str){e->ns, e->ns_len}))))
+        return false;
+    const struct actor *a = actor_find(w, e->kind, &key, actor_key_hash(&key));
+    return a && a->object;
+}
+
+/* Memory for a trail: that of the last one which ended, if the names fit. */
+static struct trail *trail_take(struct survey *s, size_t names_len)
+{
+    struct trail *t = s->spare;
+    if (t && t->names_room >= names_len) {
+        s->spare = t->next_spare;
+        s->spare_count--;
+        return t;
+    }
+    size_t room = (names_len / NAMES_STEP + 1) * NAMES_STEP;
+    t = mem_alloc(sizeof *t + room);
+    t->names_room = (uint32_t)room;
+    return t;
+}
+
+static void trail_end(struct survey *s, struct trail *t)
+{
+    hash_set_remove(&s->trails, t->hash, t);
+    if (s->spare_count == SPARES_MAX) {
+        mem_free(t);
+        return;
+    }
+    t->next_spare = s->spare;
+    s->spare = t;
+    s->spare_count++;
+}
+
+static struct trail *trail_of(struct survey *s, const struct sighting *e)
+{
+    struct trail *t = hash_set_find(&s->trails, e->hash, trail_has_key, e);
     if (t) return t;
-    const struct actor *a = actor_find(s->world, e->kind, &key.actor, hash);
-    t = mem_alloc(sizeof *t + e->name.n);
+    t = trail_take(s, (size_t)e->name_len + e->ns_len);
     t->kind = e->kind;
-    t->ns = key.actor.ns;
-    t->hash = hash;
-    t->exists = t->is_old = t->folded = a && a->object;
+    t->hash = e->hash;
+    t->exists = t->is_old = t->folded = world_has(s->world, e);
+    t->has_ns = e->ns != NULL;
     t->count = 0;
-    t->name_len = (uint32_t)e->name.n;
-    memcpy(t->name, e->name.p, e->name.n);
-    hash_set_add(&s->trails, hash, t);
+    t->name_len = e->name_len;
+    t->ns_len = e->ns_len;
+    memcpy(t->names, e->name, e->name_len);
+    if (e->ns) memcpy(t->names + e->name_len, e->ns, e->ns_len);
+    hash_set_add(&s->trails, t->hash, t);
     return t;
 }
 
@@ -129,44 +162,57 @@ static void trail_add(struct survey *s, struct trail *t, struct place p, unsigne
     t->parts[t->count++] = (uint8_t)parts;
 }
 
-static void trail_see(struct survey *s, struct trail *t, struct place p, const struct event *e)
+static void trail_see(struct survey *s, struct place p, const struct sighting *e)
 {
-    if (e->type == EVENT_REMOVED) {
+    struct trail *t = trail_of(s, e);
+    bool applies = t->exists != (e->type == EVENT_CREATED), stays = t->exists;
+    if (applies && e->type == EVENT_REMOVED) {
         if (t->folded) survey_need(s, p);
         t->count = 0;
-        t->exists = t->folded = false;
-        return;
+        t->exists = t->folded = stays = false;
+    } else if (applies) {
+        if (e->replaces) trail_replace(t, e->replaces);
+        trail_add(s, t, p, e->changes);
+        t->exists = stays = true;
     }
-    struct fold_effect effect = fold_effect_of(e);
-    if (effect.replaces) trail_replace(t, effect.replaces);
-    trail_add(s, t, p, effect.changes);
-    t->exists = true;
+    if (!stays && !t->is_old) trail_end(s, t);
 }
 
-static int see_event(void *ctx, const struct entry_head *head, const struct txn *txn,
-                     uint64_t revision, const struct event *e)
+/* Trails are too many for the processor's cache. Fetches a slot for a later event, and the trail in such a slot for a
+ * nearer one. */
+static void fetch_ahead(const struct survey *s, const struct sighting *e, uint32_t left)
 {
-    struct survey *s = ctx;
-    struct place p = {revision - s->zero, s->index - s->first_index};
-    (void)head;
-    requests_add(s->world->requests, &txn->request, revision);
-    if (!event_changes_object(e->type)) {
-        survey_need(s, p);
-        return 0;
+    enum { NEAR = 4, FAR = 8 };
+    if (left > FAR) hash_set_near(&s->trails, e[FAR].hash);
+    if (left <= NEAR || !s->trails.cap) return;
+    __builtin_prefetch(e[NEAR].name);
+    const struct trail *t = hash_set_at(&s->trails, e[NEAR].hash & (s->trails.cap - 1));
+    if (!t) return;
+    __builtin_prefetch(t);
+    __builtin_prefetch(&t->open[1]);
+    __builtin_prefetch(t->names + NAMES_STEP);
+}
+
+static void see_events(struct survey *s, const struct sightings *all)
+{
+    for (uint32_t i = 0; i < all->head.event_count; i++) {
+        const struct sighting *e = &all->events[i];
+        uint64_t revision = all->head.first_revision + i;
+        struct place p = {revision - s->zero, s->index - s->first_index};
+        fetch_ahead(s, e, all->head.event_count - i);
+        requests_add(s->world->requests, &e->request, revision);
+        if (event_changes_object(e->type))
+            trail_see(s, p, e);
+        else
+            survey_need(s, p);
     }
-    struct trail *t = trail_of(s, e);
-    if (t->exists != (e->type == EVENT_CREATED)) trail_see(s, t, p, e); /* else it does not apply */
-    if (t->exists || t->is_old) return 0;
-    hash_set_remove(&s->trails, t->hash, t);
-    mem_free(t);
-    return 0;
 }
 
 struct survey *survey_begin(struct world *w)
 {
     struct survey *s = mem_new(struct survey);
     *s = (struct survey){.world = w,
-                         .trails.hash = trail_hash,
+                         .trails = {.roomy = true, .hash = trail_hash},
                          .first_index = w->index + 1,
                          .zero = w->revision + 1,
                          .index = w->index,
@@ -176,15 +222,13 @@ struct survey *survey_begin(struct world *w)
     return s;
 }
 
-int survey_see(struct survey *s, uint64_t index, struct opened_entry *e, struct error *err)
+int survey_see(struct survey *s, uint64_t index, struct sightings *entry, struct error *err)
 {
-    struct entry_head head = *entry_head(e);
+    const struct entry_head head = entry->head;
     s->index = index;
     int rc = entry_check_place(&head, index, s->revision, err);
-    if (!rc && (rc = entry_outlines(e, see_event, s, err)))
-        rc = error_wrap(err, rc, "entry %llu", (unsigned long long)index);
-    head = *entry_head(e);
-    entry_close(e);
+    if (!rc) see_events(s, entry);
+    sightings_free(entry);
     if (rc) return rc;
     const struct gap gap = {head.first_revision, head.first_revision - 1 - s->revision};
     if (gap.length) buf_append(&s->gaps, &gap, sizeof gap);
@@ -203,6 +247,10 @@ void survey_choose(struct survey *s)
         mem_free(t);
     }
     hash_set_free(&s->trails);
+    for (; (t = s->spare); s->spare_count--) {
+        s->spare = t->next_spare;
+        mem_free(t);
+    }
     s->zero = s->start + 1;
 }
 

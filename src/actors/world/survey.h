@@ -7,14 +7,15 @@
 #ifndef LOGSHIP_ACTORS_WORLD_SURVEY_H
 #define LOGSHIP_ACTORS_WORLD_SURVEY_H
 
+#include "actors/world/sightings.h"
 #include "actors/world/world.h"
 
 struct survey;
 
 /* The world has no subscribers, and nobody looks at it until survey_end. After an error it can only be freed. */
 struct survey *survey_begin(struct world *w);
-/* Each entry behind the world's, in order, from entry_open_outline; closes it. */
-int survey_see(struct survey *s, uint64_t index, struct opened_entry *e, struct error *err);
+/* Each entry behind the world's, in order; frees it. */
+int survey_see(struct survey *s, uint64_t index, struct sightings *entry, struct error *err);
 void survey_choose(struct survey *s); /* after the last one */
 /* The first entry from this index on that has to be folded; 0: none. Any thread, while the entries are folded. */
 uint64_t survey_next_needed(const struct survey *s, uint64_t index);

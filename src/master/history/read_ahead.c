@@ -16,7 +16,7 @@ enum {
 struct ahead_entry {
     uint64_t index;
     size_t at, n; /* in the bytes of its stretch */
-    struct opened_entry *entry;
+    void *entry;
 };
 
 /* Several entries, so that the threads seldom wait for each other. */
@@ -24,6 +24,7 @@ struct stretch {
     struct buf bytes;
     struct ahead_entry entries[STRETCH_ENTRIES];
     size_t count, taken;
+    bool opened;
     int rc; /* why there is nothing behind them */
     struct error err;
 };
@@ -31,7 +32,7 @@ struct stretch {
 struct read_ahead {
     read_ahead_source *next;
     void *ctx;
-    read_ahead_opener *open;
+    const struct read_ahead_opener *opener;
     pthread_t thread;
     bool threaded; /* else read_ahead_next reads */
     pthread_mutex_t lock;
@@ -46,6 +47,7 @@ static void stretch_read(struct read_ahead *a, struct stretch *s)
 {
     buf_clear(&s->bytes);
     s->count = s->taken = 0;
+    s->opened = false;
     while (!s->rc && s->count < STRETCH_ENTRIES && s->bytes.len < STRETCH_BYTES) {
         struct record record;
         s->rc = a->next(a->ctx, &record, &s->err);
@@ -54,9 +56,14 @@ static void stretch_read(struct read_ahead *a, struct stretch *s)
             (struct ahead_entry){.index = record.index, .at = s->bytes.len, .n = record.payload.n};
         buf_append(&s->bytes, record.payload.p, record.payload.n);
     }
+}
+
+static void stretch_open(const struct read_ahead *a, struct stretch *s)
+{
+    s->opened = true;
     for (size_t i = 0; i < s->count; i++) {
         struct ahead_entry *e = &s->entries[i];
-        int rc = a->open(&e->entry, (struct str){s->bytes.data + e->at, e->n}, &s->err);
+        int rc = a->opener->open(&e->entry, (struct str){s->bytes.data + e->at, e->n}, &s->err);
         if (!rc) continue;
         s->rc = error_wrap(&s->err, rc, "entry %llu", (unsigned long long)e->index);
         s->count = i;
@@ -84,8 +91,10 @@ static void *ahead_main(void *ctx)
             continue;
         }
         struct stretch *s = &a->ring[a->filled % STRETCHES];
+        bool ahead = a->filled - a->emptied >= STRETCHES / 2;
         pthread_mutex_unlock(&a->lock);
         stretch_read(a, s);
+        if (ahead) stretch_open(a, s);
         rc = s->rc;
         pthread_mutex_lock(&a->lock);
         a->filled++;
@@ -96,12 +105,13 @@ static void *ahead_main(void *ctx)
     return NULL;
 }
 
-struct read_ahead *read_ahead_start(read_ahead_source *next, void *ctx, read_ahead_opener *opener)
+struct read_ahead *read_ahead_start(read_ahead_source *next, void *ctx,
+                                    const struct read_ahead_opener *opener)
 {
     struct read_ahead *a = mem_new(struct read_ahead);
     a->next = next;
     a->ctx = ctx;
-    a->open = opener;
+    a->opener = opener;
     pthread_mutex_init(&a->lock, NULL);
     pthread_cond_init(&a->changed, NULL);
     /* Here and not on the new thread, whose memory comes in small pages. */
@@ -133,10 +143,10 @@ static struct stretch *ahead_stretch(struct read_ahead *a)
     return s;
 }
 
-int read_ahead_next(struct read_ahead *a, uint64_t *index, struct opened_entry **out,
-                    struct error *err)
+int read_ahead_next(struct read_ahead *a, uint64_t *index, void **out, struct error *err)
 {
     struct stretch *s = ahead_stretch(a);
+    if (!s->opened) stretch_open(a, s);
     if (s->taken == s->count) {
         if (err) *err = s->err;
         return s->rc;
@@ -156,7 +166,8 @@ void read_ahead_stop(struct read_ahead *a)
     if (a->threaded) pthread_join(a->thread, NULL);
     for (; a->emptied < a->filled; a->emptied++) {
         struct stretch *s = &a->ring[a->emptied % STRETCHES];
-        for (; s->taken < s->count; s->taken++) entry_close(s->entries[s->taken].entry);
+        for (; s->opened && s->taken < s->count; s->taken++)
+            a->opener->close(s->entries[s->taken].entry);
     }
     for (size_t i = 0; i < STRETCHES; i++) buf_free(&a->ring[i].bytes);
     pthread_cond_destroy(&a->changed);

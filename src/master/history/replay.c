@@ -5,7 +5,6 @@
 #include "master/history/kept_past.h"
 #include "master/history/read_ahead.h"
 #include "master/real_host.h"
-#include "proto/log/outline.h"
 #include "proto/scalar/moment.h"
 #include "proto/scalar/time_zone.h"
 
@@ -226,6 +225,21 @@ int replay_step(struct replay *r, uint64_t seen, struct error *err)
                      (unsigned long long)seen);
 }
 
+static int open_whole(void **out, struct str bytes, struct error *err)
+{
+    struct opened_entry *e = NULL;
+    int rc = entry_open(&e, bytes, err);
+    *out = e;
+    return rc;
+}
+
+static void close_whole(void *entry)
+{
+    entry_close(entry);
+}
+
+static const struct read_ahead_opener whole_entries = {open_whole, close_whole};
+
 int replay_to(struct replay *r, uint64_t revision, struct error *err)
 {
     return replay_towards(r, revision, revision, err);
@@ -236,11 +250,11 @@ int replay_towards(struct replay *r, uint64_t revision, uint64_t at_most, struct
     int rc = r->world->revision < revision ? replay_go_on(r, err) : 0;
     if (rc || r->world->revision >= revision) return rc;
     store_cursor_hurry(r->cursor);
-    struct read_ahead *ahead = read_ahead_start(replay_next, r, entry_open);
+    struct read_ahead *ahead = read_ahead_start(replay_next, r, &whole_entries);
     world_begin_bulk(r->world);
     while (!rc && r->world->revision < revision) {
         uint64_t index;
-        struct opened_entry *entry;
+        void *entry;
         rc = check_left(r->left, err);
         if (!rc) rc = read_ahead_next(ahead, &index, &entry, err);
         if (!rc) rc = world_fold_entry(r->world, index, entry, at_most, err);
@@ -276,13 +290,35 @@ static int next_needed(void *ctx, struct record *out, struct error *err)
     return rc == E_NOTFOUND ? error_wrap(err, E_CONFLICT, "the log has changed") : rc;
 }
 
-typedef int survey_step(struct survey *s, uint64_t index, struct opened_entry *e,
-                        struct error *err);
+static int open_sightings(void **out, struct str bytes, struct error *err)
+{
+    struct sightings *s = NULL;
+    int rc = sightings_read(&s, bytes, err);
+    *out = s;
+    return rc;
+}
+
+static void close_sightings(void *entry)
+{
+    sightings_free(entry);
+}
+
+typedef int survey_step(struct survey *s, uint64_t index, void *entry, struct error *err);
+
+static int see_entry(struct survey *s, uint64_t index, void *entry, struct error *err)
+{
+    return survey_see(s, index, entry, err);
+}
+
+static int fold_entry(struct survey *s, uint64_t index, void *entry, struct error *err)
+{
+    return survey_fold(s, index, entry, err);
+}
 
 static int read_all(struct read_ahead *ahead, survey_step *step, struct survey *s,
                     struct error *err)
 {
-    struct opened_entry *entry;
+    void *entry;
     uint64_t index;
     int rc;
     while (!(rc = read_ahead_next(ahead, &index, &entry, err)) &&
@@ -294,16 +330,18 @@ static int read_all(struct read_ahead *ahead, survey_step *step, struct survey *
 
 int replay_to_end(struct replay *r, struct error *err)
 {
+    static const struct read_ahead_opener sightings = {open_sightings, close_sightings};
     int rc = replay_go_on(r, err);
     if (rc) return rc;
     struct survey *s = survey_begin(r->world);
     struct second_reading again = {r->store, s, NULL, r->world->index + 1};
     store_cursor_hurry(r->cursor);
-    rc = read_all(read_ahead_start(replay_next, r, entry_open_outline), survey_see, s, err);
+    rc = read_all(read_ahead_start(replay_next, r, &sightings), see_entry, s, err);
     store_cursor_close(r->cursor);
     r->cursor = NULL;
     survey_choose(s);
-    if (!rc) rc = read_all(read_ahead_start(next_needed, &again, entry_open), survey_fold, s, err);
+    if (!rc)
+        rc = read_all(read_ahead_start(next_needed, &again, &whole_entries), fold_entry, s, err);
     store_cursor_close(again.cursor);
     survey_end(s);
     return rc;

@@ -1,5 +1,6 @@
 /* Decoding of entries: one pass over the bytes, with every value checked. */
 #include "base/mem.h"
+#include "base/str_inline.h"
 #include "proto/codec/mp_pairs.h"
 #include "proto/log/erased_entry.h"
 #include "proto/log/event_internal.h"
@@ -23,8 +24,7 @@ struct reader {
     uint32_t doc_count, txn_count;
     struct buf joined;     /* the last split status */
     size_t joined_bytes;   /* of all so far */
-    bool outline;          /* outline.h */
-    struct doc *stand_in;  /* for all documents, or NULL */
+    struct doc *stand_in;  /* for all documents (outline.h), or NULL */
     entry_wants_fn *wants; /* NULL: every event */
     void *ctx;
     struct caller_table callers;
@@ -32,6 +32,7 @@ struct reader {
     uint64_t revision;
     const struct kind *kind; /* of the previous event; the next one mostly has the same */
     struct str kind_key;
+    bool erased;
     struct mp_iter versions; /* the next ones that an erasure has left */
     struct erased_version version;
     struct buf made; /* struct doc *, references: the documents of such versions */
@@ -43,17 +44,74 @@ struct opened_entry {
 };
 
 /* Reads one header, which must be of this type. */
-static inline bool reader_step(struct reader *r, enum mp_type type, struct mp *out)
+static bool reader_step(struct reader *r, enum mp_type type, struct mp *out)
 {
-    return mp_step_inline(&r->at, out) && out->type == type;
+    return mp_step(&r->at, out) && out->type == type;
+}
+
+/* Nearly all headers are one byte: `first` plus a number up to `most`. Reads such a one, if it is next. */
+static inline bool reader_short(struct reader *r, unsigned first, unsigned most, uint32_t *out)
+{
+    if (r->at.p == r->at.end || (unsigned char)*r->at.p - first > most) return false;
+    *out = (unsigned char)*r->at.p++ - first;
+    return true;
+}
+
+static inline bool reader_nil(struct reader *r)
+{
+    uint32_t none;
+    return reader_short(r, 0xc0, 0, &none);
+}
+
+static inline bool reader_array(struct reader *r, uint32_t *count)
+{
+    struct mp v;
+    if (reader_short(r, 0x90, 15, count)) return true;
+    if (!reader_step(r, MP_ARRAY, &v)) return false;
+    *count = v.count;
+    return true;
+}
+
+static inline bool reader_str(struct reader *r, struct str *out)
+{
+    struct mp v;
+    if (mp_take_short_str(&r->at, out)) return true;
+    if (!reader_step(r, MP_STR, &v)) return false;
+    *out = v.s;
+    return true;
+}
+
+static inline bool reader_int(struct reader *r, int64_t *out)
+{
+    struct mp v;
+    uint32_t small;
+    if (reader_short(r, 0, 127, &small))
+        *out = small;
+    else if (reader_step(r, MP_INT, &v))
+        *out = v.i;
+    else
+        return false;
+    return true;
 }
 
 static inline bool reader_uint(struct reader *r, uint64_t *out)
 {
     struct mp v;
-    if (!mp_step_inline(&r->at, &v) || (v.type != MP_UINT && (v.type != MP_INT || v.i < 0)))
+    uint32_t small;
+    if (reader_short(r, 0, 127, &small))
+        *out = small;
+    else if (mp_step(&r->at, &v) && (v.type == MP_UINT || (v.type == MP_INT && v.i >= 0)))
+        *out = v.type == MP_UINT ? v.u : (uint64_t)v.i;
+    else
         return false;
-    *out = v.type == MP_UINT ? v.u : (uint64_t)v.i;
+    return true;
+}
+
+static bool reader_flag(struct reader *r, bool *out)
+{
+    struct mp v;
+    if (!reader_step(r, MP_BOOL, &v)) return false;
+    *out = v.b;
     return true;
 }
 
@@ -75,6 +133,7 @@ static int reader_head(struct reader *r, struct str bytes)
     struct erased_entry erased;
     uint64_t format;
     if (erased_entry_open(bytes, &erased)) {
+        r->erased = true;
         r->versions = mp_items(erased.versions);
         bytes = erased.entry;
     }
@@ -162,15 +221,16 @@ static int reader_docs(struct reader *r)
         d->made = NULL;
         if (!listed_doc_read(&r->at, &d->listed)) return reader_damaged(r, "a document");
     }
-    for (uint32_t i = 0; !r->wants && !r->outline && i < r->doc_count; i++)
+    for (uint32_t i = 0; !r->wants && !r->stand_in && i < r->doc_count; i++)
         if (!reader_check_doc(r, &r->docs[i])) return reader_damaged(r, "a document");
     return 0;
 }
 
-static bool reader_doc(struct reader *r, struct mp v, struct doc **out)
+static inline bool reader_doc(struct reader *r, struct doc **out)
 {
-    if (v.type != MP_INT || v.i < 0 || v.i >= r->doc_count) return false;
-    struct reader_doc *d = &r->docs[v.i];
+    int64_t number;
+    if (!reader_int(r, &number) || number < 0 || number >= r->doc_count) return false;
+    struct reader_doc *d = &r->docs[number];
     if (d->listed.type == LISTED_FORM) return false;
     if ((*out = r->stand_in)) return true;
     if (!d->made && r->wants && !reader_check_doc(r, d)) return false;
@@ -179,53 +239,42 @@ static bool reader_doc(struct reader *r, struct mp v, struct doc **out)
     return true;
 }
 
-static bool reader_text(struct mp v, struct str *out)
-{
-    *out = v.s;
-    return v.type == MP_STR;
-}
-
 static bool reader_payload(struct reader *r, uint8_t item, struct event *e)
 {
-    struct mp v = {0};
-    if (!mp_step_inline(&r->at, &v)) return false;
-    if (v.type == MP_NIL && (item & PAYLOAD_OPTIONAL)) return true;
+    if ((item & PAYLOAD_OPTIONAL) && reader_nil(r)) return true;
     unsigned what = item & ~PAYLOAD_OPTIONAL;
+    int64_t seconds = 0;
     switch (what) {
     case PAYLOAD_BODY:
-        return reader_doc(r, v, &e->body);
+        return reader_doc(r, &e->body);
     case PAYLOAD_STATUS:
-        return reader_doc(r, v, &e->status);
+        return reader_doc(r, &e->status);
     case PAYLOAD_NODE:
-        return reader_text(v, &e->node);
+        return reader_str(r, &e->node);
     case PAYLOAD_PLACED_BY:
-        return reader_text(v, &e->placed_by);
+        return reader_str(r, &e->placed_by);
     case PAYLOAD_CREATED_S:
-        e->created_s = v.i;
-        return v.type == MP_INT;
+        return reader_int(r, &e->created_s);
     case PAYLOAD_DELETED_S:
-        e->deleted_s = v.i;
-        return v.type == MP_INT;
+        return reader_int(r, &e->deleted_s);
     case PAYLOAD_GRACE_S:
-        e->grace_s = (int32_t)v.i;
-        return v.type == MP_INT && v.i >= INT32_MIN && v.i <= INT32_MAX;
+        if (!reader_int(r, &seconds)) return false;
+        e->grace_s = (int32_t)seconds;
+        return seconds >= INT32_MIN && seconds <= INT32_MAX;
     case PAYLOAD_BUMPS_GENERATION:
-        e->bumps_generation = mp_bool(v, false);
-        return v.type == MP_BOOL;
+        return reader_flag(r, &e->bumps_generation);
     case PAYLOAD_EMBEDS_UID:
-        e->embeds_uid = mp_bool(v, false);
-        return v.type == MP_BOOL;
+        return reader_flag(r, &e->embeds_uid);
     case PAYLOAD_EMBEDS_PREFIXED:
-        e->embeds_prefixed = mp_bool(v, false);
-        return v.type == MP_BOOL;
+        return reader_flag(r, &e->embeds_prefixed);
     default:
-        return reader_text(v, &e->condition.all[what - PAYLOAD_CONDITION_TYPE]);
+        return reader_str(r, &e->condition.all[what - PAYLOAD_CONDITION_TYPE]);
     }
 }
 
 static int reader_kind(struct reader *r, struct str key)
 {
-    if (r->kind && str_eq(key, r->kind_key)) return 0;
+    if (r->kind && str_eq_inline(key, r->kind_key)) return 0;
     r->kind = kind_by_key(key);
     r->kind_key = key;
     if (r->kind) return 0;
@@ -237,12 +286,12 @@ static int reader_kind(struct reader *r, struct str key)
 static int reader_event_head(struct reader *r, uint32_t *count, const struct event_form **form,
                              struct event *e)
 {
-    struct mp all, key, ns, name;
+    struct str key;
     uint64_t type, version;
-    if (!reader_step(r, MP_ARRAY, &all) || all.count < EVENT_FIELDS || !reader_uint(r, &type) ||
-        !reader_uint(r, &version) || !reader_step(r, MP_STR, &key) ||
-        !mp_step_inline(&r->at, &ns) || (ns.type != MP_STR && ns.type != MP_NIL) ||
-        !reader_step(r, MP_STR, &name))
+    *e = event_blank;
+    if (!reader_array(r, count) || *count < EVENT_FIELDS || !reader_uint(r, &type) ||
+        !reader_uint(r, &version) || !reader_str(r, &key) ||
+        !(reader_nil(r) || reader_str(r, &e->ns)) || !reader_str(r, &e->name))
         return reader_damaged(r, "event");
     *form = type <= UINT8_MAX ? event_form((unsigned)type) : NULL;
     if (!*form || version > (*form)->version)
@@ -250,12 +299,9 @@ static int reader_event_head(struct reader *r, uint32_t *count, const struct eve
                          "revision %llu: event %llu of version %llu was written by a newer build",
                          (unsigned long long)r->revision, (unsigned long long)type,
                          (unsigned long long)version);
-    *e = event_blank;
     e->type = (enum event_type)type;
-    e->ns = ns.s;
-    e->name = name.s;
-    *count = all.count - EVENT_FIELDS;
-    return reader_kind(r, key.s);
+    *count -= EVENT_FIELDS;
+    return reader_kind(r, key);
 }
 
 static bool reader_version_doc(struct reader *r, struct mp v, struct doc **out)
@@ -268,6 +314,7 @@ static bool reader_version_doc(struct reader *r, struct mp v, struct doc **out)
 /* What an erasure has left of the version that this event makes. */
 static bool reader_made(struct reader *r, struct event *e)
 {
+    if (!r->erased) return true;
     while (r->version.revision < r->revision && mp_iter_next(&r->versions)) {
         struct mp v = r->versions.value;
         r->version = (struct erased_version){.revision = (uint64_t)mp_i64(mp_at(v, 0), 0)};
@@ -305,29 +352,32 @@ static int reader_event(struct reader *r, const struct txn *txn, struct event *e
 
 static int reader_caller(struct reader *r, struct txn *txn)
 {
+    if (!r->callers.count) return 0;
     struct mp number = {0};
-    if (!r->callers.count || (mp_step(&r->numbers, &number) && number.type == MP_NIL)) return 0;
+    if (mp_step(&r->numbers, &number) && number.type == MP_NIL) return 0;
     if (number.type != MP_INT || number.i < 0 || number.i >= r->callers.count)
         return reader_damaged(r, "caller");
     txn->caller = r->callers.callers[number.i];
     return 0;
 }
 
+static bool reader_request(struct reader *r, struct request_id *out)
+{
+    struct mp v;
+    if (reader_nil(r)) return true;
+    if (!reader_step(r, MP_BIN, &v) || v.s.n != sizeof out->bytes) return false;
+    memcpy(out->bytes, v.s.p, v.s.n);
+    return true;
+}
+
 static int reader_txn_head(struct reader *r, struct txn *txn, uint32_t *events, uint32_t *extra)
 {
-    struct mp all, user, request, list;
     *txn = txn_blank;
-    if (!reader_step(r, MP_ARRAY, &all) || all.count < TXN_FIELDS ||
-        !reader_step(r, MP_STR, &user) || !mp_step_inline(&r->at, &request) ||
-        !reader_uint(r, &txn->cause) || !reader_step(r, MP_ARRAY, &list))
+    if (!reader_array(r, extra) || *extra < TXN_FIELDS || !reader_str(r, &txn->user) ||
+        !reader_request(r, &txn->request) || !reader_uint(r, &txn->cause) ||
+        !reader_array(r, events))
         return reader_damaged(r, "transaction");
-    if (request.type == MP_BIN && request.s.n == sizeof txn->request.bytes)
-        memcpy(txn->request.bytes, request.s.p, request.s.n);
-    else if (request.type != MP_NIL)
-        return reader_damaged(r, "transaction");
-    txn->user = user.s;
-    *events = list.count;
-    *extra = all.count - TXN_FIELDS;
+    *extra -= TXN_FIELDS;
     return reader_caller(r, txn);
 }
 
@@ -360,14 +410,15 @@ int entry_peek(struct str bytes, struct entry_head *out, struct error *err)
 /* Reads the parts of an entry that stand before its transactions. */
 static int reader_open(struct reader *r, struct str bytes)
 {
+    enum { GUESS_MAX = 4096 };
     struct mp txns;
     int rc = reader_head(r, bytes);
     if (!rc) rc = reader_docs(r);
-    if (!rc && !r->outline) rc = reader_count(r, r->extra >= CALLER_FIELDS);
+    if (!rc && !r->stand_in) rc = reader_count(r, r->extra >= CALLER_FIELDS);
     if (rc) return rc;
     if (!reader_step(r, MP_ARRAY, &txns)) return reader_damaged(r, "entry");
     r->txn_count = txns.count;
-    if (r->outline) r->head.event_count = txns.count;
+    if (r->stand_in) r->head.event_count = txns.count < GUESS_MAX ? txns.count : GUESS_MAX;
     return 0;
 }
 
@@ -407,10 +458,9 @@ int entry_read(struct str bytes, entry_event_fn *fn, void *ctx, struct error *er
     return entry_find(bytes, NULL, fn, ctx, err);
 }
 
-static int open_as(struct opened_entry **out, struct str bytes, bool outline, struct error *err)
+int entry_open(struct opened_entry **out, struct str bytes, struct error *err)
 {
     struct opened_entry *e = mem_new(struct opened_entry);
-    e->reader.outline = outline;
     e->reader.err = err;
     int rc = reader_open(&e->reader, bytes);
     if (rc)
@@ -418,16 +468,6 @@ static int open_as(struct opened_entry **out, struct str bytes, bool outline, st
     else
         *out = e;
     return rc;
-}
-
-int entry_open(struct opened_entry **out, struct str bytes, struct error *err)
-{
-    return open_as(out, bytes, false, err);
-}
-
-int entry_open_outline(struct opened_entry **out, struct str bytes, struct error *err)
-{
-    return open_as(out, bytes, true, err);
 }
 
 const struct entry_head *entry_head(const struct opened_entry *e)
@@ -441,12 +481,16 @@ int entry_events(struct opened_entry *e, entry_event_fn *fn, void *ctx, struct e
     return reader_events(&e->reader, fn, ctx);
 }
 
-int entry_outlines(struct opened_entry *e, entry_event_fn *fn, void *ctx, struct error *err)
+int entry_outlines(struct str bytes, entry_event_fn *fn, void *ctx, struct entry_head *out,
+                   struct error *err)
 {
-    e->reader.stand_in = doc_empty();
-    int rc = entry_events(e, fn, ctx, err);
-    doc_unref(e->reader.stand_in);
-    e->reader.head.event_count = (uint32_t)(e->reader.revision - e->reader.head.first_revision);
+    struct reader r = {.err = err, .stand_in = doc_empty()};
+    int rc = reader_open(&r, bytes);
+    if (!rc) rc = reader_events(&r, fn, ctx);
+    *out = r.head;
+    out->event_count = (uint32_t)(r.revision - r.head.first_revision);
+    doc_unref(r.stand_in);
+    reader_close(&r);
     return rc;
 }
 

@@ -4,10 +4,9 @@
 
 #include "proto/log/event.h"
 
-/* As entry_open, but checks no document and leaves out the callers. Until entry_outlines has returned, the head's
- * event_count only tells whether there are any. */
-int entry_open_outline(struct opened_entry **out, struct str bytes, struct error *err);
-/* As entry_events, but an empty document stands for each body and status. */
-int entry_outlines(struct opened_entry *e, entry_event_fn *fn, void *ctx, struct error *err);
+/* As entry_read, but checks no document, leaves out the callers, and an empty document stands for each body and
+ * status. In the head that `fn` gets, event_count is only a guess above 0; in *out it is right. */
+int entry_outlines(struct str bytes, entry_event_fn *fn, void *ctx, struct entry_head *out,
+                   struct error *err);
 
 #endif
