@@ -178,7 +178,7 @@ static void remotes_changed(struct subscriber *s, const struct change *c)
     struct remotes *r = container_of(s, struct remotes, subscriber);
     const struct kind *kind = (c->after ? c->after : c->before)->id->kind;
     if (kind == kind_pod) remotes_pod_changed(r, c);
-    if (change_gives_up(c, r->referring)) remotes_forget_references(r);
+    if (c->before && change_gives_up(c, c->before->body)) remotes_forget_body(r, c->before->body);
     if (kind == kind_node) remotes_node_changed(r, c);
     if (r->connected && (kind == kind_secret || kind == kind_configmap))
         remotes_reference_changed(r, c);
@@ -200,6 +200,7 @@ static void remotes_turn(struct subscriber *s, uint64_t now_ms)
 static void remotes_restored(struct subscriber *s)
 {
     struct remotes *r = container_of(s, struct remotes, subscriber);
+    remotes_forget_bodies(r);
     list_each(it, &r->all) remote_clear_pods(container_of(it, struct remote, known));
     for (struct actor *a = world_first(r->world, kind_pod, NULL); a; a = world_next(a, NULL)) {
         if (a->object->node) remote_add_pod(r, a->object);
@@ -217,6 +218,7 @@ static void remotes_lead(struct subscriber *s, bool leads)
             remotes_disconnect(r, remote, NODE_MESSAGE_REDIRECT, "no longer the leader");
     }
     interests_clear(r);
+    remotes_forget_bodies(r);
     remotes_flush(r);
 }
 
@@ -277,7 +279,7 @@ void remotes_free(struct remotes *r)
     if (!r) return;
     list_remove(&r->subscriber.link);
     interests_clear(r);
-    remotes_forget_references(r);
+    remotes_forget_bodies(r);
     list_each_safe(it, &r->all)
     {
         struct remote *remote = container_of(it, struct remote, known);

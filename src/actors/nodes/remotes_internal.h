@@ -39,11 +39,8 @@ struct remotes {
     struct list edges;
     struct recorder *recorder;
     size_t connected;
-    struct list joining; /* remotes that were welcomed and do not know their pods yet */
-    /* The references of the last body: the pods of a replica set share one. */
-    struct doc *referring;
-    struct remote_reference *references; /* `object` is not set */
-    size_t reference_count;
+    struct list joining;  /* remotes that were welcomed and do not know their pods yet */
+    struct map referring; /* the address of a body that was sent lately -> struct referring */
 };
 
 struct remote *remote_of(struct remotes *r, istr name); /* makes it when there is none */
@@ -67,7 +64,8 @@ void remotes_disconnected(struct remotes *r, struct remote *remote); /* its link
 uint64_t remotes_forget_revision(const struct object *node);
 struct interest *interest_find(struct remotes *r, const struct object *need);
 void interests_clear(struct remotes *r);
-void remotes_forget_references(struct remotes *r); /* of the last body */
+void remotes_forget_body(struct remotes *r, const struct doc *body); /* it may be erased */
+void remotes_forget_bodies(struct remotes *r);
 
 /* remotes_hello.c */
 void remotes_hello(struct remotes *r, struct remote_edge *e, struct remote_report *report,

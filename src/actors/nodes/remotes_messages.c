@@ -4,6 +4,7 @@
 enum {
     REPORTS_CROWDED = 32 * 1024, /* pods' statuses that wait to be recorded */
     BATCH_MESSAGES = 4096,       /* a full batch goes to the edge while the next is filled */
+    BODIES_MAX = 8192,           /* whose references are remembered */
 };
 
 static void message_free(struct remote_message *m)
@@ -120,31 +121,54 @@ struct interest *interest_find(struct remotes *r, const struct object *need)
     return map_get(&r->interests, key.data, key.len);
 }
 
+/* What a body refers to. The pods of a replica set share one, and those of one node belong to many sets. */
+struct referring {
+    struct doc *body;
+    struct remote_reference *references; /* `object` is not set */
+    size_t count;
+};
+
 static void reference_add(void *ctx, const struct kind *kind, struct str name)
 {
-    struct remotes *r = ctx;
-    for (size_t i = 0; i < r->reference_count; i++) {
-        if (r->references[i].kind == kind && str_eq(r->references[i].name, name)) return;
+    struct referring *known = ctx;
+    for (size_t i = 0; i < known->count; i++) {
+        if (known->references[i].kind == kind && str_eq(known->references[i].name, name)) return;
     }
-    r->references = mem_resize(r->references, (r->reference_count + 1) * sizeof *r->references);
-    r->references[r->reference_count++] = (struct remote_reference){kind, name, NULL};
+    known->references =
+        mem_resize(known->references, (known->count + 1) * sizeof *known->references);
+    known->references[known->count++] = (struct remote_reference){kind, name, NULL};
 }
 
-void remotes_forget_references(struct remotes *r)
+static void referring_free(struct referring *known)
 {
-    mem_free(r->references);
-    doc_unref(r->referring);
-    r->references = NULL;
-    r->referring = NULL;
-    r->reference_count = 0;
+    if (!known) return;
+    mem_free(known->references);
+    doc_unref(known->body);
+    mem_free(known);
 }
 
-static void remotes_read_references(struct remotes *r, struct doc *body)
+void remotes_forget_body(struct remotes *r, const struct doc *body)
 {
-    if (r->referring == body) return;
-    remotes_forget_references(r);
-    r->referring = doc_ref(body);
-    pod_references_each(doc_root(body), reference_add, r);
+    referring_free(map_del(&r->referring, &body, sizeof(struct doc *)));
+}
+
+void remotes_forget_bodies(struct remotes *r)
+{
+    struct referring *known;
+    for (size_t i = 0; (known = map_next(&r->referring, &i));) referring_free(known);
+    map_free(&r->referring);
+}
+
+static const struct referring *referring_of(struct remotes *r, struct doc *body)
+{
+    struct referring *known = map_get(&r->referring, &body, sizeof(struct doc *));
+    if (known) return known;
+    if (r->referring.count == BODIES_MAX) remotes_forget_bodies(r);
+    known = mem_new(struct referring);
+    known->body = doc_ref(body);
+    pod_references_each(doc_root(body), reference_add, known);
+    map_put(&r->referring, &known->body, sizeof(struct doc *), known);
+    return known;
 }
 
 void remotes_queue_pod(struct remotes *r, struct remote *remote, struct object *pod)
@@ -152,10 +176,10 @@ void remotes_queue_pod(struct remotes *r, struct remote *remote, struct object *
     struct remote_message *m = remotes_queue(remote->edge, remote->link, NODE_MESSAGE_POD);
     struct buf buf_auto key = BUF_INIT;
     m->pod = object_ref(pod);
-    remotes_read_references(r, pod->body);
-    if (!r->reference_count) return;
-    m->references = mem_copy(r->references, r->reference_count * sizeof *m->references);
-    m->reference_count = r->reference_count;
+    const struct referring *known = referring_of(r, pod->body);
+    if (!known->count) return;
+    m->references = mem_copy(known->references, known->count * sizeof *m->references);
+    m->reference_count = known->count;
     for (size_t i = 0; i < m->reference_count; i++) {
         struct remote_reference *need = &m->references[i];
         need->object = object_ref(world_get(r->world, need->kind, pod->id->ns, need->name));

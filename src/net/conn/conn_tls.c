@@ -125,10 +125,16 @@ static bool conn_tls_handshake(struct conn *c)
     return true;
 }
 
+/* For each record. To clear an empty queue of errors costs much more than to look at it. */
+static void conn_tls_clear_errors(void)
+{
+    if (ERR_peek_error()) ERR_clear_error();
+}
+
 static bool conn_tls_decrypt(struct conn *c)
 {
     size_t n = 0;
-    ERR_clear_error();
+    conn_tls_clear_errors();
     int result = SSL_read_ex(c->ssl, c->loop->plain, sizeof c->loop->plain, &n);
     if (result == 1) {
         c->events->data(c, c->loop->plain, n);
@@ -159,7 +165,7 @@ void conn_tls_input(struct conn *c, const char *bytes, size_t n)
 bool conn_tls_encrypt(struct conn *c, size_t n)
 {
     size_t written = 0;
-    ERR_clear_error();
+    conn_tls_clear_errors();
     wipe_paused = true; /* OpenSSL encrypts in place, in 16 KB that it frees after each write */
     int result = SSL_write_ex(c->ssl, c->plain.data + c->plain_at, n, &written);
     wipe_paused = false;

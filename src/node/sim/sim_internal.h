@@ -48,6 +48,7 @@ struct sim {
     char id[32];           /* of this process: others with the same nodes are refused */
     struct docs docs;      /* equal bodies are stored once: pods of one template share theirs */
     struct doc *last_body; /* of the pod received last */
+    bool last_is_measured;
     struct sim_wheel wheel;
     uv_timer_t ticker;
     uv_signal_t signals[2];
@@ -81,6 +82,7 @@ struct sim_pod {
     uint32_t slot;  /* number of its address, a bit in node->slots */
     uint32_t restarts;
     enum sim_state state;
+    bool is_measured; /* as in its sim_play */
 };
 
 /* What a pod's annotations say about its containers: sim.logship/ready, sim.logship/ready-ms,

@@ -160,6 +160,7 @@ static struct doc *sim_intern_body(struct sim *sim, struct str raw)
         return doc_ref(sim->last_body);
     doc_unref(sim->last_body);
     sim->last_body = sim_intern(sim, raw);
+    sim->last_is_measured = sim_play_of(doc_root(sim->last_body)).is_measured;
     return doc_ref(sim->last_body);
 }
 
@@ -214,12 +215,14 @@ void sim_pod_told(struct sim_node *node, const struct node_message *m)
     struct sim_pod *pod = sim_pod_find(node, &m->uid);
     bool fresh = pod == NULL;
     if (fresh) pod = sim_pod_new(node, m);
-    struct doc *body = sim_intern_body(node->sim, m->body),
+    bool same = pod->body && str_eq(doc_root(pod->body).raw, m->body);
+    struct doc *body = same ? doc_ref(pod->body) : sim_intern_body(node->sim, m->body),
                *scheduled = sim_intern_scheduled(node->sim, status);
     bool changed = pod->body != body;
     doc_unref(pod->body);
     doc_unref(pod->scheduled);
     pod->body = body;
+    if (changed) pod->is_measured = node->sim->last_is_measured;
     pod->scheduled = scheduled;
     pod->revision = m->revision;
     pod->generation = m->generation;

@@ -11,7 +11,7 @@ struct figures {
 static void add_pod(const struct sim_pod *pod, const struct sim_play *play, struct figures *f)
 {
     struct mp containers = doc_path(pod->body, "spec.containers");
-    if (pod->state != SIM_RUNNING || !play->is_measured || containers.type != MP_ARRAY) return;
+    if (pod->state != SIM_RUNNING || containers.type != MP_ARRAY) return;
     for (uint32_t i = 0; i < containers.count; i++) {
         mem_grow(f->at, f->count, f->cap, 16);
         f->at[f->count++] = (struct usage_figure){
@@ -30,8 +30,10 @@ struct str sim_usage(struct sim_node *node)
     struct sim_pod *pod;
     mem_grow(f.at, f.count, f.cap, 16);
     f.at[f.count++] = (struct usage_figure){0};
-    for (size_t i = 0; (pod = map_next(&node->pods, &i)); last = pod->body) {
+    for (size_t i = 0; (pod = map_next(&node->pods, &i));) {
+        if (!pod->is_measured) continue;
         if (pod->body != last) play = sim_play_of(doc_root(pod->body));
+        last = pod->body;
         add_pod(pod, &play, &f);
     }
     buf_clear(&report);

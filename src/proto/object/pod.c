@@ -1,14 +1,53 @@
 #include "proto/object/pod.h"
 
+#include "proto/object/condition.h"
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
 
 #include <stdio.h>
 
+enum phase { PHASE_OTHER, PHASE_PENDING, PHASE_RUNNING, PHASE_SUCCEEDED, PHASE_FAILED, PHASES };
+static const struct str phases[PHASES] = {
+    {0}, STR("Pending"), STR("Running"), STR("Succeeded"), STR("Failed")};
+enum { FACT_PHASE = 7, FACT_READY = 8, FACTS_KNOWN = 16 };
+
+/* Of the form alone: neither the phase nor the status of a condition is ever a pod's own value. */
+static unsigned facts_read(const struct doc *form)
+{
+    struct mp phase = doc_path(form, "phase");
+    unsigned facts = FACTS_KNOWN;
+    for (unsigned i = PHASE_PENDING; i < PHASES; i++)
+        if (str_eq(mp_str(phase), phases[i])) facts |= i;
+    if (condition_is_true(doc_path(form, "conditions"), STR("Ready"))) facts |= FACT_READY;
+    return facts;
+}
+
+static unsigned facts_of(const struct object *pod)
+{
+    struct doc *form = pod->status.form;
+    if (!form) return 0;
+    unsigned facts = atomic_load_explicit(&form->pod_facts, memory_order_relaxed);
+    if (facts) return facts;
+    facts = facts_read(form);
+    atomic_store_explicit(&form->pod_facts, (unsigned char)facts, memory_order_relaxed);
+    return facts;
+}
+
+struct str pod_phase(const struct object *pod)
+{
+    unsigned phase = facts_of(pod) & FACT_PHASE;
+    return phase ? phases[phase] : mp_str(status_path(pod->status, "phase"));
+}
+
+bool pod_is_ready(const struct object *pod)
+{
+    return facts_of(pod) & FACT_READY;
+}
+
 bool pod_is_finished(const struct object *pod)
 {
-    struct str phase = mp_str(status_path(pod->status, "phase"));
-    return str_is(phase, "Succeeded") || str_is(phase, "Failed");
+    unsigned phase = facts_of(pod) & FACT_PHASE;
+    return phase == PHASE_SUCCEEDED || phase == PHASE_FAILED;
 }
 
 bool pod_is_gated(struct mp spec)

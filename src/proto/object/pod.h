@@ -4,6 +4,9 @@
 
 #include "proto/object/object.h"
 
+/* The next three read the pod's status once for all pods that share its form (object_status.h). Any thread. */
+struct str pod_phase(const struct object *pod); /* p == NULL: it has none */
+bool pod_is_ready(const struct object *pod);
 /* Its containers ended and are not restarted: phase Succeeded or Failed. */
 bool pod_is_finished(const struct object *pod);
 /* spec.schedulingGates is not empty: the pod gets no node yet. */

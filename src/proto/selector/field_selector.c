@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "proto/node/local_path.h"
+#include "proto/object/pod.h"
 
 #include <stdio.h>
 
@@ -9,6 +10,7 @@ enum field_source {
     FROM_NAME,
     FROM_NAMESPACE,
     FROM_NODE,
+    FROM_PHASE,
     FROM_BODY,
     FROM_STATUS,
     FROM_VOLUME,
@@ -32,7 +34,7 @@ static const struct field_row field_rows[] = {
     {"pods", "spec.schedulerName", FROM_BODY, "spec.schedulerName", "default-scheduler", NULL},
     {"pods", "spec.serviceAccountName", FROM_BODY, "spec.serviceAccountName", "", NULL},
     {"pods", "spec.hostNetwork", FROM_BODY, "spec.hostNetwork", "false", NULL},
-    {"pods", "status.phase", FROM_STATUS, "phase", "Pending", NULL},
+    {"pods", "status.phase", FROM_PHASE, NULL, "Pending", NULL},
     {"pods", "status.podIP", FROM_STATUS, "podIP", "", NULL},
     {"pods", "status.nominatedNodeName", FROM_STATUS, "nominatedNodeName", "", NULL},
     {"events", "involvedObject.kind", FROM_BODY, "involvedObject.kind", "", NULL},
@@ -247,6 +249,10 @@ static bool field_term_matches(const struct field_selector *s, const struct fiel
         return str_eq(istr_str(o->id->ns), t->value);
     case FROM_NODE:
         return str_eq(istr_str(o->node), t->value);
+    case FROM_PHASE: {
+        struct str phase = pod_phase(o);
+        return str_eq(phase.p ? phase : str_of(row->missing), t->value);
+    }
     case FROM_BODY:
         return field_equals(field_value(row, o), row, t->value);
     case FROM_STATUS:

@@ -209,6 +209,31 @@ static void a_new_leader_grants_silent_nodes_a_grace_period(void **state)
     fixture_close(s);
 }
 
+static void nodes_that_queue_for_a_new_leader_are_not_lost(void **state)
+{
+    (void)state;
+    enum { NODES = 160, EVERY_MS = 20 }; /* all have come after 3.2 s, but for the last one */
+    struct fixture *s = fixture_open(&quick);
+    char names[NODES][8];
+    for (unsigned i = 0; i < NODES; i++) {
+        snprintf(names[i], sizeof names[i], "n%u", i);
+        fixture_create_node(s, names[i]);
+    }
+    fixture_run(s, 100);
+    system_lead(s->system, false);
+    fixture_advance(s, 10);
+    system_lead(s->system, true);
+    for (unsigned come = 1; come < NODES + 20; come++) {
+        if (come == NODES) assert_int_equal(count_events(s, "NodeNotReady", "Node"), 0);
+        fixture_advance(s, EVERY_MS);
+        for (unsigned i = 0; i < come && i + 1 < NODES; i++)
+            controllers_node_heartbeat(s->controllers, istr_of(names[i]), s->now_ms);
+    }
+    assert_string_equal(ready(s, names[NODES - 2]), "True");
+    assert_string_equal(ready(s, names[NODES - 1]), "Unknown");
+    fixture_close(s);
+}
+
 static void without_a_ready_node_no_pod_is_evicted(void **state)
 {
     (void)state;
@@ -485,6 +510,7 @@ int main(void)
         cmocka_unit_test(pods_of_a_deleted_node_are_removed),
         cmocka_unit_test(a_new_leader_waits_before_it_evicts),
         cmocka_unit_test(a_new_leader_grants_silent_nodes_a_grace_period),
+        cmocka_unit_test(nodes_that_queue_for_a_new_leader_are_not_lost),
         cmocka_unit_test(without_a_ready_node_no_pod_is_evicted),
         cmocka_unit_test(when_all_nodes_are_lost_no_taint_evicts),
         cmocka_unit_test(the_loss_of_the_last_node_ends_evictions),

@@ -1,6 +1,6 @@
 /* Statuses that share a form: they come back byte for byte. */
 #include "proto/codec/json.h"
-#include "proto/object/object_status.h"
+#include "proto/object/pod.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -102,6 +102,35 @@ static void pods_of_one_template_share_a_form(void **state)
     status_forms_free(&forms);
 }
 
+static void facts_of_a_pod_are_the_same_whole_shared_and_asked_again(void **state)
+{
+    (void)state;
+    static const char *const phases[] = {"Pending", "Running", "Succeeded",
+                                         "Failed",  "Unknown", ""};
+    struct status_forms forms = {0};
+    for (unsigned i = 0; i < 6 * 2 * 2; i++) {
+        const char *phase = phases[i % 6];
+        bool ready = i / 6 % 2;
+        char text[200];
+        snprintf(
+            text, sizeof text,
+            "{\"conditions\":[{\"lastTransitionTime\":\"t\",\"status\":\"%s\",\"type\":\"Ready\"}],"
+            "\"phase\":\"%s\",\"podIP\":\"10.0.0.1\"}",
+            ready ? "True" : "False", phase);
+        struct object pod = {.status = {.form = doc_of(text)}};
+        if (i >= 12) pod.status = shared(&forms, pod.status.form);
+        for (int again = 0; again < 2; again++) {
+            assert_true(pod_phase(&pod).p && str_is(pod_phase(&pod), phase));
+            assert_int_equal(pod_is_ready(&pod), ready);
+            assert_int_equal(pod_is_finished(&pod), i % 6 == 2 || i % 6 == 3);
+        }
+        status_unref(pod.status);
+    }
+    const struct object bare = {0};
+    assert_true(!pod_phase(&bare).p && !pod_is_ready(&bare) && !pod_is_finished(&bare));
+    status_forms_free(&forms);
+}
+
 static void real_statuses_come_back_as_they_were(void **state)
 {
     (void)state;
@@ -193,6 +222,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pods_of_one_template_share_a_form),
+        cmocka_unit_test(facts_of_a_pod_are_the_same_whole_shared_and_asked_again),
         cmocka_unit_test(real_statuses_come_back_as_they_were),
         cmocka_unit_test(any_status_comes_back_as_it_was),
     };

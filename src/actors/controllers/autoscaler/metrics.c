@@ -5,6 +5,7 @@
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
+#include "proto/object/pod.h"
 #include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 
@@ -137,8 +138,7 @@ static size_t count_ready(const struct scaler *s)
     size_t ready = 0;
     const struct object *pod;
     for (size_t i = 0; (pod = map_next(&s->pods, &i));)
-        ready += mp_is(status_path(pod->status, "phase"), "Running") &&
-                 status_condition_is_true(pod->status, "Ready");
+        ready += str_is(pod_phase(pod), "Running") && pod_is_ready(pod);
     return ready;
 }
 

@@ -3,6 +3,7 @@
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
+#include "proto/object/pod.h"
 #include "proto/scalar/duration.h"
 #include "proto/scalar/quantity.h"
 #include "proto/scalar/timefmt.h"
@@ -153,7 +154,7 @@ static void measure(struct usage_scope *q, const struct object *pod, struct repl
 static struct replica pod_replica(struct usage_scope *q, const struct object *pod)
 {
     struct replica r = {0};
-    struct str phase = mp_str(status_path(pod->status, "phase"));
+    struct str phase = pod_phase(pod);
     struct replica_facts facts = {
         .is_gone = pod->deleted_s || str_is(phase, "Failed"),
         .is_pending = !phase.n || str_is(phase, "Pending"),

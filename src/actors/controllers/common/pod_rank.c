@@ -67,7 +67,7 @@ static struct ranked ranked_of(struct object *pod)
     if (r.ready)
         time_parse(mp_str(status_value(pod->status, mp_get(ready, "lastTransitionTime"))),
                    &r.ready_us);
-    r.phase = phase_rank(mp_str(status_path(pod->status, "phase")));
+    r.phase = phase_rank(pod_phase(pod));
     r.restarts = restarts_of(pod);
     return r;
 }

@@ -7,10 +7,10 @@
 bool pod_is_available(const struct object *pod, int64_t min_s, int64_t now_s, int64_t *left_s)
 {
     int64_t since_us;
-    struct mp ready = status_condition(pod->status, "Ready");
     *left_s = 0;
-    if (!mp_is(mp_get(ready, "status"), "True")) return false;
+    if (!pod_is_ready(pod)) return false;
     if (min_s <= 0) return true;
+    struct mp ready = status_condition(pod->status, "Ready");
     if (!time_parse(mp_str(status_value(pod->status, mp_get(ready, "lastTransitionTime"))),
                     &since_us))
         return false;

@@ -6,11 +6,6 @@
 #include "proto/object/finalizers.h"
 #include "proto/object/pod.h"
 
-static inline bool pod_is_ready(const struct object *pod)
-{
-    return status_condition_is_true(pod->status, "Ready");
-}
-
 /* It counts as a replica: it has not finished and is not being deleted. */
 static inline bool pod_is_active(const struct object *pod)
 {

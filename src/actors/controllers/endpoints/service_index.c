@@ -53,22 +53,23 @@ static void service_pod_changed(struct service *s, const struct object *before,
 
 struct pod_change {
     const struct object *before;
-    struct object *after; /* NULL: it is no endpoint any more */
+    struct object *after;
     uint64_t revision;
 };
 
 static void on_match(void *ctx, struct selector_index_entry *entry)
 {
     const struct pod_change *c = ctx;
-    service_pod_changed(container_of(entry, struct service, entry), c->before, c->after,
-                        c->revision);
+    struct object *serving = pod_serves(c->after) ? c->after : NULL;
+    if (serving || pod_serves(c->before))
+        service_pod_changed(container_of(entry, struct service, entry), c->before, serving,
+                            c->revision);
 }
 
 void services_pod_changed(struct endpoints_controller *c, const struct object *before,
                           struct object *after, uint64_t revision)
 {
-    if (!pod_serves(before) && !pod_serves(after)) return;
-    struct pod_change change = {before, pod_serves(after) ? after : NULL, revision};
+    struct pod_change change = {before, after, revision};
     selector_index_each_changed(&c->index, before, after, on_match, &change);
 }
 

@@ -59,7 +59,7 @@ static int32_t completion_index(const struct job_view *v, const struct object *p
 
 static struct job_pod read_pod(const struct job_view *v, struct object *o)
 {
-    struct str phase = mp_str(status_path(o->status, "phase"));
+    struct str phase = pod_phase(o);
     struct job_pod p = {.object = o,
                         .index = completion_index(v, o),
                         .succeeded = str_is(phase, "Succeeded"),

@@ -49,10 +49,13 @@ struct object **node_pods(const struct watched_node *n, size_t *count)
 
 void node_heard(struct watched_node *n, uint64_t now_ms)
 {
+    struct node_lifecycle *l = n->controller;
     bool was_silent = node_is_silent(n);
+    if (n->awaited) l->arrived_ms[l->arrivals++ % RUSH_NODES] = now_ms;
+    n->awaited = false;
     n->heartbeat_ms = now_ms;
     list_remove(&n->by_heartbeat);
-    list_push(&n->controller->heard, &n->by_heartbeat);
+    list_push(&l->heard, &n->by_heartbeat);
     if (was_silent) node_enqueue(n, 0);
 }
 

@@ -26,12 +26,22 @@ void node_lifecycle_heartbeat(struct subscriber *s, istr node, uint64_t now_ms)
     node_lease_make(n);
 }
 
+/* Thousands of nodes may need longer than a grace period to connect to a new leader. While they still come in
+ * numbers, those that are missing are likely to be next. */
+static bool nodes_rush_in(const struct node_lifecycle *l)
+{
+    return l->arrivals >= RUSH_NODES &&
+           l->now_ms < l->arrived_ms[l->arrivals % RUSH_NODES] + l->times.node_grace_ms / 8;
+}
+
 /* Enqueues the nodes whose grace period has ended. */
 static void find_silent_nodes(struct node_lifecycle *l)
 {
     while (!list_empty(&l->heard)) {
         struct watched_node *n = container_of(l->heard.next, struct watched_node, by_heartbeat);
         if (l->now_ms < n->heartbeat_ms + l->times.node_grace_ms) return;
+        if (n->awaited && nodes_rush_in(l)) return;
+        n->awaited = false;
         list_remove(&n->by_heartbeat);
         node_enqueue(n, 0);
     }
@@ -191,10 +201,12 @@ static void lifecycle_add_all(struct reconciler *r)
         struct watched_node *n = all[i];
         if (n->since_ms) n->since_ms = l->now_ms;
         if (n->object) node_heard(n, l->now_ms);
+        n->awaited = true;
         n->marks_pods = !n->ready;
         n->may_be_evicted = false;
         node_enqueue(n, n->object ? n->object->revision : 0);
     }
+    l->arrivals = 0;
 }
 
 static void lifecycle_init(struct reconciler *r, const struct controller_times *times)

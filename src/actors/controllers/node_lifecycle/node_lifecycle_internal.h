@@ -24,11 +24,14 @@ struct watched_node {
     uint64_t since_ms; /* when this leader first saw it tainted NoExecute, or missing; 0: never */
     struct node_zone *zone; /* NULL: it is left out when lost nodes are counted */
     bool ready;
+    bool awaited;        /* this leader has not heard of it yet */
     bool may_be_evicted; /* its turn has come to be tainted NoExecute, as it is not ready */
     bool marks_pods;     /* its pods have to be set to not ready */
     bool is_marking;     /* the commands of its last attempt did that */
     uint64_t cause;
 };
+
+enum { RUSH_NODES = 8 };
 
 struct node_lifecycle {
     struct reconciler reconciler;
@@ -39,6 +42,8 @@ struct node_lifecycle {
     struct map zones;        /* name -> struct node_zone */
     uint32_t counted, ready; /* nodes of all zones */
     bool was_disrupted;
+    uint64_t arrived_ms[RUSH_NODES]; /* a ring: when the last awaited nodes were heard */
+    unsigned arrivals;
     uint64_t now_ms;
     struct rate_limit evictions;
 };
