@@ -35,6 +35,9 @@ enum {
     DEPTH_MAX = 32,
     META_BYTES = 152,
     META_VERSION = 1,
+    ASKED_BYTES = 128 << 10, /* Linux takes no more at once from a disk with its usual settings */
+    ASKED_AHEAD = 32,
+    DENSE_PAGES = 16,
 };
 #define META_MAGIC 0xBEEFC0DEu
 
@@ -59,6 +62,7 @@ struct page_walk {
     size_t page_size;
     uint64_t pages; /* how many the file has */
     unsigned char *seen;
+    bool *asked;       /* for each ASKED_BYTES of the file: see walk_ask_ahead */
     struct tree count; /* found so far in the current tree */
     bool free_list;
     uint64_t next_key; /* the smallest key that may follow: keys ascend */
@@ -86,6 +90,18 @@ static uint64_t get(const unsigned char *p, unsigned bytes)
 static int walk_damage(const struct page_walk *w, uint64_t page, const char *what)
 {
     return error_set(w->err, E_CORRUPT, "%s: page %" PRIu64 ": %s", w->name, page, what);
+}
+
+/* After a reboot the file comes from the disk, and page by page that takes ten times as long as in one go. Pages are
+ * mostly in the order of their records, so the next ones are asked for early. */
+static void walk_ask_ahead(const struct page_walk *w, uint64_t page)
+{
+    uint64_t first = page * w->page_size / ASKED_BYTES;
+    for (uint64_t i = first; i < first + ASKED_AHEAD; i++) {
+        if (w->asked[i]) continue;
+        w->asked[i] = true;
+        posix_fadvise(w->fd, (off_t)(i * ASKED_BYTES), ASKED_BYTES, POSIX_FADV_WILLNEED);
+    }
 }
 
 static int walk_read(const struct page_walk *w, uint64_t page, void *bytes, size_t n)
@@ -149,6 +165,7 @@ static int walk_big(struct page_walk *w, uint64_t page, uint64_t size)
     unsigned char head[PAGE_HEAD];
     uint64_t pages = (PAGE_HEAD - 1 + size) / w->page_size + 1;
     if (page >= w->pages || pages > w->pages - page) return walk_damage(w, page, "does not exist");
+    if (pages <= DENSE_PAGES) walk_ask_ahead(w, page);
     int rc = walk_read(w, page, head, sizeof head);
     if (!rc &&
         (get(head, 8) != page || get(head + 10, 2) != PAGE_OVERFLOW || get(head + 12, 4) != pages))
@@ -203,6 +220,7 @@ static int walk_page(struct page_walk *w, uint64_t number, unsigned depth)
     if (!rc) rc = page_open(w, number, w->level[depth], &p);
     if (rc) return rc;
     bool leaf = p.flags == PAGE_LEAF;
+    if (leaf) walk_ask_ahead(w, number);
     if (leaf != (depth == 1)) return walk_damage(w, number, "is at the wrong depth of the tree");
     if (p.count < (leaf || w->free_list ? 1u : 2u)) return walk_damage(w, number, "is empty");
     w->count.leaves += leaf;
@@ -280,12 +298,14 @@ int segment_pages_check(const char *path, const char *name, struct error *err)
     if (!rc) {
         w.pages = meta.last_page + 1;
         w.seen = mem_zalloc((size_t)(w.pages / 8 + 1));
+        w.asked = mem_zalloc((size_t)(w.pages * w.page_size / ASKED_BYTES + ASKED_AHEAD + 1));
         unsigned char *buffers = mem_alloc(DEPTH_MAX * w.page_size);
         for (unsigned i = 0; i < DEPTH_MAX; i++) w.level[i] = buffers + i * w.page_size;
         rc = walk_tree(&w, &meta.main, false);
         if (!rc) rc = walk_tree(&w, &meta.free, true);
         mem_free(buffers);
         mem_free(w.seen);
+        mem_free(w.asked);
     }
     close(w.fd);
     if (rc == E_CORRUPT) store_mark(STORE_MARK_pages_damaged);
