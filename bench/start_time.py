@@ -42,6 +42,13 @@ def measure(what: str, folder: pathlib.Path, command: list[str]) -> None:
         master.terminate()
 
 
+def forget_pages(folder: pathlib.Path) -> None:
+    """As after a reboot."""
+    for path in folder.glob("*.mdb"):
+        with open(path, "rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
 def main() -> None:
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
@@ -52,8 +59,12 @@ def main() -> None:
         subprocess.run([LOGSHIP, "down", "--dir", name], check=True, stdout=subprocess.DEVNULL)
         subprocess.run([LONG_LOG, str(folder / "m1"), sys.argv[1] if len(sys.argv) > 1 else "5000000"], check=True)
         shutil.rmtree(folder / "m1/keyframes")
+        os.sync()  # the log was written without waiting for the disk, which a master never does
         measure("without a keyframe", folder, command)
         measure("with one", folder, command)
+        shutil.rmtree(folder / "m1/keyframes")
+        forget_pages(folder / "m1/log")
+        measure("without a keyframe, and the log not in memory", folder, command)
 
 
 if __name__ == "__main__":
