@@ -18,30 +18,6 @@ static inline bool mp_take_short_str(struct mp_cursor *c, struct str *out)
     return true;
 }
 
-/* mp_step, without a call for small numbers, short strings and arrays, and nil. */
-static inline __attribute__((always_inline)) bool mp_step_inline(struct mp_cursor *c,
-                                                                 struct mp *out)
-{
-    enum { NUMBER_MAX = 0x7f, ARRAY = 0x90, ARRAY_MAX = 15, NIL = 0xc0 };
-    if (c->p >= c->end) return false;
-    unsigned char tag = (unsigned char)*c->p;
-    out->s = (struct str){0};
-    out->i = tag;
-    if (tag <= NUMBER_MAX) {
-        out->type = MP_INT;
-    } else if ((tag ^ ARRAY) <= ARRAY_MAX) {
-        out->type = MP_ARRAY;
-        out->count = tag ^ ARRAY;
-    } else if (tag == NIL) {
-        out->type = MP_NIL;
-    } else {
-        out->type = MP_STR;
-        return mp_take_short_str(c, &out->s) || mp_step(c, out);
-    }
-    c->p++;
-    return true;
-}
-
 struct mp_pairs {
     struct mp_cursor at;
     uint32_t left;

@@ -1,7 +1,7 @@
 /* Decoding of entries: one pass over the bytes, with every value checked. */
 #include "base/mem.h"
 #include "base/str_inline.h"
-#include "proto/codec/mp_pairs.h"
+#include "proto/codec/mp_take.h"
 #include "proto/log/erased_entry.h"
 #include "proto/log/event_internal.h"
 #include "proto/log/outline.h"
@@ -43,78 +43,6 @@ struct opened_entry {
     struct reader reader;
 };
 
-/* Reads one header, which must be of this type. */
-static bool reader_step(struct reader *r, enum mp_type type, struct mp *out)
-{
-    return mp_step(&r->at, out) && out->type == type;
-}
-
-/* Nearly all headers are one byte: `first` plus a number up to `most`. Reads such a one, if it is next. */
-static inline bool reader_short(struct reader *r, unsigned first, unsigned most, uint32_t *out)
-{
-    if (r->at.p == r->at.end || (unsigned char)*r->at.p - first > most) return false;
-    *out = (unsigned char)*r->at.p++ - first;
-    return true;
-}
-
-static inline bool reader_nil(struct reader *r)
-{
-    uint32_t none;
-    return reader_short(r, 0xc0, 0, &none);
-}
-
-static inline bool reader_array(struct reader *r, uint32_t *count)
-{
-    struct mp v;
-    if (reader_short(r, 0x90, 15, count)) return true;
-    if (!reader_step(r, MP_ARRAY, &v)) return false;
-    *count = v.count;
-    return true;
-}
-
-static inline bool reader_str(struct reader *r, struct str *out)
-{
-    struct mp v;
-    if (mp_take_short_str(&r->at, out)) return true;
-    if (!reader_step(r, MP_STR, &v)) return false;
-    *out = v.s;
-    return true;
-}
-
-static inline bool reader_int(struct reader *r, int64_t *out)
-{
-    struct mp v;
-    uint32_t small;
-    if (reader_short(r, 0, 127, &small))
-        *out = small;
-    else if (reader_step(r, MP_INT, &v))
-        *out = v.i;
-    else
-        return false;
-    return true;
-}
-
-static inline bool reader_uint(struct reader *r, uint64_t *out)
-{
-    struct mp v;
-    uint32_t small;
-    if (reader_short(r, 0, 127, &small))
-        *out = small;
-    else if (mp_step(&r->at, &v) && (v.type == MP_UINT || (v.type == MP_INT && v.i >= 0)))
-        *out = v.type == MP_UINT ? v.u : (uint64_t)v.i;
-    else
-        return false;
-    return true;
-}
-
-static bool reader_flag(struct reader *r, bool *out)
-{
-    struct mp v;
-    if (!reader_step(r, MP_BOOL, &v)) return false;
-    *out = v.b;
-    return true;
-}
-
 static inline bool reader_skip(struct reader *r, uint64_t values)
 {
     return !values || mp_skip(&r->at, values);
@@ -138,8 +66,8 @@ static int reader_head(struct reader *r, struct str bytes)
         bytes = erased.entry;
     }
     r->at = (struct mp_cursor){bytes.p, bytes.p + bytes.n};
-    if (!reader_step(r, MP_ARRAY, &all) || all.count < ENTRY_FIELDS || !reader_uint(r, &format) ||
-        !format)
+    if (!mp_take_header(&r->at, MP_ARRAY, &all) || all.count < ENTRY_FIELDS ||
+        !mp_take_uint(&r->at, &format) || !format)
         return error_set(r->err, E_CORRUPT, "not an entry");
     if (format > LOG_FORMAT_NEWEST)
         return error_set(r->err, E_UNSUPPORTED,
@@ -147,7 +75,7 @@ static int reader_head(struct reader *r, struct str bytes)
                          "up to %d: start a newer build",
                          (unsigned long long)format, LOG_FORMAT_NEWEST);
     r->head.format = format;
-    if (!reader_step(r, MP_INT, &time) || !reader_uint(r, &r->head.first_revision))
+    if (!mp_take_header(&r->at, MP_INT, &time) || !mp_take_uint(&r->at, &r->head.first_revision))
         return error_set(r->err, E_CORRUPT, "head of the entry is damaged");
     r->head.time_ms = time.i;
     r->revision = r->head.first_revision;
@@ -168,16 +96,16 @@ static int reader_count(struct reader *r, bool callers)
 {
     struct mp_cursor start = r->at;
     struct mp txns, txn, events;
-    if (!reader_step(r, MP_ARRAY, &txns)) return reader_damaged(r, "entry");
+    if (!mp_take_header(&r->at, MP_ARRAY, &txns)) return reader_damaged(r, "entry");
     for (uint32_t i = 0; i < txns.count; i++) {
-        if (!reader_step(r, MP_ARRAY, &txn) || txn.count < TXN_FIELDS ||
-            !reader_skip(r, TXN_FIELDS - 1) || !reader_step(r, MP_ARRAY, &events) ||
+        if (!mp_take_header(&r->at, MP_ARRAY, &txn) || txn.count < TXN_FIELDS ||
+            !reader_skip(r, TXN_FIELDS - 1) || !mp_take_header(&r->at, MP_ARRAY, &events) ||
             !reader_skip(r, (uint64_t)events.count + txn.count - TXN_FIELDS))
             return reader_damaged(r, "entry");
         r->head.event_count += events.count;
     }
     if (callers && (!caller_table_read(&r->callers, &r->at, r->head.first_revision) ||
-                    !reader_step(r, MP_ARRAY, &txn) || txn.count != txns.count))
+                    !mp_take_header(&r->at, MP_ARRAY, &txn) || txn.count != txns.count))
         return reader_damaged(r, "list of callers");
     r->numbers = r->at;
     r->at = start;
@@ -213,7 +141,7 @@ static bool reader_check_doc(struct reader *r, struct reader_doc *d)
 static int reader_docs(struct reader *r)
 {
     struct mp all;
-    if (!reader_step(r, MP_ARRAY, &all) || all.count > (size_t)(r->at.end - r->at.p))
+    if (!mp_take_header(&r->at, MP_ARRAY, &all) || all.count > (size_t)(r->at.end - r->at.p))
         return reader_damaged(r, "entry");
     r->docs = mem_alloc(((size_t)all.count + 1) * sizeof *r->docs);
     for (; r->doc_count < all.count; r->doc_count++) {
@@ -229,7 +157,7 @@ static int reader_docs(struct reader *r)
 static inline bool reader_doc(struct reader *r, struct doc **out)
 {
     int64_t number;
-    if (!reader_int(r, &number) || number < 0 || number >= r->doc_count) return false;
+    if (!mp_take_int(&r->at, &number) || number < 0 || number >= r->doc_count) return false;
     struct reader_doc *d = &r->docs[number];
     if (d->listed.type == LISTED_FORM) return false;
     if ((*out = r->stand_in)) return true;
@@ -241,7 +169,7 @@ static inline bool reader_doc(struct reader *r, struct doc **out)
 
 static bool reader_payload(struct reader *r, uint8_t item, struct event *e)
 {
-    if ((item & PAYLOAD_OPTIONAL) && reader_nil(r)) return true;
+    if ((item & PAYLOAD_OPTIONAL) && mp_take_nil(&r->at)) return true;
     unsigned what = item & ~PAYLOAD_OPTIONAL;
     int64_t seconds = 0;
     switch (what) {
@@ -250,25 +178,25 @@ static bool reader_payload(struct reader *r, uint8_t item, struct event *e)
     case PAYLOAD_STATUS:
         return reader_doc(r, &e->status);
     case PAYLOAD_NODE:
-        return reader_str(r, &e->node);
+        return mp_take_str(&r->at, &e->node);
     case PAYLOAD_PLACED_BY:
-        return reader_str(r, &e->placed_by);
+        return mp_take_str(&r->at, &e->placed_by);
     case PAYLOAD_CREATED_S:
-        return reader_int(r, &e->created_s);
+        return mp_take_int(&r->at, &e->created_s);
     case PAYLOAD_DELETED_S:
-        return reader_int(r, &e->deleted_s);
+        return mp_take_int(&r->at, &e->deleted_s);
     case PAYLOAD_GRACE_S:
-        if (!reader_int(r, &seconds)) return false;
+        if (!mp_take_int(&r->at, &seconds)) return false;
         e->grace_s = (int32_t)seconds;
         return seconds >= INT32_MIN && seconds <= INT32_MAX;
     case PAYLOAD_BUMPS_GENERATION:
-        return reader_flag(r, &e->bumps_generation);
+        return mp_take_bool(&r->at, &e->bumps_generation);
     case PAYLOAD_EMBEDS_UID:
-        return reader_flag(r, &e->embeds_uid);
+        return mp_take_bool(&r->at, &e->embeds_uid);
     case PAYLOAD_EMBEDS_PREFIXED:
-        return reader_flag(r, &e->embeds_prefixed);
+        return mp_take_bool(&r->at, &e->embeds_prefixed);
     default:
-        return reader_str(r, &e->condition.all[what - PAYLOAD_CONDITION_TYPE]);
+        return mp_take_str(&r->at, &e->condition.all[what - PAYLOAD_CONDITION_TYPE]);
     }
 }
 
@@ -289,9 +217,9 @@ static int reader_event_head(struct reader *r, uint32_t *count, const struct eve
     struct str key;
     uint64_t type, version;
     *e = event_blank;
-    if (!reader_array(r, count) || *count < EVENT_FIELDS || !reader_uint(r, &type) ||
-        !reader_uint(r, &version) || !reader_str(r, &key) ||
-        !(reader_nil(r) || reader_str(r, &e->ns)) || !reader_str(r, &e->name))
+    if (!mp_take_array(&r->at, count) || *count < EVENT_FIELDS || !mp_take_uint(&r->at, &type) ||
+        !mp_take_uint(&r->at, &version) || !mp_take_str(&r->at, &key) ||
+        !(mp_take_nil(&r->at) || mp_take_str(&r->at, &e->ns)) || !mp_take_str(&r->at, &e->name))
         return reader_damaged(r, "event");
     *form = type <= UINT8_MAX ? event_form((unsigned)type) : NULL;
     if (!*form || version > (*form)->version)
@@ -364,8 +292,8 @@ static int reader_caller(struct reader *r, struct txn *txn)
 static bool reader_request(struct reader *r, struct request_id *out)
 {
     struct mp v;
-    if (reader_nil(r)) return true;
-    if (!reader_step(r, MP_BIN, &v) || v.s.n != sizeof out->bytes) return false;
+    if (mp_take_nil(&r->at)) return true;
+    if (!mp_take_header(&r->at, MP_BIN, &v) || v.s.n != sizeof out->bytes) return false;
     memcpy(out->bytes, v.s.p, v.s.n);
     return true;
 }
@@ -373,9 +301,9 @@ static bool reader_request(struct reader *r, struct request_id *out)
 static int reader_txn_head(struct reader *r, struct txn *txn, uint32_t *events, uint32_t *extra)
 {
     *txn = txn_blank;
-    if (!reader_array(r, extra) || *extra < TXN_FIELDS || !reader_str(r, &txn->user) ||
-        !reader_request(r, &txn->request) || !reader_uint(r, &txn->cause) ||
-        !reader_array(r, events))
+    if (!mp_take_array(&r->at, extra) || *extra < TXN_FIELDS || !mp_take_str(&r->at, &txn->user) ||
+        !reader_request(r, &txn->request) || !mp_take_uint(&r->at, &txn->cause) ||
+        !mp_take_array(&r->at, events))
         return reader_damaged(r, "transaction");
     *extra -= TXN_FIELDS;
     return reader_caller(r, txn);
@@ -416,7 +344,7 @@ static int reader_open(struct reader *r, struct str bytes)
     if (!rc) rc = reader_docs(r);
     if (!rc && !r->stand_in) rc = reader_count(r, r->extra >= CALLER_FIELDS);
     if (rc) return rc;
-    if (!reader_step(r, MP_ARRAY, &txns)) return reader_damaged(r, "entry");
+    if (!mp_take_header(&r->at, MP_ARRAY, &txns)) return reader_damaged(r, "entry");
     r->txn_count = txns.count;
     if (r->stand_in) r->head.event_count = txns.count < GUESS_MAX ? txns.count : GUESS_MAX;
     return 0;

@@ -93,16 +93,16 @@ bool listed_doc_read(struct mp_cursor *c, struct listed_doc *out)
 {
     struct mp v;
     *out = (struct listed_doc){.type = LISTED_WHOLE};
-    if (!mp_step_inline(c, &v)) return false;
+    if (!mp_step(c, &v)) return false;
     if (v.type == MP_ARRAY) {
         if (v.count != 1 && v.count != 2) return false;
         out->type = v.count == 1 ? LISTED_FORM : LISTED_SPLIT;
-        if (!mp_step_inline(c, &v)) return false;
+        if (!mp_step(c, &v)) return false;
     }
     if (out->type == LISTED_SPLIT) {
         if (v.type != MP_INT || v.i < 0 || v.i > UINT32_MAX) return false;
         out->form = (uint32_t)v.i;
-        if (!mp_step_inline(c, &v)) return false;
+        if (!mp_step(c, &v)) return false;
     }
     if (v.type != MP_BIN) return false;
     out->bytes = v.s;
@@ -118,7 +118,7 @@ bool split_status_join(struct str form, struct str own, size_t most, struct buf 
         if (count == OWN_VALUES_MAX || !mp_next(&c, &values[count])) return false;
     c = (struct mp_cursor){form.p, form.p + form.n};
     for (bool is_piece = true; c.p < c.end; is_piece = !is_piece) {
-        if (!mp_step_inline(&c, &v) || v.type != (is_piece ? MP_BIN : MP_INT)) return false;
+        if (!mp_step(&c, &v) || v.type != (is_piece ? MP_BIN : MP_INT)) return false;
         if (!is_piece && (v.i < 0 || v.i >= count)) return false;
         struct str next = is_piece ? v.s : values[v.i].raw;
         if (out->len + next.n > most) return false;

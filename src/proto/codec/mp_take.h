@@ -1,0 +1,80 @@
+/* Reads the next value if it has the expected type, for hot paths: its shortest form needs no function call. False:
+ * it is something else, or damaged. Only mp_take_nil leaves the cursor in its place then. */
+#ifndef LOGSHIP_PROTO_CODEC_MP_TAKE_H
+#define LOGSHIP_PROTO_CODEC_MP_TAKE_H
+
+#include "proto/codec/mp_pairs.h"
+
+/* Reads one header, which must be of this type. */
+static inline bool mp_take_header(struct mp_cursor *c, enum mp_type type, struct mp *out)
+{
+    return mp_step(c, out) && out->type == type;
+}
+
+/* Nearly all headers are one byte: `first` plus a number up to `most`. Reads such a one, if it is next. */
+static inline bool mp_take_short(struct mp_cursor *c, unsigned first, unsigned most, uint32_t *out)
+{
+    if (c->p == c->end || (unsigned char)*c->p - first > most) return false;
+    *out = (unsigned char)*c->p++ - first;
+    return true;
+}
+
+static inline bool mp_take_nil(struct mp_cursor *c)
+{
+    uint32_t none;
+    return mp_take_short(c, 0xc0, 0, &none);
+}
+
+static inline bool mp_take_array(struct mp_cursor *c, uint32_t *count)
+{
+    struct mp v;
+    if (mp_take_short(c, 0x90, 15, count)) return true;
+    if (!mp_take_header(c, MP_ARRAY, &v)) return false;
+    *count = v.count;
+    return true;
+}
+
+static inline bool mp_take_str(struct mp_cursor *c, struct str *out)
+{
+    struct mp v;
+    if (mp_take_short_str(c, out)) return true;
+    if (!mp_take_header(c, MP_STR, &v)) return false;
+    *out = v.s;
+    return true;
+}
+
+static inline bool mp_take_int(struct mp_cursor *c, int64_t *out)
+{
+    struct mp v;
+    uint32_t small;
+    if (mp_take_short(c, 0, 127, &small))
+        *out = small;
+    else if (mp_take_header(c, MP_INT, &v))
+        *out = v.i;
+    else
+        return false;
+    return true;
+}
+
+static inline bool mp_take_uint(struct mp_cursor *c, uint64_t *out)
+{
+    struct mp v;
+    uint32_t small;
+    if (mp_take_short(c, 0, 127, &small))
+        *out = small;
+    else if (mp_step(c, &v) && (v.type == MP_UINT || (v.type == MP_INT && v.i >= 0)))
+        *out = v.type == MP_UINT ? v.u : (uint64_t)v.i;
+    else
+        return false;
+    return true;
+}
+
+static inline bool mp_take_bool(struct mp_cursor *c, bool *out)
+{
+    struct mp v;
+    if (!mp_take_header(c, MP_BOOL, &v)) return false;
+    *out = v.b;
+    return true;
+}
+
+#endif
