@@ -95,6 +95,7 @@ struct core_options {
     const char *controllers; /* which run: see controllers_new */
     enum scoring_strategy scoring_strategy;
     const char *keep_past;     /* see retention/policy.h; NULL: all of it */
+    struct world *folded;      /* from keyframe_catch_up, or NULL; core_start takes it */
     uint32_t catch_up_pods;    /* see system.h */
     unsigned hold_clients;     /* likewise */
     uint32_t image_objects;    /* of a keyframe that are taken in a turn */

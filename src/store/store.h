@@ -230,6 +230,8 @@ int store_cursor_next(struct store_cursor *c, struct record *out, struct error *
 void store_cursor_skip(struct store_cursor *c);
 /* For a long way: copies up to 8 MiB at once, which takes less time for each record. */
 void store_cursor_hurry(struct store_cursor *c);
+/* For committed entries whose hash chain another cursor has just checked: checks only their checksums. */
+void store_cursor_trust_chain(struct store_cursor *c);
 void store_cursor_rest(struct store_cursor *c); /* frees the copy, for a cursor that will wait */
 void store_cursor_close(struct store_cursor *c);
 /* Index of the last command entry that begins at or before this revision, else of the first one

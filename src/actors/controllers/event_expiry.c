@@ -31,6 +31,7 @@ struct expiry {
     uint32_t ttl_ms;
     struct event_write *queue;
     size_t head, count, cap; /* a ring */
+    uint64_t unlisted_until; /* Events up to this revision are not in the queue yet */
     uint64_t next_check_ms;
     bool began; /* to lead: false in the first turn after that */
 };
@@ -104,9 +105,19 @@ static void expiry_restored(struct subscriber *s)
 {
     struct expiry *c = expiry_of(s);
     c->head = c->count = 0;
+    c->unlisted_until = c->world->revision;
+}
+
+/* Not before the first check: a new leader has more urgent things to do. */
+static void expiry_list_older(struct expiry *c)
+{
+    if (!c->unlisted_until) return;
+    if (c->head) expiry_grow(c); /* the ring then begins at the front */
     for (struct actor *a = world_first(c->world, kind_event, NULL); a; a = world_next(a, NULL))
-        expiry_push(c, a->object, expiry_written_ms(c, a->object));
+        if (a->object->revision <= c->unlisted_until)
+            expiry_push(c, a->object, expiry_written_ms(c, a->object));
     if (c->count) qsort(c->queue, c->count, sizeof *c->queue, by_time);
+    c->unlisted_until = 0;
 }
 
 /* The clock was ahead when the first Event of the queue was written, or is behind now. From now on its
@@ -129,6 +140,7 @@ static void expiry_turn(struct subscriber *s, uint64_t now_ms)
     c->began = true;
     if (now_ms < c->next_check_ms) return;
     c->next_check_ms = now_ms + CHECK_EVERY_MS;
+    expiry_list_older(c);
     /* The wall clock, to compare with logged times. */
     struct host *host = system_host(c->system);
     int64_t wall_ms = host->wall_ms(host);

@@ -35,13 +35,13 @@ struct trail {
 
 struct survey {
     struct world *world;
-    struct hash_set trails;
+    struct hash_set *trails; /* by kind index: the busy kinds then have small tables */
+    unsigned kind_count;
     struct trail *spare; /* trails that have ended */
     size_t spare_count;
     struct buf events, entries; /* bits: it is needed */
     uint64_t first_index;
     struct buf gaps;          /* struct gap, in order */
-    size_t gap;               /* the next one, in the second reading */
     uint64_t zero;            /* an event's revision less its number */
     uint64_t index, revision; /* of the last entry that was seen */
     uint64_t start;           /* the world's revision at the beginning */
@@ -73,11 +73,20 @@ static uint64_t trail_hash(const void *item)
     return ((const struct trail *)item)->hash;
 }
 
+static struct hash_set *trails_of(struct survey *s, const struct kind *kind)
+{
+    if (kind->index < s->kind_count) return &s->trails[kind->index];
+    s->trails = mem_resize(s->trails, (kind->index + 1u) * sizeof *s->trails);
+    while (s->kind_count <= kind->index)
+        s->trails[s->kind_count++] = (struct hash_set){.roomy = true, .hash = trail_hash};
+    return &s->trails[kind->index];
+}
+
 static bool trail_has_key(const void *item, const void *key)
 {
     const struct trail *t = item;
     const struct sighting *e = key;
-    return t->hash == e->hash && t->kind == e->kind && t->has_ns == (e->ns != NULL) &&
+    return t->hash == e->hash && t->has_ns == (e->ns != NULL) &&
            str_eq_inline((struct str){t->names, t->name_len}, (struct str){e->name, e->name_len}) &&
            str_eq_inline((struct str){t->names + t->name_len, t->ns_len},
                          (struct str){e->ns, e->ns_len});
@@ -109,7 +118,7 @@ static struct trail *trail_take(struct survey *s, size_t names_len)
 
 static void trail_end(struct survey *s, struct trail *t)
 {
-    hash_set_remove(&s->trails, t->hash, t);
+    hash_set_remove(trails_of(s, t->kind), t->hash, t);
     if (s->spare_count == SPARES_MAX) {
         mem_free(t);
         return;
@@ -121,7 +130,7 @@ static void trail_end(struct survey *s, struct trail *t)
 
 static struct trail *trail_of(struct survey *s, const struct sighting *e)
 {
-    struct trail *t = hash_set_find(&s->trails, e->hash, trail_has_key, e);
+    struct trail *t = hash_set_find(trails_of(s, e->kind), e->hash, trail_has_key, e);
     if (t) return t;
     t = trail_take(s, (size_t)e->name_len + e->ns_len);
     t->kind = e->kind;
@@ -133,7 +142,7 @@ static struct trail *trail_of(struct survey *s, const struct sighting *e)
     t->ns_len = e->ns_len;
     memcpy(t->names, e->name, e->name_len);
     if (e->ns) memcpy(t->names + e->name_len, e->ns, e->ns_len);
-    hash_set_add(&s->trails, t->hash, t);
+    hash_set_add(trails_of(s, e->kind), t->hash, t);
     return t;
 }
 
@@ -180,13 +189,14 @@ static void trail_see(struct survey *s, struct place p, const struct sighting *e
 
 /* Trails are too many for the processor's cache. Fetches a slot for a later event, and the trail in such a slot for a
  * nearer one. */
-static void fetch_ahead(const struct survey *s, const struct sighting *e, uint32_t left)
+static void fetch_ahead(struct survey *s, const struct sighting *e, uint32_t left)
 {
     enum { NEAR = 4, FAR = 8 };
-    if (left > FAR) hash_set_near(&s->trails, e[FAR].hash);
-    if (left <= NEAR || !s->trails.cap) return;
+    if (left > FAR) hash_set_near(trails_of(s, e[FAR].kind), e[FAR].hash);
+    const struct hash_set *trails = left > NEAR ? trails_of(s, e[NEAR].kind) : NULL;
+    if (!trails || !trails->cap) return;
     __builtin_prefetch(e[NEAR].name);
-    const struct trail *t = hash_set_at(&s->trails, e[NEAR].hash & (s->trails.cap - 1));
+    const struct trail *t = hash_set_at(trails, e[NEAR].hash & (trails->cap - 1));
     if (!t) return;
     __builtin_prefetch(t);
     __builtin_prefetch(&t->open[1]);
@@ -212,7 +222,6 @@ struct survey *survey_begin(struct world *w)
 {
     struct survey *s = mem_new(struct survey);
     *s = (struct survey){.world = w,
-                         .trails = {.roomy = true, .hash = trail_hash},
                          .first_index = w->index + 1,
                          .zero = w->revision + 1,
                          .index = w->index,
@@ -242,16 +251,18 @@ int survey_see(struct survey *s, uint64_t index, struct sightings *entry, struct
 void survey_choose(struct survey *s)
 {
     struct trail *t;
-    for (size_t at = 0; (t = hash_set_next(&s->trails, &at));) {
-        for (unsigned i = 0; i < t->count; i++) survey_need(s, t->open[i]);
-        mem_free(t);
+    while (s->kind_count) {
+        struct hash_set *trails = &s->trails[--s->kind_count];
+        for (size_t at = 0; (t = hash_set_next(trails, &at));) {
+            for (unsigned i = 0; i < t->count; i++) survey_need(s, t->open[i]);
+            mem_free(t);
+        }
+        hash_set_free(trails);
     }
-    hash_set_free(&s->trails);
     for (; (t = s->spare); s->spare_count--) {
         s->spare = t->next_spare;
         mem_free(t);
     }
-    s->zero = s->start + 1;
 }
 
 uint64_t survey_next_needed(const struct survey *s, uint64_t index)
@@ -261,21 +272,25 @@ uint64_t survey_next_needed(const struct survey *s, uint64_t index)
     return 0;
 }
 
-static bool is_needed(void *ctx, uint64_t revision)
+static bool is_needed(const void *ctx, uint64_t revision)
 {
     const struct survey *s = ctx;
-    return bit_get(&s->events, revision - s->zero);
+    const struct gap *gaps = (const struct gap *)s->gaps.data;
+    uint64_t number = revision - s->start - 1;
+    for (size_t i = 0; i < s->gaps.len / sizeof *gaps && gaps[i].end <= revision; i++)
+        number -= gaps[i].length;
+    return bit_get(&s->events, number);
 }
 
-int survey_fold(struct survey *s, uint64_t index, struct opened_entry *e, struct error *err)
+int survey_pick(const struct survey *s, struct picks **out, struct str entry, struct error *err)
 {
-    const struct gap *gaps = (const struct gap *)s->gaps.data;
-    size_t count = s->gaps.len / sizeof *gaps;
-    for (; s->gap < count && gaps[s->gap].end <= entry_head(e)->first_revision; s->gap++)
-        s->zero += gaps[s->gap].length;
-    int rc = world_fold_chosen(s->world, e, is_needed, s, err);
-    entry_close(e);
-    return rc ? error_wrap(err, rc, "entry %llu", (unsigned long long)index) : 0;
+    return picks_read(out, entry, is_needed, s, err);
+}
+
+void survey_fold(struct survey *s, struct picks *entry)
+{
+    world_fold_picks(s->world, entry);
+    picks_free(entry);
 }
 
 void survey_end(struct survey *s)
@@ -286,6 +301,7 @@ void survey_end(struct survey *s)
     w->revision = s->revision;
     for (unsigned i = 0; i < w->kind_count; i++) w->kinds[i].changed = w->revision;
     world_end_bulk(w);
+    mem_free(s->trails);
     buf_free(&s->events);
     buf_free(&s->entries);
     buf_free(&s->gaps);

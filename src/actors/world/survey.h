@@ -7,6 +7,7 @@
 #ifndef LOGSHIP_ACTORS_WORLD_SURVEY_H
 #define LOGSHIP_ACTORS_WORLD_SURVEY_H
 
+#include "actors/world/picks.h"
 #include "actors/world/sightings.h"
 #include "actors/world/world.h"
 
@@ -19,8 +20,9 @@ int survey_see(struct survey *s, uint64_t index, struct sightings *entry, struct
 void survey_choose(struct survey *s); /* after the last one */
 /* The first entry from this index on that has to be folded; 0: none. Any thread, while the entries are folded. */
 uint64_t survey_next_needed(const struct survey *s, uint64_t index);
-/* Each of these, in order; closes it. */
-int survey_fold(struct survey *s, uint64_t index, struct opened_entry *e, struct error *err);
-void survey_end(struct survey *s); /* frees it */
+/* What has to be folded of such an entry. Any thread, too. */
+int survey_pick(const struct survey *s, struct picks **out, struct str entry, struct error *err);
+void survey_fold(struct survey *s, struct picks *entry); /* each of these, in order; frees it */
+void survey_end(struct survey *s);                       /* frees it */
 
 #endif

@@ -89,6 +89,25 @@ static void learn_uids(struct world *w)
     }
 }
 
+void world_adopt(struct world *w, struct world *other)
+{
+    assert(!other->bulk && !other->borrowed && !other->image && list_empty(&other->subscribers));
+    world_clear(w);
+    struct world emptied = *w;
+    *w = *other;
+    *other = emptied;
+    /* These stay. The list points to its head in `w`. */
+    w->subscribers = emptied.subscribers;
+    w->admission = emptied.admission;
+    w->placer = emptied.placer;
+    other->catch_up = w->catch_up;
+    w->catch_up = emptied.catch_up;
+    list_init(&other->subscribers);
+    world_free(other);
+    if (!list_empty(&w->subscribers)) learn_uids(w);
+    world_tell_restored(w);
+}
+
 static bool any_is_behind(const struct world *w)
 {
     list_each(it, &w->subscribers)

@@ -1,4 +1,5 @@
 /* Folds entries of the log. */
+#include "actors/world/picks.h"
 #include "actors/world/world_internal.h"
 
 static void world_entry_done(struct world *w, uint64_t index, const struct entry_head *head)
@@ -73,29 +74,14 @@ static int run_add(void *ctx, const struct entry_head *head, const struct txn *t
     return 0;
 }
 
-struct chosen_run {
-    struct fold_run run;
-    world_chosen_fn *chosen;
-    void *ctx;
-};
-
-static int run_add_chosen(void *ctx, const struct entry_head *head, const struct txn *txn,
-                          uint64_t revision, const struct event *e)
+void world_fold_picks(struct world *w, const struct picks *p)
 {
     static const struct txn no_request;
-    struct chosen_run *r = ctx;
-    (void)txn;
-    return r->chosen(r->ctx, revision) ? run_add(&r->run, head, &no_request, revision, e) : 0;
-}
-
-int world_fold_chosen(struct world *w, struct opened_entry *e, world_chosen_fn *chosen, void *ctx,
-                      struct error *err)
-{
-    struct chosen_run r = {{.w = w, .last = UINT64_MAX}, chosen, ctx};
-    int rc = entry_events(e, run_add_chosen, &r, err);
-    run_fold(&r.run, entry_head(e));
-    docs_sweep(&w->docs, entry_head(e)->event_count + 8);
-    return rc;
+    struct fold_run run = {.w = w, .last = UINT64_MAX};
+    for (size_t i = 0; i < p->count; i++)
+        run_add(&run, &p->head, &no_request, p->items[i].revision, &p->items[i].event);
+    run_fold(&run, &p->head);
+    docs_sweep(&w->docs, p->count + 8);
 }
 
 int entry_check_place(const struct entry_head *head, uint64_t index, uint64_t revision,

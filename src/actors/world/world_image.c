@@ -133,29 +133,56 @@ static struct doc *find_doc(void *ctx, const struct digest *key)
     return doc_ref(doc_index_find(ctx, key));
 }
 
-static int restore_object(struct world *w, struct doc_index *docs, struct str bytes,
-                          struct error *err)
+/* Documents and objects wait until there are several: their digests are then worked out together. */
+enum { RESTORED_AT_ONCE = 64 };
+struct restoring {
+    struct world *world;
+    struct doc_index index;
+    struct doc *docs[RESTORED_AT_ONCE];
+    struct buf objects;                  /* encoded */
+    size_t starts[RESTORED_AT_ONCE + 1]; /* of each, and the end of the last */
+    size_t doc_count, object_count;
+};
+
+static int restore_waiting(struct restoring *r, struct error *err)
 {
-    struct object *o = NULL;
-    int rc = object_decode(bytes, find_doc, docs, &o, err);
-    if (rc) return rc;
-    const char *kind = o->id->kind->key;
-    return world_put(w, o)
-               ? 0
-               : error_set(err, E_CORRUPT, "the keyframe holds one of the %s twice", kind);
+    struct object *objects[RESTORED_AT_ONCE];
+    size_t count = 0;
+    int rc = 0;
+    docs_digest(r->docs, r->doc_count);
+    for (size_t i = 0; i < r->doc_count; i++) doc_index_add(&r->index, r->docs[i]);
+    for (; !rc && count < r->object_count; count += !rc) {
+        struct str bytes = {r->objects.data + r->starts[count],
+                            r->starts[count + 1] - r->starts[count]};
+        rc = object_decode_unsealed(bytes, find_doc, &r->index, &objects[count], err);
+    }
+    if (count) objects_seal(objects, count);
+    for (size_t i = 0; i < count; i++) {
+        const char *kind = objects[i]->id->kind->key;
+        if (!world_put(r->world, objects[i]))
+            rc = error_set(err, E_CORRUPT, "the keyframe holds one of the %s twice", kind);
+    }
+    r->doc_count = r->object_count = 0;
+    buf_clear(&r->objects);
+    return rc;
 }
 
-static int restore_record(struct world *w, struct doc_index *docs, struct str record,
-                          struct error *err)
+static int restore_record(struct restoring *r, struct str record, struct error *err)
 {
+    struct world *w = r->world;
     struct mp v = mp_read(record.p, record.n);
     struct mp tag = mp_at(v, 0), value = mp_at(v, 1);
-    if (mp_is(tag, "o")) return restore_object(w, docs, mp_str(value), err);
+    if (mp_is(tag, "o")) {
+        buf_reserve(&r->objects, 1);
+        buf_append(&r->objects, mp_str(value).p, mp_str(value).n);
+        r->starts[++r->object_count] = r->objects.len;
+        return r->object_count == RESTORED_AT_ONCE ? restore_waiting(r, err) : 0;
+    }
     if (mp_is(tag, "d")) {
         struct doc *d = doc_load(mp_str(value));
         if (!d) return error_set(err, E_CORRUPT, "a document of the keyframe is damaged");
-        doc_index_add(docs, d);
-        return 0;
+        r->docs[r->doc_count++] = d;
+        return r->doc_count == RESTORED_AT_ONCE ? restore_waiting(r, err) : 0;
     }
     if (mp_is(tag, "w")) {
         struct str cluster = mp_str(value);
@@ -175,17 +202,26 @@ static int restore_record(struct world *w, struct doc_index *docs, struct str re
     return error_set(err, E_CORRUPT, "the keyframe holds a record of an unknown type");
 }
 
+static int restore_all(struct world *w, world_source_fn *next, void *ctx, struct error *err)
+{
+    struct restoring r = {.world = w};
+    struct str record;
+    int rc = 0;
+    while (!rc && (rc = next(ctx, &record, err)) == 0) rc = restore_record(&r, record, err);
+    if (rc == E_NOTFOUND) rc = restore_waiting(&r, err);
+    if (!rc) doc_index_share(&r.index, &w->docs);
+    while (r.doc_count) doc_unref(r.docs[--r.doc_count]);
+    doc_index_free(&r.index);
+    buf_free(&r.objects);
+    return rc;
+}
+
 int world_restore(struct world *w, uint64_t revision, uint64_t index, int64_t time_ms,
                   world_source_fn *next, void *ctx, const struct digest *expect, struct error *err)
 {
     world_clear(w);
-    struct doc_index docs = {0};
-    struct str record;
-    int rc = 0;
-    while (!rc && (rc = next(ctx, &record, err)) == 0) rc = restore_record(w, &docs, record, err);
-    if (rc == E_NOTFOUND) doc_index_share(&docs, &w->docs);
-    doc_index_free(&docs);
-    if (rc != E_NOTFOUND) return rc;
+    int rc = restore_all(w, next, ctx, err);
+    if (rc) return rc;
     world_share_statuses(w);
     w->revision = revision;
     for (unsigned i = 0; i < w->kind_count; i++) w->kinds[i].changed = revision;

@@ -20,11 +20,21 @@ static void core_apply(void *ctx, uint64_t index, uint64_t term, struct str payl
     late_fold_add(ctx, index, payload);
 }
 
+static bool core_adopt_folded(struct core *core, const struct keyframe_meta *meta)
+{
+    struct world *w = core->options.folded;
+    if (!w || w->index != meta->index || !digest_equal(&w->digest, &meta->state)) return false;
+    core->options.folded = NULL;
+    world_adopt(core->world, w);
+    return true;
+}
+
 static int core_restore(void *ctx, struct keyframe *k, struct error *err)
 {
     struct core *core = ctx;
     late_fold_now(core);
-    int rc = replay_load_keyframe(core->world, k, err);
+    int rc =
+        core_adopt_folded(core, keyframe_meta(k)) ? 0 : replay_load_keyframe(core->world, k, err);
     state_check_folded(&core->state_check, core->world->revision, &core->world->digest);
     if (!rc) client_commands_applied(&core->gate);
     history_tick(core, UINT64_MAX); /* frees all idle replays: the log that they read may be gone */
@@ -255,6 +265,8 @@ int core_open(struct core *core, const struct core_options *options, struct erro
 int core_start(struct core *core, struct error *err)
 {
     int rc = quorum_start(core->quorum, err);
+    world_free(core->options.folded);
+    core->options.folded = NULL;
     late_fold_now(core);
     member_exchange_look(core);
     if (!rc) agreement_tick(core); /* before the first client comes */

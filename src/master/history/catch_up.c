@@ -6,8 +6,8 @@
 #include <inttypes.h>
 
 enum {
-    EVENTS_A_RECORD = 2
-}; /* what a record of the keyframe costs, in the time that an event saves */
+    RECORDS_AN_EVENT = 2
+}; /* so many of a keyframe are written in the time that an event saves */
 
 /* The first revision of the last entry with events, up to this one; 0: it is not known. */
 static uint64_t revision_near(struct store *s, uint64_t index)
@@ -34,7 +34,7 @@ static int save(struct store *s, struct world *w, const struct keyframe_masters 
 }
 
 static int fold_and_save(struct store *s, struct keyframe_masters *masters, uint64_t committed,
-                         struct error *err)
+                         struct world **out, struct error *err)
 {
     struct replay *r;
     int rc = replay_open(&r, s, masters->revision, err);
@@ -42,23 +42,27 @@ static int fold_and_save(struct store *s, struct keyframe_masters *masters, uint
     replay_follow_masters(r, masters);
     rc = replay_to_end(r, err);
     if (!rc) rc = save(s, replay_world(r), masters, committed, err);
-    if (!rc)
-        trace_info("keyframe",
-                   "revision %" PRIu64
-                   " written at the start, from the log after revision %" PRIu64,
-                   replay_world(r)->revision, masters->revision);
-    replay_close(r);
-    return rc;
+    if (rc) {
+        replay_close(r);
+        return rc;
+    }
+    *out = replay_finish(r);
+    (*out)->index = committed; /* the last entries may have no events */
+    trace_info("keyframe",
+               "revision %" PRIu64 " written at the start, from the log after revision %" PRIu64,
+               (*out)->revision, masters->revision);
+    return 0;
 }
 
-int keyframe_catch_up(struct store *s, uint64_t events, struct error *err)
+int keyframe_catch_up(struct store *s, uint64_t events, struct world **out, struct error *err)
 {
     struct keyframe_masters masters;
+    *out = NULL;
     uint64_t committed = store_committed_get(s), last = revision_near(s, committed);
     if (last < events) return 0;
     int rc = keyframe_masters_begin(&masters, s, UINT64_MAX, err);
-    if (!rc && last >= masters.revision + events + EVENTS_A_RECORD * masters.records)
-        rc = fold_and_save(s, &masters, committed, err);
+    if (!rc && last >= masters.revision + events + masters.records / RECORDS_AN_EVENT)
+        rc = fold_and_save(s, &masters, committed, out, err);
     keyframe_masters_free(&masters);
     return rc;
 }

@@ -63,7 +63,8 @@ static void stretch_open(const struct read_ahead *a, struct stretch *s)
     s->opened = true;
     for (size_t i = 0; i < s->count; i++) {
         struct ahead_entry *e = &s->entries[i];
-        int rc = a->opener->open(&e->entry, (struct str){s->bytes.data + e->at, e->n}, &s->err);
+        int rc =
+            a->opener->open(a->ctx, &e->entry, (struct str){s->bytes.data + e->at, e->n}, &s->err);
         if (!rc) continue;
         s->rc = error_wrap(&s->err, rc, "entry %llu", (unsigned long long)e->index);
         s->count = i;

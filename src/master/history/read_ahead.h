@@ -12,7 +12,8 @@ typedef int read_ahead_source(void *ctx, struct record *out, struct error *err);
 
 /* What is made of a payload, on either thread. The bytes stay as long as the result. */
 struct read_ahead_opener {
-    int (*open)(void **out, struct str bytes, struct error *err);
+    int (*open)(void *ctx, void **out, struct str bytes,
+                struct error *err); /* ctx: the source's, to be read only */
     void (*close)(void *entry);
 };
 

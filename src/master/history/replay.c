@@ -225,9 +225,10 @@ int replay_step(struct replay *r, uint64_t seen, struct error *err)
                      (unsigned long long)seen);
 }
 
-static int open_whole(void **out, struct str bytes, struct error *err)
+static int open_whole(void *ctx, void **out, struct str bytes, struct error *err)
 {
     struct opened_entry *e = NULL;
+    (void)ctx;
     int rc = entry_open(&e, bytes, err);
     *out = e;
     return rc;
@@ -285,14 +286,16 @@ static int next_needed(void *ctx, struct record *out, struct error *err)
         r->cursor = NULL;
         r->next = index;
         rc = store_cursor_open(r->store, index, &r->cursor, err);
+        if (!rc) store_cursor_trust_chain(r->cursor);
     }
     for (; !rc && r->next <= index; r->next++) rc = store_cursor_next(r->cursor, out, err);
     return rc == E_NOTFOUND ? error_wrap(err, E_CONFLICT, "the log has changed") : rc;
 }
 
-static int open_sightings(void **out, struct str bytes, struct error *err)
+static int open_sightings(void *ctx, void **out, struct str bytes, struct error *err)
 {
     struct sightings *s = NULL;
+    (void)ctx;
     int rc = sightings_read(&s, bytes, err);
     *out = s;
     return rc;
@@ -303,46 +306,58 @@ static void close_sightings(void *entry)
     sightings_free(entry);
 }
 
-typedef int survey_step(struct survey *s, uint64_t index, void *entry, struct error *err);
-
-static int see_entry(struct survey *s, uint64_t index, void *entry, struct error *err)
+static int read_first(struct replay *r, struct survey *s, struct error *err)
 {
-    return survey_see(s, index, entry, err);
-}
-
-static int fold_entry(struct survey *s, uint64_t index, void *entry, struct error *err)
-{
-    return survey_fold(s, index, entry, err);
-}
-
-static int read_all(struct read_ahead *ahead, survey_step *step, struct survey *s,
-                    struct error *err)
-{
+    static const struct read_ahead_opener opener = {open_sightings, close_sightings};
+    store_cursor_hurry(r->cursor);
+    struct read_ahead *ahead = read_ahead_start(replay_next, r, &opener);
     void *entry;
     uint64_t index;
     int rc;
     while (!(rc = read_ahead_next(ahead, &index, &entry, err)) &&
-           !(rc = step(s, index, entry, err)))
+           !(rc = survey_see(s, index, entry, err)))
         continue;
     read_ahead_stop(ahead);
+    store_cursor_close(r->cursor);
+    r->cursor = NULL;
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
+static int open_picks(void *ctx, void **out, struct str bytes, struct error *err)
+{
+    struct picks *p = NULL;
+    int rc = survey_pick(((const struct second_reading *)ctx)->survey, &p, bytes, err);
+    *out = p;
+    return rc;
+}
+
+static void close_picks(void *entry)
+{
+    picks_free(entry);
+}
+
+static int read_again(struct replay *r, struct survey *s, struct error *err)
+{
+    static const struct read_ahead_opener opener = {open_picks, close_picks};
+    struct second_reading again = {r->store, s, NULL, r->world->index + 1};
+    struct read_ahead *ahead = read_ahead_start(next_needed, &again, &opener);
+    void *entry;
+    uint64_t index;
+    int rc;
+    while (!(rc = read_ahead_next(ahead, &index, &entry, err))) survey_fold(s, entry);
+    read_ahead_stop(ahead);
+    store_cursor_close(again.cursor);
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
 int replay_to_end(struct replay *r, struct error *err)
 {
-    static const struct read_ahead_opener sightings = {open_sightings, close_sightings};
     int rc = replay_go_on(r, err);
     if (rc) return rc;
     struct survey *s = survey_begin(r->world);
-    struct second_reading again = {r->store, s, NULL, r->world->index + 1};
-    store_cursor_hurry(r->cursor);
-    rc = read_all(read_ahead_start(replay_next, r, &sightings), see_entry, s, err);
-    store_cursor_close(r->cursor);
-    r->cursor = NULL;
+    rc = read_first(r, s, err);
     survey_choose(s);
-    if (!rc)
-        rc = read_all(read_ahead_start(next_needed, &again, &whole_entries), fold_entry, s, err);
-    store_cursor_close(again.cursor);
+    if (!rc) rc = read_again(r, s, err);
     survey_end(s);
     return rc;
 }

@@ -154,7 +154,7 @@ static int loop_open_store(struct master *m, struct error *err)
     snprintf(identity.cluster, sizeof identity.cluster, "%s", m->options.core.cluster);
     rc = store_identity_set(m->store, &identity, err);
     if (rc) return error_wrap(err, rc, "%s belongs to another cluster or master", m->options.dir);
-    if (keyframe_catch_up(m->store, CATCH_UP_EVENTS, err))
+    if (keyframe_catch_up(m->store, CATCH_UP_EVENTS, &m->options.core.folded, err))
         trace_warn("keyframe", "none is written at the start, which then takes longer: %s",
                    err->text);
     *err = (struct error){0};

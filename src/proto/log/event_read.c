@@ -32,6 +32,7 @@ struct reader {
     uint64_t revision;
     const struct kind *kind; /* of the previous event; the next one mostly has the same */
     struct str kind_key;
+    bool uncounted; /* outline.h */
     bool erased;
     struct mp_iter versions; /* the next ones that an erasure has left */
     struct erased_version version;
@@ -342,11 +343,11 @@ static int reader_open(struct reader *r, struct str bytes)
     struct mp txns;
     int rc = reader_head(r, bytes);
     if (!rc) rc = reader_docs(r);
-    if (!rc && !r->stand_in) rc = reader_count(r, r->extra >= CALLER_FIELDS);
+    if (!rc && !r->uncounted) rc = reader_count(r, r->extra >= CALLER_FIELDS);
     if (rc) return rc;
     if (!mp_take_header(&r->at, MP_ARRAY, &txns)) return reader_damaged(r, "entry");
     r->txn_count = txns.count;
-    if (r->stand_in) r->head.event_count = txns.count < GUESS_MAX ? txns.count : GUESS_MAX;
+    if (r->uncounted) r->head.event_count = txns.count < GUESS_MAX ? txns.count : GUESS_MAX;
     return 0;
 }
 
@@ -409,17 +410,31 @@ int entry_events(struct opened_entry *e, entry_event_fn *fn, void *ctx, struct e
     return reader_events(&e->reader, fn, ctx);
 }
 
+static int read_uncounted(struct reader *r, struct str bytes, entry_event_fn *fn,
+                          struct entry_head *out)
+{
+    r->uncounted = true;
+    int rc = reader_open(r, bytes);
+    if (!rc) rc = reader_events(r, fn, r->ctx);
+    *out = r->head;
+    out->event_count = (uint32_t)(r->revision - r->head.first_revision);
+    reader_close(r);
+    return rc;
+}
+
 int entry_outlines(struct str bytes, entry_event_fn *fn, void *ctx, struct entry_head *out,
                    struct error *err)
 {
-    struct reader r = {.err = err, .stand_in = doc_empty()};
-    int rc = reader_open(&r, bytes);
-    if (!rc) rc = reader_events(&r, fn, ctx);
-    *out = r.head;
-    out->event_count = (uint32_t)(r.revision - r.head.first_revision);
+    struct reader r = {.err = err, .ctx = ctx, .stand_in = doc_empty()};
+    int rc = read_uncounted(&r, bytes, fn, out);
     doc_unref(r.stand_in);
-    reader_close(&r);
     return rc;
+}
+
+int entry_pick(struct str bytes, entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
+               struct entry_head *out, struct error *err)
+{
+    return read_uncounted(&(struct reader){.err = err, .ctx = ctx, .wants = wants}, bytes, fn, out);
 }
 
 void entry_close(struct opened_entry *e)

@@ -129,16 +129,16 @@ static struct doc *object_find(struct doc *(*find)(void *ctx, const struct diges
 {
     const struct digest *wanted = status ? &draft->status : &draft->body;
     struct doc *d = find(ctx, wanted);
+    if (d) return d;
     char hex[DIGEST_HEX];
     digest_hex(wanted, hex);
-    if (!d)
-        error_set(err, E_CORRUPT, "%s %.*s: no document %s for its %s", draft->kind->key,
-                  STR_ARGS(draft->name), hex, status ? "status" : "body");
-    return d;
+    error_set(err, E_CORRUPT, "%s %.*s: no document %s for its %s", draft->kind->key,
+              STR_ARGS(draft->name), hex, status ? "status" : "body");
+    return NULL;
 }
 
-int object_decode(struct str bytes, struct doc *(*find)(void *ctx, const struct digest *),
-                  void *ctx, struct object **out, struct error *err)
+int object_decode_unsealed(struct str bytes, struct doc *(*find)(void *ctx, const struct digest *),
+                           void *ctx, struct object **out, struct error *err)
 {
     struct draft draft;
     int rc = object_take_draft(bytes, &draft, err);
@@ -159,7 +159,14 @@ int object_decode(struct str bytes, struct doc *(*find)(void *ctx, const struct 
     o->node = draft.node.p ? istr_get(draft.node) : NULL;
     o->deleted_s = draft.deleted_s;
     o->grace_s = (int32_t)draft.grace_s;
-    object_seal(o);
     *out = o;
     return 0;
+}
+
+int object_decode(struct str bytes, struct doc *(*find)(void *ctx, const struct digest *),
+                  void *ctx, struct object **out, struct error *err)
+{
+    int rc = object_decode_unsealed(bytes, find, ctx, out, err);
+    if (!rc) object_seal(*out);
+    return rc;
 }

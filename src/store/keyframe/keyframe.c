@@ -17,7 +17,8 @@ struct keyframe {
     uint64_t size;
     struct keyframe_meta meta;
     MDB_env *env;
-    MDB_txn *txn; /* stays open with the handle: the file never changes */
+    MDB_txn *txn;       /* stays open with the handle: the file never changes */
+    MDB_cursor *cursor; /* finds the next record on the page of the last one */
     uint64_t next;
     uint32_t records_crc, records_seen;
 };
@@ -41,7 +42,8 @@ static int keyframe_load(struct keyframe *k, struct error *err)
     rc = mdb_txn_begin(k->env, NULL, MDB_RDONLY, &k->txn);
     size_t zero = 0;
     MDB_val key = {sizeof zero, &zero}, value;
-    if (!rc) rc = mdb_get(k->txn, STORE_DBI, &key, &value);
+    if (!rc) rc = mdb_cursor_open(k->txn, STORE_DBI, &k->cursor);
+    if (!rc) rc = mdb_cursor_get(k->cursor, &key, &value, MDB_SET);
     if (rc) return keyframe_lmdb(k, rc, err);
     if (keyframe_head_decode(value.mv_data, value.mv_size, &k->meta, &k->records_crc))
         return error_set(err, E_CORRUPT, "%s: its head is damaged", k->path);
@@ -106,7 +108,7 @@ int keyframe_next(struct keyframe *k, struct str *record, struct error *err)
     size_t number = k->next;
     uint32_t crc;
     MDB_val key = {sizeof number, &number}, value;
-    int rc = mdb_get(k->txn, STORE_DBI, &key, &value);
+    int rc = mdb_cursor_get(k->cursor, &key, &value, MDB_SET);
     if (rc)
         return error_set(err, E_CORRUPT, "%s: record %zu: %s", k->path, number, mdb_strerror(rc));
     if (value.mv_size < sizeof crc)
@@ -124,6 +126,7 @@ int keyframe_next(struct keyframe *k, struct str *record, struct error *err)
 void keyframe_close(struct keyframe *k)
 {
     if (!k) return;
+    if (k->cursor) mdb_cursor_close(k->cursor);
     if (k->txn) mdb_txn_abort(k->txn);
     if (k->env) mdb_env_close(k->env);
     if (k->fd >= 0) close(k->fd);

@@ -25,7 +25,7 @@ int batch_read(struct batch *b, struct reader *r, uint64_t index, size_t bytes, 
         record->payload.p = b->bytes.data + at + sizeof(struct record_header);
         at += record_size(record);
     }
-    record_chains(b->links, b->count);
+    if (!b->unchained) record_chains(b->links, b->count);
     return rc;
 }
 
@@ -33,5 +33,5 @@ void batch_free(struct batch *b)
 {
     buf_free(&b->bytes);
     mem_free(b->links);
-    *b = (struct batch){0};
+    *b = (struct batch){.unchained = b->unchained};
 }

@@ -47,6 +47,11 @@ void store_cursor_hurry(struct store_cursor *c)
     }
 }
 
+void store_cursor_trust_chain(struct store_cursor *c)
+{
+    c->batch.unchained = true;
+}
+
 void store_cursor_close(struct store_cursor *c)
 {
     if (!c) return;
@@ -90,7 +95,8 @@ static int cursor_take(struct store_cursor *c, struct reader *r, struct error *e
 {
     struct batch *b = &c->batch;
     int rc = batch_read(b, r, c->next, c->stretch, err);
-    for (size_t i = 0; i < b->count; i++) {
+    if (b->unchained) c->next += b->count;
+    for (size_t i = 0; i < b->count && !b->unchained; i++) {
         const struct chain_link *l = &b->links[i];
         bool first = c->next == r->base.index + 1;
         if ((c->chain_known && !digest_equal(&c->chain, &l->previous)) ||

@@ -74,6 +74,7 @@ int reader_point(struct reader *r, uint64_t index, struct record_base *out, stru
 
 /* batch.c: copies of consecutive records, with their values of the chain. The caller compares these. */
 struct batch {
+    bool unchained; /* the links get no `chain` */
     struct buf bytes;
     struct chain_link *links;
     size_t count, cap;

@@ -117,7 +117,7 @@ static struct world *fold_all(const struct random_log *l, unsigned count)
 static int fold_needed(struct world *w, const struct random_log *l, unsigned from, unsigned *folded)
 {
     struct survey *s = survey_begin(w);
-    struct opened_entry *e;
+    struct picks *e;
     struct sightings *seen;
     struct error err = {0};
     int rc = 0;
@@ -126,8 +126,7 @@ static int fold_needed(struct world *w, const struct random_log *l, unsigned fro
             rc = survey_see(s, index_of(i), seen, &err);
     survey_choose(s);
     for (uint64_t i = index_of(from); !rc && (i = survey_next_needed(s, i)); i++, ++*folded) {
-        if (!(rc = entry_open(&e, buf_str(&l->entries[i / 2]), &err)))
-            assert_int_equal(survey_fold(s, i, e, &err), 0);
+        if (!(rc = survey_pick(s, &e, buf_str(&l->entries[i / 2]), &err))) survey_fold(s, e);
     }
     survey_end(s);
     return rc;
@@ -174,7 +173,7 @@ static void random_logs_lead_to_the_same_state(void **state)
     assert_true(folded < seen * 3 / 4);
 }
 
-/* A survey looks into a document only if it folds the entry. Checksums and the chain protect the others. */
+/* A survey looks into a document only if it folds an event with it. Checksums and the chain protect the others. */
 static bool only_documents_are_damaged(struct str entry)
 {
     struct sightings *seen = NULL;

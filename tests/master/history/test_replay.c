@@ -82,20 +82,60 @@ static void a_replay_to_the_end_agrees_with_one_of_all_events(void **state)
     replay_close(whole);
 }
 
+static int add_record(void *ctx, struct str record, struct error *err)
+{
+    (void)err;
+    buf_append(ctx, record.p, record.n);
+    return 0;
+}
+
+static unsigned restores;
+
+static void count_restore(struct subscriber *s)
+{
+    (void)s;
+    restores++;
+}
+
+static void assert_adopted_is_as_loaded(struct world *folded, struct world *loaded)
+{
+    struct subscriber sub = {.name = "test", .restored = count_restore};
+    struct world *both[] = {world_new("another"), loaded};
+    struct buf records[2] = {BUF_INIT, BUF_INIT};
+    world_subscribe(both[0], &sub);
+    restores = 0;
+    world_adopt(both[0], folded);
+    assert_int_equal(restores, 1);
+    assert_true(both[0]->index == loaded->index && both[0]->revision == loaded->revision &&
+                both[0]->time_ms == loaded->time_ms &&
+                digest_equal(&both[0]->digest, &loaded->digest));
+    struct actor *a = world_first(both[0], kind_configmap, NULL);
+    assert_ptr_equal(world_by_uid(both[0], &a->uid), a);
+    for (int i = 0; i < 2; i++) {
+        struct world_image *image = world_image_take(both[i]);
+        assert_int_equal(world_image_write(image, add_record, &records[i], NULL), 0);
+        world_image_free(image);
+    }
+    assert_true(str_eq(buf_str(&records[0]), buf_str(&records[1])));
+    for (int i = 0; i < 2; i++) buf_free(&records[i]);
+    world_free(both[0]);
+}
+
 static void a_start_far_behind_its_keyframes_writes_one_at_the_last_committed_entry(void **state)
 {
     struct scratch *t = *state;
     struct keyframe *k;
     struct digest chain;
+    struct world *folded;
     mem_auto char *path = mem_printf("%s/keyframes/%020d.mdb", t->dir, 90);
     t->options.no_sync = true;
     write_log(t, 100);
     store_committed_set(t->store, 90);
-    assert_ok(t, keyframe_catch_up(t->store, 91, &t->err));
+    assert_ok(t, keyframe_catch_up(t->store, 91, &folded, &t->err));
     assert_int_equal(scratch_count(t, "keyframes", ".mdb"), 0);
     for (int damaged = 0; damaged < 2; damaged++) {
         if (damaged) scratch_flip(path, scratch_size(path) / 2, 0x10);
-        assert_ok(t, keyframe_catch_up(t->store, 50, &t->err));
+        assert_ok(t, keyframe_catch_up(t->store, 50, &folded, &t->err));
         assert_ok(t, keyframe_open(t->store, UINT64_MAX, &k, &t->err));
         assert_ok(t, store_chain_at(t->store, 90, &chain, &t->err));
         assert_true(keyframe_meta(k)->index == 90 &&
@@ -103,11 +143,13 @@ static void a_start_far_behind_its_keyframes_writes_one_at_the_last_committed_en
         struct world *w = world_new("");
         assert_ok(t, replay_load_keyframe(w, k, &t->err));
         assert_int_equal(world_count(w, kind_configmap), 90);
+        assert_adopted_is_as_loaded(folded, w);
         world_free(w);
         keyframe_close(k);
     }
     store_committed_set(t->store, 100); /* the state is large beside ten events */
-    assert_ok(t, keyframe_catch_up(t->store, 5, &t->err));
+    assert_ok(t, keyframe_catch_up(t->store, 5, &folded, &t->err));
+    assert_null(folded);
     assert_int_equal(scratch_count(t, "keyframes", ".mdb"), 1);
 }
 
