@@ -10,8 +10,8 @@ struct world;
 
 enum { CATCH_UP_EVENTS = 50000 };
 
-/* Does nothing for fewer than `events`, or if writing the state would take longer than it
- * saves. *out: the state of the new keyframe, which spares loading it, or NULL. After a failure the master can start all the same. */
+/* Does nothing for fewer than `events`, or if writing the state would take longer than it saves. *out: the state of
+ * the new keyframe, so that it need not be loaded, or NULL. After a failure the master can start all the same. */
 int keyframe_catch_up(struct store *s, uint64_t events, struct world **out, struct error *err);
 
 #endif
