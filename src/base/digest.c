@@ -59,7 +59,7 @@ static uint32_t crc32c_plain(uint32_t c, const unsigned char *p, size_t n)
 
 #ifdef __x86_64__
 /* The instruction takes three cycles, but one can begin in each. So three parts are summed side by side, and joined:
- * a CRC is linear, and the table says what each of its bytes becomes behind a part of zeros. */
+ * a CRC is linear, and the table advances one over CRC_PART zero bytes. */
 enum { CRC_PART = 256 };
 static uint32_t crc32c_behind_part[4][256];
 

@@ -64,7 +64,8 @@ void remotes_disconnected(struct remotes *r, struct remote *remote); /* its link
 uint64_t remotes_forget_revision(const struct object *node);
 struct interest *interest_find(struct remotes *r, const struct object *need);
 void interests_clear(struct remotes *r);
-void remotes_forget_body(struct remotes *r, const struct doc *body); /* it may be erased */
+/* When an object gives up this body: erased values must leave the memory. */
+void remotes_forget_body(struct remotes *r, const struct doc *body);
 void remotes_forget_bodies(struct remotes *r);
 
 /* remotes_hello.c */

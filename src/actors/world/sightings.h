@@ -1,5 +1,5 @@
-/* What a survey (survey.h) has to know of the events of one entry. To read that takes longer than the survey itself,
- * and needs nothing but the entry, so any thread can do it. */
+/* What a survey (survey.h) has to know of the events of one entry. Decoding costs more than the survey's own work, and
+ * needs nothing but the entry, so any thread can do it. */
 #ifndef LOGSHIP_ACTORS_WORLD_SIGHTINGS_H
 #define LOGSHIP_ACTORS_WORLD_SIGHTINGS_H
 

@@ -3,6 +3,8 @@
  * folds the few that are left. It ends in the same state as after a fold of all; the states between are none that the
  * cluster ever had. Pure.
  *
+ * Only the documents of folded events are checked, and no callers: checksums and the hash chain protect the rest.
+ *
  * Memory: some 200 bytes for each object that exists, and a bit for each event and entry. */
 #ifndef LOGSHIP_ACTORS_WORLD_SURVEY_H
 #define LOGSHIP_ACTORS_WORLD_SURVEY_H

@@ -96,7 +96,7 @@ void world_adopt(struct world *w, struct world *other)
     struct world emptied = *w;
     *w = *other;
     *other = emptied;
-    /* These stay. The list points to its head in `w`. */
+    /* These are no part of the state. The subscribers still link to the head in `w`, so its copy can go back. */
     w->subscribers = emptied.subscribers;
     w->admission = emptied.admission;
     w->placer = emptied.placer;

@@ -233,7 +233,7 @@ int world_image_write(struct world_image *image, world_record_fn *sink, void *ct
 typedef int world_source_fn(void *ctx, struct str *record, struct error *err);
 int world_restore(struct world *w, uint64_t revision, uint64_t index, int64_t time_ms,
                   world_source_fn *next, void *ctx, const struct digest *expect, struct error *err);
-/* The same with the state of another world, which is freed. */
+/* Replaces the state by that of the other world, frees that one, and tells the subscribers as world_restore does. */
 void world_adopt(struct world *w, struct world *other);
 
 #endif

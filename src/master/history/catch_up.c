@@ -5,9 +5,9 @@
 
 #include <inttypes.h>
 
-enum {
-    RECORDS_AN_EVENT = 2
-}; /* so many of a keyframe are written in the time that an event saves */
+/* An event that need not be folded one by one saves about the time in which so many records of a keyframe are
+ * written. */
+enum { RECORDS_AN_EVENT = 2 };
 
 /* The first revision of the last entry with events, up to this one; 0: it is not known. */
 static uint64_t revision_near(struct store *s, uint64_t index)

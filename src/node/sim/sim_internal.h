@@ -48,7 +48,7 @@ struct sim {
     char id[32];           /* of this process: others with the same nodes are refused */
     struct docs docs;      /* equal bodies are stored once: pods of one template share theirs */
     struct doc *last_body; /* of the pod received last */
-    bool last_is_measured;
+    bool last_is_measured; /* of that body: see sim_play */
     struct sim_wheel wheel;
     uv_timer_t ticker;
     uv_signal_t signals[2];

@@ -1,5 +1,5 @@
 /* Quicker readings of an entry, for a start with a long log. Both leave out the callers. In the head that `fn` gets,
- * event_count is only a guess above 0; in *out it is right. */
+ * event_count is only an estimate, for sizing arrays; in *out it is right. */
 #ifndef LOGSHIP_PROTO_LOG_OUTLINE_H
 #define LOGSHIP_PROTO_LOG_OUTLINE_H
 

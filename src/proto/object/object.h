@@ -150,7 +150,7 @@ struct object_reference {
 int object_peek(struct str bytes, struct object_reference *out, struct error *err);
 int object_decode(struct str bytes, struct doc *(*find)(void *ctx, const struct digest *),
                   void *ctx, struct object **out, struct error *err);
-/* The same for who seals many at once. */
+/* As object_decode, but the caller seals the result: objects_seal is quicker for many. */
 int object_decode_unsealed(struct str bytes, struct doc *(*find)(void *ctx, const struct digest *),
                            void *ctx, struct object **out, struct error *err);
 

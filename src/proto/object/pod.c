@@ -11,7 +11,7 @@ static const struct str phases[PHASES] = {
     {0}, STR("Pending"), STR("Running"), STR("Succeeded"), STR("Failed")};
 enum { FACT_PHASE = 7, FACT_READY = 8, FACTS_KNOWN = 16 };
 
-/* Of the form alone: neither the phase nor the status of a condition is ever a pod's own value. */
+/* Reads only the shared form: neither the phase nor the status of a condition is ever a hole in it. */
 static unsigned facts_read(const struct doc *form)
 {
     struct mp phase = doc_path(form, "phase");

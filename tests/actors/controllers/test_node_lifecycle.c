@@ -224,9 +224,13 @@ static void nodes_that_queue_for_a_new_leader_are_not_lost(void **state)
     fixture_advance(s, 10);
     system_lead(s->system, true);
     for (unsigned come = 1; come < NODES + 20; come++) {
-        if (come == NODES) assert_int_equal(count_events(s, "NodeNotReady", "Node"), 0);
+        if (come == NODES - 20) s->now_ms += 1000; /* the leader stands still */
+        if (come == NODES) { /* only the first one is lost: it came, and then fell silent */
+            assert_string_equal(ready(s, names[0]), "Unknown");
+            assert_int_equal(count_events(s, "NodeNotReady", "Node"), 1);
+        }
         fixture_advance(s, EVERY_MS);
-        for (unsigned i = 0; i < come && i + 1 < NODES; i++)
+        for (unsigned i = come > 1; i < come && i + 1 < NODES; i++)
             controllers_node_heartbeat(s->controllers, istr_of(names[i]), s->now_ms);
     }
     assert_string_equal(ready(s, names[NODES - 2]), "True");

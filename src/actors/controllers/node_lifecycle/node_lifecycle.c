@@ -10,7 +10,7 @@
 #include "actors/volumes/drivers.h"
 #include "base/mem.h"
 
-enum { NODES_PER_TURN = 1000, STANDSTILL_MS = 500 };
+enum { NODES_PER_TURN = 1000, STANDSTILL_MS = 500, RUSH_GRACE_PERIODS = 5 };
 
 static struct node_lifecycle *controller_of(struct reconciler *r)
 {
@@ -34,17 +34,23 @@ static bool nodes_rush_in(const struct node_lifecycle *l)
            l->now_ms < l->arrived_ms[l->arrivals % RUSH_NODES] + l->times.node_grace_ms / 8;
 }
 
-/* Enqueues the nodes whose grace period has ended. */
-static void find_silent_nodes(struct node_lifecycle *l)
+/* Enqueues the nodes of the list that were not heard for so long. */
+static void find_silent_in(struct node_lifecycle *l, struct list *nodes, uint64_t silence_ms)
 {
-    while (!list_empty(&l->heard)) {
-        struct watched_node *n = container_of(l->heard.next, struct watched_node, by_heartbeat);
-        if (l->now_ms < n->heartbeat_ms + l->times.node_grace_ms) return;
-        if (n->awaited && nodes_rush_in(l)) return;
+    while (!list_empty(nodes)) {
+        struct watched_node *n = container_of(nodes->next, struct watched_node, by_heartbeat);
+        if (l->now_ms < n->heartbeat_ms + silence_ms) return;
         n->awaited = false;
         list_remove(&n->by_heartbeat);
         node_enqueue(n, 0);
     }
+}
+
+static void find_silent_nodes(struct node_lifecycle *l)
+{
+    uint64_t grace_ms = l->times.node_grace_ms;
+    find_silent_in(l, &l->awaited, nodes_rush_in(l) ? RUSH_GRACE_PERIODS * grace_ms : grace_ms);
+    find_silent_in(l, &l->heard, grace_ms);
 }
 
 /* Writes the status of a silent node, or the taints that its status requires. */
@@ -106,6 +112,8 @@ static void skip_pause(struct node_lifecycle *l, uint64_t gap_ms, uint64_t now_m
         n->heartbeat_ms = add_pause(n->heartbeat_ms, gap_ms, now_ms);
         if (n->since_ms) n->since_ms = add_pause(n->since_ms, gap_ms, now_ms);
     }
+    for (unsigned i = 0; i < RUSH_NODES; i++)
+        l->arrived_ms[i] = add_pause(l->arrived_ms[i], gap_ms, now_ms);
 }
 
 static int by_name(const void *left, const void *right)
@@ -188,6 +196,14 @@ static void lifecycle_restored(struct reconciler *r)
     }
 }
 
+static void node_await(struct watched_node *n)
+{
+    node_heard(n, n->controller->now_ms);
+    list_remove(&n->by_heartbeat);
+    list_push(&n->controller->awaited, &n->by_heartbeat);
+    n->awaited = true;
+}
+
 /* A new leader knows no heartbeats: all grace periods start now. */
 static void lifecycle_add_all(struct reconciler *r)
 {
@@ -200,8 +216,7 @@ static void lifecycle_add_all(struct reconciler *r)
     for (size_t i = 0; i < count; i++) {
         struct watched_node *n = all[i];
         if (n->since_ms) n->since_ms = l->now_ms;
-        if (n->object) node_heard(n, l->now_ms);
-        n->awaited = true;
+        if (n->object) node_await(n);
         n->marks_pods = !n->ready;
         n->may_be_evicted = false;
         node_enqueue(n, n->object ? n->object->revision : 0);
@@ -215,6 +230,7 @@ static void lifecycle_init(struct reconciler *r, const struct controller_times *
     l->times = *times;
     l->recorder = recorder_new(r->system, "node-controller", r->queue.user);
     list_init(&l->heard);
+    list_init(&l->awaited);
 }
 
 static void lifecycle_free(struct reconciler *r)

@@ -18,13 +18,13 @@ struct watched_node {
     istr name;
     struct object *object;    /* the world's version; NULL: only pods name it, it does not exist */
     struct map pods;          /* uid -> struct object, the world's version */
-    struct list by_heartbeat; /* in node_lifecycle.heard; not linked: silent for too long */
+    struct list by_heartbeat; /* in heard or awaited; not linked: silent for too long */
     struct work_item *item;   /* while it is being reconciled */
     uint64_t heartbeat_ms;
     uint64_t since_ms; /* when this leader first saw it tainted NoExecute, or missing; 0: never */
     struct node_zone *zone; /* NULL: it is left out when lost nodes are counted */
     bool ready;
-    bool awaited;        /* this leader has not heard of it yet */
+    bool awaited;        /* it is in the list of that name */
     bool may_be_evicted; /* its turn has come to be tainted NoExecute, as it is not ready */
     bool marks_pods;     /* its pods have to be set to not ready */
     bool is_marking;     /* the commands of its last attempt did that */
@@ -39,6 +39,7 @@ struct node_lifecycle {
     struct recorder *recorder;
     struct map nodes;        /* name -> struct watched_node */
     struct list heard;       /* nodes with a recent heartbeat, the oldest first */
+    struct list awaited;     /* nodes that this leader has not heard of yet, and still waits for */
     struct map zones;        /* name -> struct node_zone */
     uint32_t counted, ready; /* nodes of all zones */
     bool was_disrupted;
