@@ -112,7 +112,7 @@ static void expiry_restored(struct subscriber *s)
 static void expiry_list_older(struct expiry *c)
 {
     if (!c->unlisted_until) return;
-    if (c->head) expiry_grow(c); /* the ring then begins at the front */
+    if (c->cap && c->head) expiry_grow(c); /* the ring then begins at the front */
     for (struct actor *a = world_first(c->world, kind_event, NULL); a; a = world_next(a, NULL))
         if (a->object->revision <= c->unlisted_until)
             expiry_push(c, a->object, expiry_written_ms(c, a->object));

@@ -86,10 +86,10 @@ static bool trail_has_key(const void *item, const void *key)
 {
     const struct trail *t = item;
     const struct sighting *e = key;
-    return t->hash == e->hash && t->has_ns == (e->ns != NULL) &&
-           str_eq_inline((struct str){t->names, t->name_len}, (struct str){e->name, e->name_len}) &&
-           str_eq_inline((struct str){t->names + t->name_len, t->ns_len},
-                         (struct str){e->ns, e->ns_len});
+    const struct str name = {t->names, t->name_len}, ns = {t->names + t->name_len, t->ns_len};
+    if (t->hash != e->hash || !str_eq_inline(name, (struct str){e->name, e->name_len}))
+        return false;
+    return e->ns ? t->has_ns && str_eq_inline(ns, (struct str){e->ns, e->ns_len}) : !t->has_ns;
 }
 
 static bool world_has(const struct world *w, const struct sighting *e)
