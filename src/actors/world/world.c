@@ -96,7 +96,7 @@ void world_adopt(struct world *w, struct world *other)
     struct world emptied = *w;
     *w = *other;
     *other = emptied;
-    /* These are no part of the state. The subscribers still link to the head in `w`, so its copy can go back. */
+    /* `w` keeps its subscribers and hooks. The list nodes still point to its head, so restoring the head is safe. */
     w->subscribers = emptied.subscribers;
     w->admission = emptied.admission;
     w->placer = emptied.placer;

@@ -133,7 +133,7 @@ static struct doc *find_doc(void *ctx, const struct digest *key)
     return doc_ref(doc_index_find(ctx, key));
 }
 
-/* Documents and objects wait until there are several: their digests are then worked out together. */
+/* Documents and objects are restored in batches, because computing many digests at once is faster. */
 enum { RESTORED_AT_ONCE = 64 };
 struct restoring {
     struct world *world;

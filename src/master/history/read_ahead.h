@@ -10,7 +10,7 @@ struct read_ahead;
 /* The next record; its payload stays until the next call. Called on the thread until it fails. */
 typedef int read_ahead_source(void *ctx, struct record *out, struct error *err);
 
-/* What is made of a payload, on either thread. The bytes stay as long as the result. */
+/* Decodes a record's payload, on either thread. The bytes stay valid until the result is closed. */
 struct read_ahead_opener {
     int (*open)(void *ctx, void **out, struct str bytes,
                 struct error *err); /* ctx: the source's, to be read only */

@@ -5,7 +5,7 @@
 
 #include "proto/codec/mp_pairs.h"
 
-/* Reads one header, which must be of this type. */
+/* Reads the next value, or only the count of an array or map. False if it has another type. */
 static inline bool mp_take_header(struct mp_cursor *c, enum mp_type type, struct mp *out)
 {
     return mp_step(c, out) && out->type == type;

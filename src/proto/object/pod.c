@@ -11,7 +11,7 @@ static const struct str phases[PHASES] = {
     {0}, STR("Pending"), STR("Running"), STR("Succeeded"), STR("Failed")};
 enum { FACT_PHASE = 7, FACT_READY = 8, FACTS_KNOWN = 16 };
 
-/* Reads only the shared form: neither the phase nor the status of a condition is ever a hole in it. */
+/* Phase and readiness are always in the part of a status that pods share (object_status.h). */
 static unsigned facts_read(const struct doc *form)
 {
     struct mp phase = doc_path(form, "phase");

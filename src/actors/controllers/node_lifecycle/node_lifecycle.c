@@ -34,7 +34,7 @@ static bool nodes_rush_in(const struct node_lifecycle *l)
            l->now_ms < l->arrived_ms[l->arrivals % RUSH_NODES] + l->times.node_grace_ms / 8;
 }
 
-/* Enqueues the nodes of the list that were not heard for so long. */
+/* Enqueues the nodes of the list whose last heartbeat is at least silence_ms old. */
 static void find_silent_in(struct node_lifecycle *l, struct list *nodes, uint64_t silence_ms)
 {
     while (!list_empty(nodes)) {
