@@ -14,15 +14,15 @@
 #include <unistd.h>
 
 /* Dead, but its parent has not waited for it. In a container whose first process never waits it
- * stays a zombie. */
+ * stays a zombie. It is shown as one as soon as its first thread has ended, but its files, locks and
+ * ports are free only after the last. */
 static bool process_is_zombie(pid_t pid)
 {
     char path[64];
-    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-    buf_auto struct buf line = BUF_INIT;
-    if (files_read_all(path, &line, NULL)) return false;
-    const char *name_end = line.len ? memrchr(line.data, ')', line.len) : NULL;
-    return name_end && line.data + line.len - name_end > 2 && name_end[2] == 'Z';
+    snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+    buf_auto struct buf text = BUF_INIT;
+    if (files_read_all(path, &text, NULL)) return false;
+    return strstr(text.data, "\nState:\tZ") && strstr(text.data, "\nThreads:\t1\n");
 }
 
 bool process_alive(pid_t pid)
