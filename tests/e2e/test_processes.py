@@ -1,8 +1,13 @@
 """`logship up` and `logship down` with zombies, and short runs of the benches."""
+import contextlib
 import ctypes
 import json
 import os
+import select
+import socketserver
+import ssl
 import subprocess
+import threading
 import time
 import unittest
 import unittest.mock
@@ -24,6 +29,32 @@ def reap_orphans():
             pass
     except ChildProcessError:
         pass
+
+
+class SlowAnswers(socketserver.BaseRequestHandler):
+    """Passes plain HTTP on to the first master, and holds back the answers to POST."""
+
+    def handle(self):
+        master = self.server.cluster.connect()
+        master.connect()
+        delay = 0
+        with master.sock as onward, contextlib.suppress(OSError):
+            while True:
+                source = select.select([self.request, onward], [], [])[0][0]
+                onward.setblocking(False)  # a session ticket makes it readable, and gives no data
+                try:
+                    data = source.recv(1 << 16)
+                except ssl.SSLWantReadError:
+                    continue
+                onward.setblocking(True)
+                if not data:
+                    return
+                if source is onward:
+                    time.sleep(delay)
+                    self.request.sendall(data)
+                else:
+                    delay = 1 if data.startswith(b"POST") else delay
+                    onward.sendall(data)
 
 
 class Processes(unittest.TestCase):
@@ -92,6 +123,23 @@ class Benches(unittest.TestCase):
         for _ in range(2):
             text = self.bench("schedule", "--dir", cluster.dir, "--nodes", "2", "--pods", "20", "-o", "json")
             self.assertGreater(json.loads(text)["created_per_s"], 0, text)
+
+    def test_the_watch_is_quicker_than_the_answers(self):
+        cluster = Cluster("--nodes", "0", "--sim-nodes", "2", masters=1)
+        self.addCleanup(cluster.close)
+        with socketserver.ThreadingTCPServer(("127.0.0.1", 0), SlowAnswers) as proxy:
+            proxy.cluster, proxy.daemon_threads = cluster, True
+            kubeconfig = cluster.dir / "slow"
+            kubeconfig.write_text(json.dumps({
+                "current-context": "slow", "contexts": [{"name": "slow", "context": {"cluster": "slow"}}],
+                "clusters": [{"name": "slow", "cluster": {"server": "http://%s:%d" % proxy.server_address}}]}))
+            threading.Thread(target=proxy.serve_forever).start()
+            try:
+                text = self.bench("schedule", "--kubeconfig", kubeconfig, "--pods", "8", "--connections", "8",
+                                  "-o", "json")
+            finally:
+                proxy.shutdown()
+        self.assertTrue(0 < json.loads(text)["created_per_s"] <= 8, text)
 
     def test_http2_log_and_memory(self):
         cluster = Cluster("--nodes", "0", "--sim-nodes", "2", masters=1)

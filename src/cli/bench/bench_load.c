@@ -75,7 +75,8 @@ static void load_finish(struct load *l)
 static void load_check(void *ctx)
 {
     struct load *l = ctx;
-    bool placed = l->bound == l->b->pods;
+    /* The watch can be quicker than the answers. */
+    bool placed = l->bound == l->b->pods && (!load_is_by_api(l) || l->answered == l->asked);
     bool over = placed && (!l->disruption || disruption_is_over(l->disruption));
     if (l->err.code || (over && !l->rest_from_ms)) load_finish(l);
 }
@@ -181,8 +182,9 @@ static void make_done(void *ctx, const struct error *err)
     struct load *l = w->load;
     l->answered++;
     l->failed += !w->good || err->code;
-    l->last_created_ns = uv_hrtime();
+    if (load_is_by_api(l)) l->last_created_ns = uv_hrtime();
     load_next(l, w);
+    load_check(l);
 }
 
 static void load_post(struct load *l, struct writer *w, const char *path, const struct buf *body)
