@@ -66,12 +66,18 @@ class Damage(unittest.TestCase):
         self.stop_cluster()
         newest = self.keyframes()[-1]
         flip_bit(newest)
+        damaged = newest.read_bytes()
         self.check_verify_reports(newest.name)
         self.cluster.up()
         self.check_all_masters_work()
         self.assertIn(newest.name, self.cluster.process_log("m1"), "the damage is not in its log")
-        scrub = until(lambda: self.cluster.get("/logship/status", master=1)["scrub"]["findings"])
-        self.assertIn(newest.name, scrub[0], "the damage is not in its status")
+        until(lambda: self.cluster.get("/logship/status", master=1)["scrub"]["rounds"])
+        findings = self.cluster.get("/logship/status", master=1)["scrub"]["findings"]
+        if newest.read_bytes() == damaged:
+            self.assertIn(newest.name, " ".join(findings), "the damage is not in its status")
+        else:  # the log ended at this revision, so the master has written the same keyframe again
+            self.stop_cluster()
+            self.cluster.logship("verify", "--dir", self.cluster.dir)
 
     def test_start_without_any_intact_keyframe_folds_the_whole_log(self):
         self.stop_cluster()
