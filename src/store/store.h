@@ -149,6 +149,9 @@ int store_rewrite(struct store *s, uint64_t index, store_rewrite_fn *fn, void *c
  * or beginning here or with the segment of this entry. Threads and errors as for store_rewrite. */
 int store_drop_before(struct store *s, uint64_t index, struct error *err);
 uint64_t store_log_bytes(struct store *s); /* of all segments */
+/* The pages of the log that were read since the last call no longer count as this process's memory. They stay in the
+ * kernel's cache. Any thread, beside readers and the writer; takes some milliseconds for each full segment. */
+void store_unmap_pages(struct store *s);
 /* The revision of the last erasure that was carried out; 0: none, or not known. set: durable. */
 uint64_t store_erased_get(struct store *s);
 int store_erased_set(struct store *s, uint64_t revision, struct error *err);

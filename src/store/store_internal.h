@@ -31,8 +31,11 @@ struct segment {
     unsigned refs;    /* readers, and the writer */
     unsigned waiting; /* of them: until it is no longer checked or seized */
     uint64_t used;    /* when it was last used, by store->clock */
-    bool removed;     /* no longer in the table: closed with the last reference */
-    bool checking;    /* a thread checks its pages; others wait for store->pages_checked */
+    /* An address in LMDB's map, which does not tell where that is; 0: none is known yet. */
+    _Atomic uintptr_t in_map;
+    bool touched;  /* it was used since store_unmap_pages */
+    bool removed;  /* no longer in the table: closed with the last reference */
+    bool checking; /* a thread checks its pages; others wait for store->pages_checked */
     bool
         checked; /* its pages were good, and nobody writes them: it is opened again without a look */
     bool unchecked; /* its pages must be checked (again) before the next reader gets it */

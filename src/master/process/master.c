@@ -342,6 +342,7 @@ static int loop_open(struct master *m, struct error *err)
     if (rc) return rc;
     m->data_size = (struct data_size){.core = &m->core, .dir = m->options.dir};
     m->room.core = &m->core;
+    m->spare_memory.store = m->store;
     unsigned beat = m->options.core.heartbeat_ms ? m->options.core.heartbeat_ms : 100;
     uv_timer_start(&m->heartbeat, loop_heartbeat, beat, beat);
     return 0;

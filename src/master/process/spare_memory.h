@@ -2,7 +2,9 @@
  * use: a third of a master's memory after 100,000 pods were created.
  *
  * It looks for that memory when the process has grown and then stopped growing, so that a burst is not
- * slowed down, and only once for each burst. */
+ * slowed down, and only once for each burst.
+ *
+ * The pages of the log that were read leave the process every few seconds (store_unmap_pages). */
 #ifndef LOGSHIP_MASTER_PROCESS_SPARE_MEMORY_H
 #define LOGSHIP_MASTER_PROCESS_SPARE_MEMORY_H
 
@@ -12,7 +14,8 @@
 
 struct spare_memory {
     struct bulk_job job;
-    bool running;
+    struct store *store; /* or NULL */
+    bool running, trims;
     uint64_t due_ms;
     size_t last;             /* resident memory when it was looked at last, in bytes */
     atomic_size_t remaining; /* the same after memory was given back last */

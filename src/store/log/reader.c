@@ -47,6 +47,7 @@ static int reader_base(struct reader *r, struct error *err)
         mdb_cursor_close(c);
         return error_set(err, E_CORRUPT, "%s: its first page is damaged", reader_name(r));
     }
+    r->base_in_map = value.mv_data;
     rc = mdb_cursor_get(c, &key, &value, MDB_LAST);
     if (!rc && key.mv_size == sizeof number)
         memcpy(&number, key.mv_data, sizeof number);
@@ -90,7 +91,10 @@ int reader_begin(struct store *s, uint64_t index, struct reader *r, struct error
     if (!rc && r->base.index + 1 != r->seg->first)
         rc = error_set(err, E_CORRUPT, "%s: its first entry is %" PRIu64, r->seg->name,
                        r->base.index + 1);
-    if (rc) reader_end(r);
+    if (rc)
+        reader_end(r);
+    else
+        atomic_store_explicit(&r->seg->in_map, (uintptr_t)r->base_in_map, memory_order_relaxed);
     return rc;
 }
 

@@ -55,6 +55,7 @@ static void segment_close(struct segment *seg)
 {
     if (seg->env) mdb_env_close(seg->env);
     seg->env = NULL;
+    atomic_store(&seg->in_map, 0);
 }
 
 void segment_free(struct segment *seg)
@@ -150,6 +151,30 @@ int segment_hold(struct store *s, uint64_t index, struct segment **out, struct e
 }
 
 void segment_release(struct store *s, struct segment *seg)
+{
+    pthread_mutex_lock(&s->lock);
+    seg->touched = true;
+    segment_unref(s, seg);
+    pthread_mutex_unlock(&s->lock);
+}
+
+struct segment *segment_hold_touched(struct store *s, uint64_t from)
+{
+    struct segment *found = NULL;
+    pthread_mutex_lock(&s->lock);
+    for (size_t i = 0; !found && i < s->count; i++) {
+        struct segment *seg = s->segments[i];
+        if (seg->first < from || !seg->touched || !seg->env || seg->checking || seg->unchecked)
+            continue;
+        seg->refs++;
+        seg->touched = false;
+        found = seg;
+    }
+    pthread_mutex_unlock(&s->lock);
+    return found;
+}
+
+void segment_release_untouched(struct store *s, struct segment *seg)
 {
     pthread_mutex_lock(&s->lock);
     segment_unref(s, seg);

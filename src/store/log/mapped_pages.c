@@ -1,0 +1,34 @@
+/* Takes the log's pages out of the process. LMDB reads through a memory map, and a page that it has touched stays
+ * resident: after a scrub or a long question that would be most of the log. */
+#include "store/log/log_internal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+
+/* Only of a shared, read-only mapping can pages be dropped without loss. */
+static void unmap_pages_around(uintptr_t address)
+{
+    FILE *maps = fopen("/proc/self/maps", "re");
+    if (!maps) return;
+    char *line = NULL, *rest;
+    for (size_t room = 0; getline(&line, &room, maps) > 0;) {
+        uintptr_t begin = strtoull(line, &rest, 16), end = strtoull(rest + 1, &rest, 16);
+        if (address < begin || address >= end) continue;
+        if (str_starts(str_of(rest), " r--s "))
+            madvise((void *)begin, end - begin, MADV_DONTNEED); // NOLINT(*-int-to-ptr)
+        break;
+    }
+    free(line);
+    fclose(maps);
+}
+
+void store_unmap_pages(struct store *s)
+{
+    uint64_t from = 0;
+    for (struct segment *seg; (seg = segment_hold_touched(s, from));) {
+        unmap_pages_around(atomic_load(&seg->in_map));
+        from = seg->first + 1;
+        segment_release_untouched(s, seg);
+    }
+}
