@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -45,13 +46,26 @@ static int store_register(struct store *s, struct error *err)
     return rc;
 }
 
+/* store_is_in_use takes the lock too, shared and for a moment. Only a writer keeps another one out. */
+static bool lock_take(int fd)
+{
+    enum { TRIES = 1000, PAUSE_NS = 1000 * 1000 };
+    for (int i = 0; i < TRIES; i++) {
+        if (flock(fd, LOCK_EX | LOCK_NB) == 0) return true;
+        if (flock(fd, LOCK_SH | LOCK_NB)) return false;
+        flock(fd, LOCK_UN);
+        nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
+    }
+    return false;
+}
+
 static int store_lock(struct store *s, struct error *err)
 {
     mem_auto char *path = mem_printf("%s/lock", s->dir);
     s->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     if (s->lock_fd < 0) return files_errno(err, "open", path);
     char pid[24] = "";
-    if (flock(s->lock_fd, LOCK_EX | LOCK_NB)) {
+    if (!lock_take(s->lock_fd)) {
         size_t n = 0;
         files_read(path, pid, sizeof pid - 1, &n, NULL);
         pid[strcspn(pid, "\n")] = '\0';

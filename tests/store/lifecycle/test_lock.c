@@ -1,0 +1,52 @@
+/* Who may write a directory. */
+#include "store/scratch.h"
+
+#include <pthread.h>
+#include <sys/file.h>
+
+static void *close_soon(void *fd)
+{
+    usleep(20000);
+    close(*(int *)fd);
+    return NULL;
+}
+
+/* As `logship log` or `logship verify` does, when it looks whether a master runs. */
+static void a_reader_that_tries_the_lock_keeps_no_master_out(void **state)
+{
+    struct scratch *t = *state;
+    pthread_t thread;
+    scratch_open(t);
+    scratch_close(t);
+    mem_auto char *path = mem_printf("%s/lock", t->dir);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    assert_int_equal(flock(fd, LOCK_SH), 0);
+    assert_int_equal(pthread_create(&thread, NULL, close_soon, &fd), 0);
+    int rc = store_open(&t->store, &t->options, &t->err);
+    pthread_join(thread, NULL);
+    assert_ok(t, rc);
+    assert_true(store_is_in_use(t->dir));
+}
+
+static void a_writer_keeps_another_one_out(void **state)
+{
+    struct scratch *t = *state;
+    scratch_open(t);
+    scratch_close(t);
+    mem_auto char *path = mem_printf("%s/lock", t->dir);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    assert_int_equal(flock(fd, LOCK_EX), 0);
+    assert_int_equal(store_open(&t->store, &t->options, &t->err), E_LOCKED);
+    close(fd);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_reader_that_tries_the_lock_keeps_no_master_out,
+                                        scratch_setup, scratch_teardown),
+        cmocka_unit_test_setup_teardown(a_writer_keeps_another_one_out, scratch_setup,
+                                        scratch_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
