@@ -1,23 +1,10 @@
-#include "master/history/replay.h"
+#include "master/history/replay_internal.h"
 
-#include "actors/world/survey.h"
 #include "base/mem.h"
 #include "master/history/kept_past.h"
 #include "master/history/read_ahead.h"
-#include "master/real_host.h"
-#include "proto/scalar/moment.h"
-#include "proto/scalar/time_zone.h"
 
 #include <raft.h>
-
-struct replay {
-    struct store *store;
-    struct world *world;
-    struct store_cursor *cursor;
-    uint64_t committed;
-    const atomic_bool *left;          /* or NULL */
-    struct keyframe_masters *masters; /* or NULL */
-};
 
 static int check_left(const atomic_bool *left, struct error *err)
 {
@@ -192,8 +179,7 @@ struct world *replay_world(struct replay *r)
     return r->world;
 }
 
-/* The next command entry that is known to be committed. */
-static int replay_next(void *ctx, struct record *out, struct error *err)
+int replay_next(void *ctx, struct record *out, struct error *err)
 {
     struct replay *r = ctx;
     for (;;) {
@@ -206,7 +192,7 @@ static int replay_next(void *ctx, struct record *out, struct error *err)
     }
 }
 
-static int replay_go_on(struct replay *r, struct error *err)
+int replay_go_on(struct replay *r, struct error *err)
 {
     return r->cursor ? 0 : store_cursor_open(r->store, r->world->index + 1, &r->cursor, err);
 }
@@ -265,168 +251,4 @@ int replay_towards(struct replay *r, uint64_t revision, uint64_t at_most, struct
     store_cursor_close(r->cursor); /* it was ahead of the world */
     r->cursor = NULL;
     return rc;
-}
-
-struct second_reading {
-    struct store *store;
-    const struct survey *survey;
-    struct store_cursor *cursor;
-    uint64_t next; /* of the cursor */
-};
-
-static int next_needed(void *ctx, struct record *out, struct error *err)
-{
-    enum { NEAR = 8 }; /* entries: to read them costs less than a new cursor */
-    struct second_reading *r = ctx;
-    uint64_t index = survey_next_needed(r->survey, r->next);
-    if (!index) return E_NOTFOUND;
-    int rc = 0;
-    if (!r->cursor || index > r->next + NEAR) {
-        store_cursor_close(r->cursor);
-        r->cursor = NULL;
-        r->next = index;
-        rc = store_cursor_open(r->store, index, &r->cursor, err);
-        if (!rc) store_cursor_trust_chain(r->cursor);
-    }
-    for (; !rc && r->next <= index; r->next++) rc = store_cursor_next(r->cursor, out, err);
-    return rc == E_NOTFOUND ? error_wrap(err, E_CONFLICT, "the log has changed") : rc;
-}
-
-static int open_sightings(void *ctx, void **out, struct str bytes, struct error *err)
-{
-    struct sightings *s = NULL;
-    (void)ctx;
-    int rc = sightings_read(&s, bytes, err);
-    *out = s;
-    return rc;
-}
-
-static void close_sightings(void *entry)
-{
-    sightings_free(entry);
-}
-
-static int read_first(struct replay *r, struct survey *s, struct error *err)
-{
-    static const struct read_ahead_opener opener = {open_sightings, close_sightings};
-    store_cursor_hurry(r->cursor);
-    struct read_ahead *ahead = read_ahead_start(replay_next, r, &opener);
-    void *entry;
-    uint64_t index;
-    int rc;
-    while (!(rc = read_ahead_next(ahead, &index, &entry, err)) &&
-           !(rc = survey_see(s, index, entry, err)))
-        continue;
-    read_ahead_stop(ahead);
-    store_cursor_close(r->cursor);
-    r->cursor = NULL;
-    return rc == E_NOTFOUND ? 0 : rc;
-}
-
-static int open_picks(void *ctx, void **out, struct str bytes, struct error *err)
-{
-    struct picks *p = NULL;
-    int rc = survey_pick(((const struct second_reading *)ctx)->survey, &p, bytes, err);
-    *out = p;
-    return rc;
-}
-
-static void close_picks(void *entry)
-{
-    picks_free(entry);
-}
-
-static int read_again(struct replay *r, struct survey *s, struct error *err)
-{
-    static const struct read_ahead_opener opener = {open_picks, close_picks};
-    struct second_reading again = {r->store, s, NULL, r->world->index + 1};
-    struct read_ahead *ahead = read_ahead_start(next_needed, &again, &opener);
-    void *entry;
-    uint64_t index;
-    int rc;
-    while (!(rc = read_ahead_next(ahead, &index, &entry, err))) survey_fold(s, entry);
-    read_ahead_stop(ahead);
-    store_cursor_close(again.cursor);
-    return rc == E_NOTFOUND ? 0 : rc;
-}
-
-int replay_to_end(struct replay *r, struct error *err)
-{
-    int rc = replay_go_on(r, err);
-    if (rc) return rc;
-    struct survey *s = survey_begin(r->world);
-    rc = read_first(r, s, err);
-    survey_choose(s);
-    if (!rc) rc = read_again(r, s, err);
-    survey_end(s);
-    return rc;
-}
-
-int replay_revision_at(struct store *s, int64_t time_ms, uint64_t *out_revision, struct error *err)
-{
-    uint64_t index;
-    int rc = store_find_time(s, time_ms, &index, err);
-    if (rc) return rc;
-    struct store_cursor *cursor;
-    rc = store_cursor_open(s, index, &cursor, err);
-    if (rc) return rc;
-    struct record record;
-    struct entry_head head;
-    rc = store_cursor_next(cursor, &record, err);
-    if (!rc) rc = entry_peek(record.payload, &head, err);
-    if (!rc) *out_revision = head.first_revision + head.event_count - 1;
-    store_cursor_close(cursor);
-    return rc;
-}
-
-/* Clocks of clients and masters differ a little. */
-enum { AHEAD_MS = 5000 };
-
-static int parse_moment(const char *text, enum moment_side side, int64_t now_ms, struct moment *out,
-                        struct error *err)
-{
-    char name[MOMENT_ZONE];
-    struct str rest = str_of(text);
-    struct time_zone *zone = NULL;
-    if (!moment_cut_zone(&rest, name))
-        return error_set(err, E_INVALID, "'%.80s' names no time zone", text);
-    int rc = *name ? time_zone_load(str_of(name), &zone, err) : 0;
-    if (rc) return error_wrap(err, E_INVALID, "'%.80s' is no moment", text);
-    rc = moment_parse(rest, zone, now_ms, out, err);
-    time_zone_free(zone);
-    if (!rc && side == MOMENT_END && !out->is_revision && out->first_ms > now_ms + AHEAD_MS)
-        return error_set(err, E_INVALID, "'%.80s' is in the future", text);
-    return rc;
-}
-
-/* The last revision by that time may be one before the log. */
-static int revision_at(struct store *s, int64_t time_ms, uint64_t *out_revision, struct error *err)
-{
-    int rc = replay_revision_at(s, time_ms, out_revision, err);
-    return rc == E_NOTFOUND ? kept_past_revision_at(s, time_ms, out_revision, err) : rc;
-}
-
-int replay_find_moment(struct store *s, const char *text, enum moment_side side, int64_t now_ms,
-                       uint64_t *out_revision, int64_t *out_time_ms, struct error *err)
-{
-    struct moment m;
-    int rc = parse_moment(text, side, now_ms, &m, err);
-    if (rc) return rc;
-    if (out_time_ms) *out_time_ms = m.is_revision ? 0 : m.first_ms;
-    if (m.is_revision) {
-        *out_revision = m.revision;
-        return 0;
-    }
-    if (side == MOMENT_END) return revision_at(s, m.last_ms, out_revision, err);
-    uint64_t before = 0;
-    rc = revision_at(s, m.first_ms - 1, &before, err);
-    *out_revision = before + 1;
-    return rc == E_NOTFOUND ? 0 : rc;
-}
-
-int replay_moment(struct store *s, const char *text, enum moment_side side, uint64_t *out_revision,
-                  struct error *err)
-{
-    struct host host = real_host();
-    return replay_find_moment(s, text, side, host.wall_ms(&host), out_revision, NULL, err);
 }

@@ -1,0 +1,21 @@
+/* What the files of a replay share. */
+#ifndef LOGSHIP_MASTER_HISTORY_REPLAY_INTERNAL_H
+#define LOGSHIP_MASTER_HISTORY_REPLAY_INTERNAL_H
+
+#include "master/history/replay.h"
+
+struct replay {
+    struct store *store;
+    struct world *world;
+    struct store_cursor *cursor;
+    uint64_t committed;
+    const atomic_bool *left;          /* or NULL */
+    struct keyframe_masters *masters; /* or NULL */
+};
+
+int replay_go_on(struct replay *r,
+                 struct error *err); /* opens the cursor behind the world, if it is closed */
+/* The next command entry that is known to be committed. ctx: the replay. */
+int replay_next(void *ctx, struct record *out, struct error *err);
+
+#endif
