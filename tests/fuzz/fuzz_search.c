@@ -1,4 +1,6 @@
-/* Input: a text to search for, a line break, and an object in JSON, which is also read as an Event of the audit. */
+/* Input: a text to search for, a line break, and an object in JSON, which is also read as an Event of the audit. All of
+ * it is also read as a list of exceptions. */
+#include "master/past/exceptions.h"
 #include "master/search/value_match.h"
 #include "master/trail/recorded_access.h"
 #include "proto/codec/json.h"
@@ -13,10 +15,22 @@ static void check_place(void *ctx, const struct value_place *place)
     assert(place->form != VALUE_ABSENT && str_is_utf8(place->path));
 }
 
+static void check_exceptions(struct str list)
+{
+    buf_auto struct buf longer = BUF_INIT;
+    bool has = exceptions_have(list, "pods", STR("a"), STR("b/c"));
+    assert(!has || memmem(list.p, list.n, "pods/a/b/c", strlen("pods/a/b/c")));
+    buf_append(&longer, list.p, list.n);
+    buf_printf(&longer, ",pods/a/b/c");
+    assert(exceptions_have(buf_str(&longer), "pods", STR("a"), STR("b/c")));
+    assert(exceptions_check(buf_str(&longer), NULL) || !exceptions_check(list, NULL));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct str rest = {(const char *)data, size}, sought;
     buf_auto struct buf packed = BUF_INIT, words = BUF_INIT;
+    if (size) check_exceptions(rest);
     if (!size || !str_split(&rest, '\n', &sought) || sought.n < SOUGHT_MIN || !rest.n) return 0;
     struct value_matcher m = value_matcher_new(sought);
     enum value_form form = value_in_text(&m, rest);

@@ -3,6 +3,7 @@
 #include "master/history/caller_finder.h"
 #include "master/history/event_line.h"
 #include "master/history/replay.h"
+#include "master/past/exceptions.h"
 #include "master/past/question.h"
 
 #include <inttypes.h>
@@ -77,19 +78,12 @@ static int read_flag(struct past_question *q, const char *name, const char *text
 
 static int read_words(struct past_question *q, struct past_filter *f)
 {
-    enum { EXCEPT_MAX = 50, SEARCH_MAX = 256 };
-    unsigned count = 0;
+    enum { SEARCH_MAX = 256 };
     f->search = str_of(q->params.search);
     f->except = str_of(q->params.except);
     if (f->search.n > SEARCH_MAX)
         return error_set(&q->err, E_INVALID, "search has at most %d characters", SEARCH_MAX);
-    for (struct str rest = f->except, one, part; rest.n && str_split(&rest, ',', &one);)
-        if (++count > EXCEPT_MAX || !str_split(&one, '/', &part) || !str_split(&one, '/', &part) ||
-            !one.n)
-            return error_set(&q->err, E_INVALID,
-                             "except has up to %d of RESOURCE/NAMESPACE/USER, with commas between",
-                             EXCEPT_MAX);
-    return 0;
+    return exceptions_check(f->except, &q->err);
 }
 
 int past_filter_read(struct past_question *q, struct past_log *log, struct past_filter *out)
@@ -170,12 +164,9 @@ static bool has_part(struct str text, struct str part)
 /* What somebody does in the name of the user is never left out. */
 static bool is_excepted(struct event_search *finding, const struct txn *txn, const struct event *e)
 {
-    struct str rest = finding->filter->except, one, resource, ns;
-    while (rest.n && str_split(&rest, ',', &one))
-        if (str_split(&one, '/', &resource) && str_split(&one, '/', &ns) &&
-            str_eq(one, txn->user) && str_eq(ns, e->ns) && str_is(resource, e->kind->key))
-            return !past_impersonator(&finding->callers, txn).n;
-    return false;
+    struct str list = finding->filter->except;
+    return list.n && exceptions_have(list, e->kind->key, e->ns, txn->user) &&
+           !past_impersonator(&finding->callers, txn).n;
 }
 
 static bool has_words(struct event_search *finding, const struct txn *txn, const struct event *e)

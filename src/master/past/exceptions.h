@@ -1,0 +1,12 @@
+/* The parameter `except` of a search of the past: changes that are left out, as RESOURCE/NAMESPACE/USER with commas
+ * between. Pure. */
+#ifndef LOGSHIP_MASTER_PAST_EXCEPTIONS_H
+#define LOGSHIP_MASTER_PAST_EXCEPTIONS_H
+
+#include "base/error.h"
+#include "base/str.h"
+
+int exceptions_check(struct str list, struct error *err); /* E_INVALID: it has another form */
+bool exceptions_have(struct str list, const char *resource, struct str ns, struct str user);
+
+#endif
