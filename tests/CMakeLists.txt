@@ -11,7 +11,8 @@ target_link_libraries(time_zones PUBLIC module_proto)
 link_libraries(time_zones)
 
 # With arguments of their own, or with functions in place of others': these cannot be a part of another program.
-set(tests_apart crash rewrite stale_disk unreadable csi_drivers csi_volumes volume_claim volume_reclaim volume_token)
+set(tests_apart crash rewrite stale_disk unreadable csi_drivers csi_faults csi_volumes volume_claim volume_reclaim
+    volume_token)
 
 # One executable for each test_*.c below tests/<module>, linked with its module; run_one.c lets it run a single test.
 add_custom_target(unit_tests)
@@ -88,6 +89,7 @@ target_include_directories(csi-test-driver PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(csi-test-driver PRIVATE module_node)
 set_target_properties(csi-test-driver PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 add_dependencies(node_csi_drivers csi-test-driver)
+add_dependencies(node_csi_faults csi-test-driver)
 add_dependencies(node_csi_volumes csi-test-driver)
 
 # It waits for containers for minutes, so it begins first.
