@@ -1,6 +1,9 @@
 /* When a process counts as ended. */
 #include "cli/cluster/processes.h"
 
+#include "base/files.h"
+#include "base/mem.h"
+
 #include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -13,44 +16,36 @@
 
 #include <cmocka.h>
 
-struct outliving {
-    pthread_t first;
-    int tell;
-};
-
-static void *outlive_first_thread(void *ctx)
+static void *wait_for_ever(void *unused)
 {
-    enum { UNTIL_ZOMBIE_US = 100000 }; /* the join returns a moment before that */
-    const struct outliving *o = ctx;
-    pthread_join(o->first, NULL);
-    usleep(UNTIL_ZOMBIE_US);
-    if (write(o->tell, "", 1) == 1) pause();
-    _exit(1);
+    pause();
+    return unused;
+}
+
+static bool is_shown_as_zombie(pid_t pid)
+{
+    buf_auto struct buf text = BUF_INIT;
+    mem_auto char *path = mem_printf("/proc/%d/stat", (int)pid);
+    assert_int_equal(files_read_all(path, &text, NULL), 0);
+    return strstr(text.data, ") Z ") != NULL;
 }
 
 /* As a master that stops: until its last thread has ended, its directory is locked. */
 static void a_process_lives_as_long_as_any_of_its_threads(void **state)
 {
     (void)state;
-    int ends[2];
-    char byte;
-    assert_int_equal(pipe(ends), 0);
     pid_t pid = fork();
     if (pid == 0) {
-        static struct outliving o;
         pthread_t second;
-        o = (struct outliving){pthread_self(), ends[1]};
-        if (pthread_create(&second, NULL, outlive_first_thread, &o)) _exit(1);
-        syscall(SYS_exit, 0);
+        if (pthread_create(&second, NULL, wait_for_ever, NULL)) _exit(1);
+        syscall(SYS_exit, 0); /* ends only this thread */
     }
-    close(ends[1]);
-    assert_int_equal(read(ends[0], &byte, 1), 1);
+    while (!is_shown_as_zombie(pid)) usleep(1000);
     bool alive = process_alive(pid);
     kill(pid, SIGKILL);
     assert_true(alive);
     assert_int_equal(waitid(P_PID, (id_t)pid, &(siginfo_t){0}, WEXITED | WNOWAIT), 0);
     assert_false(process_alive(pid));
-    close(ends[0]);
 }
 
 int main(void)

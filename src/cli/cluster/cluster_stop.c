@@ -12,13 +12,21 @@
 
 enum { STOP_PATIENCE_MS = 10000 };
 
+static bool ends_in_time(pid_t pid)
+{
+    for (int waited = 0; process_alive(pid); waited += 20) {
+        if (waited >= STOP_PATIENCE_MS) return false;
+        nanosleep(&(struct timespec){0, 20000000}, NULL);
+    }
+    return true;
+}
+
 static void stop_wait(const struct process *p)
 {
-    int waited = 0;
-    for (; process_alive(p->pid) && waited < STOP_PATIENCE_MS; waited += 20)
-        nanosleep(&(struct timespec){0, 20000000}, NULL);
-    if (waited >= STOP_PATIENCE_MS) kill(p->pid, SIGKILL);
-    printf("  %-4s %s\n", p->name, waited >= STOP_PATIENCE_MS ? "killed" : "stopped");
+    bool stopped = ends_in_time(p->pid);
+    if (!stopped && kill(p->pid, SIGKILL) == 0)
+        ends_in_time(p->pid); /* it holds its locks until then */
+    printf("  %-4s %s\n", p->name, stopped ? "stopped" : "killed");
 }
 
 void cluster_stop_one(const struct cluster_dir *d, const char *name)
