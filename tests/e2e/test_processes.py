@@ -129,6 +129,7 @@ class Benches(unittest.TestCase):
         self.addCleanup(cluster.close)
         with socketserver.ThreadingTCPServer(("127.0.0.1", 0), SlowAnswers) as proxy:
             proxy.cluster, proxy.daemon_threads = cluster, True
+            proxy.socket.listen(64)  # all requests at once
             kubeconfig = cluster.dir / "slow"
             kubeconfig.write_text(json.dumps({
                 "current-context": "slow", "contexts": [{"name": "slow", "context": {"cluster": "slow"}}],

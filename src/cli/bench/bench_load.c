@@ -66,6 +66,12 @@ static bool load_is_by_api(const struct load *l)
     return strcmp(l->b->workload, "api") == 0;
 }
 
+/* The watch can be quicker than the answers. */
+static bool load_is_answered(const struct load *l)
+{
+    return !load_is_by_api(l) || l->answered == l->asked;
+}
+
 static void load_finish(struct load *l)
 {
     uv_stop(&l->loop);
@@ -75,8 +81,7 @@ static void load_finish(struct load *l)
 static void load_check(void *ctx)
 {
     struct load *l = ctx;
-    /* The watch can be quicker than the answers. */
-    bool placed = l->bound == l->b->pods && (!load_is_by_api(l) || l->answered == l->asked);
+    bool placed = l->bound == l->b->pods && load_is_answered(l);
     bool over = placed && (!l->disruption || disruption_is_over(l->disruption));
     if (l->err.code || (over && !l->rest_from_ms)) load_finish(l);
 }
@@ -267,7 +272,9 @@ static uint64_t load_limit_s(const struct bench_request *b)
 static void load_expired(uv_timer_t *timer)
 {
     struct load *l = timer->data;
-    const char *but = l->bound == l->b->pods ? ", and not all that failed were placed again" : "";
+    const char *but = l->bound < l->b->pods ? ""
+                      : load_is_answered(l) ? ", and not all that failed were placed again"
+                                            : ", and not all requests were answered";
     error_set(&l->err, E_TIMEOUT, "after %llu s only %llu of %llu pods were bound%s",
               (unsigned long long)load_limit_s(l->b), (unsigned long long)l->bound, l->b->pods,
               but);
