@@ -31,7 +31,7 @@ struct segment {
     unsigned refs;    /* readers, and the writer */
     unsigned waiting; /* of them: until it is no longer checked or seized */
     uint64_t used;    /* when it was last used, by store->clock */
-    /* An address in LMDB's map, which does not tell where that is; 0: none is known yet. */
+    /* Any address in the memory map, whose place LMDB does not expose; 0: no reader has seen one yet. */
     _Atomic uintptr_t in_map;
     bool touched;  /* it was used since store_unmap_pages */
     bool removed;  /* no longer in the table: closed with the last reference */

@@ -15,9 +15,10 @@
 struct spare_memory {
     struct bulk_job job;
     struct store *store; /* or NULL */
-    bool running, trims;
+    bool running;
+    bool trims; /* this job also gives the allocator's free memory back */
     uint64_t due_ms;
-    size_t last;             /* resident memory when it was looked at last, in bytes */
+    size_t last;             /* resident bytes, without pages of files, at the last look */
     atomic_size_t remaining; /* the same after memory was given back last */
 };
 

@@ -46,7 +46,8 @@ static int store_register(struct store *s, struct error *err)
     return rc;
 }
 
-/* store_is_in_use takes the lock too, shared and for a moment. Only a writer keeps another one out. */
+/* store_is_in_use takes the lock too, shared and for a moment. If a shared lock can be had, no writer holds it, and
+ * waiting helps. */
 static bool lock_take(int fd)
 {
     enum { TRIES = 1000, PAUSE_NS = 1000 * 1000 };

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 
-/* Only of a shared, read-only mapping can pages be dropped without loss. */
+/* LMDB's map is shared and read-only. The check for that keeps a wrong address from emptying other memory. */
 static void unmap_pages_around(uintptr_t address)
 {
     FILE *maps = fopen("/proc/self/maps", "re");
