@@ -82,14 +82,14 @@ static void expiry_changed(struct subscriber *s, const struct change *change)
 }
 
 /* A keyframe does not contain the time of the last write. The Event says when it last happened: in
- * whole seconds, rounded up here, so that it is never deleted too early. */
-static int64_t expiry_written_ms(const struct expiry *c, const struct object *o)
+ * whole seconds, rounded up here, so that it is never deleted too early. For a time in the future see
+ * expiry_put_back. */
+static int64_t expiry_written_ms(const struct object *o)
 {
     static const char *const fields[] = {"lastTimestamp", "series.lastObservedTime"};
     int64_t written_s = o->id->created_s, us;
     for (unsigned i = 0; i < sizeof fields / sizeof *fields; i++)
-        if (time_parse(mp_str(doc_path(o->body, fields[i])), &us) &&
-            us / 1000 <= c->world->time_ms && us / 1000000 > written_s)
+        if (time_parse(mp_str(doc_path(o->body, fields[i])), &us) && us / 1000000 > written_s)
             written_s = us / 1000000;
     return (written_s + 1) * 1000;
 }
@@ -115,7 +115,7 @@ static void expiry_list_older(struct expiry *c)
     if (c->cap && c->head) expiry_grow(c); /* the ring then begins at the front */
     for (struct actor *a = world_first(c->world, kind_event, NULL); a; a = world_next(a, NULL))
         if (a->object->revision <= c->unlisted_until)
-            expiry_push(c, a->object, expiry_written_ms(c, a->object));
+            expiry_push(c, a->object, expiry_written_ms(a->object));
     if (c->count) qsort(c->queue, c->count, sizeof *c->queue, by_time);
     c->unlisted_until = 0;
 }

@@ -101,6 +101,27 @@ static void events_from_the_future_go_in_time(void **state)
     fixture_close(s);
 }
 
+/* The last leader's clock was further ahead than that of this one. */
+static void an_event_that_was_repeated_in_the_future_stays_after_a_restart(void **state)
+{
+    struct fixture *s = fixture_open(&fixture_times);
+    char time[TIME_TEXT];
+    (void)state;
+    write_event(s, "e", 0);
+    s->wall_ms += 7200 * 1000;
+    time_format_s(s->wall_ms / 1000, time);
+    mem_auto char *last = mem_printf("'%s'", time);
+    assert_int_equal(fixture_edit(s, kind_event, "e", "lastTimestamp", last).http, 200);
+    s->wall_ms -= 3600 * 1000;
+    write_event(s, "other", 0);
+    restart(s);
+    fixture_advance(s, 4000);
+    assert_non_null(fixture_get(s, kind_event, "e"));
+    fixture_advance(s, 10000);
+    assert_null(fixture_get(s, kind_event, "e"));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -109,6 +130,7 @@ int main(void)
         cmocka_unit_test(a_restart_deletes_no_event_too_early),
         cmocka_unit_test(a_repeated_event_stays_after_a_restart),
         cmocka_unit_test(a_time_in_the_future_does_not_keep_an_event),
+        cmocka_unit_test(an_event_that_was_repeated_in_the_future_stays_after_a_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
