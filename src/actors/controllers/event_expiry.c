@@ -54,7 +54,7 @@ static void expiry_grow(struct expiry *c)
 
 static void expiry_push(struct expiry *c, const struct object *o, int64_t time_ms)
 {
-    if (c->count == c->cap) expiry_grow(c);
+    if (c->count >= c->cap) expiry_grow(c);
     c->queue[(c->head + c->count++) % c->cap] =
         (struct event_write){o->id->uid, o->revision, time_ms, 0};
 }
