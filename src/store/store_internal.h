@@ -33,7 +33,7 @@ struct segment {
     uint64_t used;    /* when it was last used, by store->clock */
     /* Any address in the memory map, whose place LMDB does not expose; 0: no reader has seen one yet. */
     _Atomic uintptr_t in_map;
-    bool touched;  /* it was used since store_unmap_pages */
+    bool touched;  /* used since its pages were last unmapped */
     bool removed;  /* no longer in the table: closed with the last reference */
     bool checking; /* a thread checks its pages; others wait for store->pages_checked */
     bool

@@ -1,5 +1,5 @@
-/* Input: a text to search for, a line break, and an object in JSON, which is also read as an Event of the audit. All of
- * it is also read as a list of exceptions. */
+/* Input: a search text, a newline, and a JSON object. The object is also parsed as an audit event, and the whole input
+ * as the query parameter `except`. */
 #include "master/past/exceptions.h"
 #include "master/search/value_match.h"
 #include "master/trail/recorded_access.h"

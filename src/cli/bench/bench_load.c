@@ -66,7 +66,7 @@ static bool load_is_by_api(const struct load *l)
     return strcmp(l->b->workload, "api") == 0;
 }
 
-/* The watch can be quicker than the answers. */
+/* The watch can show a pod as bound before the response to its POST has arrived. */
 static bool load_is_answered(const struct load *l)
 {
     return !load_is_by_api(l) || l->answered == l->asked;

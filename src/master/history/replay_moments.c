@@ -43,7 +43,7 @@ static int parse_moment(const char *text, enum moment_side side, int64_t now_ms,
     return rc;
 }
 
-/* The last revision by that time may be one before the log. */
+/* For a time before the first entry that is kept, asks what is known of the dropped history. */
 static int revision_at(struct store *s, int64_t time_ms, uint64_t *out_revision, struct error *err)
 {
     int rc = replay_revision_at(s, time_ms, out_revision, err);

@@ -1,5 +1,5 @@
-/* The parameter `except` of a search of the past: changes that are left out, as RESOURCE/NAMESPACE/USER with commas
- * between. Pure. */
+/* The query parameter `except`, which hides changes from a history search: a comma-separated list of
+ * RESOURCE/NAMESPACE/USER. Pure. */
 #ifndef LOGSHIP_MASTER_PAST_EXCEPTIONS_H
 #define LOGSHIP_MASTER_PAST_EXCEPTIONS_H
 

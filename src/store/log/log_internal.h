@@ -37,9 +37,9 @@ void segments_close(struct store *s);
 /* Holds the segment where this index is or would be. E_GONE: below the first. */
 int segment_hold(struct store *s, uint64_t index, struct segment **out, struct error *err);
 void segment_release(struct store *s, struct segment *seg);
-/* For store_unmap_pages: holds the first open segment that begins here or later and is `touched`; NULL: none. */
+/* Holds the next open segment, from index `from` on, that was used since its pages were last unmapped. NULL: none. */
 struct segment *segment_hold_touched(struct store *s, uint64_t from);
-void segment_release_untouched(struct store *s, struct segment *seg);
+void segment_release_untouched(struct store *s, struct segment *seg); /* does not count as a use */
 /* Its pages are checked before the next reader gets it. Does nothing for the newest segment, which
  * is being written. */
 void segment_distrust(struct store *s, struct segment *seg);
@@ -60,8 +60,8 @@ struct reader {
     size_t page_size;
     size_t limit; /* size of the file: no value can be longer */
     struct record_base base;
-    const void *base_in_map;
-    uint64_t last; /* index of the last record in this transaction; base.index: none */
+    const void *base_in_map; /* where `base` was read in LMDB's memory map */
+    uint64_t last;           /* index of the last record in this transaction; base.index: none */
 };
 int reader_begin(struct store *s, uint64_t index, struct reader *r, struct error *err);
 /* The same on an environment that the caller opened. */

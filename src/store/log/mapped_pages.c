@@ -1,5 +1,5 @@
 /* Takes the log's pages out of the process. LMDB reads through a memory map, and a page that it has touched stays
- * resident: after a scrub or a long question that would be most of the log. */
+ * resident: after a scrub or a large history query that would be most of the log. */
 #include "store/log/log_internal.h"
 
 #include <stdio.h>

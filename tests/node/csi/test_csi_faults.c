@@ -1,4 +1,4 @@
-/* Volumes of drivers in pods, when drivers fail in every way, and when agents and machines start again. */
+/* CSI volumes in pods: failures of the driver, and restarts of the agent and the machine. */
 #include "node/csi/volume_scene.h"
 
 /* --- drivers that fail --- */

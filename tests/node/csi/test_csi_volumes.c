@@ -1,4 +1,4 @@
-/* Volumes of drivers in pods: the calls and their order, with attachments, secrets and expansion. */
+/* CSI volumes in pods: the order of calls to the driver, attachments, secrets and expansion. */
 #include "node/csi/volume_scene.h"
 
 /* --- the usual course --- */

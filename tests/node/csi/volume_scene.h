@@ -11,7 +11,7 @@
 #define DATA       "'volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'data'}}]"
 #define IN_USE     "kubernetes.io/csi/disks.example^data"
 #define PLUGIN     "/plugins/kubernetes.io/csi"
-/* sha256sum of "data", and of "datadisks.examplen1" */
+/* SHA-256 of the volume handle, and of handle + driver + node name ("datadisks.examplen1"). */
 #define DATA_HASH       "3a6eb0790f39ac87c94f3856b2dd2c5d110e6811602261a9a923d3bb23adc8b7"
 #define ATTACHMENT      "csi-43f5af8a8a5b115eb27d9ba2b28f991e281a2ddd77954fbd6acb8e5053567570"
 #define ATTACHMENT_PATH "/apis/storage.k8s.io/v1/volumeattachments/" ATTACHMENT

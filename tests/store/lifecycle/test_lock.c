@@ -11,7 +11,7 @@ static void *close_soon(void *fd)
     return NULL;
 }
 
-/* As `logship log` or `logship verify` does, when it looks whether a master runs. */
+/* `logship log` and `logship verify` take the lock briefly, to find out whether a master is running. */
 static void a_reader_that_tries_the_lock_keeps_no_master_out(void **state)
 {
     struct scratch *t = *state;
