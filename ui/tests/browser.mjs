@@ -15,6 +15,18 @@ async function filter(page, text) {
   await page.keyboard.press("Enter");
 }
 
+/** In the page: it gets no time between the end of the typing and the moment at which it would have followed. */
+async function typeAndEnd(input, { end, afterMs }) {
+  const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+  input.value = "ledger-";
+  input.dispatchEvent(new Event("input"));
+  await pause(afterMs);
+  if (end === "mousedown") document.querySelector("[role=option]").dispatchEvent(new MouseEvent(end));
+  else input.dispatchEvent(new KeyboardEvent("keydown", { key: end }));
+  for (const until = Date.now() + 300; Date.now() < until; );
+  await pause(50);
+}
+
 const steps = {
   async "the slider moves by keyboard to earlier states and back"(page) {
     await shows(page, facts.now);
@@ -71,6 +83,14 @@ const steps = {
     await page.locator('.mark[title*="alice"]').first().waitFor({ state: "detached" });
     assert.match(await page.locator(".change").innerText(), /bob changed ConfigMap notes/);
     await page.keyboard.press("Escape");
+  },
+  async "on a busy machine, what was typed does not return after a key or a click that ends it"(page) {
+    for (const end of ["Escape", "mousedown"])
+      for (const afterMs of [20, 100, 150]) {
+        await page.getByLabel("Filter").evaluate(typeAndEnd, { end, afterMs });
+        assert.equal(await page.getByLabel("Filter").inputValue(), "", `${end} after ${afterMs} ms`);
+      }
+    await button(page, "Close").click();
   },
   async "dragging zooms, and Back undoes it"(page) {
     await drag(page, page.locator(".over-bars"), 0.2, 0.6);

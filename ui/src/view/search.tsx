@@ -1,4 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { Address } from "../model/address.ts";
 import { visible } from "../model/change.ts";
 import { type Known, type Suggestion, suggest } from "../model/suggest.ts";
 import { useShared } from "./context.ts";
@@ -19,30 +20,39 @@ function useSlash(focus: () => void): void {
   });
 }
 
-export function Search({ known }: { known: Known }) {
+/** The text of the field. The page follows it when the typing rests, or at once with `follow`. */
+function useFilterText() {
   const { address, go } = useShared();
-  const input = useRef<HTMLInputElement>(null);
   const [typed, setTyped] = useState<string>(); // what the page does not follow yet
+  // Not left to an effect: its cleanup runs after the next paint, when the timer may have fired.
+  const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
+  useEffect(() => () => clearTimeout(timer.current), []);
+  const follow = (to: Partial<Address>): void => {
+    clearTimeout(timer.current);
+    go(to);
+    setTyped(undefined);
+  };
+  const type = (filter: string): void => {
+    clearTimeout(timer.current);
+    timer.current = setTimeout(() => follow({ filter }), restMs);
+    setTyped(filter);
+  };
+  return { text: typed ?? address.filter, type, follow };
+}
+
+export function Search({ known }: { known: Known }) {
+  const { text, type, follow } = useFilterText();
+  const input = useRef<HTMLInputElement>(null);
   const [open, setOpen] = useState(false);
   const [active, setActive] = useState(-1);
-  const text = typed ?? address.filter;
   const suggestions = useMemo(() => (open ? suggest(text, known) : []), [open, text, known]);
   useSlash(() => {
     input.current?.focus();
     input.current?.select();
     setOpen(true);
   });
-  useEffect(() => {
-    if (typed === undefined) return;
-    const timer = setTimeout(() => {
-      go({ filter: typed });
-      setTyped((newer) => (newer === typed ? undefined : newer));
-    }, restMs);
-    return () => clearTimeout(timer);
-  }, [typed, go]);
   const take = (s: Pick<Suggestion, "text" | "object">): void => {
-    go({ filter: s.text, ...(s.object && { selected: s.object }) });
-    setTyped(undefined);
+    follow({ filter: s.text, ...(s.object && { selected: s.object }) });
     setActive(-1);
     setOpen(s.text.endsWith(":"));
   };
@@ -79,7 +89,7 @@ export function Search({ known }: { known: Known }) {
         spellcheck={false}
         value={text}
         onInput={(event) => {
-          setTyped(event.currentTarget.value);
+          type(event.currentTarget.value);
           setActive(-1);
           setOpen(true);
         }}
