@@ -13,7 +13,7 @@
 
 /* Set by a master before it starts threads. Other programs do not pay for it. */
 extern bool wipe_when_freed;
-/* While true, free() on this thread overwrites nothing. For calls that free only encrypted data. */
+/* While true, free() on this thread overwrites nothing. For calls that free no values, or only encrypted ones. */
 extern _Thread_local bool wipe_paused;
 
 void buf_wipe(struct buf *b); /* buf_clear, which overwrites the content */

@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/str_inline.h"
+#include "base/wipe.h"
 #include "proto/log/outline.h"
 
 struct reading {
@@ -49,6 +50,8 @@ int sightings_read(struct sightings **out, struct str entry, struct error *err)
 
 void sightings_free(struct sightings *s)
 {
+    wipe_paused = true; /* they hold no values of objects, and are as large as the log */
     mem_free(s->events);
+    wipe_paused = false;
     mem_free(s);
 }

@@ -191,16 +191,17 @@ static void trail_see(struct survey *s, struct place p, const struct sighting *e
  * nearer one. */
 static void fetch_ahead(struct survey *s, const struct sighting *e, uint32_t left)
 {
-    enum { NEAR = 4, FAR = 8 };
+    enum { NEAR = 12, FAR = 24 };
     if (left > FAR) hash_set_near(trails_of(s, e[FAR].kind), e[FAR].hash);
-    const struct hash_set *trails = left > NEAR ? trails_of(s, e[NEAR].kind) : NULL;
-    if (!trails || !trails->cap) return;
+    if (left <= NEAR) return;
     __builtin_prefetch(e[NEAR].name);
-    const struct trail *t = hash_set_at(trails, e[NEAR].hash & (trails->cap - 1));
+    __builtin_prefetch(e[NEAR].name + e[NEAR].name_len);
+    const struct trail *t = hash_set_guess(trails_of(s, e[NEAR].kind), e[NEAR].hash);
     if (!t) return;
     __builtin_prefetch(t);
     __builtin_prefetch(&t->open[1]);
-    __builtin_prefetch(t->names + NAMES_STEP);
+    __builtin_prefetch(t->names);
+    __builtin_prefetch(t->names + 2 * NAMES_STEP);
 }
 
 static void see_events(struct survey *s, const struct sightings *all)
