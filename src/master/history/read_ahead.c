@@ -66,7 +66,7 @@ static void stretch_open(const struct read_ahead *a, struct stretch *s)
         int rc =
             a->opener->open(a->ctx, &e->entry, (struct str){s->bytes.data + e->at, e->n}, &s->err);
         if (!rc) continue;
-        s->rc = error_wrap(&s->err, rc, "entry %llu", (unsigned long long)e->index);
+        s->rc = e->index ? error_wrap(&s->err, rc, "entry %llu", (unsigned long long)e->index) : rc;
         s->count = i;
     }
 }

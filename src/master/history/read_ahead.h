@@ -1,5 +1,6 @@
 /* Reads the log ahead of a replay: a thread of its own reads the records and checks them. Their entries
- * are opened by that thread while it is ahead, and else by the one that waits for them, so that both have work. */
+ * are opened by that thread while it is ahead, and else by the one that waits for them, so that both have work.
+ * Pieces of a keyframe are read in the same way, as records with index 0. */
 #ifndef LOGSHIP_MASTER_HISTORY_READ_AHEAD_H
 #define LOGSHIP_MASTER_HISTORY_READ_AHEAD_H
 

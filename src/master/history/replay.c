@@ -6,81 +6,10 @@
 
 #include <raft.h>
 
-static int check_left(const atomic_bool *left, struct error *err)
+int replay_check_left(const atomic_bool *left, struct error *err)
 {
     bool over = left && atomic_load_explicit(left, memory_order_relaxed);
     return over ? error_set(err, E_CLOSED, "nobody waits for this replay any more") : 0;
-}
-
-struct keyframe_reader {
-    struct keyframe *keyframe;
-    const atomic_bool *left;
-};
-
-static int replay_next_record(void *ctx, struct str *record, struct error *err)
-{
-    const struct keyframe_reader *reader = ctx;
-    int rc = check_left(reader->left, err);
-    return rc ? rc : keyframe_next(reader->keyframe, record, err);
-}
-
-static int load_keyframe(struct world *w, struct keyframe *k, const atomic_bool *left,
-                         struct error *err)
-{
-    const struct keyframe_meta *meta = keyframe_meta(k);
-    struct keyframe_reader reader = {k, left};
-    int rc = world_restore(w, meta->revision, meta->index, meta->time_ms, replay_next_record,
-                           &reader, &meta->state, err);
-    return rc ? error_wrap(err, rc, "keyframe of revision %llu", (unsigned long long)meta->revision)
-              : 0;
-}
-
-int replay_load_keyframe(struct world *w, struct keyframe *k, struct error *err)
-{
-    return load_keyframe(w, k, NULL, err);
-}
-
-static int save_record(void *ctx, struct str record, struct error *err)
-{
-    return keyframe_add(ctx, record, err);
-}
-
-int replay_save_state(struct world *w, struct keyframe_writer *k, struct error *err)
-{
-    struct world_image *image = world_image_take(w);
-    int rc = world_image_write(image, save_record, k, err);
-    world_image_free(image);
-    return rc;
-}
-
-int replay_write_keyframe(struct world *w, struct store *s, const struct keyframe_meta *meta,
-                          struct error *err)
-{
-    struct keyframe_writer *k;
-    int rc = keyframe_create(s, meta, &k, err);
-    if (rc) return rc;
-    rc = replay_save_state(w, k, err);
-    if (!rc) return keyframe_finish(k, err);
-    keyframe_abandon(k);
-    return rc;
-}
-
-static int count_record(void *ctx, struct str record, struct error *err)
-{
-    enum { PAGE = 4096, HEAD = 24 }; /* LMDB gives long records pages of their own */
-    size_t n = record.n + HEAD;
-    (void)err;
-    *(uint64_t *)ctx += n > PAGE / 2 ? (n + PAGE - 1) / PAGE * PAGE : n + n / 4;
-    return 0;
-}
-
-uint64_t replay_state_bytes(struct world *w)
-{
-    uint64_t bytes = 0;
-    struct world_image *image = world_image_take(w);
-    world_image_write(image, count_record, &bytes, NULL);
-    world_image_free(image);
-    return bytes;
 }
 
 static int replay_from_keyframe(struct replay *r, uint64_t revision, struct error *err)
@@ -91,7 +20,7 @@ static int replay_from_keyframe(struct replay *r, uint64_t revision, struct erro
         rc == E_CORRUPT && store_bounds(r->store).first_index == 1; /* it needs no keyframe */
     if (rc == E_NOTFOUND || whole) return 0;                        /* from the first entry on */
     if (rc) return rc;
-    rc = load_keyframe(r->world, k, r->left, err);
+    rc = replay_load_keyframe_for(r->world, k, r->left, err);
     keyframe_close(k);
     return rc;
 }
@@ -201,7 +130,7 @@ int replay_step(struct replay *r, uint64_t seen, struct error *err)
 {
     struct record record;
     uint64_t before = r->world->revision;
-    int rc = check_left(r->left, err);
+    int rc = replay_check_left(r->left, err);
     if (!rc) rc = replay_go_on(r, err);
     if (!rc) rc = replay_next(r, &record, err);
     if (!rc) rc = world_fold(r->world, record.index, record.payload, err);
@@ -242,7 +171,7 @@ int replay_towards(struct replay *r, uint64_t revision, uint64_t at_most, struct
     while (!rc && r->world->revision < revision) {
         uint64_t index;
         void *entry;
-        rc = check_left(r->left, err);
+        rc = replay_check_left(r->left, err);
         if (!rc) rc = read_ahead_next(ahead, &index, &entry, err);
         if (!rc) rc = world_fold_entry(r->world, index, entry, at_most, err);
     }

@@ -13,6 +13,9 @@ struct replay {
     struct keyframe_masters *masters; /* or NULL */
 };
 
+int replay_check_left(const atomic_bool *left, struct error *err); /* E_CLOSED once it is set */
+int replay_load_keyframe_for(struct world *w, struct keyframe *k, const atomic_bool *left,
+                             struct error *err);
 int replay_go_on(struct replay *r,
                  struct error *err); /* opens the cursor behind the world, if it is closed */
 /* The next command entry that is known to be committed. ctx: the replay. */

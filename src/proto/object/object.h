@@ -142,16 +142,18 @@ void object_encode(const struct object *o, struct buf *out);
 /* The same without its documents. Slices point into bytes. */
 struct object_reference {
     const struct kind *kind;
-    struct str ns, name;
-    uint64_t revision;
+    struct str ns, name, uid, node;
+    uint64_t created_revision, revision, generation;
+    int64_t created_s, deleted_s, grace_s;
     struct digest body, status; /* keys */
     bool has_status;
 };
 int object_peek(struct str bytes, struct object_reference *out, struct error *err);
 int object_decode(struct str bytes, struct doc *(*find)(void *ctx, const struct digest *),
                   void *ctx, struct object **out, struct error *err);
-/* As object_decode, but the caller seals the result: objects_seal is quicker for many. */
-int object_decode_unsealed(struct str bytes, struct doc *(*find)(void *ctx, const struct digest *),
-                           void *ctx, struct object **out, struct error *err);
+/* The second half of object_decode, but the caller seals the result: objects_seal is quicker for many. */
+int object_from_reference(const struct object_reference *r,
+                          struct doc *(*find)(void *ctx, const struct digest *), void *ctx,
+                          struct object **out, struct error *err);
 
 #endif

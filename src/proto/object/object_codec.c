@@ -72,17 +72,7 @@ static bool object_take_digest(struct decoder *d, bool or_nil, struct digest *ou
     return true;
 }
 
-/* A decoded version whose documents were not looked up yet. */
-struct draft {
-    const struct kind *kind;
-    struct str ns, name, uid, node;
-    uint64_t created_revision, revision, generation;
-    int64_t created_s, deleted_s, grace_s;
-    struct digest body, status;
-    bool has_status;
-};
-
-static int object_take_draft(struct str bytes, struct draft *out, struct error *err)
+int object_peek(struct str bytes, struct object_reference *out, struct error *err)
 {
     struct mp all = mp_read(bytes.p, bytes.n);
     struct decoder d = {.it = mp_items(all)};
@@ -93,7 +83,7 @@ static int object_take_draft(struct str bytes, struct draft *out, struct error *
         return error_set(err, E_UNSUPPORTED, "object: encoding %llu was written by a newer build",
                          (unsigned long long)version);
     struct str key = object_take(&d, MP_STR, false).s;
-    *out = (struct draft){.kind = kind_by_key(key)};
+    *out = (struct object_reference){.kind = kind_by_key(key)};
     out->ns = object_take(&d, MP_STR, true).s;
     out->name = object_take(&d, MP_STR, false).s;
     out->uid = object_take(&d, MP_BIN, false).s;
@@ -114,51 +104,39 @@ static int object_take_draft(struct str bytes, struct draft *out, struct error *
     return 0;
 }
 
-int object_peek(struct str bytes, struct object_reference *out, struct error *err)
-{
-    struct draft d;
-    int rc = object_take_draft(bytes, &d, err);
-    if (!rc)
-        *out = (struct object_reference){d.kind, d.ns,     d.name,      d.revision,
-                                         d.body, d.status, d.has_status};
-    return rc;
-}
-
 static struct doc *object_find(struct doc *(*find)(void *ctx, const struct digest *), void *ctx,
-                               const struct draft *draft, bool status, struct error *err)
+                               const struct object_reference *r, bool status, struct error *err)
 {
-    const struct digest *wanted = status ? &draft->status : &draft->body;
+    const struct digest *wanted = status ? &r->status : &r->body;
     struct doc *d = find(ctx, wanted);
     if (d) return d;
     char hex[DIGEST_HEX];
     digest_hex(wanted, hex);
-    error_set(err, E_CORRUPT, "%s %.*s: no document %s for its %s", draft->kind->key,
-              STR_ARGS(draft->name), hex, status ? "status" : "body");
+    error_set(err, E_CORRUPT, "%s %.*s: no document %s for its %s", r->kind->key, STR_ARGS(r->name),
+              hex, status ? "status" : "body");
     return NULL;
 }
 
-int object_decode_unsealed(struct str bytes, struct doc *(*find)(void *ctx, const struct digest *),
-                           void *ctx, struct object **out, struct error *err)
+int object_from_reference(const struct object_reference *r,
+                          struct doc *(*find)(void *ctx, const struct digest *), void *ctx,
+                          struct object **out, struct error *err)
 {
-    struct draft draft;
-    int rc = object_take_draft(bytes, &draft, err);
-    if (rc) return rc;
-    struct doc *body = object_find(find, ctx, &draft, false, err), *status = NULL;
-    if (body && draft.has_status) status = object_find(find, ctx, &draft, true, err);
-    if (!body || (draft.has_status && !status)) {
+    struct doc *body = object_find(find, ctx, r, false, err), *status = NULL;
+    if (body && r->has_status) status = object_find(find, ctx, r, true, err);
+    if (!body || (r->has_status && !status)) {
         doc_unref(body);
         return E_CORRUPT;
     }
-    struct ident *id = ident_new(draft.kind, draft.ns.p ? istr_get(draft.ns) : NULL, draft.name);
-    memcpy(id->uid.bytes, draft.uid.p, sizeof id->uid.bytes);
-    id->created_revision = draft.created_revision;
-    id->created_s = draft.created_s;
+    struct ident *id = ident_new(r->kind, r->ns.p ? istr_get(r->ns) : NULL, r->name);
+    memcpy(id->uid.bytes, r->uid.p, sizeof id->uid.bytes);
+    id->created_revision = r->created_revision;
+    id->created_s = r->created_s;
     struct object *o = object_new(id, body, status);
-    o->revision = draft.revision;
-    o->generation = (uint32_t)draft.generation;
-    o->node = draft.node.p ? istr_get(draft.node) : NULL;
-    o->deleted_s = draft.deleted_s;
-    o->grace_s = (int32_t)draft.grace_s;
+    o->revision = r->revision;
+    o->generation = (uint32_t)r->generation;
+    o->node = r->node.p ? istr_get(r->node) : NULL;
+    o->deleted_s = r->deleted_s;
+    o->grace_s = (int32_t)r->grace_s;
     *out = o;
     return 0;
 }
@@ -166,7 +144,9 @@ int object_decode_unsealed(struct str bytes, struct doc *(*find)(void *ctx, cons
 int object_decode(struct str bytes, struct doc *(*find)(void *ctx, const struct digest *),
                   void *ctx, struct object **out, struct error *err)
 {
-    int rc = object_decode_unsealed(bytes, find, ctx, out, err);
+    struct object_reference r;
+    int rc = object_peek(bytes, &r, err);
+    if (!rc) rc = object_from_reference(&r, find, ctx, out, err);
     if (!rc) object_seal(*out);
     return rc;
 }

@@ -153,10 +153,74 @@ static void a_start_far_behind_its_keyframes_writes_one_at_the_last_committed_en
     assert_int_equal(scratch_count(t, "keyframes", ".mdb"), 1);
 }
 
+struct spoiler {
+    struct keyframe_writer *writer;
+    size_t count, at;
+    struct str instead; /* of record number `at` */
+};
+
+static int add_spoiled(void *ctx, struct str record, struct error *err)
+{
+    struct spoiler *s = ctx;
+    return keyframe_add(s->writer, ++s->count == s->at ? s->instead : record, err);
+}
+
+/* Writes a keyframe of `w` whose checksums are right, and loads it. */
+static int load_spoiled(struct scratch *t, struct world *w, size_t at, struct str instead)
+{
+    struct keyframe_meta meta = {.revision = w->revision, .index = w->index, .state = w->digest};
+    struct spoiler s = {.at = at, .instead = instead};
+    struct world_image *image = world_image_take(w);
+    struct keyframe *k;
+    assert_ok(t, keyframe_create(t->store, &meta, &s.writer, &t->err));
+    assert_ok(t, world_image_write(image, add_spoiled, &s, &t->err));
+    assert_ok(t, keyframe_finish(s.writer, &t->err));
+    world_image_free(image);
+    assert_ok(t, keyframe_open(t->store, UINT64_MAX, &k, &t->err));
+    struct world *loaded = world_new("");
+    int rc = replay_load_keyframe(loaded, k, &t->err);
+    if (!rc) assert_int_equal(world_count(loaded, kind_configmap), world_count(w, kind_configmap));
+    world_free(loaded);
+    keyframe_close(k);
+    return rc;
+}
+
+static void a_keyframe_that_two_threads_load_is_checked_in_every_part(void **state)
+{
+    enum { OBJECTS = 5000 };
+    const struct {
+        struct str record;
+        const char *said;
+    } wrong[] = {{STR("\x92\xa1"
+                      "d\xc4\x01\x01"),
+                  "a document of the keyframe is damaged"},
+                 {STR("\x92\xa1o\xc4\x01\x90"), "object: damaged fields"},
+                 {STR(""), "a record of an unknown type"}};
+    struct scratch *t = *state;
+    struct replay *r;
+    t->options.no_sync = true;
+    write_log(t, OBJECTS);
+    store_committed_set(t->store, OBJECTS);
+    assert_ok(t, replay_open(&r, t->store, 0, &t->err));
+    assert_ok(t, replay_to_end(r, &t->err));
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+        size_t at = 10 + i * (OBJECTS - 10) / 2;
+        assert_int_equal(load_spoiled(t, replay_world(r), at, wrong[i].record), E_CORRUPT);
+        assert_non_null(strstr(t->err.text, wrong[i].said));
+    }
+    assert_ok(t, load_spoiled(t, replay_world(r), 0, STR("")));
+    replay_close(r);
+
+    const atomic_bool left = true;
+    assert_int_equal(replay_open_for(&r, t->store, UINT64_MAX, &left, &t->err), E_CLOSED);
+}
+
 int main(void)
 {
     schema_init();
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_keyframe_that_two_threads_load_is_checked_in_every_part,
+                                        scratch_setup, scratch_teardown),
         cmocka_unit_test_setup_teardown(a_replay_stops_at_what_it_knows_to_be_committed,
                                         scratch_setup, scratch_teardown),
         cmocka_unit_test_setup_teardown(
