@@ -12,6 +12,8 @@
 #include "net/http_server/http_server.h"
 #include "proto/record/record.h"
 
+#define ASKS(which) .by_master = MASTER_QUESTION, .question = (which), .reads_past = true
+
 const struct plain_path plain_paths[] = {
     {"/version", .serve = health_version, .open = true},
     {"/healthz", .serve = health_live, .open = true},
@@ -46,20 +48,32 @@ const struct plain_path plain_paths[] = {
     {"/logship/join-tokens", .by_master = MASTER_JOIN_TOKENS},
     {"/logship/past/timeline", .by_master = MASTER_TIMELINE, .reads_past = true},
     {"/logship/past/erase", .by_master = MASTER_ERASE, .reads_past = true},
-    {"/logship/past/activity", .by_master = MASTER_QUESTION, .reads_past = true},
-    {"/logship/past/bisect", .by_master = MASTER_QUESTION, .reads_past = true},
-    {"/logship/past/blame", .by_master = MASTER_QUESTION, .reads_past = true},
+    {"/logship/past/activity", ASKS(QUESTION_ACTIVITY),
+     .params =
+         " resource namespace name user search since until continue consequences people step "},
+    {"/logship/past/bisect", ASKS(QUESTION_BISECT),
+     .params = " resource namespace name since until condition "},
+    {"/logship/past/blame", ASKS(QUESTION_BLAME), .params = " resource namespace name at "},
     {"/logship/past/capsule", .by_master = MASTER_CAPSULE, .reads_past = true},
-    {"/logship/past/changes", .by_master = MASTER_QUESTION, .reads_past = true},
-    {"/logship/past/diff", .by_master = MASTER_QUESTION, .reads_past = true},
-    {"/logship/past/outages", .by_master = MASTER_QUESTION, .reads_past = true},
-    {"/logship/past/undo", .by_master = MASTER_QUESTION, .reads_past = true},
-    {"/logship/past/what-broke", .by_master = MASTER_QUESTION, .reads_past = true},
-    {"/logship/past/why", .by_master = MASTER_QUESTION, .reads_past = true},
-    {"/logship/past/access", .by_master = MASTER_QUESTION, .reads_past = true},
-    {"/logship/past/trail", .by_master = MASTER_QUESTION, .reads_past = true},
-    {"/logship/past/search", .by_master = MASTER_QUESTION, .reads_past = true},
-    {"/logship/past/", .by_master = MASTER_QUESTION, .reads_past = true},
+    {"/logship/past/changes", ASKS(QUESTION_CHANGES),
+     .params = " resource namespace name user request since until limit continue order "
+               "consequences people search except "},
+    {"/logship/past/diff", ASKS(QUESTION_DIFF),
+     .params = " resource namespace name user since until "},
+    {"/logship/past/outages", ASKS(QUESTION_OUTAGES),
+     .params = " namespace name since until limit continue "},
+    {"/logship/past/undo", ASKS(QUESTION_UNDO),
+     .params = " resource namespace name user notUser request since until "},
+    {"/logship/past/what-broke", ASKS(QUESTION_WHAT_BROKE),
+     .params = " resource namespace name since until limit "},
+    {"/logship/past/why", ASKS(QUESTION_WHY), .params = " resource namespace name at "},
+    {"/logship/past/access", ASKS(QUESTION_ACCESS),
+     .params = " resource namespace name user since until limit continue "},
+    {"/logship/past/trail", ASKS(QUESTION_TRAIL),
+     .params = " user namespace since until limit continue "},
+    {"/logship/past/search", ASKS(QUESTION_SEARCH),
+     .params = " resource namespace name since until limit continue "},
+    {"/logship/past/", ASKS(QUESTION_UNKNOWN)},
     {0},
 };
 

@@ -7,13 +7,33 @@
 
 struct api;
 
+/* The questions about the past that one handler of the master answers. */
+enum master_question {
+    QUESTION_UNKNOWN,
+    QUESTION_ACTIVITY,
+    QUESTION_BISECT,
+    QUESTION_BLAME,
+    QUESTION_CHANGES,
+    QUESTION_DIFF,
+    QUESTION_WHAT_BROKE,
+    QUESTION_OUTAGES,
+    QUESTION_UNDO,
+    QUESTION_WHY,
+    QUESTION_ACCESS,
+    QUESTION_TRAIL,
+    QUESTION_SEARCH,
+    QUESTIONS
+};
+
 struct plain_path {
     const char
         *path; /* one that ends in a slash stands for everything below it, too; NULL ends a table */
     request_handler *serve;
     enum master_handler
         by_master; /* instead of `serve`; without that handler the path does not exist */
-    bool open;     /* also for clients that are not authenticated */
+    enum master_question question; /* for MASTER_QUESTION */
+    const char *params;            /* of that question, each between spaces */
+    bool open;                     /* also for clients that are not authenticated */
     bool
         checks_rights; /* the handler shows what the client may list: no right on the path is needed */
     bool takes_body;           /* if it is open: a small one from them, too */

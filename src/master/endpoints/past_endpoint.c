@@ -27,28 +27,20 @@ enum {
 };
 
 typedef int answer_fn(struct past_question *q, struct past_log *log);
-static const struct {
-    const char *ending; /* of its path */
-    answer_fn *answer;
-    const char *params; /* that it has, each between spaces */
-} questions[] = {
-    {"/activity", past_activity,
-     " resource namespace name user search since until continue consequences people step "},
-    {"/bisect", past_bisect, " resource namespace name since until condition "},
-    {"/blame", past_blame, " resource namespace name at "},
-    {"/changes", past_changes,
-     " resource namespace name user request since until limit continue order consequences people "
-     "search except "},
-    {"/diff", past_diff, " resource namespace name user since until "},
-    {"/what-broke", incident_what_broke, " resource namespace name since until limit "},
-    {"/outages", incident_outages, " namespace name since until limit continue "},
-    {"/undo", past_undo, " resource namespace name user notUser request since until "},
-    {"/why", past_why, " resource namespace name at "},
-    {"/access", past_access, " resource namespace name user since until limit continue "},
-    {"/trail", past_trail, " user namespace since until limit continue "},
-    {"/search", past_search, " resource namespace name since until limit continue "},
+static answer_fn *const answers[QUESTIONS] = {
+    [QUESTION_ACTIVITY] = past_activity,
+    [QUESTION_BISECT] = past_bisect,
+    [QUESTION_BLAME] = past_blame,
+    [QUESTION_CHANGES] = past_changes,
+    [QUESTION_DIFF] = past_diff,
+    [QUESTION_WHAT_BROKE] = incident_what_broke,
+    [QUESTION_OUTAGES] = incident_outages,
+    [QUESTION_UNDO] = past_undo,
+    [QUESTION_WHY] = past_why,
+    [QUESTION_ACCESS] = past_access,
+    [QUESTION_TRAIL] = past_trail,
+    [QUESTION_SEARCH] = past_search,
 };
-enum { QUESTIONS = sizeof questions / sizeof *questions };
 
 /* One question, on its way to the other thread and back. */
 struct asking {
@@ -385,17 +377,15 @@ static void ask(struct request *r, struct viewer *viewer, answer_fn *answer)
 
 void past_endpoint_serve(struct request *r)
 {
-    struct str path = http_path(r->x);
+    const struct plain_path *path = r->plain;
     struct viewer *viewer = viewer_new(r);
-    size_t i = 0;
-    while (i < QUESTIONS && !str_ends(path, questions[i].ending)) i++;
-    if (i == QUESTIONS) {
+    if (!path->question) {
         plain_path_refuse(r->x, 404, "there is no such question about the past");
     } else if (!viewer_is_ready(viewer)) {
         plain_path_refuse(r->x, 503,
                           "this master has just started and has not read the roles yet; try again");
-    } else if (params_are_known(r->x, questions[i].params)) {
-        ask(r, viewer, questions[i].answer);
+    } else if (params_are_known(r->x, path->params)) {
+        ask(r, viewer, answers[path->question]);
         return;
     }
     viewer_free(viewer);
