@@ -31,7 +31,8 @@ const steps = {
   async "the slider moves by keyboard to earlier states and back"(page) {
     await shows(page, facts.now);
     await page.getByRole("button", { name: "All", exact: true }).click();
-    const slider = page.getByRole("slider");
+    await page.locator(".routines").waitFor(); // until they are known, the buttons for changes may start anew
+    const slider = page.getByRole("slider", { disabled: false });
     await slider.focus();
     await page.keyboard.press("Home");
     await shows(page, /· 0 pods/);
@@ -44,6 +45,7 @@ const steps = {
   },
   async "a change has its author, its fields and its cause"(page) {
     await page.getByRole("button", { name: "Back to now" }).click();
+    await shows(page, facts.now);
     const change = page.getByRole("listitem").filter({ hasText: "carol changed Deployment web" }).first();
     await change.getByText("registry.example/web:2").waitFor();
     await page.getByRole("button", { name: "Workload", exact: true }).click();
@@ -51,12 +53,12 @@ const steps = {
     await page.getByRole("region", { name: "web" }).getByRole("button", { name: /^web-/ }).first().click();
     await page.locator(".details").getByRole("button", { name: "web", exact: true }).waitFor();
     await page.locator(".details").getByRole("button", { name: /^sim-/ }).waitFor();
+    await shows(page.locator(".changes > ol:not(.other) .news"), "web started"); // not the list before
     await page
       .getByRole("button", { name: /^Why\?/ })
       .last()
       .click();
     await shows(page.locator(".why"), "carol");
-    await shows(page.locator(".news"), "web started");
     await button(page, "Manifest").click();
     await button(page, "YAML with status").click();
     await shows(page, "kind: Pod");

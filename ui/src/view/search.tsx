@@ -1,4 +1,4 @@
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Address } from "../model/address.ts";
 import { visible } from "../model/change.ts";
 import { type Known, type Suggestion, suggest } from "../model/suggest.ts";
@@ -24,13 +24,17 @@ function useSlash(focus: () => void): void {
 function useFilterText() {
   const { address, go } = useShared();
   const [typed, setTyped] = useState<string>(); // what the page does not follow yet
-  // Not left to an effect: its cleanup runs after the next paint, when the timer may have fired.
+  // Not left to useEffect, whose cleanup runs after the next paint, when the timer may have fired.
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
-  useEffect(() => () => clearTimeout(timer.current), []);
-  const follow = (to: Partial<Address>): void => {
+  const forget = useCallback((): void => {
     clearTimeout(timer.current);
-    go(to);
     setTyped(undefined);
+  }, []);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: a filter that is set elsewhere, as by Back, ends the typing
+  useLayoutEffect(() => forget, [forget, address.filter]);
+  const follow = (to: Partial<Address>): void => {
+    forget();
+    go(to);
   };
   const type = (filter: string): void => {
     clearTimeout(timer.current);
