@@ -26,7 +26,7 @@ struct ui_server {
 };
 
 /* One request on its way to the master. */
-struct ui_passage {
+struct ui_forwarding {
     struct ui_server *server;
     bool renewed; /* it was refused, and is sent again with new credentials */
     struct http_exchange *again;
@@ -43,7 +43,7 @@ static void ui_refuse(struct http_exchange *x, int status, const char *why)
 
 static enum http_forward_way ui_response(void *ctx, int status, struct buf *headers)
 {
-    const struct ui_passage *p = ctx;
+    const struct ui_forwarding *p = ctx;
     /* For links that are sent to others, to whom this machine's address is of no use. */
     buf_printf(headers, "Logship-Server: https://%s%s\r\n", p->server->url.address,
                p->server->url.prefix);
@@ -53,7 +53,7 @@ static enum http_forward_way ui_response(void *ctx, int status, struct buf *head
 static void ui_refused(void *ctx, struct http_exchange *x, int status, struct str text,
                        const struct error *err)
 {
-    struct ui_passage *p = ctx;
+    struct ui_forwarding *p = ctx;
     (void)text;
     if (status == 401 && !p->renewed) {
         p->again = x;
@@ -73,7 +73,7 @@ static void ui_pass(struct ui_server *s, struct http_exchange *x, bool renewed);
 /* Programs make tokens that last for minutes. */
 static void ui_ended(void *ctx)
 {
-    struct ui_passage *p = ctx;
+    struct ui_forwarding *p = ctx;
     struct ui_server *s = p->server;
     struct http_exchange *x = p->again;
     mem_free(p);
@@ -94,8 +94,8 @@ static void ui_pass(struct ui_server *s, struct http_exchange *x, bool renewed)
     static const char *const of_browser[] = {"user-agent", "origin", "referer", "cookie", NULL};
     struct str target = http_target(x);
     bool streams = http_wants_websocket(x) || str_is(http_param(x, "follow"), "true");
-    struct ui_passage *p = mem_new(struct ui_passage);
-    *p = (struct ui_passage){.server = s, .renewed = renewed};
+    struct ui_forwarding *p = mem_new(struct ui_forwarding);
+    *p = (struct ui_forwarding){.server = s, .renewed = renewed};
     mem_auto char *path = mem_printf("%s%.*s", s->url.prefix, STR_ARGS(target));
     buf_auto struct buf headers = BUF_INIT;
     buf_puts(&headers, "User-Agent: logship-ui/" LOGSHIP_VERSION "\r\n");

@@ -6,6 +6,7 @@
 #include "master/history/kept_past.h"
 #include "master/history/replay.h"
 #include "master/past/object_states.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>
@@ -323,33 +324,17 @@ static int plan_entries(struct erasure_walk *w, struct buf *out, struct error *e
 static int plan_body(struct erasure_walk *w, struct error *err)
 {
     const struct erasure *e = &w->erasure;
-    bool fields = e->fields.type == MP_ARRAY;
-    buf_auto struct buf b = BUF_INIT, entries = BUF_INIT;
+    buf_auto struct buf others = BUF_INIT, entries = BUF_INIT;
     int rc = plan_entries(w, &entries, err);
     if (rc) return rc;
-    mp_put_map(&b, 6 + fields + (w->other_count > 0) + e->shared);
-    mp_put_z(&b, "by");
-    mp_put_str(&b, e->by);
-    mp_put_z(&b, "time");
-    mp_put_str(&b, e->time);
-    mp_put_z(&b, "after");
-    mp_put_uint(&b, e->after);
-    mp_put_z(&b, "head");
-    mp_put_uint(&b, e->head);
-    mp_put_z(&b, "documents");
-    mp_put_uint(&b, w->plan->documents);
-    if (fields) mp_put_z(&b, "fields");
-    if (fields) mp_put(&b, e->fields);
-    if (w->other_count) {
-        mp_put_z(&b, "others");
-        mp_put_array(&b, w->other_count);
-        buf_append(&b, w->others.data, w->others.len);
-    }
-    if (e->shared) mp_put_z(&b, "shared");
-    if (e->shared) mp_put_bool(&b, true);
-    mp_put_z(&b, "entries");
-    mp_put_raw(&b, buf_str(&entries));
-    w->plan->body = doc_new(b.data, b.len);
+    mp_put_array(&others, w->other_count);
+    buf_append(&others, w->others.data, w->others.len);
+    w->plan->body = RECORD_DOC(
+        FIELD_TEXT("by", e->by), FIELD_TEXT("time", e->time), FIELD_UINT("after", e->after),
+        FIELD_UINT("head", e->head), FIELD_UINT("documents", w->plan->documents),
+        FIELD_IF(e->fields.type == MP_ARRAY, FIELD_VALUE("fields", e->fields)),
+        FIELD_IF(w->other_count, FIELD_VALUE("others", &others)),
+        OMIT_EMPTY(FIELD_BOOL("shared", e->shared)), FIELD_VALUE("entries", &entries));
     return 0;
 }
 

@@ -172,7 +172,7 @@ static int teardown(void **state)
 }
 
 /* The first master has told of the service "a" at revision 10. */
-static struct master *first_telling(struct scene *s)
+static struct master *first_records(struct scene *s)
 {
     struct master *m = asked(s, VIEW_CLUSTER);
     assert_string_equal(m->since[VIEW_CLUSTER], "0");
@@ -187,7 +187,7 @@ static struct master *first_telling(struct scene *s)
 static void another_master_goes_on(void **state)
 {
     struct scene *s = *state;
-    struct master *m = first_telling(s);
+    struct master *m = first_records(s);
     assert_string_equal(m->token, "Bearer one");
     welcome(s, "two");
     tell(m, VIEW_CLUSTER, kind_service, "b", service);
@@ -211,10 +211,10 @@ static void another_master_goes_on(void **state)
     assert_int_equal(view_revision(s->view, VIEW_CLUSTER), 15);
 }
 
-static void a_whole_telling_replaces_what_was_known(void **state)
+static void a_whole_record_set_replaces_what_was_known(void **state)
 {
     struct scene *s = *state;
-    struct master *m = first_telling(s);
+    struct master *m = first_records(s);
     http_stream_end(m->streams[VIEW_CLUSTER]);
     WAIT(s, !m->streams[VIEW_CLUSTER]);
     m = asked(s, VIEW_CLUSTER);
@@ -240,7 +240,7 @@ static void a_whole_telling_replaces_what_was_known(void **state)
 static void masters_that_know_less_are_not_believed(void **state)
 {
     struct scene *s = *state;
-    struct master *m = first_telling(s);
+    struct master *m = first_records(s);
     http_stream_end(m->streams[VIEW_CLUSTER]);
     WAIT(s, !m->streams[VIEW_CLUSTER]);
     m = asked(s, VIEW_CLUSTER);
@@ -264,7 +264,7 @@ static void masters_that_know_less_are_not_believed(void **state)
 static void what_cannot_be_read_is_asked_for_again(void **state)
 {
     struct scene *s = *state;
-    struct master *m = first_telling(s);
+    struct master *m = first_records(s);
     http_stream_write(m->streams[VIEW_CLUSTER], "\0\0\0\4oops", 8);
     WAIT(s, !m->streams[VIEW_CLUSTER]);
     m = asked(s, VIEW_CLUSTER);
@@ -275,7 +275,7 @@ static void what_cannot_be_read_is_asked_for_again(void **state)
 static void a_master_that_refuses_is_asked_rarely(void **state)
 {
     struct scene *s = *state;
-    struct master *m = first_telling(s);
+    struct master *m = first_records(s);
     m->refuses = (m == &s->masters[0]) ? 403 : 404;
     s->masters[m == &s->masters[0]].refuses = 503;
     http_stream_break(m->streams[VIEW_CLUSTER]);
@@ -290,7 +290,7 @@ static void a_master_that_refuses_is_asked_rarely(void **state)
 static void pods_are_known_while_there_are_policies(void **state)
 {
     struct scene *s = *state;
-    struct master *m = first_telling(s);
+    struct master *m = first_records(s);
     assert_null(m->streams[VIEW_PODS]);
     tell(m, VIEW_CLUSTER, kind_networkpolicy, "p", "{\"metadata\":{},\"spec\":{}}");
     tell_revision(m, VIEW_CLUSTER, 20);
@@ -318,7 +318,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(another_master_goes_on),
-        TEST(a_whole_telling_replaces_what_was_known),
+        TEST(a_whole_record_set_replaces_what_was_known),
         TEST(masters_that_know_less_are_not_believed),
         TEST(what_cannot_be_read_is_asked_for_again),
         TEST(a_master_that_refuses_is_asked_rarely),

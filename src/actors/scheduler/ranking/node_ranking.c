@@ -7,7 +7,7 @@
 enum { KEY_SAME_SHIFT = 28, KEY_LOAD_SHIFT = 16, KEY_SAME_MAX = 0xfffff, KEY_PODS_MAX = 0xffff };
 enum { KEY_LOAD_MAX = (1 << KEY_SAME_SHIFT) - 1 };
 /* With a partition: 4 bits of taints, 40 of cost, 20 of pods of the same owner. */
-enum { SPLIT_TAINTS_SHIFT = 60, SPLIT_COST_SHIFT = 20 };
+enum { KEY_TAINTS_SHIFT = 60, KEY_COST_SHIFT = 20 };
 #define COST_MAX ((1LL << 39) - 1)
 
 struct ranking *ranking_new(const struct ranking_id *id, struct ranking_partition *partition)
@@ -117,16 +117,16 @@ static struct heap_item partitioned_item(const struct ranking *c, uint32_t index
     int64_t cost = penalty % FIT_PENALTY_TAINT + partition_cost(c->partition, index);
     if (cost > COST_MAX) cost = COST_MAX;
     if (cost < -COST_MAX) cost = -COST_MAX;
-    return (struct heap_item){.key = (uint64_t)taints << SPLIT_TAINTS_SHIFT |
-                                     (uint64_t)(cost + COST_MAX) << SPLIT_COST_SHIFT | same,
+    return (struct heap_item){.key = (uint64_t)taints << KEY_TAINTS_SHIFT |
+                                     (uint64_t)(cost + COST_MAX) << KEY_COST_SHIFT | same,
                               .tiebreak = load,
                               .index = index};
 }
 
 struct partition_key ranking_partition_key(uint64_t key)
 {
-    return (struct partition_key){.taints = (uint32_t)(key >> SPLIT_TAINTS_SHIFT),
-                                  .cost = (int64_t)(key >> SPLIT_COST_SHIFT & (2 * COST_MAX + 1)) -
+    return (struct partition_key){.taints = (uint32_t)(key >> KEY_TAINTS_SHIFT),
+                                  .cost = (int64_t)(key >> KEY_COST_SHIFT & (2 * COST_MAX + 1)) -
                                           COST_MAX,
                                   .same = key & KEY_SAME_MAX};
 }
