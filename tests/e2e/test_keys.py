@@ -165,3 +165,11 @@ class Years(unittest.TestCase):
         self.assertTrue(lasts(master.config / "ca.crt", 6000) and lasts(node.config / "node-ca.crt", 6000))
         until(lambda: subprocess.run([*later, LOGSHIP, "status", "--kubeconfig", master.kubeconfig],
                                      capture_output=True).returncode == 0)
+
+        # The clocks were wrong, and are set right.
+        master.kill()
+        node.kill()
+        master.start("master")
+        node.start("node")
+        until(lambda: all(is_signed(f, master.config / "ca.crt") for f in files))
+        until(lambda: master.get(DEFAULT))

@@ -113,20 +113,31 @@ static bool is_near_its_end(const X509 *certificate, int64_t now_s)
     int days = 0, seconds = 0;
     ASN1_TIME_diff(&days, &seconds, X509_get0_notBefore(certificate),
                    X509_get0_notAfter(certificate));
+    if (days > PKI_CA_DAYS) days = PKI_CA_DAYS; /* a renewed CA keeps its beginning */
     int64_t left_days = (tls_expires(certificate) - now_s) / SECONDS_A_DAY;
     return left_days < days / 3 || left_days < LAST_DAYS;
+}
+
+/* It was made while a clock was ahead. */
+static bool begins_later(const X509 *certificate, int64_t now_s)
+{
+    time_t now = (time_t)now_s;
+    return X509_cmp_time(X509_get0_notBefore(certificate), &now) > 0;
 }
 
 bool authority_renew(struct authority *a, int64_t now_s)
 {
     X509 *old = a->trusted.certificates[0];
     EVP_PKEY *key = a->signing.keys[0];
-    if (!is_near_its_end(old, now_s) || !(X509_get_extension_flags(old) & EXFLAG_SS)) return false;
+    time_t now = (time_t)now_s;
+    bool ends = is_near_its_end(old, now_s), early = begins_later(old, now_s);
+    if (!(ends || early) || !(X509_get_extension_flags(old) & EXFLAG_SS)) return false;
     /* A copy keeps what others have put into it, such as the id by which its certificates name it. */
     X509 *fresh = X509_dup(old);
     assert(fresh);
-    X509_gmtime_adj(X509_getm_notAfter(fresh), (long)PKI_CA_DAYS * SECONDS_A_DAY);
-    X509_gmtime_adj(X509_getm_notBefore(fresh), -SECONDS_A_DAY);
+    /* Its time only grows, so a wrong clock cannot make it invalid for others. */
+    if (ends) X509_time_adj_ex(X509_getm_notAfter(fresh), PKI_CA_DAYS, 0, &now);
+    if (early) X509_time_adj_ex(X509_getm_notBefore(fresh), -1, 0, &now);
     if (!X509_sign(fresh, key, EVP_sha256())) {
         X509_free(fresh);
         ERR_clear_error();
@@ -156,14 +167,34 @@ static int issue_for(const struct authority *a, const X509_NAME *subject, GENERA
     return 0;
 }
 
+static GENERAL_NAMES *names_of_holder(const struct key_list *holder)
+{
+    GENERAL_NAMES *names =
+        holder->certificate_count
+            ? X509_get_ext_d2i(holder->certificates[0], NID_subject_alt_name, NULL, NULL)
+            : NULL;
+    return names ? names : GENERAL_NAMES_new();
+}
+
+static bool names_add_once(GENERAL_NAMES *names, const char *name)
+{
+    if (!pki_add_alternative_name(names, name)) return false;
+    int last = sk_GENERAL_NAME_num(names) - 1, i = 0;
+    while (i < last &&
+           GENERAL_NAME_cmp(sk_GENERAL_NAME_value(names, i), sk_GENERAL_NAME_value(names, last)))
+        i++;
+    if (i < last) GENERAL_NAME_free(sk_GENERAL_NAME_pop(names));
+    return true;
+}
+
 int authority_issue(const struct authority *a, const struct pki_request *request,
                     struct key_list *holder, struct error *err)
 {
     X509_NAME *subject = pki_name_new(request->common_name, request->organizations);
-    GENERAL_NAMES *names = GENERAL_NAMES_new();
+    GENERAL_NAMES *names = names_of_holder(holder);
     bool good = subject != NULL;
     for (const char *const *name = request->names; name && *name; name++)
-        good = good && pki_add_alternative_name(names, *name);
+        good = good && names_add_once(names, *name);
     int rc = good ? issue_for(a, subject, names, holder, err)
                   : tls_error(err, E_INVALID, request->common_name);
     GENERAL_NAMES_free(names);
@@ -176,10 +207,8 @@ int authority_issue_again(const struct authority *a, struct key_list *holder, co
 {
     if (!holder->certificate_count) return error_set(err, E_INVALID, "there is no certificate");
     X509 *old = holder->certificates[0];
-    GENERAL_NAMES *names = X509_get_ext_d2i(old, NID_subject_alt_name, NULL, NULL);
-    if (!names) names = GENERAL_NAMES_new();
-    if (another && X509_check_ip_asc(old, another, 0) != 1)
-        pki_add_alternative_name(names, another);
+    GENERAL_NAMES *names = names_of_holder(holder);
+    if (another) names_add_once(names, another);
     int rc = issue_for(a, X509_get_subject_name(old), names, holder, err);
     GENERAL_NAMES_free(names);
     return rc;
@@ -194,5 +223,6 @@ bool authority_finds_due(const struct key_list *trusted, const struct key_list *
     X509 *own = holder->certificates[0], *ca = trusted->certificates[0];
     bool is_signed = X509_verify(own, X509_get0_pubkey(ca)) == 1;
     ERR_clear_error();
-    return !is_signed || (is_near_its_end(own, now_s) && tls_expires(ca) > tls_expires(own));
+    return !is_signed || begins_later(own, now_s) ||
+           (is_near_its_end(own, now_s) && tls_expires(ca) > tls_expires(own));
 }

@@ -36,14 +36,16 @@ void authority_retire(struct authority *a); /* all but the first */
 /* Gives a self-signed CA ten more years, with its name and key, if it is due. True: it has changed. */
 bool authority_renew(struct authority *a, int64_t now_s);
 
-/* Makes `holder` a new key with its certificate, and the cross-certificates behind that. */
+/* Makes `holder` a new key with its certificate, and the cross-certificates behind that. The alternative names of
+ * its present certificate stay. */
 int authority_issue(const struct authority *a, const struct pki_request *request,
                     struct key_list *holder, struct error *err);
 /* The same, for the names of its present certificate and for `another`, if that is not NULL. */
 int authority_issue_again(const struct authority *a, struct key_list *holder, const char *another,
                           struct error *err);
 /* Does the holder need a new certificate? It has none for its key; or the first of the trusted CAs has not signed it;
- * or it is in the last third of its life, or in its last 45 days, and a new one would last longer. */
+ * or it is not valid yet; or it is in the last third of its life, or in its last 45 days, and a new one would last
+ * longer. */
 bool authority_finds_due(const struct key_list *trusted, const struct key_list *holder,
                          int64_t now_s);
 

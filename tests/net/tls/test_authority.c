@@ -87,6 +87,41 @@ static void certificates_are_due_in_their_last_third(void **state)
     assert_true(authority_finds_due(&a.trusted, &holder, DAYS(0)));
 }
 
+static void what_a_wrong_clock_has_made_is_valid_or_renewed(void **state)
+{
+    (void)state;
+    authority_auto struct authority a = {0};
+    key_list_auto struct key_list holder = {0};
+    add_new(&a);
+    assert_int_equal(authority_issue(&a, &request, &holder, NULL), 0);
+    assert_true(authority_finds_due(&a.trusted, &holder, DAYS(-2)));
+    for (int days = 3000; days < 40000; days += 3000) {
+        assert_true(authority_renew(&a, DAYS(days)));
+        assert_false(authority_renew(&a, DAYS(days + 1)));
+        assert_true(trusts(&a.trusted, &holder));
+    }
+    assert_true(authority_renew(&a, DAYS(-9000)));
+    assert_false(authority_renew(&a, DAYS(-9000)));
+    assert_true(trusts(&a.trusted, &holder));
+}
+
+static void a_holder_keeps_its_names_and_has_each_once(void **state)
+{
+    (void)state;
+    authority_auto struct authority a = {0};
+    key_list_auto struct key_list holder = {0};
+    add_new(&a);
+    for (int round = 0; round < 2; round++) {
+        assert_int_equal(authority_issue(&a, &request, &holder, NULL), 0);
+        assert_int_equal(authority_issue_again(&a, &holder, "lb.example", NULL), 0);
+    }
+    assert_int_equal(authority_issue(&a, &request, &holder, NULL), 0);
+    assert_int_equal(X509_check_host(holder.certificates[0], "lb.example", 0, 0, NULL), 1);
+    GENERAL_NAMES *all = X509_get_ext_d2i(holder.certificates[0], NID_subject_alt_name, NULL, NULL);
+    assert_int_equal(sk_GENERAL_NAME_num(all), sizeof names / sizeof *names);
+    GENERAL_NAMES_free(all);
+}
+
 static void only_a_ca_with_its_key_is_added(void **state)
 {
     (void)state;
@@ -108,6 +143,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_knows_an_old_ca_trusts_the_new_one_but_not_the_other_way_round),
         cmocka_unit_test(certificates_are_due_in_their_last_third),
+        cmocka_unit_test(what_a_wrong_clock_has_made_is_valid_or_renewed),
+        cmocka_unit_test(a_holder_keeps_its_names_and_has_each_once),
         cmocka_unit_test(only_a_ca_with_its_key_is_added),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
