@@ -1,6 +1,6 @@
 /* A request goes through these steps, each if the plan has it: decide (core), mark the token, record the node's key,
- * change the masters (core), and make the answer (core). What is done stays if a later step fails, and the next
- * request finds it so. */
+ * change the masters (core), make the answer (core), and note in the token which master it has made. What is done
+ * stays if a later step fails, and the next request finds it so. */
 #include "master/join/join_endpoint.h"
 
 #include "api/auth/caller.h"
@@ -36,6 +36,7 @@ struct join_job {
     struct join_plan plan;
     struct object *token, *holder;
     struct member_request change;
+    bool has_answer;
     struct buf json;
     struct error err;
 };
@@ -93,6 +94,11 @@ static void add_first_lists(const struct keyring *k, struct record_list *options
     }
 }
 
+static uint64_t join_member(const struct join_job *j)
+{
+    return j->plan.verb ? j->change.member : j->plan.id;
+}
+
 static int join_put_answer(struct join_job *j, struct error *err)
 {
     static const struct csr_grant grant = {.valid_s = AUTHORITY_ISSUES_DAYS * 24L * 3600};
@@ -111,7 +117,7 @@ static int join_put_answer(struct join_job *j, struct error *err)
     record_write_json(
         &j->json,
         RECORD(OMIT_EMPTY(FIELD_TEXT("certificate", &certificate)),
-               OMIT_EMPTY(FIELD_UINT("id", j->plan.verb ? j->change.member : j->plan.id)),
+               OMIT_EMPTY(FIELD_UINT("id", join_member(j))),
                FIELD_IF(j->plan.verb == MEMBER_REPLACE, FIELD_UINT("replaces", j->plan.id)),
                FIELD_IF(gets_keys,
                         FIELD_GROUP(FIELD_TEXT("cluster", k->options->core.cluster),
@@ -121,10 +127,7 @@ static int join_put_answer(struct join_job *j, struct error *err)
     return 0;
 }
 
-static void join_answered(struct inbox_task *task)
-{
-    join_end(container_of(task, struct join_job, task));
-}
+static void join_answered(struct inbox_task *task);
 
 static void join_changed(struct member_request *change)
 {
@@ -172,22 +175,36 @@ static void join_write(struct join_job *j, const struct object *old, struct str 
     struct command *c = command_new(old ? COMMAND_UPDATE : COMMAND_CREATE, kind_secret,
                                     istr_of(JOIN_NAMESPACE), name, j->request->user);
     c->body = body;
-    c->revision = old ? old->revision : 0;
+    c->revision = old && !j->has_answer ? old->revision : 0; /* by then, the token is this key's */
     request_send_command(j->request, c, join_recorded);
 }
 
 static void join_mark_token(struct join_job *j)
 {
-    buf_auto struct buf annotations = BUF_INIT, key = BUF_INIT, user = BUF_INIT;
+    buf_auto struct buf annotations = BUF_INIT;
     mem_auto char *machine =
         mem_printf("%.*s at %.*s", STR_ARGS(j->asked.name), STR_ARGS(j->asked.peer));
-    mp_put_str(&key, j->asked.key);
-    mp_put_z(&user, machine);
-    const struct edit edits[] = {{JOIN_KEY, buf_str(&key)}, {JOIN_USED_BY, buf_str(&user)}};
-    edit_map(doc_path(j->token->body, "metadata.annotations"), edits, 2, &annotations);
-    trace_info("api", "%s uses the master's token %s", machine, j->invitation.id);
+    mem_auto char *member = mem_printf("m%" PRIu64, join_member(j));
+    record_write(&annotations,
+                 FIELD_EDIT(NULL, doc_path(j->token->body, "metadata.annotations"),
+                            FIELD_TEXT(JOIN_KEY, j->asked.key), FIELD_TEXT(JOIN_USED_BY, machine),
+                            FIELD_IF(j->has_answer, FIELD_TEXT(JOIN_MEMBER, member))));
+    if (!j->has_answer)
+        trace_info("api", "%s uses the master's token %s", machine, j->invitation.id);
     join_write(j, j->token, object_name(j->token),
                edit_doc(j->token->body, "metadata.annotations", buf_str(&annotations)));
+}
+
+/* The keys are only sent once the token names its master. */
+static void join_answered(struct inbox_task *task)
+{
+    struct join_job *j = container_of(task, struct join_job, task);
+    bool of_master = j->asked.token && j->asked.token->master;
+    j->has_answer = true;
+    if (!j->err.code && j->request->x && of_master && join_token_member(j->token) != join_member(j))
+        join_mark_token(j);
+    else
+        join_end(j);
 }
 
 static void join_hold_name(struct join_job *j)
@@ -202,7 +219,7 @@ static void join_hold_name(struct join_job *j)
 
 static void join_go_on(struct join_job *j)
 {
-    if (j->err.code || !j->request->x) {
+    if (j->err.code || !j->request->x || j->has_answer) {
         join_end(j);
     } else if (j->plan.uses_token) {
         j->plan.uses_token = false;

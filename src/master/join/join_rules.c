@@ -54,6 +54,21 @@ static bool token_is_known(const struct invitation *t, const struct join_state *
     return false;
 }
 
+uint64_t join_token_member(const struct object *token)
+{
+    struct str name = annotation(token, JOIN_MEMBER);
+    uint64_t id = 0;
+    return name.n && str_to_u64((struct str){name.p + 1, name.n - 1}, &id) ? id : 0;
+}
+
+static bool member_is_removed(const struct join_state *s)
+{
+    uint64_t id = join_token_member(s->token);
+    for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++)
+        if (s->masters->slots[i].id == id) return false;
+    return id != 0;
+}
+
 static int decide_token(const struct join_request *q, const struct join_state *s,
                         struct join_plan *plan, struct error *err)
 {
@@ -75,7 +90,7 @@ static int decide_token(const struct join_request *q, const struct join_state *s
     if (t->master != (q->peer.n > 0))
         return error_set(err, E_DENIED, "token %s is for %s only", t->id,
                          t->master ? "a master" : "nodes");
-    if (t->master && key.n && !str_eq(key, q->key))
+    if (t->master && key.n && (!str_eq(key, q->key) || member_is_removed(s)))
         return error_set(err, E_DENIED,
                          "token %s works once, and was used by %.*s. 'logship token create "
                          "--master' on a master prints a new one",

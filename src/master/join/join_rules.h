@@ -3,7 +3,7 @@
  * A machine makes a key before it asks, and signs its request with it. By that key it is known again:
  *
  *   - a master's token belongs to the first key that uses it. So it works once, and a join that was cut off can be
- *     repeated;
+ *     repeated, until the master that it has made is removed;
  *   - a node's name belongs to the key with which it has joined, until the Node is deleted. So a token cannot take
  *     the place of another node, and a node gets new certificates without a token: also when its own has expired, or
  *     is of a CA that was retired while it was off. */
@@ -48,6 +48,7 @@ struct join_plan {
     enum member_verb verb; /* 0: the masters stay as they are */
     uint64_t id;           /* of the master to replace or move, or that it is already */
 };
+uint64_t join_token_member(const struct object *token); /* the id in JOIN_MEMBER, or 0 */
 /* E_DENIED, E_CONFLICT: the text says why not, and what to do. */
 int join_decide(const struct join_request *q, const struct join_state *s, struct join_plan *out,
                 struct error *err);

@@ -22,6 +22,7 @@
 #define JOIN_DIGEST  "logship.io/digest"
 #define JOIN_USED_BY "logship.io/used-by" /* of a master's token: the machine, for people */
 #define JOIN_KEY     "logship.io/key"     /* the id of that machine's key */
+#define JOIN_MEMBER  "logship.io/master"  /* the master that it has become: m4 */
 /* A name belongs to the key with which a node has joined: a Secret with this type and JOIN_KEY says so. */
 #define JOIN_HOLDER_TYPE   "logship.io/node-key"
 #define JOIN_HOLDER_PREFIX "node-key-"

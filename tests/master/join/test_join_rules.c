@@ -104,7 +104,12 @@ static void a_master_s_token_belongs_to_the_first_key(void **state)
     annotate(c.stored, JOIN_KEY, "key");
     assert_int_equal(decide(&c), 0);
     assert_false(c.plan.uses_token);
+    annotate(c.stored, JOIN_MEMBER, "m3");
+    assert_int_equal(decide(&c), 0);
     c.q.key = STR("another");
+    assert_int_equal(decide(&c), E_DENIED);
+    c.q.key = STR("key");
+    annotate(c.stored, JOIN_MEMBER, "m4"); /* which was removed */
     assert_int_equal(decide(&c), E_DENIED);
     scene_close(&c);
 }
