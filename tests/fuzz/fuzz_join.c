@@ -1,6 +1,8 @@
-/* Input: any of the texts that joining and changing keys read: a token, a file of options, a list of seal keys, or
- * keys and certificates in PEM form. What is read is the same when it is written and read again. */
+/* Input: any of the texts that joining and changing keys read: a token, a file of options, a list of seal keys,
+ * the masters' addresses, or keys and certificates in PEM form. What is read is the same when it is written and read
+ * again. */
 #include "cli/machine/options_file.h"
+#include "master/keys/addresses.h"
 #include "master/keys/seal_key.h"
 #include "net/tls/key_list.h"
 #include "proto/node/invitation.h"
@@ -45,6 +47,17 @@ static void fuzz_seal_keys(struct str text)
     assert(memcmp(again.keys.keys, f.keys.keys, sizeof f.keys.keys) == 0);
 }
 
+static void fuzz_addresses(struct str text)
+{
+    struct master_places places = {{{.id = 1}, {.id = 2}}}, again = places;
+    buf_auto struct buf written = BUF_INIT;
+    master_places_recall(&places, text);
+    master_places_put(&places, &written);
+    master_places_recall(&again, buf_str(&written));
+    for (int i = 0; i < 2; i++)
+        assert(!places.slots[i].node[0] || strcmp(again.slots[i].api, places.slots[i].api) == 0);
+}
+
 static void fuzz_pem(struct str text)
 {
     key_list_auto struct key_list l = {0};
@@ -62,6 +75,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     fuzz_invitation(text);
     fuzz_options(text);
     fuzz_seal_keys(text);
+    fuzz_addresses(text);
     fuzz_pem(text);
     return 0;
 }

@@ -9,7 +9,9 @@
 #include <assert.h>
 #include <stdio.h>
 
-enum { RENEWAL_LOOK_MS = 60 * 1000 };
+#define ADDRESSES_FILE "addresses"
+
+enum { RENEWAL_LOOK_MS = 60 * 1000, FILES_LOOK_MS = 2000 };
 static_assert((int)FACTS_KEYS == (int)SEAL_KEYS_MAX && (int)FACTS_KEYS == (int)KEY_LIST_KEYS,
               "facts name every key");
 
@@ -101,6 +103,8 @@ int keyring_open(struct keyring *k, const struct master_options *o, struct error
     k->options = o;
     pthread_mutex_init(&k->lock, NULL);
     for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) k->serving[i] = k->serving_texts[i];
+    mem_auto char *addresses = mem_printf("%s/" ADDRESSES_FILE, o->dir);
+    if (o->manages_keys) files_read_all(addresses, &k->saved_places, NULL);
     int rc = keyring_read(k, in_use, err);
     return rc || !o->manages_keys ? rc : renewal_of_master(o, &k->authority, &renewed, err);
 }
@@ -109,6 +113,23 @@ static void keyring_announce(struct keyring *k)
 {
     k->changed(k);
     controllers_look_again(k->core->controllers);
+}
+
+static void keyring_check_files(struct keyring *k)
+{
+    const struct master_options *o = k->options;
+    if (core_now_ms(k->core) < k->files_due_ms) return;
+    k->files_due_ms = core_now_ms(k->core) + FILES_LOOK_MS;
+    const char *const files[] = {o->seal_key_file, o->account_key_file, o->ca_key_file, o->ca_file};
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+        if (!files[i] || files_exists(files[i])) continue;
+        concern_raise(&k->core->concerns, CONCERN_KEY_FILES, CONCERN_NOTED,
+                      "%s is missing, so it could not start again: put back your copy, or that of "
+                      "another master",
+                      files[i]);
+        return;
+    }
+    concern_clear(&k->core->concerns, CONCERN_KEY_FILES);
 }
 
 static int keyring_renew(struct keyring *k, bool *renewed, struct error *err)
@@ -142,12 +163,12 @@ int keyring_reload(struct keyring *k, struct error *err)
 }
 
 /* Pods are led to the masters that answer. */
-static void keyring_note_serving(struct keyring *k)
+static void keyring_note_serving(struct keyring *k, const struct master_places *heard)
 {
     uint32_t gone = members_gone(&k->core->members, core_now_ms(k->core));
     bool differs = false;
     for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) {
-        const struct master_place *p = &k->places.slots[i];
+        const struct master_place *p = &heard->slots[i];
         const char *address = master_place_is_listed(p) && !(gone >> i & 1) ? p->api : "";
         differs = differs || strcmp(address, k->serving_texts[i]) != 0;
         snprintf(k->serving_texts[i], sizeof k->serving_texts[i], "%s", address);
@@ -167,6 +188,17 @@ static void keyring_note_signers(struct keyring *k)
     }
 }
 
+static void keyring_save_places(struct keyring *k)
+{
+    buf_auto struct buf text = BUF_INIT;
+    master_places_put(&k->places, &text);
+    if (str_eq(buf_str(&text), buf_str(&k->saved_places))) return;
+    mem_auto char *path = mem_printf("%s/" ADDRESSES_FILE, k->options->dir);
+    files_replace(path, text.data, text.len, 0600, false, NULL); /* only a hint */
+    buf_clear(&k->saved_places);
+    buf_append(&k->saved_places, text.data, text.len);
+}
+
 void keyring_tick(struct keyring *k)
 {
     struct master_places now;
@@ -174,11 +206,14 @@ void keyring_tick(struct keyring *k)
     bool renewed = false;
     if (!k->options->manages_keys) return;
     master_places_take(k->core, &now);
+    keyring_note_serving(k, &now);
+    master_places_recall(&now, buf_str(&k->saved_places));
     /* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison): both were zeroed whole */
     bool moved = memcmp(&now, &k->places, sizeof now) != 0;
     memcpy(&k->places, &now, sizeof now);
-    keyring_note_serving(k);
+    if (moved) keyring_save_places(k);
     keyring_note_signers(k);
+    keyring_check_files(k);
     if (!(moved && keyring_publish(k)) && core_now_ms(k->core) < k->due_ms) return;
     keyring_renew(k, &renewed, &err);
     if (!renewed) return;

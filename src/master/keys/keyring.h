@@ -27,8 +27,10 @@ struct keyring {
     struct authority authority;
     void (*changed)(struct keyring *k); /* files were changed: their other users read them again */
     struct master_places places;
+    struct buf saved_places; /* the file `addresses` in the master's directory */
     struct fingerprint signers[GATE_MEMBERS_MAX]; /* the CA that each other master signs with */
     uint64_t due_ms;                              /* the next look at the certificates */
+    uint64_t files_due_ms;                        /* and at whether the files are there */
     /* The API addresses of the masters that answer, by slot, and "" for others: for core_options. */
     char serving_texts[GATE_MEMBERS_MAX][FACTS_ADDRESS_MAX];
     const char *serving[GATE_MEMBERS_MAX];

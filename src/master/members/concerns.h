@@ -20,9 +20,12 @@ enum concern {
     CONCERN_AUTHORITY,         /* or that of the authority that signed it */
     CONCERN_CERTIFICATE_FILES, /* renewed ones cannot be used */
     CONCERN_RENEWAL,           /* it cannot renew them itself */
-    CONCERN_AUDIT,             /* nor can a changed audit policy, or events cannot be written */
-    CONCERN_KEEP_PAST,         /* the past is not dropped as --keep-past says */
+    CONCERN_KEY_FILES,         /* a file with keys is gone */
+    CONCERN_AUDIT,     /* a changed audit policy cannot be used, or events cannot be written */
+    CONCERN_ERASURE,   /* an erasure cannot be carried out on its files */
+    CONCERN_KEEP_PAST, /* the past is not dropped as --keep-past says */
     CONCERN_KEEP_PAST_DIFFERS, /* or masters differ in that option */
+    CONCERN_KEEP_PAST_KIND,    /* or it has a wrong name for a custom kind */
     CONCERN_COUNT
 };
 
