@@ -112,8 +112,13 @@ static void erasure_done(struct bulk_job *bulk, int ran)
         job->due_ms = core_now_ms(core) + RETRY_MS;
         trace_warn("erasure", "old values are still in this master's files: %s; trying again",
                    job->err.text);
+        concern_raise(&core->concerns, CONCERN_ERASURE, CONCERN_NOTED,
+                      "values that were erased are still in its files: %.300s. %s", job->err.text,
+                      job->status == E_FULL ? "Make room for a copy of that file; it then goes on"
+                                            : "It tries again");
         return;
     }
+    concern_clear(&core->concerns, CONCERN_ERASURE);
     /* Nothing that was read from the files before may be shown any more. */
     core->members.own.erased = job->last;
     members_changed(&core->members);

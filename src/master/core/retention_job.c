@@ -167,6 +167,39 @@ static bool masters_agree(struct retention_job *job)
     return !other && known && agreeing >= members_majority(&core->members);
 }
 
+/* The definition for which this key has another name than the plural, or NULL. */
+static const struct actor *definition_meant(struct world *w, const char *key)
+{
+    const char *dot = strchr(key, '.');
+    if (!kind_key_is_custom(str_of(key)) || world_get(w, kind_crd, NULL, str_of(key))) return NULL;
+    const struct str word = {key, (size_t)(dot - key)};
+    for (struct actor *a = world_first(w, kind_crd, NULL); a; a = world_next(a, NULL)) {
+        struct mp names = doc_path(a->object->body, "spec.names");
+        if (!mp_is(doc_path(a->object->body, "spec.group"), dot + 1)) continue;
+        if (str_eq(mp_str(mp_get(names, "singular")), word)) return a;
+        for (struct mp_iter it = mp_items(mp_get(names, "shortNames")); mp_iter_next(&it);)
+            if (str_eq(mp_str(it.value), word)) return a;
+    }
+    return NULL;
+}
+
+/* The option is read before any definition is known. A rule with a wrong name would keep nothing. */
+static bool kinds_are_named_right(struct retention_job *job)
+{
+    struct core *core = job->core;
+    for (unsigned i = 0; i < job->policy.rule_count; i++) {
+        const struct kind *kind = job->policy.rules[i].kind;
+        const struct actor *meant = kind ? definition_meant(core->world, kind->key) : NULL;
+        if (!meant) continue;
+        concern_raise(&core->concerns, CONCERN_KEEP_PAST_KIND, CONCERN_NOTED,
+                      "its --keep-past names %s, so nothing is dropped. Write %.*s there",
+                      kind->key, STR_ARGS(actor_name(meant)));
+        return false;
+    }
+    concern_clear(&core->concerns, CONCERN_KEEP_PAST_KIND);
+    return true;
+}
+
 static void plan_end(struct retention_job *job, bool recorded)
 {
     if (job->expiry.policy && recorded) {
@@ -260,7 +293,7 @@ void retention_job_tick(struct retention_job *job)
 {
     struct core *core = job->core;
     const struct world *w = core->world;
-    bool agreed = job->policy.text[0] && masters_agree(job);
+    bool agreed = job->policy.text[0] && masters_agree(job) && kinds_are_named_right(job);
     if (job->running || core->stopping || core->rewrites_files || core_now_ms(core) < job->due_ms)
         return;
     if (store_bounds(core->store).last_index < w->index) return;

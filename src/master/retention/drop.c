@@ -33,6 +33,22 @@ static int make_base(struct store *s, const struct past_drop *drop, uint64_t las
     return base_keyframe_write(s, drop, last, err);
 }
 
+/* Only a drop that is not complete leaves a log that begins before its oldest keyframe. */
+static int check_base(struct store *s, uint64_t revision, uint64_t index, struct error *err)
+{
+    struct kept_past base;
+    uint64_t first = store_bounds(s).first_index;
+    if (!revision || index < first) return 0;
+    int rc = kept_past_open_at(&base, s, revision, err);
+    kept_past_close(&base);
+    if (rc || base.drop.decided) return rc;
+    return error_set(err, E_CORRUPT,
+                     "the keyframe before entry %" PRIu64
+                     " is missing, and with it the past up to revision %" PRIu64
+                     " that other masters keep",
+                     first, revision);
+}
+
 int drop_carry_out(struct store *s, const struct past_drop *drop, const uint64_t *erasures,
                    size_t count, struct error *err)
 {
@@ -40,7 +56,10 @@ int drop_carry_out(struct store *s, const struct past_drop *drop, const uint64_t
     uint64_t first = 0;
     int rc = keyframe_find_base(s, &base, err);
     if (rc && rc != E_NOTFOUND) return rc;
-    if (base.revision >= drop->revision) return store_drop_before(s, base.index + 1, err);
+    if (base.revision >= drop->revision) {
+        rc = check_base(s, base.revision, base.index, err);
+        return rc ? rc : store_drop_before(s, base.index + 1, err);
+    }
     rc = find_first_kept(s, drop->revision, &first, err);
     if (!rc) rc = make_base(s, drop, first - 1, err);
     /* This master may not have carried them all out yet, or they were planned where these entries were gone. */
@@ -108,7 +127,8 @@ int drop_check(struct store *s, store_report_fn *report, void *ctx, struct error
     if (rc) return rc == E_NOTFOUND ? 0 : rc;
     kept_past_put_sentence(&base, &line);
     report(ctx, false, line.data);
-    if (base.drop.decided) rc = check_decision(s, &base, err);
+    rc = base.drop.decided ? check_decision(s, &base, err)
+                           : check_base(s, base.revision, base.index, err);
     kept_past_close(&base);
     return rc;
 }

@@ -191,6 +191,17 @@ static int keyframes_start_from_log(struct quorum *q, int why, bool untouched, s
     return 0;
 }
 
+static int keyframes_check_whole_log(struct quorum *q, struct error *err)
+{
+    uint64_t first = store_bounds(q->options.disk->store).first_index;
+    if (first <= 1) return 0;
+    return error_set(
+        err, E_CORRUPT,
+        "the log begins at entry %llu, and the keyframe with the state before it is missing: put "
+        "the files of keyframes/ back, or replace this master ('logship master replace')",
+        (unsigned long long)first);
+}
+
 int keyframes_restore_at_start(struct quorum *q, struct error *err)
 {
     uint64_t at_most = UINT64_MAX, beyond = 0;
@@ -201,7 +212,7 @@ int keyframes_restore_at_start(struct quorum *q, struct error *err)
         int rc = keyframe_open(q->options.disk->store, at_most, &k, err);
         if ((rc == E_NOTFOUND || rc == E_CORRUPT) && beyond)
             return keyframes_start_beyond_log(q, beyond, damaged == 0, err);
-        if (rc == E_NOTFOUND && damaged == 0) return 0;
+        if (rc == E_NOTFOUND && damaged == 0) return keyframes_check_whole_log(q, err);
         if (rc == E_NOTFOUND || rc == E_CORRUPT)
             return keyframes_start_from_log(q, rc, damaged == 0, err);
         if (rc) return rc;
