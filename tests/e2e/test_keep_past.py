@@ -11,6 +11,7 @@ from cluster import Cluster, config_map, until
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
+SECRETS = "/api/v1/namespaces/default/secrets"
 MERGE = {"Content-Type": "application/merge-patch+json"}
 MIB = 1 << 20
 
@@ -155,6 +156,80 @@ class KeepPast(unittest.TestCase):
         until(lambda: not self.holders("first-value") + self.holders("second-value"))
         self.assertIn("kubernetes-admin as carol", self.past("changes", "cm/settings").stdout)
         c.logship("verify", "--dir", c.dir)
+
+    def read_secrets(self, *names):
+        for name in names:
+            self.write("POST", SECRETS, {"metadata": {"name": name}, "stringData": {"a": "b"}})
+            self.cluster.get(f"{SECRETS}/{name}")
+            until(lambda: self.accesses(f"name={name}")["items"])
+
+    def accesses(self, query):
+        return self.cluster.get(f"/logship/past/access?resource=secrets&namespace=default&{query}")
+
+    def test_records_of_access_that_are_kept_longer_or_shorter(self):
+        c = self.start("--audit", "all", masters=1)
+        self.read_secrets("one", "two")
+        last = c.status()["revision"]
+        self.restart("1s,events=1y", "m1")
+        until(lambda: (self.base("m1") or 0) >= last)
+        self.restart("", "m1")
+        self.read_secrets("three")
+        page, names = {"continue": ""}, []
+        while not names or page["continue"]:
+            page = self.accesses(f"limit=1&continue={page['continue']}")
+            names += [item["name"] for item in page["items"]]
+        self.assertEqual(names, ["three", "two", "one"])
+        self.assertEqual(self.accesses("name=one")["items"][0]["who"], "kubernetes-admin")
+
+        self.write("DELETE", "/api/v1/namespaces/kube-system/events")
+        self.restart("events=1s", "m1")
+        until(lambda: not self.accesses("name=three")["items"])
+        for question in (("access", "secret/three"), ("trail", "kubernetes-admin"), ("search", "secrets/three", "-A")):
+            self.assertIn("the content of Events or Leases up to", self.past(*question).stderr)
+
+    def test_a_wrong_name_of_a_custom_kind_drops_nothing(self):
+        c = self.start(masters=1)
+        version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
+        first = self.write("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
+                           {"metadata": {"name": "gadgets.example.com"},
+                            "spec": {"group": "example.com", "scope": "Cluster", "versions": [version],
+                                     "names": {"plural": "gadgets", "kind": "Gadget"}}})
+        self.restart("1s,gadget.example.com=1y", "m1")
+        until(lambda: "Write gadgets.example.com there" in str(c.status()["concerns"]))
+        c.get(f"/logship/at/{first - 1}{MAPS}")
+
+    def test_keyframes_that_are_lost_after_a_drop(self):
+        c = self.start("--keep-past", "1s,people=forever", masters=1)
+        until(lambda: self.base("m1") == c.status()["revision"] - 1)
+        self.restart("", "m1")
+        for i in range(120):
+            self.write("POST", MAPS, config_map(f"map-{i}"))
+        keyframes = c.dir / "m1" / "keyframes"
+        until(lambda: len(list(keyframes.glob("*.mdb"))) > 1)
+        c.kill("m1")
+        min(keyframes.glob("*.mdb")).unlink()
+        c.up()
+        until(lambda: "is missing, and with it the past" in str(c.status()["concerns"]))
+        self.assertNotEqual(c.logship("verify", "--dir", c.dir, check=False).returncode, 0)
+        c.kill("m1")
+        shutil.rmtree(keyframes)
+        self.assertNotEqual(c.logship("up", "--dir", c.dir, "--detach", check=False).returncode, 0)
+        self.assertIn("the keyframe with the state before it is missing", c.process_log("m1"))
+
+    def test_an_erasure_without_room_is_a_concern(self):
+        disk = self.small_disk()
+        c = self.start("--keyframe-entries", "100000", masters=1, dir=disk / "cluster")
+        self.write("POST", MAPS, config_map("settings", v="first-value"))
+        self.write("PATCH", MAPS + "/settings", {"data": {"v": "second-value"}})
+        for path in self.create_large(14):
+            self.write("DELETE", path)
+        self.leave_free(disk, 10)
+        self.write("POST", "/logship/past/erase?resource=configmaps&namespace=default&name=settings", {})
+        until(lambda: "erased are still in its files" in str(c.status()["concerns"]))
+        for other in disk.glob("tmp*"):
+            other.unlink()
+        until(lambda: "erased" not in str(c.status()["concerns"]))
+        until(lambda: not self.holders("first-value"))
 
     def small_disk(self):
         """Of 100 MiB, of which 20 are the reserve."""

@@ -80,8 +80,9 @@ static int access_run(struct deeds_args *w, char **words, int count, struct erro
     if (!printed && mp_get(answer, "items").count)
         show_deeds(w, answer, accesses_put);
     else if (!printed)
-        fprintf(stderr, "No access is recorded%s%s.\n", ns ? " in the namespace " : "",
-                ns ? ns : "");
+        fprintf(stderr, "No access is recorded%s%s%s.\n", ns ? " in the namespace " : "",
+                ns ? ns : "",
+                mp_get(answer, "notKept").type == MP_STR ? ", in the past that is kept" : "");
     bool secrets = key && strcmp(key, "secrets") == 0;
     say_what_is_left_out(w, answer);
     past_cli_say_unrecorded(&w->past, (secrets || !key ? AUDIT_SECRET_READS : 0) |
@@ -117,7 +118,12 @@ static int trail_run(struct deeds_args *w, char **words, int count, struct error
     bool printed = past_cli_print_document(&w->past, buf_str(&packed));
     bool any = mp_get(answer, "items").count;
     if (!printed && (any || mp_get(answer, "steps").count > 1)) show_deeds(w, answer, trail_put);
-    if (!printed && !any) fprintf(stderr, "Nothing found that %s did.\n", w->user);
+    if (!printed && !any)
+        fprintf(stderr, "Nothing found that %s did%s.\n", w->user,
+                mp_get(answer, "notKept").type == MP_STR
+                    ? ", as far as the log reaches. 'past audit --user' also has the changes that "
+                      "are kept longer"
+                    : "");
     say_steps_left_out(answer);
     say_what_is_left_out(w, answer);
     past_cli_say_unrecorded(&w->past,

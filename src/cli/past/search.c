@@ -52,9 +52,9 @@ static void search_show(const struct search_args *w, struct mp answer)
     buf_auto struct buf text = BUF_INIT;
     const char *ns = past_cli_namespace(&w->past, &w->target);
     if (!mp_get(answer, "items").count) {
-        fprintf(stderr, "Not found in %" PRId64 " versions of objects%s%s.\n",
-                mp_i64(mp_get(answer, "searched"), 0), ns ? " in the namespace " : "",
-                ns ? ns : "");
+        fprintf(stderr, "Not found in %" PRId64 " versions of objects%s%s%s.\n",
+                mp_i64(mp_get(answer, "searched"), 0), ns ? " in the namespace " : "", ns ? ns : "",
+                mp_get(answer, "notKept").type == MP_STR ? ", in the past that is kept" : "");
         return;
     }
     occurrences_put(mp_get(answer, "items"), w->past.zone, cli_program, output_has_colours(),

@@ -293,10 +293,20 @@ static void say_not_kept(struct asking *a, struct past_log *log)
 {
     struct error why = {0};
     struct buf json = BUF_INIT, *old = &a->question.json;
-    if (!kept_past_refuse(log->store, &why)) return;
-    put_warning(why.text, &a->headers);
+    buf_auto struct buf text = BUF_INIT;
+    if (a->question.not_kept && kept_past_refuse(log->store, &why)) buf_puts(&text, why.text);
+    if (a->question.expired_ms) {
+        char time[TIME_TEXT];
+        time_format_ms(a->question.expired_ms, time);
+        buf_printf(&text,
+                   "%sthe content of Events or Leases up to %s is not kept (--keep-past), so this "
+                   "answer may lack what they told",
+                   text.len ? "; " : "", time);
+    }
+    if (!text.len) return;
+    put_warning(text.data, &a->headers);
     buf_puts(&json, "{\"notKept\":");
-    json_write_str(str_of(why.text), &json);
+    json_write_str(buf_str(&text), &json);
     buf_putc(&json, ',');
     buf_append(&json, old->data + 1, old->len - 1);
     buf_free(old);
@@ -327,7 +337,7 @@ static void asking_run(struct past_task *t, struct past_log *log)
     struct asking *a = container_of(t, struct asking, task);
     a->status = atomic_load(&a->gone) ? E_CLOSED : asking_find(a, log);
     warn_of_damage(buf_str(&log->left_out), &a->headers);
-    if (!a->status && a->question.not_kept) say_not_kept(a, log);
+    if (!a->status) say_not_kept(a, log);
     if (!a->status) describe_secrets(a);
     a->back.run = asking_reply;
     inbox_post(a->edge->home, &a->back);

@@ -5,6 +5,7 @@
 #include "master/history/replay.h"
 #include "master/past/exceptions.h"
 #include "master/past/question.h"
+#include "proto/log/erased_entry.h"
 
 #include <inttypes.h>
 #include <strings.h>
@@ -84,6 +85,11 @@ static int read_words(struct past_question *q, struct past_filter *f)
     if (f->search.n > SEARCH_MAX)
         return error_set(&q->err, E_INVALID, "search has at most %d characters", SEARCH_MAX);
     return exceptions_check(f->except, &q->err);
+}
+
+void past_note_content(struct past_question *q, const struct doc *body, int64_t time_ms)
+{
+    if (body_has_expired(body) && time_ms > q->expired_ms) q->expired_ms = time_ms;
 }
 
 int past_filter_read(struct past_question *q, struct past_log *log, struct past_filter *out)

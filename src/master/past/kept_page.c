@@ -57,9 +57,19 @@ static bool look_at(void *ctx, const struct txn *txn, uint64_t revision, const s
     struct look *l = ctx;
     struct past_reader *r = l->page->q->reader;
     (void)revision;
+    if (l->page->wants) return true;
     l->wanted = past_filter_wants(l->page->filter, txn, e) &&
                 r->may(r, PAST_RIGHT_LIST, e->kind, e->ns, e->name);
     return false;
+}
+
+static int look_closer(void *ctx, const struct entry_head *head, const struct txn *txn,
+                       uint64_t revision, const struct event *e)
+{
+    struct look *l = ctx;
+    l->wanted =
+        l->page->wants(l->page->ctx, &(struct past_event){*e, *txn, revision, head->time_ms, NULL});
+    return 0;
 }
 
 static int choose_all(struct kept_page *p, struct chosen *chosen)
@@ -72,7 +82,8 @@ static int choose_all(struct kept_page *p, struct chosen *chosen)
     if (rc) return rc == E_NOTFOUND ? E_GONE : rc;
     while (!rc && !(rc = kept_past_next(&kept, &c, err)) && c.revision <= f->until) {
         struct look look = {p, false};
-        if (c.revision >= f->asked_since) rc = kept_change_find(&c, look_at, NULL, &look, err);
+        if (c.revision >= f->asked_since)
+            rc = kept_change_find(&c, look_at, look_closer, &look, err);
         if (look.wanted && !choose(p, chosen, kept.record)) break;
     }
     kept_past_close(&kept);
@@ -80,6 +91,7 @@ static int choose_all(struct kept_page *p, struct chosen *chosen)
 }
 
 struct writing {
+    const struct kept_page *page;
     struct past_question *q;
     struct past_change change;
     struct record_list *out;
@@ -90,6 +102,10 @@ static int write_event(void *ctx, const struct entry_head *head, const struct tx
 {
     struct writing *w = ctx;
     const struct past_event event = {*e, *txn, revision, head->time_ms, NULL};
+    if (w->page->put) {
+        w->page->put(w->page->ctx, &event);
+        return 0;
+    }
     struct past_change change = w->change;
     change.event = &event;
     change.caller = txn->caller.doc;
@@ -100,9 +116,10 @@ static int write_event(void *ctx, const struct entry_head *head, const struct tx
     return 0;
 }
 
-static int put_record(struct past_question *q, struct str record, struct record_list *items)
+static int put_record(const struct kept_page *p, struct str record, struct record_list *items)
 {
-    struct writing w = {.q = q, .out = items};
+    struct past_question *q = p->q;
+    struct writing w = {.page = p, .q = q, .out = items};
     struct kept_change c;
     if (!kept_change_open(record, &c))
         return error_set(&q->err, E_CORRUPT, "a kept change is damaged");
@@ -122,7 +139,7 @@ int kept_page_put(struct kept_page *p, struct record_list *items)
     p->count = c.count - c.first;
     for (size_t i = 0; i < p->count; i++) {
         struct buf *record = &c.records[p->oldest_first ? c.first + i : c.count - 1 - i];
-        if (!rc) rc = put_record(p->q, buf_str(record), items);
+        if (!rc) rc = put_record(p, buf_str(record), items);
         buf_free(record);
     }
     mem_free(c.records);

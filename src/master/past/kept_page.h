@@ -10,8 +10,12 @@ struct kept_page {
     const struct past_filter *filter;
     bool oldest_first;
     size_t limit, room; /* changes, and about how many bytes; the first change always has room */
-    size_t count;       /* of those that were added */
-    uint64_t next;      /* the first one that did not fit; 0: none */
+    /* Both or none: they take the place of the filter's conditions, and of writing a change. */
+    bool (*wants)(void *ctx, const struct past_event *e);
+    void (*put)(void *ctx, const struct past_event *e);
+    void *ctx;
+    size_t count;  /* of those that were added */
+    uint64_t next; /* the first one that did not fit; 0: none */
 };
 
 int kept_page_put(struct kept_page *p, struct record_list *items);

@@ -56,8 +56,9 @@ struct past_question {
     int64_t now_ms;
     uint64_t
         end_ms; /* past_clock_ms: then an answer ends if it can be continued, else it is refused */
-    struct buf json; /* the answer */
-    bool not_kept;   /* it lacks what is older than the log */
+    struct buf json;    /* the answer */
+    bool not_kept;      /* it lacks what is older than the log */
+    int64_t expired_ms; /* it lacks the content of Events or Leases up to this time; 0: of none */
     /* Is told of each Secret whose fields the answer has. Revision 0: of a difference. May be NULL. */
     void (*shows_secret)(struct past_question *q, const struct event *e, uint64_t revision);
     struct error err;
@@ -74,6 +75,9 @@ int past_undo(struct past_question *q, struct past_log *log);
 int past_why(struct past_question *q, struct past_log *log);
 
 /* --- for the answers --- */
+
+/* For an answer that depends on this body, which --keep-past may have let expire. */
+void past_note_content(struct past_question *q, const struct doc *body, int64_t time_ms);
 
 /* What to look for. */
 enum { PAST_TERMS = 5 };

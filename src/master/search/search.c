@@ -84,6 +84,7 @@ static struct doc *secret_in_clear(struct search *s, const struct searched_versi
 static void search_version(struct search *s, struct searched_version v, bool settles)
 {
     bool sealed = v.event->kind == kind_secret && v.body;
+    if (!settles) past_note_content(s->q, v.body, v.time_ms);
     struct doc *clear = sealed ? secret_in_clear(s, &v) : NULL;
     if (clear) v.body = clear;
     s->hidden_secrets += sealed && !clear && !settles;

@@ -1,6 +1,7 @@
 /* "Who opened a shell in the database? Who read this key?" */
 #include "master/history/caller_finder.h"
 #include "master/history/moment_fields.h"
+#include "master/past/kept_page.h"
 #include "master/trail/block_walk.h"
 #include "master/trail/questions.h"
 #include "master/trail/recorded_access.h"
@@ -33,10 +34,9 @@ static bool is_asked_for(const struct past_filter *f, const struct access_record
     return !f->name.n || !a->name.n || str_eq(a->name, f->name);
 }
 
-static void add_accesses(struct access_page *p, const struct past_event *e)
+static void add_accesses(struct access_page *p, const struct past_event *e, struct mp caller)
 {
     const struct past_filter *f = &p->asked;
-    struct mp caller = caller_find(&p->callers, &e->txn);
     for (struct recorded_accesses it = {.body = doc_root(e->event.body)};
          recorded_accesses_next(&it);) {
         const struct access_record *a = &it.access;
@@ -67,15 +67,47 @@ static int find_accesses(struct past_question *q, struct access_page *p, struct 
         struct past_events events = {0};
         rc = block_walk_read(walk, wants_audit, NULL, &events, &q->err);
         for (size_t i = events.count; i-- > 0 && !p->next;) {
+            const struct past_event *e = &events.items[i];
+            past_note_content(q, e->event.body, e->time_ms);
             if (p->items.count >= p->limit)
-                p->next = events.items[i].revision;
+                p->next = e->revision;
             else
-                add_accesses(p, &events.items[i]);
+                add_accesses(p, e, caller_find(&p->callers, &e->txn));
         }
         past_events_clear(&events);
         if (!p->next && !block_walk_is_done(walk) && past_clock_ms() >= q->end_ms)
             p->next = walk->until;
     }
+    return rc;
+}
+
+static bool kept_tells(void *ctx, const struct past_event *e)
+{
+    const struct access_page *p = ctx;
+    if (!is_audit_event(&e->txn, &e->event)) return false;
+    for (struct recorded_accesses it = {.body = doc_root(e->event.body)};
+         recorded_accesses_next(&it);)
+        if (is_asked_for(&p->asked, &it.access, e->txn.caller.doc)) return true;
+    return false;
+}
+
+static void add_kept(void *ctx, const struct past_event *e)
+{
+    add_accesses(ctx, e, e->txn.caller.doc);
+}
+
+/* Those that --keep-past keeps longer than the log. */
+static int find_kept_accesses(struct past_question *q, struct access_page *p)
+{
+    struct kept_page kept = {.q = q,
+                             .filter = &p->asked,
+                             .room = SIZE_MAX,
+                             .limit = p->limit > p->items.count ? p->limit - p->items.count : 0,
+                             .wants = kept_tells,
+                             .put = add_kept,
+                             .ctx = p};
+    int rc = kept_page_put(&kept, &p->items);
+    p->next = kept.next;
     return rc;
 }
 
@@ -98,9 +130,10 @@ int past_access(struct past_question *q, struct past_log *log)
     int rc = past_filter_read(q, log, &p.asked);
     if (!rc) rc = check_kind(q, p.asked.kind);
     if (!rc) rc = past_page_read(q, &p.limit, &from);
+    if (from && from < p.asked.until) p.asked.until = from;
     struct block_walk walk = {log, p.asked.since, p.asked.until, .forwards = false};
-    if (from && from < walk.until) walk.until = from;
     if (!rc) rc = find_accesses(q, &p, &walk);
+    if (!rc && !p.next) rc = find_kept_accesses(q, &p);
     if (!rc)
         record_write_json(&q->json,
                           RECORD(FIELD_TEXT("kind", "AccessList"), FIELD_UINT("hidden", p.hidden),

@@ -8,6 +8,7 @@
 #include "master/trail/questions.h"
 #include "master/trail/recorded_access.h"
 #include "master/trail/trail_steps.h"
+#include "proto/log/erased_entry.h"
 
 enum { LIMIT_DEFAULT = 100, EARLIER_STEPS_MS = 4000 };
 
@@ -80,8 +81,11 @@ static int find_steps(struct trail *t, struct past_log *log)
     while (!rc && !t->status && !block_walk_is_done(&walk)) {
         struct past_events events = {0};
         rc = block_walk_read(&walk, wants_step, NULL, &events, &t->describer.q->err);
-        for (size_t i = 0; i < events.count; i++)
-            trail_steps_take(&t->steps, &events.items[i], caller_of(t, &events.items[i].txn));
+        for (size_t i = 0; i < events.count; i++) {
+            const struct past_event *e = &events.items[i];
+            past_note_content(t->describer.q, e->event.body, e->time_ms);
+            trail_steps_take(&t->steps, e, caller_of(t, &e->txn));
+        }
         past_events_clear(&events);
         if (past_clock_ms() < hurry_ms) continue;
         if (walk.since > t->asked.until) break;
@@ -240,6 +244,8 @@ static void deed_put_json(struct trail *t, const struct past_event *e, const str
                                     FIELD_TEXT("name", e->event.name), FIELD_TEXT("text", text)));
     else if (access_record_read(body, &a))
         access_put_json(&a, body, may_see_details(&t->rights), first, items);
+    else if (body_has_expired(e->event.body))
+        record_list_add_json(items, RECORD(first, FIELD_TEXT("text", "(not kept)")));
     else
         record_list_add_json(items, RECORD(first, FIELD_COPY("reason", body),
                                            FIELD_TEXT("text", mp_get(body, "message"))));
