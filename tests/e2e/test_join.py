@@ -158,6 +158,7 @@ class Masters(MachinesTest):
 
         b.admin("master", "remove", "m3")
         until(lambda: not c.pid("master"))
+        self.assert_refused(c.set_up("join", for_c, check=False), "works once")
         c.set_up("join", b.token("--master"))
         until(lambda: set(masters_of(a)) == {"m2", "m4", "m5"})
         until(lambda: b.admin("status", check=False).returncode == 0)
@@ -172,6 +173,80 @@ class Masters(MachinesTest):
         c.set_up("join", for_c)
         self.assertEqual(len(masters_of(c)), 3)
         a.get("/api/v1/namespaces/kept")
+
+
+class Mistakes(MachinesTest):
+    def start(self, names, *options):
+        first, *others = masters = [self.machines.add(name) for name in names]
+        for m in masters:
+            self.addCleanup(m.kill)
+        _, *tokens = join_lines(first.set_up("init", "--no-node", "--masters", len(names), *options).stdout)
+        for m, token in zip(others, tokens):
+            m.set_up("join", token, "--no-node")
+        self.wait_until_known(masters)
+        return masters
+
+    def wait_until_known(self, masters):
+        until(lambda: all(f"//{one.address}:6443" in m.kubeconfig.read_text() for m in masters for one in masters))
+
+    def test_one_of_two_masters_moves(self):
+        a, b = self.start("ab")
+        options = (b.config / "master").read_text()
+        self.assert_refused(b.run("move", *b.dirs, "--address", a.address, check=False), "has the address")
+        self.assertEqual((b.config / "master").read_text(), options)
+        for m in (b, a):
+            m.address = self.machines.new_address()
+            m.run("move", *m.dirs, "--address", m.address)
+            self.wait_until_known([a, b])
+        until(lambda: masters_of(b) == {"m1": f"{a.address}:7000", "m2": f"{b.address}:7000"})
+
+    def test_masters_that_start_alone_or_with_old_data(self):
+        a, b, c = self.start("cde")
+        for m in (a, b, c):
+            m.kill()
+        c.start("master")
+        told = until(lambda: c.call("GET", "/logship/join", tls=c.anonymous())[1])
+        self.assertEqual({m["api"] for m in told["masters"]}, {f"{m.address}:6443" for m in (a, b, c)})
+        self.assertIn(a.address, c.kubeconfig.read_text())
+
+        c.kill()
+        shutil.copytree(c.data / "m3", c.data / "copy")
+        a.start("master")
+        b.start("master")
+        for _ in range(2):
+            c.start("master")
+            until(lambda: c.get(SECRETS) and len(masters_of(a)) == len(masters_of(b)) == 3)
+            c.kill()
+            until(lambda: len(masters_of(a)) == len(masters_of(b)) == 2)
+        shutil.rmtree(c.data / "m3")
+        (c.data / "copy").rename(c.data / "m3")
+        token = until(lambda: a.token("--master"))
+        self.assert_refused(c.set_up("join", token, "--no-node", check=False), "repeat this command")
+        until(lambda: len(masters_of(a)) == 2)
+        self.assertIn("takes the place of m3", c.set_up("join", token, "--no-node").stdout)
+
+    def test_a_restore_needs_the_right_key_and_stopped_masters(self):
+        a, b, c = self.start("fgh", "--tls-san", "balancer.example")
+        backup = self.machines.dir / "backup"
+        a.call("POST", SECRETS, {"metadata": {"name": "sealed"}, "stringData": {"a": "b"}})
+        a.kill()
+        a.run("backup", "--dir", a.data / "m1", "--to", backup)
+        a.start("master")
+        pid = a.pid("master")
+        restore = ("init", "--restore", backup)
+        self.assert_refused(a.set_up(*restore, check=False), "a second cluster")
+        b.kill()
+        key = (a.config / "seal.key").read_bytes()
+        until(lambda: a.get(SECRETS))
+        (a.config / "seal.key").unlink()
+        until(lambda: "seal.key is missing" in a.admin("status", check=False).stdout)
+        (a.config / "seal.key").write_bytes(bytes(range(32)))
+        self.assert_refused(a.set_up(*restore, check=False), "lacks the key")
+        self.assertEqual(a.pid("master"), pid)
+        (a.config / "seal.key").write_bytes(key)
+        self.assertIn(f"{b.address}:6443", a.set_up(*restore).stdout)
+        with socket.create_connection((a.address, 6443)) as plain:
+            a.anonymous().wrap_socket(plain, server_hostname="balancer.example").close()
 
 
 class MadeByHand(MachinesTest):

@@ -144,3 +144,11 @@ struct object *seal_open(const struct seal_keys *key, struct object *o, struct e
     sodium_memzero(plain.data, plain.len);
     return open;
 }
+
+bool seal_opens(void *keys, struct object *secret)
+{
+    struct error err;
+    struct object *open = seal_open(keys, secret, &err);
+    object_unref(open);
+    return open != NULL;
+}

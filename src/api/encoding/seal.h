@@ -29,5 +29,6 @@ struct doc *seal_close(const struct seal_keys *key, struct doc *body, const stru
  * it is not sealed, or `key` is NULL. NULL: it was sealed with another key, or is damaged; the error
  * says what to do. What cannot be opened must not be taken for empty, nor be written back. */
 struct object *seal_open(const struct seal_keys *key, struct object *o, struct error *err);
+bool seal_opens(void *keys, struct object *secret); /* a callback; keys: struct seal_keys */
 
 #endif

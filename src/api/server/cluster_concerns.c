@@ -59,8 +59,10 @@ static void put_down(const struct gate_member *m, int64_t now_s, struct buf *lin
                    time);
         return;
     }
-    buf_puts(lines, ". Start it; its log says why it ended. If its disk is lost, 'logship master "
-                    "replace' puts an empty one in its place\n");
+    buf_puts(
+        lines,
+        ". Start it; its log says why it ended. If its disk is lost, 'logship join' (in a cluster "
+        "of 'logship init') or 'logship master replace' puts an empty one in its place\n");
 }
 
 static unsigned put_down_masters(const struct gate_status *s, struct buf *lines)

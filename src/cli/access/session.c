@@ -157,6 +157,13 @@ int session_ask(struct session *s, const struct session_call *call, struct sessi
     return 0;
 }
 
+bool session_lacks_path(const struct session_answer *a)
+{
+    struct mp message = mp_get(mp_read_buf(&a->packed), "message");
+    return a->status == 404 &&
+           (!message.s.n || mp_is(message, "the server could not find the requested resource"));
+}
+
 int session_refusal(const struct session *s, const struct session_answer *a, const char *right,
                     struct error *err)
 {

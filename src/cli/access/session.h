@@ -41,6 +41,8 @@ int session_ask(struct session *s, const struct session_call *call, struct sessi
  * right: a sentence about how an administrator can allow this, or NULL. */
 int session_refusal(const struct session *s, const struct session_answer *a, const char *right,
                     struct error *err);
+/* The server does not know the path at all, as a replayed state or another Kubernetes those of /logship. */
+bool session_lacks_path(const struct session_answer *a);
 void session_answer_free(struct session_answer *a);
 #define session_answer_auto __attribute__((cleanup(session_answer_free)))
 

@@ -4,14 +4,15 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "cli/access/session.h"
 #include "cli/machine/joining.h"
 #include "cli/machine/master_setup.h"
 #include "cli/machine/service.h"
+#include "node/identity/join_call.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
+#include <uv.h>
 
 static const char about_join[] =
     "Makes this machine a member of a cluster, and starts what it needs for that:\n"
@@ -79,6 +80,26 @@ static int join_start_master(struct machine *m, struct mp answer, struct error *
     return rc ? rc : master_setup_start(m, false, err);
 }
 
+/* Masters tell each other once a second how they are. Until then `logship status` would say that this one waits. */
+static void join_await_being_seen(const struct machine *m, const char *other)
+{
+    enum { LOOKS = 20, LOOK_MS = 100, CALL_MS = 1000 };
+    buf_auto struct buf answer = BUF_INIT;
+    mem_auto char *name = mem_printf("m%s", master_setup_option(m, "--id"));
+    struct tls_config *tls = NULL;
+    bool seen = master_setup_tls(m, &tls, NULL) != 0;
+    for (int i = 0; !seen && i < LOOKS; i++) {
+        if (i) uv_sleep(LOOK_MS);
+        if (join_call(other, tls, "/logship/status", (struct str){0}, CALL_MS, &answer, NULL))
+            break;
+        for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer), "masters"));
+             mp_iter_next(&it);)
+            seen |=
+                mp_is(mp_get(it.value, "name"), name) && mp_bool(mp_get(it.value, "serves"), false);
+    }
+    tls_config_free(tls);
+}
+
 /* Before the token is used up, and the cluster waits for a master that cannot start. */
 static int join_check_master(const struct machine *m, struct error *err)
 {
@@ -109,6 +130,7 @@ static int join_run(struct machine *m, const struct invitation *token, struct er
     if (!rc) rc = joining_ask(m, &j, &answer, err);
     if (!rc && token->master) rc = join_start_master(m, mp_read_buf(&answer), err);
     if (!rc && j.as_node) rc = joining_start_node(m, &j, mp_read_buf(&answer), err);
+    if (!rc && token->master) join_await_being_seen(m, token->address);
     if (!rc) printf("%s has joined the cluster.\n", m->name);
     tls_config_free(j.tls);
     return rc;
@@ -140,30 +162,6 @@ static int cmd_join(int argc, char **argv)
 
 /* --- logship move --- */
 
-/* The API addresses of the other masters, from the kubeconfig that this one has kept up to date. */
-static int move_find_others(const struct machine *m, struct option_list *others, struct error *err)
-{
-    buf_auto struct buf text = BUF_INIT;
-    const char *file = master_setup_option(m, "--admin-kubeconfig"), *name;
-    if (!file)
-        return error_set(err, E_INVALID,
-                         "this master was set up by hand: 'logship init --adopt' first");
-    mem_auto char *own = mem_printf("m%s", master_setup_option(m, "--id"));
-    struct kubeconfig *files = kubeconfig_new();
-    int rc = text_file_read(file, &text, err);
-    if (!rc) rc = kubeconfig_add(files, buf_str(&text), file, err);
-    for (size_t i = 0; !rc && (name = kubeconfig_context(files, i)); i++) {
-        struct kube_access access;
-        struct server_url url;
-        if (strcmp(name, own) != 0 &&
-            !kubeconfig_choose(files, &(struct kube_choice){.context = name}, &access, NULL) &&
-            access.server && !server_url_parse(access.server, &url, NULL))
-            option_list_add(others, istr_of(url.address));
-    }
-    kubeconfig_free(files);
-    return rc;
-}
-
 static int move_announce(const struct machine *m, const char *master, struct error *err)
 {
     buf_auto struct buf answer = BUF_INIT;
@@ -174,20 +172,30 @@ static int move_announce(const struct machine *m, const char *master, struct err
     return rc;
 }
 
+/* The others hear of it first: of two masters, the one that moves is needed for that. And a refusal changes nothing. */
+static int move_tell_others(const struct machine *m, const struct option_list *others,
+                            struct error *err)
+{
+    int rc = E_CLOSED;
+    for (size_t i = 0; rc == E_CLOSED && i < others->count; i++)
+        rc = move_announce(m, others->items[i], err);
+    if (rc != E_BUSY || others->count > 1) return rc;
+    return error_set(err, rc,
+                     "of two masters both must agree, so this one must run at its old address "
+                     "meanwhile: give the machine both addresses for this command. If that cannot "
+                     "be: 'logship init --restore' on the other master, and 'logship join' here");
+}
+
 static int move_master(struct machine *m, struct error *err)
 {
     static struct option_list others;
-    int rc = move_find_others(m, &others, err);
+    int rc = master_setup_list_masters(m, false, &others, err);
     if (!rc) rc = machine_find_address(m, others.count ? others.items[0] : NULL, err);
     if (rc) return rc;
     master_setup_address(m);
-    rc = master_setup_certify(m, false, err);
-    if (!rc) rc = service_start(m, &m->master, false, err);
-    if (rc) return rc;
-    rc = E_CLOSED;
-    for (size_t i = 0; rc == E_CLOSED && i < others.count; i++)
-        rc = move_announce(m, others.items[i], err);
-    if (!rc || !others.count) rc = master_setup_start(m, false, err);
+    if (others.count) rc = move_tell_others(m, &others, err);
+    if (!rc) rc = master_setup_certify(m, false, err);
+    if (!rc) rc = master_setup_start(m, false, err);
     if (rc || others.count) return rc;
     printf("  this is the only master, so other nodes cannot ask for its address: 'logship join' "
            "on each again\n");

@@ -23,6 +23,7 @@ static const char about[] =
     "If it is interrupted, run it again. The old id is never used again.\n"
     "\n"
     "In a cluster of 'logship init', run 'logship join' with a master's token on its machine.\n"
+    "If its data are damaged, first stop it and move its directory in /var/lib/logship away.\n"
     "\n"
     "For masters that were set up by hand, send this request to each master until the leader\n"
     "answers with the new ID:\n"
@@ -143,7 +144,7 @@ int cmd_master_replace(int argc, char **argv)
     const char *dir = NULL;
     int words = 0;
     const struct option_row rows[] = {
-        {"dir", OPTION_TEXT, &dir, "DIR  the cluster's directory", true},
+        {"dir", OPTION_TEXT, &dir, "DIR  the directory of a local cluster", false},
         {"", OPTION_ROWS, passed_options_rows(PASSED_BY_REPLACE), "", false},
     };
     int rc = OPTIONS_PARSE("master replace", about, rows, argc, argv, &words);
@@ -152,6 +153,13 @@ int cmd_master_replace(int argc, char **argv)
     if (words != 1 || argv[1][0] != 'm' || !str_to_u64(str_of(argv[1] + 1), &lost) || !lost) {
         fputs("logship master replace: name the master that has lost its data, such as m2\n",
               stderr);
+        return 2;
+    }
+    if (!dir) {
+        fprintf(stderr,
+                "logship master replace: --dir is required, and is for clusters of 'logship "
+                "up'.\n\n%s\n",
+                about);
         return 2;
     }
     struct cluster_dir d;

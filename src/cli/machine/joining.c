@@ -107,6 +107,7 @@ static int put_request(const struct machine *m, const struct joining *j, struct 
     struct join_token listed = {
         0}; /* with which a node that was set up by hand has joined so far */
     const char *cluster = master_setup_option(m, "--cluster");
+    uint64_t id = t && t->master && master_setup_is_stale(m) ? 0 : master_setup_id(m);
     int rc = load_key(m, &own, err);
     if (!rc) rc = csr_make(&own, user, NODE_GROUP, &request, err);
     if (rc) return rc;
@@ -123,7 +124,7 @@ static int put_request(const struct machine *m, const struct joining *j, struct 
                      OMIT_EMPTY(FIELD_TEXT("cluster", cluster)),
                      OMIT_EMPTY(FIELD_TEXT("seen", seen.cluster)),
                      FIELD_IF(j->as_master, FIELD_GROUP(FIELD_TEXT("peer", master_setup_peer(m)),
-                                                        FIELD_UINT("id", master_setup_id(m))))));
+                                                        FIELD_UINT("id", id)))));
     return 0;
 }
 

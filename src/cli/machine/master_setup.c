@@ -3,6 +3,8 @@
 #include "actors/admission/addresses/service_range.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/text_file.h"
+#include "cli/access/session.h"
 #include "cli/machine/service.h"
 #include "cli/master/master_args.h"
 #include "master/keys/key_change.h"
@@ -10,6 +12,7 @@
 #include "net/http_client/http_client.h"
 #include "node/identity/join_call.h"
 #include "proto/node/invitation.h"
+#include "store/store.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -47,6 +50,44 @@ uint64_t master_setup_id(const struct machine *m)
     uint64_t id = 0;
     if (dir && files_exists(identity)) str_to_u64(str_of(master_setup_option(m, "--id")), &id);
     return id;
+}
+
+bool master_setup_is_stale(const struct machine *m)
+{
+    const struct store_options options = {
+        .dir = master_setup_option(m, "--dir"), .check_only = true, .read_only = true};
+    struct stale_disk_evidence evidence;
+    struct store *s;
+    if (!master_setup_id(m) || service_runs(m, &m->master) || store_open(&s, &options, NULL))
+        return false;
+    bool stale = !store_stale_disk_get(s, &evidence, NULL) && evidence.refused == STALE_DISK_PROVED;
+    store_close(s);
+    return stale;
+}
+
+int master_setup_list_masters(const struct machine *m, bool with_own, struct option_list *out,
+                              struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    const char *file = master_setup_option(m, "--admin-kubeconfig"),
+               *id = master_setup_option(m, "--id"), *name;
+    if (!file)
+        return error_set(err, E_INVALID,
+                         "this master was set up by hand: 'logship init --adopt' first");
+    mem_auto char *own = mem_printf("m%s", id ? id : "");
+    struct kubeconfig *files = kubeconfig_new();
+    int rc = text_file_read(file, &text, err);
+    if (!rc) rc = kubeconfig_add(files, buf_str(&text), file, err);
+    for (size_t i = 0; !rc && (name = kubeconfig_context(files, i)); i++) {
+        struct kube_access access;
+        struct server_url url;
+        if ((with_own || strcmp(name, own) != 0) &&
+            !kubeconfig_choose(files, &(struct kube_choice){.context = name}, &access, NULL) &&
+            access.server && !server_url_parse(access.server, &url, NULL))
+            option_list_add(out, istr_of(url.address));
+    }
+    kubeconfig_free(files);
+    return rc;
 }
 
 const char *master_setup_peer(const struct machine *m)
@@ -223,7 +264,7 @@ int master_setup_certify(const struct machine *m, bool anew, struct error *err)
     int rc =
         authority_load(&a, master_setup_option(m, "--ca"), master_setup_option(m, "--ca-key"), err);
     if (rc) return rc;
-    if (anew || holder_load(&own, cert, key, NULL)) {
+    if (holder_load(&own, cert, key, NULL) || anew) {
         rc = issue_first(m, &a, &own, err);
     } else {
         if (!pki_names_ip(cert, m->address)) rc = authority_issue_again(&a, &own, m->address, err);

@@ -12,6 +12,11 @@ const char *master_setup_option(const struct machine *m, const char *name); /* o
 const char *master_setup_dir(const struct machine *m, uint64_t id);
 uint64_t master_setup_id(const struct machine *m); /* of the master whose data it has; 0: none */
 const char *master_setup_peer(const struct machine *m); /* its own address for the other masters */
+bool master_setup_is_stale(
+    const struct machine *m); /* the others have refused its data as an older copy */
+/* The API addresses of the masters, from the kubeconfig that this one has kept up to date. */
+int master_setup_list_masters(const struct machine *m, bool with_own, struct option_list *out,
+                              struct error *err);
 
 /* These change the options, and no file. */
 void master_setup_files(struct machine *m);
@@ -23,7 +28,8 @@ int master_setup_check_ports(const struct machine *m, struct error *err);
 
 int master_setup_make_keys(const struct machine *m, struct error *err); /* those that are missing */
 int master_setup_take_keys(const struct machine *m, struct mp keys, struct error *err);
-/* A new certificate for its id; or, unless `anew`, one that also names its address if that is missing. */
+/* A new certificate for its id; or, unless `anew`, one that also names its address if that is missing. Names from
+ * --tls-san of earlier commands stay. */
 int master_setup_certify(const struct machine *m, bool anew, struct error *err);
 
 /* For calls as this master, which is an administrator. */

@@ -165,6 +165,8 @@ static int restore_publish(const struct restore *r, struct error *err)
 static int restore_write(struct restore *r, const struct backup_source *from, struct error *err)
 {
     int rc = restore_copy(r, from, err);
+    if (!rc && r->options.check)
+        rc = r->options.check(r->options.ctx, replay_world(r->first->replay), err);
     if (!rc && r->options.alone) rc = backup_writer_keep_one_master(r->first, err);
     if (!rc) rc = restore_choose_ids(r, err);
     if (!rc) rc = restore_check_free(r, err);

@@ -11,6 +11,8 @@
 
 #include "master/backup/backup_source.h"
 
+struct world;
+
 struct restore_result {
     struct backup_info info; /* what was restored */
     uint64_t revision;       /* the new cluster continues after this one */
@@ -24,6 +26,9 @@ struct restore_options {
     bool alone;           /* only one master, whatever there were; others can be added later */
     uint64_t last_master; /* the highest id that is taken, besides those that the source knows */
     int64_t now_ms;
+    /* May be NULL: looks at the restored state before any directory gets its name. */
+    int (*check)(void *ctx, struct world *restored, struct error *err);
+    void *ctx;
 };
 /* The directories get their names when all are whole and on the disk, and nothing is overwritten. */
 int restore_masters(const struct backup_source *from, const struct restore_options *options,

@@ -6,24 +6,12 @@
 
 #include <stdio.h>
 
-enum {
-    SAMPLE = 32, /* Secrets that are tried */
-    WRONG = CONCERN_SERVES_NOT | CONCERN_LEADS_NEVER,
-};
+enum { WRONG = CONCERN_SERVES_NOT | CONCERN_LEADS_NEVER };
 
-/* Single Secrets may be sealed with another key since an earlier build let that happen. */
 static enum key_evidence evidence_of_secrets(struct core *core)
 {
-    unsigned tried = 0, opened = 0;
     if (core->world->revision < core->options.sealed_since) return EVIDENCE_NONE;
-    struct actor *a = world_first(core->world, kind_secret, NULL);
-    for (; a && tried < SAMPLE; a = world_next(a, NULL)) {
-        if (!a->object || doc_path(a->object->body, "sealed").type == MP_END) continue;
-        tried++;
-        opened += core->options.opens_secret(core->options.opens_ctx, a->object);
-    }
-    if (!tried) return EVIDENCE_NONE;
-    return opened * 2 >= tried ? EVIDENCE_OPENS : EVIDENCE_STAYS_CLOSED;
+    return key_check_secrets(core->world, core->options.opens_secret, core->options.opens_ctx);
 }
 
 /* "m1, m3" */

@@ -1,5 +1,23 @@
 #include "master/members/key_check.h"
 
+#include "actors/world/world.h"
+
+/* Single Secrets may be sealed with another key since an earlier build let that happen. */
+enum key_evidence key_check_secrets(struct world *w,
+                                    bool (*opens)(void *key, struct object *secret), void *key)
+{
+    enum { SAMPLE = 32 };
+    unsigned tried = 0, opened = 0;
+    for (struct actor *a = world_first(w, kind_secret, NULL); a && tried < SAMPLE;
+         a = world_next(a, NULL)) {
+        if (!a->object || doc_path(a->object->body, "sealed").type == MP_END) continue;
+        tried++;
+        opened += opens(key, a->object);
+    }
+    if (!tried) return EVIDENCE_NONE;
+    return opened * 2 >= tried ? EVIDENCE_OPENS : EVIDENCE_STAYS_CLOSED;
+}
+
 struct tally {
     unsigned same, differ, silent; /* masters, this one among the same */
 };

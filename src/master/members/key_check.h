@@ -27,6 +27,11 @@ enum key_evidence { /* what the cluster's Secrets say */
                     EVIDENCE_STAYS_CLOSED,
 };
 
+struct object;
+struct world;
+enum key_evidence key_check_secrets(struct world *w,
+                                    bool (*opens)(void *key, struct object *secret), void *key);
+
 struct key_check {
     bool settled;    /* a majority has agreed with it before */
     bool proved;     /* it has decrypted the cluster's Secrets */

@@ -244,14 +244,6 @@ static int loop_open_extensions(struct master *m, struct error *err)
     return 0;
 }
 
-static bool loop_opens_secret(void *key, struct object *secret)
-{
-    struct error err;
-    struct object *open = seal_open(key, secret, &err);
-    object_unref(open);
-    return open != NULL;
-}
-
 static struct facts loop_facts(const struct master *m)
 {
     struct facts f = {0};
@@ -292,7 +284,7 @@ static int loop_open_core(struct master *m, struct error *err)
     core.facts.audit = o->api.audit;
     core.reviewer = m->reviewer;
     core.api_caller = review_thread_caller(m->reviewer);
-    core.opens_secret = loop_opens_secret;
+    core.opens_secret = seal_opens;
     core.opens_ctx = &m->keys.seal;
     core.sealed_since = m->keys.sealed_since;
     if (o->learns_addresses) {

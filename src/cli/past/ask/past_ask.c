@@ -99,14 +99,6 @@ int past_cli_moment_param(const struct past_cli *p, struct buf *target, const ch
     return 0;
 }
 
-/* Only masters know these paths: a replayed state does not, nor does another Kubernetes. */
-static bool knows_no_past(const struct session_answer *a)
-{
-    struct mp message = mp_get(mp_read_buf(&a->packed), "message");
-    return a->status == 404 &&
-           (!message.s.n || mp_is(message, "the server could not find the requested resource"));
-}
-
 /* How to get the right that the refusal names; NULL: that of an ordinary request. */
 static const char *missing_right(const struct session_answer *a)
 {
@@ -127,7 +119,7 @@ int past_cli_ask(struct past_cli *p, const char *target, struct session_answer *
     const struct session_call call = {.method = "GET", .path = target};
     int rc = session_ask(p->session, &call, out, err);
     if (rc || out->status == 200) return rc;
-    if (knows_no_past(out))
+    if (session_lacks_path(out))
         return error_set(
             err, E_UNSUPPORTED,
             "%s answers no questions about the past: it is a replay, an older master, or "
