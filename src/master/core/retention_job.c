@@ -94,6 +94,15 @@ static void drop_done(struct bulk_job *bulk, int ran)
     job->core->rewrites_files = false;
     buf_free(&job->erasures);
     if (ran) return;
+    if (job->status == DROP_BASE_LOST) { /* later drops must go on */
+        concern_raise(
+            &job->core->concerns, CONCERN_LOST_PAST, CONCERN_NOTED,
+            "%.300s. Put that file back and restart it, or replace it ('logship master replace')",
+            job->err.text);
+        job->status = 0;
+    } else if (!job->status) {
+        concern_clear(&job->core->concerns, CONCERN_LOST_PAST);
+    }
     if (!job->status) job->done = job->drop.decided;
     job->lacked_room = job->status == E_FULL;
     job_end(job);

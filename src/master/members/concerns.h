@@ -26,6 +26,7 @@ enum concern {
     CONCERN_KEEP_PAST, /* the past is not dropped as --keep-past says */
     CONCERN_KEEP_PAST_DIFFERS, /* or masters differ in that option */
     CONCERN_KEEP_PAST_KIND,    /* or it has a wrong name for a custom kind */
+    CONCERN_LOST_PAST,         /* it lacks some that the others keep */
     CONCERN_COUNT
 };
 

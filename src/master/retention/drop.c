@@ -34,7 +34,8 @@ static int make_base(struct store *s, const struct past_drop *drop, uint64_t las
 }
 
 /* Only a drop that is not complete leaves a log that begins before its oldest keyframe. */
-static int check_base(struct store *s, uint64_t revision, uint64_t index, struct error *err)
+static int check_base(struct store *s, uint64_t revision, uint64_t index, int lost,
+                      struct error *err)
 {
     struct kept_past base;
     uint64_t first = store_bounds(s).first_index;
@@ -42,7 +43,7 @@ static int check_base(struct store *s, uint64_t revision, uint64_t index, struct
     int rc = kept_past_open_at(&base, s, revision, err);
     kept_past_close(&base);
     if (rc || base.drop.decided) return rc;
-    return error_set(err, E_CORRUPT,
+    return error_set(err, lost,
                      "the keyframe before entry %" PRIu64
                      " is missing, and with it the past up to revision %" PRIu64
                      " that other masters keep",
@@ -57,7 +58,7 @@ int drop_carry_out(struct store *s, const struct past_drop *drop, const uint64_t
     int rc = keyframe_find_base(s, &base, err);
     if (rc && rc != E_NOTFOUND) return rc;
     if (base.revision >= drop->revision) {
-        rc = check_base(s, base.revision, base.index, err);
+        rc = check_base(s, base.revision, base.index, DROP_BASE_LOST, err);
         return rc ? rc : store_drop_before(s, base.index + 1, err);
     }
     rc = find_first_kept(s, drop->revision, &first, err);
@@ -128,7 +129,7 @@ int drop_check(struct store *s, store_report_fn *report, void *ctx, struct error
     kept_past_put_sentence(&base, &line);
     report(ctx, false, line.data);
     rc = base.drop.decided ? check_decision(s, &base, err)
-                           : check_base(s, base.revision, base.index, err);
+                           : check_base(s, base.revision, base.index, E_CORRUPT, err);
     kept_past_close(&base);
     return rc;
 }

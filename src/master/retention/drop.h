@@ -12,9 +12,11 @@
 #include "proto/log/past_drop.h"
 #include "store/store.h"
 
+enum { DROP_BASE_LOST = E_EXISTS };
+
 /* The log has the event, whose revision is drop->decided. erasures: the revisions of all, ascending. E_BUSY: entries
  * that go are in the newest segment (store_roll). E_FULL: there is no space for the keyframe, or for the rest of a
- * segment. E_CORRUPT: a file is damaged. */
+ * segment. E_CORRUPT: a file is damaged. DROP_BASE_LOST: its base keyframe is gone, so more is dropped already. */
 int drop_carry_out(struct store *s, const struct past_drop *drop, const uint64_t *erasures,
                    size_t count, struct error *err);
 
