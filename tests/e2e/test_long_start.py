@@ -23,11 +23,12 @@ class LongStart(unittest.TestCase):
             shutil.rmtree(c.dir / f"m{k}/keyframes")
         c.up()
         for k in (1, 2, 3):
-            self.assertIn("written at the start, from the log after revision 0", c.process_log(f"m{k}"))
+            until(lambda: "written at the start, from the log after revision 0" in c.process_log(f"m{k}"))
         self.assertGreaterEqual(c.wait_for_agreement()["revision"], before["revision"])
         c.kubectl("delete", "deployment", "web")  # the garbage collector finds owners by their uids
         until(lambda: not c.get("/api/v1/namespaces/default/pods")["items"], seconds=60)
         digest = c.wait_for_agreement()
+        c.stop_processes()
         shutil.copytree(c.dir / "m1", c.dir / "plain", ignore=shutil.ignore_patterns("keyframes", "ballast"))
         self.assertIn(digest["digest"], c.logship("replay", "--dir", c.dir / "plain", "--until", digest["revision"],
                                                   "--digest").stdout)

@@ -31,9 +31,8 @@ class Members(unittest.TestCase):
         self.assertIn("m3 has caught up and votes", self.change("add").stdout)
         self.cluster.masters = 3
         self.assertEqual(self.voters(), ["m1", "m2", "m3"])
-        self.assertEqual(self.voters(3), ["m1", "m2", "m3"])
-        listed = self.cluster.logship("master", "list", "--dir", self.cluster.dir).stdout
-        self.assertEqual(listed.count("follower"), 2, listed)
+        until(lambda: self.voters(3) == ["m1", "m2", "m3"])
+        until(lambda: self.cluster.logship("master", "list", "--dir", self.cluster.dir).stdout.count("follower") == 2)
 
         # Any one of them may fail now, the first one too.
         self.cluster.kill("m1")

@@ -1,4 +1,5 @@
 """What Prometheus reads: the masters' metrics, and the rules and the dashboard in examples/prometheus."""
+import itertools
 import json
 import pathlib
 import re
@@ -26,11 +27,19 @@ class Metrics(ClusterTest):
         self.promtool("check", "config", "--syntax-only", EXAMPLES / "prometheus.yaml")
 
     def test_masters_have_the_metrics_that_the_examples_read(self):
-        self.cluster.create(replica_set("web", 3))
-        leader = int(self.cluster.leader()[1:])
-        until(lambda: "\nscheduler_pod_scheduling_duration_seconds_count 3\n" in self.text(leader))
-        until(lambda: "\netcd_mvcc_db_total_size_in_bytes " in self.text(leader))
-        text = self.text(leader)
+        sets = itertools.count()
+
+        def count(text):
+            return int(re.findall(r"\nscheduler_pod_scheduling_duration_seconds_count (\d+)\n", text)[0])
+
+        def after_three_pods():
+            """The scheduler counts anew after each election."""
+            leader = int(self.cluster.leader()[1:])
+            until(lambda: "\netcd_mvcc_db_total_size_in_bytes " in self.text(leader))
+            before = count(self.text(leader))
+            self.cluster.create(replica_set(f"web-{next(sets)}", 3))
+            return until(lambda: count(text := self.text(leader)) == before + 3 and text, seconds=20)
+        text = until(after_three_pods)
         self.promtool("check", "metrics", input=text)
         known = set(re.findall("^(?:# TYPE )?([a-z_]+)[ {]", text, re.M))
         board = json.loads((EXAMPLES / "dashboard.json").read_text())

@@ -23,13 +23,17 @@ class Status(unittest.TestCase):
 
     def test_a_healthy_cluster_and_one_whose_master_was_killed(self):
         cluster = self.start()
-        until(lambda: self.concerns(cluster) == [])
-        healthy = self.ask(cluster, "--kubeconfig", cluster.kubeconfig)
-        self.assertRegex(healthy.stdout, r"(?m)^m1 +Ready +(leader|follower) +\d+ ")
-        self.assertIn("\n2 of 2 nodes are ready.\n", healthy.stdout)
-        if "disk with its data" not in healthy.stdout:
-            self.assertEqual((healthy.returncode, healthy.stderr), (0, ""))
-            self.assertIn("All is well.", healthy.stdout)
+
+        def looks_healthy():
+            self.assertEqual(self.concerns(cluster), [])
+            healthy = self.ask(cluster, "--kubeconfig", cluster.kubeconfig)
+            self.assertRegex(healthy.stdout, r"(?m)^m1 +Ready +(leader|follower) +\d+ ")
+            self.assertIn("\n2 of 2 nodes are ready.\n", healthy.stdout)
+            if "disk with its data" not in healthy.stdout:
+                self.assertEqual((healthy.returncode, healthy.stderr), (0, ""))
+                self.assertIn("All is well.", healthy.stdout)
+            return True
+        until(looks_healthy)
         cluster.kill("m1")  # the current context's
         until(lambda: "m1 is down" in str(self.concerns(cluster)))
         broken = self.ask(cluster, "--dir", cluster.dir)

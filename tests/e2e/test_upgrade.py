@@ -94,11 +94,15 @@ class Upgrade(unittest.TestCase):
                 self.start_with(cluster.LOGSHIP, 2)
         writers.stop()
         until(lambda: c.get(PODS + "/urgent0")["spec"].get("nodeName"))
-        for master in (1, 2, 3):
-            writers.check(self, master)
+
+        def healthy(master):
             said = c.get("/logship/status", master=master)
             concerns = [text for text in said["concerns"] if "disk" not in text]  # of the machine that runs the tests
             self.assertEqual((said["serves"], concerns), (True, []))
+            return said
+        for master in (1, 2, 3):
+            writers.check(self, master)
+            said = until(lambda: healthy(master))
             self.assertEqual(len({(m["build"], m["format"]) for m in said["masters"]}), 1)
         until(lambda: c.logship("past", "erase", "pod/urgent0", "--kubeconfig", c.kubeconfig))
         last = c.wait_until_idle()

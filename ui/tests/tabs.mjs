@@ -28,14 +28,24 @@ export async function open(browser, address, scheme = "light") {
 
 /** Chromium gives up a page when a network device comes or goes, as those of other tests' pods do. */
 async function load(page, address) {
+  let lost;
+  const note = (request) => {
+    if (/ERR_NETWORK_CHANGED/.test(request.failure()?.errorText)) lost = new Error(`${request.url()} was given up`);
+  };
+  page.on("requestfailed", note); // of its scripts, too
   for (let tries = 1; ; tries++) {
+    lost = undefined;
     try {
-      return await page.goto(address);
+      if (tries > 1) await page.goto("about:blank"); // else an address with a hash is not loaded anew
+      await page.goto(address);
     } catch (error) {
       // Its own page about that error may arrive late, and interrupt the next try.
-      if (tries === 10 || !/ERR_NETWORK_CHANGED|chrome-error:/.test(error.message)) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 200));
+      if (!/ERR_NETWORK_CHANGED|chrome-error:/.test(error.message)) throw error;
+      lost = error;
     }
+    if (!lost) return page.off("requestfailed", note);
+    if (tries === 10) throw lost;
+    await new Promise((resolve) => setTimeout(resolve, 200));
   }
 }
 
