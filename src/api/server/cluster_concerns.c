@@ -59,6 +59,11 @@ static void put_down(const struct gate_member *m, int64_t now_s, struct buf *lin
                    time);
         return;
     }
+    if (strstr(m->why_down, "certificate")) {
+        buf_puts(lines, ". It runs: look whether its clock is far off, and else at its log and its "
+                        "--cert and --ca\n");
+        return;
+    }
     buf_puts(
         lines,
         ". Start it; its log says why it ended. If its disk is lost, 'logship join' (in a cluster "

@@ -137,7 +137,7 @@ int session_ask(struct session *s, const struct session_call *call, struct sessi
     s->call = call;
     s->answer = out;
     http_call(s->client, call->method, target.data, headers.data, call->body.p, call->body.n,
-              call->stream ? 0 : SILENCE_MS, &events, s);
+              call->stream || call->silence_ms ? call->silence_ms : SILENCE_MS, &events, s);
     uv_run(&s->loop, UV_RUN_DEFAULT);
     if (s->err.code == E_DENIED)
         return error_set(

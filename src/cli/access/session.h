@@ -21,6 +21,7 @@ struct session_call {
     struct str body;
     /* Gets the bytes of an answer with status 200 instead of the document below; for streams. */
     void (*stream)(const void *bytes, size_t n);
+    unsigned silence_ms; /* then it is given up; 0: a minute, and never for a stream */
 };
 
 struct session_answer {

@@ -4,7 +4,9 @@
 
 static int ask_one(const struct access_options *o, struct status_answer *out, struct error *err)
 {
-    const struct session_call call = {.method = "GET", .path = "/logship/status"};
+    enum { HUNG_MS = 10000 }; /* then the next master is asked */
+    const struct session_call call = {
+        .method = "GET", .path = "/logship/status", .silence_ms = HUNG_MS};
     struct session *s;
     int rc = session_open(o, "logship-status", &s, err);
     if (rc) return rc;

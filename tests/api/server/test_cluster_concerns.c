@@ -54,6 +54,8 @@ static void a_master_that_does_not_answer_is_named_with_the_reason(void **state)
     expect(&s, 1, "refused). Start it");
     s.members[2].certificate_s = s.now_s;
     expect(&s, 1, "refused). Its certificate has expired at 2026-01-31T03:12:00Z: put a new one");
+    s.members[2] = (struct gate_member){.name = "m3", .why_down = "certificate is not yet valid"};
+    expect(&s, 1, "valid). It runs: look whether its clock");
     s = healthy();
     s.members[1].silent_ms = MASTER_SILENT_MS; /* its connection is open, but it hangs */
     expect(&s, 1, "m2 is down: it has not answered for 5s. ");

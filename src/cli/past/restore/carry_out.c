@@ -50,7 +50,8 @@ int restore_send(struct restore_run *r, const char *method, const char *path, st
 {
     buf_auto struct buf json = BUF_INIT;
     json_write(body, &json);
-    const struct session_call call = {method, path, type, {json.data, json.len}, NULL};
+    const struct session_call call = {
+        .method = method, .path = path, .content_type = type, .body = buf_str(&json)};
     return session_ask(r->from->past->session, &call, out, err);
 }
 

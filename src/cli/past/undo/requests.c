@@ -14,7 +14,8 @@ static int post_review(struct past_cli *p, const char *path, struct record_field
 {
     buf_auto struct buf json = BUF_INIT;
     record_write_json(&json, review);
-    const struct session_call call = {"POST", path, "application/json", buf_str(&json), NULL};
+    const struct session_call call = {
+        .method = "POST", .path = path, .content_type = "application/json", .body = buf_str(&json)};
     return session_ask(p->session, &call, out, err);
 }
 
