@@ -1,6 +1,8 @@
 """`logship init`, `join`, `token` and `move`: tokens, masters that come and go, a cluster made by hand."""
+import os
 import re
 import shutil
+import signal
 import socket
 import ssl
 import unittest
@@ -136,7 +138,7 @@ class Masters(MachinesTest):
         b.set_up("join", for_b)
         self.assertEqual(b.pid("master"), pid)
         c.set_up("join", for_c)
-        self.assertEqual(masters_of(c), {f"m{i + 1}": f"{m.address}:7000" for i, m in enumerate((a, b, c))})
+        until(lambda: masters_of(c) == {f"m{i + 1}": f"{m.address}:7000" for i, m in enumerate((a, b, c))})
         self.assertIn("--cluster-cidr 10.50.0.0/16", (c.config / "master").read_text())
         self.assertIn(f"system:bootstrap:{for_b.split('.')[1]}", a.admin("log", "--kind", "secrets").stdout)
         until(lambda: api_endpoints(a) == {a.address, b.address, c.address})
@@ -171,7 +173,7 @@ class Masters(MachinesTest):
         b.call("DELETE", "/api/v1/nodes/a")
         a.set_up("join", for_a)
         c.set_up("join", for_c)
-        self.assertEqual(len(masters_of(c)), 3)
+        until(lambda: len(masters_of(c)) == 3)
         a.get("/api/v1/namespaces/kept")
 
 
@@ -192,12 +194,16 @@ class Mistakes(MachinesTest):
     def test_one_of_two_masters_moves(self):
         a, b = self.start("ab")
         options = (b.config / "master").read_text()
-        self.assert_refused(b.run("move", *b.dirs, "--address", a.address, check=False), "has the address")
+        self.assert_refused(b.run("move", *b.dirs, "--address", a.address, check=False), "cannot listen")
         self.assertEqual((b.config / "master").read_text(), options)
         for m in (b, a):
             m.address = self.machines.new_address()
             m.run("move", *m.dirs, "--address", m.address)
             self.wait_until_known([a, b])
+        # The others have agreed, but the command was cut off before it heard that.
+        b.address = self.machines.new_address()
+        a.admin("master", "move", "m2", f"{b.address}:7000", check=False)
+        b.run("move", *b.dirs, "--address", b.address)
         until(lambda: masters_of(b) == {"m1": f"{a.address}:7000", "m2": f"{b.address}:7000"})
 
     def test_masters_that_start_alone_or_with_old_data(self):
@@ -235,6 +241,10 @@ class Mistakes(MachinesTest):
         pid = a.pid("master")
         restore = ("init", "--restore", backup)
         self.assert_refused(a.set_up(*restore, check=False), "a second cluster")
+        aside = a.kubeconfig.rename(a.config / "aside")  # as in a copy from before the others joined
+        os.kill(b.pid("master"), signal.SIGSTOP)
+        self.assert_refused(a.set_up(*restore, check=False), "a second cluster")
+        aside.rename(a.kubeconfig)
         b.kill()
         key = (a.config / "seal.key").read_bytes()
         until(lambda: a.get(SECRETS))
@@ -244,9 +254,43 @@ class Mistakes(MachinesTest):
         self.assert_refused(a.set_up(*restore, check=False), "lacks the key")
         self.assertEqual(a.pid("master"), pid)
         (a.config / "seal.key").write_bytes(key)
-        self.assertIn(f"{b.address}:6443", a.set_up(*restore).stdout)
+        self.assertIn("keep earlier masters stopped", a.set_up(*restore).stdout)
         with socket.create_connection((a.address, 6443)) as plain:
             a.anonymous().wrap_socket(plain, server_hostname="balancer.example").close()
+
+    def test_machines_that_joined_after_the_backup_join_again(self):
+        a, b, c, node = (self.machines.add(name) for name in "ijkl")
+        backup, copy = self.machines.dir / "early", self.machines.dir / "early.conf"
+        for m in (a, b, c, node):
+            self.addCleanup(m.kill)
+        for_nodes, for_b, for_c = join_lines(a.set_up("init", "--no-node", "--masters", 3).stdout)
+        a.kill()
+        a.run("backup", "--dir", a.data / "m1", "--to", backup)
+        shutil.copy(a.kubeconfig, copy)
+        a.start("master")
+        until(lambda: a.get(SECRETS))
+        node.set_up("join", for_nodes)
+        for m, token in ((b, for_b), (c, for_c)):
+            m.set_up("join", token, "--no-node")
+        until(lambda: f"system:bootstrap:{for_c.split('.')[1]}" in c.run("log", "--dir", c.data / "m3").stdout)
+        for m in (a, b, c):
+            m.kill()
+        shutil.copy(copy, a.kubeconfig)
+        for_nodes, for_b, for_c = join_lines(a.set_up("init", "--restore", backup, "--masters", 3).stdout)
+
+        # b gets the id that c has had, and is not there yet.
+        (b.config / "accounts.key").unlink()
+        (b.config / "accounts.key").mkdir()
+        self.assert_refused(b.set_up("join", for_b, "--no-node", check=False), "accounts.key")
+        (b.config / "accounts.key").rmdir()
+        self.assertEqual({m["name"] for m in a.get("/logship/masters")["members"]}, {"m2", "m3"})
+        for m, token in ((c, for_c), (b, for_b)):
+            m.set_up("join", token, "--no-node")
+        until(lambda: set(masters_of(a).values()) == {f"{m.address}:7000" for m in (a, b, c)})
+
+        until(lambda: a.get("/api/v1/nodes/l"))
+        node.set_up("join", for_nodes)
+        a.get(f"{SECRETS}/node-key-l")
 
 
 class MadeByHand(MachinesTest):
@@ -281,8 +325,11 @@ class MadeByHand(MachinesTest):
         self.assert_refused(a.run("init", "--adopt", *a.dirs, check=False), "ca.key is missing")
         for m in masters:
             shutil.copy(self.machines.dir / "ca.key", m.config)
+            elsewhere = m.run("init", "--adopt", *m.dirs, "--address", node.address, check=False)
+            self.assert_refused(elsewhere, "listens at")
             m.run("init", "--adopt", *m.dirs)
             if m is a:
+                until(lambda: len(masters_of(a)) == 3)
                 self.assert_refused(a.admin("keys", "rotate", "seal", check=False), "logship init --adopt")
         self.assertTrue((a.config / "master").read_text().startswith("# by hand\n"))
         node.set_up("join", a.token())
@@ -298,4 +345,4 @@ class MadeByHand(MachinesTest):
         with self.assertRaises((ssl.SSLError, ConnectionError)):
             b.call("GET", "/api/v1/nodes", tls=old)
         self.machines.add("d").set_up("join", c.token("--master"), "--no-node")
-        self.assertEqual(len(masters_of(b)), 4)
+        until(lambda: len(masters_of(b)) == 4)

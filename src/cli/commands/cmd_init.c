@@ -5,21 +5,18 @@
 #include "base/mem.h"
 #include "cli/cluster/cluster_create.h"
 #include "cli/machine/joining.h"
+#include "cli/machine/master_restore.h"
 #include "cli/machine/master_setup.h"
 #include "cli/machine/service.h"
 #include "cli/machine/tokens.h"
-#include "master/backup/restore.h"
-#include "master/keys/seal_key.h"
-#include "master/members/key_check.h"
-#include "net/http_client/http_client.h"
 #include "net/tls/authority.h"
-#include "node/identity/join_call.h"
+#include "proto/node/invitation.h"
+#include "proto/scalar/address.h"
 #include "proto/scalar/timefmt.h"
 
 #include <glob.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 #define UNFINISHED "init-unfinished" /* while this file is there, the command may be repeated */
 
@@ -145,6 +142,20 @@ static int init_check_keys(const struct machine *m, const char *cure, struct err
                           err);
 }
 
+static int init_check_api_address(const struct machine *m, struct error *err)
+{
+    const char *api = master_setup_option(m, "--api");
+    struct ip own = {0}, given = {0};
+    if (!api || !m->address_is_given || master_setup_is_anywhere(api) ||
+        !ip_parse(address_host(api), &own) || !ip_parse(str_of(m->address), &given) ||
+        ip_equal(own, given))
+        return 0;
+    return error_set(
+        err, E_INVALID,
+        "the master listens at %s, not at --address %s. 'logship move' changes that, after --adopt",
+        api, m->address);
+}
+
 static int init_adopt(struct init_args *w, struct error *err)
 {
     struct machine *m = &w->machine;
@@ -158,6 +169,7 @@ static int init_adopt(struct init_args *w, struct error *err)
     if (!rc)
         rc = init_check_keys(m, "Copy the cluster's there: every master needs all keys from now on",
                              err);
+    if (!rc) rc = init_check_api_address(m, err);
     if (!rc) rc = master_setup_check(m, err);
     if (!rc) rc = machine_lock(m, err);
     if (!rc) rc = master_setup_certify(m, false, err);
@@ -173,120 +185,25 @@ static int init_adopt(struct init_args *w, struct error *err)
     return rc;
 }
 
-static int refuse_seal_key(const char *file, struct error *err)
-{
-    return error_set(
-        err, E_CONFLICT,
-        "%s lacks the key that encrypts the Secrets of this backup: put back the one of that time",
-        file);
-}
-
-static int init_check_backup(const struct machine *m, const struct backup_info *info,
-                             struct error *err)
-{
-    const char *cluster = master_setup_option(m, "--cluster"),
-               *file = master_setup_option(m, "--seal-key");
-    struct seal_file seal;
-    if (cluster && strcmp(cluster, info->cluster) != 0)
-        return error_set(err, E_CONFLICT,
-                         "this is of cluster %s, but the machine belongs to cluster %s",
-                         info->cluster, cluster);
-    int rc = seal_key_read(file, true, &seal, err);
-    if (rc || !fingerprint_is_set(&info->seal_key)) return rc;
-    for (unsigned i = 0; i < seal.keys.count; i++) {
-        struct fingerprint key = fingerprint_of(
-            (struct str){(const char *)seal.keys.keys[i], SEAL_KEY_BYTES}, info->cluster);
-        if (fingerprint_equal(&key, &info->seal_key)) return 0;
-    }
-    return refuse_seal_key(file, err);
-}
-
-/* For a backup that does not say which key it needs. */
-static int init_check_secrets(void *machine, struct world *restored, struct error *err)
-{
-    const char *file = master_setup_option(machine, "--seal-key");
-    struct seal_file seal;
-    int rc = seal_key_read(file, true, &seal, err);
-    if (rc || key_check_secrets(restored, seal_opens, &seal.keys) != EVIDENCE_STAYS_CLOSED)
-        return rc;
-    return refuse_seal_key(file, err);
-}
-
-/* A backup is checked before the master stops; the master's own directory can only be read after that. */
-static int init_restore_data(struct machine *m, const char *path, struct restore_result *out,
-                             struct error *err)
-{
-    struct backup_source from;
-    mem_auto char *mark = mem_printf("%s/%s", path, BACKUP_FILE),
-                  *identity = mem_printf("%s/identity", path);
-    int rc = files_exists(mark) || !files_exists(identity) ? 0 : service_stop(m, &m->master, err);
-    if (!rc) rc = backup_source_open(&from, path, err);
-    if (rc) return rc;
-    struct restore_options options = {.into = m->data_dir,
-                                      .alone = true,
-                                      .now_ms = (int64_t)time(NULL) * 1000,
-                                      .check = init_check_secrets,
-                                      .ctx = m};
-    for (uint64_t id = 1; id <= options.last_master + SOURCE_MASTERS; id++)
-        if (files_exists(master_setup_dir(m, id))) options.last_master = id;
-    rc = init_check_backup(m, &from.info, err);
-    if (!rc) rc = restore_masters(&from, &options, out, err);
-    backup_source_close(&from);
-    return rc;
-}
-
-/* The new master refuses the old ones, but a majority of these would go on as a second cluster. */
-static int init_check_old_masters(const struct machine *m, struct buf *others, struct error *err)
-{
-    enum { CALL_MS = 4000 };
-    buf_auto struct buf answer = BUF_INIT, running = BUF_INIT;
-    struct option_list all = {0};
-    struct tls_config *tls = NULL;
-    size_t count = 0;
-    master_setup_list_masters(m, true, &all, NULL);
-    int rc = tls_config_client(&tls, master_setup_option(m, "--ca"), err);
-    for (size_t i = 0; !rc && i < all.count; i++) {
-        const char *api = all.items[i];
-        if (str_is(address_host(api), m->address)) continue;
-        buf_printf(others, "%s%s", others->len ? ", " : "", api);
-        bool matters = count + all.count - i > all.count / 2; /* a lost one costs the whole wait */
-        if (matters && !join_call(api, tls, JOIN_PATH, (struct str){0}, CALL_MS, &answer, NULL))
-            buf_printf(&running, "%s%s", count++ ? ", " : "", api);
-    }
-    if (count > all.count / 2)
-        rc = error_set(err, E_CONFLICT,
-                       "a majority of the masters runs (%s) and would go on as a second cluster, "
-                       "so nothing was changed. To go back to the backup, stop them first. To "
-                       "replace only this master: 'logship join'",
-                       running.data);
-    tls_config_free(tls);
-    mem_free((void *)all.items);
-    return rc;
-}
-
 static int init_restore(struct init_args *w, struct error *err)
 {
     struct machine *m = &w->machine;
     struct restore_result restored;
-    buf_auto struct buf others = BUF_INIT;
     char when[TIME_TEXT];
     init_set_options(w);
     int rc = machine_find_address(m, NULL, err);
     if (!rc)
         rc = init_check_keys(m, "Put your copy of a master's " MACHINE_CONFIG_DIR " there", err);
     if (!rc) rc = master_setup_check_ports(m, err);
-    if (!rc) rc = init_check_old_masters(m, &others, err);
     if (!rc) rc = machine_lock(m, err);
-    if (!rc) rc = init_restore_data(m, w->backup, &restored, err);
+    if (!rc) rc = master_restore_data(m, w->backup, &restored, err);
     if (!rc) rc = service_stop(m, &m->master, err);
     if (rc) return rc;
     time_format_ms(restored.info.time_ms, when);
     printf("  restored all changes up to revision %" PRIu64 " of %s\n", restored.info.revision,
            when);
-    if (others.len)
-        printf("  keep the earlier masters (%s) stopped until they join again: a majority of them "
-               "would be a second cluster\n",
-               others.data);
+    printf("  keep earlier masters stopped until they join again: a majority of them would be a "
+           "second cluster\n");
     m->no_node = m->no_node || (m->master.exists && !m->node.exists);
     if (options_file_get(&m->node.options, "--address"))
         options_file_set(&m->node.options, "--address", m->address);

@@ -162,12 +162,27 @@ static int cmd_join(int argc, char **argv)
 
 /* --- logship move --- */
 
+/* An earlier try may have got so far. To ask this needs no quorum, which two masters lack by then. */
+static bool move_is_known(const struct machine *m, const char *master, struct tls_config *tls)
+{
+    enum { CALL_MS = 5000 };
+    buf_auto struct buf answer = BUF_INIT;
+    mem_auto char *name = mem_printf("m%s", master_setup_option(m, "--id"));
+    if (join_call(master, tls, "/logship/masters", (struct str){0}, CALL_MS, &answer, NULL))
+        return false;
+    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer), "members")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "name"), name))
+            return mp_is(mp_get(it.value, "address"), master_setup_peer(m));
+    return false;
+}
+
 static int move_announce(const struct machine *m, const char *master, struct error *err)
 {
     buf_auto struct buf answer = BUF_INIT;
     struct joining j = {.master = master, .as_master = true};
     int rc = master_setup_tls(m, &j.tls, err);
-    if (!rc) rc = joining_ask(m, &j, &answer, err);
+    if (!rc && !move_is_known(m, master, j.tls)) rc = joining_ask(m, &j, &answer, err);
+    if (rc == E_BUSY && move_is_known(m, master, j.tls)) rc = 0;
     tls_config_free(j.tls);
     return rc;
 }
@@ -188,15 +203,18 @@ static int move_tell_others(const struct machine *m, const struct option_list *o
 
 static int move_master(struct machine *m, struct error *err)
 {
-    static struct option_list others;
-    int rc = master_setup_list_masters(m, false, &others, err);
-    if (!rc) rc = machine_find_address(m, others.count ? others.items[0] : NULL, err);
+    static struct master_list known;
+    const struct option_list *others = &known.apis;
+    int rc = master_setup_list_masters(m, false, &known, err);
+    if (!rc) rc = machine_find_address(m, others->count ? others->items[0] : NULL, err);
+    if (!rc) rc = master_setup_check_new_address(m, err);
     if (rc) return rc;
     master_setup_address(m);
-    if (others.count) rc = move_tell_others(m, &others, err);
+    if (others->count) rc = move_tell_others(m, others, err);
     if (!rc) rc = master_setup_certify(m, false, err);
     if (!rc) rc = master_setup_start(m, false, err);
-    if (rc || others.count) return rc;
+    if (!rc && others->count) join_await_being_seen(m, others->items[0]);
+    if (rc || others->count) return rc;
     printf("  this is the only master, so other nodes cannot ask for its address: 'logship join' "
            "on each again\n");
     return move_announce(m, master_setup_api(m), err);

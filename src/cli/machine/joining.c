@@ -26,8 +26,8 @@ static int ask_public(const char *master, struct tls_config *tls, struct buf *an
     return join_call(master, tls, JOIN_PATH, (struct str){0}, JOINING_CALL_MS, answer, err);
 }
 
-static int trust_named(const struct invitation *token, struct str pem, struct tls_config **out,
-                       struct error *err)
+static int trust_named(const struct invitation *token, struct str pem, struct str own,
+                       struct tls_config **out, struct error *err)
 {
     key_list_auto struct key_list offered = {0};
     buf_auto struct buf named = BUF_INIT;
@@ -44,10 +44,13 @@ static int trust_named(const struct invitation *token, struct str pem, struct tl
                          "was made",
                          token->address);
     key_list_put_certificates(&offered, &named);
-    return tls_config_from_texts(out, &(struct tls_client_texts){.ca = buf_str(&named)}, err);
+    return tls_config_from_texts(
+        out, &(struct tls_client_texts){.ca = buf_str(&named), .cert = own, .key = own}, err);
 }
 
-int joining_trust(const struct invitation *token, struct tls_config **out, struct error *err)
+/* own: the PEM of a certificate and its key that it shows; p == NULL: none. */
+static int trust_as(const struct invitation *token, struct str own, struct tls_config **out,
+                    struct error *err)
 {
     buf_auto struct buf answer = BUF_INIT;
     struct tls_config *any = NULL, *tls = NULL;
@@ -60,7 +63,8 @@ int joining_trust(const struct invitation *token, struct tls_config **out, struc
                          "%.250s. Does that master run, is this the port of its API, and does its "
                          "firewall let it through?",
                          why.text);
-    if (!rc) rc = trust_named(token, mp_str(mp_get(mp_read_buf(&answer), "authority")), &tls, &why);
+    if (!rc)
+        rc = trust_named(token, mp_str(mp_get(mp_read_buf(&answer), "authority")), own, &tls, &why);
     if (!rc) rc = ask_public(token->address, tls, &answer, &why);
     if (!rc) {
         *out = tls;
@@ -72,6 +76,11 @@ int joining_trust(const struct invitation *token, struct tls_config **out, struc
                          ? ""
                          : ". The token was not sent. Is this machine's clock right, and "
                            "is the address the master's own or one of its --tls-san?");
+}
+
+int joining_trust(const struct invitation *token, struct tls_config **out, struct error *err)
+{
+    return trust_as(token, (struct str){0}, out, err);
 }
 
 static const char *node_certificate(const struct machine *m)
@@ -107,7 +116,7 @@ static int put_request(const struct machine *m, const struct joining *j, struct 
     struct join_token listed = {
         0}; /* with which a node that was set up by hand has joined so far */
     const char *cluster = master_setup_option(m, "--cluster");
-    uint64_t id = t && t->master && master_setup_is_stale(m) ? 0 : master_setup_id(m);
+    struct master_data data = j->as_master ? master_setup_data(m) : (struct master_data){0};
     int rc = load_key(m, &own, err);
     if (!rc) rc = csr_make(&own, user, NODE_GROUP, &request, err);
     if (rc) return rc;
@@ -118,18 +127,21 @@ static int put_request(const struct machine *m, const struct joining *j, struct 
                     options_file_get(node, "--token-file"), NULL);
     masters_seen_load(&seen, seen_file, NULL);
     record_write_json(
-        json, RECORD(FIELD_TEXT("request", &request), FIELD_BOOL("node", j->as_node),
-                     OMIT_EMPTY(FIELD_TEXT("token", &token)),
-                     OMIT_EMPTY(FIELD_TEXT("listedToken", listed.text)),
-                     OMIT_EMPTY(FIELD_TEXT("cluster", cluster)),
-                     OMIT_EMPTY(FIELD_TEXT("seen", seen.cluster)),
-                     FIELD_IF(j->as_master, FIELD_GROUP(FIELD_TEXT("peer", master_setup_peer(m)),
-                                                        FIELD_UINT("id", id)))));
+        json,
+        RECORD(FIELD_TEXT("request", &request), FIELD_BOOL("node", j->as_node),
+               OMIT_EMPTY(FIELD_TEXT("token", &token)),
+               OMIT_EMPTY(FIELD_TEXT("listedToken", listed.text)),
+               OMIT_EMPTY(FIELD_TEXT("cluster", cluster)),
+               OMIT_EMPTY(FIELD_TEXT("seen", seen.cluster)),
+               FIELD_IF(j->as_master, FIELD_GROUP(FIELD_TEXT("peer", master_setup_peer(m)),
+                                                  FIELD_UINT("id", t && data.stale ? 0 : data.id),
+                                                  FIELD_UINT("index", data.index),
+                                                  FIELD_UINT("term", data.term)))));
     return 0;
 }
 
-int joining_ask(const struct machine *m, const struct joining *j, struct buf *answer,
-                struct error *err)
+static int ask_until_answered(const struct machine *m, const struct joining *j, struct buf *answer,
+                              struct error *err)
 {
     buf_auto struct buf json = BUF_INIT;
     uint64_t end_ns = uv_hrtime() + JOINING_PATIENCE_S * UINT64_C(1000000000);
@@ -142,6 +154,24 @@ int joining_ask(const struct machine *m, const struct joining *j, struct buf *an
         uv_sleep(500);
         rc = 0;
     }
+    return rc;
+}
+
+/* After a restore the cluster may have this node, but not know its key: then its certificate shows who it is. Not at
+ * the first try, since it may be of a CA that was retired. */
+int joining_ask(const struct machine *m, const struct joining *j, struct buf *answer,
+                struct error *err)
+{
+    buf_auto struct buf own = BUF_INIT;
+    struct joining as_node = *j;
+    struct error ignored;
+    int rc = ask_until_answered(m, j, answer, err);
+    if (rc != E_DENIED || !j->token || !m->node.exists ||
+        files_read_all(node_certificate(m), &own, NULL) ||
+        trust_as(j->token, buf_str(&own), &as_node.tls, &ignored))
+        return rc;
+    if (!ask_until_answered(m, &as_node, answer, &ignored)) rc = 0;
+    tls_config_free(as_node.tls);
     return rc;
 }
 

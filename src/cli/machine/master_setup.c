@@ -43,7 +43,7 @@ const char *master_setup_dir(const struct machine *m, uint64_t id)
     return istr_of(dir);
 }
 
-uint64_t master_setup_id(const struct machine *m)
+static uint64_t master_setup_id(const struct machine *m)
 {
     const char *dir = master_setup_option(m, "--dir");
     mem_auto char *identity = mem_printf("%s/identity", dir ? dir : "");
@@ -52,20 +52,25 @@ uint64_t master_setup_id(const struct machine *m)
     return id;
 }
 
-bool master_setup_is_stale(const struct machine *m)
+struct master_data master_setup_data(const struct machine *m)
 {
     const struct store_options options = {
         .dir = master_setup_option(m, "--dir"), .check_only = true, .read_only = true};
+    struct master_data d = {.id = master_setup_id(m)};
     struct stale_disk_evidence evidence;
     struct store *s;
-    if (!master_setup_id(m) || service_runs(m, &m->master) || store_open(&s, &options, NULL))
-        return false;
-    bool stale = !store_stale_disk_get(s, &evidence, NULL) && evidence.refused == STALE_DISK_PROVED;
+    if (!d.id || store_open(&s, &options, NULL)) return d;
+    d.stale = !store_stale_disk_get(s, &evidence, NULL) && evidence.refused == STALE_DISK_PROVED;
     store_close(s);
-    return stale;
+    if (store_open(&s, &(struct store_options){.dir = options.dir, .read_only = true}, NULL))
+        return d;
+    d.index = store_committed_get(s);
+    if (store_term_at(s, d.index, &d.term, NULL)) d.index = 0;
+    store_close(s);
+    return d;
 }
 
-int master_setup_list_masters(const struct machine *m, bool with_own, struct option_list *out,
+int master_setup_list_masters(const struct machine *m, bool with_own, struct master_list *out,
                               struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
@@ -81,10 +86,13 @@ int master_setup_list_masters(const struct machine *m, bool with_own, struct opt
     for (size_t i = 0; !rc && (name = kubeconfig_context(files, i)); i++) {
         struct kube_access access;
         struct server_url url;
+        uint64_t number;
+        if (*name && str_to_u64(str_of(name + 1), &number) && number > out->last_id)
+            out->last_id = number;
         if ((with_own || strcmp(name, own) != 0) &&
             !kubeconfig_choose(files, &(struct kube_choice){.context = name}, &access, NULL) &&
             access.server && !server_url_parse(access.server, &url, NULL))
-            option_list_add(out, istr_of(url.address));
+            option_list_add(&out->apis, istr_of(url.address));
     }
     kubeconfig_free(files);
     return rc;
@@ -131,12 +139,17 @@ void master_setup_member(struct machine *m, const char *cluster, uint64_t id)
     options_file_set(o, "--api", master_setup_api(m));
 }
 
+bool master_setup_is_anywhere(const char *address)
+{
+    return str_is(address_host(address), "0.0.0.0") || str_is(address_host(address), "::");
+}
+
 void master_setup_address(struct machine *m)
 {
     struct option_list *words = &m->master.options.words;
     const char *node = master_setup_option(m, "--node");
     struct str old = address_host(node ? node : "");
-    if (str_is(old, "0.0.0.0") || str_is(old, "::")) return;
+    if (node && master_setup_is_anywhere(node)) return;
     for (size_t i = 1; i < words->count; i++) {
         const char *word = words->items[i], *port = strrchr(word, ':');
         if (!port || !str_eq(address_host(word), old)) continue;
@@ -161,12 +174,24 @@ int master_setup_check(const struct machine *m, struct error *err)
     return error_set(err, E_INVALID, "the master would not start with these options");
 }
 
-int master_setup_check_ports(const struct machine *m, struct error *err)
+static int check_free_ports(const struct machine *m, struct error *err)
 {
-    if (service_runs(m, &m->master)) return 0;
     int rc = machine_check_port(m, m->api_port, err);
     if (!rc) rc = machine_check_port(m, MACHINE_PEER_PORT, err);
     return rc ? rc : machine_check_port(m, MACHINE_NODE_PORT, err);
+}
+
+int master_setup_check_ports(const struct machine *m, struct error *err)
+{
+    return service_runs(m, &m->master) ? 0 : check_free_ports(m, err);
+}
+
+int master_setup_check_new_address(const struct machine *m, struct error *err)
+{
+    const char *api = master_setup_option(m, "--api"), *node = master_setup_option(m, "--node");
+    bool stays = !api || !node || master_setup_is_anywhere(api) || master_setup_is_anywhere(node) ||
+                 str_is(address_host(api), m->address) || str_is(address_host(node), m->address);
+    return stays ? 0 : check_free_ports(m, err);
 }
 
 /* --- Keys --- */

@@ -10,12 +10,22 @@
 
 const char *master_setup_option(const struct machine *m, const char *name); /* or NULL */
 const char *master_setup_dir(const struct machine *m, uint64_t id);
-uint64_t master_setup_id(const struct machine *m); /* of the master whose data it has; 0: none */
 const char *master_setup_peer(const struct machine *m); /* its own address for the other masters */
-bool master_setup_is_stale(
-    const struct machine *m); /* the others have refused its data as an older copy */
-/* The API addresses of the masters, from the kubeconfig that this one has kept up to date. */
-int master_setup_list_masters(const struct machine *m, bool with_own, struct option_list *out,
+bool master_setup_is_anywhere(const char *address); /* it stands for all addresses of the machine */
+
+struct master_data {
+    uint64_t id;          /* of the master whose data it has; 0: none */
+    uint64_t index, term; /* of an entry in them that is committed; index 0: none is known */
+    bool stale;           /* the others have refused them as an older copy */
+};
+struct master_data master_setup_data(const struct machine *m);
+
+/* From the kubeconfig that this master has kept up to date. */
+struct master_list {
+    struct option_list apis;
+    uint64_t last_id;
+};
+int master_setup_list_masters(const struct machine *m, bool with_own, struct master_list *out,
                               struct error *err);
 
 /* These change the options, and no file. */
@@ -25,6 +35,8 @@ void master_setup_address(struct machine *m); /* of one that exists: it has move
 /* Prints what `logship master` would refuse. Once in a process. */
 int master_setup_check(const struct machine *m, struct error *err);
 int master_setup_check_ports(const struct machine *m, struct error *err);
+int master_setup_check_new_address(const struct machine *m,
+                                   struct error *err); /* before it moves */
 
 int master_setup_make_keys(const struct machine *m, struct error *err); /* those that are missing */
 int master_setup_take_keys(const struct machine *m, struct mp keys, struct error *err);

@@ -162,11 +162,24 @@ static int restore_publish(const struct restore *r, struct error *err)
     return rc;
 }
 
+static int restore_ask_caller(const struct restore *r, struct error *err)
+{
+    struct restore_preview preview = {.world = replay_world(r->first->replay)};
+    struct raft_configuration conf;
+    int rc = configuration_read(buf_str(&r->first->configuration), &conf, err);
+    if (rc) return rc;
+    for (unsigned i = 0; i < conf.n && i < STORE_PEERS_MAX; i++)
+        if (conf.servers[i].role == RAFT_VOTER)
+            preview.masters[preview.master_count++] = conf.servers[i].address;
+    rc = r->options.check(r->options.ctx, &preview, err);
+    raft_configuration_close(&conf);
+    return rc;
+}
+
 static int restore_write(struct restore *r, const struct backup_source *from, struct error *err)
 {
     int rc = restore_copy(r, from, err);
-    if (!rc && r->options.check)
-        rc = r->options.check(r->options.ctx, replay_world(r->first->replay), err);
+    if (!rc && r->options.check) rc = restore_ask_caller(r, err);
     if (!rc && r->options.alone) rc = backup_writer_keep_one_master(r->first, err);
     if (!rc) rc = restore_choose_ids(r, err);
     if (!rc) rc = restore_check_free(r, err);

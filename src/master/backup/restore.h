@@ -13,6 +13,12 @@
 
 struct world;
 
+struct restore_preview {
+    struct world *world;
+    const char *masters[STORE_PEERS_MAX]; /* the addresses at which the voters of that time met */
+    size_t master_count;
+};
+
 struct restore_result {
     struct backup_info info; /* what was restored */
     uint64_t revision;       /* the new cluster continues after this one */
@@ -27,7 +33,7 @@ struct restore_options {
     uint64_t last_master; /* the highest id that is taken, besides those that the source knows */
     int64_t now_ms;
     /* May be NULL: looks at the restored state before any directory gets its name. */
-    int (*check)(void *ctx, struct world *restored, struct error *err);
+    int (*check)(void *ctx, const struct restore_preview *preview, struct error *err);
     void *ctx;
 };
 /* The directories get their names when all are whole and on the disk, and nothing is overwritten. */

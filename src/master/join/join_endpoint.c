@@ -242,6 +242,15 @@ static struct object *find_secret(struct world *w, const char *prefix, struct st
     return o ? object_ref(o) : NULL;
 }
 
+/* The query has waited for all that is committed. Of entries that were dropped nothing is known. */
+static bool log_differs(struct core *core, const struct join_request *asked)
+{
+    uint64_t term;
+    if (!asked->index) return false;
+    if (asked->index > quorum_status(core->quorum).last_index) return true;
+    return !store_term_at(core->store, asked->index, &term, NULL) && term != asked->term;
+}
+
 static void join_decide_on_core(struct gate_query *q, struct system *s)
 {
     struct join_job *j = container_of(q, struct join_job, query);
@@ -261,7 +270,8 @@ static void join_decide_on_core(struct gate_query *q, struct system *s)
                                      .holder = j->holder,
                                      .node = world_get(w, kind_node, NULL, j->asked.name),
                                      .masters = &masters,
-                                     .system_uid = uid};
+                                     .system_uid = uid,
+                                     .log_differs = log_differs(core, &j->asked)};
     join_decide(&j->asked, &state, &j->plan, &j->err);
 }
 
@@ -320,12 +330,16 @@ static int join_read(struct join_job *j, struct str json, struct error *err)
     if (rc) return E_INVALID;
     j->asked.token = token.n ? &j->invitation : NULL;
     j->asked.administrator = j->request->masters;
+    j->asked.is_that_node = j->request->user && !j->request->impersonates &&
+                            strcmp(j->request->user, csr_facts(j->csr)->subject.common_name) == 0;
     j->asked.has_listed_token = is_listed_token(j->keyring, mp_str(mp_get(body, "listedToken")));
     j->asked.wants_node = mp_bool(mp_get(body, "node"), false);
     j->asked.cluster = mp_str(mp_get(body, "cluster"));
     j->asked.seen = mp_str(mp_get(body, "seen"));
     j->asked.peer = mp_str(mp_get(body, "peer"));
     j->asked.id = (uint64_t)mp_i64(mp_get(body, "id"), 0);
+    j->asked.index = (uint64_t)mp_i64(mp_get(body, "index"), 0);
+    j->asked.term = (uint64_t)mp_i64(mp_get(body, "term"), 0);
     if (j->asked.peer.n < FACTS_ADDRESS_MAX) return 0;
     return error_set(err, E_INVALID, "the address is too long");
 }

@@ -106,10 +106,10 @@ static int decide_master(const struct join_request *q, const struct join_state *
     const struct master_place *own = NULL, *there = NULL;
     for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) {
         const struct master_place *p = &s->masters->slots[i];
-        if (p->id && p->id == q->id) own = p;
+        if (p->id && p->id == q->id && !s->log_differs) own = p;
         if (p->id && str_is(q->peer, p->peer)) there = p;
     }
-    /* With a token, the data may be from before a restore, and the id that of another machine by now. */
+    /* With a token, the data may be a copy of those of a master that runs. */
     if (own && (own == there || !q->token || !own->up)) {
         plan->id = own->id;
         plan->verb = own == there ? 0 : MEMBER_MOVE;
@@ -143,7 +143,8 @@ static int decide_name(const struct join_request *q, const struct join_state *s,
             "since the backup that was restored. 'logship join' with a new token lets "
             "it in again",
             STR_ARGS(q->name));
-    bool may_take = heir || (!s->holder && (q->has_listed_token || q->administrator));
+    bool may_take =
+        heir || q->is_that_node || (!s->holder && (q->has_listed_token || q->administrator));
     if (!holds && s->node && !may_take)
         return error_set(
             err, E_CONFLICT,

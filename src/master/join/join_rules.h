@@ -24,13 +24,15 @@ struct join_request {
     const struct invitation *token; /* or NULL */
     bool administrator;             /* it comes from a member of system:masters */
     bool has_listed_token; /* it knows a line of --join-tokens, which is good for any name */
+    bool is_that_node;     /* it shows a certificate for the name that it asks for */
     struct str key;        /* the id of the machine's key */
     struct str cluster;    /* of which its master has files; n == 0: none */
     struct str seen; /* likewise of its node, which knows a cluster by the uid of kube-system */
     struct str name; /* of the machine's node */
     bool wants_node;
-    struct str peer; /* its address for other masters; n == 0: it is to be no master */
-    uint64_t id;     /* of the master whose data it has, or 0 */
+    struct str peer;      /* its address for other masters; n == 0: it is to be no master */
+    uint64_t id;          /* of the master whose data it has, or 0 */
+    uint64_t index, term; /* of a committed entry in these data; index 0: it does not say */
 };
 
 struct join_state {
@@ -40,6 +42,9 @@ struct join_state {
     const struct object *token, *holder, *node; /* or NULL */
     const struct master_places *masters;
     const char *system_uid;
+    /* The log has another entry than the request names: its data are from before a restore, and their id may be that
+     * of another machine by now. */
+    bool log_differs;
 };
 
 struct join_plan {

@@ -50,7 +50,8 @@ static void scene_open(struct scene *c, bool master)
                                  .name = STR("n"),
                                  .wants_node = true,
                                  .peer = str_of(master ? "d:7000" : NULL)};
-    c->s = (struct join_state){"cluster", NOW_S, &keys, c->stored, NULL, NULL, &masters, "uid"};
+    c->s =
+        (struct join_state){"cluster", NOW_S, &keys, c->stored, NULL, NULL, &masters, "uid", false};
 }
 
 static void scene_close(struct scene *c)
@@ -145,6 +146,24 @@ static void address_and_data_say_which_master_it_is(void **state)
     }
 }
 
+static void data_from_before_a_restore_make_nobody_a_master(void **state)
+{
+    (void)state;
+    struct scene c;
+    scene_open(&c, true);
+    c.s.log_differs = true;
+    c.q.id = 2;
+    assert_int_equal(decide(&c), 0);
+    assert_int_equal(c.plan.verb, MEMBER_ADD);
+    c.q.peer = STR("b:7000");
+    assert_int_equal(decide(&c), 0);
+    assert_int_equal(c.plan.verb, MEMBER_REPLACE);
+    c.q.token = NULL;
+    c.q.administrator = true;
+    assert_int_equal(decide(&c), E_DENIED);
+    scene_close(&c);
+}
+
 static void a_name_belongs_to_a_key_while_its_node_exists(void **state)
 {
     (void)state;
@@ -157,6 +176,9 @@ static void a_name_belongs_to_a_key_while_its_node_exists(void **state)
     c.s.holder = c.other;
     annotate(c.other, JOIN_KEY, "another");
     assert_int_equal(decide(&c), E_CONFLICT);
+    c.q.is_that_node = true;
+    assert_int_equal(decide(&c), 0);
+    c.q.is_that_node = false;
     c.s.node = NULL;
     assert_int_equal(decide(&c), 0);
 
@@ -194,6 +216,7 @@ int main(void)
         cmocka_unit_test(a_token_is_good_as_it_was_made),
         cmocka_unit_test(a_master_s_token_belongs_to_the_first_key),
         cmocka_unit_test(address_and_data_say_which_master_it_is),
+        cmocka_unit_test(data_from_before_a_restore_make_nobody_a_master),
         cmocka_unit_test(a_name_belongs_to_a_key_while_its_node_exists),
         cmocka_unit_test(a_machine_stays_with_its_cluster),
     };

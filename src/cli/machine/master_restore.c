@@ -1,0 +1,119 @@
+#include "cli/machine/master_restore.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "cli/machine/master_setup.h"
+#include "cli/machine/service.h"
+#include "master/keys/seal_key.h"
+#include "master/members/key_check.h"
+#include "node/host/dial.h"
+#include "proto/node/invitation.h"
+
+#include <time.h>
+#include <unistd.h>
+
+static int refuse_seal_key(const char *file, struct error *err)
+{
+    return error_set(
+        err, E_CONFLICT,
+        "%s lacks the key that encrypts the Secrets of this backup: put back the one of that time",
+        file);
+}
+
+static int check_backup(const struct machine *m, const struct backup_info *info, struct error *err)
+{
+    const char *cluster = master_setup_option(m, "--cluster"),
+               *file = master_setup_option(m, "--seal-key");
+    struct seal_file seal;
+    if (cluster && strcmp(cluster, info->cluster) != 0)
+        return error_set(err, E_CONFLICT,
+                         "this is of cluster %s, but the machine belongs to cluster %s",
+                         info->cluster, cluster);
+    int rc = seal_key_read(file, true, &seal, err);
+    if (rc || !fingerprint_is_set(&info->seal_key)) return rc;
+    for (unsigned i = 0; i < seal.keys.count; i++) {
+        struct fingerprint key = fingerprint_of(
+            (struct str){(const char *)seal.keys.keys[i], SEAL_KEY_BYTES}, info->cluster);
+        if (fingerprint_equal(&key, &info->seal_key)) return 0;
+    }
+    return refuse_seal_key(file, err);
+}
+
+/* One that hangs counts, too: it may go on. */
+static bool master_listens(const char *address)
+{
+    enum { DIAL_MS = 3000 };
+    const struct patience patience = patience_of(DIAL_MS, 0);
+    int fd;
+    if (dial(address, &patience, &fd, NULL)) return false;
+    close(fd);
+    return true;
+}
+
+/* The new master refuses the old ones, but a majority of these would go on as a second cluster. */
+static int check_old_masters(const struct machine *m, const char *const *all, size_t count,
+                             struct error *err)
+{
+    buf_auto struct buf running = BUF_INIT;
+    size_t found = 0;
+    for (size_t i = 0; i < count && found + count - i > count / 2; i++)
+        if (!str_is(address_host(all[i]), m->address) && master_listens(all[i]))
+            buf_printf(&running, "%s%s", found++ ? ", " : "", all[i]);
+    if (found <= count / 2) return 0;
+    return error_set(err, E_CONFLICT,
+                     "a majority of the masters runs (%s) and would go on as a second cluster, so "
+                     "nothing was restored. To go back to the backup, stop them first. To replace "
+                     "only this master: 'logship join'",
+                     running.data);
+}
+
+/* For a backup that does not say which key it needs. */
+static int check_secrets(const struct machine *m, struct world *restored, struct error *err)
+{
+    const char *file = master_setup_option(m, "--seal-key");
+    struct seal_file seal;
+    int rc = seal_key_read(file, true, &seal, err);
+    if (rc || key_check_secrets(restored, seal_opens, &seal.keys) != EVIDENCE_STAYS_CLOSED)
+        return rc;
+    return refuse_seal_key(file, err);
+}
+
+/* The copy of the options may be older than the masters that the backup knows. */
+static int check_restored(void *machine, const struct restore_preview *p, struct error *err)
+{
+    int rc = check_old_masters(machine, p->masters, p->master_count, err);
+    return rc ? rc : check_secrets(machine, p->world, err);
+}
+
+/* A backup is checked before the master stops; the master's own directory can only be read after that. */
+static int restore_data(struct machine *m, const char *path, uint64_t last_master,
+                        struct restore_result *out, struct error *err)
+{
+    struct backup_source from;
+    mem_auto char *mark = mem_printf("%s/%s", path, BACKUP_FILE),
+                  *identity = mem_printf("%s/identity", path);
+    int rc = files_exists(mark) || !files_exists(identity) ? 0 : service_stop(m, &m->master, err);
+    if (!rc) rc = backup_source_open(&from, path, err);
+    if (rc) return rc;
+    struct restore_options options = {.into = m->data_dir,
+                                      .alone = true,
+                                      .now_ms = (int64_t)time(NULL) * 1000,
+                                      .check = check_restored,
+                                      .last_master = last_master,
+                                      .ctx = m};
+    for (uint64_t id = last_master + 1; id <= options.last_master + SOURCE_MASTERS; id++)
+        if (files_exists(master_setup_dir(m, id))) options.last_master = id;
+    rc = check_backup(m, &from.info, err);
+    if (!rc) rc = restore_masters(&from, &options, out, err);
+    backup_source_close(&from);
+    return rc;
+}
+
+int master_restore_data(struct machine *m, const char *path, struct restore_result *out,
+                        struct error *err)
+{
+    static struct master_list known;
+    master_setup_list_masters(m, true, &known, NULL); /* a copy of the options may lack the file */
+    int rc = check_old_masters(m, known.apis.items, known.apis.count, err);
+    return rc ? rc : restore_data(m, path, known.last_id, out, err);
+}
