@@ -274,9 +274,9 @@ static bool key_options_are_valid(void)
 static const char *const *shared_options(void)
 {
     static const char *const names[] = {
-        "cluster-cidr",  "service-cluster-ip-range", "authorization",     "audit",
-        "controllers",   "scoring-strategy",         "heartbeat-ms",      "election-ms",
-        "node-grace-ms", "kubernetes-version",       "autoscaler-sync-ms"};
+        "cluster-cidr",  "service-cluster-ip-range", "authorization",      "audit",
+        "controllers",   "scoring-strategy",         "heartbeat-ms",       "election-ms",
+        "node-grace-ms", "kubernetes-version",       "autoscaler-sync-ms", "keep-past"};
     static struct arg_list shared;
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const char *value = option_text(options_find(master_rows, str_of(names[i])));
