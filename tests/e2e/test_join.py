@@ -125,7 +125,8 @@ class Tokens(MachinesTest):
 class Masters(MachinesTest):
     def test_masters_come_move_and_go(self):
         a, b, c, node = (self.machines.add(name) for name in ("a", "b", "c", "node"))
-        for_nodes, for_b, for_c = join_lines(a.set_up("init", "--masters", 3, "--cluster-cidr", "10.50.0.0/16").stdout)
+        options = ("--cluster-cidr", "10.50.0.0/16", "--master-arg=--keep-past=30d")
+        for_nodes, for_b, for_c = join_lines(a.set_up("init", "--masters", 3, *options).stdout)
         node.set_up("join", for_nodes)
 
         # A join that is cut off after the cluster has added the master.
@@ -139,7 +140,8 @@ class Masters(MachinesTest):
         self.assertEqual(b.pid("master"), pid)
         c.set_up("join", for_c)
         until(lambda: masters_of(c) == {f"m{i + 1}": f"{m.address}:7000" for i, m in enumerate((a, b, c))})
-        self.assertIn("--cluster-cidr 10.50.0.0/16", (c.config / "master").read_text())
+        for option in ("--cluster-cidr 10.50.0.0/16", "--keep-past 30d"):
+            self.assertIn(option, (c.config / "master").read_text())
         self.assertIn(f"system:bootstrap:{for_b.split('.')[1]}", a.admin("log", "--kind", "secrets").stdout)
         until(lambda: api_endpoints(a) == {a.address, b.address, c.address})
 
@@ -257,6 +259,7 @@ class Mistakes(MachinesTest):
         self.assertIn("keep earlier masters stopped", a.set_up(*restore).stdout)
         with socket.create_connection((a.address, 6443)) as plain:
             a.anonymous().wrap_socket(plain, server_hostname="balancer.example").close()
+        self.assertEqual(list(masters_of(a)), ["m4"])
 
     def test_machines_that_joined_after_the_backup_join_again(self):
         a, b, c, node = (self.machines.add(name) for name in "ijkl")

@@ -242,13 +242,14 @@ static struct object *find_secret(struct world *w, const char *prefix, struct st
     return o ? object_ref(o) : NULL;
 }
 
-/* The query has waited for all that is committed. Of entries that were dropped nothing is known. */
-static bool log_differs(struct core *core, const struct join_request *asked)
+/* The query has waited for all that is committed. */
+static enum join_data compare_data(struct core *core, const struct join_request *asked)
 {
     uint64_t term;
-    if (!asked->index) return false;
-    if (asked->index > quorum_status(core->quorum).last_index) return true;
-    return !store_term_at(core->store, asked->index, &term, NULL) && term != asked->term;
+    if (asked->index > quorum_status(core->quorum).last_index) return JOIN_DATA_OTHER;
+    if (!asked->index || store_term_at(core->store, asked->index, &term, NULL))
+        return JOIN_DATA_UNKNOWN;
+    return term == asked->term ? JOIN_DATA_OURS : JOIN_DATA_OTHER;
 }
 
 static void join_decide_on_core(struct gate_query *q, struct system *s)
@@ -271,7 +272,7 @@ static void join_decide_on_core(struct gate_query *q, struct system *s)
                                      .node = world_get(w, kind_node, NULL, j->asked.name),
                                      .masters = &masters,
                                      .system_uid = uid,
-                                     .log_differs = log_differs(core, &j->asked)};
+                                     .data = compare_data(core, &j->asked)};
     join_decide(&j->asked, &state, &j->plan, &j->err);
 }
 

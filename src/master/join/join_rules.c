@@ -106,11 +106,11 @@ static int decide_master(const struct join_request *q, const struct join_state *
     const struct master_place *own = NULL, *there = NULL;
     for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) {
         const struct master_place *p = &s->masters->slots[i];
-        if (p->id && p->id == q->id && !s->log_differs) own = p;
+        if (p->id && p->id == q->id && s->data != JOIN_DATA_OTHER) own = p;
         if (p->id && str_is(q->peer, p->peer)) there = p;
     }
-    /* With a token, the data may be a copy of those of a master that runs. */
-    if (own && (own == there || !q->token || !own->up)) {
+    /* With a token, the machine takes another one's place only if its data are surely that master's. */
+    if (own && (own == there || !q->token || (!own->up && s->data == JOIN_DATA_OURS))) {
         plan->id = own->id;
         plan->verb = own == there ? 0 : MEMBER_MOVE;
         return 0;
@@ -143,8 +143,9 @@ static int decide_name(const struct join_request *q, const struct join_state *s,
             "since the backup that was restored. 'logship join' with a new token lets "
             "it in again",
             STR_ARGS(q->name));
-    bool may_take =
-        heir || q->is_that_node || (!s->holder && (q->has_listed_token || q->administrator));
+    /* After a restore the name has no key, or an earlier one. But a node's old certificate is not enough against a key. */
+    bool returns = q->is_that_node && (!s->holder || q->peer.n);
+    bool may_take = heir || returns || (!s->holder && (q->has_listed_token || q->administrator));
     if (!holds && s->node && !may_take)
         return error_set(
             err, E_CONFLICT,

@@ -35,6 +35,13 @@ struct join_request {
     uint64_t index, term; /* of a committed entry in these data; index 0: it does not say */
 };
 
+/* Are the machine's data of this log? If they are from before a restore, their id may be another machine's by now. */
+enum join_data {
+    JOIN_DATA_UNKNOWN, /* it names no entry, or one that was dropped */
+    JOIN_DATA_OURS,
+    JOIN_DATA_OTHER,
+};
+
 struct join_state {
     const char *cluster;
     int64_t now_s;
@@ -42,9 +49,7 @@ struct join_state {
     const struct object *token, *holder, *node; /* or NULL */
     const struct master_places *masters;
     const char *system_uid;
-    /* The log has another entry than the request names: its data are from before a restore, and their id may be that
-     * of another machine by now. */
-    bool log_differs;
+    enum join_data data;
 };
 
 struct join_plan {

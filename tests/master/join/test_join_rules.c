@@ -50,8 +50,8 @@ static void scene_open(struct scene *c, bool master)
                                  .name = STR("n"),
                                  .wants_node = true,
                                  .peer = str_of(master ? "d:7000" : NULL)};
-    c->s =
-        (struct join_state){"cluster", NOW_S, &keys, c->stored, NULL, NULL, &masters, "uid", false};
+    c->s = (struct join_state){"cluster", NOW_S,    &keys, c->stored,     NULL,
+                               NULL,      &masters, "uid", JOIN_DATA_OURS};
 }
 
 static void scene_close(struct scene *c)
@@ -151,8 +151,11 @@ static void data_from_before_a_restore_make_nobody_a_master(void **state)
     (void)state;
     struct scene c;
     scene_open(&c, true);
-    c.s.log_differs = true;
+    c.s.data = JOIN_DATA_UNKNOWN;
     c.q.id = 2;
+    assert_int_equal(decide(&c), 0);
+    assert_int_equal(c.plan.verb, MEMBER_ADD);
+    c.s.data = JOIN_DATA_OTHER;
     assert_int_equal(decide(&c), 0);
     assert_int_equal(c.plan.verb, MEMBER_ADD);
     c.q.peer = STR("b:7000");
@@ -177,7 +180,11 @@ static void a_name_belongs_to_a_key_while_its_node_exists(void **state)
     annotate(c.other, JOIN_KEY, "another");
     assert_int_equal(decide(&c), E_CONFLICT);
     c.q.is_that_node = true;
+    assert_int_equal(decide(&c), E_CONFLICT);
+    c.s.holder = NULL;
+    c.q.has_listed_token = false;
     assert_int_equal(decide(&c), 0);
+    c.s.holder = c.other;
     c.q.is_that_node = false;
     c.s.node = NULL;
     assert_int_equal(decide(&c), 0);
