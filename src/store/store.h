@@ -10,7 +10,7 @@
  *   lives           random numbers drawn by the last starts of this master
  *   past            evidence of stale disks: how far this master and its peers have come
  *   members         the newest list of masters that this one knows, once masters were added or removed
- *   addresses       where the masters served clients and nodes last (master/keys/addresses.h); only a hint
+ *   addresses       cache of the masters' last known API and node addresses (master/keys/addresses.h)
  *   backfill        only while the log is being completed from another master's log: the last entry
  *                   that Raft knows of
  *   log/N.mdb       segments: LMDB environments (MDB_NOSUBDIR) named by their first index. The

@@ -15,7 +15,7 @@ struct image_source {
 int image_gather(struct image_source *s, struct error *err);
 
 struct image_piece;
-/* Any thread. The bytes must stay until the result is freed. */
+/* Decodes what image_gather has collected; thread-safe. The result points into `bytes`, which must outlive it. */
 int image_piece_read(struct image_piece **out, struct str bytes, struct error *err);
 void image_piece_free(struct image_piece *p);
 

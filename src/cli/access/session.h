@@ -21,7 +21,7 @@ struct session_call {
     struct str body;
     /* Gets the bytes of an answer with status 200 instead of the document below; for streams. */
     void (*stream)(const void *bytes, size_t n);
-    unsigned silence_ms; /* then it is given up; 0: a minute, and never for a stream */
+    unsigned silence_ms; /* timeout; 0: a minute, or none for a stream */
 };
 
 struct session_answer {
@@ -42,7 +42,8 @@ int session_ask(struct session *s, const struct session_call *call, struct sessi
  * right: a sentence about how an administrator can allow this, or NULL. */
 int session_refusal(const struct session *s, const struct session_answer *a, const char *right,
                     struct error *err);
-/* The server does not know the path at all, as a replayed state or another Kubernetes those of /logship. */
+/* True for a 404 about the endpoint itself, not about an object. A replay server or another Kubernetes answers so
+ * for /logship paths. */
 bool session_lacks_path(const struct session_answer *a);
 void session_answer_free(struct session_answer *a);
 #define session_answer_auto __attribute__((cleanup(session_answer_free)))

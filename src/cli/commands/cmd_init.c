@@ -146,7 +146,7 @@ static int init_check_api_address(const struct machine *m, struct error *err)
 {
     const char *api = master_setup_option(m, "--api");
     struct ip own = {0}, given = {0};
-    if (!api || !m->address_is_given || master_setup_is_anywhere(api) ||
+    if (!api || !m->address_is_given || address_is_wildcard(api) ||
         !ip_parse(address_host(api), &own) || !ip_parse(str_of(m->address), &given) ||
         ip_equal(own, given))
         return 0;

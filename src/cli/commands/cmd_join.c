@@ -80,7 +80,8 @@ static int join_start_master(struct machine *m, struct mp answer, struct error *
     return rc ? rc : master_setup_start(m, false, err);
 }
 
-/* Masters tell each other once a second how they are. Until then `logship status` would say that this one waits. */
+/* Waits until `other` reports this master as serving, so that a `logship status` right afterwards shows no problem.
+ * Masters exchange their status once a second. */
 static void join_await_being_seen(const struct machine *m, const char *other)
 {
     enum { LOOKS = 20, LOOK_MS = 100, CALL_MS = 1000 };
@@ -162,7 +163,8 @@ static int cmd_join(int argc, char **argv)
 
 /* --- logship move --- */
 
-/* An earlier try may have got so far. To ask this needs no quorum, which two masters lack by then. */
+/* True if an interrupted run has already recorded the new address. Needs no quorum, which two masters lack from
+ * then until this one restarts. */
 static bool move_is_known(const struct machine *m, const char *master, struct tls_config *tls)
 {
     enum { CALL_MS = 5000 };
@@ -187,7 +189,7 @@ static int move_announce(const struct machine *m, const char *master, struct err
     return rc;
 }
 
-/* The others hear of it first: of two masters, the one that moves is needed for that. And a refusal changes nothing. */
+/* Runs before the restart: a cluster of two needs this master to commit the change, and a refusal leaves it as is. */
 static int move_tell_others(const struct machine *m, const struct option_list *others,
                             struct error *err)
 {

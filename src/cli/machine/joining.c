@@ -48,7 +48,7 @@ static int trust_named(const struct invitation *token, struct str pem, struct st
         out, &(struct tls_client_texts){.ca = buf_str(&named), .cert = own, .key = own}, err);
 }
 
-/* own: the PEM of a certificate and its key that it shows; p == NULL: none. */
+/* own: a client certificate and its key, in PEM form; p == NULL: none. */
 static int trust_as(const struct invitation *token, struct str own, struct tls_config **out,
                     struct error *err)
 {
@@ -157,8 +157,8 @@ static int ask_until_answered(const struct machine *m, const struct joining *j, 
     return rc;
 }
 
-/* After a restore the cluster may have this node, but not know its key: then its certificate shows who it is. Not at
- * the first try, since it may be of a CA that was retired. */
+/* After a restore the cluster may have this node but not its key. So a refused request is repeated with the node's
+ * certificate as proof. The first try goes without it, because one from a retired CA would fail the TLS handshake. */
 int joining_ask(const struct machine *m, const struct joining *j, struct buf *answer,
                 struct error *err)
 {

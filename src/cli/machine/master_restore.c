@@ -39,7 +39,7 @@ static int check_backup(const struct machine *m, const struct backup_info *info,
     return refuse_seal_key(file, err);
 }
 
-/* One that hangs counts, too: it may go on. */
+/* Only connects over TCP, so that a hung master counts as running: it may resume. */
 static bool master_listens(const char *address)
 {
     enum { DIAL_MS = 3000 };
@@ -67,7 +67,7 @@ static int check_old_masters(const struct machine *m, const char *const *all, si
                      running.data);
 }
 
-/* For a backup that does not say which key it needs. */
+/* Tries the seal key on the restored Secrets, since not every backup records the key's fingerprint. */
 static int check_secrets(const struct machine *m, struct world *restored, struct error *err)
 {
     const char *file = master_setup_option(m, "--seal-key");
@@ -78,7 +78,7 @@ static int check_secrets(const struct machine *m, struct world *restored, struct
     return refuse_seal_key(file, err);
 }
 
-/* The copy of the options may be older than the masters that the backup knows. */
+/* Also checks the masters that the backup lists: a saved admin.conf may predate them. */
 static int check_restored(void *machine, const struct restore_preview *p, struct error *err)
 {
     int rc = check_old_masters(machine, p->masters, p->master_count, err);

@@ -139,17 +139,12 @@ void master_setup_member(struct machine *m, const char *cluster, uint64_t id)
     options_file_set(o, "--api", master_setup_api(m));
 }
 
-bool master_setup_is_anywhere(const char *address)
-{
-    return str_is(address_host(address), "0.0.0.0") || str_is(address_host(address), "::");
-}
-
 void master_setup_address(struct machine *m)
 {
     struct option_list *words = &m->master.options.words;
     const char *node = master_setup_option(m, "--node");
     struct str old = address_host(node ? node : "");
-    if (node && master_setup_is_anywhere(node)) return;
+    if (node && address_is_wildcard(node)) return;
     for (size_t i = 1; i < words->count; i++) {
         const char *word = words->items[i], *port = strrchr(word, ':');
         if (!port || !str_eq(address_host(word), old)) continue;
@@ -189,7 +184,7 @@ int master_setup_check_ports(const struct machine *m, struct error *err)
 int master_setup_check_new_address(const struct machine *m, struct error *err)
 {
     const char *api = master_setup_option(m, "--api"), *node = master_setup_option(m, "--node");
-    bool stays = !api || !node || master_setup_is_anywhere(api) || master_setup_is_anywhere(node) ||
+    bool stays = !api || !node || address_is_wildcard(api) || address_is_wildcard(node) ||
                  str_is(address_host(api), m->address) || str_is(address_host(node), m->address);
     return stays ? 0 : check_free_ports(m, err);
 }

@@ -11,7 +11,6 @@
 const char *master_setup_option(const struct machine *m, const char *name); /* or NULL */
 const char *master_setup_dir(const struct machine *m, uint64_t id);
 const char *master_setup_peer(const struct machine *m); /* its own address for the other masters */
-bool master_setup_is_anywhere(const char *address); /* it stands for all addresses of the machine */
 
 struct master_data {
     uint64_t id;          /* of the master whose data it has; 0: none */
@@ -20,7 +19,7 @@ struct master_data {
 };
 struct master_data master_setup_data(const struct machine *m);
 
-/* From the kubeconfig that this master has kept up to date. */
+/* The masters that admin.conf lists: their API addresses, and the highest id among them. */
 struct master_list {
     struct option_list apis;
     uint64_t last_id;

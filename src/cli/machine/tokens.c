@@ -16,7 +16,7 @@ int managed_ask(struct session *s, const struct session_call *call, struct sessi
     int rc = session_ask(s, call, out, err);
     if (rc || out->status == 200) return rc;
     struct mp answer = mp_read_buf(&out->packed);
-    if (out->status == 404 && session_lacks_path(out))
+    if (session_lacks_path(out))
         return error_set(
             err, E_UNSUPPORTED,
             "%s does not manage keys and tokens. If its cluster runs on machines of its "

@@ -176,7 +176,7 @@ static bool masters_agree(struct retention_job *job)
     return !other && known && agreeing >= members_majority(&core->members);
 }
 
-/* The definition for which this key has another name than the plural, or NULL. */
+/* The CRD that `key` names by its singular or short name instead of its plural, or NULL. */
 static const struct actor *definition_meant(struct world *w, const char *key)
 {
     const char *dot = strchr(key, '.');

@@ -1,4 +1,4 @@
-/* Loads worlds from keyframes, and writes keyframes of worlds. */
+/* Loads the cluster's state (struct world) from a keyframe file, and saves it to one. */
 #include "master/history/replay_internal.h"
 
 #include "actors/world/image_read.h"

@@ -175,7 +175,8 @@ static void join_write(struct join_job *j, const struct object *old, struct str 
     struct command *c = command_new(old ? COMMAND_UPDATE : COMMAND_CREATE, kind_secret,
                                     istr_of(JOIN_NAMESPACE), name, j->request->user);
     c->body = body;
-    c->revision = old && !j->has_answer ? old->revision : 0; /* by then, the token is this key's */
+    /* The last write needs no precondition: by then the token is bound to this machine's key. */
+    c->revision = old && !j->has_answer ? old->revision : 0;
     request_send_command(j->request, c, join_recorded);
 }
 
@@ -242,7 +243,7 @@ static struct object *find_secret(struct world *w, const char *prefix, struct st
     return o ? object_ref(o) : NULL;
 }
 
-/* The query has waited for all that is committed. */
+/* Runs in a linearizable read, so this master's log has every committed entry. */
 static enum join_data compare_data(struct core *core, const struct join_request *asked)
 {
     uint64_t term;

@@ -143,7 +143,8 @@ static int decide_name(const struct join_request *q, const struct join_state *s,
             "since the backup that was restored. 'logship join' with a new token lets "
             "it in again",
             STR_ARGS(q->name));
-    /* After a restore the name has no key, or an earlier one. A node's old certificate does not beat a key. */
+    /* After a restore no key, or an outdated one, may be registered for the name; the node's certificate then proves
+     * its claim. Only a joining master may displace a registered key that way. */
     bool returns = q->is_that_node && (!s->holder || q->peer.n);
     bool may_take = heir || returns || (!s->holder && (q->has_listed_token || q->administrator));
     if (!holds && s->node && !may_take)

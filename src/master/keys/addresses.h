@@ -17,8 +17,8 @@ struct master_places {
     struct master_place slots[GATE_MEMBERS_MAX];
 };
 void master_places_take(struct core *core, struct master_places *out);
-/* A master that starts while others are down would tell nobody of these. So it keeps their addresses in a file, a line
- * "ID API NODE" for each. master_places_recall fills in, from such a text, those that are not known yet. */
+/* The text of the address cache, a line "ID API NODE" for each master. Without it, a master that starts while the
+ * others are down could not give their addresses to nodes and clients. master_places_recall fills in missing ones. */
 void master_places_put(const struct master_places *places, struct buf *text);
 void master_places_recall(struct master_places *places, struct str text);
 /* Should clients know it? Also one that is down now. */

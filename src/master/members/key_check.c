@@ -2,7 +2,7 @@
 
 #include "actors/world/world.h"
 
-/* Single Secrets may be sealed with another key since an earlier build let that happen. */
+/* The majority of a sample decides, because earlier releases could leave a few Secrets encrypted with another key. */
 enum key_evidence key_check_secrets(struct world *w,
                                     bool (*opens)(void *key, struct object *secret), void *key)
 {

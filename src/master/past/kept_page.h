@@ -10,7 +10,7 @@ struct kept_page {
     const struct past_filter *filter;
     bool oldest_first;
     size_t limit, room; /* changes, and about how many bytes; the first change always has room */
-    /* Both or none: they take the place of the filter's conditions, and of writing a change. */
+    /* Optional, as a pair: they replace the filter's conditions and the default JSON of a change. */
     bool (*wants)(void *ctx, const struct past_event *e);
     void (*put)(void *ctx, const struct past_event *e);
     void *ctx;

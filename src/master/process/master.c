@@ -252,9 +252,9 @@ static struct facts loop_facts(const struct master *m)
     uint64_t place = quorum_slot_of(o->core.id, o->core.server_count) - 1;
     snprintf(f.node_address, sizeof f.node_address, "%s", o->core.node_addresses[place]);
     /* One that listens on all addresses is reached at the same one as by nodes. */
-    struct str host = address_host(o->api.address);
     const char *port = strrchr(o->api.address, ':');
-    bool anywhere = port && (!host.n || str_is(host, "0.0.0.0") || str_is(host, "::"));
+    bool anywhere =
+        port && (!address_host(o->api.address).n || address_is_wildcard(o->api.address));
     mem_auto char *api =
         anywhere ? address_join(address_host(f.node_address), (unsigned)strtoul(port + 1, NULL, 10))
                  : mem_strdup(o->api.address);

@@ -113,12 +113,12 @@ static bool is_near_its_end(const X509 *certificate, int64_t now_s)
     int days = 0, seconds = 0;
     ASN1_TIME_diff(&days, &seconds, X509_get0_notBefore(certificate),
                    X509_get0_notAfter(certificate));
-    if (days > PKI_CA_DAYS) days = PKI_CA_DAYS; /* a renewed CA keeps its beginning */
+    if (days > PKI_CA_DAYS) days = PKI_CA_DAYS; /* renewal keeps a CA's notBefore */
     int64_t left_days = (tls_expires(certificate) - now_s) / SECONDS_A_DAY;
     return left_days < days / 3 || left_days < LAST_DAYS;
 }
 
-/* It was made while a clock was ahead. */
+/* Not valid yet, as when it was issued while a clock was ahead. */
 static bool begins_later(const X509 *certificate, int64_t now_s)
 {
     time_t now = (time_t)now_s;
@@ -135,7 +135,7 @@ bool authority_renew(struct authority *a, int64_t now_s)
     /* A copy keeps what others have put into it, such as the id by which its certificates name it. */
     X509 *fresh = X509_dup(old);
     assert(fresh);
-    /* Its time only grows, so a wrong clock cannot make it invalid for others. */
+    /* The validity period is only ever extended, so a renewal under a wrong clock stays valid on other machines. */
     if (ends) X509_time_adj_ex(X509_getm_notAfter(fresh), PKI_CA_DAYS, 0, &now);
     if (early) X509_time_adj_ex(X509_getm_notBefore(fresh), -1, 0, &now);
     if (!X509_sign(fresh, key, EVP_sha256())) {

@@ -81,3 +81,8 @@ int invitation_parse(struct str text, struct invitation *out, struct error *err)
     *out = read;
     return 0;
 }
+
+bool address_is_wildcard(const char *address)
+{
+    return str_is(address_host(address), "0.0.0.0") || str_is(address_host(address), "::");
+}

@@ -42,6 +42,7 @@ int invitation_parse(struct str text, struct invitation *out, struct error *err)
 
 /* Of "host:port", without the brackets around an IPv6 address. */
 struct str address_host(const char *address);
+bool address_is_wildcard(const char *address);      /* its host is 0.0.0.0 or :: */
 char *address_join(struct str host, unsigned port); /* mem_free */
 
 #endif
