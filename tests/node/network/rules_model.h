@@ -54,11 +54,31 @@ static inline void model_apply(struct rules_model *m, bool add)
     }
 }
 
+static inline bool is_endpoint_map(unsigned set)
+{
+    return set / 2 == MAP_TCP || set / 2 == MAP_UDP || set / 2 == MAP_SCTP;
+}
+
+/* A packet may meet the maps before a transaction, and SET_SELF after it. */
+static inline void model_check_self_stays(const struct rules_model *m)
+{
+    for (unsigned k = 0; k < m->change_count; k++) {
+        const struct model_element *self = &m->changes[k].element, *e;
+        if (m->changes[k].add || self->set / 2 != SET_SELF) continue;
+        for (size_t i = 0; (e = map_next(&m->elements, &i));)
+            if (is_endpoint_map(e->set) && e->set % 2 == self->set % 2 &&
+                memcmp(e->e.value.at, self->key.at, self->key.n / 2) == 0)
+                fail_msg("a pod leaves %s while packets are sent to it",
+                         service_sets[self->set].name);
+    }
+}
+
 /* Removals first, as in a transaction of the kernel. */
 static inline void model_commit(struct rules_model *m, struct frontends *f)
 {
     m->writer.change = model_change;
     frontends_write(f, &m->writer);
+    model_check_self_stays(m);
     model_apply(m, false);
     model_apply(m, true);
     m->total_changes += m->change_count;
@@ -71,11 +91,6 @@ static inline void model_free(struct rules_model *m)
     for (size_t i = 0; (e = map_next(&m->elements, &i));) mem_free(e);
     map_free(&m->elements);
     mem_free(m->changes);
-}
-
-static inline bool is_endpoint_map(unsigned set)
-{
-    return set / 2 == MAP_TCP || set / 2 == MAP_UDP || set / 2 == MAP_SCTP;
 }
 
 /* "SET KEY [outside] VALUE CHAIN". The numbers of endpoints depend on what happened before, so they

@@ -257,7 +257,7 @@ static void random_slice(struct scene *s)
         view_put_slice(s->view, "shop", service, name, http, list.data);
 }
 
-static void check_against_a_fresh_start(const struct scene *s)
+static void check_against_a_fresh_start(struct scene *s)
 {
     struct scene fresh = {0};
     buf_auto struct buf records = BUF_INIT;
@@ -267,6 +267,7 @@ static void check_against_a_fresh_start(const struct scene *s)
     view_end_sync(fresh.view, VIEW_CLUSTER, 1);
     frontends_put_node(&fresh.frontends);
     scene_settle(&fresh);
+    scene_settle(s); /* SET_SELF is a transaction behind */
     mem_auto char *changed = model_text(&s->kernel), *whole = model_text(&fresh.kernel);
     assert_string_equal(changed, whole);
     scene_close(&fresh);

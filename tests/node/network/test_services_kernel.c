@@ -1,5 +1,6 @@
 /* Services with the real kernel: a node with pods in network namespaces. */
 #include "node/network/namespaces.h"
+#include "node/network/services/ruleset.h"
 #include "node/network/services/services.h"
 #include "node/network/view_helper.h"
 
@@ -504,6 +505,43 @@ static void no_connection_is_lost_while_rules_change_and_the_agent_restarts(void
     close(before), close(answers);
 }
 
+/* Behind the agent's back. */
+static void tcp_endpoint_remove(const char *ip, uint16_t port, unsigned number)
+{
+    struct nft *nft;
+    struct ip address;
+    struct nft_element e = {0};
+    buf_auto struct buf table = BUF_INIT;
+    assert_true(ip_parse(str_of(ip), &address));
+    nft_put_ip(&e.key, address);
+    nft_put_port(&e.key, port);
+    nft_put_number(&e.key, number);
+    struct nft_changes *changes = nft_changes_new(service_sets, 2 * SERVICE_SETS_COUNT);
+    nft_remove(changes, set_of(MAP_TCP, address.size), &e);
+    assert_int_equal(nft_open(&nft, NULL), 0);
+    assert_int_equal(nft_tables(nft, "lstest-services-", &table, NULL), 0);
+    assert_int_equal(nft_commit(nft, table.data, changes, NULL), 0);
+    nft_changes_free(changes);
+    nft_close(nft);
+}
+
+/* What a packet finds if a transaction shortens the list between its two lookups. */
+static void a_number_that_has_just_gone_leads_to_the_first_endpoint(void **state)
+{
+    SCENE(state);
+    service_put(s, "NodePort", "'externalTrafficPolicy':'Local'", "");
+    endpoints_put(s, "a");
+    scene_settle(s);
+    endpoints_put(s, "ab");
+    scene_settle(s);
+    tcp_endpoint_remove("10.96.0.9", 80, 1);
+    tcp_endpoint_remove("fd96::9", 80, 1);
+    tcp_endpoint_remove("192.0.2.1", 30080, OUTSIDE_NUMBERS + 1);
+    assert_string_equal(reach_all(s, POD_C, "10.96.0.9", 80), "a");
+    assert_string_equal(reach_all(s, POD_C, "fd96::9", 80), "a");
+    assert_string_equal(reach_all(s, OUTSIDER, "192.0.2.1", 30080), "a");
+}
+
 static void affinity_outlives_a_restart_of_the_agent(void **state)
 {
     SCENE(state);
@@ -538,6 +576,7 @@ int main(void)
         TEST(pods_reach_node_ports_of_a_neighbour),
         TEST(a_nodes_address_leads_to_masters_on_loopback),
         TEST(no_connection_is_lost_while_rules_change_and_the_agent_restarts),
+        TEST(a_number_that_has_just_gone_leads_to_the_first_endpoint),
         TEST(affinity_outlives_a_restart_of_the_agent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

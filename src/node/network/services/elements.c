@@ -69,7 +69,19 @@ static void slot_change(const struct slots_change *c, bool add, unsigned slot)
     nft_put_ip(&e.value, t->ip);
     nft_put_port(&e.value, t->port);
     c->w->change(c->w, add, set_of(endpoint_map(key->protocol), key->ip.size), &e);
-    if (is_own_pod(c->f, t->ip)) refs_change(&c->f->self_refs, t->ip, add, c->w, SET_SELF);
+    if (!is_own_pod(c->f, t->ip)) return;
+    if (add)
+        refs_change(&c->f->self_refs, t->ip, true, c->w, SET_SELF);
+    else
+        buf_append(&c->f->self_released, &t->ip, sizeof t->ip);
+}
+
+void frontends_release_self(struct frontends *f, struct frontend_writer *w)
+{
+    const struct ip *ips = (const struct ip *)f->self_released.data;
+    for (size_t i = 0; i < f->self_released.len / sizeof *ips; i++)
+        refs_change(&f->self_refs, ips[i], false, w, SET_SELF);
+    buf_clear(&f->self_released);
 }
 
 struct slot_ref {

@@ -111,6 +111,7 @@ void frontends_free(struct frontends *f)
     map_free(&f->frontends);
     refs_free(&f->self_refs);
     refs_free(&f->cluster_ip_refs);
+    buf_free(&f->self_released);
     ruleset_free(&f->ruleset);
     mem_free(f->own.at);
     mem_free(f->pods.at);
@@ -220,6 +221,7 @@ void frontends_write(struct frontends *f, struct frontend_writer *w)
     static const struct frontend_plan nothing;
     struct list *it;
     pod_ranges_write(f, w);
+    frontends_release_self(f, w);
     while ((it = list_shift(&f->dirty))) {
         struct frontend *frontend = container_of(it, struct frontend, dirty);
         bool is_wanted = !list_empty(&frontend->candidates);
@@ -245,6 +247,7 @@ void frontends_forget(struct frontends *f)
     refs_free(&f->self_refs);
     refs_free(&f->cluster_ip_refs);
     f->self_refs = f->cluster_ip_refs = (struct map){0};
+    buf_clear(&f->self_released);
     f->own.count = f->pods.count = 0;
 }
 

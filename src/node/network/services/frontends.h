@@ -53,6 +53,7 @@ struct frontends {
     struct map frontends; /* by key */
     struct list dirty;
     struct map self_refs, cluster_ip_refs; /* struct address_refs */
+    struct buf self_released;              /* struct ip: see frontends_release_self */
     struct range_list own, pods;           /* what the kernel has */
     struct ip *node_ips;                   /* for node ports */
     unsigned node_ip_count;
@@ -97,6 +98,9 @@ void frontends_left(struct frontends *f);
 void frontend_write(struct frontends *f, struct frontend *frontend,
                     const struct frontend_plan *plan, enum frontend_kind kind,
                     struct frontend_writer *w);
+/* Endpoints leave SET_SELF one transaction after they left their maps. A packet that was sent to one just before must
+ * still be masqueraded if that pod is its client. */
+void frontends_release_self(struct frontends *f, struct frontend_writer *w);
 void frontend_free_slots(struct frontend *frontend);
 void ranges_write(struct range_list *have, const struct range_list *want, enum service_set set,
                   struct frontend_writer *w);

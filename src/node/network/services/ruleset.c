@@ -42,6 +42,19 @@ static const char sets_text[] =
     " flags dynamic,timeout; size 65535; }\n";
 
 static const char chains_text[] =
+    "  chain first$F {\n"
+    "    dnat $ip addr . port to $ip daddr . tcp dport . numgen random mod 1 map @tcp$F\n"
+    "    dnat $ip addr . port to $ip daddr . udp dport . numgen random mod 1 map @udp$F\n"
+    "    dnat $ip addr . port to $ip daddr . sctp dport . numgen random mod 1 map @sctp$F\n"
+    "  }\n"
+    "  chain first-outside$F {\n"
+    "    dnat $ip addr . port to $ip daddr . tcp dport . numgen random mod 1 offset 65536"
+    " map @tcp$F\n"
+    "    dnat $ip addr . port to $ip daddr . udp dport . numgen random mod 1 offset 65536"
+    " map @udp$F\n"
+    "    dnat $ip addr . port to $ip daddr . sctp dport . numgen random mod 1 offset 65536"
+    " map @sctp$F\n"
+    "  }\n"
     "  chain sticky$F {\n"
     "    $ip saddr != @own$F meta mark set meta mark or 0x4000\n"
     "    dnat $ip addr . port to $ip saddr . $ip daddr . meta l4proto . th dport map @last$F\n"
@@ -103,13 +116,15 @@ static const char hooks_text[] =
     "    ip6 saddr @own6 ip6 daddr != @pods6 masquerade fully-random\n"
     "  }\n";
 
-/* $N: the number of endpoints. */
+/* $N: the number of endpoints. A transaction may shorten the list after a packet was sent here. Its number may then be
+ * gone, but 0 is not. */
 static const char count_text[] =
     "  chain inside$F-$N {\n"
     "    $ip saddr != @own$F meta mark set meta mark or 0x4000\n"
     "    dnat $ip addr . port to $ip daddr . tcp dport . numgen random mod $N map @tcp$F\n"
     "    dnat $ip addr . port to $ip daddr . udp dport . numgen random mod $N map @udp$F\n"
     "    dnat $ip addr . port to $ip daddr . sctp dport . numgen random mod $N map @sctp$F\n"
+    "    goto first$F\n"
     "  }\n"
     "  chain outside$F-$N {\n"
     "    dnat $ip addr . port to $ip daddr . tcp dport . numgen random mod $N offset 65536"
@@ -118,6 +133,7 @@ static const char count_text[] =
     " map @udp$F\n"
     "    dnat $ip addr . port to $ip daddr . sctp dport . numgen random mod $N offset 65536"
     " map @sctp$F\n"
+    "    goto first-outside$F\n"
     "  }\n";
 
 /* $N: seconds. The one rule of this chain comes from nft_remember. */

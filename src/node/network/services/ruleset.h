@@ -10,6 +10,7 @@
  *   insideF-N   picks one of N endpoints from map tcpF, udpF or sctpF. Clients that are not pods of
  *               this node get an address of this node, so that answers come back here
  *   outsideF-N  the same, and clients keep their addresses
+ *   firstF      takes the first endpoint if the one that was picked has just gone
  *   stickyF     for session affinity: first asks map lastF, which endpoint the client had last
  *   keepF-T     after the choice: notes it in map lastF for T seconds
  *   refuse      for ports without endpoints */
