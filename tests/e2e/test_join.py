@@ -292,8 +292,11 @@ class Mistakes(MachinesTest):
         until(lambda: set(masters_of(a).values()) == {f"{m.address}:7000" for m in (a, b, c)})
 
         until(lambda: a.get("/api/v1/nodes/l"))
+        a.admin("keys", "rotate", "ca")  # so the node's certificate is due
+        until(lambda: "has joined since the backup" in a.admin("status", check=False).stdout)
         node.set_up("join", for_nodes)
         a.get(f"{SECRETS}/node-key-l")
+        until(lambda: "CertificateNotRenewed" not in str(a.get("/api/v1/nodes/l")["status"]))
 
 
 class MadeByHand(MachinesTest):

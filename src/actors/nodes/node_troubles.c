@@ -22,9 +22,10 @@ struct node_troubles {
 /* Conditions that are "True" when something is wrong. Others may mean anything. */
 static bool is_shortage(struct mp type)
 {
-    static const char *const types[] = {"MemoryPressure",    "DiskPressure",
-                                        "PIDPressure",       "NetworkUnavailable",
-                                        "PodPacketsDropped", "ServerCertificateExpiring"};
+    static const char *const types[] = {"MemoryPressure",       "DiskPressure",
+                                        "PIDPressure",          "NetworkUnavailable",
+                                        "PodPacketsDropped",    "ServerCertificateExpiring",
+                                        "CertificateNotRenewed"};
     for (size_t i = 0; i < sizeof types / sizeof *types; i++)
         if (mp_is(type, types[i])) return true;
     return false;

@@ -51,6 +51,11 @@ static void agent_on_beat(struct master_link *l, struct node_message *m)
     m->usage = agent_usage(agent_of(l));
 }
 
+static void agent_on_renewal_changed(struct master_link *l)
+{
+    agent_send_node_status_unchanged(agent_of(l));
+}
+
 void agent_send_node_status(struct agent *a)
 {
     if (a->link.welcomed) a->facts.ready_since_s = (int64_t)time(NULL);
@@ -120,6 +125,7 @@ static const struct master_link_events agent_link_events = {
     .hello = agent_on_hello,
     .welcome = agent_on_welcome,
     .beat = agent_on_beat,
+    .renewal_changed = agent_on_renewal_changed,
     .message = agent_on_message,
     .stopped = agent_on_link_stopped,
 };

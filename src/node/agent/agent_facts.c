@@ -49,6 +49,7 @@ void agent_facts(struct agent *a)
     line_value("/etc/os-release", "PRETTY_NAME", a->os_image, sizeof a->os_image);
     line_value("/etc/machine-id", "", a->machine_id, sizeof a->machine_id);
     a->facts = (struct node_facts){
+        .renewal = a->masters.renewal,
         .name = o->name,
         .address = a->network.address,
         .ranges = a->network.wish,

@@ -7,6 +7,7 @@
 #include "proto/node/invitation.h"
 #include "proto/record/record.h"
 
+#include <stdio.h>
 #include <time.h>
 #include <uv.h>
 
@@ -21,9 +22,9 @@ struct node_identity {
     struct node_identity_files files;
     struct tls_config *tls;
     uv_thread_t thread;
-    unsigned turn;     /* the master that answered last */
-    char trouble[400]; /* that was logged last */
-    uv_mutex_t lock;   /* guards the rest */
+    unsigned turn;   /* the master that answered last */
+    uv_mutex_t lock; /* guards the rest */
+    char trouble[IDENTITY_TROUBLE];
     uv_cond_t changed;
     bool woken, stopping;
     struct known_masters masters;
@@ -75,6 +76,16 @@ static bool identity_load_masters(struct node_identity *i, struct known_masters 
     return runs;
 }
 
+static void identity_note_trouble(struct node_identity *i, const char *text)
+{
+    uv_mutex_lock(&i->lock);
+    bool is_new = strncmp(i->trouble, text, sizeof i->trouble - 1) != 0;
+    snprintf(i->trouble, sizeof i->trouble, "%.*s", IDENTITY_TROUBLE - 1, text);
+    uv_mutex_unlock(&i->lock);
+    if (is_new && *text)
+        trace_error("node", "%s cannot renew its certificate: %s", i->files.name, text);
+}
+
 static int identity_round(struct node_identity *i)
 {
     struct known_masters masters;
@@ -88,11 +99,7 @@ static int identity_round(struct node_identity *i)
     struct error unusable = {0};
     if (tls_config_refresh(i->tls, &unusable) < 0) err = unusable, rc = E_INVALID;
     /* The link tells of masters that do not answer. */
-    if (rc && rc != E_CLOSED && rc != E_BUSY && strcmp(i->trouble, err.text) != 0) {
-        trace_error("node", "%s cannot renew its certificate: %s", i->files.name, err.text);
-        memcpy(i->trouble, err.text, sizeof i->trouble);
-    }
-    if (!rc) i->trouble[0] = '\0';
+    if (rc != E_CLOSED && rc != E_BUSY) identity_note_trouble(i, rc ? err.text : "");
     return rc;
 }
 
@@ -161,6 +168,13 @@ void node_identity_stop(struct node_identity *i)
 void node_identity_wake(struct node_identity *i)
 {
     if (i) identity_raise(i, &i->woken);
+}
+
+void node_identity_trouble(struct node_identity *i, char out[IDENTITY_TROUBLE])
+{
+    uv_mutex_lock(&i->lock);
+    memcpy(out, i->trouble, IDENTITY_TROUBLE);
+    uv_mutex_unlock(&i->lock);
 }
 
 void node_identity_masters(struct node_identity *i, struct known_masters *out)

@@ -23,5 +23,8 @@ void node_identity_stop(
 /* Something may have changed: the masters said so, or cannot be reached. Any thread. */
 void node_identity_wake(struct node_identity *i);
 void node_identity_masters(struct node_identity *i, struct known_masters *out); /* any thread */
+/* Why the certificate cannot be renewed, or "". Any thread. */
+enum { IDENTITY_TROUBLE = 400 };
+void node_identity_trouble(struct node_identity *i, char out[IDENTITY_TROUBLE]);
 
 #endif

@@ -136,6 +136,17 @@ static void master_link_on_open(struct link *link)
     master_link_say(l, &hello);
 }
 
+static void master_link_check_renewal(struct master_link *l)
+{
+    struct masters *m = l->masters;
+    char now[IDENTITY_TROUBLE];
+    if (!m->identity) return;
+    node_identity_trouble(m->identity, now);
+    if (strcmp(now, m->renewal) == 0) return;
+    memcpy(m->renewal, now, sizeof now);
+    l->events->renewal_changed(l);
+}
+
 static void master_link_on_heartbeat(uv_timer_t *timer)
 {
     struct master_link *l = timer->data;
@@ -150,6 +161,7 @@ static void master_link_on_heartbeat(uv_timer_t *timer)
     struct node_message beat = {.type = NODE_MESSAGE_HEARTBEAT};
     l->events->beat(l, &beat);
     master_link_say(l, &beat);
+    master_link_check_renewal(l);
 }
 
 static void master_link_welcomed(struct master_link *l, const struct node_message *m)

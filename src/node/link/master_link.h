@@ -23,9 +23,8 @@ struct masters {
     unsigned address_count;
     struct join_token token;
     struct tls_config *tls;
-    struct node_identity
-        *identity; /* of a node with a certificate, which has the addresses; or NULL */
-    struct known_addresses *known; /* what `addresses` points into then */
+    struct node_identity *identity; /* has the addresses; NULL: the node has no certificate */
+    struct known_addresses *known;  /* what `addresses` points into then */
     struct link_pool *pool; /* simulated nodes share connections; NULL: each node has its own */
     char *leader;           /* address of the leader, as far as known; NULL: unknown */
     char boot[40];          /* the machine's boot id */
@@ -33,6 +32,7 @@ struct masters {
     struct list waiting;    /* links that wait until they may connect */
     struct buf frame;       /* reused for each message that is sent */
     struct link_trouble trouble;
+    char renewal[IDENTITY_TROUBLE]; /* why the node's certificate cannot be renewed, or "" */
 };
 /* As in struct node_options; borrowed. */
 struct masters_access {
@@ -51,7 +51,8 @@ struct master_link_events {
     void (*beat)(struct master_link *l, struct node_message *m); /* fills in usage */
     /* Any other message, as listed in proto/node/node_message.h. */
     void (*message)(struct master_link *l, const struct node_message *m);
-    void (*stopped)(struct master_link *l); /* after master_link_stop; may be NULL */
+    void (*renewal_changed)(struct master_link *l); /* the Node's status should say so */
+    void (*stopped)(struct master_link *l);         /* after master_link_stop; may be NULL */
 };
 struct master_link {
     struct masters *masters;

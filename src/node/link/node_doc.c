@@ -58,6 +58,9 @@ static void list_conditions(const struct node_facts *f, struct record_list *list
     if (f->certificate)
         add_condition(list, "ServerCertificateExpiring", "True", "CertificateExpires",
                       f->certificate, f->ready_since_s);
+    if (f->renewal && *f->renewal)
+        add_condition(list, "CertificateNotRenewed", "True", "RenewalFailed", f->renewal,
+                      f->ready_since_s);
     add_condition(list, "Ready", f->not_ready ? "False" : "True",
                   f->not_ready ? "KubeletNotReady" : "KubeletReady",
                   f->not_ready ? f->not_ready : "the node agent is ready", f->ready_since_s);

@@ -27,8 +27,9 @@ struct node_facts {
     const char *not_ready;       /* why the node cannot run pods, or NULL */
     const char *packets_dropped; /* why the machine drops packets of pods, or NULL */
     const char *certificate;     /* what is wrong with that of the node's server, or NULL */
-    struct mp volumes_in_use;    /* an array of names, or MP_END */
-    bool brief;                  /* write only the Ready condition */
+    const char *renewal; /* why its certificate for the masters is not renewed; NULL or "": it is */
+    struct mp volumes_in_use; /* an array of names, or MP_END */
+    bool brief;               /* write only the Ready condition */
 };
 void node_put_body(const struct node_facts *f, struct buf *out);
 void node_put_status(const struct node_facts *f, struct buf *out);

@@ -44,6 +44,7 @@ static struct node_facts sim_facts(const struct sim_node *node, char address[16]
         .runtime = SIMULATED_RUNTIME,
         .architecture = "amd64",
         .ready_since_s = node->ready_since_s,
+        .renewal = node->sim->masters.renewal,
         .brief = true,
     };
 }
@@ -96,6 +97,11 @@ static void sim_on_beat(struct master_link *l, struct node_message *m)
     m->usage = sim_usage(sim_node_of(l));
 }
 
+static void sim_on_renewal_changed(struct master_link *l)
+{
+    sim_send_node_status(sim_node_of(l));
+}
+
 static void sim_on_welcome(struct master_link *l, const struct node_message *m)
 {
     (void)m;
@@ -141,6 +147,7 @@ static const struct master_link_events sim_link_events = {
     .welcome = sim_on_welcome,
     .beat = sim_on_beat,
     .message = sim_on_message,
+    .renewal_changed = sim_on_renewal_changed,
     .stopped = sim_on_stopped,
 };
 
