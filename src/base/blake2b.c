@@ -14,7 +14,7 @@ static void compress(uint64_t *state, const unsigned char *block, uint64_t count
     memcpy(v + 8, blake2b_initial, 64);
     v[12] ^= count;
     if (last) v[14] = ~v[14];
-    BLAKE2B_ROUNDS;
+    BLAKE2B_ROUNDS(BLAKE2B_TURN);
     for (int i = 0; i < 8; i++) state[i] ^= v[i] ^ v[i + 8];
 }
 

@@ -13,46 +13,46 @@ enum { BLAKE2B_PARAMETERS = 0x01010000 | BLAKE2B_BYTES };
 
 #define BLAKE2B_TURN(x, bits) ((x) >> (bits) | (x) << (64 - (bits)))
 
-#define BLAKE2B_MIX(a, b, c, d, x, y)                                                              \
+#define BLAKE2B_MIX(turn, a, b, c, d, x, y)                                                        \
     do {                                                                                           \
         v[a] = v[a] + m[x] + v[b];                                                                 \
-        v[d] = BLAKE2B_TURN(v[d] ^ v[a], 32);                                                      \
+        v[d] = turn(v[d] ^ v[a], 32);                                                              \
         v[c] += v[d];                                                                              \
-        v[b] = BLAKE2B_TURN(v[b] ^ v[c], 24);                                                      \
+        v[b] = turn(v[b] ^ v[c], 24);                                                              \
         v[a] = v[a] + m[y] + v[b];                                                                 \
-        v[d] = BLAKE2B_TURN(v[d] ^ v[a], 16);                                                      \
+        v[d] = turn(v[d] ^ v[a], 16);                                                              \
         v[c] += v[d];                                                                              \
-        v[b] = BLAKE2B_TURN(v[b] ^ v[c], 63);                                                      \
+        v[b] = turn(v[b] ^ v[c], 63);                                                              \
     } while (0)
 
 /* The columns, then the diagonals. */
-#define BLAKE2B_ROUND(s0, s1, s2, s3, s4, s5, s6, s7, s8, s9, s10, s11, s12, s13, s14, s15)        \
+#define BLAKE2B_ROUND(turn, s0, s1, s2, s3, s4, s5, s6, s7, s8, s9, s10, s11, s12, s13, s14, s15)  \
     do {                                                                                           \
-        BLAKE2B_MIX(0, 4, 8, 12, s0, s1);                                                          \
-        BLAKE2B_MIX(1, 5, 9, 13, s2, s3);                                                          \
-        BLAKE2B_MIX(2, 6, 10, 14, s4, s5);                                                         \
-        BLAKE2B_MIX(3, 7, 11, 15, s6, s7);                                                         \
-        BLAKE2B_MIX(0, 5, 10, 15, s8, s9);                                                         \
-        BLAKE2B_MIX(1, 6, 11, 12, s10, s11);                                                       \
-        BLAKE2B_MIX(2, 7, 8, 13, s12, s13);                                                        \
-        BLAKE2B_MIX(3, 4, 9, 14, s14, s15);                                                        \
+        BLAKE2B_MIX(turn, 0, 4, 8, 12, s0, s1);                                                    \
+        BLAKE2B_MIX(turn, 1, 5, 9, 13, s2, s3);                                                    \
+        BLAKE2B_MIX(turn, 2, 6, 10, 14, s4, s5);                                                   \
+        BLAKE2B_MIX(turn, 3, 7, 11, 15, s6, s7);                                                   \
+        BLAKE2B_MIX(turn, 0, 5, 10, 15, s8, s9);                                                   \
+        BLAKE2B_MIX(turn, 1, 6, 11, 12, s10, s11);                                                 \
+        BLAKE2B_MIX(turn, 2, 7, 8, 13, s12, s13);                                                  \
+        BLAKE2B_MIX(turn, 3, 4, 9, 14, s14, s15);                                                  \
     } while (0)
 
-/* Changes v[16] by the message m[16]. */
-#define BLAKE2B_ROUNDS                                                                             \
+/* Changes v[16] by the message m[16]. `turn` rotates to the right, as BLAKE2B_TURN does. */
+#define BLAKE2B_ROUNDS(turn)                                                                       \
     do {                                                                                           \
-        BLAKE2B_ROUND(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);                       \
-        BLAKE2B_ROUND(14, 10, 4, 8, 9, 15, 13, 6, 1, 12, 0, 2, 11, 7, 5, 3);                       \
-        BLAKE2B_ROUND(11, 8, 12, 0, 5, 2, 15, 13, 10, 14, 3, 6, 7, 1, 9, 4);                       \
-        BLAKE2B_ROUND(7, 9, 3, 1, 13, 12, 11, 14, 2, 6, 5, 10, 4, 0, 15, 8);                       \
-        BLAKE2B_ROUND(9, 0, 5, 7, 2, 4, 10, 15, 14, 1, 11, 12, 6, 8, 3, 13);                       \
-        BLAKE2B_ROUND(2, 12, 6, 10, 0, 11, 8, 3, 4, 13, 7, 5, 15, 14, 1, 9);                       \
-        BLAKE2B_ROUND(12, 5, 1, 15, 14, 13, 4, 10, 0, 7, 6, 3, 9, 2, 8, 11);                       \
-        BLAKE2B_ROUND(13, 11, 7, 14, 12, 1, 3, 9, 5, 0, 15, 4, 8, 6, 2, 10);                       \
-        BLAKE2B_ROUND(6, 15, 14, 9, 11, 3, 0, 8, 12, 2, 13, 7, 1, 4, 10, 5);                       \
-        BLAKE2B_ROUND(10, 2, 8, 4, 7, 6, 1, 5, 15, 11, 9, 14, 3, 12, 13, 0);                       \
-        BLAKE2B_ROUND(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);                       \
-        BLAKE2B_ROUND(14, 10, 4, 8, 9, 15, 13, 6, 1, 12, 0, 2, 11, 7, 5, 3);                       \
+        BLAKE2B_ROUND(turn, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);                 \
+        BLAKE2B_ROUND(turn, 14, 10, 4, 8, 9, 15, 13, 6, 1, 12, 0, 2, 11, 7, 5, 3);                 \
+        BLAKE2B_ROUND(turn, 11, 8, 12, 0, 5, 2, 15, 13, 10, 14, 3, 6, 7, 1, 9, 4);                 \
+        BLAKE2B_ROUND(turn, 7, 9, 3, 1, 13, 12, 11, 14, 2, 6, 5, 10, 4, 0, 15, 8);                 \
+        BLAKE2B_ROUND(turn, 9, 0, 5, 7, 2, 4, 10, 15, 14, 1, 11, 12, 6, 8, 3, 13);                 \
+        BLAKE2B_ROUND(turn, 2, 12, 6, 10, 0, 11, 8, 3, 4, 13, 7, 5, 15, 14, 1, 9);                 \
+        BLAKE2B_ROUND(turn, 12, 5, 1, 15, 14, 13, 4, 10, 0, 7, 6, 3, 9, 2, 8, 11);                 \
+        BLAKE2B_ROUND(turn, 13, 11, 7, 14, 12, 1, 3, 9, 5, 0, 15, 4, 8, 6, 2, 10);                 \
+        BLAKE2B_ROUND(turn, 6, 15, 14, 9, 11, 3, 0, 8, 12, 2, 13, 7, 1, 4, 10, 5);                 \
+        BLAKE2B_ROUND(turn, 10, 2, 8, 4, 7, 6, 1, 5, 15, 11, 9, 14, 3, 12, 13, 0);                 \
+        BLAKE2B_ROUND(turn, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);                 \
+        BLAKE2B_ROUND(turn, 14, 10, 4, 8, 9, 15, 13, 6, 1, 12, 0, 2, 11, 7, 5, 3);                 \
     } while (0)
 
 #endif

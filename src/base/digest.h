@@ -28,6 +28,8 @@ struct digest_job {
     struct digest *out;
 };
 void digest_many(const struct digest_job *jobs, size_t n);
+/* For tests and benchmarks: as on a processor with narrower vectors. */
+void digest_many_in_lanes(const struct digest_job *jobs, size_t n, unsigned most_lanes);
 void digest_add(struct digest *sum, const struct digest *d);
 void digest_sub(struct digest *sum, const struct digest *d);
 bool digest_equal(const struct digest *a, const struct digest *b);

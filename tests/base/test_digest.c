@@ -36,11 +36,11 @@ static void any_length_in_any_parts(void **state)
         for (int i = 0; i < 5; i++) check(bytes, n, &seed);
 }
 
-/* As many as there are, of any length, in any parts. */
+/* As many as there are, of any length, in any parts, with each width of vectors that this processor has. */
 static void many_at_once_are_the_same(void **state)
 {
     (void)state;
-    enum { JOBS = 21, PARTS = 4, ROUNDS = 2000 };
+    enum { JOBS = 21, PARTS = 4, ROUNDS = 4000 };
     unsigned char bytes[2 * LONGEST];
     unsigned seed = 7;
     print_message("seed %u\n", seed);
@@ -58,7 +58,7 @@ static void many_at_once_are_the_same(void **state)
                 parts[i][k] = (struct digest_part){bytes + rand_r(&seed) % LONGEST, n};
             }
         }
-        digest_many(jobs, count);
+        digest_many_in_lanes(jobs, count, round % 2 ? 8 : 4);
         for (size_t i = 0; i < count; i++) {
             struct digest one = digest_of_parts(jobs[i].parts, jobs[i].count);
             assert_memory_equal(&got[i], &one, sizeof one);
