@@ -19,13 +19,13 @@ BANNED = {
     r"\bsprintf\(": "snprintf or buf_printf",
     r"\bmalloc\(": "mem_alloc (base/mem.h)",
     r"\bcalloc\(": "mem_zalloc (base/mem.h)",
-    r"\bgettimeofday\(": "the host's clock (base/host.h)",
+    r"\b(gettimeofday|clock_gettime|time)\(": "base/clock.h",
     r"\b(TODO|FIXME|XXX)\b": "an issue, with its reason",
 }
 # These go by the clock of the majority of the masters.
 ONE_CLOCK = ("src/api/", "src/master/endpoints/")
-OWN_CLOCK = re.compile(r"\btime\(NULL\)|CLOCK_REALTIME|\breal_host\(|\breplay_moment\(")
-ALLOWED = {"src/base/mem.c"}
+OWN_CLOCK = re.compile(r"\bclock_wall_|CLOCK_REALTIME|\breal_host\(|\breplay_moment\(")
+ALLOWED = {"src/base/mem.c", "src/base/clock.h"}
 BY_HAND = "src/proto/record/by_hand.tsv"
 HAND_WRITING = {
     "msgpack": re.compile(r"mp_(put_map|put_array|begin)\("),

@@ -25,14 +25,6 @@ struct histogram {
     atomic_uint_least64_t sum;
 };
 
-/* By the monotonic clock, for durations. */
-static inline uint64_t histogram_now_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 static inline void histogram_add(struct histogram *h, uint64_t value)
 {
     unsigned i = 0;

@@ -1,5 +1,7 @@
 #include "base/trace.h"
 
+#include "base/clock.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,12 +21,11 @@ static void trace_write(enum trace_level level, const char *module, const char *
 {
     static const char *const names[] = {"DEBUG", "INFO", "WARN", "ERROR"};
     char line[2048];
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
+    int64_t now_ms = clock_wall_ms();
     struct tm utc;
-    gmtime_r(&now.tv_sec, &utc);
+    gmtime_r(&(time_t){now_ms / 1000}, &utc);
     size_t n = strftime(line, sizeof line, "%Y-%m-%dT%H:%M:%S", &utc);
-    n += (size_t)snprintf(line + n, sizeof line - n, ".%03ldZ %s %s: ", now.tv_nsec / 1000000,
+    n += (size_t)snprintf(line + n, sizeof line - n, ".%03ldZ %s %s: ", (long)(now_ms % 1000),
                           names[level], module);
     int more = vsnprintf(line + n, sizeof line - n - 1, format, args);
     n = more < 0 || n + (size_t)more > sizeof line - 2 ? sizeof line - 2 : n + (size_t)more;

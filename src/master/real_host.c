@@ -1,23 +1,20 @@
 #include "master/real_host.h"
 
+#include "base/clock.h"
+
 #include <sodium.h>
 #include <string.h>
-#include <time.h>
 
 static uint64_t real_monotonic_ms(struct host *h)
 {
     (void)h;
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+    return clock_now_ms();
 }
 
 static int64_t real_wall_ms(struct host *h)
 {
     (void)h;
-    struct timespec t;
-    clock_gettime(CLOCK_REALTIME, &t);
-    return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
+    return clock_wall_ms();
 }
 
 /* Names of pods take a few random bytes each: the system is asked for many at a time. */

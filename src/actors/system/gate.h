@@ -9,8 +9,7 @@
 #define LOGSHIP_ACTORS_SYSTEM_GATE_H
 
 #include "actors/system/system.h"
-
-#include <time.h>
+#include "base/clock.h"
 
 enum freshness { FRESH_ANY, FRESH_LINEARIZABLE };
 
@@ -162,9 +161,7 @@ static inline struct world *gate_live(const struct gate *g, struct system *s)
  * wrong. Any thread. */
 static inline int64_t gate_wall_us(struct gate *g)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return now.tv_sec * 1000000 + now.tv_nsec / 1000 + atomic_load(&g->correction_ms) * 1000;
+    return clock_wall_us() + atomic_load(&g->correction_ms) * 1000;
 }
 static inline int64_t gate_wall_ms(struct gate *g)
 {

@@ -6,12 +6,12 @@
 #include "api/server/handlers.h"
 #include "api/server/reply.h"
 #include "api/server/request_metrics.h"
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/metric_text.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
 struct metrics {
@@ -70,9 +70,7 @@ static void metrics_put_process(int64_t now_s, struct buf *out)
         uint64_t value = 0;
         if (str_to_u64(word, &value)) values[at] = value;
     }
-    struct timespec up;
-    clock_gettime(CLOCK_BOOTTIME, &up);
-    double tick = (double)sysconf(_SC_CLK_TCK), booted = (double)(now_s - up.tv_sec);
+    double tick = (double)sysconf(_SC_CLK_TCK), booted = (double)(now_s - clock_uptime_s());
     metric_put(out, "process_cpu_seconds_total", "counter", "User and system time spent.",
                (double)(values[USER] + values[SYSTEM]) / tick);
     metric_put(out, "process_resident_memory_bytes", "gauge", "Resident memory.",

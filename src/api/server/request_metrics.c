@@ -1,6 +1,7 @@
 #include "api/server/request_metrics.h"
 
 #include "api/server/request.h"
+#include "base/clock.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/metric_text.h"
@@ -143,7 +144,7 @@ static struct series *series_of(struct request_metrics *m, const struct sort *so
 void request_begins(struct request *r)
 {
     const struct tls_peer *peer = http_peer(r->x);
-    r->began_us = histogram_now_us();
+    r->began_us = clock_now_us();
     int64_t left_s =
         peer && peer->expires_s ? peer->expires_s - gate_wall_s(r->api->options.gate) : 0;
     if (left_s > 0) histogram_add(&r->api->metrics->certificates, (uint64_t)left_s);
@@ -170,7 +171,7 @@ void request_ends(struct request *r)
     struct series *s = series_of(r->api->metrics, &sort);
     while (i + 1 < CODES && codes[i] != code) i++;
     atomic_fetch_add_explicit(&s->answers[i], 1, memory_order_relaxed);
-    histogram_add(&s->times, histogram_now_us() - r->began_us);
+    histogram_add(&s->times, clock_now_us() - r->began_us);
 }
 
 /* --- telling --- */

@@ -1,5 +1,6 @@
 #include "api/webhooks/webhooks_internal.h"
 
+#include "base/clock.h"
 #include "base/histogram.h"
 #include "base/mem.h"
 #include "proto/policy/match_conditions.h"
@@ -165,7 +166,7 @@ static void count_call(const struct webhook *h, bool failed)
         .operation = rule_operation_name(h->of->r->operation),
         .failed = failed,
         .code = h->result.http >= 400 ? h->result.http : 200,
-        .us = histogram_now_us() - h->began_us,
+        .us = clock_now_us() - h->began_us,
     };
     webhook_metrics_count(h->of->w->metrics, &o);
 }
@@ -224,7 +225,7 @@ int webhook_call(struct webhook *h)
     const char *version = admission_review_version(mp_get(h->doc, "admissionReviewVersions"));
     h->called = true;
     h->unreached = false;
-    h->began_us = histogram_now_us();
+    h->began_us = clock_now_us();
     if (h->result.http >= 400) return h->result.http; /* its conditions cannot be evaluated */
     if (v->r->dry_run && !bears_dry_run(h)) {
         result_refuse(&h->result, 400, "BadRequest",

@@ -1,5 +1,6 @@
 /* The cluster under load: a new one, or one that runs already. */
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/mem.h"
 #include "cli/access/credentials.h"
 #include "cli/access/session.h"
@@ -89,7 +90,7 @@ static int bench_wait_nodes(const struct bench_request *b, const char *address,
                             struct tls_config *tls, struct error *err)
 {
     unsigned long long ready = 0, limit_s = 120 + b->nodes / 500;
-    for (time_t end = time(NULL) + (time_t)limit_s; time(NULL) < end;) {
+    for (time_t end = clock_wall_s() + (time_t)limit_s; clock_wall_s() < end;) {
         /* Thousands of nodes are many megabytes, and the masters are busy with them. */
         unsigned long long known = known_nodes(address, tls);
         ready = known < b->nodes ? 0 : ready_nodes(address, tls);

@@ -1,15 +1,12 @@
 #include "cli/bench/bench_local.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "proto/codec/json.h"
 
-#include <time.h>
-
 double bench_thread_s(void)
 {
-    struct timespec t;
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
-    return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
+    return (double)clock_read_us(CLOCK_THREAD_CPUTIME_ID) / 1e6;
 }
 
 struct doc *bench_doc(const char *json)

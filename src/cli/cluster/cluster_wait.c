@@ -1,6 +1,7 @@
 #include "cli/cluster/cluster_wait.h"
 
 #include "base/arena.h"
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/map.h"
 #include "base/mem.h"
@@ -15,13 +16,6 @@
 #include <time.h>
 
 enum { DISK_FULL_BYTES = 1 << 20 };
-
-static uint64_t now_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 /* A master cannot even log that its disk is full. */
 static const char *disk_note(const struct cluster_dir *d)
@@ -50,12 +44,12 @@ static void tell_ended(const struct cluster_dir *d, const char *name)
 static void look_for_ended_masters(const struct cluster_dir *d, const struct processes *p)
 {
     enum { MOST_MS = 15000 };
-    uint64_t until_ms = now_ms() + MOST_MS;
+    uint64_t until_ms = clock_now_ms() + MOST_MS;
     for (unsigned k = 1; k <= d->settings.masters; k++) {
         mem_auto char *name = mem_printf("m%llu", cluster_master(d, k));
         pid_t pid = processes_find(p, name);
         if (!pid || !cluster_has_master(d, k)) continue; /* not started: that was said before */
-        while (process_alive(pid) && !cluster_master_has_started(d, k) && now_ms() < until_ms)
+        while (process_alive(pid) && !cluster_master_has_started(d, k) && clock_now_ms() < until_ms)
             nanosleep(&(struct timespec){0, 50000000}, NULL);
         if (!process_alive(pid)) tell_ended(d, name);
     }
@@ -163,11 +157,11 @@ void cluster_wait_nodes(const struct cluster_dir *d, const struct nodes_started 
 {
     enum { MOST_MS = 30000, PAUSE_MS = 50 };
     struct nodes_wait w = {.d = d, .started = started};
-    uint64_t began = now_ms();
+    uint64_t began = clock_now_ms();
     if (!d->settings.nodes && !d->settings.sim_nodes) return;
-    for (uint64_t from = began;; from = now_ms()) {
+    for (uint64_t from = began;; from = clock_now_ms()) {
         look(&w);
-        uint64_t now = now_ms(), pause = now - from > PAUSE_MS ? now - from : PAUSE_MS;
+        uint64_t now = clock_now_ms(), pause = now - from > PAUSE_MS ? now - from : PAUSE_MS;
         if (!w.count || !w.some_may_come || now + pause > began + MOST_MS) break;
         nanosleep(&(struct timespec){(time_t)(pause / 1000), (long)(pause % 1000) * 1000000}, NULL);
     }

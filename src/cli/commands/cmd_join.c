@@ -1,6 +1,7 @@
 /* logship join: this machine becomes a node or a master of a cluster. logship move: it has another address. */
 #include "cli/commands/commands.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/text_file.h"
@@ -11,7 +12,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 #include <uv.h>
 
 static const char about_join[] =
@@ -37,7 +37,7 @@ static int join_clear_dir(const struct machine *m, uint64_t id, struct error *er
 {
     const char *dir = master_setup_dir(m, id), *old = master_setup_option(m, "--dir");
     mem_auto char *identity = mem_printf("%s/identity", dir),
-                  *aside = mem_printf("%s.before-%lld", dir, (long long)time(NULL));
+                  *aside = mem_printf("%s.before-%lld", dir, (long long)clock_wall_s());
     if (files_exists(identity)) {
         if (rename(dir, aside)) return files_errno(err, "rename", dir);
         old = aside;

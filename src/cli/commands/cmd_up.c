@@ -2,6 +2,7 @@
 #include "cli/commands/commands.h"
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/str.h"
@@ -21,7 +22,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 static const char about_up[] =
@@ -179,7 +179,7 @@ static int up_run(struct up_args *w, struct cluster_dir *d, struct error *err)
     unsigned lost = 0;
     if (!rc) rc = up_masters(d, w, &p, &lost, err);
     if (!rc) rc = cluster_wait_masters(d, &p, err);
-    struct nodes_started nodes = {&p, p.count, (int64_t)time(NULL)};
+    struct nodes_started nodes = {&p, p.count, clock_wall_s()};
     if (!rc) rc = up_nodes(d, w, &p, err);
     if (!rc && !w->nodes_missing) cluster_wait_nodes(d, &nodes);
     if (!rc && !lost && !d->settings.started) {

@@ -1,5 +1,6 @@
 #include "cli/machine/master_restore.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "cli/machine/master_setup.h"
@@ -9,7 +10,6 @@
 #include "node/host/dial.h"
 #include "proto/node/invitation.h"
 
-#include <time.h>
 #include <unistd.h>
 
 static int refuse_seal_key(const char *file, struct error *err)
@@ -97,7 +97,7 @@ static int restore_data(struct machine *m, const char *path, uint64_t last_maste
     if (rc) return rc;
     struct restore_options options = {.into = m->data_dir,
                                       .alone = true,
-                                      .now_ms = (int64_t)time(NULL) * 1000,
+                                      .now_ms = clock_wall_s() * 1000,
                                       .check = check_restored,
                                       .last_master = last_master,
                                       .ctx = m};

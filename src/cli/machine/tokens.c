@@ -1,12 +1,12 @@
 #include "cli/machine/tokens.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "proto/node/invitation.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 #define TOKEN_SECRETS "/api/v1/namespaces/" JOIN_NAMESPACE "/secrets"
 
@@ -50,8 +50,8 @@ static void print_token(struct mp metadata)
     int64_t expires_s = time_parse_s(mp_str(mp_get(notes, JOIN_EXPIRES)));
     int skipped = (int)strlen(JOIN_TOKEN_PREFIX);
     if (!str_starts(name, JOIN_TOKEN_PREFIX) || !role.n) return;
-    buf_puts(&end, !expires_s ? "never" : expires_s > time(NULL) ? "in " : "expired");
-    if (expires_s > time(NULL)) time_put_age(expires_s - time(NULL), &end);
+    buf_puts(&end, !expires_s ? "never" : expires_s > clock_wall_s() ? "in " : "expired");
+    if (expires_s > clock_wall_s()) time_put_age(expires_s - clock_wall_s(), &end);
     if (!user.n) user = STR("-");
     printf("%-10.*s %-8.*s %-10s %.*s\n", (int)name.n - skipped, name.p + skipped, STR_ARGS(role),
            end.data, STR_ARGS(user));

@@ -1,4 +1,5 @@
 /* logship past get and logship past describe: kubectl itself, on the cluster as it was. */
+#include "base/clock.h"
 #include "base/mem.h"
 #include "cli/past/past.h"
 #include "cli/past/text/local_time.h"
@@ -7,7 +8,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
 struct get_args {
@@ -68,14 +68,12 @@ static int put_server(const struct get_args *w, struct buf *out, struct error *e
     struct kube_access access;
     struct kubeconfig *files = kubeconfig_new();
     struct time_zone *zone = local_zone();
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
     int rc = access_find(&w->access, files, &access, err);
     if (!rc) {
         size_t n = strlen(access.server);
         while (n && access.server[n - 1] == '/') n--;
         buf_printf(out, "--server=%.*s/logship/at/", (int)n, access.server);
-        rc = put_moment(zone, now.tv_sec * 1000, w->as_of, out, err);
+        rc = put_moment(zone, clock_wall_s() * 1000, w->as_of, out, err);
     }
     time_zone_free(zone);
     kubeconfig_free(files);

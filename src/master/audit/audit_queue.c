@@ -1,6 +1,6 @@
 #include "master/audit/audit_queue.h"
 
-#include <time.h>
+#include "base/clock.h"
 
 void audit_queue_init(struct audit_queue *q, size_t bytes_max, size_t events_max)
 {
@@ -30,16 +30,6 @@ bool audit_queue_put(struct audit_queue *q, struct str line)
     return fits;
 }
 
-static struct timespec after(unsigned ms)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    t.tv_sec += ms / 1000;
-    t.tv_nsec += (long)(ms % 1000) * 1000000;
-    if (t.tv_nsec >= 1000000000) t.tv_sec++, t.tv_nsec -= 1000000000;
-    return t;
-}
-
 /* Sleeps until there are `wanted` events, the queue closes, or the time has come (NULL: never). Locked. */
 static void sleep_until(struct audit_queue *q, size_t wanted, const struct timespec *end)
 {
@@ -57,7 +47,7 @@ size_t audit_queue_take(struct audit_queue *q, size_t wanted, unsigned gather_ms
 {
     pthread_mutex_lock(&q->lock);
     sleep_until(q, 1, NULL);
-    struct timespec end = after(gather_ms);
+    struct timespec end = clock_deadline(gather_ms);
     sleep_until(q, wanted, &end);
     struct buf empty = *lines;
     size_t count = q->waiting;
@@ -78,7 +68,7 @@ void audit_queue_done(struct audit_queue *q, size_t events, size_t bytes)
 
 bool audit_queue_pause(struct audit_queue *q, unsigned ms)
 {
-    struct timespec end = after(ms);
+    struct timespec end = clock_deadline(ms);
     pthread_mutex_lock(&q->lock);
     sleep_until(q, SIZE_MAX, &end);
     bool open = !q->closing;

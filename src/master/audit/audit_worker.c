@@ -1,11 +1,11 @@
 #include "master/audit/audit_worker.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/trace.h"
 
 #include <signal.h>
 #include <stdio.h>
-#include <time.h>
 
 enum { RETRY_MS = 1000, STOP_S = 3, SPARE_BYTES = 1 << 20 };
 
@@ -102,11 +102,9 @@ void audit_worker_start(struct audit_worker *w, size_t bytes_max, size_t events_
 
 void audit_worker_stop(struct audit_worker *w)
 {
-    struct timespec end;
     audit_queue_close(&w->queue);
-    clock_gettime(CLOCK_REALTIME, &end);
-    end.tv_sec += STOP_S;
-    if (!pthread_timedjoin_np(w->thread, NULL, &end))
+    struct timespec end = clock_deadline(STOP_S * UINT64_C(1000));
+    if (!pthread_clockjoin_np(w->thread, NULL, CLOCK_MONOTONIC, &end))
         buf_free(&w->queue.lines);
     else
         trace_error("audit", "the last events for the back end '%s' are lost: it does not finish",

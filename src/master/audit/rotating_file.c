@@ -1,5 +1,6 @@
 #include "master/audit/rotating_file.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/trace.h"
@@ -10,7 +11,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #define STAMP "2026-01-31T03-12-00.040"
@@ -78,7 +78,8 @@ static void remove_old(const struct rotating_file *f, const struct names *n)
     for (size_t i = 0; i < count; i++) {
         int64_t made_s = stamp_time_s(stamp_of(n, str_of(files[i])));
         bool too_many = f->backup_max && count - i > f->backup_max;
-        bool too_old = f->days_max && made_s && made_s + (int64_t)f->days_max * DAY_S < time(NULL);
+        bool too_old =
+            f->days_max && made_s && made_s + (int64_t)f->days_max * DAY_S < clock_wall_s();
         mem_auto char *path = mem_printf("%s%s", n->dir, files[i]);
         if (too_many || too_old) unlink(path);
         mem_free(files[i]);
@@ -89,9 +90,7 @@ static void remove_old(const struct rotating_file *f, const struct names *n)
 /* A name that no file has, and that comes after the last one even if the clock was set back. */
 static char *backup_path(struct rotating_file *f, const struct names *n)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    int64_t ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    int64_t ms = clock_wall_ms();
     for (f->renamed_ms = ms > f->renamed_ms ? ms : f->renamed_ms + 1;; f->renamed_ms++) {
         char stamp[TIME_TEXT];
         time_format_ms(f->renamed_ms, stamp);

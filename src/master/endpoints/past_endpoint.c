@@ -6,6 +6,7 @@
 #include "api/auth/audit.h"
 #include "api/auth/viewer.h"
 #include "api/server/reply.h"
+#include "base/clock.h"
 #include "base/inbox.h"
 #include "base/mem.h"
 #include "master/incident/incident.h"
@@ -321,7 +322,7 @@ static int asking_find(struct asking *a, struct past_log *log)
     for (int i = 0; i < TRIES; i++) {
         buf_clear(&a->question.json);
         rc = past_log_refresh(log, &a->question.err);
-        a->question.end_ms = past_clock_ms() + QUESTION_MS;
+        a->question.end_ms = clock_now_ms() + QUESTION_MS;
         log->end_ms = a->question.end_ms + LATE_MS;
         log->left = &a->gone;
         if (!rc) rc = a->answer(&a->question, log);

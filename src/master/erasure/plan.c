@@ -1,5 +1,6 @@
 #include "master/erasure/plan.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "master/erasure/old_documents.h"
 #include "master/erasure/present.h"
@@ -343,9 +344,9 @@ static int plan_body(struct erasure_walk *w, struct error *err)
 /* What the core has folded may be on its way to this master's disk. */
 static int wait_for(struct past_log *log, uint64_t revision, struct error *err)
 {
-    uint64_t end = past_clock_ms() + WAIT_MS;
+    uint64_t end = clock_now_ms() + WAIT_MS;
     int rc = past_log_refresh(log, err);
-    while (!rc && log->last_revision < revision && past_clock_ms() < end) {
+    while (!rc && log->last_revision < revision && clock_now_ms() < end) {
         nanosleep(&(struct timespec){.tv_nsec = 20 * 1000 * 1000}, NULL);
         rc = past_log_refresh(log, err);
     }
@@ -410,7 +411,7 @@ int erasure_plan(struct erasure_plan *p, struct past_log *log)
         .plan = p,
         .log = log,
         .erasure = {.by = p->by, .time = str_of(time), .after = p->after, .fields = p->fields}};
-    log->end_ms = past_clock_ms() + PLAN_MS;
+    log->end_ms = clock_now_ms() + PLAN_MS;
     int rc = plan_run(&w, &p->err);
     log->end_ms = 0;
     object_unref(w.present);

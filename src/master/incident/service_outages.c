@@ -1,5 +1,6 @@
 /* Whole and partial outages of Services, with their causes. The whole ones of a single Service are searched through all
  * of the log (past/outages.c), and get their causes from here as far as the scene reaches. */
+#include "base/clock.h"
 #include "base/mem.h"
 #include "master/incident/incident.h"
 #include "master/incident/report.h"
@@ -58,7 +59,7 @@ static void add_outage(struct report *r, struct trouble *t, struct mp told,
     record_list_auto struct record_list members = {0};
     if (told.type == MP_END) report_add_time(r, t, &members);
     if (told.type == MP_END) put_text(r, t, &text);
-    if (past_clock_ms() < r->describer.q->end_ms)
+    if (clock_now_ms() < r->describer.q->end_ms)
         report_add_verdict(r, t, &members);
     else
         r->scene.incomplete = true;

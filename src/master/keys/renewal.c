@@ -1,12 +1,12 @@
 #include "master/keys/renewal.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "proto/codec/base64.h"
 
 #include <inttypes.h>
-#include <time.h>
 
 int holder_load(struct key_list *holder, const char *cert_file, const char *key_file,
                 struct error *err)
@@ -32,11 +32,11 @@ int renewal_of_master(const struct master_options *o, struct authority *a, bool 
                       struct error *err)
 {
     key_list_auto struct key_list own = {0};
-    *renewed = authority_renew(a, time(NULL));
+    *renewed = authority_renew(a, clock_wall_s());
     int rc = *renewed ? authority_save(a, o->ca_file, o->ca_key_file, err) : 0;
     if (!rc && *renewed) trace_info("core", "has renewed the certificate of the CA");
     if (!rc) rc = holder_load(&own, o->cert_file, o->key_file, err);
-    if (rc || !authority_finds_due(&a->trusted, &own, time(NULL))) return rc;
+    if (rc || !authority_finds_due(&a->trusted, &own, clock_wall_s())) return rc;
     rc = authority_issue_again(a, &own, NULL, err);
     if (!rc) rc = holder_save(&own, o->cert_file, o->key_file, err);
     if (rc) return error_wrap(err, rc, "renewing %s", o->cert_file);
@@ -89,7 +89,8 @@ int renewal_of_administrator(const char *kubeconfig, const struct authority *a,
     buf_auto struct buf text = BUF_INIT;
     mem_auto char *file = mem_printf("%s.pem", kubeconfig);
     int rc = 0;
-    if (key_list_load(&admin, file, NULL) || authority_finds_due(&a->trusted, &admin, time(NULL))) {
+    if (key_list_load(&admin, file, NULL) ||
+        authority_finds_due(&a->trusted, &admin, clock_wall_s())) {
         rc = authority_issue(a, &request, &admin, err);
         if (!rc) rc = key_list_save(&admin, file, err);
         if (!rc) trace_info("core", "has made a new certificate for %s", kubeconfig);

@@ -7,13 +7,13 @@ static struct corrected_clock *clock_of(struct host *h)
     return container_of(h, struct corrected_clock, host);
 }
 
-static uint64_t clock_monotonic_ms(struct host *h)
+static uint64_t corrected_monotonic_ms(struct host *h)
 {
     struct corrected_clock *c = clock_of(h);
     return c->real->monotonic_ms(c->real);
 }
 
-static int64_t clock_wall_ms(struct host *h)
+static int64_t corrected_wall_ms(struct host *h)
 {
     struct corrected_clock *c = clock_of(h);
     int64_t wall_ms = c->real->wall_ms(c->real);
@@ -21,7 +21,7 @@ static int64_t clock_wall_ms(struct host *h)
     return wall_ms + clock_check_correction(&c->check, c->real->monotonic_ms(c->real), wall_ms);
 }
 
-static void clock_random(struct host *h, void *bytes, size_t n)
+static void corrected_random(struct host *h, void *bytes, size_t n)
 {
     struct corrected_clock *c = clock_of(h);
     c->real->random(c->real, bytes, n);
@@ -29,7 +29,8 @@ static void clock_random(struct host *h, void *bytes, size_t n)
 
 void corrected_clock_init(struct corrected_clock *c, struct host *real, bool corrects)
 {
-    *c = (struct corrected_clock){.host = {clock_monotonic_ms, clock_wall_ms, clock_random},
-                                  .real = real,
-                                  .corrects = corrects};
+    *c = (struct corrected_clock){
+        .host = {corrected_monotonic_ms, corrected_wall_ms, corrected_random},
+        .real = real,
+        .corrects = corrects};
 }

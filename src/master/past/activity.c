@@ -1,6 +1,7 @@
 /* "Who changed what, and when?" without the fields: changes counted for each step of time, user, resource and
  * namespace, the newest first. No object is folded, so it covers days where `changes` gives a page. */
 #include "base/arena.h"
+#include "base/clock.h"
 #include "master/history/caller_finder.h"
 #include "master/history/moment_fields.h"
 #include "master/past/question.h"
@@ -88,7 +89,7 @@ static void count_change(struct activity *a, const struct past_event *e)
 static int count_changes(struct activity *a)
 {
     const struct past_filter *f = &a->filter;
-    uint64_t end_ms = past_clock_ms() + PAGE_MS, block = past_filter_before(f, block_of(f->until));
+    uint64_t end_ms = clock_now_ms() + PAGE_MS, block = past_filter_before(f, block_of(f->until));
     while (block != NO_BLOCK) {
         struct past_events found = {0};
         int rc = past_filter_run(f, &block, RUN_MAX, false, &found, &a->q->err);
@@ -97,7 +98,7 @@ static int count_changes(struct activity *a)
         if (rc) return rc;
         block = past_filter_before(f, block ? block - 1 : NO_BLOCK);
         bool full = a->tallies.count >= PAGE_TALLIES || a->objects.count >= PAGE_OBJECTS;
-        if (block == NO_BLOCK || (!full && past_clock_ms() < end_ms)) continue;
+        if (block == NO_BLOCK || (!full && clock_now_ms() < end_ms)) continue;
         a->next = block_last(block);
         return 0;
     }

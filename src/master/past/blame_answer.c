@@ -2,6 +2,7 @@
  *
  * The log is read backwards. An event that changes a body has all of it, so nothing is folded, and of an object with
  * very many changes the newest ones are told in any case. */
+#include "base/clock.h"
 #include "base/mem.h"
 #include "master/history/caller_finder.h"
 #include "master/past/change_json.h"
@@ -169,7 +170,7 @@ static int read_log_backwards(struct blaming *b)
         rc = past_filter_run(f, &block, run, false, &found, &b->q->err);
         for (size_t i = found.count; !rc && !b->ended && i--;) {
             rc = take_event(b, &found.items[i]);
-            if (rc || b->ended || !b->blame.count || past_clock_ms() < b->q->end_ms) continue;
+            if (rc || b->ended || !b->blame.count || clock_now_ms() < b->q->end_ms) continue;
             settle_unknown(b, (struct mp){0}, "tooMany");
             b->ended = true;
         }

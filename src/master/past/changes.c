@@ -1,4 +1,5 @@
 /* "What was changed?": events with their fields, newest or oldest first, page by page. */
+#include "base/clock.h"
 #include "base/mem.h"
 #include "master/history/caller_finder.h"
 #include "master/past/kept_page.h"
@@ -73,7 +74,7 @@ static int find_events(struct page *p)
         block = p->oldest_first ? past_filter_after(f, block + 1)
                                 : past_filter_before(f, block ? block - 1 : NO_BLOCK);
         if (run < RUN_MAX) run *= 2;
-        if (block == NO_BLOCK || past_clock_ms() < p->q->end_ms) continue;
+        if (block == NO_BLOCK || clock_now_ms() < p->q->end_ms) continue;
         p->next = p->oldest_first ? block_first(block) : block_last(block);
         return 0;
     }
@@ -163,7 +164,7 @@ static int put_logged(struct page *p, struct past_log *log, struct record_list *
     size_t shown = 0;
     int rc = find_events(p);
     while (!rc && shown < p->events.count && items->items.len < PAGE_BYTES &&
-           (!shown || past_clock_ms() < p->q->end_ms)) {
+           (!shown || clock_now_ms() < p->q->end_ms)) {
         rc = put_part(p, log, items);
         shown = items->count - p->kept;
     }

@@ -1,4 +1,5 @@
 /* "What is different between then and then?": each object that was changed in between, with its fields. */
+#include "base/clock.h"
 #include "base/mem.h"
 #include "master/history/caller_finder.h"
 #include "master/past/change_json.h"
@@ -96,7 +97,7 @@ static int collect(struct diff *d)
         rc = past_filter_run(f, &block, RUN, true, &found, &d->q->err);
         for (size_t i = 0; i < found.count; i++) add_event(d, &found.items[i]);
         past_events_clear(&found);
-        if (!rc && (d->objects.count > OBJECTS_MAX || past_clock_ms() > d->q->end_ms))
+        if (!rc && (d->objects.count > OBJECTS_MAX || clock_now_ms() > d->q->end_ms))
             return refuse_size(d);
     }
     return rc;

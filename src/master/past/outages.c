@@ -1,4 +1,5 @@
 /* "When did this Service have no endpoints?" */
+#include "base/clock.h"
 #include "base/mem.h"
 #include "master/past/cause.h"
 #include "master/past/change_json.h"
@@ -212,7 +213,7 @@ static int put_parts(struct outages *o)
         rc = put_part(o, left < size ? (unsigned)left : size);
         size = 2 * size < PART_MAX ? 2 * size : PART_MAX;
     } while (!rc && o->next && o->items.count < o->limit &&
-             past_clock_ms() < o->describer.q->end_ms);
+             clock_now_ms() < o->describer.q->end_ms);
     if (!rc) rc = check_next(o);
     return rc == E_TOOBIG && o->items.count ? 0 : rc; /* the next answer goes on there */
 }

@@ -1,21 +1,14 @@
 #include "master/past/past_log.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "master/history/undamaged.h"
 #include "master/past/past_index.h"
 #include "store/keyframe/keyframe.h"
 
 #include <raft.h>
-#include <time.h>
 
 enum { LEFT_OUT_BYTES = 1000 };
-
-uint64_t past_clock_ms(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
 
 static void tell_left_out(void *ctx, const struct error *why)
 {
@@ -119,7 +112,7 @@ int past_log_read(struct past_log *log, uint64_t from, uint64_t to, entry_wants_
     if (from <= log->base_revision) range.from = from = log->base_revision + 1;
     if (from > range.to) return 0;
     if (log->left && atomic_load(log->left)) return error_set(err, E_CLOSED, "the client has left");
-    if (log->end_ms && past_clock_ms() > log->end_ms)
+    if (log->end_ms && clock_now_ms() > log->end_ms)
         return error_set(err, E_TOOBIG,
                          "the answer takes too long: ask for a single object, for a shorter time "
                          "with since and until, or for fewer changes with limit");

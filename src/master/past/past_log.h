@@ -34,12 +34,10 @@ struct past_log {
     uint64_t last_revision, last_index; /* of the last committed entry */
     int64_t first_ms, last_ms;
     struct buf left_out; /* why entries are left out, a line each */
-    uint64_t end_ms;     /* past_clock_ms: reading fails with E_TOOBIG after it; 0: never */
+    uint64_t end_ms;     /* clock_now_ms: reading fails with E_TOOBIG after it; 0: never */
     /* True once the client has left: reading then fails with E_CLOSED. NULL: there is no client. */
     const atomic_bool *left;
 };
-
-uint64_t past_clock_ms(void);
 
 /* Finds where the log begins and ends now. */
 int past_log_refresh(struct past_log *log, struct error *err);

@@ -1,12 +1,12 @@
 #include "master/past/past_thread.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/wipe.h"
 #include "master/past/past_index.h"
 
 #include <pthread.h>
 #include <sys/resource.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { WAITING_MAX = 100, NICENESS = 10, IDLE_MS = 5000, WORK_PAUSE_MS = 100 };
@@ -23,14 +23,11 @@ struct past_thread {
 /* NULL: there was none within this time. */
 static struct past_task *take(struct past_thread *p, unsigned wait_ms)
 {
-    struct timespec until;
-    clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_nsec += (long)(wait_ms % 1000) * 1000000;
-    until.tv_sec += wait_ms / 1000 + until.tv_nsec / 1000000000;
-    until.tv_nsec %= 1000000000;
+    struct timespec until = clock_deadline(wait_ms);
     pthread_mutex_lock(&p->lock);
     int rc = 0;
-    while (!p->head && !rc) rc = pthread_cond_timedwait(&p->posted, &p->lock, &until);
+    while (!p->head && !rc)
+        rc = pthread_cond_clockwait(&p->posted, &p->lock, CLOCK_MONOTONIC, &until);
     struct past_task *t = p->head;
     if (t) {
         p->head = t->next;

@@ -55,7 +55,7 @@ struct past_question {
     struct past_reader *reader;
     int64_t now_ms;
     uint64_t
-        end_ms; /* past_clock_ms: then an answer ends if it can be continued, else it is refused */
+        end_ms; /* clock_now_ms: then an answer ends if it can be continued, else it is refused */
     struct buf json;    /* the answer */
     bool not_kept;      /* it lacks what is older than the log */
     int64_t expired_ms; /* it lacks the content of Events or Leases up to this time; 0: of none */

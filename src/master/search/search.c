@@ -1,6 +1,7 @@
 #include "master/search/search.h"
 
 #include "api/encoding/seal.h"
+#include "base/clock.h"
 #include "master/history/moment_fields.h"
 #include "master/history/replay.h"
 #include "master/past/known_rights.h"
@@ -53,7 +54,7 @@ static int read_page(struct search *s, uint64_t *from)
 /* A page has at least one version, so that every search ends. */
 static bool page_is_full(const struct search *s)
 {
-    return s->found.count >= s->limit || (s->versions + s->hidden && past_clock_ms() >= s->end_ms);
+    return s->found.count >= s->limit || (s->versions + s->hidden && clock_now_ms() >= s->end_ms);
 }
 
 /* --- one version --- */
@@ -150,7 +151,7 @@ static int search_base_state(struct search *s, struct past_log *log)
     int rc = replay_open_for(&r, log->store, log->base_revision, log->left, &s->q->err);
     if (rc) return rc;
     struct world *w = replay_finish(r);
-    s->end_ms = past_clock_ms() + PAGE_MS; /* loading it must not use up every page */
+    s->end_ms = clock_now_ms() + PAGE_MS; /* loading it must not use up every page */
     for (unsigned i = 0; i < w->kind_count && !s->next.len; i++) {
         const struct kind *kind = kind_at(i);
         struct actor *a = kind ? world_first(w, kind, NULL) : NULL;
@@ -189,7 +190,7 @@ static int search_log(struct search *s, struct past_log *log)
         rc = past_log_read(log, from > f->since ? from : f->since, to < f->until ? to : f->until,
                            search_wants, search_event, s, &s->q->err);
         block = past_filter_after(f, block + 1);
-        if (!s->next_revision && block != NO_BLOCK && past_clock_ms() >= s->end_ms)
+        if (!s->next_revision && block != NO_BLOCK && clock_now_ms() >= s->end_ms)
             s->next_revision = block_first(block);
     }
     if (s->next_revision) buf_printf(&s->next, "%" PRIu64, s->next_revision);
@@ -236,7 +237,7 @@ int past_search(struct past_question *q, struct past_log *log)
     struct search s = {.q = q, .rights.reader = q->reader, .limit = LIMIT_DEFAULT};
     record_list_auto struct record_list items = {0};
     uint64_t behind = 0;
-    s.end_ms = past_clock_ms() + PAGE_MS;
+    s.end_ms = clock_now_ms() + PAGE_MS;
     if (q->end_ms < s.end_ms) s.end_ms = q->end_ms;
     int rc = read_sought(&s);
     if (!rc) rc = past_filter_read(q, log, &s.filter);

@@ -1,4 +1,5 @@
 /* "Who opened a shell in the database? Who read this key?" */
+#include "base/clock.h"
 #include "master/history/caller_finder.h"
 #include "master/history/moment_fields.h"
 #include "master/past/kept_page.h"
@@ -75,7 +76,7 @@ static int find_accesses(struct past_question *q, struct access_page *p, struct 
                 add_accesses(p, e, caller_find(&p->callers, &e->txn));
         }
         past_events_clear(&events);
-        if (!p->next && !block_walk_is_done(walk) && past_clock_ms() >= q->end_ms)
+        if (!p->next && !block_walk_is_done(walk) && clock_now_ms() >= q->end_ms)
             p->next = walk->until;
     }
     return rc;

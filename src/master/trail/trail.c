@@ -1,4 +1,5 @@
 /* "What did this person really do?": first the steps, then what was done with their credentials. */
+#include "base/clock.h"
 #include "base/mem.h"
 #include "master/history/event_line.h"
 #include "master/history/moment_fields.h"
@@ -72,7 +73,7 @@ static int find_first_change(struct trail *t, struct past_log *log)
 static int find_steps(struct trail *t, struct past_log *log)
 {
     struct block_walk walk = {log, log->first_revision, log->last_revision, .forwards = true};
-    uint64_t hurry_ms = past_clock_ms() + EARLIER_STEPS_MS;
+    uint64_t hurry_ms = clock_now_ms() + EARLIER_STEPS_MS;
     int rc = 0;
     block_walk_add(&walk, term_of_user(STR(AUDIT_USER)));
     block_walk_add(&walk, term_of_kind(kind_csr));
@@ -87,7 +88,7 @@ static int find_steps(struct trail *t, struct past_log *log)
             trail_steps_take(&t->steps, e, caller_of(t, &e->txn));
         }
         past_events_clear(&events);
-        if (past_clock_ms() < hurry_ms) continue;
+        if (clock_now_ms() < hurry_ms) continue;
         if (walk.since > t->asked.until) break;
         if (walk.since >= t->asked.since) continue;
         t->skipped_from = walk.since;
@@ -191,7 +192,7 @@ static int find_deeds(struct trail *t, struct past_log *log, uint64_t from)
         rc = block_walk_read(&walk, wants_deed, t, &found, &q->err);
         take_deeds(t, &found);
         past_events_clear(&found);
-        if (!t->next && !block_walk_is_done(&walk) && past_clock_ms() >= q->end_ms)
+        if (!t->next && !block_walk_is_done(&walk) && clock_now_ms() >= q->end_ms)
             t->next = walk.until;
     }
     block_walk_free(&walk);

@@ -1,6 +1,8 @@
 /* Responses, whole or streamed. */
 #include "net/http_server/http2.h"
 
+#include "base/clock.h"
+
 #include <assert.h>
 #include <stdio.h>
 
@@ -19,7 +21,7 @@ static const char *http_status_text(int status)
 
 const char *http_date(struct http_server *s)
 {
-    time_t now = time(NULL);
+    time_t now = clock_wall_s();
     if (now != s->date_at) {
         struct tm tm;
         gmtime_r(&now, &tm);

@@ -1,6 +1,7 @@
 /* Issues certificates. */
 #include "net/tls/pki.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "net/tls/pem.h"
@@ -240,7 +241,7 @@ bool pki_self_signed_lacks(const char *cert_file, const char *const *names)
 {
     pki_cert_auto X509 *cert = NULL;
     char subject[PKI_NAME_MAX + 1];
-    time_t month = time(NULL) + 30 * DAY_S;
+    time_t month = clock_wall_s() + 30 * DAY_S;
     if (pem_read(cert_file, &cert, NULL, NULL) < 0) return false;
     if (!(X509_get_extension_flags(cert) & EXFLAG_SS)) return false;
     int n = X509_NAME_get_text_by_NID(X509_get_subject_name(cert), NID_commonName, subject,

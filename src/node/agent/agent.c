@@ -1,6 +1,7 @@
 /* The node agent's start and stop, and its handling of messages from the masters. */
 #include "node/agent/agent.h"
 
+#include "base/clock.h"
 #include "base/trace.h"
 #include "node/api/node_api.h"
 #include "node/csi/csi.h"
@@ -10,7 +11,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { POLL_MS = 1000, UPKEEP_MS = 10 * 1000, STOP_MS = 8000 };
@@ -58,7 +58,7 @@ static void agent_on_renewal_changed(struct master_link *l)
 
 void agent_send_node_status(struct agent *a)
 {
-    if (a->link.welcomed) a->facts.ready_since_s = (int64_t)time(NULL);
+    if (a->link.welcomed) a->facts.ready_since_s = clock_wall_s();
     agent_send_node_status_unchanged(a);
 }
 

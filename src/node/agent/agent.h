@@ -184,7 +184,6 @@ static inline uint64_t agent_now_ms(const struct agent *a)
 {
     return uv_now(&a->loop) + 1; /* never 0 */
 }
-int64_t agent_now_s(void); /* Unix time */
 
 /* agent.c */
 void agent_send_node_status(struct agent *a);

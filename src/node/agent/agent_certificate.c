@@ -1,6 +1,7 @@
 /* The certificate of the node's server: one that somebody has put there is not renewed by the node itself. */
 #include "node/agent/agent.h"
 
+#include "base/clock.h"
 #include "proto/scalar/timefmt.h"
 
 enum { WARN_S = 30 * 24 * 3600 };
@@ -12,7 +13,7 @@ void agent_certificate_look(struct agent *a)
     int64_t expires_s = a->server ? node_server_renew(a->server, &err) : 0;
     if (expires_s < 0) {
         snprintf(now, sizeof now, "%s/node.crt and node.key cannot be used: %s", a->dir, err.text);
-    } else if (expires_s && expires_s - agent_now_s() < WARN_S) {
+    } else if (expires_s && expires_s - clock_wall_s() < WARN_S) {
         time_format_s(expires_s, time);
         snprintf(now, sizeof now,
                  "the certificate of the node's server ends at %s: put a new one into %s/node.crt "

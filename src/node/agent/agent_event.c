@@ -2,6 +2,7 @@
  * way. */
 #include "node/agent/agent.h"
 
+#include "base/clock.h"
 #include "node/pod/pod_event.h"
 
 #include <stdio.h>
@@ -157,7 +158,7 @@ static void queue_put(struct agent *a, const struct pod_brief *p, const char *co
     e->reason = reason ? mem_strdup(reason) : NULL;
     e->text = mem_strdup(text);
     e->warning = warning;
-    e->at_s = agent_now_s();
+    e->at_s = clock_wall_s();
     snprintf(e->uid, sizeof e->uid, "%s", p->uid);
     uv_mutex_lock(&q->mutex);
     *q->last = e;

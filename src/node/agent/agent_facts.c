@@ -1,13 +1,13 @@
 /* Reads the machine's capacity and description for the Node object. */
 #include "node/agent/agent.h"
 
+#include "base/clock.h"
 #include "node/host/paths.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/statvfs.h>
 #include <sys/utsname.h>
-#include <time.h>
 #include <unistd.h>
 
 /* The value of NAME=value or NAME: value in a text file. */
@@ -67,6 +67,6 @@ void agent_facts(struct agent *a)
         .runtime = runtime_version(a->runtime),
         .architecture = a->arch,
         .not_ready = a->trouble[0] ? a->trouble : NULL,
-        .ready_since_s = (int64_t)time(NULL),
+        .ready_since_s = clock_wall_s(),
     };
 }

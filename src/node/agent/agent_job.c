@@ -2,6 +2,7 @@
 #include "node/agent/agent.h"
 
 #include "actors/nodes/pod_references.h"
+#include "base/clock.h"
 #include "base/trace.h"
 #include "node/csi/csi.h"
 #include "node/probes/probe_run.h"
@@ -287,7 +288,7 @@ static void start_done(struct agent_job *j, struct agent_pod *p)
     if (j->rc == 0) {
         snprintf(c->image, sizeof c->image, "%s", j->made.image);
         p->containers[i].since_ms = now_ms;
-        pod_worker_started(&p->worker, i, j->made.id, j->made.image_id, agent_now_s(), now_ms);
+        pod_worker_started(&p->worker, i, j->made.id, j->made.image_id, clock_wall_s(), now_ms);
         note_start(p, now_ms);
         return;
     }
@@ -302,7 +303,7 @@ static void start_done(struct agent_job *j, struct agent_pod *p)
     bool image = strstr(j->reason, "Image") != NULL; /* another Event has the text */
     mem_auto char *text = mem_printf("Error: %s", image ? j->reason : j->err.text);
     agent_event(p->agent, &p->brief, j->container, true, "Failed", text);
-    pod_worker_start_failed(&p->worker, i, j->reason, j->err.text, now_ms, agent_now_s());
+    pod_worker_start_failed(&p->worker, i, j->reason, j->err.text, now_ms, clock_wall_s());
 }
 
 static void exit_take(struct agent_pod *p, unsigned i, const char *id,
@@ -315,7 +316,7 @@ static void exit_take(struct agent_pod *p, unsigned i, const char *id,
         .reason = e->reason,
         .message = e->message,
         .started_s = e->started_s,
-        .finished_s = e->finished_s ? e->finished_s : agent_now_s(),
+        .finished_s = e->finished_s ? e->finished_s : clock_wall_s(),
     };
     pod_worker_exited(&p->worker, i, &report, agent_now_ms(p->agent));
     bool again = !p->worker.stopping && worker_container_restarts(&p->worker, c);

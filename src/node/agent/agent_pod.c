@@ -2,18 +2,13 @@
  * status. */
 #include "node/agent/agent.h"
 
+#include "base/clock.h"
 #include "base/trace.h"
 #include "node/host/paths.h"
 
 #include <stdio.h>
-#include <time.h>
 
 enum { GRACE_REMOVED_MS = 30 * 1000 };
-
-int64_t agent_now_s(void)
-{
-    return (int64_t)time(NULL);
-}
 
 static struct agent_pod *pod_find(struct agent *a, const struct uid *uid)
 {
@@ -46,7 +41,7 @@ static void pod_send_status(struct agent_pod *p)
         agent_put_refusal(p, &status);
     else
         pod_status_put(&p->facts, doc_root(p->brief.body), doc_root(p->master_status),
-                       agent_now_s(), &status);
+                       clock_wall_s(), &status);
     bool same =
         status.len == p->reported.len && memcmp(status.data, p->reported.data, status.len) == 0;
     if (!same) {
@@ -105,7 +100,7 @@ static void wake_by(uint64_t *wake_ms, uint64_t at_ms)
 
 static uint64_t from_now(const struct agent *a, int64_t at_s)
 {
-    int64_t left_s = at_s - agent_now_s();
+    int64_t left_s = at_s - clock_wall_s();
     return agent_now_ms(a) + (left_s > 0 ? (uint64_t)left_s * 1000 : 0);
 }
 
@@ -129,7 +124,7 @@ static void pod_check_deadline(struct agent_pod *p, uint64_t *wake_ms)
     if (limit.type != MP_INT || p->worker.failed_reason[0] || pod_worker_is_over(&p->worker))
         return;
     int64_t end_s = p->facts.started_s + limit.i;
-    if (agent_now_s() < end_s) {
+    if (clock_wall_s() < end_s) {
         wake_by(wake_ms, from_now(p->agent, end_s));
         return;
     }
@@ -154,7 +149,7 @@ static void pod_begin_probes(struct agent_pod *p, uint64_t *wake_ms)
 static void pod_begin_refresh(struct agent_pod *p, uint64_t *wake_ms)
 {
     if (p->worker.busy || p->worker.stopping || p->worker.sandbox != SANDBOX_READY) return;
-    if (p->renew_s && agent_now_s() >= p->renew_s) p->refresh = true;
+    if (p->renew_s && clock_wall_s() >= p->renew_s) p->refresh = true;
     if (p->refresh) {
         p->worker.busy = true; /* a refresh is no step, but must not run beside one */
         agent_job_step(p, (struct pod_step){.kind = STEP_NONE});
@@ -226,7 +221,7 @@ struct agent_pod *agent_pod_add(struct agent *a, const struct uid *uid, struct s
         .host_ip = a->facts.address,
         .runtime = runtime_name(a->runtime),
         .full_name = mem_printf("%s_%s(%s)", p->brief.name, p->brief.ns, p->brief.uid),
-        .started_s = agent_now_s(),
+        .started_s = clock_wall_s(),
     };
     uv_timer_init(&a->loop, &p->wake);
     p->wake.data = p;

@@ -2,6 +2,7 @@
  * run pods. */
 #include "node/agent/agent.h"
 
+#include "base/clock.h"
 #include "base/trace.h"
 
 #include <stdio.h>
@@ -25,9 +26,9 @@ static void poll_run(uv_work_t *work)
     struct poll *l = work->data;
     struct agent_counts *counts = &l->agent->counts;
     if (l->check) (void)runtime_check(l->agent->runtime, &l->trouble, &l->advice);
-    uint64_t began_us = histogram_now_us();
+    uint64_t began_us = clock_now_us();
     l->rc = runtime_list(l->agent->runtime, &l->list, &l->err);
-    histogram_add(&counts->relists, histogram_now_us() - began_us);
+    histogram_add(&counts->relists, clock_now_us() - began_us);
     if (counts->relisted_us) histogram_add(&counts->intervals, began_us - counts->relisted_us);
     counts->relisted_us = began_us;
 }

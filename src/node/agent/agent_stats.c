@@ -1,11 +1,11 @@
 /* What the node, its pods and their containers use, in the form of a kubelet's /stats/summary. */
 #include "node/agent/agent.h"
 
+#include "base/clock.h"
 #include "proto/node/usage.h"
 #include "proto/record/record.h"
 
 #include <sys/statvfs.h>
-#include <time.h>
 
 /* Of a container, a pod or the node. */
 struct amounts {
@@ -47,16 +47,14 @@ static void put_node(const struct agent *a, const struct usage_report *report, i
     static const struct uid none;
     const struct usage_figure *own;
     struct machine_usage machine;
-    struct timespec up = {0};
     agent_measure_machine(&machine);
-    clock_gettime(CLOCK_BOOTTIME, &up);
     struct amounts used = {.cpu_us = machine.cpu_us, .memory = machine.memory};
     used.has_rate = report && usage_find(report, &none, &own);
     if (used.has_rate) used.cpu_rate = own->cpu;
     buf_auto struct buf disk = BUF_INIT;
     put_disk(a->dir, now_s, &disk);
     record_write(out, RECORD(FIELD_TEXT("nodeName", a->options.name),
-                             FIELD_TIME("startTime", now_s - up.tv_sec),
+                             FIELD_TIME("startTime", now_s - clock_uptime_s()),
                              AMOUNTS(used, machine.memory_total, now_s),
                              OMIT_EMPTY(FIELD_VALUE("fs", &disk))));
 }
@@ -103,7 +101,7 @@ void agent_put_stats(struct agent *a, struct buf *json)
     record_list_auto struct record_list pods = {0};
     struct usage_report *report = usage_read(mp_read_buf(&a->usage));
     struct agent_pod *p;
-    int64_t now_s = agent_now_s();
+    int64_t now_s = clock_wall_s();
     put_node(a, report, now_s, &node);
     for (size_t i = 0; (p = map_next(&a->pods, &i));)
         if (p->worker.sandbox == SANDBOX_READY) add_pod(p, report, now_s, &pods);

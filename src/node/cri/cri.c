@@ -1,5 +1,6 @@
 #include "node/cri/cri.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/metric_text.h"
 #include "node/cri/grpc.h"
@@ -103,9 +104,9 @@ static int call_method(const struct cri *c, enum cri_method method, const void *
 int cri_call(const struct cri *c, enum cri_method method, const void *request,
              const struct cri_options *options, void *answer, struct error *err)
 {
-    uint64_t began_us = histogram_now_us();
+    uint64_t began_us = clock_now_us();
     int rc = call_method(c, method, request, options, answer, err);
-    histogram_add(&counts[method].times, histogram_now_us() - began_us);
+    histogram_add(&counts[method].times, clock_now_us() - began_us);
     if (rc < 0) atomic_fetch_add_explicit(&counts[method].failed, 1, memory_order_relaxed);
     return rc;
 }

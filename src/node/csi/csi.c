@@ -1,7 +1,7 @@
 /* The thread that looks for drivers, and starts all other work when it is due. */
 #include "node/csi/csi_internal.h"
 
-#include "node/host/clock.h"
+#include "base/clock.h"
 
 #include <sys/eventfd.h>
 #include <unistd.h>

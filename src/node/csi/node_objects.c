@@ -3,9 +3,9 @@
  * this agent can run them. */
 #include "node/csi/csi_internal.h"
 
+#include "base/clock.h"
 #include "base/trace.h"
 #include "node/api/api_calls.h"
-#include "node/host/clock.h"
 #include "proto/codec/json.h"
 #include "proto/record/record.h"
 

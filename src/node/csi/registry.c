@@ -2,9 +2,9 @@
  * driver counts as long as that socket exists, and registers anew when it is made anew. */
 #include "node/csi/csi_internal.h"
 
+#include "base/clock.h"
 #include "base/trace.h"
 #include "node/api/api_calls.h"
-#include "node/host/clock.h"
 #include "node/host/dial.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/names.h"

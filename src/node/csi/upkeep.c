@@ -2,13 +2,11 @@
  * here never hurts the pod. */
 #include "node/csi/csi_internal.h"
 
+#include "base/clock.h"
 #include "node/api/api_calls.h"
-#include "node/host/clock.h"
 #include "proto/record/record.h"
 #include "proto/scalar/names.h"
 #include "proto/scalar/quantity.h"
-
-#include <time.h>
 
 enum { INFEASIBLE_LOOKS = 30 }; /* so many are left out after a size was refused for good */
 
@@ -43,9 +41,10 @@ static void list_claim_conditions(struct record_list *list, struct mp claim, con
         if (!drop) record_list_add(list, FIELD_VALUE(NULL, it.value));
     }
     if (!error) return;
-    record_list_add(
-        list, RECORD(FIELD_TEXT("type", "NodeResizeError"), FIELD_TEXT("status", "True"),
-                     FIELD_TIME("lastTransitionTime", time(NULL)), FIELD_TEXT("message", error)));
+    record_list_add(list,
+                    RECORD(FIELD_TEXT("type", "NodeResizeError"), FIELD_TEXT("status", "True"),
+                           FIELD_TIME("lastTransitionTime", clock_wall_s()),
+                           FIELD_TEXT("message", error)));
 }
 
 /* state NULL: the claim has the size of its volume now. Refused if the claim has changed since it was read. */

@@ -1,8 +1,8 @@
 /* Which pod uses which volume, and which job comes next. Everything here holds the lock, but for the jobs. */
 #include "node/csi/csi_internal.h"
 
+#include "base/clock.h"
 #include "base/trace.h"
-#include "node/host/clock.h"
 #include "proto/node/csi_names.h"
 #include "proto/record/record.h"
 

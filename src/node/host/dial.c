@@ -1,6 +1,6 @@
 #include "node/host/dial.h"
 
-#include "node/host/clock.h"
+#include "base/clock.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -13,7 +13,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { FULL_QUEUE_MS = 5 };

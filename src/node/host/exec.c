@@ -1,8 +1,8 @@
 #include "node/host/exec.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/str.h"
-#include "node/host/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,7 +11,6 @@
 #include <spawn.h>
 #include <stdlib.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { EXEC_TIMEOUT_MS = 60 * 1000, EXEC_OUT_MAX = 4 * 1024 * 1024 };

@@ -1,5 +1,6 @@
 #include "node/identity/identity.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "net/tls/authority.h"
@@ -8,7 +9,6 @@
 #include "proto/record/record.h"
 
 #include <stdio.h>
-#include <time.h>
 #include <uv.h>
 
 enum {
@@ -38,7 +38,7 @@ static int identity_renew(struct node_identity *i, const char *address, struct t
     mem_auto char *user = mem_printf(NODE_USER_PREFIX "%s", i->files.name);
     int rc = key_list_load(&trusted, i->files.ca, err);
     if (!rc) rc = key_list_load(&own, i->files.certificate, err);
-    if (rc || !authority_finds_due(&trusted, &own, time(NULL))) return rc;
+    if (rc || !authority_finds_due(&trusted, &own, clock_wall_s())) return rc;
     rc = csr_make(&own, user, NODE_GROUP, &request, err);
     record_write_json(&json, RECORD(FIELD_TEXT("request", &request), FIELD_BOOL("node", true)));
     if (!rc)

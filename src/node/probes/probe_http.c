@@ -1,7 +1,7 @@
 #include "node/probes/probe_http.h"
 
+#include "base/clock.h"
 #include "net/conn/connect_share.h"
-#include "node/host/clock.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

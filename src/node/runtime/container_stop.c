@@ -1,13 +1,12 @@
 /* Ends containers: preStop hooks, then the signal, then the kill. */
 #include "node/runtime/runtime_internal.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/trace.h"
-#include "node/host/clock.h"
 #include "node/probes/probe_run.h"
 
 #include <pthread.h>
-#include <time.h>
 
 enum { STOP_AT_LEAST_MS = 2000, STOP_CALL_MS = 120000 };
 

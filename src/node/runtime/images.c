@@ -1,7 +1,7 @@
 #include "node/runtime/images.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
-#include "node/host/clock.h"
 #include "node/runtime/image_layout.h"
 #include "node/runtime/image_logins.h"
 #include "node/runtime/image_name.h"

@@ -1,8 +1,8 @@
 /* Copies images from the node's layout into containerd's store, and unpacks them there. containerd would unpack
  * an image for each container that is created from it, within the time for that. */
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/trace.h"
-#include "node/host/clock.h"
 #include "node/host/exec.h"
 #include "node/runtime/images_internal.h"
 
@@ -101,12 +101,8 @@ static int turn_take(struct images *im, const char *id, int cancel)
     int rc = 0;
     pthread_mutex_lock(&im->lock);
     while (image_use_of(im, id)->coming && rc == 0) {
-        struct timespec until;
-        clock_gettime(CLOCK_REALTIME, &until);
-        until.tv_nsec += LOOK_MS * 1000000L;
-        until.tv_sec += until.tv_nsec / 1000000000L;
-        until.tv_nsec %= 1000000000L;
-        pthread_cond_timedwait(&im->brought, &im->lock, &until);
+        struct timespec until = clock_deadline(LOOK_MS);
+        pthread_cond_clockwait(&im->brought, &im->lock, CLOCK_MONOTONIC, &until);
         if (is_cancelled(cancel)) rc = E_GONE;
     }
     if (rc == 0) image_use_of(im, id)->coming = true;

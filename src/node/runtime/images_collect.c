@@ -1,6 +1,6 @@
 /* Removes images that nobody uses, by a kubelet's rules. */
+#include "base/clock.h"
 #include "base/mem.h"
-#include "node/host/clock.h"
 #include "node/runtime/images_internal.h"
 
 #include <stdlib.h>

@@ -1,5 +1,6 @@
 #include "node/runtime/upkeep.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "node/host/exec.h"
@@ -63,7 +64,7 @@ void runtime_rotate_log(const struct runtime_pod *p, const char *container, unsi
     struct stat st;
     struct tm t;
     char stamp[32];
-    time_t now = time(NULL);
+    time_t now = clock_wall_s();
     const struct pod_brief *b = p->brief;
     mem_auto char *dir =
         mem_printf("%s/logs/%s_%s_%s/%s", p->runtime->dir, b->ns, b->name, b->uid, container);

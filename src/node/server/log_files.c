@@ -1,8 +1,8 @@
 #include "node/server/log_files.h"
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/mem.h"
-#include "node/host/clock.h"
 #include "node/server/log_lines.h"
 
 #include <dirent.h>
@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 enum {

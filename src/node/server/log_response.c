@@ -1,5 +1,6 @@
 /* An open response with a container's log: reads, filters and sends it, and follows it if asked to.
  * Pauses while the client reads too slowly. */
+#include "base/clock.h"
 #include "net/http_forward/http_forward.h"
 #include "node/server/log_files.h"
 #include "node/server/log_lines.h"
@@ -7,7 +8,6 @@
 #include "proto/codec/base64.h"
 #include "proto/scalar/timefmt.h"
 
-#include <time.h>
 #include <uv.h>
 
 enum { CHUNK = 64 * 1024, QUEUE_MAX = 256 * 1024, FOLLOW_MS = 200, LINE_MAX_BYTES = 1024 * 1024 };
@@ -143,7 +143,7 @@ static bool log_read_options(struct http_exchange *x, struct log_options *o)
     *o = (struct log_options){.tail = param_number(x, "tailLines", -1, &bad)};
     o->filter.timestamps = server_flag(x, "timestamps");
     o->filter.limit_bytes = param_number(x, "limitBytes", -1, &bad);
-    if (since) o->filter.since_us = ((int64_t)time(NULL) - since) * 1000000;
+    if (since) o->filter.since_us = (clock_wall_s() - since) * 1000000;
     if (since_time.n && !time_parse(since_time, &o->filter.since_us)) bad = true;
     if (str_is(stream, "Stdout"))
         o->filter.stream = "stdout";

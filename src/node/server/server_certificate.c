@@ -2,11 +2,10 @@
  * has put in its place, such as one that the cluster's CA has signed, is used as it is. */
 #include "node/server/server_internal.h"
 
+#include "base/clock.h"
 #include "net/tls/pki.h"
 #include "node/host/interface.h"
 #include "node/host/paths.h"
-
-#include <time.h>
 
 enum { VALID_DAYS = 3650, MONTH_S = 30 * 24 * 3600 };
 
@@ -45,7 +44,7 @@ int server_load_certificate(struct node_server *s, struct error *err)
 
 int64_t node_server_renew(struct node_server *s, struct error *err)
 {
-    bool ends = tls_config_expiry(s->tls).certificate_s < time(NULL) + MONTH_S;
+    bool ends = tls_config_expiry(s->tls).certificate_s < clock_wall_s() + MONTH_S;
     int rc = ends ? server_load_certificate(s, err) : tls_config_refresh(s->tls, err);
     return rc < 0 ? rc : tls_config_expiry(s->tls).certificate_s;
 }

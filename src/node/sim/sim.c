@@ -1,6 +1,7 @@
 /* Simulated nodes: their start and stop, and their connections to the masters. */
 #include "node/sim/sim_internal.h"
 
+#include "base/clock.h"
 #include "base/trace.h"
 #include "node/link/flags_check.h"
 #include "node/link/node_doc.h"
@@ -8,7 +9,6 @@
 
 #include <signal.h>
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
 /* Limit for the whole process: many new pods must not cause as many Events. */
@@ -85,7 +85,7 @@ static void sim_on_hello(struct master_link *l, struct node_message *m)
 
 static void sim_send_node_status(struct sim_node *node)
 {
-    node->ready_since_s = (int64_t)time(NULL);
+    node->ready_since_s = clock_wall_s();
     struct buf buf_auto status = BUF_INIT;
     sim_put_status(node, &status);
     struct node_message m = {.type = NODE_MESSAGE_NODE_STATUS, .status = {status.data, status.len}};
@@ -210,7 +210,7 @@ static void sim_start(struct sim *sim)
         struct sim_node *node = &sim->nodes[i];
         node->sim = sim;
         sim_name_node(node, i);
-        node->ready_since_s = (int64_t)time(NULL);
+        node->ready_since_s = clock_wall_s();
         node->slots = mem_zalloc((o->pods * 2 / 64 + 1) * sizeof(uint64_t));
         master_link_start(&node->link, &sim->masters, node->name, &sim_link_events);
     }

@@ -3,9 +3,8 @@
  * Events. */
 #include "node/sim/sim_internal.h"
 
+#include "base/clock.h"
 #include "node/pod/pod_event.h"
-
-#include <time.h>
 
 static void send_event(struct sim_pod *pod, struct str container, const char *reason,
                        const char *verb)
@@ -21,7 +20,7 @@ static void send_event(struct sim_pod *pod, struct str container, const char *re
                               .host = str_of(pod->node->name),
                               .message = str_of(message),
                               .reason = reason,
-                              .at_s = (int64_t)time(NULL)};
+                              .at_s = clock_wall_s()};
     struct buf buf_auto body = BUF_INIT;
     pod_event_put(&event, &body);
     mem_auto char *name = pod_event_name(&event, sim->events++);

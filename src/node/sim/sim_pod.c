@@ -1,8 +1,9 @@
 /* The pods of simulated nodes: they become running, and stop, after a configured delay. */
 #include "node/sim/sim_internal.h"
 
+#include "base/clock.h"
+
 #include <stdlib.h>
-#include <time.h>
 
 /* Allocates an address from the node's range. If none is free, pods share the first. */
 static uint32_t slot_allocate(struct sim_node *node)
@@ -78,7 +79,7 @@ static void sim_pod_run(struct sim_pod *pod)
     struct sim_play play = sim_play_of(doc_root(pod->body));
     uint64_t now = uv_now(&pod->node->sim->loop);
     pod->state = SIM_RUNNING;
-    pod->started_s = (int64_t)time(NULL);
+    pod->started_s = clock_wall_s();
     pod->ready_ms = now + play.ready_ms;
     pod->end_ms = play.ends ? now + play.runs_ms + restart_delay(pod) + SIM_TICK_MS : 0;
     sim_pod_wait_next(pod);
@@ -240,7 +241,7 @@ void sim_pod_told(struct sim_node *node, const struct node_message *m)
     } else if (mp_is(phase, "Succeeded") || mp_is(phase, "Failed")) {
         pod->state = SIM_ENDED;
     } else if (fresh && mp_is(phase, "Running")) {
-        pod->started_s = (int64_t)time(NULL); /* of an earlier process: it is still running */
+        pod->started_s = clock_wall_s(); /* of an earlier process: it is still running */
         sim_pod_delay(pod, SIM_STARTING, 0);
     } else if (fresh) {
         sim_pod_delay(pod, SIM_STARTING, sim_start_delay(o));

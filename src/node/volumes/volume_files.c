@@ -1,5 +1,6 @@
 #include "node/volumes/volume_files.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "node/host/inside.h"
@@ -196,7 +197,7 @@ static char *new_directory(const char *dir, struct error *err)
 {
     char stamp[40];
     struct tm tm;
-    time_t now = time(NULL);
+    time_t now = clock_wall_s();
     strftime(stamp, sizeof stamp, "..%Y_%m_%d_%H_%M_%S", gmtime_r(&now, &tm));
     char *path = mem_printf("%s/%s.XXXXXX", dir, stamp);
     if (mkdtemp(path)) return path;

@@ -1,5 +1,6 @@
 /* Tokens of the pod's service account, as long as they are good: kept in the pod's directory on the
  * tmpfs, so that an agent that starts again does not ask for new ones. */
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "node/api/api_calls.h"
@@ -9,7 +10,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 enum {
     LIFE_DEFAULT_S = 3600,
@@ -55,7 +55,7 @@ static int token_request(const struct volumes *v, struct mp source, struct buf *
         .life_s = mp_i64(mp_get(source, "expirationSeconds"), LIFE_DEFAULT_S),
     };
     struct buf buf_auto answer = BUF_INIT;
-    int64_t now = time(NULL);
+    int64_t now = clock_wall_s();
     int rc = api_request_token(v->api, &wish, &answer, err);
     if (rc < 0) return rc;
     struct mp root = mp_read_buf(&answer);
@@ -76,7 +76,7 @@ int volume_token(const struct volumes *v, struct str volume, unsigned index, str
     mem_auto char *path = mem_printf("%s/%.*s.%u", dir, STR_ARGS(volume), index);
     struct buf buf_auto file = BUF_INIT;
     struct token t = {0};
-    int64_t now = time(NULL);
+    int64_t now = clock_wall_s();
     bool known = files_read_all(path, &file, NULL) == 0 && token_parse(&file, &t);
     if (!known || now >= t.renew_s || (v->api && node_api_finds_outdated(v->api, t.text))) {
         int rc = token_request(v, source, &file, err);

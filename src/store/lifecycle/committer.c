@@ -3,6 +3,7 @@
 #include "store/log/record.h"
 #include "store/store_internal.h"
 
+#include "base/clock.h"
 #include "base/trace.h"
 
 #include <inttypes.h>
@@ -38,11 +39,10 @@ static struct disk_job *job_of(struct inbox_task *task)
     return container_of(task, struct disk_job, task);
 }
 
-static uint64_t clock_ms(void)
+/* Never 0, which stands for no time. */
+static uint64_t committer_now_ms(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000 + 1;
+    return clock_now_ms() + 1;
 }
 
 static void committer_done(struct inbox_task *task)
@@ -56,7 +56,7 @@ static void committer_submit(struct disk *d, struct disk_job *job)
     struct committer *c = container_of(d, struct committer, disk);
     job->task.next = NULL;
     job->task.run = committer_done;
-    job->submitted_ms = clock_ms();
+    job->submitted_ms = committer_now_ms();
     pthread_mutex_lock(&c->lock);
     *c->tail = &job->task;
     c->tail = &job->task.next;
@@ -71,7 +71,7 @@ static uint64_t committer_stuck_ms(struct disk *d)
     pthread_mutex_lock(&c->lock);
     uint64_t since = c->busy_since_ms;
     pthread_mutex_unlock(&c->lock);
-    return since ? clock_ms() - since : 0;
+    return since ? committer_now_ms() - since : 0;
 }
 
 static bool committer_is_stopping(struct committer *c)
@@ -147,7 +147,7 @@ static void committer_full(struct committer *c, const struct error *err)
         trace_warn("store", "%s; freed the reserved space (ballast)", err->text);
         return;
     }
-    uint64_t now = clock_ms();
+    uint64_t now = committer_now_ms();
     if (now - c->traced_ms >= TRACE_MS) {
         c->traced_ms = now;
         trace_error("store", "%s; trying again until there is space (waiting for %" PRIu64 " ms)",
@@ -186,7 +186,7 @@ static void committer_answer(struct committer *c, struct inbox_task *jobs, int s
 
 static void committer_refill(struct committer *c)
 {
-    uint64_t now = clock_ms();
+    uint64_t now = committer_now_ms();
     if (!c->disk.store->ballast_spent || now - c->ballast_ms < BALLAST_MS) return;
     c->ballast_ms = now;
     space_ballast_fill(c->disk.store);
@@ -211,7 +211,7 @@ struct disk *committer_start(struct store *s, struct inbox *home)
     c->disk = (struct disk){committer_submit, committer_stuck_ms, s};
     c->home = home;
     c->tail = &c->head;
-    c->ballast_ms = clock_ms();
+    c->ballast_ms = committer_now_ms();
     pthread_mutex_init(&c->lock, NULL);
     pthread_cond_init(&c->changed, NULL);
     if (pthread_create(&c->thread, NULL, committer_main, c))

@@ -2,6 +2,7 @@
 #include "store/log/log_internal.h"
 #include "store/marks.h"
 
+#include "base/clock.h"
 #include "base/trace.h"
 
 #include <assert.h>
@@ -115,9 +116,9 @@ static int append_commit(struct store *s, struct segment *seg, const struct reco
         mdb_txn_abort(txn);
         return log_failed(s, rc, err, seg, "cannot append");
     }
-    uint64_t began_us = histogram_now_us();
+    uint64_t began_us = clock_now_us();
     rc = mdb_txn_commit(txn);
-    histogram_add(&s->commit_times, histogram_now_us() - began_us);
+    histogram_add(&s->commit_times, clock_now_us() - began_us);
     if (rc) return log_failed(s, rc, err, seg, "cannot commit");
     const struct record_base last = {
         .index = records[n - 1].index, .term = records[n - 1].term, .chain = chain};
@@ -137,7 +138,7 @@ int store_append(struct store *s, const struct record *records, size_t n, struct
     size_t bytes = 0;
     int rc = append_check(s, records, n, &bytes, err);
     if (rc || n == 0) return rc;
-    uint64_t began_us = histogram_now_us();
+    uint64_t began_us = clock_now_us();
     struct segment *seg = NULL;
     rc = segment_hold(s, UINT64_MAX, &seg, err);
     if (!rc) rc = log_roll(s, &seg, s->segment_bytes, err);
@@ -148,7 +149,7 @@ int store_append(struct store *s, const struct record *records, size_t n, struct
     if (rc) s->last_time_known = false;
     if (!rc) append_clear_dead_readers(s, seg);
     if (seg) segment_release(s, seg);
-    histogram_add(&s->append_times, histogram_now_us() - began_us);
+    histogram_add(&s->append_times, clock_now_us() - began_us);
     return rc;
 }
 

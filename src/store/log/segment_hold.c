@@ -1,6 +1,7 @@
 /* References to segments, and opening them for the first reader after their pages were checked. */
 #include "store/log/log_internal.h"
 
+#include "base/clock.h"
 #include "base/trace.h"
 
 #include <assert.h>
@@ -184,15 +185,13 @@ void segment_release_untouched(struct store *s, struct segment *seg)
 /* Under the lock. */
 static int segment_wait_alone(struct store *s, struct segment *seg, struct error *err)
 {
-    enum { PATIENCE_S = 10 };
-    struct timespec until;
-    clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_sec += PATIENCE_S;
+    enum { PATIENCE_MS = 10 * 1000 };
+    struct timespec until = clock_deadline(PATIENCE_MS);
     while (seg->checking) pthread_cond_wait(&s->pages_checked, &s->lock);
     seg->checking = true;
     int rc = 0;
     while (!rc && seg->refs - seg->waiting > 1)
-        rc = pthread_cond_timedwait(&s->pages_checked, &s->lock, &until);
+        rc = pthread_cond_clockwait(&s->pages_checked, &s->lock, CLOCK_MONOTONIC, &until);
     return rc ? error_set(err, E_BUSY, "%s is being read; try again later", seg->name) : 0;
 }
 

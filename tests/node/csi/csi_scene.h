@@ -3,9 +3,9 @@
 #ifndef LOGSHIP_TESTS_NODE_CSI_CSI_SCENE_H
 #define LOGSHIP_TESTS_NODE_CSI_CSI_SCENE_H
 
+#include "base/clock.h"
 #include "node/api/node_api.h"
 #include "node/csi/csi.h"
-#include "node/host/clock.h"
 #include "node/host/mounts.h"
 #include "node/host/paths.h"
 #include "node/volumes/scene.h"

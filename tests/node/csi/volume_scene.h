@@ -2,6 +2,7 @@
 #ifndef LOGSHIP_TESTS_NODE_CSI_VOLUME_SCENE_H
 #define LOGSHIP_TESTS_NODE_CSI_VOLUME_SCENE_H
 
+#include "base/clock.h"
 #include "node/csi/csi_scene.h"
 
 #include "node/host/exec.h"

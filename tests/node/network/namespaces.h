@@ -4,8 +4,8 @@
 #ifndef LOGSHIP_TESTS_NODE_NETWORK_NAMESPACES_H
 #define LOGSHIP_TESTS_NODE_NETWORK_NAMESPACES_H
 
+#include "base/clock.h"
 #include "base/mem.h"
-#include "node/host/clock.h"
 #include "node/host/exec.h"
 #include "proto/scalar/address.h"
 

@@ -1,4 +1,5 @@
 /* What all verbs share: the cluster, requests and documents. */
+#include "base/clock.h"
 #include "base/mem.h"
 #include "cli/past/ask/catalog.h"
 #include "cli/past/ask/past_cli.h"
@@ -12,8 +13,6 @@
 #include "proto/scalar/time_zone.h"
 #include "proto/schema/schema.h"
 
-#include <time.h>
-
 int past_cli_open(struct past_cli *p, struct error *err)
 {
     struct str format = str_of(p->output ? p->output : "");
@@ -22,9 +21,7 @@ int past_cli_open(struct past_cli *p, struct error *err)
     p->wide = str_is(format, "wide");
     if (p->output && !p->json && !p->yaml && !p->wide)
         return error_set(err, E_INVALID, "--output can be json, yaml or wide, not %s", p->output);
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    p->now_ms = now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    p->now_ms = clock_wall_ms();
     p->zone = p->utc ? NULL : local_zone();
     return session_open(&p->access, "kubectl-past", &p->session, err);
 }

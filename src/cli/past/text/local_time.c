@@ -1,5 +1,6 @@
 #include "cli/past/text/local_time.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "proto/scalar/moment.h"
 #include "proto/scalar/time_zone.h"
@@ -115,7 +116,7 @@ int put_moment(const struct time_zone *zone, int64_t now_ms, const char *text, s
 void note_utc(const char *verb, const char *option, const char *moment)
 {
     buf_auto struct buf utc = BUF_INIT, local = BUF_INIT;
-    int64_t now_ms = (int64_t)time(NULL) * 1000;
+    int64_t now_ms = clock_wall_s() * 1000;
     if (!moment) return;
     struct time_zone *zone = local_zone();
     bool read = put_moment(NULL, now_ms, moment, &utc, NULL) == 0 &&

@@ -1,6 +1,7 @@
 #include "master/past/undo/selection.h"
 
 #include "base/arena.h"
+#include "base/clock.h"
 #include "base/mem.h"
 #include "master/history/event_line.h"
 #include "master/past/page_states.h"
@@ -119,7 +120,7 @@ static int scan_log(struct scan *scan, const struct past_filter *f, uint64_t end
         uint64_t to = block_last(block) < f->until ? block_last(block) : f->until;
         rc = past_log_read(f->log, from > f->since ? from : f->since, to, scan_event, NULL, scan,
                            &s->q->err);
-        if (!rc && (s->by_name.count > OBJECTS_MAX || past_clock_ms() > end_ms))
+        if (!rc && (s->by_name.count > OBJECTS_MAX || clock_now_ms() > end_ms))
             rc = undo_refuse_size(s->q);
     }
     return rc;
@@ -316,7 +317,7 @@ int undo_select(struct undo_selection *s, struct past_question *q, struct past_l
     if (!rc && f->ns.n) rc = scan_log(&scan, &itself, q->end_ms);
     if (!rc && scan.first_deletion) rc = find_followers(&scan);
     scan.see = see_elsewhere;
-    if (!rc && f->ns.n && !f->kind) scan_users(&scan, all, past_clock_ms() + ELSEWHERE_MS);
+    if (!rc && f->ns.n && !f->kind) scan_users(&scan, all, clock_now_ms() + ELSEWHERE_MS);
     map_free(&scan.deletions);
     map_free(&scan.emptied);
     return rc ? rc : list_objects(s);

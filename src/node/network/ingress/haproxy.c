@@ -1,5 +1,6 @@
 #include "node/network/ingress/haproxy.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "node/host/exec.h"
 #include "node/host/interface.h"
@@ -14,7 +15,6 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { START_MS = 10 * 1000, WAIT_MS = 10, TRIES = START_MS / WAIT_MS };
@@ -114,7 +114,8 @@ static bool proxy_starts(const char *dir)
 {
     mem_auto char *path = mem_printf("%s/pid", dir);
     struct stat file;
-    return stat(path, &file) == 0 && !file.st_size && time(NULL) - file.st_mtime <= START_MS / 1000;
+    return stat(path, &file) == 0 && !file.st_size &&
+           clock_wall_s() - file.st_mtime <= START_MS / 1000;
 }
 
 static int proxy_reload(const char *dir, pid_t pid, struct error *err)

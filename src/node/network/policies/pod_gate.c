@@ -1,10 +1,10 @@
 #include "node/network/policies/pod_gate.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 
 #include <errno.h>
 #include <pthread.h>
-#include <time.h>
 
 struct gate_call {
     struct list link;
@@ -121,21 +121,11 @@ static void gate_send(struct pod_gate *g, struct gate_call *c)
     uv_async_send(&g->wake);
 }
 
-static struct timespec time_after(unsigned ms)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    t.tv_sec += ms / 1000;
-    t.tv_nsec += (long)(ms % 1000) * 1000000;
-    if (t.tv_nsec >= 1000000000) t.tv_sec++, t.tv_nsec -= 1000000000;
-    return t;
-}
-
 int pod_gate_up(struct pod_gate *g, const struct policies_pod *pod, unsigned timeout_ms,
                 struct error *err)
 {
     struct gate_call *c = call_new(g, pod);
-    struct timespec end = time_after(timeout_ms);
+    struct timespec end = clock_deadline(timeout_ms);
     pthread_mutex_lock(&g->lock);
     gate_send(g, c);
     while (!c->answered && pthread_cond_timedwait(&c->answer, &g->lock, &end) != ETIMEDOUT) {

@@ -1,0 +1,50 @@
+/* This machine's clocks. Nothing else reads them; ARCHITECTURE.md says which code goes by which. Any thread. */
+#ifndef LOGSHIP_BASE_CLOCK_H
+#define LOGSHIP_BASE_CLOCK_H
+
+#include <stdint.h>
+#include <time.h>
+
+static inline int64_t clock_read_us(clockid_t clock)
+{
+    struct timespec t = {0};
+    clock_gettime(clock, &t);
+    return (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000;
+}
+
+/* Monotonic, for durations and timeouts. */
+static inline uint64_t clock_now_us(void)
+{
+    return (uint64_t)clock_read_us(CLOCK_MONOTONIC);
+}
+static inline uint64_t clock_now_ms(void)
+{
+    return clock_now_us() / 1000;
+}
+/* For calls such as pthread_cond_clockwait, with CLOCK_MONOTONIC. */
+static inline struct timespec clock_deadline(uint64_t in_ms)
+{
+    uint64_t us = clock_now_us() + in_ms * 1000;
+    return (struct timespec){(time_t)(us / 1000000), (long)(us % 1000000 * 1000)};
+}
+
+/* Unix time. It may be wrong, and may jump. */
+static inline int64_t clock_wall_us(void)
+{
+    return clock_read_us(CLOCK_REALTIME);
+}
+static inline int64_t clock_wall_ms(void)
+{
+    return clock_wall_us() / 1000;
+}
+static inline int64_t clock_wall_s(void)
+{
+    return clock_wall_us() / 1000000;
+}
+
+static inline int64_t clock_uptime_s(void)
+{
+    return clock_read_us(CLOCK_BOOTTIME) / 1000000;
+}
+
+#endif
