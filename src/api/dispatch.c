@@ -24,8 +24,6 @@
 #include "api/write/handlers.h"
 #include "base/mem.h"
 
-#define COUNT(table) (sizeof(table) / sizeof *(table))
-
 typedef request_handler handler;
 
 /* --- the tables --- */
@@ -65,8 +63,8 @@ static uint32_t dispatch_verb(struct request *r)
     };
     struct str method = http_method(r->x);
     size_t i = 0;
-    while (i < COUNT(verbs) && !str_is(method, verbs[i].method)) i++;
-    if (i == COUNT(verbs)) return 0;
+    while (i < COUNT_OF(verbs) && !str_is(method, verbs[i].method)) i++;
+    if (i == COUNT_OF(verbs)) return 0;
     if (r->route.sub || r->route.connect.n)
         return verbs[i].named ? verbs[i].named : verbs[i].collection;
     if (verbs[i].named == VERB_GET && request_watches(r)) return VERB_WATCH;
@@ -76,7 +74,7 @@ static uint32_t dispatch_verb(struct request *r)
 static handler *dispatch_find_subresource(const struct subresource *sub, uint32_t verb)
 {
     if (!(sub->verbs & verb)) return NULL;
-    for (size_t i = 0; i < COUNT(dispatch_actions); i++)
+    for (size_t i = 0; i < COUNT_OF(dispatch_actions); i++)
         if (strcmp(sub->name, dispatch_actions[i].subresource) == 0)
             return dispatch_actions[i].handle;
     if (verb == VERB_GET) return sub->target == TARGET_SCALE ? serve_get_scale : serve_get;
@@ -194,9 +192,9 @@ static bool dispatch_wants_pretty(struct request *r)
     static const char *const interactive[] = {"curl", "Wget", "Mozilla/5.0"};
     static const char *const yes[] = {"1", "t", "T", "true", "TRUE", "True"};
     struct str value = http_param(r->x, "pretty"), agent = http_header(r->x, "User-Agent");
-    for (size_t i = 0; value.n && i < COUNT(yes); i++)
+    for (size_t i = 0; value.n && i < COUNT_OF(yes); i++)
         if (str_is(value, yes[i])) return true;
-    for (size_t i = 0; !value.n && i < COUNT(interactive); i++)
+    for (size_t i = 0; !value.n && i < COUNT_OF(interactive); i++)
         if (str_starts(agent, interactive[i])) return true;
     return false;
 }
@@ -267,7 +265,7 @@ static char *dispatch_credential(const struct account_user *account)
 {
     if (account->is_node) return mem_strdup("NodeToken");
     struct str id = account->secret.n ? account->secret : account->token;
-    return mem_printf("%s=%.*s", account->secret.n ? "Secret" : "JTI", (int)id.n, id.p ? id.p : "");
+    return mem_printf("%s=%.*s", account->secret.n ? "Secret" : "JTI", STR_ARGS(id));
 }
 
 static void dispatch_audit(struct request *r, const struct account_user *account, bool open)

@@ -33,6 +33,8 @@ void mem_expect_much(void);
         }                                                                                          \
     } while (0)
 
+#define COUNT_OF(array) (sizeof(array) / sizeof *(array))
+
 /* The structure that holds this member. */
 #define container_of(pointer, type, member) ((type *)((char *)(pointer)-offsetof(type, member)))
 

@@ -19,7 +19,11 @@ struct str {
 };
 
 #define STR(literal) ((struct str){(literal), sizeof(literal) - 1})
-#define STR_ARGS(s)  (int)(s).n, (s).p /* for "%.*s" */
+#define STR_ARGS(s)  (int)(s).n, str_not_null((s).p) /* for "%.*s" */
+static inline const char *str_not_null(const char *p)
+{
+    return p ? p : "";
+}
 static inline struct str str_of(const char *z)
 {
     return (struct str){z, z ? strlen(z) : 0};

@@ -1,6 +1,7 @@
 #include "base/text_file.h"
 
 #include "base/files.h"
+#include "base/mem.h"
 
 #include <stdint.h>
 
@@ -68,7 +69,7 @@ static size_t blank_at(struct str text, bool end)
 {
     static const char *const blanks[] = {" ",        "\t",           "\r",          "\n",
                                          "\xc2\xa0", "\xef\xbb\xbf", "\xe2\x80\x8b"};
-    for (size_t i = 0; i < sizeof blanks / sizeof *blanks; i++)
+    for (size_t i = 0; i < COUNT_OF(blanks); i++)
         if ((end ? str_ends : str_starts)(text, blanks[i])) return strlen(blanks[i]);
     return 0;
 }

@@ -1,5 +1,6 @@
 #include "cli/commands/commands.h"
 
+#include "base/mem.h"
 #include "base/zone_files.h"
 #include "proto/scalar/time_zone.h"
 #include "proto/schema/schema.h"
@@ -23,7 +24,7 @@ static int usage(FILE *out)
 {
     fprintf(out, "logship: a Kubernetes-compatible cluster manager with a replicated event log\n\n"
                  "usage: logship VERB [options]\n\n");
-    for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++)
+    for (size_t i = 0; i < COUNT_OF(verbs); i++)
         fprintf(out, "  %-10s %s\n", verbs[i]->name, verbs[i]->summary);
     fprintf(out, "\n'logship VERB --help' explains a verb. To start a first cluster:\n"
                  "    logship up --dir /tmp/ship --detach\n"
@@ -60,7 +61,7 @@ int main(int argc, char **argv)
         return usage(stdout);
     if (strcmp(argv[1], "--version") == 0)
         return puts("logship " LOGSHIP_VERSION " (commit " LOGSHIP_COMMIT ")") < 0;
-    for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++)
+    for (size_t i = 0; i < COUNT_OF(verbs); i++)
         if (strcmp(argv[1], verbs[i]->name) == 0) return verbs[i]->run(argc - 1, argv + 1);
     fprintf(stderr, "logship: there is no verb '%s'\n\n", argv[1]);
     return usage(stderr);

@@ -100,7 +100,7 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
                                   .out = out};
     bool good = true;
     if (on == ON_UPDATE) r.old = doc_root(a->object->body);
-    for (unsigned i = 0; good && i < sizeof plugins / sizeof *plugins; i++)
+    for (unsigned i = 0; good && i < COUNT_OF(plugins); i++)
         if (*plugins[i].kind == a->kind && (plugins[i].on & on) &&
             !(c->changes_follow && plugins[i].on & LATE))
             good = plugins[i].admit(&r);

@@ -21,7 +21,7 @@ static const struct source {
      "validatingadmissionpolicybindings." GROUP},
     {"validatingadmissionpolicybindings." GROUP, REVIEW_CHECK, NULL, NULL, NULL},
 };
-enum { SOURCES = sizeof sources / sizeof *sources, KNOWN = 1U << 31 };
+enum { SOURCES = COUNT_OF(sources), KNOWN = 1U << 31 };
 
 static const struct kind *source_kind(const struct source *s)
 {

@@ -195,7 +195,7 @@ static void result_decode_cause(struct mp_iter *it, struct result_cause *out)
     struct str reason = mp_str(take(it)), field = mp_str(take(it)), message = mp_str(take(it));
     if (!reason.n) return;
     *out = (struct result_cause){.reason = istr_get(reason), .field = istr_get(field)};
-    snprintf(out->message, sizeof out->message, "%.*s", STR_ARGS(message) ? message.p : "");
+    snprintf(out->message, sizeof out->message, "%.*s", STR_ARGS(message));
 }
 
 int result_decode(struct str bytes, struct result *out, struct error *err)
@@ -207,7 +207,7 @@ int result_decode(struct str bytes, struct result *out, struct error *err)
     *out = (struct result){.http = (int)mp_i64(take(&it), 500)};
     out->reason = istr_get(mp_str(take(&it))); /* never freed; there are few reasons */
     struct str message = mp_str(take(&it));
-    snprintf(out->message, sizeof out->message, "%.*s", STR_ARGS(message) ? message.p : "");
+    snprintf(out->message, sizeof out->message, "%.*s", STR_ARGS(message));
     if (!take_revision(&it, &out->revision))
         return error_set(err, E_INVALID, "the result is damaged");
     out->removed = mp_bool(take(&it), false);

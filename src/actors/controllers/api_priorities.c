@@ -1,5 +1,7 @@
 #include "actors/controllers/api_priorities.h"
 
+#include "base/mem.h"
+
 enum { CUSTOM_GROUP = 1000, CUSTOM_VERSION = 100, OTHER_GROUP = 16000 };
 enum { STABLE = 15, BETA = 9, ALPHA = 1 };
 
@@ -58,7 +60,7 @@ static const struct {
 
 static int version_priority(struct str group, struct str version)
 {
-    for (size_t i = 0; i < sizeof versions / sizeof *versions; i++)
+    for (size_t i = 0; i < COUNT_OF(versions); i++)
         if (str_is(group, versions[i].group) && str_is(version, versions[i].version))
             return versions[i].priority;
     if (memmem(version.p, version.n, "alpha", 5)) return ALPHA;
@@ -68,7 +70,7 @@ static int version_priority(struct str group, struct str version)
 struct api_priority api_priority_of(struct str group, struct str version, bool custom)
 {
     if (custom) return (struct api_priority){CUSTOM_GROUP, CUSTOM_VERSION};
-    for (size_t i = 0; i < sizeof groups / sizeof *groups; i++)
+    for (size_t i = 0; i < COUNT_OF(groups); i++)
         if (str_is(group, groups[i].name))
             return (struct api_priority){groups[i].priority, version_priority(group, version)};
     return (struct api_priority){OTHER_GROUP, version_priority(group, version)};

@@ -77,8 +77,7 @@ static const char *find_flaw(struct world *w, struct mp to, struct buf *message)
     struct str name = mp_str(mp_get(to, "name")), space = mp_str(mp_get(to, "namespace"));
     int64_t number = mp_i64(mp_get(to, "port"), 443);
     istr ns = space.n ? istr_find(space) : NULL;
-    mem_auto char *which = mem_printf("service/%.*s in \"%.*s\"", (int)name.n, name.n ? name.p : "",
-                                      (int)space.n, space.n ? space.p : "");
+    mem_auto char *which = mem_printf("service/%.*s in \"%.*s\"", STR_ARGS(name), STR_ARGS(space));
     const struct object *service = ns && name.n ? world_get(w, kind_service, ns, name) : NULL;
     if (!service) {
         buf_printf(message, "%s is not present", which);
@@ -98,7 +97,7 @@ static const char *find_flaw(struct world *w, struct mp to, struct buf *message)
     struct str port_name = mp_str(mp_get(port, "name"));
     if (has_address(endpoints, port_name)) return NULL;
     buf_printf(message, "endpoints for %s have no addresses with port name \"%.*s\"", which,
-               (int)port_name.n, port_name.n ? port_name.p : "");
+               STR_ARGS(port_name));
     return "MissingEndpoints";
 }
 

@@ -112,8 +112,7 @@ static void apiservice_reconcile(struct reconciler *r, struct work_item *item)
 
 static void add_version(struct reconciler *r, struct str version, struct str group, uint64_t cause)
 {
-    mem_auto char *name =
-        mem_printf("%.*s.%.*s", STR_ARGS(version), (int)group.n, group.n ? group.p : "");
+    mem_auto char *name = mem_printf("%.*s.%.*s", STR_ARGS(version), STR_ARGS(group));
     work_queue_add(&r->queue, kind_apiservice, NULL, str_of(name), cause);
 }
 

@@ -54,7 +54,7 @@ struct bootstrap_objects *bootstrap_objects_new(void)
         {kind_configmap, "kube-system", "extension-apiserver-authentication", "data",
          .make = client_ca},
     };
-    enum { MADE = sizeof made / sizeof *made, SLICES = sizeof slice_names / sizeof *slice_names };
+    enum { MADE = COUNT_OF(made), SLICES = COUNT_OF(slice_names) };
     unsigned count = MADE + SLICES + schema_bootstrap_object_count;
     struct bootstrap_objects *objects =
         mem_alloc(sizeof *objects + count * sizeof(struct bootstrap_object));

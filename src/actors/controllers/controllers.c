@@ -59,7 +59,7 @@ static const struct controller *const all_controllers[] = {
     &attach_controller,
 };
 #define SCHEDULER "scheduler"
-enum { CONTROLLER_COUNT = sizeof all_controllers / sizeof all_controllers[0] };
+enum { CONTROLLER_COUNT = COUNT_OF(all_controllers) };
 
 struct controllers {
     struct system *system;

@@ -1,6 +1,7 @@
 /* Roles come from the table schema_role_rules; here are the bindings, and how both become objects. */
 #include "actors/controllers/default_roles.h"
 
+#include "base/mem.h"
 #include "proto/object/object_fields.h"
 
 #include <stdio.h>
@@ -41,7 +42,7 @@ static const struct {
     {"kube-system/system::leader-locking-kube-scheduler", "system::leader-locking-kube-scheduler",
      "User system:kube-scheduler,ServiceAccount kube-scheduler"},
 };
-enum { BINDING_COUNT = sizeof bindings / sizeof *bindings };
+enum { BINDING_COUNT = COUNT_OF(bindings) };
 
 /* Takes the text up to the separator, or all of it, off `rest`. */
 static struct str cut(struct str *rest, char separator)

@@ -88,7 +88,7 @@ static int64_t expiry_written_ms(const struct object *o)
 {
     static const char *const fields[] = {"lastTimestamp", "series.lastObservedTime"};
     int64_t written_s = o->id->created_s, us;
-    for (unsigned i = 0; i < sizeof fields / sizeof *fields; i++)
+    for (unsigned i = 0; i < COUNT_OF(fields); i++)
         if (time_parse(mp_str(doc_path(o->body, fields[i])), &us) && us / 1000000 > written_s)
             written_s = us / 1000000;
     return (written_s + 1) * 1000;

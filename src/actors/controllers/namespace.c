@@ -46,7 +46,7 @@ static void create_default_namespaces(struct reconciler *r, uint64_t now_ms)
 {
     if (now_ms < controller_of(r)->next_defaults_ms) return;
     controller_of(r)->next_defaults_ms = now_ms + DEFAULTS_EVERY_MS;
-    for (unsigned i = 0; i < sizeof default_namespaces / sizeof *default_namespaces; i++) {
+    for (unsigned i = 0; i < COUNT_OF(default_namespaces); i++) {
         struct str name = str_of(default_namespaces[i]);
         if (world_get(r->world, kind_namespace, NULL, name)) continue;
         struct command *command =

@@ -39,7 +39,7 @@ static void decide_create(struct world *w, const struct actor *a, const struct c
 
 static void decide_delete(const struct actor *a, int64_t now_ms, struct decision *out)
 {
-    for (unsigned i = 0; i < sizeof permanent / sizeof *permanent; i++)
+    for (unsigned i = 0; i < COUNT_OF(permanent); i++)
         if (str_eq(actor_name(a), str_of(permanent[i]))) {
             decision_forbidden(out, a, "this namespace may not be deleted");
             return;

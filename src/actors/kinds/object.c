@@ -117,7 +117,7 @@ static struct doc *body_with_metadata(const struct actor *a, const struct comman
     static const char *const metadata[] = {"metadata.labels", "metadata.annotations",
                                            "metadata.finalizers", "metadata.ownerReferences"};
     struct doc *body = doc_ref(a->object->body);
-    for (size_t i = 0; i < sizeof metadata / sizeof *metadata; i++) {
+    for (size_t i = 0; i < COUNT_OF(metadata); i++) {
         struct mp given = doc_path(c->body, metadata[i]);
         if (mp_same(given, doc_path(body, metadata[i]))) continue;
         struct doc *next = edit_doc(body, metadata[i], given.raw);

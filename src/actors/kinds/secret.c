@@ -12,7 +12,7 @@ static bool secret_may_change(const struct actor *a, const struct command *c, st
                          "immutable: Forbidden: field is immutable when `immutable` is set");
         return false;
     }
-    for (unsigned i = 0; immutable && i < sizeof immutable_fields / sizeof *immutable_fields; i++) {
+    for (unsigned i = 0; immutable && i < COUNT_OF(immutable_fields); i++) {
         struct mp before = mp_get(old, immutable_fields[i]),
                   after = mp_get(new, immutable_fields[i]);
         if ((before.type == MP_END && after.type == MP_END) || mp_same(before, after)) continue;

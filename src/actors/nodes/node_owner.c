@@ -6,7 +6,7 @@
 
 static void copy(char *out, size_t size, struct str text)
 {
-    snprintf(out, size, "%.*s", (int)text.n, text.n ? text.p : "");
+    snprintf(out, size, "%.*s", STR_ARGS(text));
 }
 
 void node_agent_set(struct node_agent *a, struct str id, struct str boot, struct str address)

@@ -26,7 +26,7 @@ static bool is_shortage(struct mp type)
                                         "PIDPressure",          "NetworkUnavailable",
                                         "PodPacketsDropped",    "ServerCertificateExpiring",
                                         "CertificateNotRenewed"};
-    for (size_t i = 0; i < sizeof types / sizeof *types; i++)
+    for (size_t i = 0; i < COUNT_OF(types); i++)
         if (mp_is(type, types[i])) return true;
     return false;
 }
@@ -119,7 +119,7 @@ void node_troubles_free(struct node_troubles *t)
 static void put_field(char *out, size_t size, struct mp condition, const char *field)
 {
     struct str text = mp_str(mp_get(condition, field));
-    snprintf(out, size, "%.*s", (int)text.n, text.p ? text.p : "");
+    snprintf(out, size, "%.*s", STR_ARGS(text));
 }
 
 static void troubles_describe(const struct node_troubles *t, istr name, struct gate_node *out)

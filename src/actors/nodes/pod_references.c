@@ -1,5 +1,7 @@
 #include "actors/nodes/pod_references.h"
 
+#include "base/mem.h"
+
 struct reference_walk {
     pod_reference_fn *fn;
     void *ctx;
@@ -45,7 +47,7 @@ void pod_references_each(struct mp body, pod_reference_fn *fn, void *ctx)
         needs_volume(&w, it.value);
     }
     static const char *const lists[] = {"containers", "initContainers", "ephemeralContainers"};
-    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(lists); i++) {
         for (struct mp_iter it = mp_items(mp_get(spec, lists[i])); mp_iter_next(&it);) {
             needs_container(&w, it.value);
         }

@@ -43,7 +43,7 @@ void scheduler_put_metrics(const struct scheduler *s, struct buf *out)
     put_pending(s, out);
     metric_begin(out, name, "counter",
                  "Attempts to give a pod a node; one that fails counts for all pods like it.");
-    for (size_t i = 0; i < sizeof attempts / sizeof *attempts; i++)
+    for (size_t i = 0; i < COUNT_OF(attempts); i++)
         buf_printf(out, "%s{profile=\"default-scheduler\",result=\"%s\"} %" PRIu64 "\n", name,
                    attempts[i].result, attempts[i].count);
     metric_begin(out, times, "histogram", "From the arrival of a pod until it has a node.");

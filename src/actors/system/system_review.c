@@ -136,7 +136,7 @@ static struct command_review *command_review_of(struct command *c)
 
 static struct review_load *load_of(struct system *s, const struct command *c)
 {
-    enum { PLACES = sizeof s->review_load_of / sizeof *s->review_load_of };
+    enum { PLACES = COUNT_OF(s->review_load_of) };
     return &s->review_load_of[c->kind->index % PLACES];
 }
 

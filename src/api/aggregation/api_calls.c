@@ -21,7 +21,7 @@ static void read_answer(struct api_call *c, int status, const struct buf *text)
     if (message.n > 200) message.n = 200;
     while (message.n && !str_is_utf8(message)) message.n--;
     error_set(&c->err, E_INVALID, "bad status %d%s%.*s", status, message.n ? ": " : "",
-              (int)message.n, message.n ? message.p : "");
+              STR_ARGS(message));
 }
 
 static void making_done(struct backend_call *call, const struct error *err)

@@ -59,8 +59,7 @@ static void put_refusal(const struct rbac_access *a, struct str user, struct buf
         return;
     }
     buf_printf(out, "resource \"%.*s%s%.*s\" in API group \"%.*s\" ", STR_ARGS(a->resource),
-               a->subresource.n ? "/" : "", (int)a->subresource.n,
-               a->subresource.n ? a->subresource.p : "", STR_ARGS(a->group));
+               a->subresource.n ? "/" : "", STR_ARGS(a->subresource), STR_ARGS(a->group));
     if (a->ns.n)
         buf_printf(out, "in the namespace \"%.*s\"", STR_ARGS(a->ns));
     else

@@ -66,7 +66,7 @@ static void rbac_on_core(struct gate_query *a, struct system *s)
                                         kind_ingress,
                                         gateway_kind(GATEWAY_GATEWAY),
                                         gateway_kind(GATEWAY_GRANT)};
-    enum { KINDS = sizeof(kinds) / sizeof(kinds[0]) };
+    enum { KINDS = COUNT_OF(kinds) };
     struct world *w = gate_live(q->authorizer->api->options.gate, s);
     size_t cap = 1;
     for (size_t i = 0; i < KINDS; i++) cap += world_count(w, kinds[i]);

@@ -28,7 +28,7 @@ static void log_with_pod(struct request *r, struct fetch *f)
     }
     struct str query = http_query(r->x);
     buf_printf(&c->target, "/containerLogs/%s/%s/%.*s%s%.*s", pod->id->ns, pod->id->name,
-               STR_ARGS(container), query.n ? "?" : "", (int)query.n, query.n ? query.p : "");
+               STR_ARGS(container), query.n ? "?" : "", STR_ARGS(query));
     node_call_start(r, istr_str(pod->node));
 }
 
@@ -38,7 +38,7 @@ static bool log_check_numbers(struct request *r)
         const char *param;
         int64_t min;
     } numbers[] = {{"tailLines", 0}, {"sinceSeconds", 1}, {"limitBytes", 1}};
-    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+    for (size_t i = 0; i < COUNT_OF(numbers); i++) {
         struct str text = http_param(r->x, numbers[i].param);
         int64_t value = 0;
         if (!text.n) continue;

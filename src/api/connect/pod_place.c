@@ -1,5 +1,7 @@
 #include "api/connect/pod_place.h"
 
+#include "base/mem.h"
+
 static const char *const container_lists[] = {"spec.containers", "spec.initContainers",
                                               "spec.ephemeralContainers"};
 static const char *const status_lists[] = {"containerStatuses", "initContainerStatuses",
@@ -10,7 +12,7 @@ static void put_names(struct mp containers, struct buf *out)
     bool first = true;
     for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name"));
-        buf_printf(out, "%s%.*s", first ? "" : " ", STR_ARGS(name) ? name.p : "");
+        buf_printf(out, "%s%.*s", first ? "" : " ", STR_ARGS(name));
         first = false;
     }
 }
@@ -35,7 +37,7 @@ int pod_choose_container(const struct object *pod, struct str wanted, struct str
         *container = mp_str(mp_get(mp_at(containers, 0), "name"));
         return 0;
     }
-    for (size_t i = 0; i < sizeof container_lists / sizeof *container_lists; i++)
+    for (size_t i = 0; i < COUNT_OF(container_lists); i++)
         for (struct mp_iter it = mp_items(doc_path(pod->body, container_lists[i]));
              mp_iter_next(&it);) {
             *container = mp_str(mp_get(it.value, "name"));
@@ -47,7 +49,7 @@ int pod_choose_container(const struct object *pod, struct str wanted, struct str
 
 static struct mp container_status(const struct object *pod, struct str container)
 {
-    for (size_t i = 0; i < sizeof status_lists / sizeof *status_lists; i++)
+    for (size_t i = 0; i < COUNT_OF(status_lists); i++)
         for (struct mp_iter it = mp_items(status_path(pod->status, status_lists[i]));
              mp_iter_next(&it);)
             if (str_eq(mp_str(mp_get(it.value, "name")), container)) return it.value;

@@ -64,8 +64,7 @@ static void proxy_note_client(struct request *r, const struct object *pod, unsig
     c->headers = buf_detach(&headers);
     c->base = buf_detach(&base);
     c->host = mem_strndup(host.p ? host.p : "", host.n);
-    c->peer = mem_printf("%s%.*s%s:%u", six ? "[" : "", (int)ip.n, ip.n ? ip.p : "", six ? "]" : "",
-                         port);
+    c->peer = mem_printf("%s%.*s%s:%u", six ? "[" : "", STR_ARGS(ip), six ? "]" : "", port);
 }
 
 static void proxy_to_pod(struct request *r, const struct object *pod, unsigned port)
@@ -197,7 +196,7 @@ static void proxy_with_node(struct request *r, struct fetch *f)
 static bool proxy_method_is_known(struct str method)
 {
     static const char *const known[] = {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"};
-    for (size_t i = 0; i < sizeof known / sizeof *known; i++)
+    for (size_t i = 0; i < COUNT_OF(known); i++)
         if (str_is(method, known[i])) return true;
     return false;
 }

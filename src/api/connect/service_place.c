@@ -17,7 +17,7 @@ void service_place_free(struct service_place *p)
 static int place_outside(const struct endpoint *e, struct service_place *out, struct error *err)
 {
     char ip[64];
-    snprintf(ip, sizeof ip, "%.*s", (int)e->ip.n, e->ip.n ? e->ip.p : "");
+    snprintf(ip, sizeof ip, "%.*s", STR_ARGS(e->ip));
     if (!reach_allows(ip))
         return error_set(err, E_INVALID, "address not allowed"); /* Kubernetes' words */
     bool six = strchr(ip, ':') != NULL;

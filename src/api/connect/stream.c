@@ -17,7 +17,7 @@ static bool protocol_is_known(struct str name)
 {
     static const char *const known[] = {"v4.channel.k8s.io", "v4.base64.channel.k8s.io",
                                         "channel.k8s.io", "base64.channel.k8s.io"};
-    for (size_t i = 0; i < sizeof known / sizeof *known; i++)
+    for (size_t i = 0; i < COUNT_OF(known); i++)
         if (str_is(name, known[i])) return true;
     return false;
 }
@@ -63,9 +63,9 @@ static void stream_put_params(struct request *r, struct buf *target)
         const char *ours, *node;
     } lists[] = {{"command", "command"}, {"ports", "port"}};
     buf_putc(target, '?');
-    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++)
+    for (size_t i = 0; i < COUNT_OF(flags); i++)
         if (request_flag(r, flags[i].ours)) put_param(target, flags[i].node, STR("1"));
-    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
+    for (size_t i = 0; i < COUNT_OF(lists); i++)
         for (unsigned n = 0;; n++) {
             struct str value = http_param_at(r->x, lists[i].ours, n);
             if (!value.p) break;
@@ -80,7 +80,7 @@ static int pod_check_phase(const struct object *pod, bool forward, struct error 
     if (forward && !str_is(phase, "Running"))
         return error_set(err, E_INVALID,
                          "unable to forward port because pod is not running. Current status=%.*s",
-                         (int)phase.n, phase.n ? phase.p : "");
+                         STR_ARGS(phase));
     if (str_is(phase, "Succeeded") || str_is(phase, "Failed"))
         return error_set(err, E_INVALID,
                          "cannot exec into a container in a completed pod; current phase is %.*s",

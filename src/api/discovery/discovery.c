@@ -15,7 +15,7 @@ static const char *group_preferred(const struct discovery_group *g)
                      {"batch", "v1beta1"}, /* of CronJobs; Jobs have only v1 */
                      {"discovery.k8s.io", "v1beta1"},
                      {"policy", "v1beta1"}};
-    for (size_t i = 0; i < sizeof preferred / sizeof *preferred; i++)
+    for (size_t i = 0; i < COUNT_OF(preferred); i++)
         if (!strcmp(g->name, preferred[i].group)) return preferred[i].version;
     return g->versions[0];
 }

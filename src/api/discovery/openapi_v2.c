@@ -28,7 +28,7 @@ static const char *openapi_choose(struct str accept, enum openapi_document *out)
     *out = OPENAPI_V2_JSON;
     for (; media_next(&accept, &m); any = false) {
         if (openapi_is_json(&m)) return "application/json";
-        for (size_t i = 0; i < sizeof forms / sizeof *forms; i++)
+        for (size_t i = 0; i < COUNT_OF(forms); i++)
             if (str_is(m.type, forms[i].requested)) {
                 *out = OPENAPI_V2_PROTOBUF;
                 return forms[i].answered;

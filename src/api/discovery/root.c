@@ -43,7 +43,7 @@ void serve_root(struct request *r)
     root_put(&paths, "/apis");
     root_put(&paths, "/apis/");
     root_put_groups(r, &paths);
-    for (size_t i = 0; i < sizeof plain / sizeof *plain; i++) root_put(&paths, "%s", plain[i]);
+    for (size_t i = 0; i < COUNT_OF(plain); i++) root_put(&paths, "%s", plain[i]);
     for (const struct plain_path *p = r->api->plain_paths; !r->api->live && p->path; p++)
         if (str_starts(str_of(p->path), "/logship/") && plain_path_handler(r->api, p))
             root_put(&paths, "%s", p->path);

@@ -1,5 +1,6 @@
 #include "api/encoding/status.h"
 
+#include "base/mem.h"
 #include "proto/record/record.h"
 
 static const struct {
@@ -26,7 +27,7 @@ static const struct {
 
 const char *status_reason(int code)
 {
-    for (size_t i = 0; i < sizeof status_reasons / sizeof *status_reasons; i++)
+    for (size_t i = 0; i < COUNT_OF(status_reasons); i++)
         if (status_reasons[i].code == code) return status_reasons[i].reason;
     return code >= 500 ? "InternalError" : "";
 }

@@ -23,7 +23,7 @@ static const struct workload workloads[] = {
     {&kind_replicaset, "spec.replicas", NULL, "readyReplicas"},
     {&kind_rc, "spec.replicas", NULL, "readyReplicas"},
 };
-enum { WORKLOADS = sizeof workloads / sizeof *workloads };
+enum { WORKLOADS = COUNT_OF(workloads) };
 
 const struct kind *overview_kind(unsigned index)
 {

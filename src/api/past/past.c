@@ -209,7 +209,7 @@ void past_enter(struct request *r)
     struct past_opening *o = mem_new(struct past_opening);
     o->request = request_ref(r);
     o->moment = mem_strndup(moment.p, moment.n);
-    o->rest = mem_printf("/%.*s", (int)rest.n, rest.p ? rest.p : "");
+    o->rest = mem_printf("/%.*s", STR_ARGS(rest));
     o->query =
         (struct past_query){.home = r->api->options.home, .moment = o->moment, .done = past_opened};
     request_tell_left(r, &o->query.left);

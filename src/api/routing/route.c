@@ -1,5 +1,7 @@
 #include "api/routing/route.h"
 
+#include "base/mem.h"
+
 enum { SEGMENTS_MAX = 9 };
 
 struct segments {
@@ -68,7 +70,7 @@ const struct connect_subresource *route_connections(const struct kind *kind, uns
     static const struct connect_subresource of_nodes = {"proxy", "NodeProxyOptions", PROXY_VERBS},
                                             of_services = {"proxy", "ServiceProxyOptions",
                                                            PROXY_VERBS};
-    *count = kind == kind_pod                            ? sizeof of_pods / sizeof *of_pods
+    *count = kind == kind_pod                            ? COUNT_OF(of_pods)
              : kind == kind_node || kind == kind_service ? 1
                                                          : 0;
     return kind == kind_pod ? of_pods : kind == kind_node ? &of_nodes : &of_services;

@@ -122,7 +122,7 @@ bool body_check_type(struct request *r, struct mp doc, const char *api_version, 
     struct str version = mp_str(mp_get(doc, "apiVersion")), kind = mp_str(mp_get(doc, "kind"));
     if (kind.n && !str_is(kind, name)) {
         reply_error(r, 400, NULL, "%.*s in version \"%.*s\" cannot be handled as a %s",
-                    STR_ARGS(kind), STR_ARGS(version) ? version.p : "", name);
+                    STR_ARGS(kind), STR_ARGS(version), name);
         return false;
     }
     if (version.n && !str_is(version, api_version)) {

@@ -26,7 +26,7 @@ static const struct {
 static void deprecated_describe(const struct kind_version *v, struct buf *text)
 {
     const char *kind = v->kind->kind;
-    for (size_t i = 0; i < sizeof deprecated / sizeof *deprecated; i++) {
+    for (size_t i = 0; i < COUNT_OF(deprecated); i++) {
         bool matches = !deprecated[i].kind || !strcmp(deprecated[i].kind, kind);
         if (!matches || strcmp(deprecated[i].group, v->group) != 0 ||
             strcmp(deprecated[i].version, v->version) != 0)

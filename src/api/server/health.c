@@ -110,7 +110,7 @@ static void health_answer(struct request *r, bool quorum, bool bootstrapped, con
         {"poststarthook/bootstrap-controller",
          !quorum || bootstrapped ? NULL : "the first objects are being made"},
     };
-    enum { COUNT = sizeof checks / sizeof *checks };
+    enum { COUNT = COUNT_OF(checks) };
     struct str wanted = health_check_name(r);
     if (!wanted.n) {
         health_reply(r, checks, quorum ? COUNT : COUNT - 1);

@@ -246,7 +246,7 @@ void reply_invalid_param(struct request *r, const char *reason, const char *para
                                            {"PATCH", "PatchOptions"},
                                            {"DELETE", "DeleteOptions"}};
     size_t i = 0;
-    while (i + 1 < sizeof kinds / sizeof *kinds && !str_is(http_method(r->x), kinds[i][0])) i++;
+    while (i + 1 < COUNT_OF(kinds) && !str_is(http_method(r->x), kinds[i][0])) i++;
     reply_invalid_field(r, "meta.k8s.io", kinds[i][1], (struct str){0}, reason, param, message);
 }
 

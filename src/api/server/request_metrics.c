@@ -19,7 +19,7 @@ enum {
 /* Statuses by which requests are counted; the last one stands for all that are not listed. */
 static const int codes[] = {200, 201, 101, 301, 304, 400, 401, 403, 404, 405, 406, 408,
                             409, 410, 413, 415, 422, 429, 500, 501, 502, 503, 504, 0};
-enum { CODES = sizeof codes / sizeof *codes };
+enum { CODES = COUNT_OF(codes) };
 
 struct sort {
     char verb[20], scope[12], group[NAME * 2], version[NAME], resource[NAME], subresource[NAME];
@@ -77,7 +77,7 @@ static const char *verb_of(struct request *r)
                : one                                                 ? "GET"
                                                                      : "LIST";
     if (str_is(method, "DELETE")) return one ? "DELETE" : "DELETECOLLECTION";
-    for (size_t i = 0; i < sizeof methods / sizeof *methods; i++)
+    for (size_t i = 0; i < COUNT_OF(methods); i++)
         if (str_is(method, methods[i])) return methods[i];
     return "OTHER";
 }

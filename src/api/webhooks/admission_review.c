@@ -43,7 +43,7 @@ static struct names names_of(const struct subject *s, const struct kind_version 
                {"attach", {"", "v1", "PodAttachOptions"}},
                {"portforward", {"", "v1", "PodPortForwardOptions"}}};
     const struct review *r = s->review;
-    for (size_t i = 0; r->subresource && i < sizeof own / sizeof *own; i++)
+    for (size_t i = 0; r->subresource && i < COUNT_OF(own); i++)
         if (!strcmp(own[i].subresource, r->subresource)) return own[i].names;
     if (r->operation == RULE_CONNECT)
         return (struct names){"", "v1",
@@ -136,7 +136,7 @@ static int check_names(struct mp doc, const char *review_version, const char *ui
     if (strcmp(review_version, "v1") != 0) return 0; /* v1beta1 never demanded them */
     if (!str_is(given, uid))
         return error_set(err, E_INVALID, "expected response.uid=\"%s\", got \"%.*s\"", uid,
-                         (int)given.n, given.n ? given.p : "");
+                         STR_ARGS(given));
     buf_printf(&version, "admission.k8s.io/%s", review_version);
     if (mp_is(mp_get(doc, "kind"), "AdmissionReview") &&
         str_eq(mp_str(mp_get(doc, "apiVersion")), buf_str(&version)))

@@ -75,8 +75,7 @@ static int read_service(struct callee *c, struct mp service, struct error *err)
     c->service = mem_strndup(name.p, name.n);
     c->port = (unsigned)mp_i64(mp_get(service, "port"), 443);
     c->address = mem_printf("%s.%s.svc:%u", c->service, c->ns, c->port);
-    c->path = mem_printf("%s%.*s", path.n && *path.p == '/' ? "" : "/", (int)path.n,
-                         path.n ? path.p : "");
+    c->path = mem_printf("%s%.*s", path.n && *path.p == '/' ? "" : "/", STR_ARGS(path));
     return 0;
 }
 

@@ -7,7 +7,7 @@ void role_objects_find(struct role_objects *o, struct world *w)
 {
     const struct kind *const kinds[] = {kind_role, kind_clusterrole, kind_binding,
                                         kind_clusterbinding};
-    enum { KINDS = sizeof(kinds) / sizeof(kinds[0]) };
+    enum { KINDS = COUNT_OF(kinds) };
     uint64_t changed = 0;
     size_t cap = 1;
     for (size_t i = 0; i < KINDS; i++) {

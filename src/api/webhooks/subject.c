@@ -158,7 +158,7 @@ bool subject_may_change(const struct subject *s)
 {
     static const char *const own[] = {"scale", "eviction", "binding"}; /* objects of other kinds */
     const char *sub = s->review->subresource;
-    for (size_t i = 0; sub && i < sizeof own / sizeof *own; i++)
+    for (size_t i = 0; sub && i < COUNT_OF(own); i++)
         if (!strcmp(sub, own[i])) return false;
     return s->review->next != NULL;
 }

@@ -121,7 +121,7 @@ static void heed_refusal(struct webhook *h, const struct admission_answer *a)
     int code = a->code < DENIAL_CODE_LEAST || a->code > 599 ? DENIAL_CODE_LEAST : a->code;
     result_refuse(&h->result, code, a->reason.n && a->reason.n < 64 ? istr_get(a->reason) : "",
                   "admission webhook \"%.*s\" denied the request%s%.*s", STR_ARGS(h->name),
-                  why.n ? ": " : " without explanation", (int)why.n, why.n ? why.p : "");
+                  why.n ? ": " : " without explanation", STR_ARGS(why));
 }
 
 static void note_words(struct webhook *h, const struct admission_answer *a)

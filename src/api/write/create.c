@@ -112,7 +112,7 @@ static void create_refuse_terminating(struct request *r)
     buf_printf(&message,
                "%s \"%.*s\" is forbidden: unable to create new content in namespace %.*s because "
                "it is being terminated",
-               resource.data, STR_ARGS(name) ? name.p : "", STR_ARGS(ns));
+               resource.data, STR_ARGS(name), STR_ARGS(ns));
     buf_printf(&why, "namespace %.*s is being terminated", STR_ARGS(ns));
     struct cause cause = {"NamespaceTerminating", (char *)"metadata.namespace", why.data};
     reply_status(r, &(struct status){.code = 403,

@@ -74,7 +74,7 @@ static bool options_propagation(struct request *r, struct mp body, struct delete
                                     "orphanDependents and deletionPropagation cannot be both "
                                     "set");
     if (!text.p) return true; /* an empty one is invalid */
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+    for (size_t i = 0; i < COUNT_OF(names); i++)
         if (str_is(text, names[i].name)) {
             o->propagation = names[i].propagation;
             return true;

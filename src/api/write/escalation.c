@@ -23,7 +23,7 @@ struct escalation {
 
 static void put_quoted(struct buf *out, const char *key, struct str value)
 {
-    buf_printf(out, "%s:[\"%.*s\"], ", key, (int)value.n, value.n ? value.p : "");
+    buf_printf(out, "%s:[\"%.*s\"], ", key, STR_ARGS(value));
 }
 
 static bool same_object(const struct rbac_access *a, const struct rbac_access *b)
@@ -47,8 +47,7 @@ static void grant_put_missing(struct escalation *g, const struct rbac_access *a)
     } else {
         put_quoted(out, "APIGroups", a->group);
         buf_printf(out, "Resources:[\"%.*s%s%.*s\"], ", STR_ARGS(a->resource),
-                   a->subresource.n ? "/" : "", (int)a->subresource.n,
-                   a->subresource.n ? a->subresource.p : "");
+                   a->subresource.n ? "/" : "", STR_ARGS(a->subresource));
         if (!a->all_names) put_quoted(out, "ResourceNames", a->name);
     }
     buf_printf(out, "Verbs:[\"%.*s\"]}", STR_ARGS(a->verb));

@@ -284,7 +284,7 @@ static bool mutate_patch_type(struct request *r, struct mutation *m)
     media_next(&header, &media);
     /* A strategic merge needs a type that says how to merge lists. */
     bool custom = r->route.kind->custom;
-    for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
+    for (size_t i = 0; i < COUNT_OF(types); i++) {
         m->how = types[i].how;
         if (str_is(media.type, types[i].media) && !(custom && m->how == MUTATE_STRATEGIC))
             return true;

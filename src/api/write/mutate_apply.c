@@ -20,7 +20,7 @@ static bool apply_check(struct request *r, struct mp doc)
         reply_error(r, 400, NULL,
                     "Incorrect version specified in apply patch. Specified patch version: %.*s, "
                     "expected: %s",
-                    (int)version.n, version.p ? version.p : "", expected);
+                    STR_ARGS(version), expected);
     else if (mp_str(mp_get(doc, "kind")).n == 0)
         reply_error(r, 400, NULL, "Object 'Kind' is missing in the configuration");
     else if (managed.type > MP_NIL)

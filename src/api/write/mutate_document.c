@@ -212,7 +212,7 @@ static bool mutate_is_unchanged(struct mp old, struct mp next)
     bool same = old.count == next.count;
     for (struct mp_iter it = mp_items(next); same && mp_iter_next(&it);)
         same = str_is(it.key, "metadata") || mp_same(it.value, mp_get_str(old, it.key));
-    for (size_t i = 0; same && i < sizeof fields / sizeof *fields; i++)
+    for (size_t i = 0; same && i < COUNT_OF(fields); i++)
         same = mp_same(mp_get(was, fields[i]), mp_get(is, fields[i]));
     return same;
 }

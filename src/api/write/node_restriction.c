@@ -26,7 +26,7 @@ static bool is_kubelet_label(struct str label, struct str domain)
         "topology.kubernetes.io/region",
         "topology.kubernetes.io/zone",
     };
-    for (size_t i = 0; i < sizeof labels / sizeof *labels; i++)
+    for (size_t i = 0; i < COUNT_OF(labels); i++)
         if (str_is(label, labels[i])) return true;
     return is_below(domain, "kubelet.kubernetes.io") || is_below(domain, "node.kubernetes.io");
 }

@@ -18,7 +18,7 @@ static struct mp pod_of(const struct kind *kind, struct mp doc)
     struct mp none = {0};
     if (kind == kind_pod) return doc;
     if (kind->custom) return none;
-    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+    for (size_t i = 0; i < COUNT_OF(paths); i++) {
         struct mp template = mp_path(doc, paths[i]);
         if (mp_path(template, "spec.containers").type == MP_ARRAY) return template;
     }

@@ -1,5 +1,6 @@
 #include "api/write/prepare.h"
 
+#include "base/mem.h"
 #include "proto/codec/base64.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
@@ -43,7 +44,7 @@ bool prepare_is_signing_request(const struct kind *kind)
 static void prepare_requester(struct mp spec, struct mp user, struct buf *out)
 {
     static const char *const fields[] = {"username", "uid", "groups", "extra"};
-    enum { FIELDS = sizeof fields / sizeof *fields };
+    enum { FIELDS = COUNT_OF(fields) };
     struct edit edits[FIELDS];
     for (size_t i = 0; i < FIELDS; i++)
         edits[i] = (struct edit){fields[i], mp_get(user, fields[i]).raw};

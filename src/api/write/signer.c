@@ -11,7 +11,7 @@ static bool may(struct request *r, const char *verb, struct str signer)
     buf_auto struct buf all = BUF_INIT;
     struct str rest = signer, domain = {0};
     str_split(&rest, '/', &domain);
-    buf_printf(&all, "%.*s/*", (int)domain.n, domain.n ? domain.p : "");
+    buf_printf(&all, "%.*s/*", STR_ARGS(domain));
     const struct str names[] = {signer, {all.data, all.len}};
     struct request_user u;
     bool allowed = false;
@@ -59,7 +59,7 @@ bool signer_check(struct request *r, struct mp old, struct mp next)
     if ((*verb == 's' && !signs) || may(r, verb, signer)) return true;
     buf_auto struct buf why = BUF_INIT;
     buf_printf(&why, "user not permitted to %s requests with signerName \"%.*s\"", verb,
-               (int)signer.n, signer.n ? signer.p : "");
+               STR_ARGS(signer));
     authorize_refuse(r, r->route.name, why.data);
     return false;
 }

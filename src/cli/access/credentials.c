@@ -32,7 +32,7 @@ struct exec_words {
 
 static void add_word(struct exec_words *w, char *text)
 {
-    if (w->count + 1 < sizeof w->items / sizeof *w->items)
+    if (w->count + 1 < COUNT_OF(w->items))
         w->items[w->count++] = text;
     else
         mem_free(text);
@@ -67,7 +67,7 @@ static char *exec_command(const struct kube_access *a)
 {
     struct str command = mp_str(mp_get(a->exec, "command"));
     bool relative = command.n && command.p[0] != '/' && memchr(command.p, '/', command.n);
-    return mem_printf("%s%.*s", relative ? a->exec_dir : "", STR_ARGS(command) ? command.p : "");
+    return mem_printf("%s%.*s", relative ? a->exec_dir : "", STR_ARGS(command));
 }
 
 static int run_program(const struct kube_access *a, struct buf *printed, struct error *err)
@@ -87,7 +87,7 @@ static int run_program(const struct kube_access *a, struct buf *printed, struct 
     struct str hint = mp_str(mp_get(a->exec, "installHint"));
     int rc = found ? exec_run(words.items, &options, printed, err)
                    : error_set(err, E_NOTFOUND, "'%s' is not installed%s%.*s", words.items[0],
-                               hint.n ? ": " : "", STR_ARGS(hint) ? hint.p : "");
+                               hint.n ? ": " : "", STR_ARGS(hint));
     free_words(&words);
     free_words(&env);
     return rc;

@@ -87,7 +87,7 @@ static void session_show_warnings(struct str headers, struct digest *last)
         struct digest said = digest_of(value.p, value.n);
         if (digest_equal(&said, last)) continue; /* each page of an answer has it */
         *last = said;
-        fprintf(stderr, "Warning: %.*s\n", STR_ARGS(shown) ? shown.p : "");
+        fprintf(stderr, "Warning: %.*s\n", STR_ARGS(shown));
     }
 }
 
@@ -180,8 +180,7 @@ int session_refusal(const struct session *s, const struct session_answer *a, con
     if (a->status == 403)
         return error_set(err, E_DENIED, "%.*s%s%s", STR_ARGS(why), right ? "\n  " : "",
                          right ? right : "");
-    return error_set(err, a->status == 404 ? E_NOTFOUND : E_INVALID, "%.*s%s",
-                     STR_ARGS(why) ? why.p : "",
+    return error_set(err, a->status == 404 ? E_NOTFOUND : E_INVALID, "%.*s%s", STR_ARGS(why),
                      why.n ? "" : "the master refuses without a reason");
 }
 

@@ -135,7 +135,7 @@ static int remove_pods(const struct access_options *access, struct error *err)
     session_answer_auto struct session_answer a = {0};
     int rc = session_open(access, "logship-bench", &s, err);
     if (rc) return rc;
-    for (size_t i = 0; !rc && i < sizeof paths / sizeof *paths; i++)
+    for (size_t i = 0; !rc && i < COUNT_OF(paths); i++)
         rc = session_ask(s, &(struct session_call){.method = "DELETE", .path = paths[i]}, &a, err);
     for (int tries = 0; !rc && tries < 600; tries++) {
         const struct session_call list = {

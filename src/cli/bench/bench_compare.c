@@ -19,7 +19,7 @@ enum { MORE_WORDS = 5 };
 static char **words_of(const struct comparison *c, bool there, bool program)
 {
     static const char *const dropped[] = {"against", "rounds", "output", "o", "node-shape"};
-    size_t drops = sizeof dropped / sizeof *dropped - (there && !program ? 0 : 1);
+    size_t drops = COUNT_OF(dropped) - (there && !program ? 0 : 1);
     char **words = mem_zalloc(((size_t)c->argc + 1 + MORE_WORDS) * sizeof *words);
     size_t n = 0;
     words[n++] = (char *)"logship";

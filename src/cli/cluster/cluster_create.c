@@ -161,7 +161,7 @@ int cluster_create(struct cluster_dir *d, struct error *err)
     static const char *const folders[] = {"pki", "logs"};
     if (!d->settings.id[0]) cluster_make_id(d->settings.id);
     int rc = 0;
-    for (size_t i = 0; !rc && i < sizeof folders / sizeof folders[0]; i++) {
+    for (size_t i = 0; !rc && i < COUNT_OF(folders); i++) {
         mem_auto char *path = cluster_file(d, "%s", folders[i]);
         rc = files_make_dirs(path, err);
     }

@@ -85,7 +85,7 @@ static const struct setting {
     {"founders", NUMBER(founders)},
     {"last-founder", NUMBER(last_founder)},
 };
-enum { SETTINGS = sizeof settings / sizeof *settings, ALWAYS_WRITTEN = 6 }; /* the first ones */
+enum { SETTINGS = COUNT_OF(settings), ALWAYS_WRITTEN = 6 }; /* the first ones */
 
 static void settings_line(struct cluster_settings *s, struct str name, struct str value)
 {

@@ -48,7 +48,7 @@ static int status_parse(const struct buf *json, struct cluster_status *out)
     if (rc) return rc;
     struct mp v = mp_read_buf(&packed);
     struct str leader = mp_str(mp_get(v, "leader"));
-    snprintf(out->leader, sizeof out->leader, "%.*s", (int)leader.n, leader.p ? leader.p : "");
+    snprintf(out->leader, sizeof out->leader, "%.*s", STR_ARGS(leader));
     status_compare_builds(mp_get(v, "masters"), out);
     out->term = (unsigned long long)mp_i64(mp_get(v, "term"), 0);
     out->revision = (unsigned long long)mp_i64(mp_get(v, "revision"), 0);

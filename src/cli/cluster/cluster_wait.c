@@ -37,7 +37,7 @@ static void tell_ended(const struct cluster_dir *d, const char *name)
     printf("  %-4s has ended: %.*s\n"
            "       'logship verify --dir %s' checks its data. If they are damaged, replace it:\n"
            "       logship master replace --dir %s %s\n",
-           name, (int)last.n, last.p ? last.p : "", d->path, d->path, name);
+           name, STR_ARGS(last), d->path, d->path, name);
 }
 
 /* The cluster works without a few masters, but a master that ends at its start needs help. */

@@ -67,7 +67,7 @@ static const struct passed_option {
      .setting = "audit-webhook",
      .is_file = true},
 };
-enum { COUNT = sizeof table / sizeof *table };
+enum { COUNT = COUNT_OF(table) };
 _Static_assert((int)COUNT <= PASSED_OPTIONS_MAX, "struct passed_options has room for each");
 
 static const struct option_row *master_row(size_t i)

@@ -134,7 +134,7 @@ static int init_check_keys(const struct machine *m, const char *cure, struct err
 {
     static const char *const options[] = {"--ca", "--ca-key", "--account-key", "--seal-key"};
     authority_auto struct authority a = {0};
-    for (size_t i = 0; i < sizeof options / sizeof *options; i++)
+    for (size_t i = 0; i < COUNT_OF(options); i++)
         if (!files_exists(master_setup_option(m, options[i])))
             return error_set(err, E_NOTFOUND, "%s is missing, so nothing was changed. %s",
                              master_setup_option(m, options[i]), cure);

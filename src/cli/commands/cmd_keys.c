@@ -98,7 +98,7 @@ static int keys_step(const struct keys_command *c, const char *step, struct str 
                      struct str body, struct session_answer *last, struct error *err)
 {
     mem_auto char *path = mem_printf("/logship/keys?%s=%s%s%.*s", step, key_kind_names[c->kind],
-                                     key.n ? "&key=" : "", (int)key.n, key.n ? key.p : "");
+                                     key.n ? "&key=" : "", STR_ARGS(key));
     const struct session_call call = {
         .method = "POST", .path = path, .body = body, .content_type = "text/plain"};
     for (struct mp_iter it = keys_masters(c); mp_iter_next(&it);) {

@@ -79,9 +79,8 @@ static int masters_list(struct masters_args *w, struct error *err)
         struct str name = mp_str(mp_get(it.value, "name")),
                    address = mp_str(mp_get(it.value, "address"));
         bool votes = mp_bool(mp_get(it.value, "votes"), false);
-        printf("%-6.*s %-24.*s %-6s %-6s %s\n", STR_ARGS(name), (int)address.n,
-               address.p ? address.p : "", votes ? "yes" : "no",
-               mp_bool(mp_get(it.value, "up"), false) ? "yes" : "no",
+        printf("%-6.*s %-24.*s %-6s %-6s %s\n", STR_ARGS(name), STR_ARGS(address),
+               votes ? "yes" : "no", mp_bool(mp_get(it.value, "up"), false) ? "yes" : "no",
                str_eq(name, leader) ? "leader"
                : votes              ? "follower"
                                     : "learner");
@@ -278,7 +277,7 @@ static const struct masters_verb {
 
 static const struct masters_verb *masters_verb(const char *name)
 {
-    for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++)
+    for (size_t i = 0; i < COUNT_OF(verbs); i++)
         if (strcmp(verbs[i].name, name) == 0) return &verbs[i];
     return NULL;
 }

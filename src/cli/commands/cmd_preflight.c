@@ -75,8 +75,8 @@ static void print_causes(const struct definition_version *v, struct mp object,
     struct str ns = mp_str(mp_path(object, "metadata.namespace"));
     struct str name = mp_str(mp_path(object, "metadata.name"));
     for (size_t i = 0; i < causes->count; i++)
-        printf("%s %.*s%s%.*s: %s: %s\n", v->kind.key, (int)ns.n, ns.n ? ns.p : "", ns.n ? "/" : "",
-               (int)name.n, name.p, causes->items[i].field, causes->items[i].message);
+        printf("%s %.*s%s%.*s: %s: %s\n", v->kind.key, STR_ARGS(ns), ns.n ? "/" : "", (int)name.n,
+               name.p, causes->items[i].field, causes->items[i].message);
 }
 
 static int check_object(struct preflight *p, struct mp object, const void *version,
@@ -122,8 +122,8 @@ static int get_named(struct preflight *p, const char *resource, struct mp servic
                      struct session_answer *answer, struct error *err)
 {
     struct str ns = mp_str(mp_get(service, "namespace")), name = mp_str(mp_get(service, "name"));
-    mem_auto char *path = mem_printf("/api/v1/namespaces/%.*s/%s/%.*s", (int)ns.n, ns.n ? ns.p : "",
-                                     resource, (int)name.n, name.n ? name.p : "");
+    mem_auto char *path =
+        mem_printf("/api/v1/namespaces/%.*s/%s/%.*s", STR_ARGS(ns), resource, STR_ARGS(name));
     const struct session_call call = {.method = "GET", .path = path};
     return session_ask(p->session, &call, answer, err);
 }

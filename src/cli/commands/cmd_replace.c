@@ -56,7 +56,7 @@ static bool masters_call(const struct cluster_dir *d, unsigned slot, const char 
     if (out->http < 0 || json_parse(body.data, body.len, &packed, NULL)) return false;
     struct mp v = mp_read_buf(&packed);
     struct str message = mp_str(mp_get(v, "message"));
-    snprintf(out->message, sizeof out->message, "%.*s", (int)message.n, message.p ? message.p : "");
+    snprintf(out->message, sizeof out->message, "%.*s", STR_ARGS(message));
     out->id = (unsigned long long)mp_i64(mp_get(v, "id"), 0);
     out->votes = mp_bool(mp_get(v, "votes"), false);
     return true;

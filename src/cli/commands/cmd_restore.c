@@ -87,7 +87,7 @@ static int restore_certificate(const struct cluster_dir *d, unsigned long long o
     mem_auto char *ca_key = cluster_file(d, "pki/ca.key");
     if (files_exists(ca_key)) return cluster_create_certificate(d, new, err);
     int rc = 0;
-    for (size_t i = 0; !rc && i < sizeof types / sizeof *types; i++) {
+    for (size_t i = 0; !rc && i < COUNT_OF(types); i++) {
         buf_auto struct buf text = BUF_INIT;
         mem_auto char *from = cluster_file(d, "pki/m%llu.%s", old, types[i]);
         mem_auto char *to = cluster_file(d, "pki/m%llu.%s", new, types[i]);

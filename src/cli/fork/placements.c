@@ -26,7 +26,7 @@ static char *workload_of(struct world *w, const struct object *pod)
     }
     struct str kind = mp_str(mp_get(top, "kind")), name = mp_str(mp_get(top, "name"));
     if (!name.n) return mem_printf("Pod/%s", pod->id->name);
-    return mem_printf("%.*s/%.*s", STR_ARGS(kind) ? kind.p : "", STR_ARGS(name));
+    return mem_printf("%.*s/%.*s", STR_ARGS(kind), STR_ARGS(name));
 }
 
 void placements_add(struct placements *p, struct world *w, unsigned side)

@@ -87,7 +87,7 @@ static void put_table(const struct trial_result *t, size_t limit, struct buf *ou
     struct grid g = {0};
     size_t shown = t->count < limit ? t->count : limit;
     if (!shown) return;
-    grid_titles(&g, titles, sizeof titles / sizeof *titles);
+    grid_titles(&g, titles, COUNT_OF(titles));
     for (size_t i = 0; i < shown; i++) put_row(&g, &t->findings[i]);
     buf_putc(out, '\n');
     grid_write(&g, false, out);

@@ -192,7 +192,7 @@ static bool node_is_ready(const struct machine *m, struct error *why)
     for (struct mp_iter it = mp_items(conditions); !rc && mp_iter_next(&it);) {
         if (!mp_is(mp_get(it.value, "type"), "Ready")) continue;
         struct str message = mp_str(mp_get(it.value, "message"));
-        error_set(why, E_BUSY, "%.*s", (int)message.n, message.n ? message.p : "");
+        error_set(why, E_BUSY, "%.*s", STR_ARGS(message));
         return mp_is(mp_get(it.value, "status"), "True");
     }
     return false;
@@ -202,8 +202,7 @@ static void set_node_options(struct machine *m)
 {
     static const char *const replaced[] = {"--master", "--token", "--token-file"};
     struct options_file *o = &m->node.options;
-    for (size_t i = 0; i < sizeof replaced / sizeof *replaced; i++)
-        options_file_remove(o, replaced[i]);
+    for (size_t i = 0; i < COUNT_OF(replaced); i++) options_file_remove(o, replaced[i]);
     options_file_set(o, "--name", m->name);
     options_file_set(o, "--dir", node_dir(m));
     if (m->address_is_given || (m->master.exists && !m->node.exists))

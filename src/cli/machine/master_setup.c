@@ -117,7 +117,7 @@ void master_setup_files(struct machine *m)
                                            {"--seal-key", "seal.key"},
                                            {"--account-key", "accounts.key"},
                                            {"--admin-kubeconfig", "admin.conf"}};
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+    for (size_t i = 0; i < COUNT_OF(files); i++)
         options_file_set(&m->master.options, files[i][0],
                          machine_file_of(m, &m->master, files[i][0], files[i][1]));
     options_file_set(&m->master.options, "--manage-keys", NULL);
@@ -266,7 +266,7 @@ static int issue_first(const struct machine *m, const struct authority *a, struc
     option_list_add(&names, m->address);
     option_list_add(&names, m->name);
     for (size_t i = 0; i < m->names.count; i++) option_list_add(&names, m->names.items[i]);
-    for (size_t i = 0; i < sizeof usual / sizeof *usual; i++) option_list_add(&names, usual[i]);
+    for (size_t i = 0; i < COUNT_OF(usual); i++) option_list_add(&names, usual[i]);
     for (unsigned i = 0; i < count; i++)
         option_list_add(&names,
                         ip_text(ip_range_at(ranges[i], SERVICE_PLACE_MASTERS), services[i]));

@@ -207,7 +207,7 @@ static const struct option_row rows[] = {
      "VERSION  that clients are told: 1.36 (the default) or 1.20; the API is the same", false},
     {"debug", OPTION_IN(w.debug), "print debug messages", false},
 };
-const struct option_rows master_rows = {rows, sizeof rows / sizeof *rows};
+const struct option_rows master_rows = {rows, COUNT_OF(rows)};
 
 const struct master_options *master_args(void)
 {
@@ -278,7 +278,7 @@ static const char *const *shared_options(void)
         "controllers",   "scoring-strategy",         "heartbeat-ms",       "election-ms",
         "node-grace-ms", "kubernetes-version",       "autoscaler-sync-ms", "keep-past"};
     static struct arg_list shared;
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
         const char *value = option_text(options_find(master_rows, str_of(names[i])));
         if (value) arg_list_add(&shared, mem_printf("--%s", names[i]), value);
     }

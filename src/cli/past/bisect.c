@@ -100,7 +100,7 @@ static int find_culprit(struct past_cli *p, struct mp turn, struct culprit *c, s
     buf_clear(&target);
     buf_printf(&target, "/logship/past/why?at=%" PRId64, revision);
     static const char *const keys[] = {"resource", "namespace", "name"};
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+    for (size_t i = 0; i < COUNT_OF(keys); i++) {
         mem_auto char *value = object_text(c->change, keys[i]);
         past_cli_param(&target, keys[i], *value ? value : NULL);
     }
@@ -157,7 +157,7 @@ static void put_further_step(const struct culprit *c, struct buf *out)
     buf_printf(out,
                "It did not begin with a person's request. To look for connected changes: %s past "
                "what-broke %s%.*s\n",
-               cli_program, ns.n ? "-n " : "-A", STR_ARGS(ns) ? ns.p : "");
+               cli_program, ns.n ? "-n " : "-A", STR_ARGS(ns));
 }
 
 static void put_grid(struct grid *g, struct buf *out)

@@ -29,7 +29,7 @@ static void put_request(struct mp change, bool wide, struct buf *out)
     if (wide) str_split(&agent, ' ', &program);
     const struct str words[] = {mp_str(mp_get(caller, "verb")),
                                 mp_str(mp_get(caller, "subresource")), id, program};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+    for (size_t i = 0; i < COUNT_OF(words); i++)
         if (words[i].n) buf_printf(out, "%s%.*s", out->len ? " " : "", STR_ARGS(words[i]));
     if (!out->len && cause) buf_printf(out, "after %" PRId64, cause);
     if (!out->len) buf_putc(out, '-');
@@ -73,7 +73,7 @@ static void blame_show(const struct past_cli *p, struct mp answer)
     mem_auto struct mp *changes = mem_zalloc((list.count + 1) * sizeof *changes);
     uint32_t count = 0;
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) changes[count++] = it.value;
-    grid_titles(&g, titles, sizeof titles / sizeof *titles);
+    grid_titles(&g, titles, COUNT_OF(titles));
     for (struct mp_iter it = mp_items(mp_get(answer, "lines")); mp_iter_next(&it);) {
         uint64_t n = (uint64_t)mp_i64(mp_get(it.value, "change"), count);
         put_author(p, &g, changes[n < count ? n : count]);

@@ -1,4 +1,5 @@
 /* logship past diff: what differs between two times, and who changed it. */
+#include "base/mem.h"
 #include "cli/past/ask/past_list.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/pager.h"
@@ -92,7 +93,7 @@ static void diff_show(const struct past_cli *p, struct mp items, bool no_consequ
     struct grid g = {0};
     buf_auto struct buf text = BUF_INIT;
     if (p->all) grid_cell(&g, GRID_BOLD, STR("NAMESPACE"));
-    grid_titles(&g, titles, sizeof titles / sizeof *titles);
+    grid_titles(&g, titles, COUNT_OF(titles));
     for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
         if (!no_consequences || was_touched_by_users(it.value)) put_item(p, &g, it.value);
     grid_write(&g, output_has_colours(), &text);

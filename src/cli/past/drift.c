@@ -159,7 +159,7 @@ static void drift_show(const struct drift_args *w, struct mp items)
     static const char *const titles[] = {"OBJECT", "FIELD", "FILE", "LIVE", "WHO", "TIME"};
     struct grid g = {0};
     buf_auto struct buf text = BUF_INIT;
-    grid_titles(&g, titles, sizeof titles / sizeof *titles);
+    grid_titles(&g, titles, COUNT_OF(titles));
     for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
         struct mp fields = mp_get(it.value, "fields");
         if (!fields.count) put_row(w, &g, it.value, (struct mp){0});

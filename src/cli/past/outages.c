@@ -110,7 +110,7 @@ static void outages_show(struct past_cli *p, struct mp root, bool of_all)
     struct mp_iter lists[] = {mp_items(mp_get(root, "items")), mp_items(mp_get(root, "partial"))};
     bool more[] = {mp_iter_next(&lists[0]), mp_iter_next(&lists[1])};
     buf_auto struct buf text = BUF_INIT;
-    grid_titles(&t.grid, titles + !of_all, sizeof titles / sizeof *titles - !of_all);
+    grid_titles(&t.grid, titles + !of_all, COUNT_OF(titles) - !of_all);
     while (more[0] || more[1]) {
         int i = !more[0] || beginning(&lists[1], more[1]) < beginning(&lists[0], more[0]);
         put_outage(&t, lists[i].value);

@@ -1,5 +1,7 @@
 #include "cli/past/past.h"
 
+#include "base/mem.h"
+
 #include <stdio.h>
 
 struct past_verb {
@@ -37,7 +39,7 @@ static int past_cli_usage(FILE *out)
             "5m (ago), 00:05, 2026-12-20, 2026-12-20T03:12+01:00 or 03:12@Europe/Berlin; a number\n"
             "is a revision.\n\n",
             cli_program);
-    for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++)
+    for (size_t i = 0; i < COUNT_OF(verbs); i++)
         fprintf(out, "  %-10s %s\n", verbs[i].name, verbs[i].summary);
     fprintf(out, "\n'%s past VERB --help' explains a verb.\n", cli_program);
     return out == stdout ? 0 : 2;
@@ -49,7 +51,7 @@ int past_cli_main(int argc, char **argv)
     if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0 ||
         strcmp(argv[1], "help") == 0)
         return past_cli_usage(stdout);
-    for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++)
+    for (size_t i = 0; i < COUNT_OF(verbs); i++)
         if (strcmp(argv[1], verbs[i].name) == 0) return verbs[i].run(argc - 1, argv + 1);
     fprintf(stderr, "%s past: there is no verb '%s'\n\n", cli_program, argv[1]);
     return past_cli_usage(stderr);

@@ -157,7 +157,7 @@ static void put_masters(struct mp status, bool colours, struct buf *out)
     static const char *const titles[] = {"MASTER",    "STATUS",  "ROLE",        "REVISION", "CLOCK",
                                          "DISK FREE", "FULL IN", "CERTIFICATE", "VERSION"};
     struct grid g = {0};
-    grid_titles(&g, titles, sizeof titles / sizeof *titles);
+    grid_titles(&g, titles, COUNT_OF(titles));
     for (struct mp_iter it = mp_items(mp_get(status, "masters")); mp_iter_next(&it);)
         put_master(&g, status, it.value);
     grid_write(&g, colours, out);

@@ -1,12 +1,14 @@
 #include "cli/ui/ui_guard.h"
 
+#include "base/mem.h"
+
 #include <sodium.h>
 
 /* "127.0.0.1:8001", "localhost" or "[::1]:8001": the port may be that of a tunnel. */
 static bool is_loopback(struct str host)
 {
     static const char *const names[] = {"127.0.0.1", "localhost", "[::1]"};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
         size_t n = strlen(names[i]);
         if (str_starts(host, names[i]) && (host.n == n || host.p[n] == ':')) return true;
     }
@@ -51,7 +53,7 @@ static bool is_shell(struct str path)
 {
     static const char *const parts[] = {"", "api", "v1", "namespaces", NULL, "pods", NULL, "exec"};
     struct str part;
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+    for (size_t i = 0; i < COUNT_OF(parts); i++)
         if (!str_split(&path, '/', &part) || (parts[i] ? !str_is(part, parts[i]) : !part.n))
             return false;
     return !path.n;

@@ -15,7 +15,7 @@
 enum { COPY_BYTES = 1 << 20 };
 
 static const char *const subfolders[] = {"log", "keyframes"};
-enum { SUBFOLDERS = sizeof subfolders / sizeof *subfolders };
+enum { SUBFOLDERS = COUNT_OF(subfolders) };
 
 static bool is_subfolder(const char *name)
 {

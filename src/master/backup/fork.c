@@ -21,7 +21,7 @@ static struct doc *secret_without_data(const struct object *secret)
     static const struct edit data[] = {{.key = "data"}, {.key = "sealed"}};
     struct mp annotations = doc_path(secret->body, "metadata.annotations");
     buf_auto struct buf rest = BUF_INIT, kept = BUF_INIT, out = BUF_INIT;
-    edit_map(doc_root(secret->body), data, sizeof data / sizeof *data, &rest);
+    edit_map(doc_root(secret->body), data, COUNT_OF(data), &rest);
     if (annotations.type != MP_MAP) return doc_from_buf(&rest);
     edit_map(annotations, &applied, 1, &kept);
     edit_put(&out, mp_read_buf(&rest), "metadata.annotations", buf_str(&kept));
@@ -86,7 +86,7 @@ static unsigned put_no_calls(struct entry_writer *entry, struct world *w)
         kind_by_key(STR("validatingwebhookconfigurations.admissionregistration.k8s.io")),
         kind_apiservice, kind_crd};
     unsigned count = 0;
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         for (struct actor *a = world_first(w, kinds[i], NULL); a; a = world_next(a, NULL)) {
             if (!calls_out(a->object)) continue;
             count++;

@@ -230,7 +230,7 @@ struct extract *extract_begin(const struct extract_options *options, struct worl
     snprintf(x->c->head.ns, sizeof x->c->head.ns, "%s", options->ns);
     snprintf(x->original, sizeof x->original, "%s", then->cluster);
     x->needed = mem_zalloc(kind_builtin_count() * sizeof *x->needed);
-    for (size_t i = 0; i < sizeof needed_kinds / sizeof *needed_kinds; i++)
+    for (size_t i = 0; i < COUNT_OF(needed_kinds); i++)
         x->needed[kind_by_key(str_of(needed_kinds[i]))->index] = true;
     capsule_each_object(then, extract_object, x);
     extract_need_namespace(x);

@@ -1,5 +1,7 @@
 #include "master/capsule/mask_text.h"
 
+#include "base/mem.h"
+
 #include <ctype.h>
 
 enum { NAME_MAX_BYTES = 100, PART_MAX_BYTES = 256 };
@@ -133,7 +135,7 @@ static size_t take_token(struct stand_ins *s, struct str text, struct buf *out)
         "github_pat_", "glpat-",   "xoxb-", "xoxp-", "xoxa-", "sk-",  "sk_live_",
         "rk_live_",    "sk_test_", "AIza",  "hvs.",  "npm_"};
     enum { TOKEN_MIN = 20 };
-    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++) {
+    for (size_t i = 0; i < COUNT_OF(prefixes); i++) {
         if (*text.p != *prefixes[i] || !str_starts(text, prefixes[i])) continue;
         size_t n = run_of(text, "_-.+/=", text.n);
         if (n < TOKEN_MIN) return 0;
@@ -282,8 +284,7 @@ static size_t take_any(struct stand_ins *s, struct str all, size_t at, struct bu
     size_t n = take_userinfo(s, text, out);
     if (!n && is_one_of(*text.p, ":=> ")) n = take_assigned(s, all, at, out);
     if (at && is_alnum(all.p[at - 1])) return n;
-    for (size_t i = 0; !n && i < sizeof at_words / sizeof *at_words; i++)
-        n = at_words[i](s, text, out);
+    for (size_t i = 0; !n && i < COUNT_OF(at_words); i++) n = at_words[i](s, text, out);
     return n;
 }
 

@@ -1,5 +1,6 @@
 #include "master/capsule/mask_value.h"
 
+#include "base/mem.h"
 #include "master/capsule/mask_text.h"
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
@@ -78,7 +79,7 @@ static bool is_private(struct ip ip)
                                              {{4, {192, 168}}, 16},
                                              {{4, {100, 64}}, 10},
                                              {{16, {0xfc}}, 7}};
-    for (size_t i = 0; i < sizeof ranges / sizeof *ranges; i++)
+    for (size_t i = 0; i < COUNT_OF(ranges); i++)
         if (ip_range_holds(ranges[i], ip)) return true;
     return false;
 }

@@ -34,7 +34,7 @@ static void put_quorum(const struct core *core, struct buf *out)
         {"etcd_server_proposals_failed_total", "counter",
          "Log entries that this master could not get committed.", core->counts.failed_proposals},
     };
-    for (size_t i = 0; i < sizeof figures / sizeof *figures; i++)
+    for (size_t i = 0; i < COUNT_OF(figures); i++)
         metric_put(out, figures[i].name, figures[i].type, figures[i].help,
                    (double)figures[i].value);
 }

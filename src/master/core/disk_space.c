@@ -18,7 +18,7 @@ static void disk_growth_tick(struct core *core)
     enum { DAY_S = 24 * 3600 };
     static const unsigned days[] = {1, 3, 7, 14};
     uint64_t full_s = core->members.own.disk_full_s;
-    for (size_t i = 0; full_s && i < sizeof days / sizeof *days; i++) {
+    for (size_t i = 0; full_s && i < COUNT_OF(days); i++) {
         if (full_s > days[i] * DAY_S) continue;
         concern_raise(
             &core->concerns, CONCERN_DISK_GROWTH, CONCERN_NOTED,

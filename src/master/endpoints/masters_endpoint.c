@@ -27,7 +27,7 @@ static const struct {
              [MEMBER_ADD] = {"add", "added"},
              [MEMBER_REMOVE] = {"remove", "removed"},
              [MEMBER_MOVE] = {"move", "moved"}};
-enum { VERBS = sizeof verbs / sizeof *verbs };
+enum { VERBS = COUNT_OF(verbs) };
 
 /* A request on its way to the core's thread and back. */
 struct masters_request {

@@ -1,6 +1,7 @@
 #include "master/erasure/present.h"
 
 #include "api/encoding/seal.h"
+#include "base/mem.h"
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
 
@@ -51,7 +52,7 @@ static bool copy_is_outdated(const struct object *o)
     if (kind != kind_secret && kind != kind_configmap && !kind->custom) return false;
     if (!text.n || json_parse(text.p, text.n, &packed, NULL)) return false;
     struct mp copy = mp_read_buf(&packed), now = doc_root(o->body);
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
         struct mp part = mp_get(copy, parts[i]);
         if (part.type != MP_END && part.count && is_outdated(part, mp_get(now, parts[i])))
             return true;

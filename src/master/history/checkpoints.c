@@ -69,7 +69,7 @@ int checkpoints_replay(struct checkpoints *c, const struct checkpoint_replay *wa
     if (rc) return rc;
     struct world *w = replay_world(r);
     replay_trust(r, wanted->trusted);
-    for (size_t i = 0; !rc && i < sizeof distances / sizeof *distances; i++) {
+    for (size_t i = 0; !rc && i < COUNT_OF(distances); i++) {
         if (w->revision + 2 * distances[i] > wanted->revision) continue;
         rc = replay_towards(r, wanted->revision - distances[i], wanted->revision, err);
         if (rc || w->revision == wanted->revision) break; /* which may be within an entry */

@@ -44,7 +44,7 @@ static void put_document_summary(const struct event *e, struct buf *out)
     if (asked.type != MP_END && e->type != EVENT_STATUS)
         put_fields(doc_path(e->body, "spec"), of_spec, 1, out);
     else if (e->status)
-        put_fields(doc_root(e->status), of_status, sizeof of_status / sizeof *of_status, out);
+        put_fields(doc_root(e->status), of_status, COUNT_OF(of_status), out);
 }
 
 /* An Event object says what happened to another one. */
@@ -53,8 +53,7 @@ static void put_report(struct mp event, struct buf *out)
     static const char *const texts[] = {"reason", "message"};
     struct mp about = mp_get(event, "involvedObject");
     struct str kind = mp_str(mp_get(about, "kind")), name = mp_str(mp_get(about, "name"));
-    if (name.n)
-        buf_printf(out, " about=%.*s/%.*s", (int)kind.n, kind.n ? kind.p : "", STR_ARGS(name));
+    if (name.n) buf_printf(out, " about=%.*s/%.*s", STR_ARGS(kind), STR_ARGS(name));
     for (int i = 0; i < 2; i++) {
         struct mp text = mp_get(event, texts[i]);
         if (text.type != MP_STR) continue;

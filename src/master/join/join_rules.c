@@ -94,7 +94,7 @@ static int decide_token(const struct join_request *q, const struct join_state *s
         return error_set(err, E_DENIED,
                          "token %s works once, and was used by %.*s. 'logship token create "
                          "--master' on a master prints a new one",
-                         t->id, (int)user.n, user.n ? user.p : "");
+                         t->id, STR_ARGS(user));
     plan->uses_token = t->master && !key.n;
     return 0;
 }

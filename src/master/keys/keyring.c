@@ -121,7 +121,7 @@ static void keyring_check_files(struct keyring *k)
     if (core_now_ms(k->core) < k->files_due_ms) return;
     k->files_due_ms = core_now_ms(k->core) + FILES_LOOK_MS;
     const char *const files[] = {o->seal_key_file, o->account_key_file, o->ca_key_file, o->ca_file};
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+    for (size_t i = 0; i < COUNT_OF(files); i++) {
         if (!files[i] || files_exists(files[i])) continue;
         concern_raise(&k->core->concerns, CONCERN_KEY_FILES, CONCERN_NOTED,
                       "%s is missing, so it could not start again: put back your copy, or that of "

@@ -38,7 +38,7 @@ void keys_reply(struct request *r, const struct buf *json, const struct error *e
                     {E_BUSY, 409, "Busy"},
                     {E_IO, 500, NULL},
                     {E_FULL, 507, "InsufficientStorage"}};
-    size_t i = 0, count = sizeof refusals / sizeof *refusals;
+    size_t i = 0, count = COUNT_OF(refusals);
     while (i < count && refusals[i].code != err->code) i++;
     if (err->code)
         reply_error(r, i < count ? refusals[i].http : 503, i < count ? refusals[i].reason : NULL,

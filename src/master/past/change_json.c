@@ -1,6 +1,7 @@
 #include "master/past/change_json.h"
 
 #include "api/encoding/seal.h"
+#include "base/mem.h"
 #include "master/history/event_line.h"
 #include "proto/apply/difference.h"
 #include "proto/log/erasure.h"
@@ -46,7 +47,7 @@ static bool is_note(const struct difference *d)
 static void put_field(void *ctx, const struct difference *d)
 {
     struct field_writer *w = ctx;
-    for (size_t i = 0; i < sizeof noise / sizeof *noise; i++)
+    for (size_t i = 0; i < COUNT_OF(noise); i++)
         if (str_is(d->path, noise[i])) return;
     if (is_note(d)) return;
     if (w->status_erased && str_starts(d->path, "status")) return;

@@ -47,8 +47,8 @@ static void add_actor(struct changed_object *o, struct str user, struct str impe
 
 static struct changed_object *object_of(struct diff *d, const struct event *e)
 {
-    mem_auto char *key = mem_printf("%.*s/%s/%.*s", (int)e->ns.n, e->ns.n ? e->ns.p : "",
-                                    e->kind->key, STR_ARGS(e->name));
+    mem_auto char *key =
+        mem_printf("%.*s/%s/%.*s", STR_ARGS(e->ns), e->kind->key, STR_ARGS(e->name));
     struct changed_object *o = map_get(&d->objects, key, strlen(key));
     if (o) return o;
     o = mem_new(struct changed_object);

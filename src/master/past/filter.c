@@ -65,8 +65,7 @@ static int check_right(struct past_question *q, const struct past_filter *f)
     if (!f->kind || !f->name.n || (f->kind->namespaced && !f->ns.n)) return 0;
     if (q->reader->may(q->reader, PAST_RIGHT_LIST, f->kind, f->ns, f->name)) return 0;
     return error_set(&q->err, E_DENIED, "you may not list %s%s%.*s%s", f->kind->key,
-                     f->ns.n ? " in the namespace '" : "", (int)f->ns.n, f->ns.n ? f->ns.p : "",
-                     f->ns.n ? "'" : "");
+                     f->ns.n ? " in the namespace '" : "", STR_ARGS(f->ns), f->ns.n ? "'" : "");
 }
 
 static int read_flag(struct past_question *q, const char *name, const char *text, bool *out)

@@ -1,5 +1,6 @@
 #include "master/past/sentence.h"
 
+#include "base/mem.h"
 #include "proto/apply/difference.h"
 #include "proto/codec/json.h"
 
@@ -116,7 +117,7 @@ static bool put_waiting(const struct object *pod, struct buf *out)
                 continue;
             struct str name = mp_str(mp_get(it.value, "name"));
             buf_printf(out, " waits: container %.*s, %.*s%s%.*s", STR_ARGS(name), STR_ARGS(reason),
-                       why.n ? ": " : "", (int)why.n, why.n ? why.p : "");
+                       why.n ? ": " : "", STR_ARGS(why));
             return true;
         }
     return false;
@@ -144,7 +145,7 @@ static bool put_failure(const struct object *o, struct buf *out)
     } failures[] = {{"ReplicaFailure", "True", "lacks pods"},
                     {"Progressing", "False", "does not come up"},
                     {"Failed", "True", "failed"}};
-    enum { FAILURES = sizeof failures / sizeof *failures };
+    enum { FAILURES = COUNT_OF(failures) };
     for (struct mp_iter it = mp_items(o ? status_path(o->status, "conditions") : (struct mp){0});
          mp_iter_next(&it);)
         for (int i = 0; i < FAILURES; i++) {

@@ -96,8 +96,7 @@ static int tell_warning(struct chain *c, const struct past_event *last, uint64_t
     if (!rc && message.n && !str_is(reason, REFUSAL_REASON) &&
         !(status.n && memmem(status.p, status.n, message.p, message.n))) {
         sentence_put_object(&last->event, &text);
-        buf_printf(&text, " has a problem: %.*s (%.*s)", STR_ARGS(message),
-                   STR_ARGS(reason) ? reason.p : "");
+        buf_printf(&text, " has a problem: %.*s (%.*s)", STR_ARGS(message), STR_ARGS(reason));
         describer_add(t, e, &text, &c->links);
     }
     past_events_clear(&found);

@@ -56,7 +56,7 @@ static const struct signer {
 
 static const struct signer *find_signer(struct str name)
 {
-    for (size_t i = 0; i < sizeof signers / sizeof *signers; i++)
+    for (size_t i = 0; i < COUNT_OF(signers); i++)
         if (str_is(name, signers[i].name)) return &signers[i];
     return NULL;
 }
@@ -73,8 +73,7 @@ static int read_usages(const struct signer *s, struct mp usages, struct csr_gran
         else if (str_is(usage, "key encipherment"))
             out->enciphers = true;
         else if (!str_is(usage, "digital signature"))
-            return error_set(err, E_INVALID, "the usage \"%.*s\" is not allowed", (int)usage.n,
-                             usage.n ? usage.p : "");
+            return error_set(err, E_INVALID, "the usage \"%.*s\" is not allowed", STR_ARGS(usage));
     }
     return own ? 0 : error_set(err, E_INVALID, "the usage \"%s\" is required", s->usage);
 }

@@ -22,8 +22,7 @@ static void list_own(struct record_list *out, struct mp container, const char *w
                      const char *what, struct str note)
 {
     struct str name = mp_str(mp_get(container, "name"));
-    mem_auto char *ending =
-        mem_printf(" %s for %s %.*s", which, what, STR_ARGS(name) ? name.p : "");
+    mem_auto char *ending = mem_printf(" %s for %s %.*s", which, what, STR_ARGS(name));
     mem_auto char *path = mem_printf("resources.%ss", which);
     for (struct mp_iter it = mp_items(mp_path(container, path)); mp_iter_next(&it);)
         if (!was_set(note, it.key, ending))

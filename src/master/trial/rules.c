@@ -35,7 +35,7 @@ static const struct rule_kind {
 static const struct rule_kind *rule_kind_of(const struct kind *kind)
 {
     const char *key = kind->custom ? "configmaps" : kind->key;
-    for (size_t i = 0; i < sizeof rule_kinds / sizeof *rule_kinds; i++)
+    for (size_t i = 0; i < COUNT_OF(rule_kinds); i++)
         if (strcmp(rule_kinds[i].key, key) == 0) return &rule_kinds[i];
     return NULL;
 }
@@ -239,7 +239,7 @@ static bool rule_is_bound(const struct trial_rule *one, const char *bindings, st
 static bool rule_lacks_policy(const struct trial_rule *one, struct world *w)
 {
     struct str policy = mp_str(doc_path(one->body, "spec.policyName"));
-    for (size_t i = 0; i < sizeof rule_kinds / sizeof *rule_kinds; i++)
+    for (size_t i = 0; i < COUNT_OF(rule_kinds); i++)
         if (rule_kinds[i].bindings && strcmp(rule_kinds[i].bindings, one->kind->key) == 0)
             return !world_get(w, kind_by_key(str_of(rule_kinds[i].key)), NULL, policy);
     return false;

@@ -123,7 +123,7 @@ void conn_loop_reclaim_buffer(struct conn_loop *cl, struct buf *b)
 {
     if (b->data && b->cap <= CONN_LOOP_SPARE_MAX &&
         cl->spare_bytes + b->cap <= CONN_LOOP_SPARE_BYTES &&
-        cl->spare_count < sizeof cl->spare / sizeof cl->spare[0]) {
+        cl->spare_count < COUNT_OF(cl->spare)) {
         buf_wipe(b);
         cl->spare[cl->spare_count++] = *b;
         cl->spare_bytes += b->cap;

@@ -165,8 +165,7 @@ static nghttp2_session *http2_client_frames(struct http2_client *h)
     nghttp2_session_callbacks_set_on_stream_close_callback(on, response_on_closed);
     nghttp2_session_client_new(&frames, on, h);
     nghttp2_session_callbacks_del(on);
-    nghttp2_submit_settings(frames, NGHTTP2_FLAG_NONE, settings,
-                            sizeof settings / sizeof *settings);
+    nghttp2_submit_settings(frames, NGHTTP2_FLAG_NONE, settings, COUNT_OF(settings));
     nghttp2_session_set_local_window_size(frames, NGHTTP2_FLAG_NONE, 0, HTTP2_CLIENT_WINDOW);
     return frames;
 }

@@ -38,8 +38,8 @@ static void put_forwarded_for(const struct http_exchange *x, struct buf *out)
     while (from.n && from.p[from.n - 1] != ':') from.n--;
     if (from.n) from.n--;
     if (from.n && *from.p == '[') from.p++, from.n -= 2;
-    buf_printf(out, "X-Forwarded-For: %.*s%s%.*s\r\n", (int)before.n, before.n ? before.p : "",
-               before.n ? ", " : "", STR_ARGS(from));
+    buf_printf(out, "X-Forwarded-For: %.*s%s%.*s\r\n", STR_ARGS(before), before.n ? ", " : "",
+               STR_ARGS(from));
 }
 
 static void put_request_headers(const struct http_exchange *x,

@@ -72,7 +72,7 @@ void http_join(struct http_forward *f, struct conn *server, struct str lines, st
     buf_auto struct buf headers = BUF_INIT;
     struct str to = http_headers_find(lines, "upgrade");
     http_headers_filter(lines, NULL, &headers);
-    buf_printf(&headers, "Connection: Upgrade\r\nUpgrade: %.*s\r\n", STR_ARGS(to) ? to.p : "");
+    buf_printf(&headers, "Connection: Upgrade\r\nUpgrade: %.*s\r\n", STR_ARGS(to));
     f->server = server;
     conn_set_owner(server, &server_events, f);
     conn_set_deadline(server, f->options.idle_ms);

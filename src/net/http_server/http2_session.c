@@ -47,8 +47,7 @@ void http2_start(struct http_session *s)
     list_init(&h->due);
     h->frames = new_frames(h);
     s->http2 = h;
-    nghttp2_submit_settings(h->frames, NGHTTP2_FLAG_NONE, settings,
-                            sizeof settings / sizeof *settings);
+    nghttp2_submit_settings(h->frames, NGHTTP2_FLAG_NONE, settings, COUNT_OF(settings));
     nghttp2_session_set_local_window_size(h->frames, NGHTTP2_FLAG_NONE, 0, HTTP2_WINDOW);
     if (s->over_limit) http2_stop(s);
     http2_wake(h);

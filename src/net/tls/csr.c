@@ -179,7 +179,7 @@ static bool add_uses(X509 *cert, X509 *ca, const struct csr_grant *grant)
         {NID_ext_key_usage, grant->server ? "serverAuth" : "clientAuth"},
         {NID_authority_key_identifier, "keyid"},
     };
-    return pki_add_extensions(cert, ca, extensions, sizeof extensions / sizeof *extensions);
+    return pki_add_extensions(cert, ca, extensions, COUNT_OF(extensions));
 }
 
 static bool put_pem(X509 *cert, struct buf *out)

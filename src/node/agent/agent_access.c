@@ -105,8 +105,8 @@ static void review_run(uv_work_t *work)
     }
     struct str name = mp_str(mp_get(mp_read_buf(&r->user), "username"));
     r->status = 403;
-    buf_printf(&r->text, "Forbidden: %.*s may not %s nodes/%s of the node %s", (int)name.n,
-               name.n ? name.p : "", w->verb, w->subresources[0], r->agent->options.name);
+    buf_printf(&r->text, "Forbidden: %.*s may not %s nodes/%s of the node %s", STR_ARGS(name),
+               w->verb, w->subresources[0], r->agent->options.name);
 }
 
 static void review_done(uv_work_t *work, int status)

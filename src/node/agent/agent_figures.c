@@ -89,7 +89,7 @@ void agent_put_claims(const struct agent *a, struct buf *text)
     };
     struct shared_claim *claims;
     size_t count = find_claims(a, &claims);
-    for (unsigned f = 0; f < sizeof figures / sizeof *figures; f++) {
+    for (unsigned f = 0; f < COUNT_OF(figures); f++) {
         metric_begin(text, figures[f].name, "gauge", figures[f].help);
         for (size_t i = 0; i < count; i++)
             buf_printf(text, "%s{namespace=\"%s\",persistentvolumeclaim=\"%s\"} %" PRIu64 "\n",

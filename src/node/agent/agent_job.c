@@ -401,7 +401,7 @@ void agent_job_step(struct agent_pod *p, struct pod_step step)
 static struct mp job_container_spec(const struct agent_job *j)
 {
     static const char *const lists[] = {"spec.containers", "spec.initContainers"};
-    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+    for (size_t i = 0; i < COUNT_OF(lists); i++) {
         for (struct mp_iter it = mp_items(doc_path(j->brief.body, lists[i])); mp_iter_next(&it);) {
             if (mp_is(mp_get(it.value, "name"), j->container)) return it.value;
         }

@@ -185,7 +185,7 @@ static void put_counts(const struct agent *a, struct buf *text)
          &c->relists},
         {"kubelet_pleg_relist_interval_seconds", "Interval between two such lists", &c->intervals},
     };
-    for (size_t i = 0; i < sizeof figures / sizeof *figures; i++) {
+    for (size_t i = 0; i < COUNT_OF(figures); i++) {
         metric_begin(text, figures[i].name, "histogram", figures[i].help);
         metric_put_histogram(text, figures[i].name, "", figures[i].times);
     }
@@ -232,8 +232,7 @@ void agent_put_metrics(struct agent *a, enum metrics_page page, struct buf *text
     }
     bool cadvisor = page == METRICS_CADVISOR;
     const struct metric_family *families = cadvisor ? cadvisor_families : resource_families;
-    size_t count = cadvisor ? sizeof cadvisor_families / sizeof *cadvisor_families
-                            : sizeof resource_families / sizeof *resource_families;
+    size_t count = cadvisor ? COUNT_OF(cadvisor_families) : COUNT_OF(resource_families);
     samples_take(a, cadvisor, &all);
     for (size_t i = 0; i < count; i++) put_family(&families[i], &all, cadvisor, text);
     if (cadvisor) {

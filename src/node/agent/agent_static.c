@@ -51,7 +51,7 @@ static void mirror_run(uv_work_t *work)
         node_api_call(j->agent->api, j->method, j->path, str_of(j->body), API_MS, &answer, &j->err);
     if (j->status < 400) return;
     struct str why = mp_str(mp_get(mp_read_buf(&answer), "message"));
-    error_set(&j->err, E_IO, "%.*s", (int)why.n, why.n ? why.p : "");
+    error_set(&j->err, E_IO, "%.*s", STR_ARGS(why));
 }
 
 static void mirror_done(uv_work_t *work, int status)

@@ -142,7 +142,7 @@ static char *volume_over_limit(const struct upkeep_pod *p)
         if (mp_is(mp_get(it.value, "name"), p->full_volume))
             limit = mp_str(mp_path(it.value, "emptyDir.sizeLimit"));
     return mem_printf("Usage of EmptyDir volume \"%s\" exceeds the limit \"%.*s\". ",
-                      p->full_volume, (int)limit.n, limit.n ? limit.p : "");
+                      p->full_volume, STR_ARGS(limit));
 }
 
 /* Ends pods that write more than their own limits allow. */

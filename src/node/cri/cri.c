@@ -136,7 +136,7 @@ void cri_put_metrics(struct buf *out)
     buf_auto struct buf label = BUF_INIT;
     for (int k = 0; k < 3; k++) {
         metric_begin(out, figures[k].name, figures[k].type, figures[k].help);
-        for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {
+        for (size_t i = 0; i < COUNT_OF(counts); i++) {
             uint64_t calls = histogram_count(&counts[i].times),
                      failed = atomic_load(&counts[i].failed);
             if (!calls) continue;

@@ -237,7 +237,7 @@ static int status_code(int status)
         [1] = E_GONE,   [3] = E_INVALID, [4] = E_TIMEOUT,      [5] = E_NOTFOUND, [6] = E_EXISTS,
         [7] = E_DENIED, [8] = E_TOOBIG,  [12] = E_UNSUPPORTED, [14] = E_CLOSED,  [16] = E_DENIED,
     };
-    bool known = (size_t)status < sizeof codes / sizeof codes[0] && codes[status];
+    bool known = (size_t)status < COUNT_OF(codes) && codes[status];
     return known ? codes[status] : E_IO;
 }
 

@@ -33,7 +33,7 @@ static const char *status_name(int status)
         "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
         "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
         "DataLoss", "Unauthenticated"};
-    return (size_t)status < sizeof names / sizeof *names ? names[status] : "Unknown";
+    return (size_t)status < COUNT_OF(names) ? names[status] : "Unknown";
 }
 
 /* How many bytes at the start of the text belong to a secret. */

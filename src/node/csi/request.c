@@ -187,7 +187,7 @@ static void add_pod_info(const struct csi_job *j, struct csi_entries *context)
                                             {POD_INFO "pod.namespace", "namespace"},
                                             {POD_INFO "pod.uid", "uid"},
                                             {POD_INFO "serviceAccount.name", "account"}};
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
         entries_set(j, context, str_of(fields[i][0]), csi_field(j->record, fields[i][1]), true);
     entries_set(j, context, STR(POD_INFO "ephemeral"),
                 j->volume_spec.type == MP_MAP ? STR("false") : STR("true"), true);

@@ -95,7 +95,7 @@ int csi_root_open(const char *dir, const char *wanted, char **root, struct error
     mem_auto char *own = mem_printf("%s/kubelet", node);
     int rc = root_choose(node, own, wanted, err);
     if (rc == 0 && !realpath(own, real)) rc = files_errno(err, "find", own);
-    for (size_t i = 0; rc == 0 && i < sizeof parts / sizeof *parts; i++) {
+    for (size_t i = 0; rc == 0 && i < COUNT_OF(parts); i++) {
         mem_auto char *path = mem_printf("%s/%s", real, parts[i]);
         rc = path_make_dir(path, 0750, err);
     }

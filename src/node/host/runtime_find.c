@@ -16,7 +16,7 @@ static void probe_spec(struct buf *json)
         "\"args\":[\"/bin/true\"],\"env\":[\"PATH=/bin:/usr/bin\"]},\"root\":{\"path\":\"rootfs\"},"
         "\"mounts\":[{\"destination\":\"/proc\",\"type\":\"proc\",\"source\":\"proc\"},"
         "{\"destination\":\"/dev\",\"type\":\"tmpfs\",\"source\":\"tmpfs\"}");
-    for (size_t i = 0; i < sizeof(dirs) / sizeof(dirs[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(dirs); i++) {
         if (!path_exists(dirs[i])) continue;
         buf_printf(json,
                    ",{\"destination\":\"%s\",\"type\":\"bind\",\"source\":\"%s\",\"options\":["
@@ -51,7 +51,7 @@ static char *probe_describe(const char *runtime)
     struct str line = {out.data, n}, word, last = {0};
     while (line.p && str_split(&line, ' ', &word)) last = word;
     const char *base = strrchr(runtime, '/') ? strrchr(runtime, '/') + 1 : runtime;
-    char *text = mem_printf("%s://%.*s", base, (int)last.n, last.n ? last.p : "");
+    char *text = mem_printf("%s://%.*s", base, STR_ARGS(last));
     buf_free(&out);
     return text;
 }

@@ -29,8 +29,7 @@ int join_call(const char *address, struct tls_config *tls, const char *path, str
     struct mp refusal = mp_read_buf(answer);
     struct str message = mp_str(mp_get(refusal, "message"));
     bool passes = status == 429 || status == 503 || mp_is(mp_get(refusal, "reason"), "Busy");
-    return error_set(err, passes ? E_BUSY : E_DENIED, "%.*s", (int)message.n,
-                     message.n ? message.p : "");
+    return error_set(err, passes ? E_BUSY : E_DENIED, "%.*s", STR_ARGS(message));
 }
 
 int join_save_certificate(struct key_list *holder, struct mp answer, const char *file,

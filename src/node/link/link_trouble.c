@@ -1,5 +1,6 @@
 #include "node/link/link_trouble.h"
 
+#include "base/mem.h"
 #include "base/trace.h"
 
 #include <stdio.h>
@@ -35,7 +36,7 @@ const char *link_trouble_cure(const struct error *why)
 {
     if (why->code == E_TOOBIG || why->code == E_INVALID)
         return "no master's port for nodes answers there: " NODE_PORT;
-    for (size_t i = 0; i < sizeof cures / sizeof *cures; i++)
+    for (size_t i = 0; i < COUNT_OF(cures); i++)
         if (strstr(why->text, cures[i].reason)) return cures[i].cure;
     return "check that it is a master's address for nodes, and see the master's log";
 }

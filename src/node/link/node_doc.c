@@ -46,7 +46,7 @@ static void list_conditions(const struct node_facts *f, struct record_list *list
         {"PIDPressure", "KubeletHasSufficientPID", "the node has sufficient process ids available",
          "KubeletHasInsufficientPID", "the node has insufficient process ids available"},
     };
-    for (unsigned i = 0; !f->brief && i < sizeof(pressures) / sizeof(pressures[0]); i++) {
+    for (unsigned i = 0; !f->brief && i < COUNT_OF(pressures); i++) {
         const char *const *p = pressures[i];
         bool has = f->pressure[i];
         add_condition(list, p[0], has ? "True" : "False", p[has ? 3 : 1], p[has ? 4 : 2],

@@ -42,7 +42,7 @@ static int limit_parse(struct str text, struct eviction_limits *out, struct erro
                      "\"%.*s\" is not an eviction threshold; give some like "
                      "memory.available<100Mi,nodefs.available<10%%,nodefs.inodesFree<5%%,"
                      "imagefs.available<15%%,pid.available<5%%",
-                     (int)text.n, text.n ? text.p : "");
+                     STR_ARGS(text));
 }
 
 int eviction_limits_parse(const char *text, struct eviction_limits *out, struct error *err)

@@ -43,7 +43,7 @@ static const char *foreign_reference(struct mp spec)
     for (struct mp_iter it = mp_items(mp_get(spec, "volumes")); mp_iter_next(&it);) {
         static const char *const kinds[] = {"configMap", "secret", "projected",
                                             "persistentVolumeClaim", "ephemeral"};
-        for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        for (size_t i = 0; i < COUNT_OF(kinds); i++)
             if (mp_get(it.value, kinds[i]).type == MP_MAP) return kinds[i];
     }
     for (struct mp_iter c = mp_items(mp_get(spec, "containers")); mp_iter_next(&c);) {
@@ -85,7 +85,7 @@ static int manifest_parse(struct str text, const char *node, struct buf *out, st
     if (rc < 0) return rc;
     struct str name = mp_str(mp_path(doc, "metadata.name"));
     struct str ns = mp_str(mp_path(doc, "metadata.namespace"));
-    mem_auto char *full = mem_printf("%.*s-%s", (int)name.n, name.n ? name.p : "", node);
+    mem_auto char *full = mem_printf("%.*s-%s", STR_ARGS(name), node);
     edit_text(&pruned, "metadata.name", str_of(full));
     edit_text(&pruned, "metadata.namespace", ns.n ? ns : STR("default"));
     defaults_apply(kind_pod, mp_read_buf(&pruned), out);

@@ -62,7 +62,7 @@ static bool rune_is_invisible(uint32_t rune)
         {0x7f, 0xa0},     {0xad, 0xad},     {0x1680, 0x1680}, {0x2000, 0x200f}, {0x2028, 0x202f},
         {0x205f, 0x206f}, {0x3000, 0x3000}, {0xe000, 0xf8ff}, {0xfeff, 0xfeff},
     };
-    for (size_t i = 0; i < sizeof ranges / sizeof *ranges; i++)
+    for (size_t i = 0; i < COUNT_OF(ranges); i++)
         if (rune >= ranges[i][0] && rune <= ranges[i][1]) return true;
     return false;
 }
@@ -148,7 +148,7 @@ bool pod_field(const struct pod_context *p, struct str path, struct buf *out)
         {"status.podIP", str_of(p->pod_ip)},
         {"status.podIPs", str_of(p->pod_ips ? p->pod_ips : p->pod_ip)},
     };
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(fields); i++) {
         if (!str_is(path, fields[i].path)) continue;
         if (fields[i].value.n) buf_append(out, fields[i].value.p, fields[i].value.n);
         return true;

@@ -67,7 +67,7 @@ static char *closed_gate(struct mp spec, struct mp told)
         if (condition_is_true(told, type)) continue;
         struct str name = mp_str(type);
         return mem_printf("the status of pod readiness gate \"%.*s\" is not \"True\", but False",
-                          (int)name.n, name.n ? name.p : "");
+                          STR_ARGS(name));
     }
     return NULL;
 }
@@ -118,7 +118,7 @@ static void list_conditions(struct pod_facts *f, struct record_list *conditions,
         {"ContainersReady", why, text, &f->containers_ready, NULL},
         {"DisruptionTarget", NULL, NULL, &f->disrupted, "TerminationByKubelet"},
     };
-    add_conditions(conditions, list, sizeof(list) / sizeof(list[0]), told, f->started_s);
+    add_conditions(conditions, list, COUNT_OF(list), told, f->started_s);
 }
 
 /* --- containers --- */

@@ -9,7 +9,7 @@ enum { SIDECAR_GRACE_MS = 2000 }; /* at least, after the other containers took a
 
 static void name_copy(char *to, size_t n, struct str from)
 {
-    snprintf(to, n, "%.*s", (int)from.n, from.n ? from.p : "");
+    snprintf(to, n, "%.*s", STR_ARGS(from));
 }
 
 static void worker_add_container(struct pod_worker *w, struct mp spec, enum container_kind kind)

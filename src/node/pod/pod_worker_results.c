@@ -2,6 +2,8 @@
  * exit. */
 #include "node/pod/pod_worker.h"
 
+#include "base/mem.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -101,7 +103,7 @@ static enum start_failure start_failure(const char *reason)
         {"CreateContainerConfigError", FAILURE_CONFIG},
         {"CreateContainerError", FAILURE_CONFIG},
     };
-    for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
+    for (size_t i = 0; i < COUNT_OF(known); i++) {
         if (!strcmp(reason, known[i].reason)) return known[i].means;
     }
     return FAILURE_RUN;
@@ -225,8 +227,7 @@ static void container_recall(struct worker_container *c, struct mp status)
     c->restarts = (unsigned)mp_i64(mp_get(status, "restartCount"), 0) + 1;
     c->last =
         (struct container_end){.known = true, .code = (int)mp_i64(mp_get(end, "exitCode"), 137)};
-    snprintf(c->last.reason, sizeof c->last.reason, "%.*s", (int)reason.n,
-             reason.n ? reason.p : "");
+    snprintf(c->last.reason, sizeof c->last.reason, "%.*s", STR_ARGS(reason));
     if (reason.n) return;
     TEXT(c->last.reason, "ContainerStatusUnknown");
     TEXT(c->last.message, "The container could not be located when the node started");

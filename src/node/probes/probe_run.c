@@ -135,8 +135,7 @@ static bool headers_write(const struct probe_call *call, const struct probe_url 
         accept = accept || header_is(it.value, "Accept");
         if (header_is(it.value, "Host") && (host || !value.n)) continue;
         host = host || header_is(it.value, "Host");
-        if (value.n || !usual)
-            buf_printf(out, "%.*s: %.*s\r\n", STR_ARGS(name), (int)value.n, value.n ? value.p : "");
+        if (value.n || !usual) buf_printf(out, "%.*s: %.*s\r\n", STR_ARGS(name), STR_ARGS(value));
     }
     bool v6 = strchr(url->host, ':');
     if (!host)
@@ -332,7 +331,7 @@ enum probe_result probe_run(const struct probe_call *call, struct buf *text)
                  {"tcpSocket", run_tcp},
                  {"grpc", run_grpc},
                  {"sleep", run_sleep}};
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         struct mp action = mp_get(call->handler, kinds[i].field);
         if (action.type == MP_MAP) return kinds[i].run(call, action, text);
     }

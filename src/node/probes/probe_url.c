@@ -46,8 +46,7 @@ static bool follow_absolute(struct str url, struct probe_url *out)
     if (!out->port) out->port = out->tls ? 443 : 80;
     snprintf(out->host, sizeof out->host, "%.*s", STR_ARGS(host));
     struct buf buf_auto target = BUF_INIT;
-    buf_printf(&target, "%.*s%s%.*s", (int)path.n, path.n ? path.p : "", query.n ? "?" : "",
-               (int)query.n, query.n ? query.p : "");
+    buf_printf(&target, "%.*s%s%.*s", STR_ARGS(path), query.n ? "?" : "", STR_ARGS(query));
     probe_target_write(buf_str(&target), &out->target);
     return true;
 }

@@ -1,5 +1,6 @@
 #include "node/runtime/config_internal.h"
 
+#include "base/mem.h"
 #include "proto/codec/json.h"
 
 /* --- labels and annotations --- */
@@ -75,7 +76,7 @@ static void add_labels(const struct container_plan *plan, struct arena *arena,
         {"io.kubernetes.pod.uid", plan->pod->uid},
         {"io.kubernetes.container.name", mp_str(mp_get(plan->container, "name"))},
     };
-    for (unsigned i = 0; i < sizeof labels / sizeof *labels; i++)
+    for (unsigned i = 0; i < COUNT_OF(labels); i++)
         CONFIG_ADD(arena, config, labels,
                    config_entry(arena, str_of(labels[i].key), labels[i].value));
 }
@@ -154,7 +155,7 @@ static int32_t stop_signal(struct str name)
         "SEGV", "STKFLT", "STOP", "SYS",    "TERM",  "TRAP", "TSTP", "TTIN",  "TTOU",
         "URG",  "USR1",   "USR2", "VTALRM", "WINCH", "XCPU", "XFSZ", "RTMIN",
     };
-    enum { NAMES = sizeof names / sizeof *names, RTMAX = 65 };
+    enum { NAMES = COUNT_OF(names), RTMAX = 65 };
     uint64_t offset = 0;
     if (!str_starts(name, "SIG")) return 0;
     name.p += 3, name.n -= 3;

@@ -1,5 +1,6 @@
 #include "node/runtime/config_internal.h"
 
+#include "base/mem.h"
 #include "proto/object/pod.h"
 
 void *config_copy(struct arena *arena, const void *from, size_t size)
@@ -59,7 +60,7 @@ static int sysctl_check(const char *name, bool host_network, bool host_ipc, stru
         "net.ipv4.tcp_rmem",
         "net.ipv4.tcp_wmem",
     };
-    for (size_t i = 0; i < sizeof safe / sizeof *safe; i++) {
+    for (size_t i = 0; i < COUNT_OF(safe); i++) {
         if (strcmp(name, safe[i]) != 0) continue;
         if (!(i == 0 ? host_ipc : host_network)) return 0;
         return error_set(err, E_DENIED, "forbidden sysctl: \"%s\" not allowed with host %s enabled",

@@ -1,6 +1,7 @@
 /* As whom a container runs, and what the kernel lets it do. */
 #include "node/runtime/config_internal.h"
 
+#include "base/mem.h"
 #include "proto/validation/checker.h"
 
 #include <ctype.h>
@@ -233,9 +234,9 @@ static void set_paths(const struct container_plan *plan, struct arena *arena,
     static const char *const read_only[] = {"/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys",
                                             "/proc/sysrq-trigger"};
     if (mp_is(mp_path(plan->container, "securityContext.procMount"), "Unmasked")) return;
-    for (size_t i = 0; i < sizeof masked / sizeof *masked; i++)
+    for (size_t i = 0; i < COUNT_OF(masked); i++)
         CONFIG_ADD(arena, s, masked_paths, arena_text(arena, str_of(masked[i])));
-    for (size_t i = 0; i < sizeof read_only / sizeof *read_only; i++)
+    for (size_t i = 0; i < COUNT_OF(read_only); i++)
         CONFIG_ADD(arena, s, readonly_paths, arena_text(arena, str_of(read_only[i])));
 }
 

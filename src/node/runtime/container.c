@@ -364,7 +364,7 @@ int runtime_start(const struct runtime_pod *p, const char *container, unsigned a
     l.spec = container_spec(p->brief, l.name);
     if (l.spec.type != MP_MAP) return error_set(err, E_NOTFOUND, "no such container");
     struct str image = mp_str(mp_get(l.spec, "image"));
-    snprintf(out->image, sizeof out->image, "%.*s", (int)image.n, image.n ? image.p : "");
+    snprintf(out->image, sizeof out->image, "%.*s", STR_ARGS(image));
     l.arena = arena_new();
     pod_environment_open(p, &l.v);
     mem_auto char *logs = mem_printf("%s/%s", l.v.log_dir, container);

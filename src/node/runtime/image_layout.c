@@ -148,7 +148,7 @@ static int archive_import(const char *dir, const char *layout, char *const *blob
         "ctr --address \"$socket\" --namespace k8s.io images import"
         " --no-unpack - >/dev/null\n";
     const char *const first[] = {"sh", "-c", script, "import", dir, layout, cri_socket(cri)};
-    size_t fixed = sizeof first / sizeof *first;
+    size_t fixed = COUNT_OF(first);
     mem_auto const char **argv = mem_zalloc((fixed + count + 1) * sizeof *argv);
     memcpy(argv, first, sizeof first);
     for (size_t i = 0; i < count; i++) {

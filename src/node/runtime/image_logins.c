@@ -24,8 +24,7 @@ static char *place_of(struct str url)
     for (size_t i = 0; i < 2; i++)
         if (str_starts(path, versions[i])) path.p += 3, path.n -= 3;
     if (path.n == 1) path.n = 0;
-    return mem_printf("%.*s%.*s", (int)host.n, host.n ? host.p : "", (int)path.n,
-                      path.n ? path.p : "");
+    return mem_printf("%.*s%.*s", STR_ARGS(host), STR_ARGS(path));
 }
 
 /* "user:password" in Base64, often without its padding. */

@@ -125,8 +125,7 @@ int image_name_full(struct str name, char **out, struct error *err)
         return error_set(err, E_INVALID,
                          "Failed to apply default image tag \"%.*s\": couldn't parse image name "
                          "\"%.*s\": %s",
-                         (int)name.n, name.n ? name.p : "", (int)name.n, name.n ? name.p : "",
-                         fault);
+                         STR_ARGS(name), STR_ARGS(name), fault);
     struct str last = n.digest.n ? n.digest : n.tag.n ? n.tag : STR("latest");
     *out = mem_printf("%.*s/%s%.*s%c%.*s", STR_ARGS(n.domain), official ? "library/" : "",
                       STR_ARGS(n.path), n.digest.n ? '@' : ':', STR_ARGS(last));
@@ -143,7 +142,7 @@ struct str image_name_digest(const char *full)
 static struct str name_short(struct str name)
 {
     static const char *const prefixes[] = {"docker.io/library/", "docker.io/", "localhost/"};
-    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++) {
+    for (size_t i = 0; i < COUNT_OF(prefixes); i++) {
         size_t n = strlen(prefixes[i]);
         if (str_starts(name, prefixes[i])) return (struct str){name.p + n, name.n - n};
     }

@@ -73,7 +73,7 @@ static int cgroups_remove(const struct runtime *r, const char *uid, struct error
 {
     static const char *const classes[] = {"", "/burstable", "/besteffort"};
     int rc = 0;
-    for (size_t i = 0; rc == 0 && i < sizeof classes / sizeof *classes; i++) {
+    for (size_t i = 0; rc == 0 && i < COUNT_OF(classes); i++) {
         mem_auto char *path = mem_printf("/kubepods%s/pod%s", classes[i], uid);
         rc = cgroup_remove(&r->cgroups, path, err);
     }

@@ -101,7 +101,7 @@ struct mp container_spec(const struct pod_brief *p, struct str name)
 {
     static const char *const lists[] = {"spec.containers", "spec.initContainers",
                                         "spec.ephemeralContainers"};
-    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+    for (size_t i = 0; i < COUNT_OF(lists); i++) {
         for (struct mp_iter it = mp_items(doc_path(p->body, lists[i])); mp_iter_next(&it);) {
             if (str_eq(mp_str(mp_get(it.value, "name")), name)) return it.value;
         }

@@ -17,7 +17,7 @@
 static char *read_resolv_conf(void)
 {
     static const char *const files[] = {"/run/systemd/resolve/resolv.conf", "/etc/resolv.conf"};
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+    for (size_t i = 0; i < COUNT_OF(files); i++) {
         struct buf buf_auto text = BUF_INIT;
         if (path_read(files[i], &text, NULL) == 0 && text.len)
             return mem_strndup(text.data, text.len);
@@ -61,7 +61,7 @@ static void cluster_dns_set(struct runtime *r, const struct pod_network *network
 static void runtime_keep_options(struct runtime *r, const struct runtime_options *o)
 {
     const char *const given[] = {o->runtime, o->cni_conf, o->cni_bin};
-    for (size_t i = 0; i < sizeof given / sizeof *given; i++) {
+    for (size_t i = 0; i < COUNT_OF(given); i++) {
         r->texts[i] = given[i] ? mem_strdup(given[i]) : NULL;
     }
     r->containerd = (struct containerd_options){
@@ -148,7 +148,7 @@ void runtime_close(struct runtime *r)
     if (!r) return;
     images_free(r->images);
     cri_free(r->cri);
-    for (size_t i = 0; i < sizeof r->texts / sizeof *r->texts; i++) mem_free(r->texts[i]);
+    for (size_t i = 0; i < COUNT_OF(r->texts); i++) mem_free(r->texts[i]);
     mem_free(r->dir), mem_free(r->node), mem_free(r->version);
     mem_free(r->name), mem_free(r->resolv_conf);
     pthread_mutex_destroy(&r->lock);

@@ -1,11 +1,13 @@
 #include "node/server/access.h"
 
+#include "base/mem.h"
+
 static const char *verb_of(struct str method)
 {
     static const char *const verbs[][2] = {{"GET", "get"},     {"HEAD", "get"},
                                            {"POST", "create"}, {"PUT", "update"},
                                            {"PATCH", "patch"}, {"DELETE", "delete"}};
-    for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++)
+    for (size_t i = 0; i < COUNT_OF(verbs); i++)
         if (str_is(method, verbs[i][0])) return verbs[i][1];
     return "create";
 }
@@ -25,11 +27,11 @@ struct access_wish access_wish_of(struct str method, struct str part)
     /* WebSockets begin with GET, but whoever may only look must not run commands. */
     static const char *const streams[] = {"exec", "attach", "portForward"};
     struct access_wish wish = {verb_of(method), {"proxy"}};
-    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
+    for (size_t i = 0; i < COUNT_OF(rows); i++)
         if (str_is(part, rows[i].part))
             wish =
                 (struct access_wish){wish.verb, {rows[i].subresources[0], rows[i].subresources[1]}};
-    for (size_t i = 0; i < sizeof streams / sizeof *streams; i++)
+    for (size_t i = 0; i < COUNT_OF(streams); i++)
         if (str_is(part, streams[i])) wish.verb = "create";
     return wish;
 }

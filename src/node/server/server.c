@@ -84,7 +84,7 @@ void server_dispatch(struct node_server *s, struct http_exchange *x)
     bool pages = str_starts(path, "/pages/");
     if (pages) path.p += strlen("/pages"), path.n -= strlen("/pages");
     struct server_path p = server_split(path);
-    for (size_t i = 0; i < sizeof server_paths / sizeof *server_paths; i++) {
+    for (size_t i = 0; i < COUNT_OF(server_paths); i++) {
         if (!str_is(p.part[0], server_paths[i].name) || (pages && !server_paths[i].page)) continue;
         if (p.count < server_paths[i].min || p.count > server_paths[i].max) break;
         if (server_allows(server_paths[i].methods, http_method(x)))

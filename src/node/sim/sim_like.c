@@ -25,8 +25,7 @@ static int like_add(struct sim_like *like, struct mp node, struct error *err)
     const char *why = mp_is(mp_get(node, "kind"), "Node") ? name_check_dns_subdomain(name)
                                                           : "its kind is not Node";
     if (why)
-        return error_set(err, E_INVALID, "'%.*s' cannot be simulated: %s", (int)name.n,
-                         name.n ? name.p : "", why);
+        return error_set(err, E_INVALID, "'%.*s' cannot be simulated: %s", STR_ARGS(name), why);
     if (!condition_is_true(mp_path(node, "status.conditions"), STR("Ready"))) return 0;
     mem_grow(like->nodes, like->count, like->cap, 16);
     like->nodes[like->count++] = node;

@@ -105,8 +105,7 @@ int volume_check_host_path(struct mp source, struct error *err)
                  {"BlockDevice", S_IFBLK, "a block device"}};
     struct str path = mp_str(mp_get(source, "path")), type = mp_str(mp_get(source, "type"));
     if (!path.n || path.p[0] != '/' || memchr(path.p, '\0', path.n)) {
-        return error_set(err, E_INVALID, "hostPath \"%.*s\" is not absolute", (int)path.n,
-                         path.n ? path.p : "");
+        return error_set(err, E_INVALID, "hostPath \"%.*s\" is not absolute", STR_ARGS(path));
     }
     mem_auto char *z = mem_strndup(path.p, path.n);
     struct stat st;
@@ -115,7 +114,7 @@ int volume_check_host_path(struct mp source, struct error *err)
         return path_make_dir(z, 0755, err);
     if (!exists && str_is(type, "FileOrCreate")) return make_file(z, err);
     if (!type.n) return 0;
-    for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
+    for (size_t i = 0; i < COUNT_OF(types); i++) {
         if (!str_is(type, types[i].type)) continue;
         if (exists && (st.st_mode & S_IFMT) == types[i].format) return 0;
         return error_set(err, E_NOTFOUND, "hostPath type check failed: %s is not %s", z,

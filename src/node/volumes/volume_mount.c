@@ -223,8 +223,8 @@ static void make_nested(const struct volumes *v, struct str container, struct mp
 static int cannot_find(struct error *err, struct str name, struct str container)
 {
     return error_set(err, E_NOTFOUND,
-                     "cannot find volume \"%.*s\" to mount into container \"%.*s\"", (int)name.n,
-                     name.n ? name.p : "", (int)container.n, container.n ? container.p : "");
+                     "cannot find volume \"%.*s\" to mount into container \"%.*s\"", STR_ARGS(name),
+                     STR_ARGS(container));
 }
 
 static bool is_block_device(const char *path)

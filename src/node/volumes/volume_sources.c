@@ -114,8 +114,7 @@ static int field_value(const struct collection *c, struct mp item, struct buf *o
     struct str path = mp_str(mp_path(item, "fieldRef.fieldPath"));
     if (resource.type == MP_MAP) return pod_resource(c->v->pod, none, resource, out, err);
     if (pod_field(c->v->pod, path, out)) return 0;
-    return error_set(err, E_INVALID, "unsupported fieldPath: %.*s", (int)path.n,
-                     path.n ? path.p : "");
+    return error_set(err, E_INVALID, "unsupported fieldPath: %.*s", STR_ARGS(path));
 }
 
 static int add_downward(const struct collection *c, struct mp source, mode_t mode,

@@ -103,8 +103,7 @@ static int make_one(const struct volumes *v, const struct volume *vol, struct er
 
 static int set_up_failed(struct error *err, int rc, struct str name)
 {
-    return error_wrap(err, rc, "MountVolume.SetUp failed for volume \"%.*s\" ", (int)name.n,
-                      name.n ? name.p : "");
+    return error_wrap(err, rc, "MountVolume.SetUp failed for volume \"%.*s\" ", STR_ARGS(name));
 }
 
 int volumes_make(const struct volumes *v, struct error *err)

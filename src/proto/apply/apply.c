@@ -62,7 +62,7 @@ static void conflict_report(const struct manager *m, const struct fieldset *fiel
                             struct causes *out)
 {
     buf_auto struct buf with = BUF_INIT;
-    buf_printf(&with, "conflict with \"%.*s\"", (int)m->name.n, m->name.p ? m->name.p : "");
+    buf_printf(&with, "conflict with \"%.*s\"", STR_ARGS(m->name));
     if (m->subresource.n) buf_printf(&with, " with subresource \"%.*s\"", STR_ARGS(m->subresource));
     if (!m->applies) buf_printf(&with, " using %.*s", STR_ARGS(m->api_version));
     fieldset_each(fields, conflict_add, &(struct conflict_sink){out, with.data});

@@ -1,6 +1,8 @@
 /* Changes the owners of fields after a write. */
 #include "proto/apply/managed_versions.h"
 
+#include "base/mem.h"
+
 #include <stdlib.h>
 
 enum { UPDATERS_MAX = 10 }; /* as in Kubernetes */
@@ -13,7 +15,7 @@ static bool managed_is_untracked_metadata(struct str name)
         STR("name"),        STR("namespace"),         STR("resourceVersion"), STR("selfLink"),
         STR("uid"),
     };
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+    for (size_t i = 0; i < COUNT_OF(names); i++)
         if (str_eq(name, names[i])) return true;
     return false;
 }

@@ -1,6 +1,7 @@
 /* Reads and writes metadata.managedFields, and finds managers in it. */
 #include "proto/apply/managed.h"
 
+#include "base/mem.h"
 #include "proto/apply/arena_copy.h"
 #include "proto/scalar/timefmt.h"
 
@@ -119,7 +120,7 @@ static void manager_write(const struct manager *m, struct buf *out)
         {"fieldsType", STR("FieldsV1")},
         {"subresource", m->subresource},
     };
-    enum { TEXTS = sizeof texts / sizeof *texts };
+    enum { TEXTS = COUNT_OF(texts) };
     uint32_t pairs = 1;
     for (int i = 0; i < TEXTS; i++) pairs += texts[i].text.n > 0;
     mp_put_map(out, pairs);

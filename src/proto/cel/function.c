@@ -1,6 +1,8 @@
 /* Reads the tables of all libraries once, when the first expression is compiled. */
 #include "proto/cel/function.h"
 
+#include "base/mem.h"
+
 #include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -62,7 +64,7 @@ static const struct cel_type *read_type(struct arena *a, const char **at)
     struct str word = {*at, n};
     enum cel_kind kind = CEL_VARIABLE;
     *at += n;
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+    for (size_t i = 0; i < COUNT_OF(words); i++)
         if (str_is(word, words[i].name)) kind = words[i].kind;
     if (kind == CEL_VARIABLE) {
         assert(n == 1 && (*word.p == 'A' || *word.p == 'B'));

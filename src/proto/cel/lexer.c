@@ -1,5 +1,7 @@
 #include "proto/cel/lexer.h"
 
+#include "base/mem.h"
+
 #include <ctype.h>
 
 static const char *const keywords[] = {"true", "false", "null", "in"};
@@ -20,12 +22,12 @@ static bool is_in(struct str word, const char *const *list, size_t count)
 
 bool cel_is_keyword(struct str word)
 {
-    return is_in(word, keywords, sizeof keywords / sizeof *keywords);
+    return is_in(word, keywords, COUNT_OF(keywords));
 }
 
 bool cel_is_reserved(struct str word)
 {
-    return cel_is_keyword(word) || is_in(word, reserved, sizeof reserved / sizeof *reserved);
+    return cel_is_keyword(word) || is_in(word, reserved, COUNT_OF(reserved));
 }
 
 static char char_at(struct str s, size_t i)
@@ -144,7 +146,7 @@ static struct cel_token token_at(struct str s, size_t i)
     if (c == '`') return token_quoted_name(s, i);
     while (isalnum((unsigned char)char_at(s, end)) || char_at(s, end) == '_') end++;
     if (end > i) return (struct cel_token){CEL_TOKEN_NAME, {s.p + i, end - i}};
-    for (size_t k = 0; k < sizeof signs / sizeof *signs; k++) {
+    for (size_t k = 0; k < COUNT_OF(signs); k++) {
         size_t n = strlen(signs[k]);
         if (s.n - i >= n && memcmp(s.p + i, signs[k], n) == 0)
             return (struct cel_token){CEL_TOKEN_SIGN, {s.p + i, n}};

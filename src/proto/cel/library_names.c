@@ -1,4 +1,5 @@
 /* The formats of names and values in Kubernetes, with its messages. */
+#include "base/mem.h"
 #include "proto/cel/container.h"
 #include "proto/cel/function.h"
 #include "proto/cel/url.h"
@@ -86,7 +87,7 @@ RULE(12)
 
 static struct cel_value format_named(CEL_CALL)
 {
-    for (unsigned i = 0; i < sizeof rules / sizeof *rules; i++)
+    for (unsigned i = 0; i < COUNT_OF(rules); i++)
         if (str_is(args[0].s, rules[i].name)) return cel_some(run, rule(i));
     return cel_none();
 }

@@ -1,4 +1,5 @@
 /* Decodes the texts of string and bytes literals. */
+#include "base/mem.h"
 #include "proto/cel/lexer.h"
 #include "proto/cel/utf8.h"
 
@@ -30,7 +31,7 @@ static const char *decode_escape(struct str s, size_t *at, bool bytes, char **ou
 {
     char c = *at < s.n ? s.p[*at] : '\0';
     uint32_t code;
-    for (size_t i = 0; i < sizeof escapes / sizeof *escapes; i++) {
+    for (size_t i = 0; i < COUNT_OF(escapes); i++) {
         if (escapes[i].letter != c) continue;
         *(*out)++ = escapes[i].value;
         ++*at;

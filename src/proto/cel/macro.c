@@ -1,5 +1,7 @@
 #include "proto/cel/macro.h"
 
+#include "base/mem.h"
+
 #include <stddef.h>
 
 static const struct cel_macro macros[] = {
@@ -27,7 +29,7 @@ static const struct cel_macro macros[] = {
 
 const struct cel_macro *cel_macro_find(struct str name, uint32_t arguments, unsigned version)
 {
-    for (size_t i = 0; i < sizeof macros / sizeof *macros; i++)
+    for (size_t i = 0; i < COUNT_OF(macros); i++)
         if (str_is(name, macros[i].name) && macros[i].since <= version &&
             arguments == (uint32_t)macros[i].variables + macros[i].bodies)
             return &macros[i];

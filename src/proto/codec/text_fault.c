@@ -1,5 +1,6 @@
 #include "proto/codec/text_fault.h"
 
+#include "base/mem.h"
 #include "base/text_file.h"
 
 #include <string.h>
@@ -13,7 +14,7 @@ static const struct {
     {"\xe2\x80\x89", "a thin space"},           {"\xe2\x80\x8b", "an invisible character"},
     {"\xef\xbb\xbf", "an invisible character"},
 };
-enum { SPACES = sizeof spaces / sizeof *spaces };
+enum { SPACES = COUNT_OF(spaces) };
 
 static size_t find_space(struct str text)
 {

@@ -1,6 +1,7 @@
 /* Walks a document along two types at once, that of a version and that of the stored form, and
  * applies the entries of conversions.tsv. */
 #include "proto/conversion/convert.h"
+#include "base/mem.h"
 #include "proto/schema/schema_tables.h"
 
 struct conversion_walk {
@@ -232,7 +233,7 @@ void convert_field_name(const struct kind_version *v, const char *field, struct 
         if (*field) buf_putc(out, '.');
         t = f ? f->type : NULL;
     }
-    for (size_t i = 0; t && i < sizeof backend / sizeof *backend; i++)
+    for (size_t i = 0; t && i < COUNT_OF(backend); i++)
         if (!strcmp(field, backend[i][0])) field = backend[i][1];
     buf_puts(out, field);
 }

@@ -1,6 +1,7 @@
 /* HorizontalPodAutoscalers: autoscaling/v1 has one metric, the CPU utilization. It keeps whatever
  * else the stored form has as JSON in annotations. autoscaling/v2beta1 keeps only the behavior
  * there. */
+#include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/conversion/convert.h"
 #include "proto/record/record.h"
@@ -26,7 +27,7 @@ static const struct saved_part {
      "autoscaling.v2.HorizontalPodAutoscalerCondition",
      "autoscaling.v2.HorizontalPodAutoscalerCondition", true, false},
 };
-enum { SAVED_BEHAVIOR = 1, SAVED_ALL = sizeof saved_parts / sizeof *saved_parts };
+enum { SAVED_BEHAVIOR = 1, SAVED_ALL = COUNT_OF(saved_parts) };
 
 /* Where CPU utilization is: a field of its own in autoscaling/v1, a metric in the stored form. */
 static const struct cpu_target {

@@ -1,6 +1,7 @@
 /* CustomResourceDefinitions of apiextensions/v1beta1. They may hold schema, subresources and
  * printer columns once for all versions, and preserve unknown fields by default; the stable form
  * has both in each version, and prunes by default. */
+#include "base/mem.h"
 #include "proto/conversion/convert.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
@@ -141,7 +142,7 @@ static const struct {
 } common_fields[] = {{"validation", "schema"},
                      {"subresources", "subresources"},
                      {"additionalPrinterColumns", "additionalPrinterColumns"}};
-enum { COMMON_FIELDS = sizeof common_fields / sizeof *common_fields };
+enum { COMMON_FIELDS = COUNT_OF(common_fields) };
 
 static void put_beta_versions(struct mp versions, struct buf *out)
 {

@@ -105,7 +105,7 @@ static int check_field(struct mp doc, const char *path, const char *wanted, stru
     struct str given = mp_str(mp_path(doc, path));
     if (str_is(given, wanted)) return 0;
     return error_set(err, E_INVALID, "must have %s \"%s\", not \"%.*s\"", path, wanted,
-                     (int)given.n, given.n ? given.p : "");
+                     STR_ARGS(given));
 }
 
 static int check_identity(const struct definition_version *to, const struct object *o,

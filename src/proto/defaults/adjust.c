@@ -1,5 +1,6 @@
 #include "proto/defaults/adjust.h"
 
+#include "base/mem.h"
 #include "proto/defaults/tolerations.h"
 #include "proto/patch/patch.h"
 #include "proto/record/record.h"
@@ -22,7 +23,7 @@ static uint32_t adjust_pod(struct mp spec, struct mp old, struct buf *patch)
         mp_put_raw(patch, (struct str){tolerations.data, tolerations.len});
         pairs++;
     }
-    for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) {
+    for (size_t i = 0; i < COUNT_OF(kept); i++) {
         struct mp before = mp_get(old, kept[i]);
         if (before.type == MP_END || mp_get(spec, kept[i]).type != MP_END) continue;
         mp_put_z(patch, kept[i]);
@@ -104,7 +105,7 @@ static const struct adjustment {
 
 static const struct adjustment *adjustment_of(const struct kind *kind)
 {
-    for (size_t i = 0; i < sizeof adjustments / sizeof *adjustments; i++)
+    for (size_t i = 0; i < COUNT_OF(adjustments); i++)
         if (*adjustments[i].kind == kind) return &adjustments[i];
     return NULL;
 }

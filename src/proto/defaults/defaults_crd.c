@@ -20,7 +20,7 @@ bool default_list_kind(const struct default_scope *at, struct mp given, struct b
     (void)given;
     struct str kind = mp_str(mp_get(at->object, "kind"));
     buf_auto struct buf list = BUF_INIT;
-    buf_printf(&list, "%.*sList", (int)kind.n, kind.n ? kind.p : "");
+    buf_printf(&list, "%.*sList", STR_ARGS(kind));
     if (kind.n) mp_put_str(out, buf_str(&list));
     return kind.n > 0;
 }

@@ -1,4 +1,5 @@
 /* Defaults that only some versions of a kind have, and those of autoscalers. */
+#include "base/mem.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
 
@@ -35,7 +36,7 @@ bool default_metric_target(const struct default_scope *at, struct mp given, stru
                                            {"averageValue", "AverageValue"},
                                            {"value", "Value"}};
     (void)given;
-    for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
+    for (size_t i = 0; i < COUNT_OF(types); i++) {
         if (mp_get(at->object, types[i][0]).type == MP_END) continue;
         mp_put_z(out, types[i][1]);
         return true;

@@ -10,7 +10,7 @@ static const struct {
     {"runtime/default", "RuntimeDefault"},
     {"docker/default", "RuntimeDefault"},
 };
-enum { PROFILE_COUNT = sizeof profiles / sizeof *profiles };
+enum { PROFILE_COUNT = COUNT_OF(profiles) };
 
 bool seccomp_from_annotation(struct str annotation, struct buf *profile)
 {
@@ -44,5 +44,5 @@ bool seccomp_to_annotation(struct mp profile, struct buf *annotation)
 char *seccomp_container_annotation(const char *prefix, struct mp container)
 {
     struct str name = mp_str(mp_get(container, "name"));
-    return mem_printf("%s%.*s", prefix, (int)name.n, name.n ? name.p : "");
+    return mem_printf("%s%.*s", prefix, STR_ARGS(name));
 }

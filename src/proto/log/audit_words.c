@@ -1,5 +1,7 @@
 #include "proto/log/audit_words.h"
 
+#include "base/mem.h"
+
 static const struct {
     const char *word;
     unsigned policy;
@@ -15,7 +17,7 @@ static const struct {
     {"secret-reads", AUDIT_SECRET_READS},
     {"all", AUDIT_ALL},
 };
-enum { AUDIT_WORDS = sizeof audit_words / sizeof *audit_words };
+enum { AUDIT_WORDS = COUNT_OF(audit_words) };
 
 bool audit_words_parse(const char *text, unsigned *out)
 {

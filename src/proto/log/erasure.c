@@ -113,7 +113,7 @@ static void put_type(struct mp body, struct buf *out)
     static const char *const names[] = {"apiVersion", "kind"}; /* custom objects have them */
     uint32_t count = 0;
     size_t mark = mp_begin(out);
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
         struct mp v = mp_get(body, names[i]);
         if (v.type == MP_END) continue;
         mp_put_z(out, names[i]);

@@ -1,6 +1,8 @@
 /* The table of event types and their payloads. */
 #include "proto/log/event_internal.h"
 
+#include "base/mem.h"
+
 enum {
     BODY = PAYLOAD_BODY,
     STATUS = PAYLOAD_STATUS,
@@ -34,7 +36,7 @@ const struct txn txn_blank;
 
 const struct event_form *event_form(unsigned type)
 {
-    bool known = type < sizeof event_forms / sizeof *event_forms && event_forms[type].version;
+    bool known = type < COUNT_OF(event_forms) && event_forms[type].version;
     return known ? &event_forms[type] : NULL;
 }
 

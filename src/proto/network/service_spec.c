@@ -36,7 +36,7 @@ static const struct spec_field {
     {"healthCheckNodePort", NULL, NULL, SPEC(PORT, health_port)},
     {"loadBalancerSourceRanges", NULL, NULL, SPEC(RANGES, sources)},
 };
-enum { SPEC_FIELDS = sizeof spec_fields / sizeof *spec_fields };
+enum { SPEC_FIELDS = COUNT_OF(spec_fields) };
 
 void service_spec_write(struct mp spec, struct buf *out)
 {

@@ -19,7 +19,7 @@ struct str address_host(const char *address)
 char *address_join(struct str host, unsigned port)
 {
     bool six = host.n && memchr(host.p, ':', host.n);
-    return mem_printf(six ? "[%.*s]:%u" : "%.*s:%u", (int)host.n, host.n ? host.p : "", port);
+    return mem_printf(six ? "[%.*s]:%u" : "%.*s:%u", STR_ARGS(host), port);
 }
 
 static bool take_digits(struct str *rest, size_t count, char *out)

@@ -1,6 +1,7 @@
 /* Encoding and decoding of the messages, driven by one table of their fields. */
 #include "proto/node/node_message.h"
 
+#include "base/mem.h"
 #include "proto/record/layout.h"
 
 #include <assert.h>
@@ -46,7 +47,7 @@ static const struct message_layout {
 
 static const struct message_layout *layout_of(int64_t type)
 {
-    bool known = type >= 0 && (size_t)type < sizeof layouts / sizeof *layouts && layouts[type].name;
+    bool known = type >= 0 && (size_t)type < COUNT_OF(layouts) && layouts[type].name;
     return known ? &layouts[type] : NULL;
 }
 

@@ -1,5 +1,7 @@
 #include "proto/object/ingress_annotations.h"
 
+#include "base/mem.h"
+
 #include <string.h>
 
 /* Whose annotations are for a proxy; also those of domains below these. */
@@ -35,7 +37,7 @@ static const struct {
     {"service-upstream", "", "true"},
     {"enable-cors", "", "false"},
 };
-enum { ANNOTATIONS = sizeof annotations / sizeof *annotations };
+enum { ANNOTATIONS = COUNT_OF(annotations) };
 
 /* "kubernetes.io/ingress.class" is honoured; others that begin so are for clouds. */
 static bool is_for_proxies(struct str key)
@@ -44,7 +46,7 @@ static bool is_for_proxies(struct str key)
     struct str domain = {key.p, slash ? (size_t)(slash - key.p) : 0};
     if (str_starts(key, "kubernetes.io/ingress."))
         return !str_is(key, "kubernetes.io/ingress.class");
-    for (size_t i = 0; i < sizeof domains / sizeof *domains; i++) {
+    for (size_t i = 0; i < COUNT_OF(domains); i++) {
         size_t n = strlen(domains[i]);
         if (str_ends(domain, domains[i]) && (domain.n == n || domain.p[domain.n - n - 1] == '.'))
             return true;

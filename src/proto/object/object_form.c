@@ -1,4 +1,5 @@
 /* Between the Kubernetes form of an object and its parts, in both directions. */
+#include "base/mem.h"
 #include "proto/object/object.h"
 #include "proto/scalar/timefmt.h"
 
@@ -19,7 +20,7 @@ static const struct str own_fields[] = {
 /* These fields come first in the body's metadata, in this order; the others keep theirs. */
 static const struct str leading_fields[] = {STR("generateName"), STR("labels"), STR("annotations"),
                                             STR("ownerReferences"), STR("finalizers")};
-enum { LEADING_FIELDS = sizeof leading_fields / sizeof *leading_fields };
+enum { LEADING_FIELDS = COUNT_OF(leading_fields) };
 
 static bool field_in_list(struct str key, const struct str *list, size_t count, size_t *at)
 {
@@ -58,7 +59,7 @@ static int form_put_metadata(struct mp metadata, struct buf *out, struct error *
     }
     for (struct mp_iter it = mp_items(metadata); mp_iter_next(&it);) {
         if (it.value.type == MP_NIL || field_in_list(it.key, leading_fields, LEADING_FIELDS, &at) ||
-            field_in_list(it.key, own_fields, sizeof own_fields / sizeof *own_fields, &at))
+            field_in_list(it.key, own_fields, COUNT_OF(own_fields), &at))
             continue;
         mp_put_str(out, it.key);
         mp_put(out, it.value);
@@ -89,7 +90,7 @@ static int form_names(struct mp metadata, struct object_parts *out, struct error
                  {STR("generateName"), "metadata.generateName", &out->generate_name},
                  {STR("uid"), "metadata.uid", &out->uid},
                  {STR("resourceVersion"), "metadata.resourceVersion", &out->resource_version}};
-    enum { TEXTS = sizeof texts / sizeof *texts };
+    enum { TEXTS = COUNT_OF(texts) };
     bool seen[TEXTS + 1] = {false}; /* of duplicate keys the first counts, as in mp_get */
     int rc = 0;
     for (struct mp_iter it = mp_items(metadata); !rc && mp_iter_next(&it);) {

@@ -29,7 +29,7 @@ static const struct {
     {STR("initContainerStatuses"), FIELD_ABOVE},
     {STR("ephemeralContainerStatuses"), FIELD_ABOVE},
 };
-enum { FIELDS = sizeof fields / sizeof *fields };
+enum { FIELDS = COUNT_OF(fields) };
 enum { FORMS_SWEPT = 256 }; /* at least so many */
 
 /* Encoded texts, one behind the other, in the order of their numbers. */

@@ -68,7 +68,7 @@ bool pod_claim_name(struct str pod, struct mp volume, char out[CLAIM_NAME])
     if (claim.n)
         snprintf(out, CLAIM_NAME, "%.*s", STR_ARGS(claim));
     else if (mp_get(volume, "ephemeral").type == MP_MAP && name.n)
-        snprintf(out, CLAIM_NAME, "%.*s-%.*s", (int)pod.n, pod.n ? pod.p : "", STR_ARGS(name));
+        snprintf(out, CLAIM_NAME, "%.*s-%.*s", STR_ARGS(pod), STR_ARGS(name));
     else
         return false;
     return true;

@@ -1,6 +1,7 @@
 /* Definitions of custom kinds: the schema of the CustomResourceDefinition, with apiVersion, kind
  * and metadata added. OpenAPI 2 cannot express all of it, and its clients mishandle nullable values
  * and objects with unknown fields: these get no type there. */
+#include "base/mem.h"
 #include "proto/crd/definition.h"
 #include "proto/openapi/openapi_schema.h"
 
@@ -114,7 +115,7 @@ static bool custom_keeps_unknown(struct mp schema)
 static bool custom_is_left_out(struct mp schema, struct str key)
 {
     static const char *const never[] = {"allOf", "anyOf", "oneOf", "not", "nullable"};
-    for (size_t i = 0; i < sizeof never / sizeof *never; i++)
+    for (size_t i = 0; i < COUNT_OF(never); i++)
         if (str_is(key, never[i])) return true;
     bool null = mp_bool(mp_get(schema, "nullable"), false), open = custom_keeps_unknown(schema);
     if (str_is(key, "items") || str_is(key, "properties")) return null || open;

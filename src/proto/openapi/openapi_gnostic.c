@@ -1,5 +1,7 @@
 #include "proto/openapi/openapi_gnostic.h"
 
+#include "base/mem.h"
+
 /* The three kinds of fields: a scalar, a message, and a map of messages. */
 #define PLAIN(key, number, form)                                                                   \
     {                                                                                              \
@@ -51,8 +53,7 @@ static const struct message_field schema_fields[] = {
     PART("externalDocs", 29, FORM_MESSAGE, 0, &docs),
     PLAIN("example", 30, FORM_ANY),
 };
-static const struct message_type schema = {schema_fields,
-                                           sizeof schema_fields / sizeof *schema_fields, 31, NULL};
+static const struct message_type schema = {schema_fields, COUNT_OF(schema_fields), 31, NULL};
 
 static const struct message_field reference_fields[] = {PLAIN("$ref", 1, FORM_TEXT)};
 MESSAGE(reference, 0);
@@ -146,5 +147,5 @@ static const struct message_field document_fields[] = {
     NAMED("parameters", 10, &parameter, 0, 1),
     NAMED("securityDefinitions", 13, &api_key, 2, 1),
 };
-const struct message_type openapi_document_message = {
-    document_fields, sizeof document_fields / sizeof *document_fields, 16, NULL};
+const struct message_type openapi_document_message = {document_fields, COUNT_OF(document_fields),
+                                                      16, NULL};

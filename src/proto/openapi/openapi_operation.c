@@ -1,6 +1,7 @@
 /* The table of operations, and their output. */
 #include "proto/openapi/openapi_operation.h"
 
+#include "base/mem.h"
 #include "proto/openapi/openapi_paths.h"
 #include "proto/openapi/openapi_schema.h"
 
@@ -37,7 +38,7 @@ static const struct operation operation_table[] = {
     {PLACE_WATCH_ALL_NAMESPACES, "get", VERB_WATCH, "watchlist", "watch%-ListForAllNamespaces",
      "Watches", BODY_NONE, RESPONSE_EVENTS, QUERY_LIST, false, false},
 };
-enum { OPERATIONS = sizeof operation_table / sizeof *operation_table };
+enum { OPERATIONS = COUNT_OF(operation_table) };
 
 static void operation_put_gvk(struct spec *s, const struct kind_operation *o)
 {

@@ -1,6 +1,7 @@
 /* Parameters, request bodies, media types and responses of an operation. */
 #include "proto/openapi/openapi_operation.h"
 
+#include "base/mem.h"
 #include "proto/openapi/openapi_paths.h"
 #include "proto/openapi/openapi_schema.h"
 
@@ -161,7 +162,7 @@ void openapi_put_operation_responses(struct spec *s, const struct kind_operation
     };
     spec_key(s, "responses");
     spec_map(s);
-    for (size_t i = 0; i < sizeof codes / sizeof *codes; i++) {
+    for (size_t i = 0; i < COUNT_OF(codes); i++) {
         if (!codes[i].given) continue;
         spec_key(s, codes[i].code);
         spec_map(s);

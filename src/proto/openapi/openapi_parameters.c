@@ -2,6 +2,8 @@
  * inlined: kubectl looks for them in the operation itself and does not follow references. */
 #include "proto/openapi/openapi_paths.h"
 
+#include "base/mem.h"
+
 static const struct parameter {
     const char *name, *type;
     unsigned sets;
@@ -49,7 +51,7 @@ static const struct parameter {
     {"tailLines", "integer", QUERY_LOG, false, "Only this many lines from the end."},
     {"timestamps", "boolean", QUERY_LOG, false, "Puts a timestamp before each line."},
 };
-enum { PARAMETERS = sizeof parameter_table / sizeof *parameter_table };
+enum { PARAMETERS = COUNT_OF(parameter_table) };
 
 static bool parameter_is_of_path(const struct parameter *p)
 {

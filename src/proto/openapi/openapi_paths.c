@@ -1,6 +1,7 @@
 /* The paths of a kind, with the operations at each. */
 #include "proto/openapi/openapi_paths.h"
 
+#include "base/mem.h"
 #include "proto/openapi/openapi_operation.h"
 
 /* The forms of path that a kind may have. */
@@ -58,8 +59,7 @@ void openapi_put_paths(struct spec *s, const struct openapi_kind *k)
 {
     static const struct path_form below = {PLACE_SUBRESOURCE, false, false, true};
     const struct kind *kind = k->version->kind;
-    for (size_t i = 0; i < sizeof path_forms / sizeof *path_forms; i++)
-        path_put(s, k, &path_forms[i], NULL);
+    for (size_t i = 0; i < COUNT_OF(path_forms); i++) path_put(s, k, &path_forms[i], NULL);
     for (unsigned i = 0; i < kind->subresource_count; i++)
         path_put(s, k, &below, &kind->subresources[i]);
 }

@@ -1,5 +1,7 @@
 #include "proto/openapi/openapi_scalar.h"
 
+#include "base/mem.h"
+
 #include <assert.h>
 
 static void scalar_put(struct spec *s, const char *type, const char *format)
@@ -18,7 +20,7 @@ void openapi_put_scalar(struct spec *s, unsigned scalar)
         [SCALAR_DOUBLE] = {"number", "double"}, [SCALAR_BYTES] = {"string", "byte"},
         [SCALAR_ANY] = {"object", NULL},
     };
-    assert(scalar < sizeof plain / sizeof *plain && plain[scalar].type);
+    assert(scalar < COUNT_OF(plain) && plain[scalar].type);
     scalar_put(s, plain[scalar].type, plain[scalar].format);
 }
 
@@ -56,7 +58,7 @@ static const struct {
     {"util.intstr.IntOrString", "string", "int-or-string", "integer",
      "An integer or a string, such as a port or its name, a count or a percentage."},
 };
-enum { SCALARS_NAMED = sizeof scalar_named / sizeof *scalar_named };
+enum { SCALARS_NAMED = COUNT_OF(scalar_named) };
 
 uint32_t openapi_scalar_bit(const char *name)
 {

@@ -24,8 +24,7 @@ void openapi_types_add_common(struct openapi_types *set)
         "apis.meta.v1.DeleteOptions", "apis.meta.v1.ListMeta",   "apis.meta.v1.ObjectMeta",
         "apis.meta.v1.Status",        "apis.meta.v1.WatchEvent",
     };
-    for (size_t i = 0; i < sizeof common / sizeof *common; i++)
-        openapi_types_add(set, type_by_name(common[i]));
+    for (size_t i = 0; i < COUNT_OF(common); i++) openapi_types_add(set, type_by_name(common[i]));
     set->scalars |= openapi_scalar_bit("apis.meta.v1.Patch");
 }
 
@@ -180,7 +179,7 @@ static bool schema_put_common_gvk(struct spec *s, const struct type *t)
     if (!str_starts(name, "apis.meta.v1.")) return false;
     name = str_of(t->name + strlen("apis.meta.v1."));
     if (str_is(name, "Status")) openapi_put_gvk(s, true, "", "v1", "Status");
-    for (size_t e = 0; e < sizeof in_each_group / sizeof *in_each_group; e++) {
+    for (size_t e = 0; e < COUNT_OF(in_each_group); e++) {
         if (!str_is(name, in_each_group[e])) continue;
         spec_key(s, "x-kubernetes-group-version-kind");
         spec_list(s);

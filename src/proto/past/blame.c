@@ -47,7 +47,7 @@ static bool fits_a_block(struct str text)
         unsigned char c = (unsigned char)text.p[i];
         bool control = (c < ' ' && c != '\n' && c != '\t') || c == 127 ||
                        (c == 0xc2 && i + 1 < text.n && (unsigned char)text.p[i + 1] < 0xa0);
-        for (size_t k = 0; c > 127 && k < sizeof special / sizeof *special; k++)
+        for (size_t k = 0; c > 127 && k < COUNT_OF(special); k++)
             control |= str_starts((struct str){text.p + i, text.n - i}, special[k]);
         if (control) return false;
         lines |= c == '\n';

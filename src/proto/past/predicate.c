@@ -1,5 +1,6 @@
 #include "proto/past/predicate.h"
 
+#include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/crd/jsonpath.h"
 #include "proto/object/condition.h"
@@ -145,7 +146,7 @@ static int read_comparison(struct predicate *p, struct str text, struct error *e
                  {"<=", LESS | EQUAL}, {"=", EQUAL},           {">", GREATER},
                  {"<", LESS}};
     if (!text.n) return 0;
-    for (size_t i = 0; !p->accepts && i < sizeof signs / sizeof *signs; i++)
+    for (size_t i = 0; !p->accepts && i < COUNT_OF(signs); i++)
         if (skip(&text, signs[i].sign)) p->accepts = signs[i].accepts;
     text = trimmed(text);
     if (!p->accepts || (text.n && strchr("=<>", text.p[0])))
@@ -191,7 +192,7 @@ static int read_field(struct arena *memory, struct predicate *p, struct str path
 static int read_subject(struct arena *memory, struct predicate *p, struct str subject,
                         struct error *err)
 {
-    for (size_t i = 0; i < sizeof counters / sizeof *counters; i++)
+    for (size_t i = 0; i < COUNT_OF(counters); i++)
         if (str_is(subject, counters[i].name)) p->counter = &counters[i];
     p->subject = OF_COUNT;
     if (p->counter) return 0;

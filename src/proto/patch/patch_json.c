@@ -227,7 +227,7 @@ static int patch_run_operation(struct json_patch *p, struct str op, struct str p
     }
     bool test = str_is(op, "test"), add = str_is(op, "add");
     if (!test && !add && !str_is(op, "replace"))
-        return error_set(p->err, E_INVALID, "Unexpected kind: %.*s", STR_ARGS(op) ? op.p : "");
+        return error_set(p->err, E_INVALID, "Unexpected kind: %.*s", STR_ARGS(op));
     if (test && value.type == MP_END) return error_set(p->err, E_INVALID, "\"value\" is missing");
     if (test) return patch_test(p, path, value);
     if (value.type == MP_END) value = json_null;
@@ -242,8 +242,7 @@ static int patch_apply(struct json_patch *p, struct mp operation)
         return error_set(p->err, E_INVALID, "a JSON patch is an array of {op, path, ...}");
     int rc =
         patch_run_operation(p, op, path.s, mp_get(operation, "from"), mp_get(operation, "value"));
-    return rc ? error_wrap(p->err, rc, "%.*s operation does not apply", STR_ARGS(op) ? op.p : "")
-              : 0;
+    return rc ? error_wrap(p->err, rc, "%.*s operation does not apply", STR_ARGS(op)) : 0;
 }
 
 bool patch_failed_test(const struct error *err)

@@ -1,6 +1,8 @@
 /* What the level baseline forbids: ways around the walls of a container. */
 #include "proto/pod_security/violation.h"
 
+#include "base/mem.h"
+
 #include <stdio.h>
 
 static struct mp context_of(struct mp of)
@@ -19,7 +21,7 @@ bool breaks_namespaces(struct pod_check *c)
 {
     static const char *const fields[] = {"hostNetwork", "hostPID", "hostIPC"};
     c->reason = "host namespaces";
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
         if (mp_bool(mp_get(c->spec, fields[i]), false))
             buf_printf(&c->detail, "%s%s=true", c->detail.len ? ", " : "", fields[i]);
     return c->detail.len > 0;
@@ -100,7 +102,7 @@ bool breaks_host_ports(struct pod_check *c)
 static void add_host(struct texts *hosts, struct mp handler)
 {
     static const char *const kinds[] = {"httpGet", "tcpSocket"};
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         struct str host = mp_str(mp_get(mp_get(handler, kinds[i]), "host"));
         if (host.n) texts_add(hosts, host);
     }
@@ -114,7 +116,7 @@ bool breaks_probe_hosts(struct pod_check *c)
     c->reason = "probe or lifecycle host";
     for (struct each_container it = each_container(c->spec); each_container_next(&it);) {
         size_t before = hosts.count;
-        for (size_t i = 0; i < sizeof handlers / sizeof *handlers; i++)
+        for (size_t i = 0; i < COUNT_OF(handlers); i++)
             add_host(&hosts, mp_path(it.value, handlers[i]));
         if (hosts.count > before) texts_add(&names, mp_str(mp_get(it.value, "name")));
     }
@@ -221,12 +223,10 @@ bool breaks_sysctls(struct pod_check *c)
     for (struct mp_iter it = mp_items(mp_get(context_of(c->spec), "sysctls")); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name"));
         size_t i = 0;
-        while (i < sizeof safe / sizeof *safe &&
-               !(str_is(name, safe[i].name) && c->version >= safe[i].since))
+        while (i < COUNT_OF(safe) && !(str_is(name, safe[i].name) && c->version >= safe[i].since))
             i++;
-        if (i < sizeof safe / sizeof *safe) continue;
-        buf_printf(&c->detail, "%s%.*s", c->detail.len ? ", " : "", (int)name.n,
-                   name.n ? name.p : "");
+        if (i < COUNT_OF(safe)) continue;
+        buf_printf(&c->detail, "%s%.*s", c->detail.len ? ", " : "", STR_ARGS(name));
     }
     return c->detail.len > 0;
 }

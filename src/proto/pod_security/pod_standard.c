@@ -1,6 +1,8 @@
 /* Which check belongs to which level, since which version. */
 #include "proto/pod_security/violation.h"
 
+#include "base/mem.h"
+
 enum { NEVER = POD_VERSION_LATEST + 1 };
 
 /* In the order of the messages. */
@@ -38,7 +40,7 @@ bool pod_standard_allows(const struct pod_standard *s, struct mp metadata, struc
 {
     struct pod_check c = {.metadata = metadata, .spec = spec, .version = s->version};
     bool windows = mp_is(mp_path(spec, "os.name"), "windows"), allowed = true;
-    for (size_t i = 0; i < sizeof checks / sizeof *checks; i++) {
+    for (size_t i = 0; i < COUNT_OF(checks); i++) {
         bool replaced = s->level == POD_RESTRICTED && s->version >= checks[i].replaced;
         bool spared = windows && s->version >= checks[i].spares_windows;
         if (checks[i].level > s->level || s->version < checks[i].since || replaced || spared)

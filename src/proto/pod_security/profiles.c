@@ -49,7 +49,7 @@ static void add_annotations(struct pod_check *c, const char *prefix,
         struct str value = mp_str(it.value);
         if (!str_starts(it.key, prefix) || is_safe(value)) continue;
         buf_clear(&text);
-        buf_printf(&text, "%.*s=\"%.*s\"", STR_ARGS(it.key), (int)value.n, value.n ? value.p : "");
+        buf_printf(&text, "%.*s=\"%.*s\"", STR_ARGS(it.key), STR_ARGS(value));
         texts_add_copy(out, buf_str(&text));
     }
     texts_sort(out);

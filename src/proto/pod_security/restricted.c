@@ -1,6 +1,8 @@
 /* What the level restricted asks for in addition: no way to become root. */
 #include "proto/pod_security/violation.h"
 
+#include "base/mem.h"
+
 bool breaks_escalation(struct pod_check *c)
 {
     texts_auto struct texts names = {0};
@@ -67,7 +69,7 @@ bool breaks_volume_types(struct pod_check *c)
     c->reason = "restricted volume types";
     for (struct mp_iter it = mp_items(mp_get(c->spec, "volumes")); mp_iter_next(&it);) {
         bool good = false;
-        for (size_t i = 0; i < sizeof allowed / sizeof *allowed; i++)
+        for (size_t i = 0; i < COUNT_OF(allowed); i++)
             good |= mp_get(it.value, allowed[i]).type == MP_MAP;
         if (good) continue;
         texts_add(&names, mp_str(mp_get(it.value, "name")));

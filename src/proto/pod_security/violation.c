@@ -13,7 +13,7 @@ bool each_container_next(struct each_container *it)
 {
     static const char *const lists[] = {"initContainers", "containers", "ephemeralContainers"};
     while (!mp_iter_next(&it->items)) {
-        if (it->list == sizeof lists / sizeof *lists) return false;
+        if (it->list == COUNT_OF(lists)) return false;
         it->items = mp_items(mp_get(it->spec, lists[it->list++]));
     }
     it->value = it->items.value;
@@ -55,8 +55,7 @@ void texts_sort(struct texts *t)
 void texts_put(const struct texts *t, struct buf *out)
 {
     for (size_t i = 0; i < t->count; i++)
-        buf_printf(out, "%s\"%.*s\"", i ? ", " : "", (int)t->items[i].n,
-                   t->items[i].n ? t->items[i].p : "");
+        buf_printf(out, "%s\"%.*s\"", i ? ", " : "", STR_ARGS(t->items[i]));
 }
 
 void texts_join(const struct texts *t, struct buf *out)

@@ -1,5 +1,7 @@
 #include "proto/policy/policy_internal.h"
 
+#include "base/mem.h"
+
 static struct str keep(struct arena *memory, struct mp text)
 {
     struct str s = mp_str(text);
@@ -22,7 +24,7 @@ static struct policy_expression compile(struct arena *memory, struct mp text,
 static const char *reason_of(struct mp reason)
 {
     static const char *const reasons[] = {"Unauthorized", "Forbidden", "RequestEntityTooLarge"};
-    for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
+    for (size_t i = 0; i < COUNT_OF(reasons); i++)
         if (mp_is(reason, reasons[i])) return reasons[i];
     return "Invalid";
 }

@@ -1,5 +1,6 @@
 #include "proto/policy/policy_result.h"
 
+#include "base/mem.h"
 #include "proto/record/record.h"
 
 enum { ANNOTATION_MAX = 10 * 1024 };
@@ -10,7 +11,7 @@ static unsigned code_of(const char *reason)
         const char *reason;
         unsigned code;
     } codes[] = {{"Unauthorized", 401}, {"Forbidden", 403}, {"RequestEntityTooLarge", 413}};
-    for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
+    for (size_t i = 0; i < COUNT_OF(codes); i++)
         if (strcmp(codes[i].reason, reason) == 0) return codes[i].code;
     return 422;
 }

@@ -18,11 +18,11 @@ const struct type *protobuf_type(struct str api_version, struct str kind)
         str_split(&rest, '/', &group);
     if (!str_split(&group, '.', &head)) return NULL;
     if (head.n + rest.n + kind.n > PATH_MAX) return NULL;
-    mem_auto char *name = mem_printf("%.*s.%.*s.%.*s", STR_ARGS(head), (int)rest.n,
-                                     rest.n ? rest.p : "", (int)kind.n, kind.n ? kind.p : "");
+    mem_auto char *name =
+        mem_printf("%.*s.%.*s.%.*s", STR_ARGS(head), STR_ARGS(rest), STR_ARGS(kind));
     const struct type *type = type_by_name(name);
     if (type) return type;
-    mem_auto char *shared = mem_printf("apis.meta.v1.%.*s", (int)kind.n, kind.n ? kind.p : "");
+    mem_auto char *shared = mem_printf("apis.meta.v1.%.*s", STR_ARGS(kind));
     return type_by_name(shared);
 }
 

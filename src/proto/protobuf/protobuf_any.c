@@ -1,4 +1,5 @@
 /* Decodes fields that hold any JSON value; protobuf has a message of its own for each of them. */
+#include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/codec/mp.h"
 #include "proto/protobuf/protobuf_internal.h"
@@ -17,7 +18,7 @@ enum any_form protobuf_any_form(const struct field *f)
 {
     const char *dot = f->scalar_type ? strrchr(f->scalar_type, '.') : NULL;
     const char *last = dot ? dot + 1 : f->scalar_type;
-    for (size_t i = 0; last && i < sizeof any_forms / sizeof *any_forms; i++)
+    for (size_t i = 0; last && i < COUNT_OF(any_forms); i++)
         if (strcmp(last, any_forms[i].type) == 0) return any_forms[i].form;
     return ANY_JSON;
 }

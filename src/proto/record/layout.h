@@ -12,6 +12,7 @@
 #define LOGSHIP_PROTO_RECORD_LAYOUT_H
 
 #include "base/error.h"
+#include "base/mem.h"
 #include "proto/record/record.h"
 
 enum member_type {

@@ -1,6 +1,7 @@
 #include "proto/scalar/cron.h"
 
 #include "base/buf.h"
+#include "base/mem.h"
 #include "proto/scalar/date.h"
 #include "proto/scalar/duration.h"
 
@@ -165,7 +166,7 @@ static int parse_fields(struct str text, struct cron *c, struct error *err)
                   {&day_field, &c->days, &c->any_day, {0}},
                   {&month_field, &c->months, &(bool){0}, {0}},
                   {&weekday_field, &c->weekdays, &c->any_weekday, {0}}};
-    enum { FIELDS = sizeof fields / sizeof *fields };
+    enum { FIELDS = COUNT_OF(fields) };
     struct str rest = text, word;
     size_t count = 0;
     for (; take_word(&rest, &word); count++)
@@ -196,7 +197,7 @@ static int parse_word(struct str text, struct cron *c, struct error *err)
     } words[] = {{"@yearly", "0 0 1 1 *"}, {"@annually", "0 0 1 1 *"}, {"@monthly", "0 0 1 * *"},
                  {"@weekly", "0 0 * * 0"}, {"@daily", "0 0 * * *"},    {"@midnight", "0 0 * * *"},
                  {"@hourly", "0 * * * *"}};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+    for (size_t i = 0; i < COUNT_OF(words); i++)
         if (str_is(text, words[i].word)) return parse_fields(str_of(words[i].fields), c, err);
     if (str_starts(text, EVERY)) return parse_every(text, c, err);
     return error_set(err, E_INVALID, "unrecognized descriptor: %.*s", STR_ARGS(text));

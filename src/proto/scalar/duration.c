@@ -1,5 +1,7 @@
 #include "proto/scalar/duration.h"
 
+#include "base/mem.h"
+
 static bool is_digit(struct str s)
 {
     return s.n && s.p[0] >= '0' && s.p[0] <= '9';
@@ -51,7 +53,7 @@ static uint64_t unit_ns(struct str unit)
     } units[] = {{"ns", 1},           {"us", 1000},      {"\xc2\xb5s", 1000}, /* the micro sign */
                  {"\xce\xbcs", 1000},                                         /* the Greek letter */
                  {"ms", 1000000},     {"s", 1000000000}, {"m", 60000000000},  {"h", 3600000000000}};
-    for (size_t i = 0; i < sizeof units / sizeof *units; i++)
+    for (size_t i = 0; i < COUNT_OF(units); i++)
         if (str_is(unit, units[i].name)) return units[i].ns;
     return 0;
 }

@@ -1,5 +1,6 @@
 #include "proto/scalar/moment.h"
 
+#include "base/mem.h"
 #include "proto/scalar/time_zone.h"
 #include "proto/scalar/timefmt.h"
 
@@ -29,7 +30,7 @@ bool moment_parse_age(struct str text, int64_t *out_s)
         int32_t seconds;
     } units[] = {{'y', 365 * DAY_S}, {'w', 7 * DAY_S}, {'d', DAY_S},
                  {'h', 3600},        {'m', 60},        {'s', 1}};
-    enum { UNITS = sizeof units / sizeof *units };
+    enum { UNITS = COUNT_OF(units) };
     int64_t sum = 0;
     size_t unit = 0;
     if (!text.n) return false;

@@ -3,6 +3,8 @@
  * units become 2^63-1 units. */
 #include "proto/scalar/quantity.h"
 
+#include "base/mem.h"
+
 #define NANO        ((amount)1000000000)
 #define MOST        ((amount)INT64_MAX * NANO)
 #define WHOLE_LIMIT ((amount)1 << 63)
@@ -27,8 +29,8 @@ static const struct suffix decimal_suffixes[] = {{"n", -9}, {"u", -6}, {"m", -3}
 static const struct suffix binary_suffixes[] = {{"", 0},    {"Ki", 10}, {"Mi", 20}, {"Gi", 30},
                                                 {"Ti", 40}, {"Pi", 50}, {"Ei", 60}};
 enum {
-    DECIMAL_COUNT = sizeof decimal_suffixes / sizeof *decimal_suffixes,
-    BINARY_COUNT = sizeof binary_suffixes / sizeof *binary_suffixes,
+    DECIMAL_COUNT = COUNT_OF(decimal_suffixes),
+    BINARY_COUNT = COUNT_OF(binary_suffixes),
     DIGITS_MAX = 30,          /* of the number; the largest value in billionths has fewer */
     BINARY_FRACTION_MAX = 18, /* digits of the fraction before a binary suffix */
     EXPONENT_MAX = 100,       /* beyond it every number is too small or too large */

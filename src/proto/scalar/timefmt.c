@@ -1,6 +1,7 @@
 /* Conversion between Unix time and dates, without the C library's locale and time zones. */
 #include "proto/scalar/timefmt.h"
 
+#include "base/mem.h"
 #include "proto/scalar/date.h"
 
 enum { SECONDS_A_DAY = 86400 };
@@ -162,7 +163,7 @@ void time_put_age(int64_t s, struct buf *out)
     }
     if (s < 0) s = 0;
     size_t i = 0;
-    while (i + 1 < sizeof steps / sizeof *steps && s >= steps[i].until) i++;
+    while (i + 1 < COUNT_OF(steps) && s >= steps[i].until) i++;
     int64_t rest = steps[i].rest ? s % steps[i].unit / steps[i].rest : 0;
     buf_put_int(out, s / steps[i].unit);
     buf_putc(out, steps[i].name);

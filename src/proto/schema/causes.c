@@ -69,8 +69,8 @@ void causes_add(struct causes *c, const char *reason, const char *field, const c
 void causes_put_message(const struct causes *c, const char *group, const char *kind,
                         struct str name, struct buf *out)
 {
-    buf_printf(out, "%s%s%s \"%.*s\" is invalid: ", kind, group[0] ? "." : "", group, (int)name.n,
-               name.p ? name.p : "");
+    buf_printf(out, "%s%s%s \"%.*s\" is invalid: ", kind, group[0] ? "." : "", group,
+               STR_ARGS(name));
     if (c->count > 1) buf_putc(out, '[');
     for (size_t i = 0; i < c->count; i++)
         buf_printf(out, "%s%s: %s", i ? ", " : "", c->items[i].field, c->items[i].message);

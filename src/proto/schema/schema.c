@@ -1,6 +1,7 @@
 /* Lookups in the tables that tools/schemagen.py makes. */
 #include "proto/schema/schema.h"
 
+#include "base/mem.h"
 #include "proto/schema/schema_custom.h"
 #include "proto/schema/schema_tables.h"
 
@@ -174,7 +175,7 @@ void schema_init(void)
         {&kind_flowschema, "flowschemas.flowcontrol.apiserver.k8s.io"},
         {&kind_flowlevel, "prioritylevelconfigurations.flowcontrol.apiserver.k8s.io"},
     };
-    for (size_t i = 0; i < sizeof named / sizeof *named; i++) {
+    for (size_t i = 0; i < COUNT_OF(named); i++) {
         *named[i].slot = kind_by_key(str_of(named[i].key));
         assert(*named[i].slot);
     }

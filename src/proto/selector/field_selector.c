@@ -92,7 +92,7 @@ struct field_selector {
 static bool field_find(const struct kind *kind, const char *const *own, const char *field,
                        struct field_row *out)
 {
-    for (size_t i = 0; i < sizeof field_rows / sizeof *field_rows; i++) {
+    for (size_t i = 0; i < COUNT_OF(field_rows); i++) {
         *out = field_rows[i];
         if (strcmp(field, out->field) == 0 && (!out->kind || strcmp(out->kind, kind->key) == 0))
             return true;
@@ -107,7 +107,7 @@ static bool field_find(const struct kind *kind, const char *const *own, const ch
 static int field_unknown(const struct kind *kind, struct str field, struct error *err)
 {
     bool own = kind->custom;
-    for (size_t i = 0; i < sizeof field_rows / sizeof *field_rows && !own; i++)
+    for (size_t i = 0; i < COUNT_OF(field_rows) && !own; i++)
         own = field_rows[i].kind && field_rows[i].from != FROM_VOLUME &&
               strcmp(field_rows[i].kind, kind->key) == 0;
     if (own)

@@ -185,7 +185,7 @@ static int selector_add_expression(struct selector *s, struct mp expression, str
     } operators[] = {
         {"In", OP_IN}, {"NotIn", OP_NOTIN}, {"Exists", OP_EXISTS}, {"DoesNotExist", OP_ABSENT}};
     struct str name = mp_str(mp_get(expression, "operator"));
-    for (size_t i = 0; i < sizeof operators / sizeof *operators; i++) {
+    for (size_t i = 0; i < COUNT_OF(operators); i++) {
         if (!str_is(name, operators[i].text)) continue;
         struct requirement *r = selector_add(s, mp_str(mp_get(expression, "key")), operators[i].op);
         for (struct mp_iter it = mp_items(mp_get(expression, "values")); mp_iter_next(&it);)
@@ -193,7 +193,7 @@ static int selector_add_expression(struct selector *s, struct mp expression, str
         return requirement_check(r, err);
     }
     return error_set(err, E_INVALID, "\"%.*s\" is not a valid pod selector operator",
-                     STR_ARGS(name) ? name.p : "");
+                     STR_ARGS(name));
 }
 
 int selector_from_doc(struct mp label_selector, struct selector **out, struct error *err)

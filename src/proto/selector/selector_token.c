@@ -1,5 +1,7 @@
 #include "proto/selector/selector_token.h"
 
+#include "base/mem.h"
+
 static bool token_is_space(char c)
 {
     return c == ' ' || c == '\t' || c == '\r' || c == '\n';
@@ -19,7 +21,7 @@ static enum token_type token_of_special(struct str text)
         {"!", TOKEN_NOT},    {">", TOKEN_GREATER},        {"<", TOKEN_LESS},
         {",", TOKEN_COMMA},  {"(", TOKEN_OPEN},           {")", TOKEN_CLOSE},
     };
-    for (size_t i = 0; i < sizeof specials / sizeof *specials; i++)
+    for (size_t i = 0; i < COUNT_OF(specials); i++)
         if (str_is(text, specials[i].text)) return specials[i].type;
     return TOKEN_BAD;
 }

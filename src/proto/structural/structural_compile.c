@@ -1,4 +1,5 @@
 /* Compiles a schema from its document. */
+#include "base/mem.h"
 #include "proto/structural/regex.h"
 #include "proto/structural/structural.h"
 
@@ -108,7 +109,7 @@ static void compile_numbers(struct mp schema, struct structural_rules *r)
     } counts[] = {{"minLength", &r->min_length},         {"maxLength", &r->max_length},
                   {"minItems", &r->min_items},           {"maxItems", &r->max_items},
                   {"minProperties", &r->min_properties}, {"maxProperties", &r->max_properties}};
-    for (size_t i = 0; i < sizeof counts / sizeof *counts; i++)
+    for (size_t i = 0; i < COUNT_OF(counts); i++)
         *counts[i].slot = mp_i64(mp_get(schema, counts[i].key), -1);
     r->has_minimum = number_of(mp_get(schema, "minimum"), &r->minimum);
     r->has_maximum = number_of(mp_get(schema, "maximum"), &r->maximum);
@@ -125,7 +126,7 @@ static bool has_rules(struct mp schema)
         "allOf",    "anyOf",     "oneOf",    "not",       "multipleOf",    "uniqueItems",
     };
     for (struct mp_iter it = mp_items(schema); mp_iter_next(&it);)
-        for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        for (size_t i = 0; i < COUNT_OF(keys); i++)
             if (str_is(it.key, keys[i])) return true;
     return false;
 }

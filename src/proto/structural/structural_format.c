@@ -1,4 +1,5 @@
 /* The formats of strings that Kubernetes checks. Any other format is accepted and ignored. */
+#include "base/mem.h"
 #include "proto/codec/base64.h"
 #include "proto/scalar/address.h"
 #include "proto/scalar/names.h"
@@ -119,7 +120,7 @@ static const struct structural_format formats[] = {
     {"uuid4", NULL, HEX "{8}-?" HEX "{4}-?4" HEX "{3}-?[89abAB]" HEX "{3}-?" HEX "{12}"},
     {"uuid5", NULL, HEX "{8}-?" HEX "{4}-?5" HEX "{3}-?[89abAB]" HEX "{3}-?" HEX "{12}"},
 };
-enum { FORMATS = sizeof formats / sizeof *formats };
+enum { FORMATS = COUNT_OF(formats) };
 
 static pthread_once_t format_once = PTHREAD_ONCE_INIT;
 static struct regex *format_regex[FORMATS];

@@ -1,6 +1,8 @@
 /* The layout of the rows of each kind. */
 #include "proto/table/table_layout.h"
 
+#include "base/mem.h"
+
 #define CELL(name)                                                                                 \
     {                                                                                              \
         .format = CELL_##name                                                                      \
@@ -375,7 +377,7 @@ static const struct {
 
 const struct cell *table_layout_of(const struct kind *kind)
 {
-    for (size_t i = 0; i < sizeof table_layouts / sizeof *table_layouts; i++)
+    for (size_t i = 0; i < COUNT_OF(table_layouts); i++)
         if (!strcmp(table_layouts[i].key, kind->key)) return table_layouts[i].cells;
     return cells_default;
 }

@@ -329,8 +329,7 @@ void table_read_pod(struct table *t, const struct object *pod, struct table_pod_
 {
     struct pod_summary p = {0};
     pod_summarize(&p, t, pod);
-    snprintf(out->text, sizeof out->text, "%.*s%.*s", (int)p.prefix.n, p.prefix.n ? p.prefix.p : "",
-             STR_ARGS(p.reason));
+    snprintf(out->text, sizeof out->text, "%.*s%.*s", STR_ARGS(p.prefix), STR_ARGS(p.reason));
     out->ready = p.ready;
     out->containers = t->pod_containers + t->pod_sidecars;
     out->restarts = p.restarts.count;

@@ -1,6 +1,8 @@
 /* Cells of small kinds, networks, volumes and quotas that need code. */
 #include "proto/table/table_layout.h"
 
+#include "base/mem.h"
+
 /* ---- small kinds of the core group */
 
 void cell_namespace_phase(struct table_row *r)
@@ -147,7 +149,7 @@ static void put_modes(struct buf *out, struct mp modes)
                  {"ReadOnlyMany", "ROX"},
                  {"ReadWriteMany", "RWX"},
                  {"ReadWriteOncePod", "RWOP"}};
-    for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
+    for (size_t i = 0; i < COUNT_OF(known); i++) {
         bool has = false;
         for (struct mp_iter it = mp_items(modes); mp_iter_next(&it);)
             has |= mp_is(it.value, known[i].mode);

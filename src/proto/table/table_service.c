@@ -72,7 +72,7 @@ static void endpoint_add(struct table_list *list, struct mp address, struct mp p
     buf_auto struct buf text = BUF_INIT;
     struct str ip = mp_str(mp_get(address, "ip"));
     bool v6 = ip.n && memchr(ip.p, ':', ip.n) && port.type != MP_END;
-    buf_printf(&text, v6 ? "[%.*s]" : "%.*s", (int)ip.n, ip.n ? ip.p : "");
+    buf_printf(&text, v6 ? "[%.*s]" : "%.*s", STR_ARGS(ip));
     if (port.type != MP_END) buf_printf(&text, ":%lld", (long long)mp_i64(mp_get(port, "port"), 0));
     table_list_add(list, buf_str(&text));
 }

@@ -1,4 +1,5 @@
 /* Cells of workloads, autoscalers, bindings of roles and API services that need code. */
+#include "base/mem.h"
 #include "proto/object/condition.h"
 #include "proto/scalar/timefmt.h"
 #include "proto/table/table_layout.h"
@@ -101,7 +102,7 @@ static void table_put_target(struct mp metric, struct mp known, struct buf *out)
                    {"Pods", "pods", false, false},
                    {"Object", "object", false, true},
                    {"External", "external", false, true}};
-    size_t i = 0, last = sizeof sources / sizeof *sources - 1;
+    size_t i = 0, last = COUNT_OF(sources) - 1;
     while (i < last && !mp_is(mp_get(metric, "type"), sources[i].type)) i++;
     struct mp source = mp_get(metric, sources[i].field), target = mp_get(source, "target");
     struct mp current = mp_get(mp_get(known, sources[i].field), "current");
@@ -143,7 +144,7 @@ void cell_role(struct table_row *r)
 void cell_subjects(struct table_row *r)
 {
     static const char *const kinds[] = {"User", "Group", "ServiceAccount"};
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         struct buf text buf_auto = BUF_INIT;
         for (struct mp_iter it = mp_items(table_body(r, "subjects")); mp_iter_next(&it);) {
             if (!mp_is(mp_get(it.value, "kind"), kinds[i])) continue;

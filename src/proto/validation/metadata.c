@@ -74,7 +74,7 @@ static void metadata_owners(struct checker *c, struct mp owners)
         if (mp_is(mp_get(it.value, "kind"), "Event") && mp_is(mp_get(it.value, "apiVersion"), "v1"))
             check_invalid(c, "ownerReferences", it.value,
                           "/v1, Kind=Event is disallowed from being an owner");
-        for (size_t k = 0; k < sizeof needed / sizeof *needed; k++) {
+        for (size_t k = 0; k < COUNT_OF(needed); k++) {
             if (mp_str(mp_get(it.value, needed[k][0])).n) continue;
             mem_auto char *at = mem_printf("ownerReferences.%s", needed[k][0]);
             check_invalid_str(c, at, STR(""), needed[k][1]);
@@ -85,8 +85,8 @@ static void metadata_owners(struct checker *c, struct mp owners)
             check_add(c, "FieldValueInvalid", "ownerReferences",
                       "Invalid value: %s: Only one reference can have Controller set to true. "
                       "Found \"true\" in references for %.*s and %.*s",
-                      check_format_value(c, owners), (int)controller.n, controller.p, (int)name.n,
-                      name.n ? name.p : "");
+                      check_format_value(c, owners), (int)controller.n, controller.p,
+                      STR_ARGS(name));
         controller = name.p ? name : STR("");
     }
 }
@@ -111,7 +111,7 @@ static bool metadata_any_finalizer(const struct kind *kind)
 {
     static const char *const groups[] = {"admissionregistration.k8s.io", "apiextensions.k8s.io",
                                          "apiregistration.k8s.io", "coordination.k8s.io"};
-    for (size_t i = 0; i < sizeof groups / sizeof *groups; i++)
+    for (size_t i = 0; i < COUNT_OF(groups); i++)
         if (strcmp(kind->group, groups[i]) == 0) return true;
     return kind->custom;
 }
@@ -128,8 +128,7 @@ static void metadata_finalizers(struct checker *c, struct mp finalizers, struct 
         waits |= str_is(name, "foregroundDeletion");
         const char *wrong = name_check_qualified(name);
         bool known = metadata_any_finalizer(c->kind);
-        for (size_t k = 0; k < sizeof standard / sizeof *standard; k++)
-            known |= str_is(name, standard[k]);
+        for (size_t k = 0; k < COUNT_OF(standard); k++) known |= str_is(name, standard[k]);
         if (wrong) check_invalid_str(c, "finalizers", name, wrong);
         if (!known && !(name.n && memchr(name.p, '/', name.n)))
             check_invalid_str(
@@ -147,7 +146,7 @@ static void metadata_immutable(struct checker *c, struct mp meta, struct mp old)
     static const char *const fields[] = {"name", "namespace", "uid", "deletionTimestamp",
                                          "deletionGracePeriodSeconds"};
     enum { IDENTITY_FIELDS = 3 }; /* the other fields cannot be set by a write either */
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+    for (size_t i = 0; i < COUNT_OF(fields); i++) {
         struct mp before = mp_get(old, fields[i]), now = mp_get(meta, fields[i]);
         /* A missing field keeps its value: object_put_doc takes it from the object's identity. */
         if (check_empty(now) || mp_same(before, now)) continue;

@@ -119,7 +119,7 @@ static bool can_have_rules(const struct causes *causes)
                                            "FieldValueTooLong", "FieldValueTooMany",
                                            "FieldValueTypeInvalid"};
     for (size_t i = 0; i < causes->count; i++)
-        for (size_t k = 0; k < sizeof blocking / sizeof *blocking; k++)
+        for (size_t k = 0; k < COUNT_OF(blocking); k++)
             if (strcmp(causes->items[i].reason, blocking[k]) == 0) return false;
     return !causes_full(causes);
 }

@@ -132,8 +132,7 @@ static void validate_amounts(struct checker *c, const struct type_rule *r, struc
         else if (milli < 0)
             wrong = "must be greater than or equal to 0";
         if (!wrong_key && !wrong) continue;
-        mem_auto char *at =
-            mem_printf("%s[%.*s]", r->field->name, (int)it.key.n, it.key.n ? it.key.p : "");
+        mem_auto char *at = mem_printf("%s[%.*s]", r->field->name, STR_ARGS(it.key));
         if (wrong_key) check_invalid_str(c, at, it.key, wrong_key);
         if (wrong) check_invalid(c, at, it.value, wrong);
     }

@@ -1,6 +1,7 @@
 /* To make something work, delete its line here and in docs/unsupported.md. */
 #include "proto/validation/without_effect.h"
 
+#include "base/mem.h"
 #include "proto/aggregation/api_service.h"
 #include "proto/object/ingress_annotations.h"
 #include "proto/schema/schema_tables.h"
@@ -186,7 +187,7 @@ static void tell(const struct part *p, const struct buf *shown, struct causes *o
 
 void without_effect_find(const struct kind *kind, struct mp doc, struct causes *out)
 {
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
         const struct part *p = &parts[i];
         if (strcmp(p->kind, kind->key) != 0) continue;
         buf_auto struct buf shown = BUF_INIT;

@@ -104,7 +104,7 @@ void quorum_hello_write(struct quorum *q, uint64_t to, struct buf *out)
     if (!seen) seen = &none;
     const uint64_t fields[] = {now.incarnation,   now.start_id,   now.term,   now.index,
                                seen->incarnation, seen->start_id, seen->term, seen->index};
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+    for (size_t i = 0; i < COUNT_OF(fields); i++) {
         uint64_t field = htole64(fields[i]);
         buf_append(out, &field, sizeof field);
     }

@@ -164,7 +164,7 @@ static void probe_child(struct store *s, probe_fn *fn, const void *ctx,
                         const struct check_result *in, int out)
 {
     static const int deadly[] = {SIGSEGV, SIGBUS, SIGABRT, SIGFPE, SIGILL, SIGXFSZ};
-    for (size_t i = 0; i < sizeof deadly / sizeof *deadly; i++) signal(deadly[i], SIG_DFL);
+    for (size_t i = 0; i < COUNT_OF(deadly); i++) signal(deadly[i], SIG_DFL);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (s->lock_fd > 0)
         close(s->lock_fd); /* a master that stops gives its directory free at once */

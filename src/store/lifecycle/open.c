@@ -205,8 +205,7 @@ static int store_sync_found(struct store *s, struct error *err)
     int fd = open(newest->path, O_RDONLY | O_CLOEXEC), rc = 0;
     if (fd < 0 || fdatasync(fd)) rc = files_errno(err, "sync", newest->name);
     if (fd >= 0) close(fd);
-    for (size_t i = 0; !rc && i < sizeof dirs / sizeof *dirs; i++)
-        rc = files_sync_dir(dirs[i], err);
+    for (size_t i = 0; !rc && i < COUNT_OF(dirs); i++) rc = files_sync_dir(dirs[i], err);
     return rc;
 }
 

@@ -16,7 +16,7 @@ static uint32_t somewhere(const struct allocation *n, uint32_t of)
                                   {a->ns, strlen(a->ns)},
                                   {a->name, a->name_len},
                                   {&n->taken, sizeof n->taken}};
-    struct digest d = digest_of_parts(parts, sizeof parts / sizeof *parts);
+    struct digest d = digest_of_parts(parts, COUNT_OF(parts));
     return (uint32_t)(d.lane[0] % of);
 }
 

@@ -57,7 +57,7 @@ static bool refuse_value(struct families_fault *f, const char *field, struct str
                          const char *why)
 {
     f->field = field, f->why = why;
-    snprintf(f->value, sizeof f->value, "\"%.*s\"", (int)value.n, value.n ? value.p : "");
+    snprintf(f->value, sizeof f->value, "\"%.*s\"", STR_ARGS(value));
     return false;
 }
 
@@ -73,8 +73,7 @@ static bool refuse_ips(struct families_fault *f, const struct service_families *
     f->field = i ? "spec.clusterIPs[1]" : "spec.clusterIPs[0]";
     f->why = why;
     snprintf(f->value, sizeof f->value, now->ip_count > 1 ? "[\"%.*s\",\"%.*s\"]" : "[\"%.*s\"]",
-             (int)now->ips[0].n, now->ips[0].n ? now->ips[0].p : "", (int)now->ips[1].n,
-             now->ips[1].n ? now->ips[1].p : "");
+             STR_ARGS(now->ips[0]), STR_ARGS(now->ips[1]));
     return false;
 }
 

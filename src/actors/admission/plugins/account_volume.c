@@ -26,7 +26,7 @@ bool node_needs_token_secrets(const struct object *node)
     static const char *const first_release[] = {"runc://", "crun://", "oci://"};
     if (!node) return false;
     struct str runtime = mp_str(status_path(node->status, "nodeInfo.containerRuntimeVersion"));
-    for (size_t i = 0; i < sizeof first_release / sizeof *first_release; i++)
+    for (size_t i = 0; i < COUNT_OF(first_release); i++)
         if (str_starts(runtime, first_release[i]))
             return status_condition_is_true(node->status, "Ready");
     return false;
@@ -50,7 +50,7 @@ static void name_make_free(struct mp volumes, char name[VOLUME_NAME_MAX])
 static void copy_name(struct mp volume, char name[VOLUME_NAME_MAX])
 {
     struct str own = mp_str(mp_get(volume, "name"));
-    snprintf(name, VOLUME_NAME_MAX, "%.*s", STR_ARGS(own) ? own.p : "");
+    snprintf(name, VOLUME_NAME_MAX, "%.*s", STR_ARGS(own));
 }
 
 /* --- mounts --- */

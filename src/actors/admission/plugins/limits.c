@@ -46,7 +46,7 @@ static void report(const struct filling *f, const struct added *added, const cha
     buf_puts(f->message, f->message->len ? "; " : "LimitRanger plugin set: ");
     for (unsigned i = 0; i < added->count; i++)
         buf_printf(f->message, "%s%.*s", i ? ", " : "", STR_ARGS(added->names[i]));
-    buf_printf(f->message, " %s for %s %.*s", which, f->what, STR_ARGS(name) ? name.p : "");
+    buf_printf(f->message, " %s for %s %.*s", which, f->what, STR_ARGS(name));
 }
 
 static bool fill_container(void *ctx, struct mp container, struct buf *out)

@@ -96,7 +96,7 @@ typedef struct amount amount_fn(struct mp of, const char *which, struct str reso
 static void check_one(struct findings *f, struct mp item, struct mp of, amount_fn *amount)
 {
     struct str type = mp_str(mp_get(item, "type"));
-    for (unsigned i = 0; i < sizeof constraints / sizeof *constraints; i++) {
+    for (unsigned i = 0; i < COUNT_OF(constraints); i++) {
         struct mp limits = mp_get(item, constraints[i].field);
         for (struct mp_iter it = mp_items(limits); mp_iter_next(&it);) {
             struct usage u = {str_is(type, "Pod")         ? "Pod"

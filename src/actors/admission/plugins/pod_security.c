@@ -18,7 +18,7 @@ static bool must_be_checked(const struct admission_request *r)
     static const char *const lists[] = {"spec.containers", "spec.initContainers",
                                         "spec.ephemeralContainers"};
     bool changed = r->old.type == MP_END;
-    for (size_t i = 0; i < sizeof lists / sizeof *lists && !changed; i++)
+    for (size_t i = 0; i < COUNT_OF(lists) && !changed; i++)
         changed = has_other_images(mp_path(r->old, lists[i]), mp_path(r->body, lists[i]));
     return changed;
 }

@@ -50,7 +50,7 @@ static bool admit_mirror(struct admission_request *r)
                                           "imagePullSecrets"};
     if (mp_str(mp_get(spec, "serviceAccountName")).n)
         return admission_forbid(r, "a mirror pod may not reference service accounts");
-    for (unsigned i = 0; i < sizeof secrets / sizeof *secrets; i++)
+    for (unsigned i = 0; i < COUNT_OF(secrets); i++)
         if (has_key(spec, secrets[i]))
             return admission_forbid(r, "a mirror pod may not reference secrets");
     if (has_key(mp_get(spec, "volumes"), "serviceAccountToken"))

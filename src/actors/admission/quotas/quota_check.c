@@ -28,7 +28,7 @@ static bool has_required(const struct quota *q, const struct actor *a, struct mp
 {
     buf_auto struct buf missing = BUF_INIT;
     if (!scope_takes(doc_path(q->object->body, "spec"), kind_pod, body)) return true;
-    for (unsigned i = 0; i < sizeof required / sizeof *required; i++)
+    for (unsigned i = 0; i < COUNT_OF(required); i++)
         for (unsigned k = 0; k < q->count; k++)
             if (str_is(q->entries[k].name, required[i]) &&
                 !is_specified(mp_get(body, "spec"), &q->entries[k].measure))

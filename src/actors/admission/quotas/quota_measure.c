@@ -1,5 +1,6 @@
 #include "actors/admission/quotas/quota_measure.h"
 
+#include "base/mem.h"
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
 
@@ -46,7 +47,7 @@ static struct measure measure_of_class(struct str name)
 
 struct measure measure_parse(struct str name)
 {
-    for (unsigned i = 0; i < sizeof known / sizeof *known; i++)
+    for (unsigned i = 0; i < COUNT_OF(known); i++)
         if (str_is(name, known[i].name)) return (struct measure){known[i].of, name};
     if (cut_prefix(&name, "count/")) return (struct measure){MEASURE_COUNT, name};
     if (str_is(name, "requests.storage")) return (struct measure){MEASURE_STORAGE, STR("")};

@@ -214,7 +214,7 @@ static const struct source {
 
 static const struct source *source_of(struct mp metric)
 {
-    size_t i = 0, last = sizeof sources / sizeof *sources - 1;
+    size_t i = 0, last = COUNT_OF(sources) - 1;
     while (i < last && !mp_is(mp_get(metric, "type"), sources[i].type)) i++;
     return &sources[i]; /* validation admits no others */
 }

@@ -52,7 +52,7 @@ static void read_path(struct mp scale, const char *field, char out[128])
 {
     struct str path = mp_str(mp_get(scale, field));
     if (path.n && path.p[0] == '.') path = (struct str){path.p + 1, path.n - 1};
-    snprintf(out, 128, "%.*s", (int)path.n, path.n ? path.p : "");
+    snprintf(out, 128, "%.*s", STR_ARGS(path));
 }
 
 /* A kind without the status subresource has its status in the body. */

@@ -21,7 +21,7 @@ bool selection_names(struct str word, const char *name)
 {
     static const char suffix[] = "-controller";
     size_t n = strlen(name);
-    for (size_t i = 0; i < sizeof renamed / sizeof *renamed; i++)
+    for (size_t i = 0; i < COUNT_OF(renamed); i++)
         if (str_is(word, renamed[i].renamed)) return strcmp(renamed[i].name, name) == 0;
     return str_starts(word, name) &&
            (word.n == n || str_is((struct str){word.p + n, word.n - n}, suffix));

@@ -16,7 +16,7 @@ static const struct automatic_toleration {
     {"node.kubernetes.io/unschedulable", "NoSchedule", false},
     {"node.kubernetes.io/network-unavailable", "NoSchedule", true},
 };
-enum { AUTOMATIC = sizeof automatic / sizeof *automatic };
+enum { AUTOMATIC = COUNT_OF(automatic) };
 
 /* Maybe with tolerationSeconds, which does not count then. */
 static bool is_automatic(struct mp toleration)

@@ -45,8 +45,7 @@ static void put_copied(struct buf *out, struct mp annotations, const struct obje
                                       {.key = DESIRED_REPLICAS_ANNOTATION},
                                       {.key = MAX_REPLICAS_ANNOTATION}};
     buf_auto struct buf copied = BUF_INIT;
-    edit_map(doc_path(deployment->body, "metadata.annotations"), own, sizeof own / sizeof *own,
-             &copied);
+    edit_map(doc_path(deployment->body, "metadata.annotations"), own, COUNT_OF(own), &copied);
     merge(out, annotations, &copied);
 }
 

@@ -27,7 +27,7 @@ static const char *const features[] = {
     "HTTPRouteSchemeRedirect",
     "ReferenceGrant",
 };
-enum { FEATURES = sizeof features / sizeof *features };
+enum { FEATURES = COUNT_OF(features) };
 
 void gateway_class_status(const struct object *class, int64_t now_s, struct buf *out)
 {

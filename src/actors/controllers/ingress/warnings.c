@@ -140,8 +140,8 @@ static void put_certificates(struct missing *m)
         struct str name = mp_str(mp_get(it.value, "secretName"));
         const char *trouble = secret_trouble(m, name);
         if (!trouble) continue;
-        buf_printf(&m->certificates, "%s%.*s%s%s", m->certificates.len ? ", " : "", (int)name.n,
-                   name.n ? name.p : "", name.n ? " " : "", trouble);
+        buf_printf(&m->certificates, "%s%.*s%s%s", m->certificates.len ? ", " : "", STR_ARGS(name),
+                   name.n ? " " : "", trouble);
     }
 }
 

@@ -21,7 +21,7 @@ static const struct {
     {"NetworkUnavailable", "True", TAINT("network-unavailable"), "NoSchedule"},
     {NULL, NULL, TAINT("unschedulable"), "NoSchedule"}, /* spec.unschedulable */
 };
-enum { TAINT_RULES = sizeof taint_rules / sizeof *taint_rules };
+enum { TAINT_RULES = COUNT_OF(taint_rules) };
 
 /* The condition's status, or empty. */
 static struct str node_condition(const struct object *node, const char *type)
@@ -112,7 +112,7 @@ struct doc *node_unknown_status(const struct object *node, int64_t now_s)
     static const char *const types[] = {"Ready", "MemoryPressure", "DiskPressure", "PIDPressure"};
     struct doc *status = doc_ref(status_doc(node->status));
     bool changed = false;
-    for (unsigned i = 0; i < sizeof types / sizeof *types; i++) {
+    for (unsigned i = 0; i < COUNT_OF(types); i++) {
         struct str old = node_condition(node, types[i]);
         if (str_is(old, "Unknown")) continue;
         struct doc *next =

@@ -22,8 +22,7 @@ static struct node_zone *zone_of(struct node_lifecycle *l, const struct object *
     if (mp_get(labels, "node.kubernetes.io/exclude-disruption").type != MP_END) return NULL;
     struct str region = mp_str(mp_get(labels, "topology.kubernetes.io/region")),
                zone = mp_str(mp_get(labels, "topology.kubernetes.io/zone"));
-    mem_auto char *name =
-        mem_printf("%.*s/%.*s", STR_ARGS(region) ? region.p : "", STR_ARGS(zone) ? zone.p : "");
+    mem_auto char *name = mem_printf("%.*s/%.*s", STR_ARGS(region), STR_ARGS(zone));
     struct node_zone *z = map_get(&l->zones, name, strlen(name));
     if (z) return z;
     z = mem_new(struct node_zone);

@@ -11,8 +11,7 @@ void stateful_claim_name(const struct object *set, struct mp template, int64_t o
                          char out[STATEFUL_NAME])
 {
     struct str name = mp_str(mp_path(template, "metadata.name"));
-    snprintf(out, STATEFUL_NAME, "%.*s-%s-%lld", STR_ARGS(name) ? name.p : "", set->id->name,
-             (long long)ordinal);
+    snprintf(out, STATEFUL_NAME, "%.*s-%s-%lld", STR_ARGS(name), set->id->name, (long long)ordinal);
 }
 
 static struct object *find_claim(const struct stateful_set *s, struct mp template, int64_t ordinal)

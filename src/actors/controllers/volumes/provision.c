@@ -77,8 +77,7 @@ static struct doc *local_volume(const struct object *claim, const struct object 
     struct mp spec = doc_path(claim->body, "spec");
     struct str policy = mp_str(doc_path(class->body, "reclaimPolicy"));
     struct str directory = mp_str(doc_path(class->body, "parameters.directory"));
-    snprintf(path, sizeof path, "%.*s%s%s", (int)directory.n, directory.n ? directory.p : "",
-             directory.n ? "/" : "", name);
+    snprintf(path, sizeof path, "%.*s%s%s", STR_ARGS(directory), directory.n ? "/" : "", name);
     put_claim_ref(&reference, claim);
     struct record_field annotations = FIELD_MAP(
         "annotations", FIELD_TEXT(PROVISIONED_BY, LOCAL_PATH_PROVISIONER),

@@ -63,7 +63,7 @@ static struct digest shape_of(const struct pod_view *p)
                                p->affinity.raw,
                                p->tolerations.raw,
                                {(const char *)p->ports.at, p->ports.count * sizeof *p->ports.at}};
-    return digest_of_strings(part, sizeof part / sizeof part[0]);
+    return digest_of_strings(part, COUNT_OF(part));
 }
 
 /* With rules, all that they depend on belongs to it. */
@@ -75,7 +75,7 @@ static struct digest rule_group_of(const struct pod_view *p, struct mp spec)
                                mp_get(spec, "topologySpreadConstraints").raw,
                                p->selector.raw,
                                p->tolerations.raw};
-    return digest_of_strings(part, p->rules ? sizeof part / sizeof part[0] : 2);
+    return digest_of_strings(part, p->rules ? COUNT_OF(part) : 2);
 }
 
 static struct pod_view *pod_view_read(struct resource_names *names, istr ns, struct doc *body)

@@ -23,8 +23,8 @@ static bool reasons_resources(struct reasons *r, const struct node_table *t,
 
 static void reason_taint(struct reasons *r, struct str key, struct str value)
 {
-    reasons_add(r, "node(s) had taint {%.*s: %.*s}, that the pod didn't tolerate",
-                STR_ARGS(key) ? key.p : "", STR_ARGS(value) ? value.p : "");
+    reasons_add(r, "node(s) had taint {%.*s: %.*s}, that the pod didn't tolerate", STR_ARGS(key),
+                STR_ARGS(value));
 }
 
 static bool reasons_of_storage(struct reasons *r, const struct pod_volumes *v,

@@ -15,7 +15,7 @@ static const struct {
     const struct kind *const *kind;
     const char *claim;
 } bindable[] = {{&kind_node, "node"}, {&kind_pod, "pod"}, {&kind_secret, "secret"}};
-enum { BINDABLE = sizeof bindable / sizeof *bindable };
+enum { BINDABLE = COUNT_OF(bindable) };
 
 const struct kind *account_bound_kind(struct str api_version, struct str kind)
 {

@@ -1,5 +1,6 @@
 #include "api/auth/credentials/token_line.h"
 
+#include "base/mem.h"
 #include "base/text_file.h"
 
 #include <strings.h>
@@ -80,8 +81,7 @@ static void put_plain(struct str line, struct buf *out)
     static const char *const marks[] = {"\xe2\x80\x9c", "\xe2\x80\x9d", "\xe2\x80\x9e"};
     while (line.n) {
         bool is_mark = false;
-        for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
-            is_mark |= str_starts(line, marks[i]);
+        for (size_t i = 0; i < COUNT_OF(marks); i++) is_mark |= str_starts(line, marks[i]);
         buf_putc(out, is_mark ? '"' : *line.p);
         size_t n = is_mark ? strlen(marks[0]) : 1;
         line = (struct str){line.p + n, line.n - n};

@@ -134,7 +134,7 @@ void serve_review(struct request *r)
         return;
     }
     if (!review_read(r)) return;
-    for (size_t i = 0; i < sizeof reviews / sizeof *reviews; i++)
+    for (size_t i = 0; i < COUNT_OF(reviews); i++)
         if (strcmp(reviews[i].kind, r->route.kind->kind) == 0) {
             reviews[i].answer(r);
             return;

@@ -24,7 +24,7 @@ static struct invalid_field selector_invalid_field(struct mp resource)
          {"spec.resourceAttributes.labelSelector.rawSelector", TWO_FORMS},
          {"spec.resourceAttributes.labelSelector.requirements", NO_FORM}},
     };
-    for (size_t i = 0; i < sizeof selectors / sizeof *selectors; i++) {
+    for (size_t i = 0; i < COUNT_OF(selectors); i++) {
         struct mp selector = mp_get(resource, selectors[i].selector);
         bool text = mp_str(mp_get(selector, "rawSelector")).n > 0;
         bool list = mp_get(selector, "requirements").count > 0;

@@ -203,7 +203,7 @@ static void token_found(struct request *r, struct fetch *f)
         token_issue(r, NULL);
     else if (!bound)
         reply_error(r, 400, NULL, "cannot bind token to object of type %.*s, Kind=%.*s",
-                    STR_ARGS(version) ? version.p : "", STR_ARGS(kind) ? kind.p : "");
+                    STR_ARGS(version), STR_ARGS(kind));
     else
         fetch_start(r, bound, bound->namespaced ? r->route.ns : (struct str){0},
                     name.n ? name : STR(""), FRESH_LINEARIZABLE, token_bound_found);

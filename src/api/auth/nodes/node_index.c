@@ -142,7 +142,7 @@ static bool volume_names_secret(const struct object *volume, struct str ns, stru
 {
     static const char *const fields[] = {"nodeStageSecretRef", "nodePublishSecretRef",
                                          "nodeExpandSecretRef"};
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+    for (size_t i = 0; i < COUNT_OF(fields); i++) {
         struct mp ref = mp_get(doc_path(volume->body, "spec.csi"), fields[i]);
         if (str_eq(mp_str(mp_get(ref, "name")), name) &&
             str_eq(mp_str(mp_get(ref, "namespace")), ns))
@@ -169,12 +169,8 @@ static bool volumes_name_secret(const struct node_index *x, const struct object 
 /* `from`: the namespace of the object that names the Secret. */
 static char *certificate_key(struct str ns, struct str name, struct str from)
 {
-    bool same = str_eq(ns, from);
-    return mem_printf("%.*s/%.*s%s%.*s", STR_ARGS(ns) ? ns.p : "", STR_ARGS(name) ? name.p : "",
-                      same ? "" : " ",
-                      same             ? 0
-                      : STR_ARGS(from) ? from.p
-                                       : "");
+    if (str_eq(ns, from)) return mem_printf("%.*s/%.*s", STR_ARGS(ns), STR_ARGS(name));
+    return mem_printf("%.*s/%.*s %.*s", STR_ARGS(ns), STR_ARGS(name), STR_ARGS(from));
 }
 
 static void certificate_count(struct node_index *x, struct str ns, struct str name, struct str from,

@@ -1,5 +1,6 @@
 #include "api/auth/nodes/node_rights.h"
 
+#include "base/mem.h"
 #include "proto/node/local_path.h"
 
 /* Which objects a right is about. */
@@ -79,7 +80,7 @@ static bool is_resource(const char *resource, const struct rbac_access *a)
 
 static const struct node_right *find_right(const struct rbac_access *a)
 {
-    for (size_t i = 0; i < sizeof rights / sizeof *rights && !a->path.p; i++) {
+    for (size_t i = 0; i < COUNT_OF(rights) && !a->path.p; i++) {
         const struct node_right *r = &rights[i];
         if (is_resource(r->resource, a) && str_is(a->group, r->group) &&
             has_verb(r->verbs, a->verb))

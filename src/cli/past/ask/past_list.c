@@ -1,6 +1,7 @@
 /* Lists that come in several answers. */
 #include "cli/past/ask/past_list.h"
 
+#include "base/mem.h"
 #include "proto/record/record.h"
 
 #include <stdio.h>
@@ -9,7 +10,7 @@ enum { PART = 500 };
 
 /* What each answer counts for itself. */
 static const char *const counted[] = {"hidden", "hiddenSecrets", "searched"};
-enum { COUNTED = sizeof counted / sizeof *counted };
+enum { COUNTED = COUNT_OF(counted) };
 
 static struct record_field sum_field(const struct buf *first, const int64_t *sums, int i)
 {

@@ -33,8 +33,7 @@ static void put_user(const struct past_cli *p, const struct kube_access *a, stru
     record_list_auto struct record_list groups = {0};
     struct str command = mp_str(mp_get(a->exec, "command"));
     bool relative = command.n && command.p[0] != '/' && memchr(command.p, '/', command.n);
-    mem_auto char *program =
-        mem_printf("%s%.*s", relative ? a->exec_dir : "", STR_ARGS(command) ? command.p : "");
+    mem_auto char *program = mem_printf("%s%.*s", relative ? a->exec_dir : "", STR_ARGS(command));
     for (struct mp_iter it = mp_items(a->as_groups); mp_iter_next(&it);)
         record_list_add(&groups, FIELD_VALUE(NULL, it.value));
     for (size_t i = 0; i < p->access.as_groups.count; i++)
@@ -158,7 +157,7 @@ int bisect_run_command(struct past_cli *p, char *const *argv, struct mp moment, 
                   *time = mem_printf("PAST_TIME=%s", when);
     /* kubectl would keep the API's description for each moment. */
     char *const own[] = {config, number, time, "KUBECACHEDIR=/dev/null/none"};
-    mem_auto char **env = environment_with(own, sizeof own / sizeof *own);
+    mem_auto char **env = environment_with(own, COUNT_OF(own));
     rc = spawn_and_wait(argv, env, exit_code, err);
     close(fd);
     return rc;

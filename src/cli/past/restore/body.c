@@ -1,5 +1,6 @@
 #include "cli/past/restore/body.h"
 
+#include "base/mem.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
 
@@ -55,7 +56,7 @@ static const char *const ties[] = {
 
 static bool is_tie(struct str key)
 {
-    for (size_t i = 0; i < sizeof ties / sizeof *ties; i++)
+    for (size_t i = 0; i < COUNT_OF(ties); i++)
         if (str_is(key, ties[i])) return true;
     return false;
 }
@@ -122,7 +123,7 @@ void restore_new_body(const struct api_type *t, struct mp past, owner_uid_fn *ow
                       struct buf *out)
 {
     mp_put(out, past);
-    for (size_t i = 0; i < sizeof given / sizeof *given; i++)
+    for (size_t i = 0; i < COUNT_OF(given); i++)
         if (!*given[i].key || strcmp(given[i].key, t->key) == 0)
             if (mp_path(mp_read_buf(out), given[i].path).type != MP_END)
                 set_field(out, given[i].path, (struct str){0});
@@ -137,7 +138,7 @@ void restore_new_body(const struct api_type *t, struct mp past, owner_uid_fn *ow
 void restore_changed_body(const struct api_type *t, struct mp past, struct mp live, struct buf *out)
 {
     mp_put(out, past);
-    for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) {
+    for (size_t i = 0; i < COUNT_OF(kept); i++) {
         if (*kept[i].key && strcmp(kept[i].key, t->key) != 0) continue;
         if (strcmp(kept[i].path, "status") == 0 && !has_own_status(t)) continue;
         struct mp own = mp_path(live, kept[i].path), old = mp_path(mp_read_buf(out), kept[i].path);

@@ -154,7 +154,7 @@ static int go_on_without(struct restore_from *f, const struct api_type *t)
 {
     static const char *const made[] = {"endpoints", "endpointslices", "controllerrevisions",
                                        "leases"};
-    for (size_t i = 0; i < sizeof made / sizeof *made; i++)
+    for (size_t i = 0; i < COUNT_OF(made); i++)
         if (strcmp(t->resource, made[i]) == 0) return 0;
     buf_printf(&f->denied, "%s%s", f->denied.len ? ", " : "", t->key);
     return 0;

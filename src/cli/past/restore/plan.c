@@ -38,7 +38,7 @@ static const char *const order[] = {
     "jobs.batch",
     "cronjobs.batch",
 };
-enum { RANKS = sizeof order / sizeof *order };
+enum { RANKS = COUNT_OF(order) };
 
 size_t restore_rank(const struct api_type *t)
 {
@@ -70,7 +70,7 @@ void restore_plan_add_new(struct restore_plan *p, const struct api_type *t, stru
 
 static const char *text(struct restore_plan *p, const char *format, struct str a, struct str b)
 {
-    mem_auto char *s = mem_printf(format, STR_ARGS(a) ? a.p : "", STR_ARGS(b) ? b.p : "");
+    mem_auto char *s = mem_printf(format, STR_ARGS(a), STR_ARGS(b));
     return arena_text(p->memory, str_of(s));
 }
 

@@ -1,5 +1,6 @@
 #include "cli/past/text/deeds_text.h"
 
+#include "base/mem.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/who.h"
@@ -101,7 +102,7 @@ static void put_steps(struct mp answer, const struct deeds_style *style, struct 
 {
     static const char *const titles[] = {"STEP", "FROM", "REVISION", "TIME", "TIE", "EVIDENCE"};
     struct grid g = {0};
-    grid_titles(&g, titles, sizeof titles / sizeof *titles);
+    grid_titles(&g, titles, COUNT_OF(titles));
     for (struct mp_iter it = mp_items(mp_get(answer, "steps")); mp_iter_next(&it);) {
         struct mp step = it.value;
         if (!step_matters(answer, step)) continue;

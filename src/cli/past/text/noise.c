@@ -1,5 +1,7 @@
 #include "cli/past/text/noise.h"
 
+#include "base/mem.h"
+
 #define APPLIED "kubectl.kubernetes.io/last-applied-configuration"
 
 static bool holds_only_copy(struct mp v)
@@ -24,7 +26,7 @@ bool field_is_noise(const struct difference *d)
         ("metadata.annotations[\"" APPLIED "\"]"),
         "metadata.annotations[\"deployment.kubernetes.io/revision\"]",
     };
-    for (size_t i = 0; i < sizeof noise / sizeof *noise; i++)
+    for (size_t i = 0; i < COUNT_OF(noise); i++)
         if (str_is(d->path, noise[i])) return true;
     if (str_is(d->path, "metadata.annotations"))
         return holds_only_copy(d->before) && holds_only_copy(d->after);

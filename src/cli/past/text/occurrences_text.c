@@ -180,7 +180,7 @@ void occurrences_put(struct mp items, const struct time_zone *zone, const char *
                                          "VERSIONS",  "FROM",   "UNTIL"};
     struct found_object *objects = gather_objects(items);
     struct grid g = {0};
-    grid_titles(&g, titles, sizeof titles / sizeof *titles);
+    grid_titles(&g, titles, COUNT_OF(titles));
     for (const struct found_object *o = objects; o; o = o->next)
         for (const struct stretch *s = o->stretches; s; s = s->next) put_stretch(&g, zone, s);
     grid_write(&g, colours, out);

@@ -1,5 +1,6 @@
 #include "cli/past/undo/preview.h"
 
+#include "base/mem.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/noise.h"
@@ -61,7 +62,7 @@ static void put_table(const struct undo_steps *s, const struct undo_style *style
     static const char *const titles[] = {"OBJECT", "UNDO", "DONE BY", "FIELD", "NOW", "AFTER"};
     struct grid g = {0};
     if (style->namespaces) grid_cell(&g, GRID_BOLD, STR("NAMESPACE"));
-    grid_titles(&g, titles, sizeof titles / sizeof *titles);
+    grid_titles(&g, titles, COUNT_OF(titles));
     for (size_t i = 0; i < s->count; i++) {
         struct step_rows rows = {&g, &s->items[i], style, 0};
         undo_step_fields(rows.step, put_field_row, &rows);

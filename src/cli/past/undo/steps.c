@@ -75,7 +75,7 @@ static bool may_be_replaced(const struct undo_step *step)
         "namespaces",        "nodes",
         "persistentvolumes", "persistentvolumeclaims",
         "jobs.batch",        "customresourcedefinitions.apiextensions.k8s.io"};
-    for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
+    for (size_t i = 0; i < COUNT_OF(kept); i++)
         if (is_of(step, kept[i])) return false;
     return !is_of(step, "pods") || mp_is(mp_path(step->wanted, "spec.restartPolicy"), "Always");
 }

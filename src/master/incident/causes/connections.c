@@ -1,6 +1,8 @@
 /* What connects a change with a trouble, and how much that weighs. A new kind of cause is a row here. */
 #include "master/incident/causes/clue.h"
 
+#include "base/mem.h"
+
 #define R(reason) (1u << TROUBLE_##reason)
 #define FAILS     (R(CRASH) | R(PROBE) | R(MEMORY))
 #define WAITS     (R(IMAGE) | R(CONFIG) | R(CLAIM))
@@ -155,7 +157,7 @@ static bool holds(const struct connection *c, struct clue *clue)
 
 const struct connection *connection_of(struct clue *clue)
 {
-    for (size_t i = 0; i < sizeof connections / sizeof *connections; i++) {
+    for (size_t i = 0; i < COUNT_OF(connections); i++) {
         clue->size = 0;
         if (holds(&connections[i], clue)) return &connections[i];
     }

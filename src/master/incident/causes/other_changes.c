@@ -1,5 +1,6 @@
 /* Could a change of something other than the workload do the harm: of its configuration, of a rule for pods, of a
  * node or of a policy? */
+#include "base/mem.h"
 #include "master/incident/causes/clue.h"
 #include "proto/scalar/quantity.h"
 #include "proto/selector/taints.h"
@@ -71,7 +72,7 @@ static bool container_names_key(struct clue *clue, struct str key)
                                          "startupProbe"};
     for (struct mp_iter it = mp_items(mp_path(clue->in->pod, "spec.containers"));
          mp_iter_next(&it);)
-        for (size_t i = 0; i < sizeof places / sizeof *places; i++)
+        for (size_t i = 0; i < COUNT_OF(places); i++)
             if (value_names(mp_get(it.value, places[i]), key)) return true;
     return text_names(clue->trouble->message, key);
 }

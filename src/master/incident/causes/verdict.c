@@ -158,7 +158,7 @@ static void consider_named(struct hearing *h)
         {"with binding '", "validatingadmissionpolicybindings.admissionregistration.k8s.io"},
     };
     const struct trouble *t = h->in.trouble;
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+    for (size_t i = 0; i < COUNT_OF(names); i++)
         consider_object(h, kind_by_key(str_of(names[i].key)),
                         name_after(t->message, names[i].before));
     if (h->in.pod.type == MP_MAP) pod_references_each(h->in.pod, consider_reference, h);

@@ -2,6 +2,7 @@
 
 #include "actors/nodes/pod_references.h"
 #include "api/encoding/seal.h"
+#include "base/mem.h"
 #include "proto/object/pod.h"
 #include "proto/selector/affinity.h"
 #include "proto/selector/selector.h"
@@ -182,7 +183,7 @@ static bool container_names(struct mp container, struct str service)
 {
     static const char *const places[] = {"command", "args", "readinessProbe", "livenessProbe",
                                          "startupProbe"};
-    for (size_t i = 0; i < sizeof places / sizeof *places; i++)
+    for (size_t i = 0; i < COUNT_OF(places); i++)
         if (value_names(mp_get(container, places[i]), service)) return true;
     for (struct mp_iter it = mp_items(mp_get(container, "env")); mp_iter_next(&it);)
         if (value_names(mp_get(it.value, "value"), service)) return true;

@@ -45,7 +45,7 @@ static const struct {
     {"mutatingwebhookconfigurations.admissionregistration.k8s.io", true},
     {"validatingwebhookconfigurations.admissionregistration.k8s.io", true},
 };
-enum { WATCHED = sizeof watched / sizeof *watched, SOURCES = WATCHED + 2 };
+enum { WATCHED = COUNT_OF(watched), SOURCES = WATCHED + 2 };
 
 /* Something that is looked for in the log. */
 struct source {

@@ -218,7 +218,7 @@ struct troubles troubles_find(struct scene *s)
         find_lost_rights,       find_bad_certificates, find_warned_troubles,
         find_piles_of_jobs,     find_pod_troubles,     find_lost_nodes};
     struct troubles all = {.scene = s};
-    for (size_t i = 0; i < sizeof finders / sizeof *finders; i++) find_with_half(&all, finders[i]);
+    for (size_t i = 0; i < COUNT_OF(finders); i++) find_with_half(&all, finders[i]);
     join_symptoms(&all);
     drop_remedies(&all);
     find_with_half(&all, find_service_troubles);

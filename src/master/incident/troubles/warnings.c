@@ -1,6 +1,8 @@
 /* Troubles that only an Event tells of. */
 #include "master/incident/troubles/trouble.h"
 
+#include "base/mem.h"
+
 static const struct complaint {
     const char *key, *reason, *text;
 } complaints[] = {
@@ -59,7 +61,7 @@ static void follow_complaint(struct troubles *all, struct history *h, const stru
 
 void find_warned_troubles(struct troubles *all)
 {
-    for (size_t i = 0; i < sizeof complaints / sizeof *complaints; i++)
+    for (size_t i = 0; i < COUNT_OF(complaints); i++)
         scene_each(h, all->scene, kind_by_key(str_of(complaints[i].key)), all->scene->ns)
             follow_complaint(all, h, &complaints[i]);
 }

@@ -1,6 +1,8 @@
 /* Workloads that get no pods, were stopped, or were set back. */
 #include "master/incident/troubles/trouble.h"
 
+#include "base/mem.h"
+
 enum { YOUNG_S = 5, BLINK_MS = 2 * SECOND_MS };
 
 /* --- pods that are refused --- */
@@ -223,7 +225,7 @@ void find_workload_troubles(struct troubles *all)
             else
                 follow_failed_creations(all, h);
             if (!may_be_stopped(s, h) || history_top_owner(s, h) != h) continue;
-            for (size_t k = 0; k < sizeof stops / sizeof *stops; k++)
+            for (size_t k = 0; k < COUNT_OF(stops); k++)
                 if (h->kind != kind_job || stops[k].reason != TROUBLE_DELETED)
                     follow_stop(all, h, &stops[k]);
             follow_templates(all, h);

@@ -142,8 +142,7 @@ static struct undo_object *object_of(struct undo_selection *s, uint64_t revision
                                      const struct event *e)
 {
     buf_auto struct buf key = BUF_INIT;
-    buf_printf(&key, "%s/%.*s/%.*s", e->kind->key, STR_ARGS(e->ns) ? e->ns.p : "",
-               STR_ARGS(e->name));
+    buf_printf(&key, "%s/%.*s/%.*s", e->kind->key, STR_ARGS(e->ns), STR_ARGS(e->name));
     struct undo_object *o = map_get(&s->by_name, key.data, key.len);
     if (o && revision < o->first) o->first = revision;
     if (o) return o;

@@ -65,8 +65,7 @@ static void add_author(struct story *s, const struct past_event *e)
     struct caller_finder *callers = &s->planning->selection.callers;
     buf_auto struct buf json = BUF_INIT;
     struct str behind = past_impersonator(callers, &e->txn);
-    mem_auto char *name = mem_printf("\n%.*s %.*s\n", STR_ARGS(e->txn.user) ? e->txn.user.p : "",
-                                     STR_ARGS(behind) ? behind.p : "");
+    mem_auto char *name = mem_printf("\n%.*s %.*s\n", STR_ARGS(e->txn.user), STR_ARGS(behind));
     if (s->authors.count == AUTHORS_MAX || (s->names.len && strstr(s->names.data, name))) return;
     buf_puts(&s->names, name);
     change_put_author_json(e, caller_find(callers, &e->txn), &json);

@@ -1,6 +1,8 @@
 /* What records hold. */
 #include "node/network/dns/dns_message.h"
 
+#include "base/mem.h"
+
 enum { STRINGS = 3, SOA_NUMBERS = 20 };
 
 /* The types whose names may be compressed (RFC 3597, section 4): bytes in front of them, texts with
@@ -21,7 +23,7 @@ bool dns_record_data(struct str m, const struct dns_record *r, struct buf *out)
     const struct layout *l = &plain;
     size_t at = r->data_at, end = at + r->data_size;
     struct dns_name name;
-    for (size_t i = 0; i < sizeof layouts / sizeof *layouts; i++)
+    for (size_t i = 0; i < COUNT_OF(layouts); i++)
         if (layouts[i].type == r->type) l = &layouts[i];
     at += l->fixed;
     for (unsigned i = 0; i < l->strings && at < end; i++) at += 1u + (unsigned char)m.p[at];

@@ -60,7 +60,7 @@ static int secret_read(struct node_api *api, const struct route_certificate *c, 
     if (rc < 0) return rc;
     if (rc != 200) {
         struct str why = mp_str(mp_get(secret, "message"));
-        return error_set(err, E_NOTFOUND, "%.*s", STR_ARGS(why) ? why.p : "");
+        return error_set(err, E_NOTFOUND, "%.*s", STR_ARGS(why));
     }
     bool read = base64_decode(mp_str(mp_get(data, "tls.crt")), &certificate) &&
                 base64_decode(mp_str(mp_get(data, "tls.key")), &key);

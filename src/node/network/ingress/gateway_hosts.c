@@ -10,7 +10,7 @@ enum { KEY_MAX = 300 }; /* "PORT/HOSTNAME" */
 static size_t host_key(uint16_t port, struct str name, char key[KEY_MAX])
 {
     const char *star = name.n && name.p[0] == '.' ? "*" : "";
-    int n = snprintf(key, KEY_MAX, "%u/%s%.*s", port, star, (int)name.n, name.n ? name.p : "");
+    int n = snprintf(key, KEY_MAX, "%u/%s%.*s", port, star, STR_ARGS(name));
     return n < KEY_MAX ? (size_t)n : 0;
 }
 

@@ -51,7 +51,7 @@ static const struct gateway *parent_of(const struct builder *b, const struct vie
     struct str ns = other.type == MP_STR ? other.s : istr_str(route->ns);
     struct str name = mp_str(mp_get(parent_ref, "name"));
     if (!parent_is(parent_ref, istr_str(route->ns), ns, name)) return NULL;
-    mem_auto char *key = mem_printf("%.*s/%.*s", STR_ARGS(ns), STR_ARGS(name) ? name.p : "");
+    mem_auto char *key = mem_printf("%.*s/%.*s", STR_ARGS(ns), STR_ARGS(name));
     return map_get(&b->gateways, key, strlen(key));
 }
 

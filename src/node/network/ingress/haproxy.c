@@ -83,7 +83,7 @@ static int files_put(const struct network_self *self, const char *dir, const str
         snprintf(name, sizeof name, "certificates-%u.list", lists->items[i].port);
         rc = proxy_file_put(dir, name, &lists->items[i].lines, changed, err);
     }
-    for (unsigned i = 0; !rc && i < sizeof maps / sizeof *maps; i++)
+    for (unsigned i = 0; !rc && i < COUNT_OF(maps); i++)
         rc = proxy_file_put(dir, maps[i].name, maps[i].bytes, changed, err);
     return rc ? rc : proxy_file_put(dir, "haproxy.cfg", &configuration, changed, err);
 }

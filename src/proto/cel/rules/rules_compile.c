@@ -1,3 +1,4 @@
+#include "base/mem.h"
 #include "base/text_file.h"
 #include "proto/cel/function_cost.h"
 #include "proto/cel/rules/rules_internal.h"
@@ -148,7 +149,7 @@ static const char *reason_of(struct mp reason)
 {
     static const char *const reasons[] = {"FieldValueForbidden", "FieldValueRequired",
                                           "FieldValueDuplicate"};
-    for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
+    for (size_t i = 0; i < COUNT_OF(reasons); i++)
         if (mp_is(reason, reasons[i])) return reasons[i];
     return "FieldValueInvalid";
 }
@@ -286,7 +287,7 @@ void cel_rules_texts(struct mp schema, struct map *out)
     static const char *const fields[] = {"rule", "messageExpression"};
     for (struct mp_iter it = mp_items(mp_get(schema, "x-kubernetes-validations"));
          mp_iter_next(&it);)
-        for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        for (size_t i = 0; i < COUNT_OF(fields); i++) {
             struct str text = mp_str(mp_get(it.value, fields[i]));
             if (text.n) map_put(out, text.p, text.n, out);
         }

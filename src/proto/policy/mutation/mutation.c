@@ -1,5 +1,6 @@
 #include "proto/policy/mutation/mutation.h"
 
+#include "base/mem.h"
 #include "proto/cel/write.h"
 #include "proto/patch/patch.h"
 #include "proto/policy/mutation/configuration.h"
@@ -29,7 +30,7 @@ static int put_operations(struct change *c, struct cel_value list, struct buf *o
     for (struct cel_iter it = cel_items(list); cel_next(c->run.run, &it); count++) {
         uint32_t pairs = 0;
         size_t inner = mp_begin(out);
-        for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        for (size_t i = 0; i < COUNT_OF(fields); i++) {
             struct cel_value v;
             if (!cel_find(c->run.run, it.value, cel_string(str_of(fields[i])), &v) ||
                 (i == 2 && !v.s.n))

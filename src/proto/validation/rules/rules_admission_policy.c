@@ -152,8 +152,7 @@ void check_audit_annotation(struct checker *c, const struct check_scope *at)
 {
     struct mp key = check_get(at, "key");
     struct str policy = check_object_name(at), own = mp_str(key);
-    mem_auto char *whole = mem_printf("%.*s/%.*s", (int)policy.n, policy.n ? policy.p : "",
-                                      (int)own.n, own.n ? own.p : "");
+    mem_auto char *whole = mem_printf("%.*s/%.*s", STR_ARGS(policy), STR_ARGS(own));
     const char *wrong = name_check_qualified(str_of(whole));
     if (wrong) check_invalid_str(c, "key", str_of(whole), wrong);
     require_expression(c, at, "valueExpression", "valueExpression is not specified");

@@ -126,8 +126,7 @@ void check_topology_spread(struct checker *c, const struct check_scope *at)
         if (!key.n || map_get(alike, key.p, key.n) == it.value.raw.p) continue;
         mem_auto char *sub =
             mem_printf("topologySpreadConstraints[%u].{topologyKey, whenUnsatisfiable}", i);
-        mem_auto char *pair =
-            mem_printf("{%.*s, %.*s}", STR_ARGS(key), (int)how.n, how.n ? how.p : "");
+        mem_auto char *pair = mem_printf("{%.*s, %.*s}", STR_ARGS(key), STR_ARGS(how));
         check_duplicate(c, sub, str_of(pair));
     }
     map_free(&last[0]);

@@ -16,7 +16,7 @@ static bool is_plain_profile(struct str profile)
 static bool has_container(struct mp spec, struct str name)
 {
     static const char *const lists[] = {"initContainers", "containers", "ephemeralContainers"};
-    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
+    for (size_t i = 0; i < COUNT_OF(lists); i++)
         for (struct mp_iter it = mp_items(mp_get(spec, lists[i])); mp_iter_next(&it);)
             if (str_eq(mp_str(mp_get(it.value, "name")), name)) return true;
     return false;

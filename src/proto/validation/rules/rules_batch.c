@@ -8,13 +8,13 @@
 
 /* The labels with a job's name and uid exist twice. */
 static const char *const prefixes[] = {"", "batch.kubernetes.io/"};
-enum { PREFIXES = sizeof prefixes / sizeof *prefixes };
+enum { PREFIXES = COUNT_OF(prefixes) };
 
 /* The cluster labels the pods of a job with its name and its uid. A client cannot know the uid
  * yet. */
 static void job_check_labels(struct checker *c, struct str name, struct mp labels)
 {
-    mem_auto char *must = mem_printf("must be '%.*s'", (int)name.n, name.n ? name.p : "");
+    mem_auto char *must = mem_printf("must be '%.*s'", STR_ARGS(name));
     const char *wrong = name_check_label_value(name);
     if (wrong && mp_get(labels, "job-name").type == MP_END)
         check_invalid_str(c, "template.labels", name, wrong);

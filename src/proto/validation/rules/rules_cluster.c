@@ -34,8 +34,7 @@ void check_node_taints(struct checker *c, const struct check_scope *at)
         struct str key = mp_str(mp_get(it.value, "key"));
         struct str effect = mp_str(mp_get(it.value, "effect"));
         check_taint(c, it.value, i);
-        pair = mem_printf("%.*s:%.*s", (int)key.n, key.n ? key.p : "", (int)effect.n,
-                          effect.n ? effect.p : "");
+        pair = mem_printf("%.*s:%.*s", STR_ARGS(key), STR_ARGS(effect));
         if (!map_get(&seen, pair, strlen(pair))) {
             map_put(&seen, pair, strlen(pair), pair);
             continue;
@@ -45,8 +44,7 @@ void check_node_taints(struct checker *c, const struct check_scope *at)
         check_add(c, "FieldValueDuplicate", sub,
                   "Duplicate value: {\"Key\":\"%.*s\",\"Value\":\"%.*s\",\"Effect\":\"%.*s\","
                   "\"TimeAdded\":null}: taints must be unique by key and effect pair",
-                  (int)key.n, key.n ? key.p : "", (int)value.n, value.n ? value.p : "",
-                  (int)effect.n, effect.n ? effect.p : "");
+                  STR_ARGS(key), STR_ARGS(value), STR_ARGS(effect));
         mem_free(pair);
     }
     for (size_t k = 0; (pair = map_next(&seen, &k));) mem_free(pair);
@@ -107,8 +105,7 @@ void check_api_service(struct checker *c, const struct check_scope *at)
     struct mp name = mp_path(at->object, "metadata.name"),
               insecure = mp_get(spec, "insecureSkipTLSVerify");
     struct str version = mp_str(mp_get(spec, "version")), group = mp_str(mp_get(spec, "group"));
-    mem_auto char *wanted = mem_printf("%.*s.%.*s", (int)version.n, version.n ? version.p : "",
-                                       (int)group.n, group.n ? group.p : "");
+    mem_auto char *wanted = mem_printf("%.*s.%.*s", STR_ARGS(version), STR_ARGS(group));
     mem_auto char *why = mem_printf("must be `spec.version+\".\"+spec.group`: \"%s\"", wanted);
     if (!mp_is(name, wanted)) check_invalid(c, "metadata.name", name, why);
     if (!group.n && !str_is(version, "v1"))
@@ -150,7 +147,7 @@ void check_new_event(struct checker *c, const struct check_scope *at)
                   {"action", "action", 128},
                   {"reason", "reason", 128}};
     if (check_get(at, "eventTime").type == MP_END) return;
-    for (size_t i = 0; i < sizeof needed / sizeof *needed; i++) {
+    for (size_t i = 0; i < COUNT_OF(needed); i++) {
         struct mp value = check_get(at, needed[i].field);
         size_t n = mp_str(value).n, max_length = needed[i].max_length;
         const char *wrong = max_length ? NULL : name_check_qualified(mp_str(value));

@@ -23,7 +23,7 @@ static size_t config_bytes(struct mp map, bool base64)
 static void config_keys(struct checker *c, const char *field, struct mp map, struct mp other)
 {
     for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
-        mem_auto char *at = mem_printf("%s[%.*s]", field, (int)it.key.n, it.key.n ? it.key.p : "");
+        mem_auto char *at = mem_printf("%s[%.*s]", field, STR_ARGS(it.key));
         const char *wrong = name_check_config_key(it.key);
         if (wrong) check_invalid_str(c, at, it.key, wrong);
         if (mp_get_str(other, it.key).type != MP_END)
@@ -41,7 +41,7 @@ static void config_immutable(struct checker *c, const struct check_scope *at)
     if (!check_is_update(c) || !mp_bool(mp_get(at->old, "immutable"), false)) return;
     if (!mp_bool(check_get(at, "immutable"), false))
         check_forbidden(c, "immutable", IMMUTABLE_RULE);
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+    for (size_t i = 0; i < COUNT_OF(fields); i++) {
         struct mp now = mp_get(at->object, fields[i]), old = mp_get(at->old, fields[i]);
         if (check_empty(now) && check_empty(old)) continue;
         if (!mp_same(now, old)) check_forbidden(c, fields[i], IMMUTABLE_RULE);
@@ -106,7 +106,7 @@ void check_secret(struct checker *c, const struct check_scope *at)
     if (config_bytes(data, true) > CONFIG_BYTES_MAX)
         check_add(c, "FieldValueTooLong", "data", "Too long: may not be more than %d bytes",
                   CONFIG_BYTES_MAX);
-    for (size_t i = 0; i < sizeof secret_types / sizeof *secret_types; i++)
+    for (size_t i = 0; i < COUNT_OF(secret_types); i++)
         if (mp_is(type, secret_types[i].type)) secret_keys(c, &secret_types[i], data);
     struct mp annotations = mp_path(at->object, "metadata.annotations");
     if (mp_is(type, "kubernetes.io/service-account-token") &&

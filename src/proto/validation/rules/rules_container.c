@@ -20,7 +20,7 @@ static void container_probes(struct checker *c, struct mp container)
     static const char of_sidecars[] =
         "may not be set for init containers without restartPolicy=Always";
     bool ends = container_is_init(c) && !container_is_sidecar(container);
-    for (size_t i = 0; i < sizeof probes / sizeof *probes; i++) {
+    for (size_t i = 0; i < COUNT_OF(probes); i++) {
         struct mp probe = mp_get(container, probes[i]);
         if (probe.type == MP_END) continue;
         if (ends) {
@@ -72,7 +72,7 @@ static void container_sub_paths(struct checker *c, struct mp mount, unsigned i)
 {
     static const char *const sub_paths[] = {"subPath", "subPathExpr"};
     unsigned given = 0;
-    for (size_t k = 0; k < sizeof sub_paths / sizeof *sub_paths; k++) {
+    for (size_t k = 0; k < COUNT_OF(sub_paths); k++) {
         struct mp path = mp_get(mount, sub_paths[k]);
         const char *wrong = check_empty(path) ? NULL : name_check_inner_path(mp_str(path));
         mem_auto char *sub = mem_printf("volumeMounts.%s", sub_paths[k]);
@@ -193,7 +193,7 @@ void check_probe(struct checker *c, const struct check_scope *at)
 {
     static const char *const handlers[] = {"exec", "httpGet", "tcpSocket", "grpc", "sleep"};
     unsigned found = 0;
-    for (size_t i = 0; i < sizeof handlers / sizeof *handlers; i++) {
+    for (size_t i = 0; i < COUNT_OF(handlers); i++) {
         if (mp_get(at->object, handlers[i]).type == MP_END) continue;
         if (found++) check_forbidden(c, handlers[i], "may not specify more than 1 handler type");
     }

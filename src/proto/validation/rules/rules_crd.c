@@ -30,7 +30,7 @@ static void crd_names(struct checker *c, struct mp names)
 {
     struct mp kind = mp_get(names, "kind"), list = mp_get(names, "listKind");
     static const char *const needed[] = {"plural", "singular", "kind", "listKind"};
-    for (size_t i = 0; i < sizeof needed / sizeof *needed; i++) {
+    for (size_t i = 0; i < COUNT_OF(needed); i++) {
         mem_auto char *field = mem_printf("spec.names.%s", needed[i]);
         struct mp value = mp_get(names, needed[i]);
         if (!mp_str(value).n)
@@ -58,8 +58,7 @@ static void crd_group(struct checker *c, struct mp root, struct mp spec)
         check_invalid_str(c, "spec.group", group, wrong);
     else if (!memchr(group.p, '.', group.n))
         check_invalid_str(c, "spec.group", group, "should be a domain with at least one dot");
-    mem_auto char *wanted = mem_printf("%.*s.%.*s", (int)plural.n, plural.n ? plural.p : "",
-                                       (int)group.n, group.n ? group.p : "");
+    mem_auto char *wanted = mem_printf("%.*s.%.*s", STR_ARGS(plural), STR_ARGS(group));
     if (!str_is(name, wanted))
         check_invalid_str(c, "metadata.name", name, "must be spec.names.plural+\".\"+spec.group");
 }
@@ -131,7 +130,7 @@ static void crd_immutable(struct checker *c, struct mp spec, struct mp old)
     } fields[] = {{"group", false}, {"names.plural", false}, {"names.kind", true}, {"scope", true}};
     bool established =
         condition_is_true(mp_path(c->old_root, "status.conditions"), STR("Established"));
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+    for (size_t i = 0; i < COUNT_OF(fields); i++) {
         struct mp now = mp_path(spec, fields[i].path), before = mp_path(old, fields[i].path);
         if ((fields[i].once_established && !established) || mp_same(now, before)) continue;
         mem_auto char *field = mem_printf("spec.%s", fields[i].path);

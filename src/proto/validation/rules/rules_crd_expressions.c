@@ -1,5 +1,6 @@
 /* Checks of x-kubernetes-validations: everything about a rule but its expressions, which
  * proto/cel/rules compiles. */
+#include "base/mem.h"
 #include "proto/schema/field_path.h"
 #include "proto/validation/rules/rules_crd_schema.h"
 
@@ -42,7 +43,7 @@ static void check_reason(struct crd_schema_walk *w, struct mp reason)
     static const char *const reasons[] = {"FieldValueDuplicate", "FieldValueForbidden",
                                           "FieldValueInvalid", "FieldValueRequired"};
     if (reason.type != MP_STR) return;
-    for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++)
+    for (size_t i = 0; i < COUNT_OF(reasons); i++)
         if (mp_is(reason, reasons[i])) return;
     crd_schema_unsupported(w, "reason", reason,
                            "\"FieldValueDuplicate\", \"FieldValueForbidden\", "

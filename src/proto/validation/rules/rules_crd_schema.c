@@ -2,6 +2,7 @@
  * can be applied field by field. */
 #include "proto/validation/rules/rules_crd_schema.h"
 
+#include "base/mem.h"
 #include "proto/schema/field_path.h"
 #include "proto/structural/regex.h"
 
@@ -60,7 +61,7 @@ static void check_forbidden_fields(struct crd_schema_walk *w, struct mp schema)
         {"id", "id is not supported"},
         {"patternProperties", "patternProperties is not supported"},
     };
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
         if (mp_get(schema, fields[i].field).type > MP_NIL)
             crd_schema_forbidden(w, fields[i].field, fields[i].why);
     struct mp additional = mp_get(schema, "additionalProperties");
@@ -110,7 +111,7 @@ static void check_type(struct crd_schema_walk *w, struct mp schema, enum crd_sch
         return;
     }
     bool known = false;
-    for (size_t i = 0; i < sizeof types / sizeof *types; i++) known |= mp_is(type, types[i]);
+    for (size_t i = 0; i < COUNT_OF(types); i++) known |= mp_is(type, types[i]);
     if (!known)
         crd_schema_unsupported(
             w, "type", type,

@@ -1,5 +1,6 @@
 /* Checks of the schemas within allOf, anyOf, oneOf and not. They may restrict values, but not set
  * anything that matters to pruning or defaulting. */
+#include "base/mem.h"
 #include "proto/schema/field_path.h"
 #include "proto/validation/rules/rules_crd_schema.h"
 
@@ -107,7 +108,7 @@ static bool nested_is_affordable(struct crd_schema_walk *w, struct mp skeleton)
 static void nested_schema(struct crd_schema_walk *w, struct mp nested, struct mp skeleton)
 {
     if (!nested_is_affordable(w, skeleton)) return;
-    for (size_t i = 0; i < sizeof skeleton_only / sizeof *skeleton_only; i++)
+    for (size_t i = 0; i < COUNT_OF(skeleton_only); i++)
         if (is_set(mp_get(nested, skeleton_only[i].field)))
             crd_schema_forbidden(w, skeleton_only[i].field, skeleton_only[i].why);
     nested_properties(w, nested, skeleton);

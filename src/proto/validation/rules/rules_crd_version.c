@@ -17,7 +17,7 @@ static void version_scale(struct checker *c, const char *at, struct mp scale)
                  {"statusReplicasPath", ".status.", true},
                  {"labelSelectorPath", ".s", false}};
     if (scale.type != MP_MAP) return;
-    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+    for (size_t i = 0; i < COUNT_OF(paths); i++) {
         struct mp value = mp_get(scale, paths[i].field);
         mem_auto char *field = mem_printf("%s.subresources.scale.%s", at, paths[i].field);
         struct str s = mp_str(value);
@@ -42,7 +42,7 @@ static void version_column(struct checker *c, const char *at, struct mp column)
 {
     static const char *const types[] = {"boolean", "date", "integer", "number", "string", NULL};
     static const char *const required[] = {"name", "type", "jsonPath"};
-    for (size_t i = 0; i < sizeof required / sizeof *required; i++) {
+    for (size_t i = 0; i < COUNT_OF(required); i++) {
         mem_auto char *field = mem_printf("%s.%s", at, required[i]);
         if (!mp_str(mp_get(column, required[i])).n) check_required(c, field, NULL);
     }
@@ -134,7 +134,7 @@ static void version_check_root(struct checker *c, const char *at, struct mp sche
                                            "x-kubernetes-int-or-string",
                                            "x-kubernetes-map-type"};
     mem_auto char *field = mem_printf("%s.schema.openAPIV3Schema", at);
-    for (size_t i = 0; i < sizeof keywords / sizeof *keywords; i++) {
+    for (size_t i = 0; i < COUNT_OF(keywords); i++) {
         if (check_empty(mp_get(schema, keywords[i]))) continue;
         check_invalid(c, field, schema,
                       "only [Description Type Format Title Maximum ExclusiveMaximum Minimum "

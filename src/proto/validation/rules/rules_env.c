@@ -12,8 +12,7 @@ void check_env_var(struct checker *c, const struct check_scope *at)
     struct mp from = check_get(at, "valueFrom");
     if (from.type == MP_END) return;
     unsigned found = 0;
-    for (size_t i = 0; i < sizeof sources / sizeof *sources; i++)
-        found += mp_get(from, sources[i]).type != MP_END;
+    for (size_t i = 0; i < COUNT_OF(sources); i++) found += mp_get(from, sources[i]).type != MP_END;
     if (!found)
         check_invalid_str(c, "valueFrom", STR(""),
                           "must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, "

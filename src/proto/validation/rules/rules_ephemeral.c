@@ -15,13 +15,13 @@ void check_ephemeral_container(struct checker *c, const struct check_scope *at)
                                          "lifecycle",     "restartPolicyRules"};
     static const char *const sub_paths[] = {"subPath", "subPathExpr"};
     struct mp resources = check_get(at, "resources");
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
         if (!check_empty(check_get(at, fields[i]))) check_forbidden(c, fields[i], NOT_HERE);
     if (!check_empty(mp_get(resources, "limits")) || !check_empty(mp_get(resources, "requests")))
         check_forbidden(c, "resources", NOT_HERE);
     unsigned i = 0;
     for (struct mp_iter it = mp_items(check_get(at, "volumeMounts")); mp_iter_next(&it); i++)
-        for (size_t k = 0; k < sizeof sub_paths / sizeof *sub_paths; k++) {
+        for (size_t k = 0; k < COUNT_OF(sub_paths); k++) {
             mem_auto char *sub = mem_printf("volumeMounts[%u].%s", i, sub_paths[k]);
             if (!check_empty(mp_get(it.value, sub_paths[k]))) check_forbidden(c, sub, NOT_HERE);
         }

@@ -55,7 +55,7 @@ void check_job_indexes(struct checker *c, const struct check_scope *at)
         job_indexed(c, at);
         return;
     }
-    for (size_t i = 0; i < sizeof of_indexes / sizeof *of_indexes; i++) {
+    for (size_t i = 0; i < COUNT_OF(of_indexes); i++) {
         struct mp given = check_get(at, of_indexes[i]);
         if (given.type != MP_END)
             check_invalid(c, of_indexes[i], given, "requires indexed completion mode");

@@ -56,7 +56,7 @@ void check_failure_rule(struct checker *c, const struct check_scope *at)
 static bool policy_has_container(struct mp pod, struct str name)
 {
     static const char *const lists[] = {"containers", "initContainers"};
-    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
+    for (size_t i = 0; i < COUNT_OF(lists); i++)
         for (struct mp_iter it = mp_items(mp_get(pod, lists[i])); mp_iter_next(&it);)
             if (str_eq(mp_str(mp_get(it.value, "name")), name)) return true;
     return false;
@@ -110,8 +110,8 @@ static int64_t policy_index(struct index_list *list, struct str text)
 {
     uint64_t n = 0;
     if (!str_to_u64(text, &n))
-        list->wrong = mem_printf("cannot convert string to integer for index: \"%.*s\"",
-                                 (int)text.n, text.n ? text.p : "");
+        list->wrong =
+            mem_printf("cannot convert string to integer for index: \"%.*s\"", STR_ARGS(text));
     else if (n >= (uint64_t)list->completions)
         list->wrong = mem_printf("too large index: \"%.*s\"", STR_ARGS(text));
     return (int64_t)n;

@@ -37,10 +37,10 @@ static void status_conditions(struct checker *c, struct mp now, struct mp old)
     };
     static const char *const lasting[] = {"Failed", "Complete", "FailureTarget",
                                           "SuccessCriteriaMet"};
-    for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
+    for (size_t i = 0; i < COUNT_OF(pairs); i++)
         if (status_has(now, pairs[i].is) && status_has(now, pairs[i].other) != pairs[i].together)
             status_wrong_condition(c, pairs[i].why);
-    for (size_t i = 0; i < sizeof lasting / sizeof *lasting; i++) {
+    for (size_t i = 0; i < COUNT_OF(lasting); i++) {
         mem_auto char *why =
             mem_printf("cannot disable the terminal %s=True condition", lasting[i]);
         if (status_has(old, lasting[i]) && !status_has(now, lasting[i]))
@@ -99,7 +99,7 @@ void check_uncounted_pods(struct checker *c, const struct check_scope *at)
 {
     static const char *const lists[] = {"succeeded", "failed"};
     struct map seen = {0};
-    for (size_t i = 0; c->subresource && i < sizeof lists / sizeof *lists; i++) {
+    for (size_t i = 0; c->subresource && i < COUNT_OF(lists); i++) {
         unsigned k = 0;
         for (struct mp_iter it = mp_items(check_get(at, lists[i])); mp_iter_next(&it); k++) {
             struct str uid = mp_str(it.value);

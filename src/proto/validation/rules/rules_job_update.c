@@ -22,7 +22,7 @@ static bool job_same_pods(struct mp now, struct mp old)
         "tolerations", NULL};
     static const char *const lists[] = {"containers", "initContainers"};
     bool same = pod_same_except(now, old, mutable_fields) && pod_same_but_node_affinity(now, old);
-    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
+    for (size_t i = 0; i < COUNT_OF(lists); i++)
         same &= pod_same_containers(mp_get(now, lists[i]), mp_get(old, lists[i]), "resources");
     return same;
 }
@@ -62,7 +62,7 @@ void check_job_update(struct checker *c, const struct check_scope *at)
     job_completions(c, spec, old);
     if (mp_is(mode, "Indexed") != mp_is(mp_get(old, "completionMode"), "Indexed"))
         check_invalid(c, "spec.completionMode", mode, "field is immutable");
-    for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++) {
+    for (size_t i = 0; i < COUNT_OF(fixed); i++) {
         struct mp now = mp_get(spec, fixed[i]), before = mp_get(old, fixed[i]);
         if ((now.type == MP_END && before.type == MP_END) || mp_same(now, before)) continue;
         mem_auto char *sub = mem_printf("spec.%s", fixed[i]);

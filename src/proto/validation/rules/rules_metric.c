@@ -1,6 +1,7 @@
 /* The metrics of an autoscaler. */
 #include "proto/validation/checker.h"
 
+#include "base/mem.h"
 #include "proto/scalar/quantity.h"
 
 /* The sources of a metric, in the order in which Kubernetes checks them. One of `targets` is
@@ -52,9 +53,9 @@ void check_metric_spec(struct checker *c, const struct check_scope *at)
 {
     struct mp type = check_get(at, "type");
     bool known = false;
-    for (size_t i = 0; i < sizeof metric_sources / sizeof *metric_sources; i++)
+    for (size_t i = 0; i < COUNT_OF(metric_sources); i++)
         known |= mp_is(type, metric_sources[i].type);
-    for (size_t i = 0; i < sizeof metric_sources / sizeof *metric_sources; i++) {
+    for (size_t i = 0; i < COUNT_OF(metric_sources); i++) {
         const struct metric_source *s = &metric_sources[i];
         struct mp source = check_get(at, s->field);
         bool wanted = mp_is(type, s->type), present = source.type != MP_END;

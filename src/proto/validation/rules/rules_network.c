@@ -1,6 +1,8 @@
 /* Ingresses, ingress classes and network policies. */
 #include "proto/validation/rules/rules_internal.h"
 
+#include "base/mem.h"
+
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -78,12 +80,12 @@ static void ingress_strict_path(struct checker *c, struct str path)
     static const char *const parts[] = {"//", "/./", "/../", "%2f", "%2F"};
     static const char *const ends[] = {"/..", "/."};
     char why[48];
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
         if (!path.n || !memmem(path.p, path.n, parts[i], strlen(parts[i]))) continue;
         snprintf(why, sizeof why, "must not contain '%s'", parts[i]);
         check_invalid_str(c, "path", path, why);
     }
-    for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
+    for (size_t i = 0; i < COUNT_OF(ends); i++) {
         size_t n = strlen(ends[i]);
         if (path.n < n || memcmp(path.p + path.n - n, ends[i], n) != 0) continue;
         snprintf(why, sizeof why, "cannot end with '%s'", ends[i]);
@@ -153,7 +155,7 @@ static bool block_parse(struct str text, unsigned char address[16], int *family,
 {
     char copy[64], *slash;
     if (text.n >= sizeof copy) return false;
-    snprintf(copy, sizeof copy, "%.*s", (int)text.n, text.n ? text.p : "");
+    snprintf(copy, sizeof copy, "%.*s", STR_ARGS(text));
     slash = strchr(copy, '/');
     if (!slash || slash[1] < '0' || slash[1] > '9') return false;
     *slash = '\0';

@@ -78,8 +78,8 @@ static void pod_host_ports(struct checker *c, struct mp containers, bool host)
             if (!outer) continue;
             struct str protocol = mp_str(mp_get(port.value, "protocol"));
             struct str ip = mp_str(mp_get(port.value, "hostIP"));
-            char *key = mem_printf("%.*s/%.*s/%lld", (int)protocol.n, protocol.n ? protocol.p : "",
-                                   (int)ip.n, ip.n ? ip.p : "", (long long)outer);
+            char *key =
+                mem_printf("%.*s/%.*s/%lld", STR_ARGS(protocol), STR_ARGS(ip), (long long)outer);
             if (map_get(&seen, key, strlen(key))) {
                 mem_auto char *at = mem_printf("containers[%u].ports[%u].hostPort", i, k);
                 check_duplicate(c, at, str_of(key));

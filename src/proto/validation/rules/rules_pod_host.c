@@ -6,7 +6,7 @@
 void check_each_container(struct checker *c, struct mp spec, container_visit *visit, void *ctx)
 {
     static const char *const lists[] = {"initContainers", "containers", "ephemeralContainers"};
-    for (size_t l = 0; l < sizeof lists / sizeof *lists; l++) {
+    for (size_t l = 0; l < COUNT_OF(lists); l++) {
         unsigned i = 0;
         for (struct mp_iter it = mp_items(mp_get(spec, lists[l])); mp_iter_next(&it); i++) {
             mem_auto char *where = mem_printf("%s[%u]", lists[l], i);
@@ -30,7 +30,7 @@ static void host_users(struct checker *c, struct mp spec)
     static const char *const shared[][2] = {
         {"hostNetwork", "hostNetwork"}, {"hostPID", "HostPID"}, {"hostIPC", "HostIPC"}};
     if (mp_bool(mp_get(spec, "hostUsers"), true)) return;
-    for (size_t i = 0; i < sizeof shared / sizeof *shared; i++)
+    for (size_t i = 0; i < COUNT_OF(shared); i++)
         if (mp_bool(mp_get(spec, shared[i][0]), false))
             check_forbidden(c, shared[i][1], "when `hostUsers` is false");
     check_each_container(c, spec, host_no_devices, NULL);

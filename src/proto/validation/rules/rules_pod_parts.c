@@ -193,8 +193,7 @@ void check_container_resource(struct checker *c, const char *sub, struct str nam
 static void resource_names(struct checker *c, struct mp amounts, const char *field)
 {
     for (struct mp_iter it = mp_items(amounts); mp_iter_next(&it);) {
-        mem_auto char *sub =
-            mem_printf("resources.%s[%.*s]", field, (int)it.key.n, it.key.n ? it.key.p : "");
+        mem_auto char *sub = mem_printf("resources.%s[%.*s]", field, STR_ARGS(it.key));
         check_container_resource(c, sub, it.key);
     }
 }
@@ -204,7 +203,7 @@ static void resource_amounts(struct checker *c, struct mp resources)
 {
     static const char *const fields[] = {"limits", "requests"};
     bool huge = false, plain = false;
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
         for (struct mp_iter it = mp_items(mp_get(resources, fields[i])); mp_iter_next(&it);) {
             int64_t milli = 0;
             huge |= str_starts(it.key, "hugepages-");

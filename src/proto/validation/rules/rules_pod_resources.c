@@ -12,8 +12,7 @@ static void pod_resource_names(struct checker *c, struct mp resources, const cha
 {
     static const char *const supported[] = {"cpu", "hugepages-", "memory", NULL};
     for (struct mp_iter it = mp_items(mp_get(resources, which)); mp_iter_next(&it);) {
-        mem_auto char *sub =
-            mem_printf("resources.%s[%.*s]", which, (int)it.key.n, it.key.n ? it.key.p : "");
+        mem_auto char *sub = mem_printf("resources.%s[%.*s]", which, STR_ARGS(it.key));
         size_t before = c->causes->count;
         check_resource_name(c, sub, it.key);
         if (c->causes->count == before && !resource_is_of_pods(it.key))

@@ -1,4 +1,5 @@
 /* Updates of pods: only a few fields of the spec can change. */
+#include "base/mem.h"
 #include "proto/defaults/defaults.h"
 #include "proto/object/pod.h"
 #include "proto/validation/rules/rules_internal.h"
@@ -96,7 +97,7 @@ void check_pod_update(struct checker *c, const struct check_scope *at)
         return;
     }
     static const char *const lists[] = {"containers", "initContainers"};
-    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+    for (size_t i = 0; i < COUNT_OF(lists); i++) {
         if (pod_count(mp_get(now, lists[i])) == pod_count(mp_get(old, lists[i]))) continue;
         check_forbidden(c, i ? "spec.initContainers" : "spec.containers",
                         "pod updates may not add or remove containers");

@@ -20,7 +20,7 @@ static void volume_collect_files(struct checker *c, struct map *paths, struct mp
     static const char *const files[] = {
         "clusterTrustBundle.path", "podCertificate.credentialBundlePath", "podCertificate.keyPath",
         "podCertificate.certificateChainPath"};
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+    for (size_t i = 0; i < COUNT_OF(files); i++) {
         struct mp path = mp_path(source, files[i]);
         if (!check_empty(path) && map_put(paths, path.s.p, path.s.n, paths))
             check_invalid(c, "", path, "conflicting duplicate paths");
@@ -34,7 +34,7 @@ void check_projected(struct checker *c, const struct check_scope *at)
     struct map paths = {0};
     unsigned i = 0;
     for (struct mp_iter it = mp_items(check_get(at, "sources")); mp_iter_next(&it); i++) {
-        for (size_t k = 0; k < sizeof named / sizeof *named; k++) {
+        for (size_t k = 0; k < COUNT_OF(named); k++) {
             struct mp source = mp_get(it.value, named[k]);
             volume_collect_paths(c, &paths, mp_get(source, "items"), mp_get(source, "name"));
         }
@@ -105,7 +105,7 @@ void check_pod_certificate(struct checker *c, const struct check_scope *at)
                       "if provided, maxExpirationSeconds must be >= 3600");
     mem_auto char *why = mem_printf("if provided, maxExpirationSeconds must be <= %d", longest);
     if (mp_i64(seconds, 0) > longest) check_invalid(c, "maxExpirationSeconds", seconds, why);
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+    for (size_t i = 0; i < COUNT_OF(files); i++) {
         struct mp path = check_get(at, files[i]);
         const char *wrong = check_empty(path) ? NULL : name_check_inner_path(mp_str(path));
         if (wrong) check_invalid(c, files[i], path, wrong);

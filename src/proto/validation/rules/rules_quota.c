@@ -55,7 +55,7 @@ static bool quota_needs_integer(struct str name)
 static void quota_check_hard(struct checker *c, struct mp hard)
 {
     for (struct mp_iter it = mp_items(hard); mp_iter_next(&it);) {
-        mem_auto char *sub = mem_printf("hard[%.*s]", (int)it.key.n, it.key.n ? it.key.p : "");
+        mem_auto char *sub = mem_printf("hard[%.*s]", STR_ARGS(it.key));
         check_resource_name(c, sub, it.key);
         if (it.key.n && !memchr(it.key.p, '/', it.key.n) && !quota_is_standard(it.key))
             check_invalid_str(c, sub, it.key, "must be a standard resource for quota");
@@ -180,8 +180,7 @@ static void range_check_ratio(struct checker *c, const struct check_scope *at)
     for (struct mp_iter it = mp_items(check_get(at, "maxLimitRequestRatio")); mp_iter_next(&it);) {
         struct str text = mp_str(it.value);
         int64_t ratio, low, high;
-        mem_auto char *sub =
-            mem_printf("maxLimitRequestRatio[%.*s]", (int)it.key.n, it.key.n ? it.key.p : "");
+        mem_auto char *sub = mem_printf("maxLimitRequestRatio[%.*s]", STR_ARGS(it.key));
         if (!quantity_milli(text, &ratio)) continue;
         if (ratio < 1000)
             check_add(c, "FieldValueInvalid", sub, "Invalid value: %s: ratio %.*s is less than 1",
@@ -204,12 +203,11 @@ static void range_check_names(struct checker *c, const struct check_scope *at)
                                          "maxLimitRequestRatio"};
     struct mp type = check_get(at, "type");
     bool pod = mp_is(type, "Pod"), runs = pod || mp_is(type, "Container");
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+    for (size_t i = 0; i < COUNT_OF(fields); i++) {
         if (pod && str_starts(str_of(fields[i]), "default"))
             continue; /* not allowed, and reported elsewhere */
         for (struct mp_iter it = mp_items(check_get(at, fields[i])); mp_iter_next(&it);) {
-            mem_auto char *sub =
-                mem_printf("%s[%.*s]", fields[i], (int)it.key.n, it.key.n ? it.key.p : "");
+            mem_auto char *sub = mem_printf("%s[%.*s]", fields[i], STR_ARGS(it.key));
             (runs ? check_container_resource : check_resource_name)(c, sub, it.key);
         }
     }
@@ -230,7 +228,6 @@ void check_limit_range_item(struct checker *c, const struct check_scope *at)
         check_required(c, "limits",
                        "either minimum or maximum storage value is required, but neither was "
                        "provided");
-    for (size_t i = 0; i < sizeof range_orders / sizeof *range_orders; i++)
-        range_check(c, at, &range_orders[i]);
+    for (size_t i = 0; i < COUNT_OF(range_orders); i++) range_check(c, at, &range_orders[i]);
     range_check_ratio(c, at);
 }

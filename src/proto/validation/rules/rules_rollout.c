@@ -1,6 +1,8 @@
 /* Rollouts of deployments, daemon sets and stateful sets; disruption budgets and autoscalers. */
 #include "proto/validation/checker.h"
 
+#include "base/mem.h"
+
 /* The value of a number or a percentage; -1 and a cause if it is neither. */
 static int64_t rollout_number(struct checker *c, const char *sub, struct mp v,
                               bool percent_at_most_100)
@@ -117,7 +119,7 @@ void check_statefulset_update(struct checker *c, const struct check_scope *at)
     static const char *const fixed[] = {"podManagementPolicy", "selector", "serviceName",
                                         "volumeClaimTemplates"};
     if (at->old.type != MP_MAP) return;
-    for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++) {
+    for (size_t i = 0; i < COUNT_OF(fixed); i++) {
         bool claims = !strcmp(fixed[i], "volumeClaimTemplates");
         struct mp before = mp_get(at->old, fixed[i]), now = check_get(at, fixed[i]);
         if (claims ? rollout_same_claims(before, now) : mp_same(before, now)) continue;

@@ -29,8 +29,7 @@ static void service_node_port_pairs(struct checker *c, struct mp ports)
         struct mp node_port = mp_get(it.value, "nodePort");
         struct str protocol = mp_str(mp_get(it.value, "protocol"));
         if (check_empty(node_port)) continue;
-        key = mem_printf("%.*s/%lld", (int)protocol.n, protocol.n ? protocol.p : "",
-                         (long long)mp_i64(node_port, 0));
+        key = mem_printf("%.*s/%lld", STR_ARGS(protocol), (long long)mp_i64(node_port, 0));
         if (!map_get(&seen, key, strlen(key))) {
             map_put(&seen, key, strlen(key), key);
             continue;
@@ -53,7 +52,7 @@ static void service_port_pairs(struct checker *c, struct mp ports)
     for (struct mp_iter it = mp_items(ports); mp_iter_next(&it); i++) {
         struct str protocol = mp_str(mp_get(it.value, "protocol"));
         long long port = (long long)mp_i64(mp_get(it.value, "port"), 0);
-        key = mem_printf("%.*s/%lld", (int)protocol.n, protocol.n ? protocol.p : "", port);
+        key = mem_printf("%.*s/%lld", STR_ARGS(protocol), port);
         if (!map_get(&seen, key, strlen(key))) {
             map_put(&seen, key, strlen(key), key);
             continue;
@@ -63,7 +62,7 @@ static void service_port_pairs(struct checker *c, struct mp ports)
         check_add(c, "FieldValueDuplicate", at,
                   "Duplicate value: {\"Name\":\"\",\"Protocol\":\"%.*s\",\"AppProtocol\":null,"
                   "\"Port\":%lld,\"TargetPort\":0,\"NodePort\":0}",
-                  (int)protocol.n, protocol.n ? protocol.p : "", port);
+                  STR_ARGS(protocol), port);
     }
     for (size_t k = 0; (key = map_next(&seen, &k));) mem_free(key);
     map_free(&seen);

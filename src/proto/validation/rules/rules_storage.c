@@ -27,7 +27,7 @@ static bool storage_is_source(struct str field)
                                                "nodeAffinity",     "persistentVolumeReclaimPolicy",
                                                "storageClassName", "volumeAttributesClassName",
                                                "volumeMode"};
-    for (size_t i = 0; i < sizeof other_fields / sizeof *other_fields; i++)
+    for (size_t i = 0; i < COUNT_OF(other_fields); i++)
         if (str_is(field, other_fields[i])) return false;
     return true;
 }
@@ -81,7 +81,7 @@ void check_volume_source(struct checker *c, const struct check_scope *at)
     storage_check_modes(c, check_get(at, "accessModes"));
     for (struct mp_iter it = mp_items(at->object); mp_iter_next(&it);) {
         if (!storage_is_source(it.key) || sources++ == 0) continue;
-        snprintf(field, sizeof field, "%.*s", (int)it.key.n, it.key.n ? it.key.p : "");
+        snprintf(field, sizeof field, "%.*s", STR_ARGS(it.key));
         check_forbidden(c, field, "may not specify more than 1 volume type");
     }
     if (!sources) check_required(c, "", "must specify a volume type");

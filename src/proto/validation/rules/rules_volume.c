@@ -97,7 +97,7 @@ void check_csi_source(struct checker *c, const struct check_scope *at)
                                           "nodePublishSecretRef", "nodeExpandSecretRef"};
     bool persistent = type_field(at->type, STR("volumeHandle"));
     check_driver_name(c, "driver", check_get(at, "driver"));
-    for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++)
+    for (size_t i = 0; i < COUNT_OF(secrets); i++)
         csi_secret(c, secrets[i], mp_get(at->object, secrets[i]), persistent);
 }
 
@@ -142,7 +142,7 @@ void check_flex_options(struct checker *c, const struct check_scope *at)
         const char *slash = it.key.n ? memchr(it.key.p, '/', it.key.n) : NULL;
         size_t n = slash ? (size_t)(slash - it.key.p) : it.key.n;
         mem_auto char *domain = mem_printf(".%.*s", (int)n, n ? it.key.p : "");
-        for (size_t i = 0; i < sizeof reserved / sizeof *reserved; i++) {
+        for (size_t i = 0; i < COUNT_OF(reserved); i++) {
             size_t tail = strlen(reserved[i]);
             if (n + 1 < tail || strcasecmp(domain + n + 1 - tail, reserved[i]) != 0) continue;
             mem_auto char *sub = mem_printf("options[%.*s]", (int)it.key.n, it.key.p);

@@ -1,4 +1,5 @@
 /* Workloads: the selector must match the pod template, and the pods must restart always. */
+#include "base/mem.h"
 #include "proto/selector/selector.h"
 #include "proto/validation/rules/rules_internal.h"
 
@@ -95,7 +96,7 @@ void check_replica_counts(struct checker *c, const struct check_scope *at)
         if (mp_i64(at->values[i], 0) < 0)
             check_invalid(c, at->type->fields[i].name, at->values[i],
                           "must be greater than or equal to 0");
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+    for (size_t i = 0; i < COUNT_OF(parts); i++)
         counts_within(c, at, parts[i], "replicas", "cannot be greater than status.replicas");
     counts_within(c, at, "availableReplicas", "readyReplicas",
                   "cannot be greater than readyReplicas");
