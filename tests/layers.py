@@ -147,6 +147,8 @@ FOLDERS = {
         ".",
         "history",
         "evidence",
+        "past/index",
+        "past/states",
         "past",
         "past/undo",
         "trail",

@@ -29,7 +29,7 @@ ALLOWED = {"src/base/mem.c", "src/base/clock.h"}
 BY_HAND = "src/proto/record/by_hand.tsv"
 HAND_WRITING = {
     "msgpack": re.compile(r"mp_(put_map|put_array|begin)\("),
-    "JSON": re.compile(r'\\"(?<=[{,]..)[\w%]+\\":'),
+    "JSON": re.compile(r"""\\"(?<=[{,]..)[\w%]+\\":|buf_put[cs]\([^,]*, ['"]\{['"]\)"""),
 }
 TABLES = [  # a page, what it lists, and how it names that
     ("ARCHITECTURE.md", "src/*/*/", "`{}`"),

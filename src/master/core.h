@@ -91,7 +91,7 @@ struct core_options {
     /* From here on 0 means the default. */
     unsigned heartbeat_ms, election_ms;
     uint64_t keyframe_entries, keyframe_bytes;
-    unsigned node_grace_ms, autoscaler_sync_ms;
+    struct controller_times times;
     const char *controllers; /* which run: see controllers_new */
     enum scoring_strategy scoring_strategy;
     const char *keep_past;     /* see retention/policy.h; NULL: all of it */

@@ -21,6 +21,18 @@ const struct controller_times controller_times_default = {
     .namespace_terminating_ms = 5000,
 };
 
+struct controller_times controller_times_complete(struct controller_times given)
+{
+    uint32_t values[sizeof given / sizeof(uint32_t)], defaults[COUNT_OF(values)];
+    if (!given.gone_node_ms) given.gone_node_ms = given.node_grace_ms;
+    memcpy(values, &given, sizeof values);
+    memcpy(defaults, &controller_times_default, sizeof defaults);
+    for (size_t i = 0; i < COUNT_OF(values); i++)
+        if (!values[i]) values[i] = defaults[i];
+    memcpy(&given, values, sizeof given);
+    return given;
+}
+
 /* In this order they get changes and their turns. */
 static const struct controller *const all_controllers[] = {
     &namespace_controller,

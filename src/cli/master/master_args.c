@@ -186,9 +186,9 @@ static const struct option_row rows[] = {
      "N  save the whole state after every N log entries", false},
     {"keyframe-mib", OPTION_IN(w.keyframe_mib),
      "N  save the whole state after every N MiB of log, or as many as it takes itself", false},
-    {"node-grace-ms", OPTION_IN(o.core.node_grace_ms),
+    {"node-grace-ms", OPTION_IN(o.core.times.node_grace_ms),
      "MS  time without heartbeat after which a node is not ready (default: 40000)", false},
-    {"autoscaler-sync-ms", OPTION_IN(o.core.autoscaler_sync_ms),
+    {"autoscaler-sync-ms", OPTION_IN(o.core.times.autoscaler_sync_ms),
      "MS  time between two evaluations of a HorizontalPodAutoscaler (default: 15000)", false},
     {"controllers", OPTION_READ_BY(read_controllers),
      "LIST  controllers that run, as kube-controller-manager has it: "

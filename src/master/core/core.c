@@ -198,11 +198,7 @@ static void core_open_actors(struct core *core)
         .catch_up_pods = core->options.catch_up_pods});
     core->feed_publisher = feed_publisher_new(core);
     core_gate_init(&core->gate, core);
-    struct controller_times times = controller_times_default;
-    if (core->options.node_grace_ms)
-        times.node_grace_ms = times.gone_node_ms = core->options.node_grace_ms;
-    if (core->options.autoscaler_sync_ms)
-        times.autoscaler_sync_ms = core->options.autoscaler_sync_ms;
+    const struct controller_times times = controller_times_complete(core->options.times);
     core->controllers = controllers_new(core->system, &times, core->options.controllers);
     /* Four heartbeats in each grace period, as in the defaults (10 s and 40 s). */
     core->remotes = remotes_new(&(struct remotes_options){.system = core->system,

@@ -6,7 +6,7 @@
 #include "master/erasure/present.h"
 #include "master/history/kept_past.h"
 #include "master/history/replay.h"
-#include "master/past/object_states.h"
+#include "master/past/states/object_states.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
 

@@ -6,7 +6,7 @@
 #ifndef LOGSHIP_MASTER_ERASURE_PLAN_H
 #define LOGSHIP_MASTER_ERASURE_PLAN_H
 
-#include "master/past/past_log.h"
+#include "master/past/index/past_log.h"
 #include "proto/log/erasure.h"
 
 struct seal_keys;

@@ -2,7 +2,7 @@
 #ifndef LOGSHIP_MASTER_PAST_CAUSE_H
 #define LOGSHIP_MASTER_PAST_CAUSE_H
 
-#include "master/past/past_log.h"
+#include "master/past/index/past_log.h"
 
 /* Adds the change with this revision, if the log has it. */
 int past_event_at(struct past_log *log, uint64_t revision, struct past_events *out,

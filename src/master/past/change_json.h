@@ -3,7 +3,7 @@
 #define LOGSHIP_MASTER_PAST_CHANGE_JSON_H
 
 #include "master/history/moment_fields.h"
-#include "master/past/past_event.h"
+#include "master/past/index/past_event.h"
 
 struct seal_keys;
 

@@ -3,8 +3,8 @@
 #include "base/mem.h"
 #include "master/history/caller_finder.h"
 #include "master/past/kept_page.h"
-#include "master/past/page_states.h"
 #include "master/past/question.h"
+#include "master/past/states/page_states.h"
 
 enum { LIMIT_DEFAULT = 100, PAGE_BYTES = 4 * 1024 * 1024, RUN_MAX = 32 };
 enum { FIRST_PART = 100 }; /* an answer that takes too long ends behind it */

@@ -3,8 +3,8 @@
 #define LOGSHIP_MASTER_PAST_DESCRIBER_H
 
 #include "master/history/caller_finder.h"
-#include "master/past/object_states.h"
 #include "master/past/question.h"
+#include "master/past/states/object_states.h"
 #include "proto/record/record.h"
 
 struct describer {

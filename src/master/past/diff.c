@@ -3,8 +3,8 @@
 #include "base/mem.h"
 #include "master/history/caller_finder.h"
 #include "master/past/change_json.h"
-#include "master/past/object_states.h"
 #include "master/past/question.h"
+#include "master/past/states/object_states.h"
 #include "proto/record/record.h"
 
 #include <stdlib.h>

@@ -3,8 +3,8 @@
 #ifndef LOGSHIP_MASTER_PAST_MANIFESTS_H
 #define LOGSHIP_MASTER_PAST_MANIFESTS_H
 
-#include "master/past/object_states.h"
 #include "master/past/question.h"
+#include "master/past/states/object_states.h"
 
 struct past_form {
     const struct kind_version *version; /* NULL: a custom kind whose definition is not known */

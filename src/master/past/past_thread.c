@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/wipe.h"
-#include "master/past/past_index.h"
+#include "master/past/index/past_index.h"
 
 #include <pthread.h>
 #include <sys/resource.h>

@@ -3,7 +3,7 @@
 #define LOGSHIP_MASTER_PAST_PERIOD_H
 
 #include "actors/world/world.h"
-#include "master/past/past_log.h"
+#include "master/past/index/past_log.h"
 
 struct period {
     struct past_log log;

@@ -4,7 +4,7 @@
 #define LOGSHIP_MASTER_PAST_QUESTION_H
 
 #include "master/history/kept_past.h"
-#include "master/past/past_index.h"
+#include "master/past/index/past_index.h"
 
 struct seal_keys;
 

@@ -2,7 +2,7 @@
 #ifndef LOGSHIP_MASTER_PAST_SENTENCE_H
 #define LOGSHIP_MASTER_PAST_SENTENCE_H
 
-#include "master/past/past_event.h"
+#include "master/past/index/past_event.h"
 
 void sentence_put_object(const struct event *e, struct buf *out); /* "Deployment web" */
 /* "admin as carol", "the replicaset controller" */

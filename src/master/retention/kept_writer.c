@@ -1,6 +1,6 @@
 #include "master/retention/kept_writer.h"
 
-#include "master/past/past_index.h"
+#include "master/past/index/past_index.h"
 
 static int put_record(struct kept_writer *k)
 {

@@ -2,7 +2,7 @@
 #ifndef LOGSHIP_MASTER_SEARCH_OCCURRENCES_H
 #define LOGSHIP_MASTER_SEARCH_OCCURRENCES_H
 
-#include "master/past/past_event.h"
+#include "master/past/index/past_event.h"
 #include "master/search/value_match.h"
 #include "proto/record/record.h"
 

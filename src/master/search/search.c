@@ -5,7 +5,7 @@
 #include "master/history/moment_fields.h"
 #include "master/history/replay.h"
 #include "master/past/known_rights.h"
-#include "master/past/object_states.h"
+#include "master/past/states/object_states.h"
 #include "master/search/occurrences.h"
 #include "proto/codec/base64.h"
 

@@ -1,8 +1,8 @@
-/* Goes through the blocks of the log that may hold any of several terms (past/past_index.h). */
+/* Goes through the blocks of the log that may hold any of several terms (past/index/past_index.h). */
 #ifndef LOGSHIP_MASTER_TRAIL_BLOCK_WALK_H
 #define LOGSHIP_MASTER_TRAIL_BLOCK_WALK_H
 
-#include "master/past/past_index.h"
+#include "master/past/index/past_index.h"
 
 struct block_walk { /* zeroed behind `forwards` at the beginning */
     struct past_log *log;

@@ -4,7 +4,7 @@
 #include "master/history/event_line.h"
 #include "master/history/moment_fields.h"
 #include "master/past/describer.h"
-#include "master/past/page_states.h"
+#include "master/past/states/page_states.h"
 #include "master/trail/block_walk.h"
 #include "master/trail/questions.h"
 #include "master/trail/recorded_access.h"

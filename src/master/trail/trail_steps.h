@@ -6,7 +6,7 @@
 #ifndef LOGSHIP_MASTER_TRAIL_TRAIL_STEPS_H
 #define LOGSHIP_MASTER_TRAIL_TRAIL_STEPS_H
 
-#include "master/past/past_event.h"
+#include "master/past/index/past_event.h"
 
 enum step_type {
     STEP_OWN_NAME, /* authenticated as the user, by a credential that the log does not know as another's */

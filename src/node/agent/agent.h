@@ -21,6 +21,9 @@
  *   agent_usage.c   how much CPU and memory containers and the machine use
  *   agent_stats.c   the same as kubelets summarize it
  *   agent_access.c  asks the masters who may use the node's server
+ *   agent_figures.c metrics of pods' networks and claims
+ *   agent_certificate.c  renews the certificate of the node's server
+ *   agent_loopback.c  lets pods reach masters that listen on loopback addresses
  *
  * Everything here belongs to the agent's loop thread, unless it says otherwise; a job on a worker
  * thread has its own copy of what it needs. */
@@ -86,8 +89,9 @@ struct agent_pod {
     struct doc *master_status; /* the pod's status as the masters sent it last, or NULL */
     uint64_t revision;         /* of the masters' last message about the pod; reports carry it */
     uint64_t sync;             /* the agent's `sync` when the masters sent the pod last */
-    bool deletion_requested;   /* the object has a deletion timestamp */
-    bool object_removed;       /* the object no longer exists */
+    /* The phase of the work is in `worker`. The flags below are no phases: they come in any order. */
+    bool deletion_requested; /* the object has a deletion timestamp */
+    bool object_removed;     /* the object no longer exists */
     /* The masters hold a final phase that this agent did not report: the pod had finished before
      * the agent knew it, or was evicted. It is not run, and its status is not reported. */
     bool ended_elsewhere;

@@ -1,9 +1,9 @@
 /* The coarser level of the index names every part that holds a term, and few others. */
 #include "store/scratch.h"
 
-#include "master/past/index_file.h"
-#include "master/past/index_groups.h"
-#include "master/past/index_reader.h"
+#include "master/past/index/index_file.h"
+#include "master/past/index/index_groups.h"
+#include "master/past/index/index_reader.h"
 
 #include <xxhash.h>
 

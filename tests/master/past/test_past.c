@@ -4,9 +4,9 @@
 #include "base/files.h"
 #include "master/history/replay.h"
 #include "master/past/change_json.h"
-#include "master/past/object_states.h"
-#include "master/past/page_states.h"
 #include "master/past/question.h"
+#include "master/past/states/object_states.h"
+#include "master/past/states/page_states.h"
 #include "proto/codec/json.h"
 #include "proto/scalar/timefmt.h"
 

@@ -2,7 +2,7 @@
 #include "store/scratch.h"
 
 #include "master/history/replay.h"
-#include "master/past/index_file.h"
+#include "master/past/index/index_file.h"
 #include "master/past/question.h"
 #include "proto/codec/json.h"
 

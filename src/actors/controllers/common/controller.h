@@ -5,7 +5,7 @@
 
 #include "actors/system/system.h"
 
-/* Every duration and rate of controllers that an operator or a test may set. */
+/* Every duration and rate of controllers that an operator or a test may set; all are uint32_t. */
 struct controller_times {
     uint32_t node_grace_ms;   /* 40,000: a node that is silent for so long becomes Unknown */
     uint32_t gone_node_ms;    /* 40,000: pods on a node that does not exist are removed after it */
@@ -19,6 +19,8 @@ struct controller_times {
     uint32_t namespace_terminating_ms;
 };
 extern const struct controller_times controller_times_default;
+struct controller_times
+controller_times_complete(struct controller_times given); /* 0 becomes the default */
 
 /* How a controller starts and stops: either a reconciler (common/reconciler.h), or functions of its
  * own. `start` builds the controller's index from the world and subscribes to it. `stop` runs after

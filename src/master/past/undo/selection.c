@@ -4,8 +4,8 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "master/history/event_line.h"
-#include "master/past/page_states.h"
 #include "master/past/sentence.h"
+#include "master/past/states/page_states.h"
 
 #include <stdlib.h>
 

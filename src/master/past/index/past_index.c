@@ -1,12 +1,12 @@
-#include "master/past/past_index.h"
+#include "master/past/index/past_index.h"
 
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "master/history/caller_finder.h"
-#include "master/past/index_file.h"
-#include "master/past/index_groups.h"
-#include "master/past/index_reader.h"
+#include "master/past/index/index_file.h"
+#include "master/past/index/index_groups.h"
+#include "master/past/index/index_reader.h"
 
 #include <assert.h>
 #include <stdlib.h>

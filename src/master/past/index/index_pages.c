@@ -1,4 +1,4 @@
-#include "master/past/index_pages.h"
+#include "master/past/index/index_pages.h"
 
 #include "base/files.h"
 #include "base/mem.h"

@@ -1,8 +1,8 @@
 /* Looks things up in one file of the index after the other. Who looks for much in the same file has it in memory. */
-#ifndef LOGSHIP_MASTER_PAST_INDEX_READER_H
-#define LOGSHIP_MASTER_PAST_INDEX_READER_H
+#ifndef LOGSHIP_MASTER_PAST_INDEX_INDEX_READER_H
+#define LOGSHIP_MASTER_PAST_INDEX_INDEX_READER_H
 
-#include "master/past/index_file.h"
+#include "master/past/index/index_file.h"
 
 struct index_reader { /* zeroed at the beginning */
     uint64_t seed;    /* of the last file */

@@ -1,8 +1,8 @@
-#include "master/past/page_states.h"
+#include "master/past/states/page_states.h"
 
 #include "base/mem.h"
-#include "master/past/object_states.h"
-#include "master/past/past_index.h"
+#include "master/past/index/past_index.h"
+#include "master/past/states/object_states.h"
 
 enum { RUN_BLOCKS = 16 }; /* reading a few blocks too many costs less than beginning anew */
 

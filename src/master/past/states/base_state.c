@@ -1,4 +1,4 @@
-#include "master/past/base_state.h"
+#include "master/past/states/base_state.h"
 
 #include "master/history/replay.h"
 

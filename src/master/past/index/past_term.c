@@ -1,4 +1,4 @@
-#include "master/past/past_index.h"
+#include "master/past/index/past_index.h"
 
 #include "master/history/caller_finder.h"
 

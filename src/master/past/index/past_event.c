@@ -1,4 +1,4 @@
-#include "master/past/past_event.h"
+#include "master/past/index/past_event.h"
 
 #include "base/mem.h"
 

@@ -1,8 +1,8 @@
 /* The objects as a log that lacks its beginning finds them: their creation is not in it. One thread. */
-#ifndef LOGSHIP_MASTER_PAST_BASE_STATE_H
-#define LOGSHIP_MASTER_PAST_BASE_STATE_H
+#ifndef LOGSHIP_MASTER_PAST_STATES_BASE_STATE_H
+#define LOGSHIP_MASTER_PAST_STATES_BASE_STATE_H
 
-#include "master/past/past_log.h"
+#include "master/past/index/past_log.h"
 
 /* Zeroed at the beginning. The state is loaded when the first object is asked for. */
 struct base_state {

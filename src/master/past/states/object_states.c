@@ -1,9 +1,9 @@
-#include "master/past/object_states.h"
+#include "master/past/states/object_states.h"
 
 #include "actors/fold/fold.h"
 #include "actors/world/world.h"
 #include "base/mem.h"
-#include "master/past/past_index.h"
+#include "master/past/index/past_index.h"
 
 struct object_state {
     char *key;

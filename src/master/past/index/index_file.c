@@ -1,6 +1,6 @@
-#include "master/past/index_file.h"
+#include "master/past/index/index_file.h"
 
-#include "master/past/index_pages.h"
+#include "master/past/index/index_pages.h"
 
 #include <stdlib.h>
 

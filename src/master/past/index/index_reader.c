@@ -1,4 +1,4 @@
-#include "master/past/index_reader.h"
+#include "master/past/index/index_reader.h"
 
 #include "base/mem.h"
 

@@ -1,8 +1,8 @@
 /* States of single objects at any revision, folded from their own events only. One thread. */
-#ifndef LOGSHIP_MASTER_PAST_OBJECT_STATES_H
-#define LOGSHIP_MASTER_PAST_OBJECT_STATES_H
+#ifndef LOGSHIP_MASTER_PAST_STATES_OBJECT_STATES_H
+#define LOGSHIP_MASTER_PAST_STATES_OBJECT_STATES_H
 
-#include "master/past/base_state.h"
+#include "master/past/states/base_state.h"
 
 /* The states that one question has asked for. Zeroed but for `log` at the beginning. */
 struct object_states {

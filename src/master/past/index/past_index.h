@@ -6,10 +6,10 @@
  *
  * The log is indexed in parts of 131,072 revisions, each a file (index_file.h) of about 1 MB. The newest
  * part is in memory until it is complete. On a full disk all files are given up. One thread. */
-#ifndef LOGSHIP_MASTER_PAST_PAST_INDEX_H
-#define LOGSHIP_MASTER_PAST_PAST_INDEX_H
+#ifndef LOGSHIP_MASTER_PAST_INDEX_PAST_INDEX_H
+#define LOGSHIP_MASTER_PAST_INDEX_PAST_INDEX_H
 
-#include "master/past/past_log.h"
+#include "master/past/index/past_log.h"
 
 typedef struct {
     uint64_t hash, also; /* blocks with either of them count; 0: there is none */

@@ -1,9 +1,9 @@
 /* The log of a master as questions about the past read it: in blocks of revisions, of which an index
  * (past_index.h) says what they hold. One thread. */
-#ifndef LOGSHIP_MASTER_PAST_PAST_LOG_H
-#define LOGSHIP_MASTER_PAST_PAST_LOG_H
+#ifndef LOGSHIP_MASTER_PAST_INDEX_PAST_LOG_H
+#define LOGSHIP_MASTER_PAST_INDEX_PAST_LOG_H
 
-#include "master/past/past_event.h"
+#include "master/past/index/past_event.h"
 #include "store/store.h"
 
 #include <stdatomic.h>

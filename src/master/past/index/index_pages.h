@@ -1,6 +1,6 @@
 /* Files of the index: words in pages, each with a checksum. The last page is never full. */
-#ifndef LOGSHIP_MASTER_PAST_INDEX_PAGES_H
-#define LOGSHIP_MASTER_PAST_INDEX_PAGES_H
+#ifndef LOGSHIP_MASTER_PAST_INDEX_INDEX_PAGES_H
+#define LOGSHIP_MASTER_PAST_INDEX_INDEX_PAGES_H
 
 #include "base/error.h"
 

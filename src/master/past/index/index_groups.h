@@ -3,8 +3,8 @@
  * A group's file has a word for all its parts together, a bit for each. A term's hash chooses three of these
  * words; a part whose bit is missing in one of them does not hold the term. Few others are found for nothing. So
  * a rare term costs three reads for 8 million revisions. One thread. */
-#ifndef LOGSHIP_MASTER_PAST_INDEX_GROUPS_H
-#define LOGSHIP_MASTER_PAST_INDEX_GROUPS_H
+#ifndef LOGSHIP_MASTER_PAST_INDEX_INDEX_GROUPS_H
+#define LOGSHIP_MASTER_PAST_INDEX_INDEX_GROUPS_H
 
 #include "base/error.h"
 

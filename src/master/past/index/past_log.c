@@ -1,9 +1,9 @@
-#include "master/past/past_log.h"
+#include "master/past/index/past_log.h"
 
 #include "base/clock.h"
 #include "base/mem.h"
 #include "master/history/undamaged.h"
-#include "master/past/past_index.h"
+#include "master/past/index/past_index.h"
 #include "store/keyframe/keyframe.h"
 
 #include <raft.h>

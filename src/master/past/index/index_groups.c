@@ -1,10 +1,10 @@
-#include "master/past/index_groups.h"
+#include "master/past/index/index_groups.h"
 
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/trace.h"
-#include "master/past/index_file.h"
-#include "master/past/index_pages.h"
+#include "master/past/index/index_file.h"
+#include "master/past/index/index_pages.h"
 
 #include <string.h>
 #include <xxhash.h>

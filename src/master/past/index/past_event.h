@@ -1,6 +1,6 @@
 /* Events of the log that outlive its cursor, with what is known of who caused them. */
-#ifndef LOGSHIP_MASTER_PAST_PAST_EVENT_H
-#define LOGSHIP_MASTER_PAST_PAST_EVENT_H
+#ifndef LOGSHIP_MASTER_PAST_INDEX_PAST_EVENT_H
+#define LOGSHIP_MASTER_PAST_INDEX_PAST_EVENT_H
 
 #include "proto/log/event.h"
 

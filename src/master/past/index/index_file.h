@@ -1,8 +1,8 @@
 /* A file of the index: the sorted postings of one part.
  *
  * A posting is a term's hash whose lowest bits are the block's number in the part. */
-#ifndef LOGSHIP_MASTER_PAST_INDEX_FILE_H
-#define LOGSHIP_MASTER_PAST_INDEX_FILE_H
+#ifndef LOGSHIP_MASTER_PAST_INDEX_INDEX_FILE_H
+#define LOGSHIP_MASTER_PAST_INDEX_INDEX_FILE_H
 
 #include "base/error.h"
 

@@ -1,9 +1,9 @@
 /* The states around the changes of a page. Of each object only the events are read that its next change on the page
  * builds on, and each part of the log once for all objects. One thread. */
-#ifndef LOGSHIP_MASTER_PAST_PAGE_STATES_H
-#define LOGSHIP_MASTER_PAST_PAGE_STATES_H
+#ifndef LOGSHIP_MASTER_PAST_STATES_PAGE_STATES_H
+#define LOGSHIP_MASTER_PAST_STATES_PAGE_STATES_H
 
-#include "master/past/past_log.h"
+#include "master/past/index/past_log.h"
 
 struct page_states;
 
