@@ -34,9 +34,13 @@ set(state clean)
 if(changes)
   set(state dirty)
 endif()
+string(REGEX REPLACE "[-:Z]" "" time ${date})
+string(REPLACE T . time ${time})
+string(SUBSTRING ${commit} 0 8 short)
 file(CONFIGURE OUTPUT ${OUTPUT} CONTENT
 "#define LOGSHIP_VERSION \"${VERSION}\"
 #define LOGSHIP_COMMIT \"${commit}\"
 #define LOGSHIP_COMMIT_DATE \"${date}\"
+#define LOGSHIP_BUILD_VERSION \"${VERSION}+${time}.${short}\"
 #define LOGSHIP_TREE_STATE \"${state}\"
 ")

@@ -60,7 +60,8 @@ int main(int argc, char **argv)
         strcmp(argv[1], "help") == 0)
         return usage(stdout);
     if (strcmp(argv[1], "--version") == 0)
-        return puts("logship " LOGSHIP_VERSION " (commit " LOGSHIP_COMMIT ")") < 0;
+        return puts("logship " LOGSHIP_VERSION " (commit " LOGSHIP_COMMIT
+                    ")\nbuild " LOGSHIP_BUILD_VERSION) < 0;
     for (size_t i = 0; i < COUNT_OF(verbs); i++)
         if (strcmp(argv[1], verbs[i]->name) == 0) return verbs[i]->run(argc - 1, argv + 1);
     fprintf(stderr, "logship: there is no verb '%s'\n\n", argv[1]);

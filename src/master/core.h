@@ -17,6 +17,7 @@
 #include "master/members/corrected_clock.h"
 #include "master/members/disk_check.h"
 #include "master/members/key_check.h"
+#include "master/members/lag_check.h"
 #include "master/members/state_check.h"
 #include "proto/scalar/address.h"
 #include "raft/quorum.h"
@@ -143,6 +144,8 @@ struct core {
     struct concerns concerns;
     struct core_counts counts;
     struct disk_check disk_check;
+    struct lag_check lag_check;
+    uint64_t files_seen_ms; /* when its files were in their place last */
     struct key_check seal_check, account_check;
     struct state_check state_check;
     struct feed_publisher *feed_publisher;

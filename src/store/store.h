@@ -257,6 +257,9 @@ struct store_usage {
     bool ballast_spent;
 };
 struct store_usage store_usage(struct store *s); /* one statvfs: cheap enough for every tick */
+/* False: somebody has removed or moved the directory, or the newest segment. Writes to open files succeed all the same.
+ * Also false for a moment while the log is cut or replaced. */
+bool store_is_in_place(struct store *s);
 
 /* Reads everything: checksums, chain, joints of segments, hard state, identity, keyframes. Calls
  * report for each finding (damage true) and for progress. Returns 0 or E_CORRUPT. Reads each

@@ -43,7 +43,8 @@ class Installed(unittest.TestCase):
 
     def test_version_names_the_commit(self):
         commit = run("git", "rev-parse", "HEAD", cwd=TOP).strip()
-        self.assertIn(commit, run(self.logship, "--version"))
+        self.assertRegex(run(self.logship, "--version"),
+                         rf"^logship 0\.1\.0 \(commit {commit}\)\nbuild 0\.1\.0\+\d{{8}}\.\d{{6}}\.{commit[:8]}\n$")
 
     def package_version(self, source):
         script = source / "print.cmake"

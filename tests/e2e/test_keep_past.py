@@ -293,6 +293,40 @@ class KeepPast(unittest.TestCase):
         c.get(f"/logship/at/{then}{large[0]}")
         c.logship("verify", "--dir", c.dir)
 
+    def test_changes_that_are_kept_longer_have_no_room(self):
+        disk = self.small_disk()
+        c = self.start("--keyframe-entries", "100000", masters=1, dir=disk / "cluster")
+        self.write("POST", MAPS, config_map("large"))
+        for _ in range(28):
+            self.write("PATCH", MAPS + "/large", {"data": {"v": os.urandom(MIB // 4).hex()}})
+        self.leave_free(disk, 10)
+        self.restart("1s,people=1y", "m1")
+        until(lambda: "and of the changes that it keeps longer" in str(c.status()["concerns"]))
+
+        # No write is needed for another policy to apply, and its size bounds them.
+        self.restart("1s,size=3Mi,people=1y", "m1")
+        until(lambda: self.creating_gives(201))
+        until(lambda: "too small a size for the age of people" in str(c.status()["concerns"]))
+        self.assertIn(len(self.values("large")), (1, 2))
+
+    def test_a_follower_whose_disk_is_full_serves_nobody_until_it_has_room(self):
+        disk = self.small_disk()
+        c = self.start(masters=3)
+        c.kill("m3")
+        shutil.move(c.dir / "m3", disk)
+        (c.dir / "m3").symlink_to(disk / "m3")
+        self.write("POST", MAPS, config_map("without-m3"))  # so it does not lead
+        c.up()
+        (disk / "m3/ballast").unlink()
+        with open(disk / "other", "wb") as other:
+            os.posix_fallocate(other.fileno(), 0, shutil.disk_usage(disk).free)
+        self.create_large(2)
+        until(lambda: "m3: it is behind the other masters and its disk is full" in str(c.status()["concerns"]))
+        self.assertRegex(c.logship("status", "--dir", c.dir, check=False).stdout, r"\nm3 +NotReady .* of 100Mi ")
+        self.assertEqual(c.call("GET", MAPS + "/without-m3", master=3)[0], 503)
+        (disk / "other").unlink()
+        until(lambda: c.get(MAPS + "/large-3", master=3))
+
     def test_ages(self):
         c = self.start("--keep-past", "leases=1s", masters=1)
         old = self.write("POST", LEASES, {"metadata": {"name": "held"}, "spec": {"holderIdentity": "first-holder"}})
@@ -304,6 +338,7 @@ class KeepPast(unittest.TestCase):
         until(lambda: not [f for f in self.holders("first-holder") if "log" in f.parts])
         then = c.get(f"/logship/at/{old}{LEASES}/held")
         self.assertEqual(then["metadata"]["annotations"], {"past.logship/erased": "not kept"})
+        self.assertIn("some leases of that time is not kept", self.past("get", "leases", "--as-of", old).stderr)
         self.assertIn("(not kept)", c.logship("log", "--dir", c.dir, "--name", "held").stdout)
         self.assertIn(("first-value", "second-value"), self.values("settings"))
         self.assertIn("Leases is not kept", c.logship("verify", "--dir", c.dir).stdout)

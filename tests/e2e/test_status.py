@@ -43,6 +43,16 @@ class Status(unittest.TestCase):
         self.assertIn(f"Warning: https://127.0.0.1:{cluster.port} does not answer", broken.stderr)
         cluster.kill("m2")
         until(lambda: "there is no leader" in str(self.concerns(cluster)))
+        cluster.kill("m3")
+        self.assertIn("Nor does any other of the 3 masters", self.ask(cluster, "--dir", cluster.dir).stderr)
+
+    def test_a_master_whose_files_are_gone(self):
+        cluster = self.start(masters=1)
+        for gone in (cluster.dir / "m1", cluster.dir / "m1/log"):
+            gone.rename(cluster.dir / "aside")
+            until(lambda: "m1: its data directory, or the log in it, was removed" in str(self.concerns(cluster)))
+            (cluster.dir / "aside").rename(gone)
+            until(lambda: self.concerns(cluster) == [])
 
     def issue(self, cluster, name, days):
         """Gives a running master another certificate, as docs/install.md does it."""
@@ -69,6 +79,7 @@ class Status(unittest.TestCase):
 
     def test_mistakes_are_named(self):
         cluster = self.start(masters=1)
+        self.assertIn("nobody", self.ask(cluster, "--dir", cluster.dir, "--user", "nobody").stderr)
         for args, said in ((["--dir", "/nowhere"], "/nowhere is not the directory of a local cluster"),
                            (["--dir", cluster.dir, "-o", "table"], "--output can be json, not table")):
             done = self.ask(cluster, *args)

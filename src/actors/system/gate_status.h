@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 /* What is wrong with a master: sentences for the operator. */
-enum { GATE_CONCERNS_MAX = 24, GATE_CONCERN_TEXT = 480, GATE_TOLD_TEXT = 2048 };
+enum { GATE_CONCERNS_MAX = 26, GATE_CONCERN_TEXT = 480, GATE_TOLD_TEXT = 2048 };
 
 enum { GATE_MEMBERS_MAX = 9 };
 struct gate_member {

@@ -12,6 +12,7 @@
 #include "api/server/request_audit.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "proto/log/erased_entry.h"
 
 enum {
     LIST_PIECE = 64 * 1024,       /* written in one step */
@@ -222,6 +223,22 @@ static void list_convert(struct request *r, struct listing *l)
     request_convert(r, objects, count, list_converted);
 }
 
+/* Selectors and tables would show nothing of them, as if nothing had happened. */
+static void list_warn_of_expired(struct request *r, const struct snapshot *s)
+{
+    if (s->kind != kind_event && s->kind != kind_lease) return;
+    for (size_t i = 0; i < s->count; i++) {
+        const struct object *o = s->objects[i];
+        if (!body_has_expired(o->body) ||
+            (r->route.ns.p && !str_eq(istr_str(o->id->ns), r->route.ns)))
+            continue;
+        mem_auto char *text = mem_printf(
+            "the content of some %s of that time is not kept (--keep-past)", s->kind->resource);
+        reply_warn(r, str_of(text));
+        return;
+    }
+}
+
 static void list_answer(struct request *r, struct snapshot *s, uint64_t revision)
 {
     struct listing *l = r->state;
@@ -233,6 +250,7 @@ static void list_answer(struct request *r, struct snapshot *s, uint64_t revision
         list_convert(r, l);
         return;
     }
+    if (r->api->live && !l->next) list_warn_of_expired(r, s);
     size_t rest = s->count - l->next;
     l->page =
         mem_alloc(((l->limit && l->limit < rest ? l->limit : rest) + 1) * sizeof(struct object *));

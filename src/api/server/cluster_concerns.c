@@ -100,7 +100,9 @@ static void put_node(const struct gate_node *n, struct buf *lines)
     else
         buf_printf(lines, "node %s has never been ready", n->name);
     if (n->since[0]) buf_printf(lines, " since %s", n->since);
-    if (n->message[0]) buf_printf(lines, ": %s", n->message);
+    size_t length = strlen(n->message);
+    if (length)
+        buf_printf(lines, ": %.*s", (int)length - (n->message[length - 1] == '.'), n->message);
     buf_printf(lines, ". Look at 'kubectl describe node %s', and at the log of its agent\n",
                n->name);
 }

@@ -114,7 +114,7 @@ int access_find(const struct access_options *o, struct kubeconfig *files, struct
                 struct error *err)
 {
     unsigned count = 0;
-    const struct kube_choice choice = {o->context, o->cluster, NULL};
+    const struct kube_choice choice = {o->context, o->cluster, o->user};
     int rc = add_files(o, files, &count, err);
     if (!rc) rc = kubeconfig_choose(files, &choice, out, err);
     if (rc && !(is_plain(o) && !o->kubeconfig && !o->context && !o->cluster)) return rc;

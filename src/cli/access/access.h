@@ -9,7 +9,7 @@
 
 struct access_options { /* NULL: not given */
     const char *kubeconfig, *context, *cluster, *server, *token, *ca, *cert, *key, *tls_server_name,
-        *as;
+        *as, *user;
     struct option_list as_groups;
     bool insecure;
 };

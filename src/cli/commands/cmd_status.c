@@ -59,6 +59,7 @@ static int cmd_status(int argc, char **argv)
         {"dir", OPTION_TEXT, &a.dir, "DIR  the local cluster that 'logship up' keeps there", false},
         {"output", OPTION_TEXT, &a.output, "FORMAT  json", false},
         {"o", OPTION_TEXT, &a.output, "FORMAT  the same as --output", false},
+        {"user", OPTION_TEXT, &a.access.user, "NAME  this user of the kubeconfig", false},
         ACCESS_OPTIONS(a.access),
     };
     int rc = OPTIONS_PARSE("status", about, rows, argc, argv, NULL);

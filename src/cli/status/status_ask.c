@@ -23,7 +23,8 @@ static int ask_one(const struct access_options *o, struct status_answer *out, st
     return rc;
 }
 
-static int ask_others(const struct access_options *o, struct status_answer *out)
+/* *asked: how many there were. */
+static int ask_others(const struct access_options *o, struct status_answer *out, unsigned *asked)
 {
     struct kubeconfig *files = kubeconfig_new();
     struct kube_access found;
@@ -34,6 +35,7 @@ static int ask_others(const struct access_options *o, struct status_answer *out)
         struct access_options other = *o;
         other.context = context;
         other.server = other.cluster = NULL;
+        ++*asked;
         if (ask_one(&other, out, NULL) == 0) break;
     }
     rc = rc || !context ? E_NOTFOUND : 0;
@@ -44,9 +46,15 @@ static int ask_others(const struct access_options *o, struct status_answer *out)
 int status_ask(const struct access_options *o, struct status_answer *out, struct error *err)
 {
     *out = (struct status_answer){0};
+    unsigned asked = 0;
     int rc = ask_one(o, out, &out->failed);
     /* Not if the master has answered, with whatever it was. */
-    if (rc && !out->document.status && ask_others(o, out) == 0) return 0;
+    if (rc && !out->document.status && ask_others(o, out, &asked) == 0) return 0;
+    if (asked && !out->document.status)
+        return error_set(err, rc,
+                         "%.*s\n  Nor does any other of the %u masters of the kubeconfig. Start "
+                         "them; their logs say why they ended.",
+                         (int)strcspn(out->failed.text, "\n"), out->failed.text, asked + 1);
     if (rc && err) *err = out->failed;
     return rc;
 }

@@ -98,8 +98,9 @@ static void put_disk(struct grid *g, struct mp master)
         return;
     }
     double percent = free * 100 / size;
-    grid_printf(g, percent <= LITTLE ? GRID_RED : GRID_PLAIN, "%.0f%% of %.1fGi", percent,
-                size / (1 << 30));
+    bool small = size < 1 << 30;
+    grid_printf(g, percent <= LITTLE ? GRID_RED : GRID_PLAIN, "%.0f%% of %.*f%s", percent, !small,
+                size / (small ? 1 << 20 : 1 << 30), small ? "Mi" : "Gi");
 }
 
 static void put_forecast(struct grid *g, struct mp master)

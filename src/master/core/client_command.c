@@ -57,6 +57,7 @@ static void client_command_refuse(struct client_command *x, int http, const char
 
 static void client_command_give_up(struct client_command *x)
 {
+    x->core->counts.failed_proposals++;
     if (x->undecided)
         client_command_refuse(x, 504, "Timeout",
                               "no leader has confirmed this: it may have been done, or may yet be; "

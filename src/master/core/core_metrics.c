@@ -32,7 +32,8 @@ static void put_quorum(const struct core *core, struct buf *out)
          "Log entries of this master that no majority has yet.",
          q.last_index > q.commit_index ? q.last_index - q.commit_index : 0},
         {"etcd_server_proposals_failed_total", "counter",
-         "Log entries that this master could not get committed.", core->counts.failed_proposals},
+         "Log entries and writes of clients that this master could not get committed.",
+         core->counts.failed_proposals},
     };
     for (size_t i = 0; i < COUNT_OF(figures); i++)
         metric_put(out, figures[i].name, figures[i].type, figures[i].help,

@@ -1,15 +1,16 @@
 /* Keeps the last room on the disk for what the cluster does by itself, and tells the operator long
- * before. */
+ * before; also when the data are gone, or fall behind. */
 #include "master/core/core_internal.h"
 
 static const char *const disk_texts[] = {
     [DISK_FIFTH_FREE] = "a fifth of the disk with its data is free, or less",
     [DISK_TENTH_FREE] = "a tenth of the disk with its data is free, or less",
-    [DISK_LOW] = "the disk with its data is nearly full, so clients can only delete and change "
+    [DISK_LOW] = "the disk with its data is nearly full, so while it leads clients can only delete "
+                 "and change "
                  "statuses. Controllers and their Leases go on",
     [DISK_SCARCE] =
         "the disk with its data is full but for a small rest, which is kept for deletions "
-        "and statuses. Controllers cannot go on: Services may keep old endpoints",
+        "and statuses. While it leads, controllers cannot go on: Services may keep old endpoints",
 };
 
 /* In steps, so that the log does not repeat it with each new measurement. */
@@ -31,11 +32,49 @@ static void disk_growth_tick(struct core *core)
     concern_clear(&core->concerns, CONCERN_DISK_GROWTH);
 }
 
+static void disk_files_tick(struct core *core)
+{
+    enum { LOOK_MS = 1000, MISSING_MS = 5000 };
+    uint64_t now_ms = core_now_ms(core);
+    if (core->files_seen_ms && now_ms - core->files_seen_ms < LOOK_MS) return;
+    if (!core->files_seen_ms || store_is_in_place(core->store)) core->files_seen_ms = now_ms;
+    if (now_ms - core->files_seen_ms < MISSING_MS)
+        concern_clear(&core->concerns, CONCERN_FILES_GONE);
+    else
+        concern_raise(&core->concerns, CONCERN_FILES_GONE, CONCERN_LEADS_NOT,
+                      "its data directory, or the log in it, was removed or moved: it will have no "
+                      "data after a restart. "
+                      "Put the files back. If they are lost, replace this master. If it is the "
+                      "only one, save what is needed "
+                      "with kubectl while it still runs, and restore a backup");
+}
+
+/* A follower that cannot store entries would let reads wait in vain, and watches grow stale. */
+static void disk_lag_tick(struct core *core, bool is_low)
+{
+    enum { FULL_MS = 5000, SLOW_MS = 30 * 1000 };
+    uint64_t lag_ms = lag_check_update(&core->lag_check, core->world->revision,
+                                       members_newest_revision(&core->members), core_now_ms(core));
+    if (is_low && lag_ms >= FULL_MS)
+        concern_raise(&core->concerns, CONCERN_BEHIND, CONCERN_SERVES_NOT,
+                      "it is behind the other masters and its disk is full, so it serves no "
+                      "clients. Make room there: then it catches up");
+    else if (lag_ms >= SLOW_MS)
+        concern_raise(&core->concerns, CONCERN_BEHIND, CONCERN_NOTED,
+                      "it is more than half a minute behind the other masters, so its clients "
+                      "wait. Unless it has just joined or "
+                      "come back, look at its disk, its network and its log");
+    else
+        concern_clear(&core->concerns, CONCERN_BEHIND);
+}
+
 void disk_space_tick(struct core *core)
 {
     disk_growth_tick(core);
+    disk_files_tick(core);
     struct store_usage usage = store_usage(core->store);
     enum disk_level level = disk_check_update(&core->disk_check, &usage, core_now_ms(core));
+    disk_lag_tick(core, usage.low);
     system_set_space(core->system, usage.scarce ? SYSTEM_SPACE_SCARCE
                                    : usage.low  ? SYSTEM_SPACE_LOW
                                                 : SYSTEM_SPACE_ENOUGH);

@@ -7,11 +7,13 @@
 #include "master/retention/drop.h"
 #include "master/retention/drop_plan.h"
 #include "master/retention/expiry_plan.h"
+#include "proto/scalar/timefmt.h"
 
 enum {
     LOOK_MS = 1000,
     RETRY_MS = 5000,
     LOW_PAUSE_LOOKS = 10,
+    FULL_RETRY_MS = 60 * 1000,
     DIFFER_MS = 30 * 1000, /* masters are restarted with another option one after the other */
 };
 
@@ -29,6 +31,8 @@ struct retention_job {
     struct past_drop drop;
     struct buf erasures;
     bool lacked_room; /* at the last try */
+    uint64_t free_then,
+        full_due_ms; /* the disk's bytes before that try; when to try with no more */
     /* Deciding. */
     struct drop_look look;
     uint64_t last_drop;            /* the world's, when the look began */
@@ -72,10 +76,11 @@ static void job_end(struct retention_job *job)
     else if (job->status != E_BUSY &&
              job->status != E_GONE) /* these pass: the log has changed meanwhile */
         concern_raise(&core->concerns, CONCERN_KEEP_PAST, CONCERN_NOTED,
-                      "it cannot drop its old past: %.300s. %s", job->err.text,
+                      "it cannot drop its old past: %.280s. %s", job->err.text,
                       job->status == E_CORRUPT ? "Replace it with 'logship master replace'"
                       : job->status == E_FULL
-                          ? "Make room for a copy of its state, or delete large objects"
+                          ? "Make room for a copy of its state and of the changes that it keeps "
+                            "longer, delete large objects, or keep less with --keep-past"
                           : "It tries again");
 }
 
@@ -105,6 +110,7 @@ static void drop_done(struct bulk_job *bulk, int ran)
     }
     if (!job->status) job->done = job->drop.decided;
     job->lacked_room = job->status == E_FULL;
+    job->full_due_ms = job->lacked_room ? core_now_ms(job->core) + FULL_RETRY_MS : 0;
     job_end(job);
 }
 
@@ -124,10 +130,26 @@ static void drop_rolled(struct disk_job *roll, int status)
         job_submit(job, drop_work, drop_done);
 }
 
+/* A try without room fills the disk for a moment, and clients are refused meanwhile. */
+static bool drop_is_hopeless(const struct retention_job *job, uint64_t free_bytes)
+{
+    enum { GAIN = 256 << 10 };
+    return core_now_ms(job->core) < job->full_due_ms &&
+           job->drop.decided == job->core->world->drop.revision &&
+           free_bytes < job->free_then + GAIN;
+}
+
 static void drop_begin(struct retention_job *job)
 {
     struct core *core = job->core;
     const struct world *w = core->world;
+    uint64_t free_bytes = store_usage(core->store).disk_free_bytes;
+    if (drop_is_hopeless(job, free_bytes)) {
+        job->lacked_room = true;
+        job->due_ms = core_now_ms(core) + RETRY_MS;
+        return;
+    }
+    job->free_then = free_bytes;
     if (!past_drop_read(doc_root(w->drop.body), &job->drop)) {
         job->done = w->drop.revision; /* no leader writes such a one */
         return;
@@ -209,6 +231,21 @@ static bool kinds_are_named_right(struct retention_job *job)
     return true;
 }
 
+/* The last drop has left out changes that are younger than their age. */
+static void check_kept_have_room(struct retention_job *job)
+{
+    struct core *core = job->core;
+    const struct kept_rule *rule =
+        keep_policy_find_cut(&job->policy, &job->drop, core->clock.host.wall_ms(&core->clock.host));
+    char time[TIME_TEXT];
+    if (!rule) return concern_clear(&core->concerns, CONCERN_KEEP_PAST_ROOM);
+    time_format_s(rule->since_ms / 1000, time);
+    concern_raise(&core->concerns, CONCERN_KEEP_PAST_ROOM, CONCERN_NOTED,
+                  "its --keep-past has too small a size for the age of %s: such changes from "
+                  "before %s are lost. Raise the size, or shorten that age",
+                  rule->what, time);
+}
+
 static void plan_end(struct retention_job *job, bool recorded)
 {
     if (job->expiry.policy && recorded) {
@@ -281,6 +318,7 @@ static void plan_begin(struct retention_job *job)
                                    .now_ms = core->clock.host.wall_ms(&core->clock.host),
                                    .committed = core->world->index,
                                    .stuck = job->last_drop > job->done ? job->drop.revision : 0};
+    job->look.has_other_policy = strcmp(job->drop.policy, job->policy.text) != 0;
     job->lacked_room = false;
     if (core->disk_check.level >= DISK_LOW && job->began_ms >= job->low_due_ms) {
         struct store_usage disk = store_usage(core->store);
@@ -303,6 +341,7 @@ void retention_job_tick(struct retention_job *job)
     struct core *core = job->core;
     const struct world *w = core->world;
     bool agreed = job->policy.text[0] && masters_agree(job) && kinds_are_named_right(job);
+    check_kept_have_room(job);
     if (job->running || core->stopping || core->rewrites_files || core_now_ms(core) < job->due_ms)
         return;
     if (store_bounds(core->store).last_index < w->index) return;

@@ -107,10 +107,8 @@ int replay_write_keyframe(struct world *w, struct store *s, const struct keyfram
 
 static int count_record(void *ctx, struct str record, struct error *err)
 {
-    enum { PAGE = 4096, HEAD = 24 }; /* LMDB gives long records pages of their own */
-    size_t n = record.n + HEAD;
     (void)err;
-    *(uint64_t *)ctx += n > PAGE / 2 ? (n + PAGE - 1) / PAGE * PAGE : n + n / 4;
+    *(uint64_t *)ctx += keyframe_record_bytes(record.n);
     return 0;
 }
 

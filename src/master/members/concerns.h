@@ -15,6 +15,8 @@ enum concern {
     CONCERN_FOUNDING,          /* its directory is empty */
     CONCERN_DISK,              /* its disk is nearly full */
     CONCERN_DISK_GROWTH,       /* or will be soon */
+    CONCERN_FILES_GONE,        /* its directory was removed or moved */
+    CONCERN_BEHIND,            /* it lacks changes that the others have had for a while */
     CONCERN_DAMAGE,            /* files on its disk are damaged */
     CONCERN_CERTIFICATE,       /* its certificate expires soon */
     CONCERN_AUTHORITY,         /* or that of the authority that signed it */
@@ -26,6 +28,7 @@ enum concern {
     CONCERN_KEEP_PAST, /* the past is not dropped as --keep-past says */
     CONCERN_KEEP_PAST_DIFFERS, /* or masters differ in that option */
     CONCERN_KEEP_PAST_KIND,    /* or it has a wrong name for a custom kind */
+    CONCERN_KEEP_PAST_ROOM,    /* or its size cuts the changes that are kept longer */
     CONCERN_LOST_PAST,         /* it lacks some that the others keep */
     CONCERN_COUNT
 };

@@ -73,9 +73,21 @@ uint32_t members_gone(struct members *m, uint64_t now_ms)
         struct member *p = &m->slots[i];
         if (!members_is_peer(m, i)) continue;
         if (!p->seen_ms || (p->up && !p->known)) p->seen_ms = now_ms;
-        if (now_ms - p->seen_ms >= MEMBERS_GONE_MS) gone |= (uint32_t)1 << i;
+        if (!p->served_ms || !p->facts.not_serving || !p->known) p->served_ms = p->seen_ms;
+        if (now_ms - p->served_ms >= MEMBERS_GONE_MS) gone |= (uint32_t)1 << i;
     }
     return gone;
+}
+
+uint64_t members_newest_revision(const struct members *m)
+{
+    uint64_t newest = 0;
+    for (unsigned i = 0; i < m->count; i++) {
+        const struct member *p = &m->slots[i];
+        if (members_is_peer(m, i) && p->up && p->known && p->facts.revision > newest)
+            newest = p->facts.revision;
+    }
+    return newest;
 }
 
 bool member_is_silent(const struct member *p, uint64_t now_ms)

@@ -18,9 +18,10 @@ struct member {
     bool known;     /* has sent facts since it was connected */
     uint64_t up_ms; /* monotonic time since which it is connected */
     struct facts facts;
-    uint64_t heard_ms; /* monotonic time of the last facts */
-    uint64_t seen_ms;  /* when it last answered; at first, when this master began to look */
-    bool told;         /* it has our facts as they are now, but for the clock and the state */
+    uint64_t heard_ms;  /* monotonic time of the last facts */
+    uint64_t seen_ms;   /* when it last answered; at first, when this master began to look */
+    uint64_t served_ms; /* when it last did not refuse clients */
+    bool told;          /* it has our facts as they are now, but for the clock and the state */
     uint64_t told_ms;
 };
 
@@ -48,8 +49,9 @@ bool members_take_due(struct members *m, uint64_t slot, uint64_t now_ms);
 void members_changed(struct members *m); /* our own facts: everyone gets them at the next tick */
 /* False: the message holds no facts. */
 bool members_receive(struct members *m, uint64_t slot, struct str message, uint64_t now_ms);
-/* Those that have not answered for MEMBERS_GONE_MS: bit k-1 for slot k. Call it with every tick. */
+/* Those that have not answered, or not served clients, for MEMBERS_GONE_MS: bit k-1 for slot k. Call it with every tick. */
 uint32_t members_gone(struct members *m, uint64_t now_ms);
+uint64_t members_newest_revision(const struct members *m); /* of those that are connected */
 /* All masters read entries that list them, by what each said last. False while one has said nothing. */
 bool members_know_lists(const struct members *m);
 /* The newest format of the log that all masters know; 1 while one has not said it, also after it was

@@ -30,20 +30,48 @@ static int put_state(struct kept_writer *k, struct world *w)
     return replay_save_state(w, k->out, k->err);
 }
 
-/* Changes that are kept need all entries that go; the state alone is made from the nearest keyframe. */
-static int put_rest(struct kept_writer *k, uint64_t last)
+/* Changes that are kept need all entries that go; the state alone is made from the nearest keyframe. *out is to be
+ * closed, also after an error. */
+static int put_changes(struct kept_writer *k, uint64_t last, struct replay **out)
 {
     struct keyframe_place old = {0};
-    struct replay *r;
     bool keeps = k->drop.rule_count;
-    int rc = keyframe_find_base(k->store, &old, k->err);
-    if (!rc || rc == E_NOTFOUND)
-        rc = replay_open(&r, k->store, keeps ? old.revision : k->drop.revision, k->err);
+    int rc = kept_writer_begin(k);
+    if (!rc && (rc = keyframe_find_base(k->store, &old, k->err)) == E_NOTFOUND) rc = 0;
+    if (!rc) rc = replay_open(out, k->store, keeps ? old.revision : k->drop.revision, k->err);
     if (rc) return rc;
-    replay_trust(r, last);
-    rc = keeps ? fold_and_keep(k, replay_world(r), last) : replay_to(r, k->drop.revision, k->err);
-    if (!rc) rc = put_state(k, replay_world(r));
+    replay_trust(*out, last);
+    return keeps ? fold_and_keep(k, replay_world(*out), last)
+                 : replay_to(*out, k->drop.revision, k->err);
+}
+
+/* Leaves out the oldest changes until the rest has room. Returns the bytes of the rest. */
+static uint64_t limit_changes(const struct buf *sizes, struct past_drop *d)
+{
+    const struct kept_size *all = (const struct kept_size *)sizes->data;
+    size_t first = sizes->len / sizeof *all;
+    uint64_t bytes = 0;
+    while (first && bytes + all[first - 1].bytes <= d->kept_bytes) bytes += all[--first].bytes;
+    for (unsigned i = 0; first && i < d->rule_count; i++)
+        if (d->rules[i].since_ms <= all[first - 1].time_ms)
+            d->rules[i].since_ms = all[first - 1].time_ms + 1;
+    return bytes;
+}
+
+int base_keyframe_measure(struct store *s, struct past_drop *drop, uint64_t last, uint64_t *bytes,
+                          struct error *err)
+{
+    struct kept_writer k = {.store = s, .drop = *drop, .err = err};
+    struct replay *r = NULL;
+    if (!drop->kept_bytes) k.drop.rule_count = 0; /* they have room anyway */
+    int rc = put_changes(&k, last, &r);
+    if (!rc) {
+        drop->state = replay_world(r)->digest;
+        uint64_t changes = limit_changes(&k.sizes, drop);
+        if (bytes) *bytes = changes + replay_state_bytes(replay_world(r));
+    }
     replay_close(r);
+    kept_writer_free(&k);
     return rc;
 }
 
@@ -54,10 +82,12 @@ int base_keyframe_write(struct store *s, const struct past_drop *drop, uint64_t 
         .revision = drop->revision, .index = last, .time_ms = drop->time_ms, .state = drop->state};
     struct kept_writer k = {.store = s, .drop = *drop, .err = err};
     struct keyframe_masters masters;
+    struct replay *r = NULL;
     int rc = keyframe_masters_find(&masters, s, &meta, err);
     if (!rc) rc = keyframe_create(s, &meta, &k.out, err);
-    if (!rc) rc = kept_writer_begin(&k);
-    if (!rc) rc = put_rest(&k, last);
+    if (!rc) rc = put_changes(&k, last, &r);
+    if (!rc) rc = put_state(&k, replay_world(r));
+    replay_close(r);
     kept_writer_free(&k);
     keyframe_masters_free(&masters);
     if (!rc) return keyframe_finish(k.out, err);

@@ -1,7 +1,9 @@
 #include "master/retention/drop_plan.h"
 
 #include "master/evidence/head.h"
-#include "master/history/replay.h"
+#include "master/retention/base_keyframe.h"
+#include "proto/log/event.h"
+#include "store/keyframe/keyframe.h"
 
 #include <stdio.h>
 
@@ -46,21 +48,6 @@ static int find_by_size(struct store *s, uint64_t size, uint64_t *out, struct er
     return store_log_bytes(s) > room ? store_find_bytes(s, room - room / 8, out, err) : 0;
 }
 
-/* bytes: of the state, or NULL. */
-static int find_state(struct store *s, uint64_t committed, struct past_drop *d, uint64_t *bytes,
-                      struct error *err)
-{
-    struct replay *r;
-    int rc = replay_open(&r, s, d->revision, err);
-    if (rc) return rc;
-    replay_trust(r, committed);
-    rc = replay_to(r, d->revision, err);
-    d->state = replay_world(r)->digest;
-    if (!rc && bytes) *bytes = replay_state_bytes(replay_world(r));
-    replay_close(r);
-    return rc;
-}
-
 static void add_rules(const struct keep_policy *p, int64_t now_ms, struct past_drop *d)
 {
     for (unsigned i = 0; i < p->rule_count; i++) {
@@ -72,7 +59,7 @@ static void add_rules(const struct keep_policy *p, int64_t now_ms, struct past_d
     }
 }
 
-/* Of the entries up to `last`. With `most`, only if the state there takes no more bytes. */
+/* Of the entries up to `last`. With `most`, only if the base there takes no more bytes. */
 static int plan_up_to(const struct drop_look *l, uint64_t last, uint64_t most, struct doc **out,
                       struct error *err)
 {
@@ -86,7 +73,7 @@ static int plan_up_to(const struct drop_look *l, uint64_t last, uint64_t most, s
         .revision = head.revision, .time_ms = head.time_ms, .kept_bytes = p->bytes / 2};
     memcpy(d.policy, p->text, sizeof d.policy);
     add_rules(p, l->now_ms, &d);
-    rc = find_state(l->store, l->committed, &d, most ? &bytes : NULL, err);
+    rc = base_keyframe_measure(l->store, &d, last, most ? &bytes : NULL, err);
     if (rc || bytes > most) return rc;
     past_drop_write(&d, &body);
     *out = doc_new(body.data, body.len);
@@ -119,11 +106,20 @@ static int plan_all(const struct drop_look *l, struct doc **out, struct error *e
                       err);
 }
 
+/* The same drop by the present policy, which may keep less. */
+static int plan_again(const struct drop_look *l, struct doc **out, struct error *err)
+{
+    uint64_t last;
+    int rc = store_find_revision(l->store, l->stuck, &last, err);
+    return rc ? rc : plan_up_to(l, last, 0, out, err);
+}
+
 int drop_plan(const struct drop_look *l, struct doc **out, struct error *err)
 {
     struct record oldest;
     *out = NULL;
     if (l->policy->age_ms == KEEP_FOREVER && !l->policy->bytes) return 0;
+    if (l->stuck && l->has_other_policy) return plan_again(l, out, err);
     int rc = find_oldest_change(l, &oldest, err);
     if (rc || oldest.index > l->committed) return rc == E_NOTFOUND ? 0 : rc;
     if (l->stuck) rc = plan_all(l, out, err);

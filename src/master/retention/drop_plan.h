@@ -17,6 +17,7 @@ struct drop_look {
      * together with the base, and that frees half of both. So the room of deleted objects comes back, which else would
      * take as many new changes as the log holds. To find that out folds the whole state. */
     uint64_t free_bytes;
+    bool has_other_policy; /* than that by which the stuck drop was decided */
 };
 
 /* *out: the body of a PastDropped, or NULL: nothing is due, which is found quickly. */

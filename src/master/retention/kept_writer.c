@@ -4,9 +4,17 @@
 
 static int put_record(struct kept_writer *k)
 {
-    int rc = keyframe_add(k->out, buf_str(&k->record), k->err);
+    int rc = k->out ? keyframe_add(k->out, buf_str(&k->record), k->err) : 0;
     buf_clear(&k->record);
     return rc;
+}
+
+static int put_change(struct kept_writer *k, struct str record)
+{
+    if (k->out) return keyframe_add(k->out, record, k->err);
+    const struct kept_size size = {k->time_ms, keyframe_record_bytes(record.n)};
+    buf_append(&k->sizes, &size, sizeof size);
+    return 0;
 }
 
 static bool is_by_people(struct kept_writer *k, const struct txn *txn, const struct event *e)
@@ -58,30 +66,6 @@ static int next_old(struct kept_writer *k, struct kept_past *old)
         if (!rc) rc = kept_change_find(&c, note_kept, NULL, k, k->err);
     }
     k->status = 0;
-    return rc;
-}
-
-/* Goes through them until they have more than `most` bytes. */
-static int measure_old(struct kept_writer *k, uint64_t revision, uint64_t most, uint64_t *bytes)
-{
-    struct kept_past old;
-    int rc = kept_past_open_at(&old, k->store, revision, k->err);
-    if (rc) return rc;
-    for (*bytes = 0; *bytes < most && !(rc = next_old(k, &old));) *bytes += old.record.n;
-    kept_past_close(&old);
-    return rc == E_NOTFOUND ? 0 : rc;
-}
-
-/* The oldest ones go if they have too little room. */
-static int limit_rules(struct kept_writer *k, const struct kept_past *old)
-{
-    uint64_t bytes = 0, room = k->drop.kept_bytes;
-    for (unsigned i = 0; i < k->drop.rule_count; i++) limit_rule(&k->drop.rules[i], old);
-    int rc = room ? measure_old(k, old->revision, UINT64_MAX, &bytes) : 0;
-    if (rc || bytes <= room) return rc;
-    rc = measure_old(k, old->revision, bytes - room, &bytes);
-    for (unsigned i = 0; i < k->drop.rule_count; i++)
-        if (k->drop.rules[i].since_ms <= k->time_ms) k->drop.rules[i].since_ms = k->time_ms + 1;
     return rc;
 }
 
@@ -149,7 +133,7 @@ static int put_callers(struct kept_writer *k, struct kept_past *old)
 static int put_old_changes(struct kept_writer *k, struct kept_past *old)
 {
     int rc = 0;
-    while (!rc && !(rc = next_old(k, old))) rc = keyframe_add(k->out, old->record, k->err);
+    while (!rc && !(rc = next_old(k, old))) rc = put_change(k, old->record);
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
@@ -164,12 +148,13 @@ int kept_writer_begin(struct kept_writer *k)
     }
     int rc = kept_past_open(&old, k->store, k->err);
     if (rc && rc != E_NOTFOUND) return rc;
-    rc = old.keyframe ? limit_rules(k, &old) : 0;
+    for (unsigned i = 0; old.keyframe && i < k->drop.rule_count; i++)
+        limit_rule(&k->drop.rules[i], &old);
     mp_put_array(&k->record, 2);
     mp_put_z(&k->record, BASE_RECORD_DROP);
     past_drop_write(&k->drop, &k->record);
-    if (!rc) rc = put_record(k);
-    if (!rc) rc = put_callers(k, &old);
+    rc = put_record(k);
+    if (!rc && k->out) rc = put_callers(k, &old);
     if (!rc && old.keyframe) rc = put_old_changes(k, &old);
     kept_past_close(&old);
     return rc;
@@ -204,7 +189,8 @@ static void put_events(struct kept_writer *k, const struct change *change)
         bool same = change && c.revision == change->revision;
         kept_change_write(&c, same ? change->before : NULL, same ? change->after : NULL,
                           &k->record);
-        k->status = put_record(k);
+        k->status = put_change(k, buf_str(&k->record));
+        buf_clear(&k->record);
     }
 }
 
@@ -235,4 +221,5 @@ void kept_writer_free(struct kept_writer *k)
     caller_finder_clear(&k->callers);
     buf_free(&k->record);
     buf_free(&k->entries);
+    buf_free(&k->sizes);
 }

@@ -7,10 +7,16 @@
 #include "master/history/caller_finder.h"
 #include "master/history/kept_past.h"
 
+struct kept_size {
+    int64_t time_ms;
+    uint64_t bytes;
+};
+
 struct kept_writer {
     struct store *store;
-    struct keyframe_writer *out;
-    struct past_drop drop; /* its rules say since when this master really has such changes */
+    struct keyframe_writer *out; /* NULL: it only measures */
+    struct buf sizes;            /* then a struct kept_size for each change, from the oldest on */
+    struct past_drop drop;       /* its rules say since when this master really has such changes */
     struct error *err;
     const struct kind *kinds[KEPT_RULES_MAX]; /* by rule; NULL: people */
     struct caller_finder callers;

@@ -99,3 +99,15 @@ int keep_policy_parse(const char *text, struct keep_policy *out, struct error *e
     for (unsigned i = 0; !rc && i < out->rule_count; i++) rc = place_rule(out, &out->rules[i], err);
     return rc;
 }
+
+const struct kept_rule *keep_policy_find_cut(const struct keep_policy *p, const struct past_drop *d,
+                                             int64_t now_ms)
+{
+    if (!d->kept_bytes || strcmp(d->policy, p->text) != 0) return NULL;
+    for (unsigned i = 0, k = 0; i < p->rule_count && k < d->rule_count; i++) {
+        if (p->rules[i].expires) continue;
+        const struct kept_rule *rule = &d->rules[k++];
+        if (rule->since_ms && now_ms - rule->since_ms < p->rules[i].age_ms) return rule;
+    }
+    return NULL;
+}

@@ -30,5 +30,8 @@ struct keep_policy {
 int keep_policy_parse(const char *text, struct keep_policy *out, struct error *err);
 /* What is older than its age goes within this time: each drop writes the whole state, so they are not frequent. */
 int64_t keep_slack_ms(int64_t age_ms);
+/* A rule of this drop that the size has made shorter than the policy's age, or NULL. */
+const struct kept_rule *keep_policy_find_cut(const struct keep_policy *p, const struct past_drop *d,
+                                             int64_t now_ms);
 
 #endif

@@ -23,7 +23,7 @@ struct past_drop {
     uint64_t revision;           /* the last one that goes: the end of an entry */
     int64_t time_ms;             /* of that entry */
     struct digest state;         /* at that revision, so that the chain proves the base keyframe */
-    uint64_t kept_bytes;         /* changes that were kept before get this much room; 0: any */
+    uint64_t kept_bytes;         /* the room that its rules were made to fit; 0: any */
     struct kept_rule rules[KEPT_RULES_MAX];
     unsigned rule_count;
     uint64_t decided; /* in a base keyframe: the revision of the event */

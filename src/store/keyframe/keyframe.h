@@ -25,6 +25,7 @@ struct keyframe_meta {
 struct keyframe_writer;
 int keyframe_create(struct store *s, const struct keyframe_meta *meta, struct keyframe_writer **out,
                     struct error *err);
+uint64_t keyframe_record_bytes(size_t n); /* about what a record of this length takes in the file */
 int keyframe_add(struct keyframe_writer *w, struct str record, struct error *err);
 /* Gives the file its name. Frees the writer in any case. */
 int keyframe_finish(struct keyframe_writer *w, struct error *err);

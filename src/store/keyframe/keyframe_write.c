@@ -66,6 +66,13 @@ static int writer_commit(struct keyframe_writer *w, struct error *err)
     return rc ? writer_lmdb(w, rc, err) : 0;
 }
 
+uint64_t keyframe_record_bytes(size_t n)
+{
+    enum { PAGE = 4096, HEAD = 24 }; /* LMDB gives long records pages of their own */
+    n += HEAD;
+    return n > PAGE / 2 ? (n + PAGE - 1) / PAGE * PAGE : n + n / 4;
+}
+
 int keyframe_add(struct keyframe_writer *w, struct str record, struct error *err)
 {
     int rc = 0;

@@ -86,6 +86,16 @@ static bool store_has(const struct store *s, const char *name)
     return files_exists(path);
 }
 
+bool store_is_in_place(struct store *s)
+{
+    struct stat st;
+    if (stat(s->dir, &st) || st.st_dev != s->device || st.st_ino != s->inode) return false;
+    pthread_mutex_lock(&s->lock);
+    mem_auto char *newest = s->count ? mem_strdup(s->segments[s->count - 1]->path) : NULL;
+    pthread_mutex_unlock(&s->lock);
+    return newest && files_exists(newest);
+}
+
 static int store_count_segments(struct store *s, size_t *n, struct error *err)
 {
     *n = 0;

@@ -1,4 +1,5 @@
 /* What masters tell each other about themselves (master/members). */
+#include "master/members/lag_check.h"
 #include "master/members/members.h"
 #include "proto/codec/mp.h"
 
@@ -202,9 +203,38 @@ static void a_master_is_gone_when_it_has_not_answered_for_a_while(void **state)
     assert_int_equal(members_gone(&m, t + 2 * MEMBERS_GONE_MS), 1 << 2);
 }
 
+static void a_master_is_gone_when_it_has_refused_clients_for_a_while(void **state)
+{
+    (void)state;
+    struct members m;
+    members_init(&m, 1, 2);
+    members_connection(&m, 2, true, 1000);
+    for (uint64_t t = 1000; t <= 12000; t += 1000) {
+        buf_auto struct buf message = BUF_INIT;
+        const struct facts facts = {.not_serving = t > 2000 && t < 10000};
+        assert_true(members_receive(&m, 2, written(&facts, &message), t));
+        assert_int_equal(members_gone(&m, t),
+                         t >= 2000 + MEMBERS_GONE_MS && t < 10000 ? 1 << 1 : 0);
+    }
+}
+
+static void the_lag_is_the_age_of_a_change_that_is_still_missing(void **state)
+{
+    (void)state;
+    struct lag_check c = {0};
+    assert_int_equal(lag_check_update(&c, 5, 0, 1000), 0); /* nobody has told anything */
+    assert_int_equal(lag_check_update(&c, 5, 9, 60000), 0);
+    assert_int_equal(lag_check_update(&c, 8, 20, 63000), 3000);
+    assert_int_equal(lag_check_update(&c, 9, 30, 64000),
+                     0); /* always a little behind, as under load */
+    assert_int_equal(lag_check_update(&c, 9, 0, 70000), 6000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_master_is_gone_when_it_has_refused_clients_for_a_while),
+        cmocka_unit_test(the_lag_is_the_age_of_a_change_that_is_still_missing),
         cmocka_unit_test(facts_arrive_as_they_were_sent),
         cmocka_unit_test(unknown_facts_are_passed_over_and_missing_ones_are_zero),
         cmocka_unit_test(other_messages_and_damaged_ones_are_no_facts),

@@ -9,13 +9,14 @@
 #include "master/retention/make_room.h"
 #include "proto/record/record.h"
 
-enum { STEP_MS = 1000, VALUE_BYTES = 2000 };
+enum { STEP_MS = 1000, VALUE_BYTES = 2000, BASE_REST = 64 << 10 /* beside the changes */ };
 
 struct scene {
     struct scratch *t;
     struct callers_known callers;
     uint64_t revision;          /* each has an entry of its own, a second after the one before */
     uint64_t stuck, free_bytes; /* see drop_look */
+    bool has_other_policy;
 };
 
 static struct keep_policy policy_of(const char *text)
@@ -106,8 +107,10 @@ static bool decide(struct scene *s, const char *policy, int64_t later_ms, struct
     struct keep_policy p = policy_of(policy);
     struct event e = {
         .type = EVENT_PAST_DROPPED, .kind = kind_namespace, .name = STR("kube-system")};
-    const struct drop_look look = {t->store,    &p,       (int64_t)s->revision * STEP_MS + later_ms,
-                                   s->revision, s->stuck, s->free_bytes};
+    const struct drop_look look = {
+        t->store,           &p,       (int64_t)s->revision * STEP_MS + later_ms,
+        s->revision,        s->stuck, s->free_bytes,
+        s->has_other_policy};
     assert_ok(t, drop_plan(&look, &e.body, &t->err));
     if (!e.body) return false;
     assert_true(past_drop_read(doc_root(e.body), out));
@@ -205,8 +208,27 @@ static void a_size_bounds_the_log_and_what_is_kept_longer(void **state)
     }
     assert_ok(t, keyframe_find_base(t->store, &base, &t->err));
     assert_in_range(store_log_bytes(t->store), 1 << 18, 1 << 19);
-    assert_in_range(base.bytes, 1 << 19, 2 << 20);
+    assert_in_range(base.bytes, 1 << 18, (1 << 19) + BASE_REST);
     assert_true(expect_kept(t) > 500);
+    callers_forget(&s.callers);
+}
+
+static void a_size_bounds_the_first_drop_of_a_long_log_and_says_so(void **state)
+{
+    static const char policy[] = "1Mi,people=1y";
+    struct scratch *t = *state;
+    struct scene s = scene_begin(t, 1500);
+    struct keyframe_place base;
+    struct past_drop d;
+    struct keep_policy p = policy_of(policy), larger = policy_of("2Mi,people=1y");
+    assert_true(decide(&s, policy, 0, &d));
+    assert_ok(t, drop_carry_out(t->store, &d, NULL, 0, &t->err));
+    assert_ok(t, keyframe_find_base(t->store, &base, &t->err));
+    assert_in_range(base.bytes, 1 << 18, (1 << 19) + BASE_REST);
+    assert_in_range(expect_kept(t), 500, d.revision - 100);
+    assert_ptr_equal(keep_policy_find_cut(&p, &d, 2000 * STEP_MS), &d.rules[0]);
+    assert_null(keep_policy_find_cut(&p, &d, 2000 * STEP_MS + p.rules[0].age_ms));
+    assert_null(keep_policy_find_cut(&larger, &d, 2000 * STEP_MS));
     callers_forget(&s.callers);
 }
 
@@ -285,6 +307,21 @@ static void a_drop_without_room_is_overtaken_by_later_changes_only(void **state)
     callers_forget(&s.callers);
 }
 
+static void a_drop_without_room_is_decided_again_by_another_policy(void **state)
+{
+    struct scratch *t = *state;
+    struct scene s = scene_begin(t, 100);
+    struct past_drop d;
+    struct keyframe_place base;
+    assert_true(decide(&s, "40s,people=forever", 0, &d));
+    s.stuck = d.revision;
+    s.has_other_policy = true;
+    assert_int_equal(drop(&s, "40s", 0), d.revision);
+    assert_ok(t, keyframe_find_base(t->store, &base, &t->err));
+    assert_true(base.bytes < BASE_REST);
+    callers_forget(&s.callers);
+}
+
 static void write_keyframe(struct scene *s)
 {
     struct scratch *t = s->t;
@@ -335,8 +372,10 @@ int main(void)
         story(an_age_drops_what_is_older_and_then_rests),
         story(changes_that_are_kept_longer_go_in_their_turn),
         story(a_size_bounds_the_log_and_what_is_kept_longer),
+        story(a_size_bounds_the_first_drop_of_a_long_log_and_says_so),
         story(deleted_objects_leave_the_base_only_on_a_disk_that_is_nearly_full),
         story(a_drop_without_room_is_overtaken_by_later_changes_only),
+        story(a_drop_without_room_is_decided_again_by_another_policy),
         story(room_is_made_of_old_keyframes_and_of_deleted_objects),
         story(another_state_than_the_leaders_drops_nothing),
     };
