@@ -20,6 +20,8 @@ struct keyframe_source {
     uint64_t term,
         wanted; /* of libraft's request; it wants another revision while the base is sent */
     uint64_t active_ms;
+    bool
+        is_base; /* when it was opened: a drop may put its base in the place of a keyframe of that revision */
     bool closed;  /* freed when the job is back */
     bool reading; /* job is at the disk */
     struct disk_job job;
@@ -82,6 +84,9 @@ static struct keyframe_source *install_source_open(struct quorum *q, struct peer
     s->peer = to;
     s->revision = s->wanted = revision;
     s->stream = (q->reads.incarnation & ~0xffffffffull) | (++q->last_stream & 0xffffffff);
+    struct keyframe_place base;
+    s->is_base =
+        !keyframe_find_base(q->options.disk->store, &base, NULL) && base.revision == revision;
     int rc = keyframe_open(q->options.disk->store, revision, &s->k, &err);
     if (rc == 0 && keyframe_meta(s->k)->revision != revision)
         rc = error_set(&err, E_GONE, "keyframe %llu is gone", (unsigned long long)revision);
@@ -143,8 +148,8 @@ bool install_source_go_back(struct quorum *q, struct peer *to)
     struct keyframe_place base;
     int rc = keyframe_find_base(q->options.disk->store, &base, NULL);
     if (rc == E_IO) return true; /* the peer asks again */
-    if (rc || base.revision == old->revision || !progress || progress->match_index >= base.index)
-        return false;
+    bool is_sent = !rc && old->is_base && base.revision == old->revision;
+    if (rc || is_sent || !progress || progress->match_index >= base.index) return false;
     struct keyframe_source *s = install_source_open(q, to, base.revision);
     if (!s) return false;
     s->req = old->req;

@@ -6,7 +6,7 @@
 
 /* The silence of one node; the number in its name is the position in the array. */
 struct silence {
-    /* How long a leader has been running, by its clock, without a message of this node. */
+    /* How long a leader has been running, by its clock, without a heartbeat of this node. */
     uint64_t unheard_us;
     /* Up to this entry, a verdict may have been decided before the node was heard again. */
     uint64_t declared_until_index;
@@ -21,7 +21,7 @@ struct node_watch {
 
 enum {
     TICK_US = 250 * MS,  /* resolution of the measurement */
-    SILENT_US = 30 * US, /* A node may be declared silent after this time. */
+    SILENT_US = 39 * US, /* the grace period, less what is rounded to ticks */
 };
 
 static const char *const lifecycle = "system:serviceaccount:kube-system:node-controller";

@@ -13,7 +13,8 @@ static void report_on_core(struct gate_query *a, struct system *system)
 {
     (void)system;
     struct report *r = container_of(a, struct report, query);
-    if (quorum_status(r->process->core.quorum).leads) nodes_heard(r->process, r->k->name);
+    bool beats = r->what.type == NODE_MESSAGE_HELLO || r->what.type == NODE_MESSAGE_HEARTBEAT;
+    if (beats && quorum_status(r->process->core.quorum).leads) nodes_heard(r->process, r->k->name);
     remotes_report(r->process->core.remotes, &r->process->edge, &r->what, 1);
 }
 
