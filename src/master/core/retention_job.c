@@ -47,6 +47,7 @@ struct retention_job *retention_job_new(struct core *core)
 {
     struct retention_job *job = mem_new(struct retention_job);
     job->core = core;
+    job->differs_since_ms = core_now_ms(core);
     if (keep_policy_parse(core->options.keep_past, &job->policy, NULL))
         keep_policy_parse(NULL, &job->policy, NULL); /* the command line has refused it */
     memcpy(core->members.own.keep_past, job->policy.text, sizeof job->policy.text);
