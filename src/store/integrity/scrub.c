@@ -18,6 +18,8 @@ struct scrub {
     struct store_cursor *cursor; /* in the segment that begins at `first`; NULL: before one */
     uint64_t first, end;         /* end: where the next segment begins */
     uint64_t at;                 /* the entry that is read next; then a keyframe's revision */
+    bool before_newest;          /* the segment at `end` is being written */
+    bool follows_good;           /* the segment before `first` was just read, and has no damage */
     bool at_keyframes;
     struct scrub_findings round; /* the current one */
     struct scrub_report report;
@@ -78,8 +80,10 @@ static bool scrub_choose(struct scrub *c)
     for (size_t i = 0; !found && i + 1 < s->count; i++) {
         struct segment *seg = s->segments[i];
         if (seg->first < c->at) continue;
+        c->follows_good &= seg->first == c->at;
         c->first = c->at = seg->first;
         c->end = s->segments[i + 1]->first;
+        c->before_newest = i + 2 == s->count;
         seg->unchecked = found = true;
         int fd = seg->env ? -1 : open(seg->path, O_RDONLY | O_CLOEXEC);
         if (fd >= 0) posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
@@ -95,16 +99,16 @@ static uint64_t segment_size(const struct segment *seg)
     return stat(seg->path, &st) ? 0 : (uint64_t)st.st_size;
 }
 
-/* Does the segment at c->end continue where this one ends? */
-static int scrub_joint(struct scrub *c, struct error *err)
+/* Does the segment that begins at `first` continue where the one before ends? */
+static int scrub_joint(struct scrub *c, uint64_t first, struct error *err)
 {
     struct reader r;
     struct record_base end = {0};
-    int rc = reader_begin(c->s, c->end - 1, &r, err);
+    int rc = reader_begin(c->s, first - 1, &r, err);
     if (rc) return rc;
-    rc = reader_point(&r, c->end - 1, &end, err);
+    rc = reader_point(&r, first - 1, &end, err);
     reader_end(&r);
-    if (rc || (rc = reader_begin(c->s, c->end, &r, err))) return rc;
+    if (rc || (rc = reader_begin(c->s, first, &r, err))) return rc;
     rc = check_joint(r.seg, &end, &r.base, err);
     reader_end(&r);
     return rc;
@@ -131,12 +135,13 @@ static void scrub_leave(struct scrub *c, int rc, const struct error *err)
                     "this master can no longer read this part of the log; stop it, "
                     "then " STORE_REPLACE_ADVICE);
     c->round.segments++;
+    c->follows_good = !rc;
     store_cursor_close(c->cursor);
     c->cursor = NULL;
     c->at = c->end;
 }
 
-/* The first segment_hold after `unchecked` was set checks the pages. */
+/* The first segment_hold after `unchecked` was set checks the pages. Only then may LMDB read the joint. */
 static uint64_t scrub_enter(struct scrub *c)
 {
     struct segment *seg;
@@ -146,8 +151,10 @@ static uint64_t scrub_enter(struct scrub *c)
     if (!rc) {
         bytes += segment_size(seg);
         segment_release(c->s, seg);
-        rc = store_cursor_open(c->s, c->first, &c->cursor, &err);
+        rc = c->follows_good ? scrub_joint(c, c->first, &err) : 0;
+        if (rc == E_GONE) rc = 0; /* the older one was dropped */
     }
+    if (!rc) rc = store_cursor_open(c->s, c->first, &c->cursor, &err);
     if (rc) scrub_leave(c, rc, &err);
     return bytes;
 }
@@ -166,7 +173,7 @@ static uint64_t scrub_records(struct scrub *c)
     }
     store_cursor_rest(c->cursor);
     if (!rc && c->at < c->end) return bytes;
-    if (!rc) rc = scrub_joint(c, &err);
+    if (!rc && c->before_newest) rc = scrub_joint(c, c->end, &err);
     scrub_leave(c, rc, &err);
     return bytes;
 }

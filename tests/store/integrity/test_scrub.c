@@ -1,6 +1,7 @@
 /* Scrubbing finds damage in old data while the store is in use. */
 #include "store/scratch.h"
 
+#include "base/files.h"
 #include "store/integrity/scrub.h"
 #include "store/marks.h"
 
@@ -79,6 +80,28 @@ static void a_page_damaged_under_an_open_store_is_found_and_not_served(void **st
     assert_int_equal(scrub_round(c)->count, 0); /* the damage is repaired, so the report is empty */
     scratch_expect(t, 1, ENTRIES, 1);
     scrub_free(c);
+}
+
+/* LMDB would follow the offsets of these pages out of its map. */
+static void the_next_segment_is_not_read_before_its_pages_are_checked(void **state)
+{
+    struct scratch *t = *state;
+    uint64_t *firsts;
+    size_t count;
+    log_make(t);
+    scratch_expect(t, 1, ENTRIES, 1);
+    mem_auto char *log = mem_printf("%s/log", t->dir);
+    assert_ok(t, files_numbers(log, ".mdb", &firsts, &count, &t->err));
+    assert_true(count > 2);
+    mem_auto char *second = mem_printf("%s/%020llu.mdb", log, (unsigned long long)firsts[1]);
+    for (uint64_t page = 2; page < scratch_size(second) / 4096; page++)
+        scratch_flip(second, page * 4096 + 13, 0x70); /* the count of its nodes */
+    struct scrub *c = scrub_new(t->store);
+    const struct scrub_findings *f = scrub_round(c);
+    assert_int_equal(f->count, 1);
+    assert_non_null(strstr(f->text[0], ".mdb: page "));
+    scrub_free(c);
+    mem_free(firsts);
 }
 
 /* Makes the meta page that LMDB does not use older than it is: only a check of the pages finds it. */
@@ -176,6 +199,7 @@ int main(void)
         story(undamaged_data_yields_no_findings),
         story(a_page_damaged_under_an_open_store_is_found_and_not_served),
         story(pages_are_checked_once_and_then_by_rounds),
+        story(the_next_segment_is_not_read_before_its_pages_are_checked),
         story(a_damaged_record_is_found_and_the_round_goes_on),
         story(truncating_the_log_during_a_round_is_no_damage),
         story(a_segment_truncated_while_it_is_scrubbed_is_skipped),
