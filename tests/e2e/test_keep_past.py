@@ -307,7 +307,7 @@ class KeepPast(unittest.TestCase):
         self.restart("1s,size=3Mi,people=1y", "m1")
         until(lambda: self.creating_gives(201))
         until(lambda: "too small a size for the age of people" in str(c.status()["concerns"]))
-        self.assertIn(len(self.values("large")), (1, 2))
+        until(lambda: len(self.values("large")) in (1, 2))
 
     def test_a_follower_whose_disk_is_full_serves_nobody_until_it_has_room(self):
         disk = self.small_disk()
@@ -318,8 +318,9 @@ class KeepPast(unittest.TestCase):
         self.write("POST", MAPS, config_map("without-m3"))  # so it does not lead
         c.up()
         (disk / "m3/ballast").unlink()
-        with open(disk / "other", "wb") as other:
-            os.posix_fallocate(other.fileno(), 0, shutil.disk_usage(disk).free)
+        with open(disk / "other", "wb", buffering=0) as other, self.assertRaisesRegex(OSError, "No space"):
+            while True:
+                other.write(bytes(MIB))
         self.create_large(2)
         until(lambda: "m3: it is behind the other masters and its disk is full" in str(c.status()["concerns"]))
         self.assertRegex(c.logship("status", "--dir", c.dir, check=False).stdout, r"\nm3 +NotReady .* of 100Mi ")

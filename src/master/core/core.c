@@ -157,10 +157,10 @@ void core_tick(struct core *core)
     member_requests_tick(core);
     founding_wait_tick(core);
     core_clock_tick(core);
-    agreement_tick(core);
+    disk_space_tick(core);
+    agreement_tick(core); /* acts on the concerns of those above */
     client_commands_tick(&core->gate, core_now_ms(core));
     usage_requests_tick(&core->gate, core_now_ms(core));
-    disk_space_tick(core);
     certificate_expiry_tick(core);
     scrub_job_tick(core->scrub);
     retention_job_tick(core->retention);

@@ -30,13 +30,14 @@ struct retention_job {
     uint64_t done; /* the revision of the last PastDropped that these files have had */
     struct past_drop drop;
     struct buf erasures;
-    bool lacked_room; /* at the last try */
-    uint64_t free_then,
-        full_due_ms; /* the disk's bytes before that try; when to try with no more */
+    bool lacked_room;     /* at the last try */
+    uint64_t free_then;   /* bytes of the disk, before that try */
+    uint64_t full_due_ms; /* when it is tried again even if no more are free */
     /* Deciding. */
     struct drop_look look;
     uint64_t last_drop;            /* the world's, when the look began */
     uint64_t began_ms, low_due_ms; /* looks at a disk that is nearly full take long */
+    uint64_t overtake_due_ms;      /* see drop_look.pauses */
     struct doc *planned;           /* a drop */
     struct expiry_plan expiry;
     uint64_t expiry_from, expiry_due_ms;
@@ -281,6 +282,7 @@ static void plan_send(struct retention_job *job)
     c->done = plan_recorded;
     c->data = job;
     job->decides = true;
+    if (job->look.stuck) job->overtake_due_ms = core_now_ms(core) + FULL_RETRY_MS;
     system_set_format(core->system, members_format(&core->members));
     system_send(core->system, c);
 }
@@ -319,7 +321,8 @@ static void plan_begin(struct retention_job *job)
                                    .now_ms = core->clock.host.wall_ms(&core->clock.host),
                                    .committed = core->world->index,
                                    .stuck = job->last_drop > job->done ? job->drop.revision : 0};
-    job->look.has_other_policy = strcmp(job->drop.policy, job->policy.text) != 0;
+    job->look.last = &job->drop;
+    job->look.pauses = job->look.stuck && job->began_ms < job->overtake_due_ms;
     job->lacked_room = false;
     if (core->disk_check.level >= DISK_LOW && job->began_ms >= job->low_due_ms) {
         struct store_usage disk = store_usage(core->store);

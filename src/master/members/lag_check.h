@@ -8,7 +8,7 @@ struct lag_check {
     uint64_t awaited, since_ms; /* a revision that another master had at that time */
 };
 
-/* `newest`: the highest revision that others have told. 0: it is not behind. */
+/* `newest`: the highest revision that others have told. Returns 0 if it is not behind. */
 static inline uint64_t lag_check_update(struct lag_check *c, uint64_t own, uint64_t newest,
                                         uint64_t now_ms)
 {

@@ -73,7 +73,8 @@ uint32_t members_gone(struct members *m, uint64_t now_ms)
         struct member *p = &m->slots[i];
         if (!members_is_peer(m, i)) continue;
         if (!p->seen_ms || (p->up && !p->known)) p->seen_ms = now_ms;
-        if (!p->served_ms || !p->facts.not_serving || !p->known) p->served_ms = p->seen_ms;
+        if (!p->served_ms || !p->facts.not_serving || (p->up && !p->known))
+            p->served_ms = p->seen_ms;
         if (now_ms - p->served_ms >= MEMBERS_GONE_MS) gone |= (uint32_t)1 << i;
     }
     return gone;

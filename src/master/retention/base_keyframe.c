@@ -63,7 +63,8 @@ int base_keyframe_measure(struct store *s, struct past_drop *drop, uint64_t last
 {
     struct kept_writer k = {.store = s, .drop = *drop, .err = err};
     struct replay *r = NULL;
-    if (!drop->kept_bytes) k.drop.rule_count = 0; /* they have room anyway */
+    if (!drop->kept_bytes)
+        k.drop.rule_count = 0; /* without a size nothing is cut, so do not measure */
     int rc = put_changes(&k, last, &r);
     if (!rc) {
         drop->state = replay_world(r)->digest;

@@ -10,7 +10,7 @@ int base_keyframe_write(struct store *s, const struct past_drop *drop, uint64_t 
                         struct error *err);
 
 /* The same without writing. Completes the drop: its state, and rules that leave out the oldest changes which have no
- * room in its kept_bytes. `bytes` (may be NULL): of the state, and with that limit also of the changes. */
+ * room in its kept_bytes. `bytes` (may be NULL): the size of the state, plus the kept changes if kept_bytes is set. */
 int base_keyframe_measure(struct store *s, struct past_drop *drop, uint64_t last, uint64_t *bytes,
                           struct error *err);
 

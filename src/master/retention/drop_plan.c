@@ -48,14 +48,23 @@ static int find_by_size(struct store *s, uint64_t size, uint64_t *out, struct er
     return store_log_bytes(s) > room ? store_find_bytes(s, room - room / 8, out, err) : 0;
 }
 
-static void add_rules(const struct keep_policy *p, int64_t now_ms, struct past_drop *d)
+static bool has_same_policy(const struct drop_look *l)
 {
+    return strcmp(l->last->policy, l->policy->text) == 0;
+}
+
+/* What the size has cut stays cut, so that each decision tells of it. */
+static void add_rules(const struct drop_look *l, struct past_drop *d)
+{
+    const struct keep_policy *p = l->policy;
     for (unsigned i = 0; i < p->rule_count; i++) {
         const struct keep_rule *r = &p->rules[i];
         if (r->expires) continue;
+        int64_t before_ms = has_same_policy(l) ? l->last->rules[d->rule_count].since_ms : 0;
         struct kept_rule *kept = &d->rules[d->rule_count++];
         snprintf(kept->what, sizeof kept->what, "%s", r->kind ? r->kind->key : KEPT_PEOPLE);
-        kept->since_ms = r->age_ms < now_ms ? now_ms - r->age_ms : 0;
+        kept->since_ms = r->age_ms < l->now_ms ? l->now_ms - r->age_ms : 0;
+        if (p->bytes && kept->since_ms < before_ms) kept->since_ms = before_ms;
     }
 }
 
@@ -72,7 +81,7 @@ static int plan_up_to(const struct drop_look *l, uint64_t last, uint64_t most, s
     struct past_drop d = {
         .revision = head.revision, .time_ms = head.time_ms, .kept_bytes = p->bytes / 2};
     memcpy(d.policy, p->text, sizeof d.policy);
-    add_rules(p, l->now_ms, &d);
+    add_rules(l, &d);
     rc = base_keyframe_measure(l->store, &d, last, most ? &bytes : NULL, err);
     if (rc || bytes > most) return rc;
     past_drop_write(&d, &body);
@@ -119,11 +128,11 @@ int drop_plan(const struct drop_look *l, struct doc **out, struct error *err)
     struct record oldest;
     *out = NULL;
     if (l->policy->age_ms == KEEP_FOREVER && !l->policy->bytes) return 0;
-    if (l->stuck && l->has_other_policy) return plan_again(l, out, err);
+    if (l->stuck && !has_same_policy(l)) return plan_again(l, out, err);
     int rc = find_oldest_change(l, &oldest, err);
     if (rc || oldest.index > l->committed) return rc == E_NOTFOUND ? 0 : rc;
     if (l->stuck) rc = plan_all(l, out, err);
-    if (!rc && !*out) rc = plan_oldest(l, &oldest, out, err);
+    if (!rc && !*out && !l->pauses) rc = plan_oldest(l, &oldest, out, err);
     if (!rc && !*out && !l->stuck) rc = plan_all(l, out, err);
     return rc;
 }

@@ -17,7 +17,9 @@ struct drop_look {
      * together with the base, and that frees half of both. So the room of deleted objects comes back, which else would
      * take as many new changes as the log holds. To find that out folds the whole state. */
     uint64_t free_bytes;
-    bool has_other_policy; /* than that by which the stuck drop was decided */
+    const struct past_drop *last; /* the last decision; all zero: none */
+    bool
+        pauses; /* a stuck drop was overtaken lately, in vain: only a plan that surely helps is made */
 };
 
 /* *out: the body of a PastDropped, or NULL: nothing is due, which is found quickly. */

@@ -103,11 +103,12 @@ int keep_policy_parse(const char *text, struct keep_policy *out, struct error *e
 const struct kept_rule *keep_policy_find_cut(const struct keep_policy *p, const struct past_drop *d,
                                              int64_t now_ms)
 {
+    enum { CLOCKS_MS = 10 * 1000 }; /* the leader's may be ahead of this one */
     if (!d->kept_bytes || strcmp(d->policy, p->text) != 0) return NULL;
     for (unsigned i = 0, k = 0; i < p->rule_count && k < d->rule_count; i++) {
         if (p->rules[i].expires) continue;
         const struct kept_rule *rule = &d->rules[k++];
-        if (rule->since_ms && now_ms - rule->since_ms < p->rules[i].age_ms) return rule;
+        if (rule->since_ms && now_ms - rule->since_ms < p->rules[i].age_ms - CLOCKS_MS) return rule;
     }
     return NULL;
 }

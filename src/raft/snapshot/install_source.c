@@ -20,8 +20,9 @@ struct keyframe_source {
     uint64_t term,
         wanted; /* of libraft's request; it wants another revision while the base is sent */
     uint64_t active_ms;
-    bool
-        is_base; /* when it was opened: a drop may put its base in the place of a keyframe of that revision */
+    /* The log began behind it when it was opened. If not, a drop may since have replaced it by a base keyframe of the
+     * same revision, which has more. */
+    bool is_base;
     bool closed;  /* freed when the job is back */
     bool reading; /* job is at the disk */
     struct disk_job job;

@@ -16,7 +16,8 @@ struct scene {
     struct callers_known callers;
     uint64_t revision;          /* each has an entry of its own, a second after the one before */
     uint64_t stuck, free_bytes; /* see drop_look */
-    bool has_other_policy;
+    struct past_drop last;
+    bool pauses;
 };
 
 static struct keep_policy policy_of(const char *text)
@@ -72,21 +73,29 @@ static void append_event(struct scene *s, const char *user, struct event *e)
     doc_unref(e->body);
 }
 
+static struct doc *padded(uint64_t value)
+{
+    static const char padding[VALUE_BYTES];
+    buf_auto struct buf body = BUF_INIT;
+    record_write(&body,
+                 RECORD(FIELD_UINT("v", value), FIELD_BYTES("padding", padding, sizeof padding)));
+    return doc_new(body.data, body.len);
+}
+
+static void append_by(struct scene *s, const char *user)
+{
+    struct event e = {.type = s->revision ? EVENT_UPDATED : EVENT_CREATED,
+                      .kind = kind_configmap,
+                      .ns = STR("default"),
+                      .name = STR("c"),
+                      .body = padded(s->revision + 1)};
+    append_event(s, user, &e);
+}
+
 /* One config map, which a person changes at odd revisions and a controller at even ones. */
 static void append(struct scene *s, unsigned count)
 {
-    static const char padding[VALUE_BYTES];
-    while (count--) {
-        buf_auto struct buf body = BUF_INIT;
-        record_write(&body, RECORD(FIELD_UINT("v", s->revision + 1),
-                                   FIELD_BYTES("padding", padding, sizeof padding)));
-        struct event e = {.type = s->revision ? EVENT_UPDATED : EVENT_CREATED,
-                          .kind = kind_configmap,
-                          .ns = STR("default"),
-                          .name = STR("c"),
-                          .body = doc_new(body.data, body.len)};
-        append_event(s, s->revision % 2 ? "system:controller" : "carol", &e);
-    }
+    while (count--) append_by(s, s->revision % 2 ? "system:controller" : "carol");
 }
 
 static struct scene scene_begin(struct scratch *t, unsigned count)
@@ -107,15 +116,15 @@ static bool decide(struct scene *s, const char *policy, int64_t later_ms, struct
     struct keep_policy p = policy_of(policy);
     struct event e = {
         .type = EVENT_PAST_DROPPED, .kind = kind_namespace, .name = STR("kube-system")};
-    const struct drop_look look = {
-        t->store,           &p,       (int64_t)s->revision * STEP_MS + later_ms,
-        s->revision,        s->stuck, s->free_bytes,
-        s->has_other_policy};
+    const struct drop_look look = {t->store,    &p,       (int64_t)s->revision * STEP_MS + later_ms,
+                                   s->revision, s->stuck, s->free_bytes,
+                                   &s->last,    s->pauses};
     assert_ok(t, drop_plan(&look, &e.body, &t->err));
     if (!e.body) return false;
     assert_true(past_drop_read(doc_root(e.body), out));
     append_event(s, "system:keep-past", &e);
     out->decided = s->revision;
+    s->last = *out;
     assert_ok(t, store_roll(t->store, &t->err));
     return true;
 }
@@ -229,6 +238,14 @@ static void a_size_bounds_the_first_drop_of_a_long_log_and_says_so(void **state)
     assert_ptr_equal(keep_policy_find_cut(&p, &d, 2000 * STEP_MS), &d.rules[0]);
     assert_null(keep_policy_find_cut(&p, &d, 2000 * STEP_MS + p.rules[0].age_ms));
     assert_null(keep_policy_find_cut(&larger, &d, 2000 * STEP_MS));
+    int64_t cut_ms = d.rules[0].since_ms;
+    for (unsigned i = 1; i <= 400; i++) { /* so the last drop has no changes of people */
+        append_by(&s, "system:controller");
+        if (i % 100) continue;
+        assert_true(decide(&s, policy, 0, &d) && d.rules[0].since_ms >= cut_ms);
+        assert_ok(t, drop_carry_out(t->store, &d, NULL, 0, &t->err));
+    }
+    assert_true(d.revision > 1500);
     callers_forget(&s.callers);
 }
 
@@ -303,6 +320,9 @@ static void a_drop_without_room_is_overtaken_by_later_changes_only(void **state)
     assert_false(decide(&s, "1s", 100000, &d));
     append_large(&s, EVENT_REMOVED);
     uint64_t last = s.revision;
+    s.pauses = true;
+    assert_false(decide(&s, "1s", 100000, &d));
+    s.pauses = false;
     assert_int_equal(drop(&s, "1s", 100000), last);
     callers_forget(&s.callers);
 }
@@ -315,7 +335,6 @@ static void a_drop_without_room_is_decided_again_by_another_policy(void **state)
     struct keyframe_place base;
     assert_true(decide(&s, "40s,people=forever", 0, &d));
     s.stuck = d.revision;
-    s.has_other_policy = true;
     assert_int_equal(drop(&s, "40s", 0), d.revision);
     assert_ok(t, keyframe_find_base(t->store, &base, &t->err));
     assert_true(base.bytes < BASE_REST);
