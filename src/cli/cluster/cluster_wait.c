@@ -74,11 +74,13 @@ int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p,
             mem_auto char *name = mem_printf("m%llu", cluster_master(d, k));
             alive += cluster_has_master(d, k) && process_alive(processes_find(p, name));
         }
-        if (alive * 2 <= cluster_master_count(d))
+        if (alive * 2 <= cluster_master_count(d)) {
+            look_for_ended_masters(d, p);
             return error_set(err, E_IO,
                              "too few masters are running to elect a leader; see %s/logs/m1.log "
                              "and the logs beside it%s",
                              d->path, disk_note(d));
+        }
         nanosleep(&(struct timespec){0, 50000000}, NULL);
     }
     return error_set(

@@ -29,6 +29,17 @@ static bool port_is_free(unsigned port)
     return !taken;
 }
 
+unsigned ports_find_free(unsigned seed)
+{
+    enum { FIRST = 20010, BLOCKS = 40, BLOCK = 300, IN_BLOCK = 8, STEP = 10 };
+    unsigned port = 0;
+    for (unsigned n = seed; n < seed + BLOCKS; n++) {
+        port = FIRST + n % BLOCKS * BLOCK + n / BLOCKS % IN_BLOCK * STEP;
+        if (port_is_free(port) && port_is_free(port + 100) && port_is_free(port + 200)) break;
+    }
+    return port;
+}
+
 struct port_owner {
     const char *address;
     char *dir;

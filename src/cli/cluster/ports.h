@@ -10,5 +10,8 @@ int ports_check(const struct cluster_dir *d, const struct processes *running, st
 /* Does the system give some of the masters' ports to outgoing connections, too? Then a master that
  * starts again may find its port taken. `first` and `last`: which ports these are. */
 bool ports_are_outgoing(const struct cluster_dir *d, unsigned *first, unsigned *last);
+/* An API port for a short-lived cluster: below those of outgoing connections, and away from round numbers, which people
+ * choose. Runs that begin side by side, with different seeds, get ports that do not overlap. */
+unsigned ports_find_free(unsigned seed);
 
 #endif

@@ -4,6 +4,7 @@
 #include "cli/bench/bench_compare.h"
 #include "cli/bench/bench_nodes.h"
 #include "cli/bench/bench_pods.h"
+#include "cli/cluster/ports.h"
 #include "cli/commands/commands.h"
 #include "cli/master/master_args.h"
 #include "master/master.h"
@@ -347,8 +348,7 @@ static int cmd_bench(int argc, char **argv)
     int words = 0, rc = OPTIONS_PARSE("bench", about, rows, argc, argv, &words);
     if (rc) return rc > 0 ? 0 : 2;
     const char *name = words == 1 ? argv[1] : "";
-    if (!asked.port) /* Runs side by side do not meet, and outgoing connections get higher ports. */
-        asked.port = 20000 + (unsigned)getpid() % 600 * 20;
+    if (!asked.port) asked.port = ports_find_free((unsigned)getpid());
     asked.json = output && strcmp(output, "json") == 0;
     struct error err = {0};
     asked.passed = passed_options_given();
