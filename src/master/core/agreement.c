@@ -104,7 +104,7 @@ void agreement_tick(struct core *core)
                                     : effects & CONCERN_LEADS_NOT ? STAND_BACK_IF_POSSIBLE
                                                                   : STAND_BACK_NOT);
     atomic_store(&core->gate.gate.not_serving, (effects & CONCERN_SERVES_NOT) != 0);
-    bool enforce = members_all_enforce(&core->members, core_now_ms(core));
+    bool enforce = members_all_enforce(&core->members, core->world->format, core_now_ms(core));
     atomic_store(&core->gate.gate.enforcement_waits, !enforce);
     atomic_store(&core->gate.gate.extensions_wait,
                  system_format(core->system) < LOG_FORMAT_EXTENSIONS);

@@ -96,11 +96,11 @@ bool member_is_silent(const struct member *p, uint64_t now_ms)
     return p->up && !p->known && now_ms - p->up_ms >= MEMBERS_SILENT_MS;
 }
 
-bool members_all_enforce(const struct members *m, uint64_t now_ms)
+bool members_all_enforce(const struct members *m, uint64_t log_format, uint64_t now_ms)
 {
     for (unsigned i = 0; i < m->count; i++) {
         const struct member *p = &m->slots[i];
-        bool lacks = p->known ? !p->facts.enforces : member_is_silent(p, now_ms);
+        bool lacks = p->known ? !p->facts.enforces : log_format <= 1 && member_is_silent(p, now_ms);
         if (i + 1 != m->self && p->up && lacks) return false;
     }
     return true;

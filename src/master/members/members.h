@@ -58,8 +58,9 @@ bool members_know_lists(const struct members *m);
  * connected again. */
 uint64_t members_format(const struct members *m);
 /* Every master that can take writes enforces rules of custom kinds and Pod Security. Else a client would
- * get another answer from each. */
-bool members_all_enforce(const struct members *m, uint64_t now_ms);
+ * get another answer from each. A master that sends no facts may be of a build that does not, but only while the log
+ * has the first format, the only one that such a build reads. Later its silence is a fault of the network. */
+bool members_all_enforce(const struct members *m, uint64_t log_format, uint64_t now_ms);
 /* Connected, but of a build that sends no facts: nothing is known about it, which is no error. */
 bool member_is_silent(const struct member *p, uint64_t now_ms);
 

@@ -169,18 +169,20 @@ static void enforcement_waits_for_the_last_master_of_an_earlier_build(void **sta
     buf_auto struct buf knows = BUF_INIT, lacks = BUF_INIT;
     struct str with = written(&new, &knows), without = written(&old, &lacks);
     members_init(&m, 1, 3);
-    assert_true(members_all_enforce(&m, 1000)); /* nobody else takes writes */
+    assert_true(members_all_enforce(&m, 1, 1000)); /* nobody else takes writes */
     members_connection(&m, 2, true, 1000);
     members_connection(&m, 3, true, 1000);
     assert_true(members_receive(&m, 2, with, 1000));
     assert_true(members_receive(&m, 3, without, 1000));
-    assert_false(members_all_enforce(&m, 1000));
+    assert_false(members_all_enforce(&m, 1, 1000));
     assert_true(members_receive(&m, 3, with, 2000));
-    assert_true(members_all_enforce(&m, 2000));
+    assert_true(members_all_enforce(&m, 1, 2000));
     members_connection(&m, 3, false, 3000);
     members_connection(&m, 3, true, 4000);
-    assert_true(members_all_enforce(&m, 4000));
-    assert_false(members_all_enforce(&m, 4000 + MEMBERS_SILENT_MS)); /* it says nothing */
+    assert_true(members_all_enforce(&m, 1, 4000));
+    assert_false(members_all_enforce(&m, 1, 4000 + MEMBERS_SILENT_MS)); /* it says nothing */
+    assert_true(
+        members_all_enforce(&m, 2, 4000 + MEMBERS_SILENT_MS)); /* no such build reads this log */
 }
 
 static void a_master_is_gone_when_it_has_not_answered_for_a_while(void **state)
