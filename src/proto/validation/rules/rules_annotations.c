@@ -50,6 +50,7 @@ void check_pod_specific_annotations(struct checker *c, const char *where, struct
     struct mp spec = mp_get(pod, "spec");
     for (struct mp_iter it = mp_items(mp_path(pod, "metadata.annotations")); mp_iter_next(&it);) {
         struct str key = it.key, value = mp_str(it.value);
+        if (!key.p) continue; /* an array has no keys */
         mem_auto char *item = mem_printf("%s[%.*s]", where, STR_ARGS(key));
         if (str_is(key, MIRROR) && check_empty(mp_get(spec, "nodeName"))) {
             check_invalid(c, item, it.value,
