@@ -39,7 +39,7 @@
 
 typedef uint64_t eight __attribute__((vector_size(64)));
 
-/* Rows become columns: eight words of each lane. */
+/* Reads eight words from the block of each lane, and transposes them: out[i] has word i of all lanes. */
 static INLINED void transpose_eight(const unsigned char *const block[8], size_t from, eight out[8])
 {
     eight r[8], t[8];

@@ -10,8 +10,8 @@ int ports_check(const struct cluster_dir *d, const struct processes *running, st
 /* Does the system give some of the masters' ports to outgoing connections, too? Then a master that
  * starts again may find its port taken. `first` and `last`: which ports these are. */
 bool ports_are_outgoing(const struct cluster_dir *d, unsigned *first, unsigned *last);
-/* An API port for a short-lived cluster: below those of outgoing connections, and away from round numbers, which people
- * choose. Runs that begin side by side, with different seeds, get ports that do not overlap. */
+/* A free API port for a short-lived cluster. It is below the ephemeral port range and no multiple of 100, since people
+ * choose those. Clusters that start at the same time with different seeds rarely get the same ports. */
 unsigned ports_find_free(unsigned seed);
 
 #endif

@@ -6,8 +6,7 @@ static const char *const disk_texts[] = {
     [DISK_FIFTH_FREE] = "a fifth of the disk with its data is free, or less",
     [DISK_TENTH_FREE] = "a tenth of the disk with its data is free, or less",
     [DISK_LOW] = "the disk with its data is nearly full, so while it leads clients can only delete "
-                 "and change "
-                 "statuses. Controllers and their Leases go on",
+                 "and change statuses. Controllers and their Leases go on",
     [DISK_SCARCE] =
         "the disk with its data is full but for a small rest, which is kept for deletions "
         "and statuses. While it leads, controllers cannot go on: Services may keep old endpoints",
@@ -43,10 +42,9 @@ static void disk_files_tick(struct core *core)
     else
         concern_raise(&core->concerns, CONCERN_FILES_GONE, CONCERN_LEADS_NOT,
                       "its data directory, or the log in it, was removed or moved: it will have no "
-                      "data after a restart. "
-                      "Put the files back. If they are lost, replace this master. If it is the "
-                      "only one, save what is needed "
-                      "with kubectl while it still runs, and restore a backup");
+                      "data after a restart. Put the files back. If they are lost, replace this "
+                      "master. If it is the only one, save what is needed with kubectl while it "
+                      "still runs, and restore a backup");
 }
 
 /* A follower that cannot store entries would let reads wait in vain, and watches grow stale. */
@@ -62,8 +60,8 @@ static void disk_lag_tick(struct core *core, bool is_low)
     else if (lag_ms >= SLOW_MS)
         concern_raise(&core->concerns, CONCERN_BEHIND, CONCERN_NOTED,
                       "it is more than half a minute behind the other masters, so its clients "
-                      "wait. Unless it has just joined or "
-                      "come back, look at its disk, its network and its log");
+                      "wait. Unless it has just joined or come back, look at its disk, its network "
+                      "and its log");
     else
         concern_clear(&core->concerns, CONCERN_BEHIND);
 }

@@ -49,7 +49,8 @@ bool members_take_due(struct members *m, uint64_t slot, uint64_t now_ms);
 void members_changed(struct members *m); /* our own facts: everyone gets them at the next tick */
 /* False: the message holds no facts. */
 bool members_receive(struct members *m, uint64_t slot, struct str message, uint64_t now_ms);
-/* Those that have not answered or not served clients for MEMBERS_GONE_MS: bit k-1 for slot k. Call it at each tick. */
+/* The masters that have been silent, or have refused clients, for MEMBERS_GONE_MS, as a mask: bit k-1 is slot k.
+ * Call it at each tick. */
 uint32_t members_gone(struct members *m, uint64_t now_ms);
 uint64_t members_newest_revision(const struct members *m); /* of those that are connected */
 /* All masters read entries that list them, by what each said last. False while one has said nothing. */

@@ -59,7 +59,8 @@ static inline bool is_endpoint_map(unsigned set)
     return set / 2 == MAP_TCP || set / 2 == MAP_UDP || set / 2 == MAP_SCTP;
 }
 
-/* A packet may meet the maps before a transaction, and SET_SELF after it. */
+/* A transaction may commit between a packet's lookups of its endpoint and of SET_SELF. So a pod must stay in SET_SELF
+ * during the transaction that removes it as an endpoint. */
 static inline void model_check_self_stays(const struct rules_model *m)
 {
     for (unsigned k = 0; k < m->change_count; k++) {
