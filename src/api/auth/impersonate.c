@@ -5,6 +5,8 @@
 #include "api/auth/user_info.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
+#include "base/map.h"
+#include "base/mem.h"
 #include "proto/record/record.h"
 
 #include <ctype.h>
@@ -151,29 +153,38 @@ uint32_t impersonate_put_groups(struct request *r, struct str user, struct buf *
     return count + 1;
 }
 
-static bool extra_is_repeated(struct request *r, unsigned at, struct str name)
-{
-    struct header h;
-    for (unsigned i = 0; i < at && http_header_at(r->x, i, &h.name, &h.value); i++)
-        if (h.name.n == name.n && strncasecmp(h.name.p, name.p, name.n) == 0) return true;
-    return false;
-}
+struct extra {
+    struct buf key;
+    struct record_list values;
+    struct extra *next; /* in the order of their first headers */
+};
 
 static void list_extras(struct request *r, struct record_list *out)
 {
-    struct header h, same;
+    struct header h;
+    struct map by_key = {0};
+    struct extra *first = NULL, **end = &first;
     for (unsigned i = 0; http_header_at(r->x, i, &h.name, &h.value); i++) {
         buf_auto struct buf key = BUF_INIT;
-        if (!header_is_extra(h.name) || extra_is_repeated(r, i, h.name)) continue;
+        if (!header_is_extra(h.name)) continue;
         extra_key(h.name, &key);
         if (!str_is_utf8(buf_str(&key))) continue;
-        record_list_auto struct record_list values = {0};
-        for (unsigned j = i; http_header_at(r->x, j, &same.name, &same.value); j++) {
-            if (same.name.n != h.name.n || strncasecmp(same.name.p, h.name.p, h.name.n) != 0)
-                continue;
-            record_list_add(&values, FIELD_TEXT(NULL, same.value));
+        struct extra *e = map_get(&by_key, key.data, key.len);
+        if (!e) {
+            *end = e = mem_new(struct extra);
+            end = &e->next;
+            buf_append(&e->key, key.data, key.len);
+            map_put(&by_key, e->key.data, e->key.len, e);
         }
-        record_list_add_pair(out, buf_str(&key), FIELD_LIST(NULL, &values));
+        record_list_add(&e->values, FIELD_TEXT(NULL, h.value));
+    }
+    map_free(&by_key);
+    for (struct extra *e = first, *next; e; e = next) {
+        next = e->next;
+        record_list_add_pair(out, buf_str(&e->key), FIELD_LIST(NULL, &e->values));
+        buf_free(&e->key);
+        buf_free(&e->values.items);
+        mem_free(e);
     }
 }
 

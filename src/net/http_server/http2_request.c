@@ -105,6 +105,16 @@ static void join_cookies(struct http_exchange *x)
     if (count > 1) http_replace_header(x, "cookie", buf_str(&all));
 }
 
+static int answer_expectation(struct http2_stream *st, bool has_body)
+{
+    const nghttp2_nv go_on = {(uint8_t *)":status", (uint8_t *)"100", 7, 3, NGHTTP2_NV_FLAG_NONE};
+    int status = http_expectation(st->x, has_body);
+    if (status != 100) return status;
+    nghttp2_submit_headers(st->connection->frames, NGHTTP2_FLAG_NONE, st->id, NULL, &go_on, 1,
+                           NULL);
+    return 0;
+}
+
 static int check_head(struct http2_stream *st, bool has_body)
 {
     struct http_exchange *x = st->x;
@@ -121,7 +131,7 @@ static int check_head(struct http2_stream *st, bool has_body)
     if (!status && has_body && o->admit) status = o->admit(o->ctx, x);
     struct str given = http_header(x, "content-length");
     if (!status && given.n && (!str_to_u64(given, &length) || length > o->body_max)) status = 413;
-    return status;
+    return status ? status : answer_expectation(st, has_body);
 }
 
 static void dispatch(struct http2_stream *st)

@@ -2,6 +2,7 @@
 #include "net/http_server/http_server_internal.h"
 
 #include <assert.h>
+#include <pthread.h>
 
 static int http_reject(struct http_session *s, int status)
 {
@@ -153,13 +154,20 @@ static int http_read_framing(const struct http_exchange *x, struct http_framing 
     return 0;
 }
 
+int http_expectation(const struct http_exchange *x, bool has_body)
+{
+    struct str expect = http_header(x, "Expect");
+    if (!expect.p || x->http10) return 0;
+    if (!http_text_is(expect, "100-continue")) return 417;
+    return has_body ? 100 : 0;
+}
+
 static int http_expect(struct http_session *s, bool has_body)
 {
-    struct str expect = http_header(s->x, "Expect");
-    if (!expect.p || s->x->http10) return 0;
-    if (!http_text_is(expect, "100-continue")) return 417;
     static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
-    if (has_body) conn_write(s->conn, go_on, sizeof go_on - 1);
+    int status = http_expectation(s->x, has_body);
+    if (status != 100) return status;
+    conn_write(s->conn, go_on, sizeof go_on - 1);
     return 0;
 }
 
@@ -212,8 +220,16 @@ static const http_parser_settings http_settings = {
     .on_message_complete = http_on_complete,
 };
 
+/* The parser's own limit is one for the whole process, and also counts separators and line ends. */
+static void http_raise_parser_limit(void)
+{
+    http_parser_set_max_header_size(HTTP_HEAD_MAX + 8 * HTTP_FIELDS_MAX);
+}
+
 void http_parse_begin(struct http_session *s)
 {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, http_raise_parser_limit);
     http_parser_init(&s->parser, HTTP_REQUEST);
     s->line_ends = (struct http_line_ends){.last = '\n'};
     s->value_last = true;

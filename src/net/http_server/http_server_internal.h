@@ -24,8 +24,8 @@
 
 enum {
     HTTP_TARGET_MAX = 32 * 1024, /* `kubectl exec` puts whole scripts there */
-    HTTP_HEAD_MAX = 64 * 1024,
-    HTTP_FIELDS_MAX = 200,
+    HTTP_HEAD_MAX = 256 * 1024,
+    HTTP_FIELDS_MAX = 2000,         /* impersonation takes one header for each group */
     HTTP_PIPELINED_MAX = 64 * 1024, /* bytes of further requests kept while one is handled */
     HTTP_OVER_LIMIT_MAX = 1024,     /* connections over the limit that still get a 503 response */
     HTTP_SPARE_EXCHANGES = 64,
@@ -133,6 +133,8 @@ bool http_method_parse(struct str text, enum http_method *out);
 /* Append to the head of a request, and return 0 or the status to refuse it with. */
 int http_add_target(struct http_exchange *x, const char *at, size_t n);
 int http_add_field(struct http_exchange *x, struct str name, struct str value);
+/* 100: the client waits for that status before it sends its body. 417: it expects something unknown. Otherwise 0. */
+int http_expectation(const struct http_exchange *x, bool has_body);
 void http_parse_begin(struct http_session *s);
 int http_parse(struct http_session *s, const char *bytes, size_t n, size_t *used);
 

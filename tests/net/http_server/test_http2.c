@@ -466,6 +466,52 @@ static void a_server_that_stops_sends_what_is_answered(void **state)
     assert_int_equal(s.destroyed, 1);
 }
 
+static void a_client_that_expects_100_gets_it_before_its_body(void **state)
+{
+    (void)state;
+    struct fixture s;
+    struct client c;
+    struct str body = STR("ok");
+    fixture_start(&s, speaks_http2);
+    client_open(&c, &s, 65535);
+    nghttp2_nv head[] = {FIELD(":method", "POST"), FIELD(":scheme", "http"),
+                         FIELD(":authority", "h"), FIELD(":path", "/x"),
+                         FIELD("expect", "100-continue")};
+    int32_t stream = nghttp2_submit_headers(c.frames, NGHTTP2_FLAG_NONE, -1, NULL, head, 5, NULL);
+    struct answer *a = answer_of(&c, stream);
+    client_get(&c, "/later");
+    assert_int_equal(a->status, 100);
+    nghttp2_data_provider data = {.source.ptr = &body, .read_callback = upload};
+    nghttp2_submit_data(c.frames, NGHTTP2_FLAG_END_STREAM, stream, &data);
+    client_wait(&c, &a->closed, "the answer");
+    assert_int_equal(a->status, 200);
+    expect_text(&a->body, "body=ok");
+    client_close(&c);
+    fixture_end(&s);
+}
+
+static void a_request_may_have_two_thousand_headers(void **state)
+{
+    (void)state;
+    enum { PSEUDO = 4, FITTING = 1999 }; /* :authority becomes the header Host */
+    static nghttp2_nv head[PSEUDO + FITTING + 1];
+    const nghttp2_nv first[] = {FIELD(":method", "GET"), FIELD(":scheme", "http"),
+                                FIELD(":authority", "h"), FIELD(":path", "/x"), FIELD("a", "b")};
+    struct fixture s;
+    struct client c;
+    for (size_t i = 0; i < COUNT_OF(head); i++) head[i] = first[i < PSEUDO ? i : PSEUDO];
+    fixture_start(&s, speaks_http2);
+    client_open(&c, &s, 65535);
+    for (size_t more = 0; more < 2; more++) {
+        struct answer *a = answer_of(
+            &c, nghttp2_submit_request(c.frames, NULL, head, PSEUDO + FITTING + more, NULL, NULL));
+        client_wait(&c, &a->closed, "the answer");
+        assert_int_equal(a->status, more ? 431 : 200);
+    }
+    client_close(&c);
+    fixture_end(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -482,6 +528,8 @@ int main(void)
         cmocka_unit_test(a_response_keeps_all_its_headers),
         cmocka_unit_test(a_request_that_is_too_large_or_too_slow_is_refused),
         cmocka_unit_test(a_server_that_stops_sends_what_is_answered),
+        cmocka_unit_test(a_client_that_expects_100_gets_it_before_its_body),
+        cmocka_unit_test(a_request_may_have_two_thousand_headers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -105,9 +105,10 @@ static void oversized_requests_are_refused(void **state)
         int status;
     } cases[] = {
         {"GET /", 32768, " " H "\r\n", 414},
-        {"GET / " H "A: ", 65536, "\r\n\r\n", 431},
-        {"GET / " H, 65536, ": b\r\n\r\n", 431},
+        {"GET / " H "A: ", 262144, "\r\n\r\n", 431},
+        {"GET / " H, 262144, ": b\r\n\r\n", 431},
         {CHUNKED "3e9\r\n", 1001, "\r\n0\r\n\r\n", 413},
+        {"GET / " H "Connection: close\r\nA: ", 250000, "\r\n\r\n", 200},
         {"GET /", 32000, " HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n", 200},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -121,12 +122,14 @@ static void oversized_requests_are_refused(void **state)
         snprintf(line, sizeof line, "HTTP/1.1 %d ", cases[i].status);
         expect_text(&received, line);
     }
-    buf_auto struct buf many = BUF_INIT;
-    buf_puts(&many, "GET / " H);
-    for (int i = 0; i < 300; i++) buf_puts(&many, "a: b\r\n");
-    buf_puts(&many, "\r\n");
-    buf_auto struct buf received = fixture_request(&s, many.data, many.len, many.len);
-    expect_text(&received, "HTTP/1.1 431 ");
+    for (int count = 2000; count <= 2001; count++) {
+        buf_auto struct buf many = BUF_INIT;
+        buf_puts(&many, "GET / " H "Connection: close\r\n");
+        for (int i = 2; i < count; i++) buf_puts(&many, "a: b\r\n");
+        buf_puts(&many, "\r\n");
+        buf_auto struct buf received = fixture_request(&s, many.data, many.len, many.len);
+        expect_text(&received, count == 2000 ? "HTTP/1.1 200 " : "HTTP/1.1 431 ");
+    }
     fixture_end(&s);
 }
 
