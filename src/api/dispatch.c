@@ -277,6 +277,20 @@ static void dispatch_audit(struct request *r, const struct account_user *account
     caller_audit(r, account, &a, open);
 }
 
+/* The message is that of Kubernetes. Why a certificate does not count is in a warning, which kubectl prints. */
+static void dispatch_refuse_stranger(struct request *r)
+{
+    const struct tls_peer *peer = http_peer(r->x);
+    const char *why = peer->rejection;
+    if (!why && peer->expires_s && peer->expires_s < gate_wall_s(r->api->options.gate))
+        why = TLS_REJECTION_EXPIRED;
+    if (!why && peer->fingerprint[0] && !peer->common_name[0])
+        why = "has no common name, which would be the user";
+    mem_auto char *warning = why ? mem_printf("the client certificate %s", why) : NULL;
+    if (warning) reply_warn(r, str_of(warning));
+    reply_error(r, 401, NULL, "Unauthorized");
+}
+
 /* `account`: the service account or node that the client has a token of, or NULL. */
 static void dispatch_authenticated(struct request *r, const struct account_user *account)
 {
@@ -288,7 +302,7 @@ static void dispatch_authenticated(struct request *r, const struct account_user 
     r->is_node = account && account->is_node;
     dispatch_audit(r, account, false);
     if (!r->user)
-        reply_error(r, 401, NULL, "Unauthorized");
+        dispatch_refuse_stranger(r);
     else if (!impersonate(r))
         return;
     else if (r->plain && r->plain->by_master)
@@ -334,10 +348,21 @@ int dispatch_admit(void *ctx, struct http_exchange *x)
     return 401;
 }
 
+/* Leaves a token in the header Authorization only if the client is identified by it, so that no later step can mix
+ * the user of a certificate with the groups of a token. Returns what is wrong with a WebSocket's token, or NULL. */
+static const char *dispatch_choose_credential(struct http_exchange *x, int64_t now_s)
+{
+    struct str authorization = http_header(x, "Authorization");
+    if (!auth_takes_certificate(http_peer(x), authorization, now_s)) return websocket_token_move(x);
+    if (authorization.p) http_replace_header(x, "Authorization", (struct str){0});
+    return NULL;
+}
+
 void dispatch_request(void *ctx, struct http_exchange *x)
 {
     struct api *a = ctx;
-    const char *mistake = a->options.tls ? websocket_token_move(x) : NULL;
+    int64_t now_s = gate_wall_s(a->options.gate);
+    const char *mistake = a->options.tls ? dispatch_choose_credential(x, now_s) : NULL;
     struct request *r = request_new(a, x);
     if (mistake) {
         reply_error(r, 401, NULL, "%s", mistake);
@@ -345,7 +370,7 @@ void dispatch_request(void *ctx, struct http_exchange *x)
     }
     r->masters = true;
     r->user = a->options.tls ? auth_user(a->auth, http_peer(x), http_header(x, "Authorization"),
-                                         gate_wall_s(a->options.gate), &r->masters)
+                                         now_s, &r->masters)
                              : istr_of("system:admin");
     request_ref(r);
     dispatch(r);

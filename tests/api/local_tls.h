@@ -44,7 +44,7 @@ static void tls_files_make(const char *tokens)
     snprintf(tls_dir, sizeof tls_dir, "/tmp/logship-tls-XXXXXX");
     assert_non_null(mkdtemp(tls_dir));
     assert_int_equal(pki_make_ca(tls_file("ca"), tls_file("ca.key"), "test", &err), 0);
-    server_tls = tls_issue("server", TLS_PEER_OPTIONAL);
+    server_tls = tls_issue("server", TLS_PEER_REQUESTED);
     assert_int_equal(tls_config_client(&anonymous_tls, tls_file("ca"), &err), 0);
     FILE *file = fopen(tls_file("tokens"), "we");
     fputs(tokens, file);

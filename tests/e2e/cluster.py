@@ -167,9 +167,13 @@ class Cluster:
             self.tls_made = written, self.new_tls()
         return self.tls_made[1]
 
-    def connect(self, master=1, timeout=20):
+    def anonymous(self):
+        """A context without a certificate, which would count instead of a token."""
+        return ssl.create_default_context(cafile=self.dir / "pki/ca.crt")
+
+    def connect(self, master=1, timeout=20, tls=None):
         return http.client.HTTPSConnection("127.0.0.1", self.port + master - 1,
-                                           context=self.tls(), timeout=timeout)
+                                           context=tls or self.tls(), timeout=timeout)
 
     def call(self, method, path, body=None, master=1, headers=None, timeout=20):
         """Returns (status, decoded JSON or text)."""

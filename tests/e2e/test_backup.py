@@ -253,7 +253,8 @@ class BadInput(Story):
         self.refuses(c, "good exists, and nothing is overwritten", "backup", "--dir", c.dir, "--to", good)
         self.refuses(c, "m1 is running; stop the masters first", "restore", "--from", good, "--dir", c.dir)
         self.refuses(c, "'logship backup' copies a running", "restore", "--from", c.dir, "--dir", folder / "new")
-        self.refuses(c, "unknown ca", "backup", "--server", f"https://127.0.0.1:{c.port}", "--ca", c.dir / "pki/ca.crt",
+        self.refuses(c, "has expired, or is of another cluster", "backup",
+                     "--server", f"https://127.0.0.1:{c.port}", "--ca", c.dir / "pki/ca.crt",
                      "--cert", other.dir / "pki/admin.crt", "--key", other.dir / "pki/admin.key", "--to",
                      folder / "new")
         self.assertEqual(c.call("GET", "/logship/backup", headers={"Impersonate-User": "jane"})[0], 403)

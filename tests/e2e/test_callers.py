@@ -1,7 +1,11 @@
 """Who stands behind a change, a token or a refusal: what the log keeps of clients, and who may read the past."""
 import base64
+import contextlib
+import http.client
 import json
+import pathlib
 import re
+import socket
 import ssl
 import subprocess
 import urllib.error
@@ -22,7 +26,7 @@ class Callers(ClusterTest):
 
     def request(self, method, path, body=None, master=1, **headers):
         """Returns the status, the answer and its Audit-Id."""
-        connection = self.cluster.connect(master)
+        connection = self.cluster.connect(master, tls=self.cluster.anonymous() if "Authorization" in headers else None)
         connection.request(method, path, body and json.dumps(body), {"Content-Type": "application/json", **headers})
         answer = connection.getresponse()
         text = answer.read()
@@ -156,7 +160,7 @@ class Callers(ClusterTest):
             request = urllib.request.Request(f"{address}{CORE}/configmaps",
                                              headers={"Authorization": f"Bearer {token}"} if token else {})
             try:
-                return urllib.request.urlopen(request, context=self.anonymous(), timeout=20).status
+                return urllib.request.urlopen(request, context=self.cluster.anonymous(), timeout=20).status
             except urllib.error.HTTPError as e:
                 return e.code
         until(lambda: status("is-reader") == 200)
@@ -164,5 +168,82 @@ class Callers(ClusterTest):
         self.assertEqual(status("stranger"), 401)
         self.assertEqual(status(None), 401)
 
-    def anonymous(self):
-        return ssl.create_default_context(cafile=self.cluster.dir / "pki/ca.crt")
+    def certificate(self, name, subject, days=1, foreign=False, usage="clientAuth"):
+        """Issues a client certificate with the openssl program. Returns a context that shows it."""
+        pki, stem = self.cluster.dir / "pki", self.cluster.dir / name
+        key, request, cert, extensions, config = (f"{stem}.{end}" for end in ("key", "csr", "crt", "ext", "cnf"))
+        pathlib.Path(extensions).write_text(f"extendedKeyUsage={usage}")
+        pathlib.Path(config).write_text("oid_section=oids\n[oids]\nkubeUID=1.3.6.1.4.1.57683.2\n"
+                                        "[req]\ndistinguished_name=dn\n[dn]\n")
+        signer = ["-key", key] if foreign else ["-CA", pki / "ca.crt", "-CAkey", pki / "ca.key"]
+        for words in (["req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-utf8",
+                       "-config", config, "-subj", subject, "-keyout", key, "-out", request],
+                      ["x509", "-req", "-in", request, "-days", str(days), "-extfile", extensions, *signer,
+                       "-out", cert]):
+            subprocess.run(["openssl", *words], check=True, capture_output=True)
+        context = self.cluster.anonymous()
+        context.load_cert_chain(cert, key)
+        return context
+
+    def whoami(self, tls, headers=(), session=None):
+        """Returns the UserInfo or the status, and the TLS socket's session and whether that was resumed."""
+        connection = self.cluster.connect(tls=tls)
+        plain = socket.create_connection(("127.0.0.1", self.cluster.port), timeout=20)
+        connection.sock = secure = tls.wrap_socket(plain, server_hostname="127.0.0.1", session=session)
+        with contextlib.closing(connection):
+            body = b"{}"
+            connection.putrequest("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews")
+            for header in (("Content-Type", "application/json"), ("Content-Length", len(body)), *headers):
+                connection.putheader(*header)
+            connection.endheaders(body)
+            answer = http.client.HTTPResponse(secure)
+            answer.begin()
+            made = json.loads(answer.read())
+            return made["status"]["userInfo"] if answer.status == 201 else answer.status, secure.session, \
+                secure.session_reused
+
+    def test_a_subject_is_read_as_kubernetes_reads_it(self):
+        signed_in = "system:authenticated"
+        for subject, expected in {
+            "/DC=corp/CN=Users/CN=bob": {"username": "bob", "groups": [signed_in]},
+            "/O=b/CN=first/O=a/OU=c/CN=zoë": {"username": "zoë", "groups": ["b", "a", signed_in]},
+            f"/CN=x/O={signed_in}/O=a": {"username": "x", "groups": [signed_in, "a"]},
+            "/CN=x/kubeUID=42": {"username": "x", "uid": "42", "groups": [signed_in]},
+            "/CN=x/kubeUID=1/kubeUID=2": 401,
+            "/O=system:masters": 401,
+        }.items():
+            self.assertEqual(self.whoami(self.certificate("subject", subject))[0], expected, subject)
+
+    def test_a_valid_certificate_comes_before_a_token_and_an_invalid_one_does_not_count(self):
+        token = until(lambda: self.token("default"))
+        good, wrong = [("Authorization", f"Bearer {token}")], [("Authorization", "Bearer wrong")]
+        for headers in good, wrong:
+            self.assertEqual(self.whoami(self.certificate("valid", "/CN=vera/O=cooks"), headers)[0],
+                             {"username": "vera", "groups": ["cooks", "system:authenticated"]})
+        root = "/CN=root/O=system:masters"
+        for why, tls in {"has expired": self.certificate("expired", root, days=-1),
+                         "is not signed by a CA": self.certificate("foreign", root, foreign=True),
+                         "is not for clients": self.certificate("server", root, usage="serverAuth"),
+                         "has no common name": self.certificate("nameless", "/O=system:masters")}.items():
+            user, session, _ = self.whoami(tls, good)
+            self.assertEqual(user["username"], "system:serviceaccount:default:default", why)
+            self.assertNotIn("system:masters", user["groups"])
+            self.assertEqual(self.whoami(tls, session=session)[::2], (401, True), why)
+            with contextlib.closing(self.cluster.connect(tls=tls)) as connection:
+                connection.request("GET", "/api")
+                answer = connection.getresponse()
+                self.assertEqual((answer.status, json.load(answer)["message"]), (401, "Unauthorized"))
+                self.assertIn(why, answer.headers["Warning"])
+        # The port for nodes still ends the handshake.
+        with self.assertRaises((ssl.SSLError, ConnectionError)), \
+                socket.create_connection(("127.0.0.1", self.cluster.port + 200), timeout=20) as plain, \
+                self.certificate("foreign", root, foreign=True).wrap_socket(plain, server_hostname="127.0.0.1") as link:
+            link.recv(1)
+
+    def test_a_user_can_be_impersonated_with_a_thousand_groups(self):
+        groups = [f"{k:036}" for k in range(1000)]
+        extras = [("Impersonate-Extra-A", "1"), ("Impersonate-Extra-b", "2"), ("Impersonate-Extra-%61", "3")]
+        user = self.whoami(self.cluster.tls(), [("Impersonate-User", "many"), *extras,
+                                                *(("Impersonate-Group", group) for group in groups)])[0]
+        self.assertEqual(user, {"username": "many", "groups": [*groups, "system:authenticated"],
+                                "extra": {"a": ["1", "3"], "b": ["2"]}})

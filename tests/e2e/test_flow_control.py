@@ -37,7 +37,7 @@ class Flow(ClusterTest):
 
     @classmethod
     def connect(cls):
-        return cls.cluster.connect(timeout=60)
+        return cls.cluster.connect(timeout=60, tls=cls.cluster.anonymous())
 
     @classmethod
     def request(cls, connection, token, method, body=None):

@@ -4,7 +4,6 @@ import re
 import shutil
 import signal
 import socket
-import ssl
 import unittest
 
 from cluster import until
@@ -348,7 +347,6 @@ class MadeByHand(MachinesTest):
         self.assertIn("m6 takes the place of m3", c.set_up("join", until(lambda: a.token("--master"))).stdout)
         for verb in ("rotate", "retire"):
             a.admin("keys", verb, "ca")
-        with self.assertRaises((ssl.SSLError, ConnectionError)):
-            b.call("GET", "/api/v1/nodes", tls=old)
+        self.assertEqual(b.call("GET", "/api/v1/nodes", tls=old)[0], 401)
         self.machines.add("d").set_up("join", c.token("--master"), "--no-node")
         until(lambda: len(masters_of(b)) == 4)

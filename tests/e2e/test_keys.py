@@ -2,7 +2,6 @@
 import base64
 import glob
 import itertools
-import ssl
 import subprocess
 import threading
 import unittest
@@ -75,8 +74,7 @@ class Changes(unittest.TestCase):
         for master in self.masters:
             self.assertEqual((master.config / "ca.crt").read_text().count("BEGIN"), 1)
             self.assertEqual((master.config / "ca.key").read_text().count("BEGIN PRIVATE"), 1)
-            with self.assertRaises((ssl.SSLError, ConnectionError)):
-                master.call("GET", DEFAULT, tls=old)
+            self.assertEqual(master.call("GET", DEFAULT, tls=old)[0], 401)
             self.assertEqual(master.call("GET", "/version", tls=old_ca)[0], 200)  # as pods that have not reloaded
         authority = self.one.config / "ca.crt"
         published = f"{DEFAULT}/configmaps/kube-root-ca.crt"

@@ -22,6 +22,18 @@ static uint32_t put_groups(struct request *r, const struct account_user *account
     return 1;
 }
 
+/* As in Kubernetes, not for a user whose own name or groups already say whether it is authenticated. */
+static void add_authenticated(istr name, struct record_list *groups)
+{
+    struct mp_cursor c = {groups->items.data, groups->items.len
+                                                  ? groups->items.data + groups->items.len
+                                                  : groups->items.data};
+    if (str_is(istr_str(name), "system:anonymous")) return;
+    for (struct mp group; groups->count && mp_next(&c, &group);)
+        if (mp_is(group, "system:authenticated") || mp_is(group, "system:unauthenticated")) return;
+    record_list_add(groups, FIELD_TEXT(NULL, "system:authenticated"));
+}
+
 #define EXTRA(key, value) OMIT_EMPTY(FIELD_ARRAY(key, OMIT_EMPTY(FIELD_TEXT(NULL, value))))
 
 /* `extra` says which token it is, and what it is bound to. */
@@ -31,7 +43,8 @@ void user_info_put(struct request *r, istr name, const struct account_user *acco
     buf_auto struct buf id = BUF_INIT;
     record_list_auto struct record_list groups = {0};
     groups.count = put_groups(r, account, token, &groups.items);
-    record_list_add(&groups, FIELD_TEXT(NULL, "system:authenticated"));
+    add_authenticated(name, &groups);
+    struct str uid = account ? account->uid : str_of(token.n ? NULL : http_peer(r->x)->uid);
     if (account && account->token.n) buf_printf(&id, "JTI=%.*s", STR_ARGS(account->token));
     struct record_field extra =
         FIELD_IF(account && (account->pod.n || account->token.n),
@@ -40,8 +53,7 @@ void user_info_put(struct request *r, istr name, const struct account_user *acco
                            EXTRA("authentication.kubernetes.io/node-uid", account->node_uid),
                            EXTRA("authentication.kubernetes.io/pod-name", account->pod),
                            EXTRA("authentication.kubernetes.io/pod-uid", account->pod_uid)));
-    record_write(out, RECORD(FIELD_TEXT("username", name),
-                             FIELD_IF(account, OMIT_EMPTY(FIELD_TEXT("uid", account->uid))),
+    record_write(out, RECORD(FIELD_TEXT("username", name), OMIT_EMPTY(FIELD_TEXT("uid", uid)),
                              FIELD_LIST("groups", &groups), extra));
 }
 
@@ -55,7 +67,7 @@ void user_put_groups(struct request *r, struct buf *out)
         groups.count = impersonate_put_groups(r, istr_str(r->user), &groups.items);
     } else {
         groups.count = put_groups(r, r->is_node ? &a_node : NULL, token, &groups.items);
-        record_list_add(&groups, FIELD_TEXT(NULL, "system:authenticated"));
+        add_authenticated(r->user, &groups);
     }
     record_write(out, FIELD_LIST(NULL, &groups));
 }

@@ -99,6 +99,8 @@ static void apply_options(const struct access_options *o, struct kube_access *ou
     if (o->cert) out->cert = (struct kube_text){.file = o->cert};
     if (o->key) out->key = (struct kube_text){.file = o->key};
     if (o->token) out->token = (struct kube_text){.text = str_of(o->token)};
+    /* A master would take the kubeconfig's certificate, and ignore the token. */
+    if (o->token && !o->cert) out->cert = out->key = (struct kube_text){0};
     if (o->token || o->cert) { /* whoever says it here means no other way */
         out->exec = (struct mp){0};
         out->auth_provider = NULL;

@@ -49,6 +49,8 @@ static int stream_refused(const struct backup_stream *s, const char *server, str
     if (!json_parse(s->refusal.data, s->refusal.len, &packed, NULL))
         why = mp_str(mp_get(mp_read_buf(&packed), "message"));
     if (!why.n) why = str_of("no reason was given");
+    if (s->http == 401)
+        why = str_of("the client certificate has expired, or is of another cluster");
     return error_set(err, s->http == 403 || s->http == 401 ? E_DENIED : E_INVALID,
                      "%s refuses with HTTP status %d: %.*s%s", server, s->http, STR_ARGS(why),
                      s->http == 404 ? " (builds before this one cannot make a backup)" : "");

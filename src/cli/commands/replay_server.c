@@ -73,7 +73,7 @@ static int load_keys(const struct replay_serving *how, struct api_options *optio
                      struct error *err)
 {
     struct jwt_key *account_key = NULL;
-    int rc = tls_config_load(&options->tls, how->cert, how->key, how->ca, TLS_PEER_OPTIONAL, err);
+    int rc = tls_config_load(&options->tls, how->cert, how->key, how->ca, TLS_PEER_REQUESTED, err);
     if (!rc && how->account_key) rc = jwt_key_load(&account_key, how->account_key, err);
     options->account_key = account_key;
     options->tokens_file = how->tokens;

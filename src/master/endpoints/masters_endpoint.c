@@ -146,14 +146,6 @@ static void masters_gone(struct http_exchange *x, void *data)
     ((struct masters_request *)data)->x = NULL;
 }
 
-static bool masters_is_admin(const struct http_exchange *x)
-{
-    const struct tls_peer *peer = http_peer(x);
-    for (unsigned i = 0; peer && i < peer->organization_count; i++)
-        if (strcmp(peer->organizations[i], "system:masters") == 0) return true;
-    return false;
-}
-
 /* False: the parameters name no change. */
 static bool masters_read(struct http_exchange *x, struct member_request *r)
 {
@@ -174,11 +166,12 @@ static bool masters_read(struct http_exchange *x, struct member_request *r)
 void masters_endpoint_serve(struct request *request)
 {
     const struct endpoints *edge = endpoints_of(request);
+    int64_t now_s = gate_wall_s(request->api->options.gate);
     struct http_exchange *x = request_lend_exchange(request);
     struct masters_request asked = {
         .task.run = masters_on_core, .edge = edge, .x = x, .change.done = masters_changed};
     bool post = str_is(http_method(x), "POST");
-    if (!masters_is_admin(x)) {
+    if (!tls_peer_is_in(http_peer(x), "system:masters", now_s)) {
         plain_path_refuse(x, 403, "this needs a client certificate of the group system:masters");
         return;
     }

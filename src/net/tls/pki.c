@@ -244,9 +244,9 @@ bool pki_self_signed_lacks(const char *cert_file, const char *const *names)
     time_t month = clock_wall_s() + 30 * DAY_S;
     if (pem_read(cert_file, &cert, NULL, NULL) < 0) return false;
     if (!(X509_get_extension_flags(cert) & EXFLAG_SS)) return false;
-    int n = X509_NAME_get_text_by_NID(X509_get_subject_name(cert), NID_commonName, subject,
-                                      sizeof subject);
-    if (n < 0 || strcmp(subject, names[0]) != 0) return false;
+    if (tls_read_common_name(X509_get_subject_name(cert), subject, NULL) ||
+        strcmp(subject, names[0]) != 0)
+        return false;
     bool lacks = X509_cmp_time(X509_get0_notAfter(cert), &month) < 0;
     for (; *names; names++) lacks = lacks || !pki_has_name(cert, *names);
     return lacks;

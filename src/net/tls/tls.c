@@ -1,4 +1,4 @@
-/* Loads TLS configurations and reads peers' certificates. */
+/* Loads TLS configurations. */
 #include "net/tls/tls_internal.h"
 
 #include "base/files.h"
@@ -185,10 +185,31 @@ static bool tls_files_look(struct tls_file files[TLS_FILES])
     return changed;
 }
 
+/* Lets the handshake go on whatever the verdict is. The session keeps the verdict, also in its tickets, and
+ * tls_read_peer looks at it. */
+static int tls_verify_without_refusal(X509_STORE_CTX *chain, void *arg)
+{
+    (void)arg;
+    if (X509_verify_cert(chain) <= 0 && X509_STORE_CTX_get_error(chain) == X509_V_OK)
+        X509_STORE_CTX_set_error(chain, X509_V_ERR_UNSPECIFIED);
+    ERR_clear_error();
+    return 1;
+}
+
+bool tls_admits_invalid_peers(const SSL *ssl)
+{
+    return SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)) != NULL;
+}
+
 static int tls_context_load(SSL_CTX **out, const char *cert_file, const char *key_file,
-                            const char *ca_file, struct error *err)
+                            const char *ca_file, enum tls_verify verify, struct error *err)
 {
     SSL_CTX *ctx = tls_context();
+    if (verify == TLS_PEER_REQUESTED) {
+        static char admits_invalid_peers;
+        SSL_CTX_set_app_data(ctx, &admits_invalid_peers);
+        SSL_CTX_set_cert_verify_callback(ctx, tls_verify_without_refusal, NULL);
+    }
     int result = tls_load_files(ctx, cert_file, key_file, ca_file, err);
     if (result == 0)
         *out = ctx;
@@ -207,7 +228,7 @@ int tls_config_load(struct tls_config **out, const char *cert_file, const char *
     if (!ca_file && verify != TLS_PEER_NONE)
         return error_set(err, E_INVALID, "TLS: a CA file is needed to verify the peer");
     tls_files_look(files);
-    int result = tls_context_load(&ctx, cert_file, key_file, ca_file, err);
+    int result = tls_context_load(&ctx, cert_file, key_file, ca_file, verify, err);
     if (result != 0) return result;
     struct tls_config *c = tls_config_of(ctx, verify);
     memcpy(c->files, files, sizeof files);
@@ -223,8 +244,8 @@ int tls_config_refresh(struct tls_config *c, struct error *err)
     struct tls_file now[TLS_FILES];
     memcpy(now, c->files, sizeof now);
     if (!tls_files_look(now)) return 0;
-    int result =
-        tls_context_load(&ctx, now[CERT_FILE].path, now[KEY_FILE].path, now[CA_FILE].path, err);
+    int result = tls_context_load(&ctx, now[CERT_FILE].path, now[KEY_FILE].path, now[CA_FILE].path,
+                                  c->verify, err);
     if (result != 0) return result;
     mem_grow(c->former, c->former_count, c->former_cap, 4);
     c->former[c->former_count++].ctx = atomic_exchange(&c->ctx, ctx);
@@ -270,6 +291,7 @@ SSL *tls_new_session(struct tls_config *c, bool server)
     static const int server_modes[] = {
         [TLS_PEER_REQUIRED] = SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
         [TLS_PEER_OPTIONAL] = SSL_VERIFY_PEER,
+        [TLS_PEER_REQUESTED] = SSL_VERIFY_PEER,
         [TLS_PEER_NONE] = SSL_VERIFY_NONE,
     };
     SSL *ssl = SSL_new(atomic_load(&c->ctx));
@@ -278,88 +300,9 @@ SSL *tls_new_session(struct tls_config *c, bool server)
         SSL_set_accept_state(ssl);
         SSL_set_verify(ssl, server_modes[c->verify], NULL);
     } else {
+        assert(c->verify != TLS_PEER_REQUESTED); /* it would accept any server */
         SSL_set_connect_state(ssl);
         SSL_set_verify(ssl, tls_checks_server(c) ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, NULL);
     }
     return ssl;
-}
-
-static int tls_name_text(X509_NAME *name, int at, char out[256], struct error *err)
-{
-    ASN1_STRING *value = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, at));
-    unsigned char *utf8 = NULL;
-    int n = ASN1_STRING_to_UTF8(&utf8, value);
-    bool fits = n >= 0 && n < 256 && memchr(utf8, 0, (size_t)n) == NULL;
-    if (fits) {
-        memcpy(out, utf8, (size_t)n);
-        out[n] = '\0';
-    }
-    OPENSSL_free(utf8);
-    return fits ? 0 : error_set(err, E_DENIED, "a name in the certificate is invalid or too long");
-}
-
-int tls_read_names(X509_NAME *name, struct tls_peer *peer, struct error *err)
-{
-    int at = X509_NAME_get_index_by_NID(name, NID_commonName, -1);
-    int result = at >= 0 ? tls_name_text(name, at, peer->common_name, err) : 0;
-    unsigned cap = 0;
-    at = -1;
-    while (result == 0 && (at = X509_NAME_get_index_by_NID(name, NID_organizationName, at)) >= 0) {
-        char text[256];
-        if (peer->organization_count == TLS_ORGANIZATIONS_MAX)
-            return error_set(err, E_DENIED, "more than %d organizations in the certificate",
-                             TLS_ORGANIZATIONS_MAX);
-        result = tls_name_text(name, at, text, err);
-        if (result) break;
-        mem_grow(peer->organizations, peer->organization_count, cap, 4);
-        peer->organizations[peer->organization_count++] = mem_strdup(text);
-    }
-    return result;
-}
-
-void tls_peer_clear(struct tls_peer *peer)
-{
-    for (unsigned i = 0; i < peer->organization_count; i++) mem_free(peer->organizations[i]);
-    mem_free(peer->organizations);
-    *peer = (struct tls_peer){0};
-}
-
-static void tls_fingerprint(X509 *cert, char out[65])
-{
-    unsigned char digest[32];
-    unsigned n = sizeof digest;
-    if (X509_digest(cert, EVP_sha256(), digest, &n) != 1) return;
-    for (unsigned i = 0; i < n; i++) snprintf(out + (size_t)2 * i, 3, "%02x", digest[i]);
-}
-
-int tls_peer_of_pem(struct str pem, struct tls_peer *out, struct error *err)
-{
-    BIO *in = BIO_new_mem_buf(pem.n ? pem.p : "", (int)pem.n);
-    X509 *cert = PEM_read_bio_X509(in, NULL, NULL, (void *)"");
-    *out = (struct tls_peer){.expires_s = cert ? tls_expires(cert) : 0};
-    if (cert) tls_fingerprint(cert, out->fingerprint);
-    int result = cert ? tls_read_names(X509_get_subject_name(cert), out, err)
-                      : error_set(err, E_INVALID, "there is no certificate in PEM");
-    X509_free(cert);
-    BIO_free(in);
-    ERR_clear_error();
-    return result;
-}
-
-int tls_read_peer(SSL *ssl, struct tls_peer **out, struct error *err)
-{
-    X509 *cert = SSL_get0_peer_certificate(ssl);
-    /* An unverified certificate proves nothing. */
-    if (!cert || SSL_get_verify_mode(ssl) == SSL_VERIFY_NONE) return 0;
-    struct tls_peer *peer = mem_new(struct tls_peer);
-    peer->expires_s = tls_expires(cert);
-    tls_fingerprint(cert, peer->fingerprint);
-    int result = tls_read_names(X509_get_subject_name(cert), peer, err);
-    if (result == 0) {
-        *out = peer;
-        return 0;
-    }
-    tls_peer_clear(peer);
-    mem_free(peer);
-    return result;
 }

@@ -15,7 +15,8 @@ struct tls_config;
 
 enum tls_verify {
     TLS_PEER_REQUIRED, /* the peer must have a certificate of the CA: between masters */
-    TLS_PEER_OPTIONAL, /* clients may have one: the API, which also accepts tokens */
+    TLS_PEER_OPTIONAL, /* clients may have one, which must then be valid: between masters and nodes */
+    TLS_PEER_REQUESTED, /* a client with an invalid one counts as having none: the API, which also accepts tokens */
     TLS_PEER_NONE, /* outgoing only: accept any server, such as nodes' self-signed certificates */
 };
 
@@ -45,14 +46,21 @@ struct tls_expiry {
 };
 struct tls_expiry tls_config_expiry(const struct tls_config *c);
 
-/* The peer's identity from its certificate; empty without one. */
+/* The peer's identity from its certificate, as Kubernetes reads it; empty without one. */
 struct tls_peer {
-    char common_name[256];
-    char **organizations; /* Kubernetes groups */
+    char common_name[256]; /* the last one of the subject */
+    char *uid;             /* Kubernetes' attribute for the user's UID, or NULL */
+    char **organizations;  /* Kubernetes groups */
     unsigned organization_count;
     int64_t expires_s;    /* Unix time; 0: unknown */
     char fingerprint[65]; /* SHA-256 of the certificate, in hexadecimal digits */
+    /* With TLS_PEER_REQUESTED: why the certificate that the client showed does not count; otherwise NULL. */
+    const char *rejection;
 };
+/* Does the certificate name a user at this time? A connection may outlive the certificate that it began with. */
+bool tls_peer_is_user(const struct tls_peer *peer, int64_t now_s);
+bool tls_peer_is_in(const struct tls_peer *peer, const char *group, int64_t now_s);
+#define TLS_REJECTION_EXPIRED "has expired: get a new one"
 enum { TLS_ORGANIZATIONS_MAX = 1000 }; /* a certificate with more is refused */
 /* Of the first certificate in this text, which is not verified. tls_peer_clear, also after a failure. */
 int tls_peer_of_pem(struct str pem, struct tls_peer *out, struct error *err);

@@ -17,7 +17,10 @@ bool tls_speaks_http2(const SSL *ssl);
 /* Reads the peer's identity. *out is freed with tls_peer_clear and mem_free, and stays NULL without a verified
  * certificate. A name that is too long is an error, because cut off it could be another peer's. */
 int tls_read_peer(SSL *ssl, struct tls_peer **out, struct error *err);
-/* The common name and the organizations; tls_peer_clear, also after a failure. */
+bool tls_admits_invalid_peers(const SSL *ssl); /* its configuration has TLS_PEER_REQUESTED */
+/* The last common name, or an empty text. */
+int tls_read_common_name(X509_NAME *name, char out[256], struct error *err);
+/* The common name, the UID and the organizations; tls_peer_clear, also after a failure. */
 int tls_read_names(X509_NAME *name, struct tls_peer *peer, struct error *err);
 bool tls_checks_server(const struct tls_config *c);           /* false: TLS_PEER_NONE */
 int tls_error(struct error *err, int code, const char *what); /* appends OpenSSL's last error */

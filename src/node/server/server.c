@@ -1,5 +1,6 @@
 #include "node/server/server_internal.h"
 
+#include "base/clock.h"
 #include "proto/scalar/address.h"
 
 #include <stdlib.h>
@@ -72,10 +73,7 @@ static bool server_allows(const char *methods, struct str method)
 
 bool server_client_is_master(const struct http_exchange *x)
 {
-    const struct tls_peer *peer = http_peer(x);
-    for (unsigned i = 0; i < peer->organization_count; i++)
-        if (!strcmp(peer->organizations[i], "system:masters")) return true;
-    return false;
+    return tls_peer_is_in(http_peer(x), "system:masters", clock_wall_s());
 }
 
 void server_dispatch(struct node_server *s, struct http_exchange *x)

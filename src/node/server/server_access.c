@@ -3,6 +3,7 @@
 
 #include "base/arena.h"
 #include "base/blake2b.h"
+#include "base/clock.h"
 
 #include <uv.h>
 
@@ -129,7 +130,7 @@ static bool question_take_client(struct access_request *q)
 {
     struct str token = bearer_token(q->x);
     const struct tls_peer *peer = http_peer(q->x);
-    if (!peer->common_name[0]) {
+    if (!tls_peer_is_user(peer, clock_wall_s())) {
         if (!token.n || token.n > TOKEN_MAX) return false;
         q->question.token = arena_text(q->arena, token);
         return true;

@@ -6,6 +6,7 @@
 #include "base/trace.h"
 #include "net/tls/tls.h"
 #include "proto/codec/mp.h"
+#include "proto/node/invitation.h"
 
 #include <sodium.h>
 #include <strings.h>
@@ -130,13 +131,6 @@ uint32_t auth_put_peer_groups(const struct tls_peer *peer, struct buf *out)
     return peer->organization_count;
 }
 
-static bool auth_peer_masters(const struct tls_peer *peer)
-{
-    for (unsigned i = 0; i < peer->organization_count; i++)
-        if (strcmp(peer->organizations[i], "system:masters") == 0) return true;
-    return false;
-}
-
 struct str auth_bearer_token(struct str authorization)
 {
     static const char bearer[] = "Bearer ";
@@ -146,19 +140,23 @@ struct str auth_bearer_token(struct str authorization)
     return (struct str){authorization.p + n, authorization.n - n};
 }
 
+bool auth_takes_certificate(const struct tls_peer *peer, struct str authorization, int64_t now_s)
+{
+    if (!tls_peer_is_user(peer, now_s)) return false;
+    /* A node agent shows both, and only its token ends with the Node object. */
+    return !str_starts(str_of(peer->common_name), NODE_USER_PREFIX) ||
+           !auth_bearer_token(authorization).n;
+}
+
 istr auth_user(const struct auth *a, const struct tls_peer *peer, struct str authorization,
                int64_t now_s, bool *masters)
 {
-    struct str token = auth_bearer_token(authorization);
-    *masters = false;
-    if (token.n) {
-        const struct auth_token *found = auth_find(a, token);
-        *masters = found && found->masters;
-        return found ? found->user : NULL;
+    if (auth_takes_certificate(peer, authorization, now_s)) {
+        *masters = tls_peer_is_in(peer, "system:masters", now_s);
+        return istr_of(peer->common_name);
     }
-    if (authorization.n || !peer || !peer->common_name[0]) return NULL;
-    /* It was valid when the connection began, which may be long ago. */
-    if (peer->expires_s && peer->expires_s < now_s) return NULL;
-    *masters = auth_peer_masters(peer);
-    return istr_of(peer->common_name);
+    struct str token = auth_bearer_token(authorization);
+    const struct auth_token *found = token.n ? auth_find(a, token) : NULL;
+    *masters = found && found->masters;
+    return found ? found->user : NULL;
 }

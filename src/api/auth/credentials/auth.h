@@ -15,8 +15,10 @@ int auth_load(struct auth **out, const char *tokens_file, struct error *err);
 int auth_parse(struct auth **out, struct str csv, struct error *err);
 void auth_free(struct auth *a);
 
-/* The user's name, or NULL if the client is not authenticated. A wrong token is refused even when
- * the certificate alone would be accepted. `masters`: is the user in the group system:masters? */
+/* Is the client identified by its certificate? As in Kubernetes, a valid certificate comes before any token. */
+bool auth_takes_certificate(const struct tls_peer *peer, struct str authorization, int64_t now_s);
+/* The user's name, or NULL if the client is not authenticated.
+ * `masters`: is the user in the group system:masters? */
 istr auth_user(const struct auth *a, const struct tls_peer *peer, struct str authorization,
                int64_t now_s, bool *masters);
 istr auth_token_user(const struct auth *a, struct str token); /* of a token in the file, or NULL */

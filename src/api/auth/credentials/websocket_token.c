@@ -24,11 +24,9 @@ static bool decode(struct str encoded, struct buf *out)
 
 const char *websocket_token_move(struct http_exchange *x)
 {
-    const struct tls_peer *peer = http_peer(x);
-    bool known = http_header(x, "Authorization").p || (peer && peer->common_name[0]);
     buf_auto struct buf authorization = BUF_INIT, others = BUF_INIT;
     struct str offer;
-    if (known || !http_wants_websocket(x)) return NULL;
+    if (http_header(x, "Authorization").p || !http_wants_websocket(x)) return NULL;
     buf_puts(&authorization, "Bearer ");
     size_t empty = authorization.len;
     for (unsigned i = 0; (offer = http_websocket_offer(x, i)).p; i++) {

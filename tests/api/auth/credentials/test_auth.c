@@ -57,8 +57,13 @@ static void a_certificate_names_its_user(void **state)
     struct tls_peer peer = {.common_name = "kubernetes-admin"};
     bool masters;
     assert_string_equal(auth_user(a, &peer, (struct str){0}, NOW_S, &masters), "kubernetes-admin");
-    assert_string_equal(auth_user(a, &peer, STR("Bearer s3cret"), NOW_S, &masters), "alice");
-    assert_null(auth_user(a, &peer, STR("Bearer wrong"), NOW_S, &masters));
+    static const char *const beside[] = {"Bearer s3cret", "Bearer wrong", "Basic eDp5"};
+    for (size_t i = 0; i < sizeof beside / sizeof *beside; i++)
+        assert_string_equal(auth_user(a, &peer, str_of(beside[i]), NOW_S, &masters),
+                            "kubernetes-admin");
+    struct tls_peer node = {.common_name = "system:node:n1"};
+    assert_string_equal(auth_user(a, &node, (struct str){0}, NOW_S, &masters), "system:node:n1");
+    assert_null(auth_user(a, &node, STR("Bearer wrong"), NOW_S, &masters));
     auth_free(a);
 }
 
@@ -90,7 +95,8 @@ static void membership_in_system_masters_is_found(void **state)
         {"Bearer s3cret", true}, {"Bearer other", false}, {"Bearer plain", false}, {NULL, false}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         bool masters = !cases[i].masters;
-        assert_non_null(auth_user(a, &peer, str_of(cases[i].header), NOW_S, &masters));
+        assert_non_null(
+            auth_user(a, cases[i].header ? NULL : &peer, str_of(cases[i].header), NOW_S, &masters));
         assert_int_equal(masters, cases[i].masters);
     }
     bool masters = false;
