@@ -117,10 +117,9 @@ static bool dispatch_refresh(struct request *r)
 /* Without Retry-After: clients should go to another master, and people should see the reason. */
 static void dispatch_refuse_not_serving(struct request *r, struct fetch *f)
 {
-    const struct gate_status *s = f->facts;
+    const char *reason = f->facts->not_serving_reason;
     reply_status(r, &(struct status){.code = 503,
-                                     .message = s->concern_count ? s->concerns[0]
-                                                                 : "this master begins to serve"});
+                                     .message = reason ? reason : "this master begins to serve"});
 }
 
 /* True: this master shows no objects now, and the client gets the reason. */

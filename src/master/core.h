@@ -56,8 +56,11 @@ struct core_gate {
 };
 
 struct core_options {
-    const char *name;    /* "m1" */
-    const char *cluster; /* uuid */
+    const char *name;     /* "m1" */
+    const char *cluster;  /* uuid */
+    const char *data_dir; /* for messages; NULL in the simulation */
+    bool
+        manages_keys; /* the cluster was set up by `logship init`, which has its own commands for repairs */
     uint64_t
         id; /* of the master; in an open core the number of its member slot, used among peers */
     const struct quorum_server *servers;

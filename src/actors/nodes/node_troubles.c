@@ -5,8 +5,6 @@
 #include "base/mem.h"
 #include "proto/object/condition.h"
 
-#include <stdio.h>
-
 struct troubled {
     istr name;
     bool ready;
@@ -116,29 +114,40 @@ void node_troubles_free(struct node_troubles *t)
     mem_free(t);
 }
 
-static void put_field(char *out, size_t size, struct mp condition, const char *field)
+static void troubles_add(struct gate_status *status, struct gate_node *node, struct str type,
+                         struct mp condition)
 {
-    struct str text = mp_str(mp_get(condition, field));
-    snprintf(out, size, "%.*s", STR_ARGS(text));
+    if (node->condition_count == GATE_CONDITIONS_MAX) return; /* only duplicates can be so many */
+    struct mp value = mp_get(condition, "status");
+    node->conditions[node->condition_count++] = (struct gate_condition){
+        .type = gate_status_keep(status, type),
+        .since = gate_status_keep(status, mp_str(mp_get(condition, "lastTransitionTime"))),
+        .message = gate_status_keep(status, mp_str(mp_get(condition, "message"))),
+        .is_unknown = !mp_is(value, "True") && !mp_is(value, "False")};
 }
 
-static void troubles_describe(const struct node_troubles *t, istr name, struct gate_node *out)
+static void troubles_describe(const struct node_troubles *t, istr name, struct gate_status *status,
+                              struct gate_node *out)
 {
     struct mp shortage;
     const struct object *node = world_get(t->world, kind_node, NULL, istr_str(name));
-    *out = (struct gate_node){0};
-    snprintf(out->name, sizeof out->name, "%s", name);
+    *out = (struct gate_node){.name = name};
     if (!node) return;
-    bool ready = node_is_ready(node, &shortage);
-    struct mp said = ready ? shortage : status_condition(node->status, "Ready");
-    snprintf(out->condition, sizeof out->condition, "Ready");
-    if (ready) put_field(out->condition, sizeof out->condition, said, "type");
-    put_field(out->since, sizeof out->since, said, "lastTransitionTime");
-    put_field(out->message, sizeof out->message, said, "message");
+    if (!node_is_ready(node, &shortage)) {
+        troubles_add(status, out, STR("Ready"), status_condition(node->status, "Ready"));
+        if (out->conditions[0].is_unknown) return; /* its other conditions are outdated */
+    }
+    for (struct mp_iter it = mp_items(status_path(node->status, "conditions"));
+         mp_iter_next(&it);) {
+        struct mp type = mp_get(it.value, "type");
+        if (is_shortage(type) && mp_is(mp_get(it.value, "status"), "True"))
+            troubles_add(status, out, mp_str(type), it.value);
+    }
 }
 
-void node_troubles_report(const struct node_troubles *t, struct gate_nodes *out)
+void node_troubles_report(const struct node_troubles *t, struct gate_status *status)
 {
+    struct gate_nodes *out = &status->nodes;
     const struct troubled *one;
     istr first[GATE_NODES_MAX];
     size_t kept = 0, all = world_count(t->world, kind_node);
@@ -152,5 +161,5 @@ void node_troubles_report(const struct node_troubles *t, struct gate_nodes *out)
         memmove(first + at + 1, first + at, (kept - at - 1) * sizeof *first);
         first[at] = one->name;
     }
-    for (size_t i = 0; i < kept; i++) troubles_describe(t, first[i], &out->first[i]);
+    for (size_t i = 0; i < kept; i++) troubles_describe(t, first[i], status, &out->first[i]);
 }

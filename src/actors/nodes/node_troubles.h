@@ -12,6 +12,7 @@ struct world;
 
 struct node_troubles *node_troubles_new(struct world *w); /* subscribes to the world */
 void node_troubles_free(struct node_troubles *t);
-void node_troubles_report(const struct node_troubles *t, struct gate_nodes *out);
+/* Fills in status->nodes. */
+void node_troubles_report(const struct node_troubles *t, struct gate_status *status);
 
 #endif

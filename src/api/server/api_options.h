@@ -16,6 +16,7 @@ struct request_metrics;
 struct seal_keys;
 struct tls_config;
 struct uv_loop_s;
+struct webhook_failures;
 
 /* Runs on the loop's thread and answers the request, now or later. */
 typedef void request_handler(struct request *r);
@@ -55,9 +56,10 @@ struct api_options {
     const struct seal_keys *seal_key;  /* for Secrets; NULL: they stay sealed */
     const struct jwt_key *account_key; /* signs service accounts' tokens; NULL: there are none */
     struct tls_config *node_tls;       /* for calls to nodes; NULL: logs are not served */
-    const struct derived_ca *front_proxy; /* for aggregated APIs; NULL: they are not served */
-    const struct flow_limits *flow;       /* one for each class (flow.h); NULL: the default */
-    struct request_metrics *metrics;      /* of all instances of a master; NULL: its own */
+    const struct derived_ca *front_proxy;      /* for aggregated APIs; NULL: they are not served */
+    const struct flow_limits *flow;            /* one for each class (flow.h); NULL: the default */
+    struct request_metrics *metrics;           /* of all instances of a master; NULL: its own */
+    struct webhook_failures *webhook_failures; /* of all instances of a master; or NULL */
     request_handler *master_handlers[MASTER_HANDLERS]; /* NULL: there is none */
     void *master_ctx;                                  /* for these */
 };

@@ -1,5 +1,6 @@
 #include "api/server/cluster_concerns.h"
 
+#include "api/server/advice.h"
 #include "proto/scalar/timefmt.h"
 
 bool master_answers(const struct gate_member *m)
@@ -10,7 +11,7 @@ bool master_answers(const struct gate_member *m)
 /* Each master tells the others what is wrong with it. */
 static bool master_says(const struct gate_member *m, struct str text)
 {
-    struct str rest = str_of(m->concerns), line;
+    struct str rest = m->concerns, line;
     while (text.n && master_answers(m) && str_split(&rest, '\n', &line))
         if (str_eq(line, text)) return true;
     return false;
@@ -39,83 +40,118 @@ static unsigned put_of_masters(const struct gate_status *s, struct buf *lines)
             if ((strcmp(s->members[i].name, s->self) != 0) == others)
                 masters[count++] = &s->members[i];
     for (unsigned i = 0; i < count; i++) {
-        struct str rest = str_of(masters[i]->concerns), line;
+        struct str rest = masters[i]->concerns, line;
         while (str_split(&rest, '\n', &line)) put += put_once(masters, count, i, line, lines);
     }
     return put;
 }
 
-static void put_down(const struct gate_member *m, int64_t now_s, struct buf *lines)
+/* A refused connection proves that the network works and that the master does not run. */
+static bool master_is_stopped(const struct gate_member *m)
 {
-    buf_printf(lines, "%s is down: it has not answered for ", m->name);
-    time_put_age((int64_t)(m->silent_ms / 1000), lines);
-    if (m->why_down[0]) buf_printf(lines, " (%s)", m->why_down);
-    if (m->certificate_s && m->certificate_s <= now_s) {
+    return !m->up && strstr(m->why_down, "connection refused");
+}
+
+static void put_down(const struct gate_status *s, const struct gate_member *m, bool has_majority,
+                     struct buf *lines)
+{
+    buf_auto struct buf problem = BUF_INIT;
+    const struct advice replace = {
+        .id = s->manages_keys ? ADVICE_JOIN_AGAIN : ADVICE_REPLACE_MASTER, .subject = m->name};
+    struct advice advice = {.id = ADVICE_REACH_MASTER, .subject = m->address};
+    buf_printf(&problem, "%s is down: it has not answered for ", m->name);
+    time_put_age((int64_t)(m->silent_ms / 1000), &problem);
+    if (m->why_down[0]) buf_printf(&problem, " (%s)", m->why_down);
+    if (m->certificate_s && m->certificate_s <= s->now_s && !s->manages_keys) {
         char time[TIME_TEXT];
         time_format_s(m->certificate_s, time);
-        buf_printf(lines,
-                   ". Its certificate has expired at %s: put a new one into the files of "
-                   "--cert and --key\n",
-                   time);
-        return;
+        buf_printf(&problem, ". Its certificate has expired at %s", time);
+        advice.id = ADVICE_RENEW_CERTIFICATE;
+    } else if (strstr(m->why_down, "certificate") || strstr(m->why_down, "unknown ca")) {
+        advice.id = ADVICE_CHECK_TRUST;
+    } else if (m->up) {
+        advice.id = ADVICE_RESTART_MASTER;
+    } else {
+        if (master_is_stopped(m)) advice.id = ADVICE_START_MASTER;
+        if (has_majority) advice.then = &replace;
     }
-    if (strstr(m->why_down, "certificate")) {
-        buf_puts(lines, ". It runs: look whether its clock is far off, and else at its log and its "
-                        "--cert and --ca\n");
-        return;
-    }
-    buf_puts(
-        lines,
-        ". Start it; its log says why it ended. If its disk is lost, 'logship join' (in a cluster "
-        "of 'logship init') or 'logship master replace' puts an empty one in its place\n");
+    advice_put_problem(lines, &advice, "%s", problem.data);
+}
+
+/* A restore beside a majority that still runs would make a second cluster. So a master that cannot tell whether the
+ * others are stopped asks the operator to find that out first. */
+static void put_no_majority(const struct gate_status *s, unsigned up, unsigned voters,
+                            unsigned unexplained, struct buf *lines)
+{
+    const struct advice restore = {.id = ADVICE_RESTORE_MAJORITY, .subject = s->data_dir},
+                        ask = {.id = ADVICE_ASK_ANOTHER_MASTER,
+                               .then = s->revision ? &restore : NULL};
+    unsigned majority = voters / 2 + 1;
+    advice_put_problem(lines, unexplained >= majority ? &ask : ask.then,
+                       "there is no leader, so nothing can be changed: %u of %u masters answer%s, "
+                       "and %u must",
+                       up, voters, up == 1 ? "s" : "", majority);
 }
 
 static unsigned put_down_masters(const struct gate_status *s, struct buf *lines)
 {
-    unsigned down = 0;
+    unsigned down = 0, voters = 0, up = 0, unexplained = 0;
+    for (unsigned i = 0; i < s->member_count; i++) {
+        const struct gate_member *m = &s->members[i];
+        if (m->is_learner) continue;
+        voters++;
+        up += master_answers(m);
+        unexplained += !master_answers(m) && !master_is_stopped(m);
+    }
+    bool has_majority = up > voters / 2;
     for (unsigned i = 0; i < s->member_count; i++) {
         if (master_answers(&s->members[i])) continue;
-        put_down(&s->members[i], s->now_s, lines);
+        put_down(s, &s->members[i], has_majority, lines);
         down++;
     }
-    unsigned up = s->member_count - down, majority = s->member_count / 2 + 1;
-    if (s->leader[0] || !s->member_count) return down;
-    if (up < majority)
-        buf_printf(lines,
-                   "there is no leader, so nothing can be changed: %u of %u masters answer%s, and "
-                   "%u must\n",
-                   up, s->member_count, up == 1 ? "s" : "", majority);
+    if (s->leader[0] || !voters) return down;
+    if (has_majority)
+        advice_put_problem(lines, ADVICE(ADVICE_AWAIT_ELECTION),
+                           "there is no leader, so nothing can be changed");
     else
-        buf_puts(lines, "there is no leader, so nothing can be changed. The masters elect one "
-                        "within seconds; if not, their logs say why\n");
+        put_no_majority(s, up, voters, unexplained, lines);
     return down + 1;
 }
 
-static void put_node(const struct gate_node *n, struct buf *lines)
+/* What an agent reports may end with a command, so it stands last, where no punctuation follows it. */
+static void put_condition(const char *node, const struct gate_condition *c, struct buf *lines)
 {
-    if (strcmp(n->condition, "Ready") != 0)
-        buf_printf(lines, "node %s reports %s", n->name, n->condition);
-    else if (n->since[0])
-        buf_printf(lines, "node %s is not ready", n->name);
+    buf_auto struct buf problem = BUF_INIT;
+    if (strcmp(c->type, "Ready") != 0)
+        buf_printf(&problem, "node %s reports %s", node, c->type);
+    else if (c->since[0])
+        buf_printf(&problem, "node %s is not ready", node);
     else
-        buf_printf(lines, "node %s has never been ready", n->name);
-    if (n->since[0]) buf_printf(lines, " since %s", n->since);
-    size_t length = strlen(n->message);
-    if (length)
-        buf_printf(lines, ": %.*s", (int)length - (n->message[length - 1] == '.'), n->message);
-    buf_printf(lines, ". Look at 'kubectl describe node %s', and at the log of its agent\n",
-               n->name);
+        buf_printf(&problem, "node %s has never been ready", node);
+    if (c->since[0]) buf_printf(&problem, " since %s", c->since);
+    if (!c->is_unknown) {
+        buf_puts(&problem, ". ");
+        advice_put(ADVICE(ADVICE_LOOK_AT_NODE, .subject = node), &problem);
+    }
+    if (c->message[0])
+        buf_printf(&problem, "%s: %s", c->is_unknown ? "" : ", which says", c->message);
+    advice_put_problem(lines, c->is_unknown ? ADVICE(ADVICE_START_AGENT, .subject = node) : NULL,
+                       "%s", problem.data);
 }
 
 static unsigned put_nodes(const struct gate_nodes *nodes, struct buf *lines)
 {
-    unsigned shown = 0;
-    for (; shown < GATE_NODES_MAX && shown < nodes->troubled; shown++)
-        put_node(&nodes->first[shown], lines);
-    if (nodes->troubled == shown) return shown;
-    buf_printf(lines, "%zu more nodes are not ready or short of something: 'kubectl get nodes'\n",
-               nodes->troubled - shown);
-    return shown + 1;
+    unsigned shown = 0, put = 0;
+    for (; shown < GATE_NODES_MAX && shown < nodes->troubled; shown++) {
+        const struct gate_node *n = &nodes->first[shown];
+        for (unsigned i = 0; i < n->condition_count; i++, put++)
+            put_condition(n->name, &n->conditions[i], lines);
+    }
+    if (nodes->troubled == shown) return put;
+    advice_put_problem(lines, ADVICE(ADVICE_LIST_NODES),
+                       "%zu more nodes are not ready or short of something",
+                       nodes->troubled - shown);
+    return put + 1;
 }
 
 unsigned cluster_concerns_put(const struct gate_status *s, struct buf *lines)

@@ -26,6 +26,7 @@ void objects_free(struct object **objects, size_t count)
 static void fetch_free(struct fetch *f)
 {
     objects_free(f->objects, f->count);
+    if (f->facts) gate_status_free(f->facts);
     mem_free(f->facts);
     mem_free(f->ns);
     mem_free(f->name);

@@ -39,7 +39,10 @@ static void add_member(struct record_list *masters, const struct gate_member *m)
                                   FIELD_UINT("sizeBytes", m->disk_bytes),
                                   OMIT_EMPTY(FIELD_UINT("fullInSeconds", m->disk_full_s)))),
                OMIT_EMPTY(FIELD_TIME("certificateExpires", m->certificate_s)),
-               OMIT_EMPTY(FIELD_TIME("authorityExpires", m->authority_s))));
+               OMIT_EMPTY(FIELD_TIME("authorityExpires", m->authority_s)),
+               OMIT_EMPTY(FIELD_TEXT("host", m->host)),
+               OMIT_EMPTY(FIELD_TEXT("address", m->address)),
+               OMIT_EMPTY(FIELD_TEXT("apiAddress", m->api_address))));
 }
 
 static void master_status_answer(struct request *r, struct fetch *f)

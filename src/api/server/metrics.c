@@ -168,6 +168,7 @@ static void metrics_done(struct gate_query *a, int status)
                    out->data, out->len);
     }
     buf_free(out);
+    gate_status_free(&m->facts);
     mem_free(m);
     request_unref(r);
 }

@@ -1,5 +1,6 @@
 #include "cli/status/status_text.h"
 
+#include "api/server/advice.h"
 #include "base/mem.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
@@ -26,6 +27,13 @@ static void put_problem(struct str sentence, const struct time_zone *zone, struc
     buf_putc(out, '\n');
 }
 
+/* Takes the line that advice_put_problem has written. */
+static void put_own_problem(struct buf *line, const struct time_zone *zone, struct buf *out)
+{
+    put_problem((struct str){line->data, line->len - 1}, zone, out);
+    buf_free(line);
+}
+
 /* Such a master has no concerns about others, and an upgrade must not go on while one of them is missing. */
 static bool is_of_earlier_build(struct mp status)
 {
@@ -36,14 +44,15 @@ static bool is_of_earlier_build(struct mp status)
 static unsigned put_problems(struct mp status, const struct time_zone *zone, struct buf *out)
 {
     unsigned count = 0;
+    struct buf line = BUF_INIT;
     for (struct mp_iter it = mp_items(mp_get(status, "concerns")); mp_iter_next(&it); count++)
         put_problem(mp_str(it.value), zone, out);
     if (!is_of_earlier_build(status)) return count;
     for (struct mp_iter it = mp_items(mp_get(status, "masters")); mp_iter_next(&it);) {
         if (is_up(it.value)) continue;
-        mem_auto char *text = mem_printf("%.*s is down. Start it; its log says why it ended",
-                                         STR_ARGS(mp_str(mp_get(it.value, "name"))));
-        put_problem(str_of(text), zone, out);
+        advice_put_problem(&line, ADVICE(ADVICE_START_MASTER), "%.*s is down",
+                           STR_ARGS(mp_str(mp_get(it.value, "name"))));
+        put_own_problem(&line, zone, out);
         count++;
     }
     if (mp_str(mp_get(status, "leader")).n) return count;
@@ -133,9 +142,15 @@ static void put_certificate(struct grid *g, struct mp status, struct mp master)
     grid_cell(g, now && left_s < SOON_S ? GRID_RED : GRID_PLAIN, buf_str(&text));
 }
 
+static void put_known(struct grid *g, struct mp master, const char *field)
+{
+    struct str text = mp_str(mp_get(master, field));
+    grid_cell(g, GRID_PLAIN, text.n ? text : STR("<unknown>"));
+}
+
 static void put_master(struct grid *g, struct mp status, struct mp master)
 {
-    struct str name = mp_str(mp_get(master, "name")), build = mp_str(mp_get(master, "build"));
+    struct str name = mp_str(mp_get(master, "name"));
     grid_cell(g, GRID_PLAIN, name);
     put_state(g, master);
     if (!is_up(master))
@@ -149,14 +164,17 @@ static void put_master(struct grid *g, struct mp status, struct mp master)
     put_disk(g, master);
     put_forecast(g, master);
     put_certificate(g, status, master);
-    grid_cell(g, GRID_PLAIN, build.n ? build : STR("<unknown>"));
+    put_known(g, master, "host");
+    put_known(g, master, "address");
+    put_known(g, master, "build");
     grid_end_row(g);
 }
 
 static void put_masters(struct mp status, bool colours, struct buf *out)
 {
-    static const char *const titles[] = {"MASTER",    "STATUS",  "ROLE",        "REVISION", "CLOCK",
-                                         "DISK FREE", "FULL IN", "CERTIFICATE", "VERSION"};
+    static const char *const titles[] = {"MASTER", "STATUS",    "ROLE",    "REVISION",
+                                         "CLOCK",  "DISK FREE", "FULL IN", "CERTIFICATE",
+                                         "HOST",   "ADDRESS",   "VERSION"};
     struct grid g = {0};
     grid_titles(&g, titles, COUNT_OF(titles));
     for (struct mp_iter it = mp_items(mp_get(status, "masters")); mp_iter_next(&it);)

@@ -1,7 +1,6 @@
 #include "master/audit/audit_webhook.h"
 
 #include "base/mem.h"
-#include "base/trace.h"
 #include "net/http_client/http_client.h"
 #include "proto/record/record.h"
 
@@ -92,11 +91,11 @@ static int deliver(struct audit_worker *worker, struct str lines, size_t *at, st
             return error_set(err, E_BUSY, "the audit webhook at %s answers with %d",
                              w->options.address, w->status);
         if (w->status >= 300) {
-            size_t lost = audit_count_lines(batch);
-            atomic_fetch_add_explicit(&worker->backend.errors, lost, memory_order_relaxed);
-            trace_error("audit",
-                        "%zu events are lost: the audit webhook at %s refuses them with %d", lost,
-                        w->options.address, w->status);
+            mem_auto char *reason = mem_printf("the audit webhook at %s refuses them with %d",
+                                               w->options.address, w->status);
+            audit_worker_refused(worker, audit_count_lines(batch), reason);
+        } else {
+            audit_worker_accepted(worker);
         }
         *at += batch.n;
     }

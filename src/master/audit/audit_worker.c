@@ -7,7 +7,7 @@
 #include <signal.h>
 #include <stdio.h>
 
-enum { RETRY_MS = 1000, STOP_S = 3, SPARE_BYTES = 1 << 20 };
+enum { RETRY_MS = 1000, STOP_S = 3, SPARE_BYTES = 1 << 20, LOSS_SHOWN_MS = 10 * 1000 };
 
 size_t audit_count_lines(struct str lines)
 {
@@ -22,24 +22,45 @@ static void worker_take(struct audit_backend *b, struct str line)
     struct audit_worker *w = container_of(b, struct audit_worker, backend);
     if (audit_queue_put(&w->queue, line)) return;
     atomic_fetch_add_explicit(&b->errors, 1, memory_order_relaxed);
-    if (!atomic_fetch_add_explicit(&w->lost, 1, memory_order_relaxed))
+    atomic_fetch_add_explicit(&w->lost, 1, memory_order_relaxed);
+    if (!atomic_exchange(&w->overflows, true))
         trace_error("audit", "events for the back end '%s' are lost: it is too slow, or fails",
                     b->plugin);
 }
 
-static void set_problem(struct audit_worker *w, const char *text)
+static void set_text(struct audit_worker *w, char field[AUDIT_PROBLEM_TEXT], const char *text)
 {
     pthread_mutex_lock(&w->lock);
-    snprintf(w->problem, sizeof w->problem, "%s", text);
+    snprintf(field, AUDIT_PROBLEM_TEXT, "%s", text);
     pthread_mutex_unlock(&w->lock);
 }
 
-bool audit_worker_problem(struct audit_worker *w, char out[AUDIT_PROBLEM_TEXT])
+void audit_worker_refused(struct audit_worker *w, size_t events, const char *reason)
 {
+    trace_error("audit", "%zu events are lost: %s", events, reason);
+    set_text(w, w->refusal, reason);
+    atomic_fetch_add_explicit(&w->backend.errors, events, memory_order_relaxed);
+    atomic_fetch_add(&w->lost, events);
+}
+
+void audit_worker_accepted(struct audit_worker *w)
+{
+    set_text(w, w->refusal, "");
+}
+
+void audit_worker_check(struct audit_worker *w, uint64_t now_ms, struct audit_health *out)
+{
+    unsigned long long lost = atomic_load(&w->lost);
     pthread_mutex_lock(&w->lock);
-    memcpy(out, w->problem, sizeof w->problem);
+    memcpy(out->problem, w->problem[0] ? w->problem : w->refusal, sizeof out->problem);
     pthread_mutex_unlock(&w->lock);
-    return out[0] != '\0';
+    if (lost != w->lost_seen) w->lost_seen_ms = now_ms;
+    w->lost_seen = lost;
+    if (!out->problem[0] && now_ms - w->lost_seen_ms >= LOSS_SHOWN_MS) {
+        w->lost_before = lost;
+        atomic_store(&w->overflows, false);
+    }
+    out->lost = lost - w->lost_before;
 }
 
 /* Until everything is delivered, or the master stops. */
@@ -57,7 +78,7 @@ static void worker_deliver(struct audit_worker *w, struct str lines)
             atomic_fetch_add_explicit(&w->backend.errors, left, memory_order_relaxed);
         }
         failed = true;
-        set_problem(w, err.text);
+        set_text(w, w->problem, err.text);
         open = audit_queue_pause(&w->queue, wait_ms);
         wait_ms = 2 * wait_ms < w->retry_max_ms ? 2 * wait_ms : w->retry_max_ms;
     }
@@ -66,9 +87,9 @@ static void worker_deliver(struct audit_worker *w, struct str lines)
                     audit_count_lines((struct str){lines.p + at, lines.n - at}), w->backend.plugin,
                     err.text);
     else if (failed)
-        trace_info("audit", "the back end '%s' works again; %llu events were lost",
-                   w->backend.plugin, atomic_exchange(&w->lost, 0));
-    if (failed) set_problem(w, "");
+        trace_info("audit", "the back end '%s' works again; %llu events were lost since the start",
+                   w->backend.plugin, atomic_load(&w->lost));
+    if (failed) set_text(w, w->problem, "");
 }
 
 static void *worker_run(void *arg)

@@ -18,17 +18,31 @@ struct audit_worker {
     /* Delivers the lines from *at on, and advances *at. Not 0: what is left is tried again. */
     int (*deliver)(struct audit_worker *w, struct str lines, size_t *at, struct error *err);
     pthread_t thread;
-    pthread_mutex_t lock; /* of the following */
-    char problem[AUDIT_PROBLEM_TEXT];
-    atomic_ullong lost;
+    pthread_mutex_t lock;             /* of the following */
+    char problem[AUDIT_PROBLEM_TEXT]; /* why events wait, or "" */
+    char refusal[AUDIT_PROBLEM_TEXT]; /* why the last batch was refused for good, or "" */
+    atomic_ullong lost;               /* since the start */
+    atomic_bool overflows;            /* the loss of the events that do not fit has been logged */
+    /* For audit_worker_check: the losses that it no longer reports, those that it has seen, and when. */
+    unsigned long long lost_before, lost_seen;
+    uint64_t lost_seen_ms;
 };
 
 /* With the fields above `thread`, and the limits of the queue. */
 void audit_worker_start(struct audit_worker *w, size_t bytes_max, size_t events_max);
 /* Delivers what is left, for some seconds at most. The thread may go on, so the memory stays. */
 void audit_worker_stop(struct audit_worker *w);
-/* Why it cannot deliver now; false: it can. */
-bool audit_worker_problem(struct audit_worker *w, char out[AUDIT_PROBLEM_TEXT]);
+/* For `deliver`: the receiver has refused so many events for good, for this reason. */
+void audit_worker_refused(struct audit_worker *w, size_t events, const char *reason);
+/* For `deliver`: the receiver has accepted a batch. */
+void audit_worker_accepted(struct audit_worker *w);
+
+struct audit_health {
+    char problem[AUDIT_PROBLEM_TEXT]; /* why it does not deliver now, or "" */
+    unsigned long long lost;          /* since it last worked well */
+};
+/* A loss is reported while its cause lasts, and for at least ten seconds. Always call this on the same thread. */
+void audit_worker_check(struct audit_worker *w, uint64_t now_ms, struct audit_health *out);
 
 size_t audit_count_lines(struct str lines);
 

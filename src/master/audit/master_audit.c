@@ -1,5 +1,6 @@
 #include "master/audit/master_audit.h"
 
+#include "api/server/advice.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/text_file.h"
@@ -92,31 +93,43 @@ static bool follow_policy(struct master_audit *a, struct error *err)
     return !rc && !a->is_wrong;
 }
 
-static bool all_deliver(const struct master_audit *a, char problem[AUDIT_PROBLEM_TEXT])
+/* Appends a line if this back end loses events, or if they wait for it. */
+static void put_problems(struct audit_worker *w, uint64_t now_ms, struct buf *lines)
 {
-    for (unsigned i = 0; i < a->worker_count; i++)
-        if (audit_worker_problem(a->workers[i], problem)) return false;
-    return true;
+    bool is_file = strcmp(w->backend.plugin, "log") == 0;
+    const struct advice *advice =
+        ADVICE(is_file ? ADVICE_REPAIR_AUDIT_FILE : ADVICE_REPAIR_AUDIT_WEBHOOK);
+    struct audit_health health;
+    audit_worker_check(w, now_ms, &health);
+    if (health.lost)
+        advice_put_problem(lines, advice, "its audit %s has lost %llu event%s: %s",
+                           is_file ? "file" : "webhook", health.lost, health.lost > 1 ? "s" : "",
+                           health.problem[0]
+                               ? health.problem
+                               : "it did not accept them, or not as fast as they came");
+    else if (health.problem[0])
+        advice_put_problem(lines, advice,
+                           "its audit log stands still, and loses events when too many wait: %s",
+                           health.problem);
 }
 
 void master_audit_tick(struct master_audit *a, struct core *core)
 {
-    char problem[AUDIT_PROBLEM_TEXT];
     struct error err = {0};
-    if (!a || core_now_ms(core) < a->due_ms) return;
-    a->due_ms = core_now_ms(core) + LOOK_MS;
-    bool good = follow_policy(a, &err);
-    if (!all_deliver(a, problem))
-        concern_raise(&core->concerns, CONCERN_AUDIT, CONCERN_NOTED,
-                      "its audit log stands still, and loses events when too many wait: %s",
-                      problem);
-    else if (!good)
-        concern_raise(&core->concerns, CONCERN_AUDIT, CONCERN_NOTED,
+    buf_auto struct buf lines = BUF_INIT;
+    uint64_t now_ms = core_now_ms(core);
+    if (!a || now_ms < a->due_ms) return;
+    a->due_ms = now_ms + LOOK_MS;
+    if (follow_policy(a, &err))
+        concern_clear(&core->concerns, CONCERN_AUDIT_POLICY);
+    else
+        concern_raise(&core->concerns, CONCERN_AUDIT_POLICY, CONCERN_NOTED,
+                      ADVICE(ADVICE_CORRECT_AUDIT_POLICY),
                       "its audit policy has changed and cannot be used, so it goes on with the one "
                       "before: %s",
                       err.text);
-    else
-        concern_clear(&core->concerns, CONCERN_AUDIT);
+    for (unsigned i = 0; i < a->worker_count; i++) put_problems(a->workers[i], now_ms, &lines);
+    concern_set_lines(&core->concerns, CONCERN_AUDIT_EVENTS, CONCERN_NOTED, buf_str(&lines));
 }
 
 void master_audit_close(struct master_audit *a)

@@ -23,7 +23,7 @@ static const char *names_of(struct core *core, unsigned slots, char *out, size_t
         if (slots & 1u << i && at < n)
             at += (size_t)snprintf(out + at, n - at, "%s%s", at ? ", " : "",
                                    core_member_name(core, i + 1));
-    return slots ? out : "the other masters";
+    return slots ? out : core->members.voters > 1 ? "the other masters" : "this cluster";
 }
 
 static void agreement_check_seal_key(struct core *core)
@@ -36,14 +36,15 @@ static void agreement_check_seal_key(struct core *core)
         concern_clear(&core->concerns, CONCERN_SEAL_KEY);
         break;
     case KEY_WAITS:
-        concern_raise(&core->concerns, CONCERN_SEAL_KEY, WRONG | CONCERN_PASSES, KEY_WAITS_TEXT);
+        concern_raise(&core->concerns, CONCERN_SEAL_KEY, WRONG | CONCERN_PASSES, NULL,
+                      KEY_WAITS_TEXT);
         break;
     case KEY_WRONG:
-        concern_raise(&core->concerns, CONCERN_SEAL_KEY, WRONG,
-                      "--seal-key is not the key of this cluster%s. Start this master with the key "
-                      "file of %s; no Secret was lost",
-                      evidence == EVIDENCE_NONE ? "" : ": it does not decrypt the Secrets",
-                      names_of(core, k->others, names, sizeof names));
+        concern_raise(
+            &core->concerns, CONCERN_SEAL_KEY, WRONG,
+            ADVICE(ADVICE_USE_SEAL_KEY, .subject = names_of(core, k->others, names, sizeof names)),
+            "--seal-key is not the key of this cluster%s",
+            evidence == EVIDENCE_NONE ? "" : ": it does not decrypt the Secrets");
         break;
     }
 }
@@ -56,9 +57,9 @@ static void agreement_check_account_key(struct core *core)
     if (key_check_account(k, &core->members, core_now_ms(core)) != KEY_WRONG)
         concern_clear(&core->concerns, CONCERN_ACCOUNT_KEY);
     else
-        concern_raise(&core->concerns, CONCERN_ACCOUNT_KEY, WRONG,
+        concern_raise(&core->concerns, CONCERN_ACCOUNT_KEY, WRONG, ADVICE(ADVICE_USE_ACCOUNT_KEY),
                       "--account-key differs from that of %s: tokens of service accounts would be "
-                      "valid at some masters only. Start all masters with the same key file",
+                      "valid at some masters only",
                       names_of(core, k->others, names, sizeof names));
 }
 
@@ -67,22 +68,20 @@ static void agreement_check_state(struct core *core)
     struct state_check *c = &core->state_check;
     const char *own = core->members.own.build;
     char names[96];
+    const struct advice lost = core_advice_for_lost_data(core);
     switch (state_check_judge(c, &core->members)) {
     case STATE_AGREES:
         concern_clear(&core->concerns, CONCERN_STATE);
         break;
     case STATE_OTHERS_DIFFER:
-        concern_raise(&core->concerns, CONCERN_STATE, CONCERN_NOTED,
+        concern_raise(&core->concerns, CONCERN_STATE, CONCERN_NOTED, NULL,
                       "%s made another state of the same log than this master (build %s)",
                       names_of(core, c->differ, names, sizeof names), own);
         break;
     case STATE_IS_WRONG:
         concern_raise(
-            &core->concerns, CONCERN_STATE, WRONG,
-            "this master (build %s) made another state of the log than the majority. "
-            "Start it again with the build of the others; if it still differs, replace it "
-            "with 'logship master replace'",
-            own);
+            &core->concerns, CONCERN_STATE, WRONG, ADVICE(ADVICE_USE_SAME_BUILD, .then = &lost),
+            "this master (build %s) made another state of the log than the majority", own);
         break;
     }
 }

@@ -29,15 +29,13 @@ void core_clock_tick(struct core *core)
         c->said_ms = 0;
     } else if (c->check.verdict == CLOCK_WRONG) {
         double s = deviation_to_tell(c, ahead_ms);
-        concern_raise(&core->concerns, CONCERN_CLOCK, CONCERN_LEADS_NOT,
+        concern_raise(&core->concerns, CONCERN_CLOCK, CONCERN_LEADS_NOT, ADVICE(ADVICE_SET_CLOCK),
                       "its clock is %.0f s %s those of the other masters, so it leads only if no "
-                      "other can, and goes by theirs. Set this machine's clock, and keep it right "
-                      "with NTP (chrony or systemd-timesyncd)",
+                      "other can, and goes by theirs",
                       s, ahead_ms > 0 ? "ahead of" : "behind");
     } else {
-        concern_raise(&core->concerns, CONCERN_CLOCK, CONCERN_NOTED,
+        concern_raise(&core->concerns, CONCERN_CLOCK, CONCERN_NOTED, ADVICE(ADVICE_COMPARE_CLOCKS),
                       "the clocks of the connected masters differ by seconds, and they are too few "
-                      "to tell which is right. Compare the machines' clocks, and keep them right "
-                      "with NTP (chrony or systemd-timesyncd)");
+                      "to tell which is right");
     }
 }

@@ -137,13 +137,14 @@ static void core_gate_other(const struct core *core, const struct member *p, uin
     const char *why = net->why_down && !m->up ? net->why_down(net, slot) : NULL;
     m->silent_ms = now - (p->seen_ms ? p->seen_ms : now);
     snprintf(m->why_down, sizeof m->why_down, "%s", why ? why : "");
-    snprintf(m->concerns, sizeof m->concerns, "%s", p->facts.concerns);
     if (member_is_silent(p, now)) snprintf(m->build, sizeof m->build, "an earlier build");
 }
 
 static void core_gate_members(const struct core *core, struct gate_status *out)
 {
     struct store_usage disk = store_usage(core->store);
+    buf_auto struct buf own_concerns = BUF_INIT;
+    concerns_put(&core->concerns, &own_concerns);
     for (uint64_t id = 1; id <= quorum_slots(core->quorum) && id <= GATE_MEMBERS_MAX; id++) {
         if (!quorum_member(core->quorum, id)) continue;
         struct gate_member *m = &out->members[out->member_count++];
@@ -165,20 +166,23 @@ static void core_gate_members(const struct core *core, struct gate_status *out)
         m->disk_full_s = f->disk_full_s;
         m->certificate_s = f->certificate_s;
         m->authority_s = f->authority_s;
-        if (p)
-            core_gate_other(core, p, id, m);
-        else
-            concerns_put(&core->concerns, m->concerns, sizeof m->concerns);
+        struct quorum_seat seat = quorum_seat(core->quorum, id);
+        m->is_learner = !seat.votes;
+        m->host = gate_status_keep(out, str_of(f->host));
+        m->address = gate_status_keep(out, str_of(seat.address));
+        m->api_address = gate_status_keep(out, str_of(f->api_address));
+        m->concerns = str_of(gate_status_keep(out, p ? f->concerns : buf_str(&own_concerns)));
+        if (p) core_gate_other(core, p, id, m);
     }
 }
 
-static void core_gate_concerns(const struct core *core, struct gate_status *out)
+/* A node is stored as ready until its grace period ends. It only counts once the leader has heard of it. */
+static void core_gate_nodes(struct core *core, uint64_t leader_slot, struct gate_status *out)
 {
-    _Static_assert((int)CONCERN_COUNT <= (int)GATE_CONCERNS_MAX,
-                   "all concerns of a master must fit");
-    const char *text;
-    while ((text = concerns_at(&core->concerns, out->concern_count)))
-        snprintf(out->concerns[out->concern_count++], sizeof out->concerns[0], "%s", text);
+    const struct member *leader = members_get(&core->members, leader_slot);
+    uint64_t awaited = leader ? leader->facts.awaited_nodes : core->members.own.awaited_nodes;
+    node_troubles_report(core->node_troubles, out);
+    out->nodes.ready -= awaited < out->nodes.ready ? awaited : out->nodes.ready;
 }
 
 static void core_gate_status(struct gate *gate, struct gate_status *out)
@@ -196,6 +200,8 @@ static void core_gate_status(struct gate *gate, struct gate_status *out)
                                 .log_format = system_format(core->system),
                                 .last_erasure = world_last_erasure(core->world),
                                 .leads = q.leads,
+                                .data_dir = core->options.data_dir,
+                                .manages_keys = core->options.manages_keys,
                                 .now_s = core->clock.host.wall_ms(&core->clock.host) / 1000,
                                 .low_space = disk.low,
                                 .disk_free_bytes = disk.disk_free_bytes,
@@ -203,8 +209,9 @@ static void core_gate_status(struct gate *gate, struct gate_status *out)
     snprintf(out->leader, sizeof out->leader, "%s", core_member_name(core, q.leader_id));
     snprintf(out->self, sizeof out->self, "%s", core->options.name);
     core_gate_members(core, out);
-    core_gate_concerns(core, out);
-    node_troubles_report(core->node_troubles, &out->nodes);
+    core_gate_nodes(core, q.leader_id, out);
+    const char *reason = concerns_not_serving_reason(&core->concerns);
+    if (reason) out->not_serving_reason = gate_status_keep(out, str_of(reason));
     scrub_job_report(core->scrub, &out->scrub);
 }
 

@@ -4,6 +4,7 @@
 #define LOGSHIP_MASTER_CORE_CORE_INTERNAL_H
 
 #include "actors/system/gate_status.h"
+#include "api/server/advice.h"
 #include "master/core.h"
 
 /* feed_publisher.c: sends all changes to the edges in batches, and keeps the recent ones. */
@@ -101,5 +102,13 @@ struct retention_job *retention_job_new(struct core *core);
 void retention_job_tick(struct retention_job *job);
 /* The format in which entries are written if all masters know this one. */
 uint64_t retention_job_format(const struct retention_job *job, uint64_t known);
+
+/* How this master gets whole data again. The others can replace it only if they are a majority without it. */
+static inline struct advice core_advice_for_lost_data(const struct core *core)
+{
+    enum advice_id replace = core->options.manages_keys ? ADVICE_JOIN_AGAIN : ADVICE_REPLACE_MASTER;
+    return (struct advice){.id = core->members.voters > 2 ? replace : ADVICE_RESTORE_BACKUP,
+                           .subject = core->options.name};
+}
 
 #endif

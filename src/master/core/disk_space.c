@@ -21,10 +21,9 @@ static void disk_growth_tick(struct core *core)
     for (size_t i = 0; full_s && i < COUNT_OF(days); i++) {
         if (full_s > days[i] * DAY_S) continue;
         concern_raise(
-            &core->concerns, CONCERN_DISK_GROWTH, CONCERN_NOTED,
+            &core->concerns, CONCERN_DISK_GROWTH, CONCERN_NOTED, ADVICE(ADVICE_SLOW_GROWTH),
             "the disk with its data will be full in less than %u day%s, if it fills on as "
-            "it did lately. Enlarge it, or remove other files from it, or keep less with "
-            "--keep-past",
+            "it did lately",
             days[i], days[i] > 1 ? "s" : "");
         return;
     }
@@ -37,14 +36,14 @@ static void disk_files_tick(struct core *core)
     uint64_t now_ms = core_now_ms(core);
     if (core->files_seen_ms && now_ms - core->files_seen_ms < LOOK_MS) return;
     if (!core->files_seen_ms || store_is_in_place(core->store)) core->files_seen_ms = now_ms;
+    const struct advice lost = core_advice_for_lost_data(core);
     if (now_ms - core->files_seen_ms < MISSING_MS)
         concern_clear(&core->concerns, CONCERN_FILES_GONE);
     else
         concern_raise(&core->concerns, CONCERN_FILES_GONE, CONCERN_LEADS_NOT,
+                      ADVICE(ADVICE_PUT_FILES_BACK, .then = &lost),
                       "its data directory, or the log in it, was removed or moved: it will have no "
-                      "data after a restart. Put the files back. If they are lost, replace this "
-                      "master. If it is the only one, save what is needed with kubectl while it "
-                      "still runs, and restore a backup");
+                      "data after a restart. Until then kubectl can still read what it holds");
 }
 
 /* A follower that cannot store entries would let reads wait in vain, and watches grow stale. */
@@ -55,13 +54,14 @@ static void disk_lag_tick(struct core *core, bool is_low)
                                        members_newest_revision(&core->members), core_now_ms(core));
     if (is_low && lag_ms >= FULL_MS)
         concern_raise(&core->concerns, CONCERN_BEHIND, CONCERN_SERVES_NOT,
+                      ADVICE(ADVICE_ROOM_TO_CATCH_UP),
                       "it is behind the other masters and its disk is full, so it serves no "
-                      "clients. Make room there: then it catches up");
+                      "clients");
     else if (lag_ms >= SLOW_MS)
         concern_raise(&core->concerns, CONCERN_BEHIND, CONCERN_NOTED,
+                      ADVICE(ADVICE_CHECK_SLOW_MASTER),
                       "it is more than half a minute behind the other masters, so its clients "
-                      "wait. Unless it has just joined or come back, look at its disk, its network "
-                      "and its log");
+                      "wait");
     else
         concern_clear(&core->concerns, CONCERN_BEHIND);
 }
@@ -79,9 +79,6 @@ void disk_space_tick(struct core *core)
     if (level == DISK_ROOMY)
         concern_clear(&core->concerns, CONCERN_DISK);
     else
-        concern_raise(&core->concerns, CONCERN_DISK, CONCERN_NOTED,
-                      "%s. Enlarge the disk, remove other files from it, or keep less with "
-                      "--keep-past. Deleting large objects frees the room of their copies, but the "
-                      "log keeps them as long as that option says",
+        concern_raise(&core->concerns, CONCERN_DISK, CONCERN_NOTED, ADVICE(ADVICE_FREE_DISK), "%s",
                       disk_texts[level]);
 }

@@ -113,9 +113,8 @@ static void erasure_done(struct bulk_job *bulk, int ran)
         trace_warn("erasure", "old values are still in this master's files: %s; trying again",
                    job->err.text);
         concern_raise(&core->concerns, CONCERN_ERASURE, CONCERN_NOTED,
-                      "values that were erased are still in its files: %.300s. %s", job->err.text,
-                      job->status == E_FULL ? "Make room for a copy of that file; it then goes on"
-                                            : "It tries again");
+                      ADVICE(job->status == E_FULL ? ADVICE_ROOM_FOR_ERASURE : ADVICE_REPAIR_FILES),
+                      "values that were erased are still in its files: %s", job->err.text);
         return;
     }
     concern_clear(&core->concerns, CONCERN_ERASURE);

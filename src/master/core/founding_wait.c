@@ -12,10 +12,17 @@ static void joining_wait_tick(struct core *core)
         concern_clear(&core->concerns, CONCERN_FOUNDING);
         return;
     }
-    concern_raise(&core->concerns, CONCERN_FOUNDING, CONCERN_SERVES_NOT | CONCERN_PASSES,
-                  "%s has an empty directory, and waits for the data of the cluster that it joins. "
-                  "'logship master add' lets it in",
-                  core->options.name);
+    /* It cannot know whether it is new, or has had data: the first master of a cluster is started with --join, too. */
+    const struct core_options *o = &core->options;
+    const char *address = o->servers[quorum_slot_of(o->id, o->server_count) - 1].address;
+    const struct advice restore = {.id = ADVICE_RESTORE_BACKUP},
+                        add = {.id = ADVICE_ADD_MASTER, .subject = address};
+    concern_raise(
+        &core->concerns, CONCERN_FOUNDING, CONCERN_SERVES_NOT | CONCERN_PASSES,
+        ADVICE(ADVICE_MOUNT_DISK, .subject = o->data_dir,
+               .then = o->manages_keys ? &restore : &add),
+        "%s has an empty directory, and waits for another master to send it the cluster's data",
+        o->name);
 }
 
 void founding_wait_tick(struct core *core)
@@ -36,9 +43,9 @@ void founding_wait_tick(struct core *core)
     } else if (now - core->waits_since_ms >= MEMBERS_SILENT_MS) {
         concern_raise(
             &core->concerns, CONCERN_FOUNDING, CONCERN_SERVES_NOT,
+            ADVICE(ADVICE_MOUNT_DISK, .subject = core->options.data_dir),
             "%s has an empty directory, so it waits for the cluster's data. A new cluster "
-            "begins only when all masters are connected and empty, but %s. If a disk is "
-            "not mounted, stop this master, mount the disk, and start it again",
+            "begins only when all masters are connected and empty, but %s",
             core->options.name, why.data);
     }
 }

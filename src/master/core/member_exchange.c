@@ -11,12 +11,15 @@ static void member_exchange_send(struct core *core, uint64_t to)
     own->digest = core->world->digest;
     own->agreeing = state_check_agreeing(&core->state_check);
     own->not_serving = atomic_load(&core->gate.gate.not_serving);
-    concerns_put(&core->concerns, own->concerns, sizeof own->concerns);
+    buf_auto struct buf concerns = BUF_INIT;
+    concerns_put(&core->concerns, &concerns);
+    own->concerns = buf_str(&concerns);
     struct store_usage disk = store_usage(core->store);
     own->disk_free_bytes = disk.disk_free_bytes;
     own->disk_bytes = disk.disk_bytes;
     buf_auto struct buf message = BUF_INIT;
     facts_write(own, &message);
+    own->concerns = (struct str){0};
     quorum_send(core->quorum, to, buf_str(&message));
 }
 

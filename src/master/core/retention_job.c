@@ -73,17 +73,17 @@ static void job_end(struct retention_job *job)
     struct core *core = job->core;
     job->running = false;
     job->due_ms = core_now_ms(core) + (job->status ? RETRY_MS : LOOK_MS);
+    const struct advice advice =
+        job->status == E_CORRUPT
+            ? core_advice_for_lost_data(core)
+            : (struct advice){.id = job->status == E_FULL ? ADVICE_ROOM_FOR_DROP
+                                                          : ADVICE_REPAIR_FILES};
     if (!job->status)
         concern_clear(&core->concerns, CONCERN_KEEP_PAST);
     else if (job->status != E_BUSY &&
              job->status != E_GONE) /* these pass: the log has changed meanwhile */
-        concern_raise(&core->concerns, CONCERN_KEEP_PAST, CONCERN_NOTED,
-                      "it cannot drop its old past: %.280s. %s", job->err.text,
-                      job->status == E_CORRUPT ? "Replace it with 'logship master replace'"
-                      : job->status == E_FULL
-                          ? "Make room for a copy of its state and of the changes that it keeps "
-                            "longer, delete large objects, or keep less with --keep-past"
-                          : "It tries again");
+        concern_raise(&core->concerns, CONCERN_KEEP_PAST, CONCERN_NOTED, &advice,
+                      "it cannot drop its old past: %s", job->err.text);
 }
 
 /* --- carrying out --- */
@@ -102,10 +102,9 @@ static void drop_done(struct bulk_job *bulk, int ran)
     buf_free(&job->erasures);
     if (ran) return;
     if (job->status == DROP_BASE_LOST) { /* later drops must go on */
-        concern_raise(
-            &job->core->concerns, CONCERN_LOST_PAST, CONCERN_NOTED,
-            "%.300s. Put that file back and restart it, or replace it ('logship master replace')",
-            job->err.text);
+        const struct advice lost = core_advice_for_lost_data(job->core);
+        concern_raise(&job->core->concerns, CONCERN_LOST_PAST, CONCERN_NOTED,
+                      ADVICE(ADVICE_PUT_KEYFRAME_BACK, .then = &lost), "%s", job->err.text);
         job->status = 0;
     } else if (!job->status) {
         concern_clear(&job->core->concerns, CONCERN_LOST_PAST);
@@ -192,8 +191,8 @@ static bool masters_agree(struct retention_job *job)
     if (!other) job->differs_since_ms = now_ms;
     if (other && now_ms - job->differs_since_ms > DIFFER_MS)
         concern_raise(&core->concerns, CONCERN_KEEP_PAST_DIFFERS, CONCERN_NOTED,
-                      "it has --keep-past %s, but %s has not, so nothing is dropped. Start all "
-                      "masters with the same option",
+                      ADVICE(ADVICE_SAME_KEEP_PAST),
+                      "it has --keep-past %s, but %s has not, so nothing is dropped",
                       job->policy.text, other);
     else
         concern_clear(&core->concerns, CONCERN_KEEP_PAST_DIFFERS);
@@ -225,8 +224,8 @@ static bool kinds_are_named_right(struct retention_job *job)
         const struct actor *meant = kind ? definition_meant(core->world, kind->key) : NULL;
         if (!meant) continue;
         concern_raise(&core->concerns, CONCERN_KEEP_PAST_KIND, CONCERN_NOTED,
-                      "its --keep-past names %s, so nothing is dropped. Write %.*s there",
-                      kind->key, STR_ARGS(actor_name(meant)));
+                      ADVICE(ADVICE_CORRECT_RESOURCE, .subject = meant->object->id->name),
+                      "its --keep-past names %s, so nothing is dropped", kind->key);
         return false;
     }
     concern_clear(&core->concerns, CONCERN_KEEP_PAST_KIND);
@@ -242,9 +241,9 @@ static void check_kept_have_room(struct retention_job *job)
     char time[TIME_TEXT];
     if (!rule) return concern_clear(&core->concerns, CONCERN_KEEP_PAST_ROOM);
     time_format_s(rule->since_ms / 1000, time);
-    concern_raise(&core->concerns, CONCERN_KEEP_PAST_ROOM, CONCERN_NOTED,
+    concern_raise(&core->concerns, CONCERN_KEEP_PAST_ROOM, CONCERN_NOTED, ADVICE(ADVICE_RAISE_SIZE),
                   "its --keep-past has too small a size for the age of %s: such changes from "
-                  "before %s are lost. Raise the size, or shorten that age",
+                  "before %s are lost",
                   rule->what, time);
 }
 

@@ -26,17 +26,13 @@ static void scrub_job_work(struct bulk_job *bulk)
 
 static void scrub_job_warn(struct core *core, const struct scrub_findings *found)
 {
+    const struct advice lost = core_advice_for_lost_data(core);
     if (!found->count)
         concern_clear(&core->concerns, CONCERN_DAMAGE);
     else
-        concern_raise(&core->concerns, CONCERN_DAMAGE, CONCERN_NOTED,
-                      "its data is damaged in %u place%s, first: %s. %s", found->count,
-                      found->count > 1 ? "s" : "", found->text[0],
-                      core->options.server_count > 1
-                          ? "The other masters have good copies: replace this one by an empty one "
-                            "with 'logship master replace'"
-                          : "Make a new master from a backup, or from what is left, with 'logship "
-                            "restore'");
+        concern_raise(&core->concerns, CONCERN_DAMAGE, CONCERN_NOTED, &lost,
+                      "its data is damaged in %u place%s, first: %s", found->count,
+                      found->count > 1 ? "s" : "", found->text[0]);
 }
 
 static void scrub_job_done(struct bulk_job *bulk, int ran)

@@ -75,7 +75,8 @@ static void masters_write(const struct masters_request *a, bool refused, struct 
                                FIELD_BOOL("votes", a->seats[i].votes),
                                FIELD_TEXT("address", a->seats[i].address),
                                FIELD_UINT("revision", m->revision), FIELD_UINT("format", m->format),
-                               FIELD_TEXT("build", m->build)));
+                               FIELD_TEXT("build", m->build),
+                               OMIT_EMPTY(FIELD_TEXT("host", m->host))));
     }
     mem_auto char *subject = mem_printf("m%" PRIu64, c->named ? c->named : c->member),
                   *by = mem_printf("m%" PRIu64, c->member);
@@ -100,6 +101,7 @@ static void masters_reply_result(struct inbox_task *n)
         http_reply(a->x, http, "application/json", NULL, json.data, json.len);
     }
     record_list_free(&a->names);
+    gate_status_free(&a->facts);
     mem_free(a->change.address);
     mem_free(a);
 }

@@ -1,5 +1,6 @@
 #include "master/keys/keyring.h"
 
+#include "api/server/advice.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "master/keys/renewal.h"
@@ -124,8 +125,7 @@ static void keyring_check_files(struct keyring *k)
     for (size_t i = 0; i < COUNT_OF(files); i++) {
         if (!files[i] || files_exists(files[i])) continue;
         concern_raise(&k->core->concerns, CONCERN_KEY_FILES, CONCERN_NOTED,
-                      "%s is missing, so it could not start again: put back your copy, or that of "
-                      "another master",
+                      ADVICE(ADVICE_PUT_KEY_BACK), "%s is missing, so it could not start again",
                       files[i]);
         return;
     }
@@ -140,7 +140,7 @@ static int keyring_renew(struct keyring *k, bool *renewed, struct error *err)
                                       (unsigned)k->core->members.self, err);
     if (rc)
         concern_raise(&k->core->concerns, CONCERN_RENEWAL, CONCERN_NOTED,
-                      "it cannot renew its certificates, and tries again every minute: %s",
+                      ADVICE(ADVICE_ALLOW_RENEWAL), "it cannot renew its certificates: %s",
                       err->text);
     else
         concern_clear(&k->core->concerns, CONCERN_RENEWAL);

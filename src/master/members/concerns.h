@@ -4,8 +4,11 @@
 #ifndef LOGSHIP_MASTER_MEMBERS_CONCERNS_H
 #define LOGSHIP_MASTER_MEMBERS_CONCERNS_H
 
+#include "base/buf.h"
+
 #include <stdbool.h>
-#include <stddef.h>
+
+struct advice; /* api/server/advice.h */
 
 enum concern {
     CONCERN_SEAL_KEY,
@@ -23,13 +26,20 @@ enum concern {
     CONCERN_CERTIFICATE_FILES, /* renewed ones cannot be used */
     CONCERN_RENEWAL,           /* it cannot renew them itself */
     CONCERN_KEY_FILES,         /* a file with keys is gone */
-    CONCERN_AUDIT,     /* a changed audit policy cannot be used, or events cannot be written */
-    CONCERN_ERASURE,   /* an erasure cannot be carried out on its files */
-    CONCERN_KEEP_PAST, /* the past is not dropped as --keep-past says */
+    CONCERN_AUDIT_POLICY,      /* a changed audit policy cannot be used */
+    CONCERN_AUDIT_EVENTS,      /* audit events wait, or are lost */
+    CONCERN_ERASURE,           /* an erasure cannot be carried out on its files */
+    CONCERN_KEEP_PAST,         /* the past is not dropped as --keep-past says */
     CONCERN_KEEP_PAST_DIFFERS, /* or masters differ in that option */
     CONCERN_KEEP_PAST_KIND,    /* or it has a wrong name for a custom kind */
     CONCERN_KEEP_PAST_ROOM,    /* or its size cuts the changes that are kept longer */
     CONCERN_LOST_PAST,         /* it lacks some that the others keep */
+    CONCERN_KEEP_PAST_UNKNOWN, /* --keep-past names a custom resource that does not exist */
+    CONCERN_INTERFACE,         /* the network interface with its address is down */
+    CONCERN_MASTER_PORTS,      /* it cannot reach the ports of masters for clients or nodes */
+    CONCERN_NODE_PORTS,        /* it leads, and cannot reach the servers of nodes */
+    CONCERN_AWAITED_NODES,     /* it leads, and nodes have not connected to it yet */
+    CONCERN_WEBHOOKS,          /* its calls of webhooks fail */
     CONCERN_COUNT
 };
 
@@ -41,23 +51,24 @@ enum concern_effect {
     CONCERN_NOTED = 16, /* only shown */
 };
 
-enum { CONCERN_TEXT = 480 };
-
 struct concerns {
     struct {
         unsigned effects; /* 0: there is no concern */
-        char text[CONCERN_TEXT];
+        char *text;       /* a line for each problem; NULL: there is no concern */
     } of[CONCERN_COUNT];
 };
 
-/* The text is a sentence for the operator: what is wrong, and what to do. */
-void concern_raise(struct concerns *c, enum concern which, unsigned effects, const char *format,
-                   ...) __attribute__((format(printf, 4, 5)));
+/* The format says what is wrong, and the advice what to do. It is NULL only if the operator has nothing to do here. */
+void concern_raise(struct concerns *c, enum concern which, unsigned effects,
+                   const struct advice *advice, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
+/* For a concern that can have several problems at once, each written by advice_put_problem. Without lines it ends. */
+void concern_set_lines(struct concerns *c, enum concern which, unsigned effects, struct str lines);
 void concern_clear(struct concerns *c, enum concern which);
 unsigned concerns_effects(const struct concerns *c); /* of all together */
-/* Writes a line for each, as far as whole lines fit; those first because of which it does not serve. */
-void concerns_put(const struct concerns *c, char *out, size_t size);
-/* The k-th concern in that order, or NULL. */
-const char *concerns_at(const struct concerns *c, unsigned k);
+/* Appends a line for each problem; those first because of which it does not serve. */
+void concerns_put(const struct concerns *c, struct buf *out);
+/* Why this master does not serve clients, or NULL. */
+const char *concerns_not_serving_reason(const struct concerns *c);
 
 #endif

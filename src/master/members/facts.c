@@ -66,7 +66,9 @@ static const struct record_layout facts_layout = LAYOUT_MAP(facts,
     MEMBER_BYTES(facts, keys, "keys"),
     MEMBER(facts, keep_past, "keepPast"),
     MEMBER(facts, erases_shared, "erasesShared"),
-    MEMBER(facts, audit, "audit"));
+    MEMBER(facts, audit, "audit"),
+    MEMBER(facts, host, "host", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(facts, awaited_nodes, "awaitedNodes", .empty = RECORD_EMPTY_OMITTED));
 // clang-format on
 
 void facts_write(const struct facts *f, struct buf *out)

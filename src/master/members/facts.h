@@ -12,7 +12,7 @@
 #include "base/str.h"
 #include "proto/log/past_drop.h"
 
-enum { FINGERPRINT_BYTES = 16, FACTS_CONCERNS = 2048, FACTS_ADDRESS_MAX = 264 };
+enum { FINGERPRINT_BYTES = 16, FACTS_HOST_MAX = 72, FACTS_ADDRESS_MAX = 264 };
 /* Of a secret key: equal for equal keys, and tells nothing about the key. All zero: there is none. */
 struct fingerprint {
     unsigned char bytes[FINGERPRINT_BYTES];
@@ -42,7 +42,8 @@ struct facts {
         disk_full_s; /* when that disk is full, as it fills now (disk_forecast.h); 0: not foreseen */
     /* When its certificate expires, and that of the authority that signed it: Unix times. */
     int64_t certificate_s, authority_s;
-    char concerns[FACTS_CONCERNS]; /* what is wrong with it: a line for each (concerns.h) */
+    /* What is wrong with it: a line for each (concerns.h). facts_read points it into the message. */
+    struct str concerns;
     bool member_lists; /* it reads entries that list the masters (raft/wire/member_list.h) */
     char node_address[FACTS_ADDRESS_MAX]; /* at which it accepts nodes */
     char api_address[FACTS_ADDRESS_MAX];
@@ -51,6 +52,9 @@ struct facts {
     char keep_past[KEEP_PAST_TEXT]; /* its --keep-past */
     bool erases_shared;             /* it knows `shared` of an erasure (proto/log/erasure.h) */
     uint64_t audit;                 /* its --audit (proto/log/audit_words.h) */
+    char host[FACTS_HOST_MAX];      /* the name of its machine */
+    uint64_t
+        awaited_nodes; /* it leads, and has not yet heard of so many nodes that are stored as ready */
 };
 
 /* `salt`: the cluster's id, so that one key has other fingerprints in other clusters. */

@@ -1,5 +1,7 @@
 #include "master/members/members.h"
 
+#include "base/mem.h"
+
 #include <assert.h>
 
 void members_init(struct members *m, uint64_t self, unsigned count)
@@ -11,8 +13,11 @@ void members_init(struct members *m, uint64_t self, unsigned count)
 void members_change(struct members *m, unsigned count, uint32_t vacant, unsigned voters)
 {
     assert(count <= STORE_PEERS_MAX);
-    for (unsigned i = 0; i < count; i++)
-        if (vacant & ~m->vacant & 1u << i) m->slots[i] = (struct member){0};
+    for (unsigned i = 0; i < count; i++) {
+        if (!(vacant & ~m->vacant & 1u << i)) continue;
+        mem_free(m->slots[i].concerns);
+        m->slots[i] = (struct member){0};
+    }
     m->count = count;
     m->vacant = vacant;
     m->voters = voters;
@@ -61,6 +66,9 @@ bool members_receive(struct members *m, uint64_t slot, struct str message, uint6
     if (!p || !facts_read(message, &facts)) return false;
     p->known = true;
     p->facts = facts;
+    mem_free(p->concerns);
+    p->concerns = facts.concerns.n ? mem_strndup(facts.concerns.p, facts.concerns.n) : NULL;
+    p->facts.concerns.p = p->concerns;
     p->heard_ms = p->seen_ms = now_ms;
     return true;
 }

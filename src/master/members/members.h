@@ -18,6 +18,7 @@ struct member {
     bool known;     /* has sent facts since it was connected */
     uint64_t up_ms; /* monotonic time since which it is connected */
     struct facts facts;
+    char *concerns;     /* the bytes of facts.concerns, or NULL */
     uint64_t heard_ms;  /* monotonic time of the last facts */
     uint64_t seen_ms;   /* when it last answered; at first, when this master began to look */
     uint64_t served_ms; /* when it last did not refuse clients */

@@ -1,5 +1,6 @@
 #include "master/process/certificate_files.h"
 
+#include "api/server/advice.h"
 #include "base/trace.h"
 #include "net/tls/tls.h"
 
@@ -13,6 +14,7 @@ void certificate_files_tick(struct certificate_files *f, struct core *core)
         changed = tls_config_refresh(f->configs[i], &err);
     if (changed < 0)
         concern_raise(&core->concerns, CONCERN_CERTIFICATE_FILES, CONCERN_NOTED,
+                      ADVICE(ADVICE_CORRECT_CERTIFICATE),
                       "its certificate files have changed and cannot be used, so it goes on with "
                       "what they held before: %s",
                       err.text);

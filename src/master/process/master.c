@@ -259,6 +259,7 @@ static struct facts loop_facts(const struct master *m)
         anywhere ? address_join(address_host(f.node_address), (unsigned)strtoul(port + 1, NULL, 10))
                  : mem_strdup(o->api.address);
     snprintf(f.api_address, sizeof f.api_address, "%s", api);
+    gethostname(f.host, sizeof f.host - 1);
     keyring_put_facts(&m->keys, &f);
     return f;
 }
@@ -277,6 +278,8 @@ static int loop_open_core(struct master *m, struct error *err)
     if (rc) return rc;
     struct core_options core = o->core;
     core.host = &m->host;
+    core.data_dir = realpath(o->dir, NULL);
+    core.manages_keys = o->manages_keys;
     core.token_issuer = m->keys.account ? &m->token_issuer.base : NULL;
     core.default_class = true;
     core.certificate_issuer = o->ca_key_file ? &m->certificate_issuer.base : NULL;

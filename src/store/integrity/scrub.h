@@ -12,7 +12,7 @@
 
 #include "store/store.h"
 
-enum { SCRUB_FINDINGS = 4, SCRUB_TEXT = 160 };
+enum { SCRUB_FINDINGS = 4, SCRUB_TEXT = sizeof((struct error *)0)->text };
 
 struct scrub_findings {
     uint64_t segments, keyframes; /* how many were checked */

@@ -9,6 +9,12 @@ static void report(struct fixture *s, const char *node, const char *conditions)
     fixture_set_status(s, kind_node, node, status);
 }
 
+static struct gate_nodes nodes_of(const struct node_troubles *t, struct gate_status *status)
+{
+    node_troubles_report(t, status);
+    return status->nodes;
+}
+
 #define GOOD "{'type':'Ready','status':'True'},{'type':'DiskPressure','status':'False'}"
 #define SILENT                                                                                     \
     "{'type':'Ready','status':'Unknown','lastTransitionTime':'2026-01-31T03:12:00Z','message':"    \
@@ -21,25 +27,33 @@ static void nodes_are_listed_while_they_have_a_problem(void **state)
     fixture_create_node(s, "n1");
     fixture_create(s, kind_node, "{'metadata':{'name':'n2'}}"); /* has not reported yet */
     struct node_troubles *t = node_troubles_new(s->world);
-    struct gate_nodes n;
-    node_troubles_report(t, &n);
+    struct gate_status status = {0};
+    struct gate_nodes n = nodes_of(t, &status);
     assert_true(n.count == 2 && n.ready == 1 && n.troubled == 1);
     assert_string_equal(n.first[0].name, "n2");
-    assert_string_equal(n.first[0].condition, "Ready");
-    assert_string_equal(n.first[0].since, "");
+    assert_string_equal(n.first[0].conditions[0].type, "Ready");
+    assert_string_equal(n.first[0].conditions[0].since, "");
     report(s, "n2", GOOD);
     report(s, "n1", "{'type':'Ready','status':'True'},{'type':'DiskPressure','status':'True'}");
-    node_troubles_report(t, &n);
+    n = nodes_of(t, &status);
     assert_true(n.count == 2 && n.ready == 2 && n.troubled == 1);
-    assert_string_equal(n.first[0].condition, "DiskPressure");
-    report(s, "n1", SILENT);
-    node_troubles_report(t, &n);
+    assert_string_equal(n.first[0].conditions[0].type, "DiskPressure");
+    report(s, "n1",
+           "{'type':'DiskPressure','status':'True'},{'type':'Ready','status':'False'},"
+           "{'type':'PIDPressure','status':'True'}");
+    n = nodes_of(t, &status);
+    assert_int_equal(n.first[0].condition_count, 3);
+    assert_string_equal(n.first[0].conditions[2].type, "PIDPressure");
+    report(s, "n1", SILENT ",{'type':'PodPacketsDropped','status':'True'}");
+    n = nodes_of(t, &status);
     assert_true(n.ready == 1 && n.troubled == 1);
-    assert_string_equal(n.first[0].since, "2026-01-31T03:12:00Z");
-    assert_string_equal(n.first[0].message, "silent");
+    assert_string_equal(n.first[0].conditions[0].since, "2026-01-31T03:12:00Z");
+    assert_string_equal(n.first[0].conditions[0].message, "silent");
+    assert_true(n.first[0].condition_count == 1 && n.first[0].conditions[0].is_unknown);
     fixture_delete(s, kind_node, "n1");
-    node_troubles_report(t, &n);
+    n = nodes_of(t, &status);
     assert_true(n.count == 1 && n.ready == 1 && n.troubled == 0);
+    gate_status_free(&status);
     node_troubles_free(t);
     fixture_close(s);
 }
@@ -53,13 +67,14 @@ static void the_first_names_are_shown(void **state)
         mem_auto char *node = mem_printf("{'metadata':{'name':'n%02d'}}", i * 7 % 20);
         fixture_create(s, kind_node, node);
     }
-    struct gate_nodes n;
-    node_troubles_report(t, &n);
+    struct gate_status status = {0};
+    struct gate_nodes n = nodes_of(t, &status);
     assert_true(n.count == 20 && n.ready == 0 && n.troubled == 20);
     for (int i = 0; i < GATE_NODES_MAX; i++) {
         char name[] = {'n', '0', (char)('0' + i), '\0'};
         assert_string_equal(n.first[i].name, name);
     }
+    gate_status_free(&status);
     node_troubles_free(t);
     fixture_close(s);
 }

@@ -28,7 +28,8 @@ static void a_healthy_cluster_is_well(void **state)
     buf_auto struct buf out = BUF_INIT;
     bool good;
     put("{'leader':'m2','time':'2026-01-31T03:12:00Z','masters':["
-        "{'name':'m0','build':'1.0','answers':true,'serves':true,'revision':42,"
+        "{'name':'m0','host':'alpha','address':'192.0.2.1:7000',"
+        "'build':'1.0','answers':true,'serves':true,'revision':42,"
         "'certificateExpires':'2026-02-10T03:12:00Z','authorityExpires':'2036-01-31T03:12:00Z'},"
         "{'name':'m1','build':'1.0','answers':true,'serves':true,'revision':42,"
         "'clockAheadSeconds':0,'disk':{'freeBytes':5368709120,'sizeBytes':10737418240,"
@@ -38,13 +39,13 @@ static void a_healthy_cluster_is_well(void **state)
         &out, &good);
     assert_true(good);
     static const char expected[] = "MASTER   STATUS   ROLE       REVISION   CLOCK   DISK FREE      "
-                                   " FULL IN   CERTIFICATE   VERSION\n"
+                                   " FULL IN   CERTIFICATE   HOST        ADDRESS          VERSION\n"
                                    "m0       Ready    follower   42         +0.0s   <unknown>      "
-                                   " <none>    10d           1.0\n"
+                                   " <none>    10d           alpha       192.0.2.1:7000   1.0\n"
                                    "m1       Ready    follower   42         +0.0s   50% of 10.0Gi  "
-                                   " 12d       <unknown>     1.0\n"
+                                   " 12d       <unknown>     <unknown>   <unknown>        1.0\n"
                                    "m2       Ready    leader     41         -0.2s   <unknown>      "
-                                   " <none>    <unknown>     1.0\n"
+                                   " <none>    <unknown>     <unknown>   <unknown>        1.0\n"
                                    "\n5 of 5 nodes are ready.\nAll is well.\n";
     assert_string_equal(out.data, expected);
 }

@@ -1,4 +1,6 @@
 /* What masters tell each other about themselves (master/members). */
+#include "api/server/advice.h"
+#include "master/members/concerns.h"
 #include "master/members/lag_check.h"
 #include "master/members/members.h"
 #include "proto/codec/mp.h"
@@ -29,7 +31,7 @@ static const struct facts example = {.build = "1.2.3 (commit 01234567)",
                                      .disk_full_s = 9,
                                      .certificate_s = 7,
                                      .authority_s = 8,
-                                     .concerns = "one\nand another"};
+                                     .host = "alpha"};
 
 static void facts_arrive_as_they_were_sent(void **state)
 {
@@ -48,7 +50,30 @@ static void facts_arrive_as_they_were_sent(void **state)
     assert_true(f.disk_free_bytes == 5 && f.disk_bytes == 6 && f.data_bytes == 4);
     assert_int_equal(f.disk_full_s, 9);
     assert_true(f.certificate_s == 7 && f.authority_s == 8);
-    assert_string_equal(f.concerns, example.concerns);
+    assert_string_equal(f.host, "alpha");
+}
+
+/* Every concern of a master at once, each with a long message, is more than a fixed buffer would hold. */
+static void concerns_of_any_length_reach_the_other_masters_whole(void **state)
+{
+    (void)state;
+    buf_auto struct buf message = BUF_INIT, lines = BUF_INIT, expected = BUF_INIT;
+    struct concerns concerns = {0};
+    struct members m;
+    for (int i = 0; i < CONCERN_COUNT; i++) {
+        concern_raise(&concerns, (enum concern)i, CONCERN_PASSES, ADVICE(ADVICE_PUT_FILES_BACK),
+                      "%01000d\nforged", i);
+        buf_printf(&expected, "%s%01000d forged. Put the files back", i ? "\n" : "", i);
+    }
+    concerns_put(&concerns, &lines);
+    members_init(&m, 1, 2);
+    assert_true(
+        members_receive(&m, 2, written(&(struct facts){.concerns = buf_str(&lines)}, &message), 1));
+    buf_free(&message);
+    assert_true(str_eq(members_get(&m, 2)->facts.concerns, buf_str(&expected)));
+    assert_true(members_receive(&m, 2, written(&example, &message), 2));
+    assert_int_equal(members_get(&m, 2)->facts.concerns.n, 0);
+    for (int i = 0; i < CONCERN_COUNT; i++) concern_clear(&concerns, (enum concern)i);
 }
 
 /* A later build may send more, less, or something else under a name. */
@@ -238,6 +263,7 @@ int main(void)
         cmocka_unit_test(a_master_is_gone_when_it_has_refused_clients_for_a_while),
         cmocka_unit_test(the_lag_is_the_age_of_a_change_that_is_still_missing),
         cmocka_unit_test(facts_arrive_as_they_were_sent),
+        cmocka_unit_test(concerns_of_any_length_reach_the_other_masters_whole),
         cmocka_unit_test(unknown_facts_are_passed_over_and_missing_ones_are_zero),
         cmocka_unit_test(other_messages_and_damaged_ones_are_no_facts),
         cmocka_unit_test(a_fingerprint_depends_on_key_and_cluster),

@@ -42,9 +42,9 @@ const char *retention_behind(struct sim *s)
         if (base.revision >= drop.revision &&
             store_bounds(m->process->store).first_index == base.index + 1)
             continue;
+        const char *concern = m->process->core.concerns.of[CONCERN_KEEP_PAST].text;
         snprintf(why, sizeof why, "%s has not dropped its log up to revision %llu. %s", m->name,
-                 (unsigned long long)drop.revision,
-                 m->process->core.concerns.of[CONCERN_KEEP_PAST].text);
+                 (unsigned long long)drop.revision, concern ? concern : "");
         return why;
     }
     return NULL;

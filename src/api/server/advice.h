@@ -1,0 +1,81 @@
+/* Everything that `logship status` advises an operator to do. A problem is described where it is found, and names a
+ * row of the table in advice.c as its remedy. Each row names the end-to-end tests that follow it. Pure. */
+#ifndef LOGSHIP_API_SERVER_ADVICE_H
+#define LOGSHIP_API_SERVER_ADVICE_H
+
+#include "base/buf.h"
+
+enum advice_id {
+    ADVICE_START_MASTER,
+    ADVICE_RESTART_MASTER,
+    ADVICE_REACH_MASTER,
+    ADVICE_CHECK_TRUST,
+    ADVICE_REPLACE_MASTER,
+    ADVICE_JOIN_AGAIN,
+    ADVICE_RESTORE_BACKUP,
+    ADVICE_ASK_ANOTHER_MASTER,
+    ADVICE_RESTORE_MAJORITY,
+    ADVICE_AWAIT_ELECTION,
+    ADVICE_RECONNECT_MASTER,
+    ADVICE_CONNECT_INTERFACE,
+    ADVICE_OPEN_MASTER_PORT,
+    ADVICE_MOUNT_DISK,
+    ADVICE_ADD_MASTER,
+    ADVICE_USE_SEAL_KEY,
+    ADVICE_USE_ACCOUNT_KEY,
+    ADVICE_USE_SAME_BUILD,
+    ADVICE_SET_CLOCK,
+    ADVICE_COMPARE_CLOCKS,
+    ADVICE_FREE_DISK,
+    ADVICE_SLOW_GROWTH,
+    ADVICE_PUT_FILES_BACK,
+    ADVICE_ROOM_TO_CATCH_UP,
+    ADVICE_CHECK_SLOW_MASTER,
+    ADVICE_ROOM_FOR_ERASURE,
+    ADVICE_ROOM_FOR_DROP,
+    ADVICE_REPAIR_FILES,
+    ADVICE_PUT_KEYFRAME_BACK,
+    ADVICE_SAME_KEEP_PAST,
+    ADVICE_CORRECT_RESOURCE,
+    ADVICE_DEFINE_RESOURCE,
+    ADVICE_RAISE_SIZE,
+    ADVICE_RENEW_CERTIFICATE,
+    ADVICE_RENEW_AUTHORITY,
+    ADVICE_CORRECT_CERTIFICATE,
+    ADVICE_ALLOW_RENEWAL,
+    ADVICE_PUT_KEY_BACK,
+    ADVICE_CORRECT_AUDIT_POLICY,
+    ADVICE_REPAIR_AUDIT_FILE,
+    ADVICE_REPAIR_AUDIT_WEBHOOK,
+    ADVICE_REPAIR_WEBHOOK,
+    ADVICE_REPAIR_CONVERSION,
+    ADVICE_REPAIR_API_SERVICE,
+    ADVICE_START_AGENT,
+    ADVICE_LOOK_AT_NODE,
+    ADVICE_LIST_NODES,
+    ADVICE_RECONNECT_NODES,
+    ADVICE_OPEN_NODE_PORT,
+    ADVICE_START_ALL_MASTERS,
+    ADVICE_RENEW_KUBECONFIG,
+    ADVICE_GRANT_PERMISSION,
+    ADVICE_COUNT
+};
+
+struct advice {
+    enum advice_id id;
+    const char *subject;       /* stands for each {} in the text */
+    const struct advice *then; /* what to do if this does not help, or NULL */
+};
+/* ADVICE(ADVICE_START_AGENT, .subject = name). It lives until the end of the enclosing block. */
+#define ADVICE(...) (&(const struct advice){.id = __VA_ARGS__})
+
+/* Appends the sentences, without a period after the last one. */
+void advice_put(const struct advice *a, struct buf *out);
+/* Appends a line: the problem, then the advice, which may be NULL. Line breaks in either become spaces, because they
+ * may come from users and would look like further problems. */
+void advice_put_problem(struct buf *lines, const struct advice *a, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+void advice_vput_problem(struct buf *lines, const struct advice *a, const char *format,
+                         va_list args);
+
+#endif
