@@ -150,10 +150,7 @@ static void own_recall(struct agent *a)
 
 static int device_make(const struct agent *a, const struct pod_network *pods, struct error *err)
 {
-    const struct pod_device_ranges ranges = {.pods = pods->ranges,
-                                             .pod_count = pods->range_count,
-                                             .services = a->network.services,
-                                             .service_count = a->network.service_count};
+    const struct pod_device_ranges ranges = {.pods = pods->ranges, .pod_count = pods->range_count};
     return pod_device_make(a->dir, &ranges, err);
 }
 
@@ -261,14 +258,6 @@ static bool text_take(struct str text, struct ip_range ranges[2], unsigned *rang
     return true;
 }
 
-static void services_route(struct agent *a)
-{
-    struct error err = {0};
-    if (device_make(a, &a->network.pods, &err) < 0)
-        trace_warn("node", "processes of this node do not reach all Services: %s", err.text);
-    own_write(a);
-}
-
 /* False: the node goes on without them, says why, and tries again. */
 static bool ranges_try(struct agent *a)
 {
@@ -310,13 +299,12 @@ void agent_network_welcome(struct agent *a, const struct node_message *welcome)
                    "change it, delete the Node and start this agent again",
                    a->options.name, a->options.pod_cidr);
     bool same = ranges_equal(told.ranges, told.range_count, n->pods.ranges, n->pods.range_count);
-    bool routed = !text_take(welcome->services, n->services, &n->service_count);
+    if (text_take(welcome->services, n->services, &n->service_count)) own_write(a);
     if (text_take(welcome->pods, n->all_pods, &n->all_pod_count)) own_write(a);
     if (!same) {
         if (ranges_try(a)) ranges_serve(a);
         return;
     }
-    if (!routed) services_route(a);
     agent_network_open_loopback(a);
 }
 

@@ -36,26 +36,14 @@ static void nodes_of_one_machine_have_names_and_metrics_of_their_own(void **stat
 static void the_device_holds_the_first_address_of_each_range(void **state)
 {
     (void)state;
-    const struct ip_range pods[] = {range_of("10.244.3.0/24"), range_of("fd00:10::/64")},
-                          services[] = {range_of("10.9.0.0/16"), range_of("fd00:9::/108")};
+    const struct ip_range pods[] = {range_of("10.244.3.0/24"), range_of("fd00:10::/64")};
     struct pod_device_ranges ranges = {.pods = pods, .pod_count = 2};
     struct buf buf_auto commands = BUF_INIT;
     pod_device_commands(&ranges, "logship-0123456789ab /n 1", true, &commands);
-    assert_string_equal(commands.data,
-                        "link set ls0af40300 alias \"logship-0123456789ab /n 1\"\n"
-                        "link set ls0af40300 up\n"
-                        "addr replace 10.244.3.1/24 dev ls0af40300\n"
-                        "route replace 10.96.0.0/12 dev ls0af40300 src 10.244.3.1 metric 183763712 "
-                        "proto 76\n"
-                        "addr replace fd00:10::1/64 dev ls0af40300 nodad\n");
-    ranges.services = services, ranges.service_count = 2;
-    buf_clear(&commands);
-    pod_device_commands(&ranges, "logship-0123456789ab /n 1", true, &commands);
-    assert_non_null(
-        strstr(commands.data, "route replace 10.9.0.0/16 dev ls0af40300 src 10.244.3.1"));
-    assert_non_null(
-        strstr(commands.data, "route replace fd00:9::/108 dev ls0af40300 src fd00:10::1"));
-    assert_null(strstr(commands.data, "10.96.0.0"));
+    assert_string_equal(commands.data, "link set ls0af40300 alias \"logship-0123456789ab /n 1\"\n"
+                                       "link set ls0af40300 up\n"
+                                       "addr replace 10.244.3.1/24 dev ls0af40300\n"
+                                       "addr replace fd00:10::1/64 dev ls0af40300 nodad\n");
 }
 
 static void masks_and_loopback_addresses_are_known(void **state)

@@ -1,4 +1,5 @@
 /* Services with the real kernel: a node with pods in network namespaces. */
+#include "node/host/pod_network/pod_device.h"
 #include "node/network/namespaces.h"
 #include "node/network/services/ruleset.h"
 #include "node/network/services/services.h"
@@ -557,6 +558,83 @@ static void affinity_outlives_a_restart_of_the_agent(void **state)
     assert_string_equal(reach_all(s, OUTSIDER, "10.96.0.9", 80), ((char[]){first, '\0'}));
 }
 
+/* The node gets its real device, with the routes for the whole Service range of earlier releases. */
+static void device_make(void)
+{
+    mem_auto char *text =
+        mem_printf("link del services\nlink add lstest type bridge\nlink set lstest up\n"
+                   "address add fd00::1/128 dev lstest nodad\n"
+                   "route add 10.96.0.0/12 dev lstest src 10.244.1.1 metric %u proto 76\n"
+                   "route add fd96::/108 dev lstest src fd00::1 metric %u proto 76\n",
+                   pod_route_metric(self.ranges[0]), pod_route_metric(self.ranges[0]));
+    commands_run("ip", "-batch", text);
+}
+
+static void assert_connects(struct scene *s, enum place from, const char *ip, enum place to)
+{
+    int server = server_open(&s->machine, to, SOCK_STREAM, 7070), fd = -1;
+    for (int i = 0; i < 10 && fd < 0; i++) /* IPv6 links need a moment to find their neighbours. */
+        fd = client_open(&s->machine, from, SOCK_STREAM, ip, 7070);
+    if (fd < 0) fail_msg("%s: %s", ip, strerror(-fd));
+    assert_int_equal(servers_reached(&server, 1, SOCK_STREAM, NULL), 0);
+    close(fd), close(server);
+}
+
+static void other_addresses_of_the_service_range_are_left_alone(void **state)
+{
+    SCENE(state);
+    device_make();
+    commands_run("ip", "-batch",
+                 "route add 10.0.0.0/8 via 192.0.2.2\nroute add default via 2001:db8::2\n");
+    place_enter(&s->machine, OUTSIDER);
+    commands_run("ip", "-batch",
+                 "address add 10.100.0.5/32 dev lo\naddress add fd96::5/128 dev lo nodad\n"
+                 "route replace default via 192.0.2.1 src 10.100.0.5\n");
+    place_enter(&s->machine, NODE);
+    service_put(s, "ClusterIP", "", "");
+    endpoints_put(s, "a");
+    scene_settle(s);
+    assert_connects(s, NODE, "10.100.0.5", OUTSIDER);
+    assert_connects(s, NODE, "fd96::5", OUTSIDER);
+    assert_connects(s, POD_B, "10.100.0.5", OUTSIDER);
+    assert_connects(s, POD_B, "fd96::5", OUTSIDER);
+    assert_connects(s, OUTSIDER, "10.244.1.1", NODE); /* from 10.100.0.5 */
+    assert_int_equal(reach(s, NODE, "10.96.0.9", 80, NULL), 'a');
+}
+
+static void assert_routed(struct scene *s, bool routed)
+{
+    static const char *const ips[] = {"10.96.0.9", "fd96::9"};
+    for (unsigned i = 0; i < 2; i++)
+        if (routed)
+            assert_int_equal(reach(s, NODE, ips[i], 80, NULL), 'a');
+        else
+            assert_int_equal(client_open(&s->machine, NODE, SOCK_STREAM, ips[i], 80), -ENETUNREACH);
+}
+
+static void a_node_without_a_default_route_reaches_services(void **state)
+{
+    SCENE(state);
+    device_make();
+    scene_settle(s);
+    assert_routed(s, false);
+    for (int restart = 0; restart < 2; restart++) {
+        service_put(s, "ClusterIP", "", "");
+        endpoints_put(s, "a");
+        scene_settle(s);
+        assert_routed(s, true);
+        if (restart) {
+            services_stop(s);
+            assert_routed(s, true);
+            services_start(s); /* The Service has gone meanwhile. */
+        } else {
+            view_put_object(s->view, "services", "shop", "web", NULL);
+        }
+        scene_settle(s);
+        assert_routed(s, false);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -578,6 +656,8 @@ int main(void)
         TEST(no_connection_is_lost_while_rules_change_and_the_agent_restarts),
         TEST(a_number_that_has_just_gone_leads_to_the_first_endpoint),
         TEST(affinity_outlives_a_restart_of_the_agent),
+        TEST(other_addresses_of_the_service_range_are_left_alone),
+        TEST(a_node_without_a_default_route_reaches_services),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

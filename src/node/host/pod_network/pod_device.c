@@ -32,21 +32,6 @@ uint32_t pod_route_metric(struct ip_range range)
     return range_number(range);
 }
 
-/* Processes of the node reach Services of this family from the node's own address. */
-static void route_services(const struct pod_device_ranges *ranges, struct ip_range pods,
-                           const char *device, struct buf *out)
-{
-    static const struct ip_range usual = {{4, {10, 96}}, 12}; /* of masters that name none */
-    const struct ip_range *services = ranges->service_count ? ranges->services : &usual;
-    char range[IP_RANGE_TEXT], own[IP_TEXT];
-    ip_text(ip_range_at(pods, 1), own);
-    for (unsigned i = 0; i < (ranges->service_count ? ranges->service_count : 1); i++)
-        if (services[i].first.size == pods.first.size)
-            buf_printf(out, "route replace %s dev %s src %s metric %u proto %d\n",
-                       ip_range_text(services[i], range), device, own,
-                       pod_route_metric(ranges->pods[0]), ROUTE_PROTOCOL);
-}
-
 /* The device has no carrier, so an IPv6 address would wait forever for the check of duplicates. */
 void pod_device_commands(const struct pod_device_ranges *ranges, const char *alias, bool exists,
                          struct buf *out)
@@ -59,7 +44,6 @@ void pod_device_commands(const struct pod_device_ranges *ranges, const char *ali
         struct ip_range pods = ranges->pods[i];
         buf_printf(out, "addr replace %s/%u dev %s%s\n", ip_text(ip_range_at(pods, 1), own),
                    pods.bits, name, pods.first.size == 16 ? " nodad" : "");
-        route_services(ranges, pods, name, out);
     }
 }
 

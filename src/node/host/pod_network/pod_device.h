@@ -1,6 +1,5 @@
 /* The node's own device in the pod network: an empty bridge that holds the first address of each of
- * its pod ranges, and its routes to the addresses of Services. Without them the kernel would
- * refuse connections to them before any rule could translate them.
+ * its pod ranges. The routes to cluster IPs lead to it (node/network/services/cluster_ip_routes.h).
  *
  * Name and metric are made from the range, so that several nodes fit on one machine. Needs root. */
 #ifndef LOGSHIP_NODE_HOST_POD_NETWORK_POD_DEVICE_H
@@ -13,12 +12,12 @@
 
 enum {
     POD_DEVICE_NAME = 16,
-    ROUTE_PROTOCOL = 76, /* of all routes that nodes make, so that leftovers are found */
+    ROUTE_PROTOCOL = 76, /* of the routes to pods, so that leftovers are found */
 };
 
 struct pod_device_ranges {
-    const struct ip_range *pods, *services; /* one of each family */
-    unsigned pod_count, service_count;      /* service_count 0: 10.96.0.0/12 */
+    const struct ip_range *pods; /* one of each family */
+    unsigned pod_count;
 };
 
 /* "ls0af40300" for 10.244.3.0/24. */

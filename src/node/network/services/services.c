@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "node/network/netfilter/nft_load.h"
+#include "node/network/services/cluster_ip_routes.h"
 #include "node/network/services/frontends.h"
 #include "node/network/services/health.h"
 #include "node/network/services/stale.h"
@@ -12,7 +13,8 @@
 enum {
     GATHER_MS = 20,  /* from a change to its transaction, so that many changes share one */
     CHECK_MS = 5000, /* is the table still there? Another program may have flushed all rules */
-    RETRY_MS = 1000, /* after a failure; doubles up to RETRY_MAX_MS */
+    CHECKS_PER_REPAIR = 6, /* Reading the routes takes longer than finding the table. */
+    RETRY_MS = 1000,       /* after a failure; doubles up to RETRY_MAX_MS */
     RETRY_MAX_MS = 60000,
     LEAVE_MS = 100, /* packets on their way may renew what was forgotten, so do it twice */
     PREFIX_MAX = NFT_NAME_MAX - 12,
@@ -24,13 +26,14 @@ struct services {
     struct frontends frontends;
     struct health health;
     struct frontend_writer writer;
+    struct cluster_ip_routes *routes;
     struct nft *nft;
     struct nft_changes *changes;
     char prefix[PREFIX_MAX];  /* of the names of this node's tables */
     char table[NFT_NAME_MAX]; /* "": none that is up to date */
     bool own_node_touched, nodes_touched;
     bool udp_again, affinity_again; /* clients were made to leave once */
-    unsigned retry_ms;
+    unsigned retry_ms, checks;
     uv_timer_t write, check, leave;
     struct nft_load load; /* of a new table, while `table` is "", or of chains that it lacks */
     struct buf old;       /* the names of the tables that the new one replaces */
@@ -46,6 +49,10 @@ static void on_change(struct frontend_writer *w, bool add, unsigned set,
 {
     struct services *x = container_of(w, struct services, writer);
     (add ? nft_add : nft_remove)(x->changes, set, e);
+    if (set != set_of(SET_CLUSTER_IPS, e->key.n)) return;
+    struct ip ip = {.size = e->key.n};
+    memcpy(ip.bytes, e->key.at, ip.size);
+    cluster_ip_routes_want(x->routes, ip, add);
 }
 
 /* Chains for new times of affinity get their one rule. */
@@ -72,6 +79,7 @@ static int table_begin(struct services *x, struct error *err)
     nft_new_name(x->prefix, &x->old, x->load.table);
     nft_changes_clear(x->changes);
     frontends_forget(&x->frontends);
+    cluster_ip_routes_clear(x->routes);
     frontends_write(&x->frontends, &x->writer);
     ruleset_write(&x->frontends.ruleset, x->load.table, &x->load.text);
     x->load.changes = x->changes;
@@ -93,8 +101,10 @@ static int table_end(struct services *x, struct error *err)
         rc = nft_commit(x->nft, table, x->changes, err);
     }
     if (!rc) rc = nft_replace_tables(x->nft, table, old, err);
-    if (!rc) memcpy(x->table, table, sizeof x->table);
-    return rc;
+    if (rc) return rc;
+    memcpy(x->table, table, sizeof x->table);
+    cluster_ip_routes_repair(x->routes);
+    return 0;
 }
 
 /* The chains that elements lead to must exist before them: if some are missing, the elements wait. */
@@ -163,6 +173,7 @@ static void write_anew(struct services *x, const struct error *why)
 static void written(struct services *x)
 {
     x->retry_ms = 0;
+    cluster_ip_routes_write(x->routes);
     if (!uv_is_active((uv_handle_t *)&x->leave)) clients_leave(x);
     if (x->changed && !uv_is_active((uv_handle_t *)&x->write))
         uv_timer_start(&x->write, on_write, 0, 0);
@@ -214,6 +225,7 @@ static void on_check(uv_timer_t *timer)
     struct services *x = timer->data;
     buf_auto struct buf names = BUF_INIT;
     if (!*x->table || x->load.working) return;
+    if (++x->checks % CHECKS_PER_REPAIR == 0) cluster_ip_routes_repair(x->routes);
     if (nft_tables(x->nft, x->table, &names, NULL) < 0 || names.len) return;
     trace_warn("network", "another program has removed the rules of services: writing them again");
     x->table[0] = '\0';
@@ -274,6 +286,7 @@ int services_open(struct services **out, uv_loop_t *loop, struct view *view,
     if (rc < 0) return rc;
     struct services *x = mem_new(struct services);
     x->view = view;
+    x->routes = cluster_ip_routes_new(self);
     x->nft = nft;
     x->changes = nft_changes_new(service_sets, 2 * SERVICE_SETS_COUNT);
     x->writer.change = on_change;
@@ -311,6 +324,7 @@ void services_close(struct services *x)
     list_remove(&x->listener.link);
     frontends_free(&x->frontends);
     health_close(&x->health);
+    cluster_ip_routes_free(x->routes);
     nft_changes_free(x->changes);
     nft_close(x->nft);
     buf_free(&x->old);

@@ -9,6 +9,7 @@
  *   frontends.c  which service has an address and port; pure
  *   elements.c   from what is wanted and what the kernel has to changes of elements; pure
  *   ruleset.c    the rules, as text for the program nft
+ *   cluster_ip_routes.c  the routes that let processes of the node connect to cluster IPs
  *   stale.c      clients that must leave an endpoint which has gone
  *   health.c     HTTP servers that tell load balancers whether this node has endpoints
  *   services.c   puts these together on the network's thread */

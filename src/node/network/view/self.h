@@ -12,7 +12,7 @@ struct network_self {
                                    network, and where its DNS server listens */
     const char *dir;           /* DIR/network */
     const char *device;        /* "lsXXXXXXXX": an empty bridge that holds the own addresses and
-                                   the route to the services */
+                                   the routes to cluster IPs */
 };
 
 #endif
