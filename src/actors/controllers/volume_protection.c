@@ -1,8 +1,10 @@
 /* Keeps persistent volume claims and volumes that are being deleted while they are in use. Their
- * finalizer is removed when no pod with a node mentions the claim any more, or when the volume is
+ * finalizer is removed when no pod with a node needs the claim any more, or when the volume is
  * no longer bound to a claim. */
 #include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
+#include "base/mem.h"
 #include "proto/object/finalizers.h"
 
 static const char *finalizer_of(const struct kind *kind)
@@ -19,6 +21,39 @@ static bool volume_is_used(const struct object *volume)
            (!ended && mp_str(doc_path(volume->body, "spec.claimRef.uid")).n);
 }
 
+/* The node has confirmed the pod's end, or somebody has forced it: only finalizers keep the object. */
+static bool pod_is_shut_down(const struct object *pod)
+{
+    return pod->deleted_s && pod->grace_s == 0;
+}
+
+static bool pod_names_claim(const struct object *pod, const struct object *claim)
+{
+    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
+        if (str_eq(mp_str(mp_path(it.value, "persistentVolumeClaim.claimName")),
+                   object_name(claim)))
+            return true;
+    return false;
+}
+
+/* A pod that is deleted in the foreground waits for the claims that it owns, so these must not wait
+ * for its removal. An ephemeral volume never mounts a claim that its pod does not own. */
+static bool pod_protects(const struct object *pod, const struct object *claim)
+{
+    if (!pod->node) return false;
+    return body_has_owner(claim->body, pod) ? !pod_is_shut_down(pod) : pod_names_claim(pod, claim);
+}
+
+static bool claim_is_used(const struct reconciler *r, const struct object *claim)
+{
+    size_t count;
+    mem_auto struct object **pods =
+        claim_users_pods(system_claim_users(r->system), claim->id->ns, object_name(claim), &count);
+    for (size_t i = 0; i < count; i++)
+        if (pod_protects(pods[i], claim)) return true;
+    return false;
+}
+
 static void protection_reconcile(struct reconciler *r, struct work_item *item)
 {
     enum { CLAIMS = 1, VOLUMES = 2 }; /* duties */
@@ -26,10 +61,7 @@ static void protection_reconcile(struct reconciler *r, struct work_item *item)
     const char *finalizer = finalizer_of(item->kind);
     const struct object *o = world_get(r->world, item->kind, item->ns, work_item_name(item));
     if (!o || !o->deleted_s || !body_has_finalizer(o->body, finalizer)) return;
-    bool used = item->kind == kind_pvc ? claim_users_any_placed(system_claim_users(r->system),
-                                                                item->ns, work_item_name(item))
-                                       : volume_is_used(o);
-    if (used) return;
+    if (item->kind == kind_pvc ? claim_is_used(r, o) : volume_is_used(o)) return;
     struct command *update = command_on_version(COMMAND_UPDATE, o, r->queue.user, item->cause);
     update->body = body_without_finalizer(o->body, finalizer);
     work_item_send(item, update);
@@ -44,8 +76,8 @@ struct users_change {
 static void users_changed(void *ctx, istr ns, struct str claim)
 {
     const struct users_change *c = ctx;
-    if (!claim_users_any_placed(system_claim_users(c->controller->system), ns, claim))
-        work_queue_add(&c->controller->queue, kind_pvc, ns, claim, c->revision);
+    const struct object *o = world_get(c->controller->world, kind_pvc, ns, claim);
+    if (o && o->deleted_s) work_queue_add(&c->controller->queue, kind_pvc, ns, claim, c->revision);
 }
 
 static void protection_changed(struct reconciler *r, const struct change *change)
@@ -53,7 +85,9 @@ static void protection_changed(struct reconciler *r, const struct change *change
     const struct object *after = change->after;
     const struct kind *kind = change_object(change)->id->kind;
     struct users_change users = {r, change->revision};
-    claim_users_moved(system_claim_users(r->system), change, users_changed, &users);
+    struct change moved = *change;
+    if (kind == kind_pod && change->before && after && pod_is_shut_down(after)) moved.after = NULL;
+    claim_users_moved(system_claim_users(r->system), &moved, users_changed, &users);
     if ((kind == kind_pvc || kind == kind_pv) && after && after->deleted_s)
         work_queue_add(&r->queue, kind, after->id->ns, object_name(after), change->revision);
 }
