@@ -154,7 +154,8 @@ void runtime_collect_images(struct runtime *r, bool all)
 void runtime_reclaim_volumes(struct runtime *r)
 {
     mem_auto char *storage = mem_printf("%s/storage", r->dir);
-    volumes_reclaim(r->api, r->node, storage);
+    mem_auto char *pods = mem_printf("%s/run/volumes", r->dir);
+    volumes_reclaim(r->api, r->node, storage, pods);
 }
 
 int runtime_list_disk(struct runtime *r, struct container_disk **out, size_t *count,

@@ -40,8 +40,8 @@ static int delete_object(struct node_api *api, const char *path, struct str uid,
 
 /* Asks again before the data go: the list may be old, and an administrator may have kept the volume
  * for another claim meanwhile. */
-static int reclaim(struct node_api *api, const char *node, const char *storage, struct str name,
-                   struct error *err)
+static int reclaim(struct node_api *api, const char *node, const char *storage, const char *pods,
+                   struct str name, struct error *err)
 {
     if (name_check_dns_subdomain(name)) return error_set(err, E_INVALID, "invalid name");
     mem_auto char *object = mem_printf("/api/v1/persistentvolumes/%.*s", STR_ARGS(name));
@@ -55,11 +55,14 @@ static int reclaim(struct node_api *api, const char *node, const char *storage, 
     if (!has_disk(storage, dir)) {
         return error_set(err, E_NOTFOUND, "the directory above %s is missing", path);
     }
+    /* The containers of a pod that was deleted by force outlive its object, and so its claim. */
+    if (volume_is_linked(pods, "", path))
+        return error_set(err, E_BUSY, "a pod that has not stopped yet still uses it");
     rc = tree_erase(path, err);
     return rc < 0 ? rc : delete_object(api, object, uid, err);
 }
 
-void volumes_reclaim(struct node_api *api, const char *node, const char *storage)
+void volumes_reclaim(struct node_api *api, const char *node, const char *storage, const char *pods)
 {
     struct buf buf_auto list = BUF_INIT;
     mem_auto char *path =
@@ -70,7 +73,7 @@ void volumes_reclaim(struct node_api *api, const char *node, const char *storage
         struct error err = {0};
         struct str name = mp_str(mp_path(it.value, "metadata.name"));
         if (!is_ours_and_over(it.value, node)) continue;
-        if (reclaim(api, node, storage, name, &err) < 0) {
+        if (reclaim(api, node, storage, pods, name, &err) < 0) {
             trace_warn("node", "volume %.*s cannot be removed yet: %s", STR_ARGS(name), err.text);
         }
     }

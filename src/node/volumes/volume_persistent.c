@@ -24,17 +24,14 @@ static char *place_of(const struct volumes *v, struct str name)
     return mem_printf("%s/volumes/%.*s", v->memory, STR_ARGS(name));
 }
 
-/* Does another pod of this node use the same directory? Their directories lie side by side. */
-static bool is_used_elsewhere(const struct volumes *v, const char *target)
+bool volume_is_linked(const char *pods, const char *except, const char *target)
 {
-    const char *own = strrchr(v->memory, '/') + 1;
-    mem_auto char *pods = mem_strndup(v->memory, (size_t)(own - v->memory));
     DIR *all = opendir(pods);
     struct dirent *pod, *volume;
     bool used = false;
     while (all && !used && (pod = readdir(all))) {
-        if (pod->d_name[0] == '.' || !strcmp(pod->d_name, own)) continue;
-        mem_auto char *volumes = mem_printf("%s%s/volumes", pods, pod->d_name);
+        if (pod->d_name[0] == '.' || !strcmp(pod->d_name, except)) continue;
+        mem_auto char *volumes = mem_printf("%s/%s/volumes", pods, pod->d_name);
         DIR *d = opendir(volumes);
         while (d && !used && (volume = readdir(d))) {
             char there[PATH_MAX] = "";
@@ -45,6 +42,14 @@ static bool is_used_elsewhere(const struct volumes *v, const char *target)
     }
     if (all) closedir(all);
     return used;
+}
+
+/* Does another pod of this node use the same directory? Their directories lie side by side. */
+static bool is_used_elsewhere(const struct volumes *v, const char *target)
+{
+    const char *slash = strrchr(v->memory, '/');
+    mem_auto char *pods = mem_strndup(v->memory, (size_t)(slash - v->memory));
+    return volume_is_linked(pods, slash + 1, target);
 }
 
 /* The link comes first and then the look around, so that of two pods at most one passes. */

@@ -30,7 +30,7 @@ int volumes_make(const struct volumes *v, struct error *err);
 /* Writes what has changed in config maps, secrets, annotations and labels, and renews tokens.
  * *next_s: the Unix time of the next renewal; 0: none. */
 int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err);
-/* Unmounts and removes them. Data of persistent volumes stays. Needs only `disk`, `memory` and the
+/* Unmounts and removes them. Data of persistent volumes stays, and drivers unmount theirs in the background. Needs only `disk`, `memory` and the
  * pod's uid. */
 void volumes_remove(const struct volumes *v);
 
@@ -52,8 +52,9 @@ int volumes_device(const struct volumes *v, struct mp device, struct volume_moun
 void volumes_release(const struct volumes *v, struct str container);
 
 /* Deletes the directories of persistent volumes that were released with the policy Delete, and then
- * their objects. Called now and then. */
-void volumes_reclaim(struct node_api *api, const char *node, const char *storage);
+ * their objects. One that a pod still has stays for now; `pods` holds the pods' `memory` directories.
+ * Called now and then. */
+void volumes_reclaim(struct node_api *api, const char *node, const char *storage, const char *pods);
 
 /* Bytes that the pod's volumes on disk take, for its ephemeral-storage limits; *over: the name of an
  * emptyDir that exceeds its sizeLimit (mem_free), or NULL. */

@@ -46,6 +46,9 @@ int volume_check_host_path(struct mp source, struct error *err);
 int volume_make_claim(const struct volumes *v, const struct volume *vol, struct error *err);
 int volume_make_persistent(const struct volumes *v, const struct volume *vol, struct mp pv,
                            struct error *err);
+/* Whether a pod has a link to the persistent volume at `target`. `pods` holds the pods' directories on the
+ * tmpfs; the one with the name `except` does not count. */
+bool volume_is_linked(const char *pods, const char *except, const char *target);
 /* pv: MP_END for a volume that is written in the pod. */
 int volume_make_csi(const struct volumes *v, const struct volume *vol, struct mp pv,
                     struct error *err);
