@@ -176,23 +176,36 @@ class Storage(unittest.TestCase):
             *mounts("restored", "inline"), {"name": "clone", "mountPath": "/clone", "subPath": "file"}]))
         self.printed("reader", wanted)
 
-    def test_a_driver_that_fails_holds_up_no_drain_and_loses_no_data(self):
+    def test_pods_and_volumes_stay_until_a_driver_that_fails_has_unmounted_them(self):
         c, driver = self.cluster, self.drivers["n2"]
         driver.fault("NodeStageVolume", "fail 13 0")
-        self.create("PersistentVolumeClaim", "data", claim_spec())
-        self.create("Pod", "app",
-                    {**pod_spec("echo runs", claimed("data")), "nodeSelector": {"kubernetes.io/hostname": "n2"}})
+        for name in ("app", "forced"):
+            self.create("PersistentVolumeClaim", name, claim_spec())
+            self.create("Pod", name,
+                        {**pod_spec("echo runs", claimed(name)), "nodeSelector": {"kubernetes.io/hostname": "n2"}})
         self.told("app", f"CSI driver {NAME}: NodeStageVolume failed with Internal")
         self.assertIn("secrets=key:***", c.kubectl("describe", "pod", "app").stdout)
         driver.fault("NodeStageVolume", None)
         self.printed("app", "runs\n")
+        self.printed("forced", "runs\n")
+        volume = c.get(CLAIMS + "/forced")["spec"]["volumeName"]
         forced = self.drivers["n1"].calls().count("FORCED")
         driver.kill()
-        c.kubectl("drain", "n2", "--force", "--timeout=100s")
+        for path in (PODS + "/app", PODS + "/forced?gracePeriodSeconds=0", CLAIMS):
+            self.assertEqual(c.call("DELETE", path)[0], 200)
         self.told("app", "is not unmounted yet, and the node keeps trying")
-        attachment, = c.get(ATTACHMENTS)["items"]
-        self.assertNotIn("deletionTimestamp", attachment["metadata"])
+        self.wait(lambda: "when node n2 has unmounted it" in str(c.get("/api/v1/events")))
+        joins = c.process_log("n2").count("joined through")
+        c.kill("n2")
+        c.up()
+        until(lambda: c.process_log("n2").count("joined through") > joins)
+        c.wait_until_idle()
+        for path in (PODS, CLAIMS):
+            self.assertEqual([item["metadata"]["name"] for item in c.get(path)["items"]], ["app"])
+        self.assertEqual(c.get(f"{VOLUMES}/{volume}")["status"]["phase"], "Bound")
+        self.assertEqual([a["metadata"].get("deletionTimestamp") for a in c.get(ATTACHMENTS)["items"]], [None, None])
         driver.start()
+        c.kubectl("drain", "n2", "--force", "--timeout=100s")
         self.wait(lambda: not c.get(ATTACHMENTS)["items"])
         self.assertEqual(self.drivers["n1"].calls().count("FORCED"), forced)
         self.patch("/api/v1/nodes/n2", {"spec": {"unschedulable": None}})

@@ -100,9 +100,10 @@ struct agent_pod {
     bool guarded;      /* the network's thread knows its sandbox */
     bool refused;      /* it does not fit this node: it is reported as failed and never runs */
     struct pod_refusal refusal;
-    bool cleaned_up;   /* nothing of the pod is left on this node */
-    bool refresh;      /* config maps, secrets, labels or annotations changed: update the volumes */
-    int64_t renew_s;   /* when tokens in its volumes are to be renewed; 0: never */
+    bool cleaned_up; /* nothing of the pod is left on this node, but perhaps volumes of drivers */
+    bool unmounting; /* these are left, so the masters are not yet told that the pod has stopped */
+    bool refresh;    /* config maps, secrets, labels or annotations changed: update the volumes */
+    int64_t renew_s; /* when tokens in its volumes are to be renewed; 0: never */
     uint64_t since_ms; /* the sandbox is there for the agent since then */
     uint64_t told_ms;  /* when the agent learned of it; 0: it has run since, or was known before */
     struct agent_figures figures;

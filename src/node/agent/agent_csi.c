@@ -1,5 +1,5 @@
-/* Connects the storage drivers (node/csi) with the agent: pods go on as soon as their volumes are there, and the
- * Node's status says which volumes must stay attached. */
+/* Connects the storage drivers (node/csi) with the agent: pods go on as soon as their volumes are mounted or
+ * unmounted, and the Node's status says which volumes must be neither detached nor deleted. */
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
@@ -40,6 +40,7 @@ void agent_csi_look(struct agent *a)
     if (in_use_read(a)) agent_send_node_status_unchanged(a);
     for (size_t i = 0; (p = map_next(&a->pods, &i));) {
         const struct pod_worker *w = &p->worker;
+        if (p->unmounting && !csi_is_mounted(a->csi, str_of(p->brief.uid))) agent_pod_step_soon(p);
         if (w->busy || w->sandbox != SANDBOX_NONE || !csi_has_news(a->csi, str_of(p->brief.uid)))
             continue;
         pod_worker_retry(&p->worker);

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/trace.h"
+#include "node/csi/csi.h"
 #include "node/host/paths.h"
 
 #include <stdio.h>
@@ -68,6 +69,7 @@ static void pod_report(struct agent_pod *p)
     if (p->is_static && uid_equal(&p->mirror, &none)) return;
     if (p->cleaned_up && p->deletion_requested) {
         if (last_phase_is_due(p)) pod_send_status(p);
+        if (p->unmounting) return; /* the pod's object protects its claims meanwhile */
         struct node_message m = pod_message(p, NODE_MESSAGE_POD_STOPPED);
         master_link_say(&p->agent->link, &m);
     } else if (!p->ended_elsewhere) {
@@ -188,7 +190,12 @@ void agent_pod_step(struct agent_pod *p)
         pod_begin_refresh(p, &wake_ms);
         pod_begin_probes(p, &wake_ms);
     }
-    if (s.kind == STEP_GONE) p->cleaned_up = true;
+    if (s.kind == STEP_GONE) {
+        p->cleaned_up = true;
+        csi_release(a->csi,
+                    str_of(p->brief.uid)); /* a pod that had ended elsewhere has no teardown */
+    }
+    p->unmounting = p->cleaned_up && csi_is_mounted(a->csi, str_of(p->brief.uid));
     if (p->cleaned_up && p->object_removed) {
         if (p->jobs) return; /* the last one comes here again */
         agent_pod_forget(p);

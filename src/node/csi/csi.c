@@ -13,7 +13,6 @@ static const struct csi_times usual_times = {
     .call_ms = 120 * 1000,
     .retry_ms = 250,
     .quiet_ms = 10 * 1000,
-    .release_ms = 5 * 1000,
     .expand_ms = 10 * 1000,
     .republish_ms = 60 * 1000,
 };

@@ -3,8 +3,8 @@
  * Drivers announce themselves by a socket in ROOT/plugins_registry. ROOT has the layout of a kubelet's
  * directory, as drivers rely on it (paths.c).
  *
- * A pod only says what it needs (csi_mount) and when that is over (csi_release); both wait for a short
- * time at most. The calls of drivers run on threads of their own, one at a time for each volume, and are
+ * A pod only says what it needs (csi_mount, which waits for a short time at most) and when that is over
+ * (csi_release). The calls of drivers run on threads of their own, one at a time for each volume, and are
  * repeated until they succeed. None is cut short when a pod goes: a driver may work on after that, and
  * would mount what was just unmounted. Each mount is recorded on disk before its first call, and the record
  * goes only after the last one, so whatever a driver may have done is undone, also by a later agent.
@@ -25,7 +25,6 @@ struct csi_times {
     unsigned call_ms;      /* deadline of a driver's call */
     unsigned retry_ms;     /* after the first failure; it doubles */
     unsigned quiet_ms;     /* a pod waits so long for a driver or an attachment before it says so */
-    unsigned release_ms;   /* a pod that ends waits so long for its volumes to be unmounted */
     unsigned expand_ms;    /* between two looks whether a volume has grown */
     unsigned republish_ms; /* between two measurements, and calls for requiresRepublish */
 };
@@ -41,8 +40,8 @@ struct csi_options {
     const char *node;
     struct node_api *api;
     const struct csi_times *times; /* NULL: the usual ones */
-    /* Called on any thread, and must not call back. `changed`: csi_put_in_use or csi_has_news has
-     * another answer. */
+    /* Called on any thread, and must not call back. `changed`: csi_put_in_use, csi_has_news or
+     * csi_is_mounted has another answer. */
     void (*changed)(void *ctx);
     void (*event)(void *ctx, const struct csi_event *e);
     void *ctx;
@@ -83,12 +82,15 @@ int csi_mount(struct csi *c, const struct csi_wish *wish, int cancel, struct csi
               struct error *err);
 /* Would csi_mount now answer otherwise for a volume of this pod? True once for each change. */
 bool csi_has_news(struct csi *c, struct str pod_uid);
-/* The pod needs its volumes no more. */
+/* The pod needs its volumes no more: they are unmounted in the background. */
 void csi_release(struct csi *c, struct str pod_uid);
+/* Whether a volume may still be mounted for the pod. As for a kubelet, staging does not count. */
+bool csi_is_mounted(struct csi *c, struct str pod_uid);
 /* Calls `fn` for each volume that a pod has not released. It must not call back. */
 void csi_each_pod(struct csi *c, void (*fn)(void *ctx, struct str pod_uid), void *ctx);
 
-/* Appends the Node's status.volumesInUse, an array: attached volumes that may be mounted here. */
+/* Appends the Node's status.volumesInUse, an array: PersistentVolumes that may be mounted here. The
+ * masters neither detach nor release these. */
 void csi_put_in_use(struct csi *c, struct buf *out);
 
 struct csi_figures {

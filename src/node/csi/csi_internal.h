@@ -2,6 +2,7 @@
  *
  *   csi.c           the thread that starts all work when it is due
  *   uses.c          which pod uses which volume, and what is to be done next
+ *   reports.c       what the agent asks about these uses
  *   registry.c      finds drivers by their sockets
  *   node_objects.c  tells the masters of them: the Node's labels, the CSINode
  *   mount.c, unmount.c, upkeep.c  the jobs: calls for one volume, on a thread of their own
@@ -59,7 +60,7 @@ struct csi_volume {
     char *driver;
     struct list uses;
     bool busy;              /* a job runs; only that touches `staged` and the sizes */
-    bool in_use;            /* it is in status.volumesInUse */
+    bool attached;          /* it needs an attachment, which stays as long as any use does */
     bool staged;            /* for certain */
     int64_t bytes;          /* the size that this node has seen it have; 0: not known */
     int64_t refused_bytes;  /* it is not expanded to this size again ... */
@@ -67,6 +68,9 @@ struct csi_volume {
     uint64_t expand_ms;     /* the next look */
     struct csi_figures figures;
 };
+
+/* How much of a use may be in the mount table. */
+enum csi_extent { CSI_UNMOUNTED, CSI_STAGED, CSI_PUBLISHED };
 
 /* One volume in one pod. */
 struct csi_use {
@@ -76,6 +80,8 @@ struct csi_use {
     struct doc *record; /* all that a later agent needs; see csi_record_new */
     bool recorded;      /* that is on disk: a driver may have been called */
     bool wanted, published, ending, busy;
+    enum csi_extent extent;
+    unsigned disowned; /* how often the driver has denied a mount that was there (unmount.c) */
     bool needs_group, republishes;
     bool told;            /* the pod has heard what it waits for */
     bool news;            /* for csi_has_news */
@@ -83,6 +89,8 @@ struct csi_use {
     uint64_t since_ms, due_ms;
     unsigned backoff_ms;
 };
+
+#define use_at(link_) container_of(link_, struct csi_use, link)
 
 struct csi {
     struct csi_options options; /* owns its texts */
@@ -186,6 +194,10 @@ static inline struct str csi_field(struct mp record, const char *name)
     struct str text = mp_str(mp_get(record, name));
     return text.n ? text : STR("");
 }
+static inline bool csi_use_is_of(const struct csi_use *u, struct str pod_uid)
+{
+    return str_eq(csi_field(doc_root(u->record), "uid"), pod_uid);
+}
 char *csi_record_key(struct mp record); /* mem_free */
 struct csi_paths {
     char *staging, *staging_data; /* staging NULL: an inline volume */
@@ -199,6 +211,7 @@ int csi_paths_make(const struct csi *c, struct mp record, const struct csi_paths
                    struct error *err);
 int csi_paths_map_device(const struct csi *c, const struct csi_paths *p, struct error *err);
 void csi_paths_unmap_device(const struct csi *c, const struct csi_paths *p);
+enum csi_extent csi_paths_extent(const struct csi *c, struct mp record); /* by the mount table */
 /* These remove only files of the agent and empty directories, never a volume's data. */
 void csi_paths_remove_target(const struct csi *c, const struct csi_paths *p);
 void csi_paths_remove_staging(const struct csi *c, const struct csi_paths *p);
@@ -229,6 +242,7 @@ struct csi_job {
     int status;         /* of the last call */
     /* For the use, the volume and the driver, when the job is over. */
     bool recorded, needs_group, republishes;
+    unsigned disowned;
     struct csi_figures figures;
     unsigned unable; /* abilities that the driver has turned out not to have */
 };
@@ -254,7 +268,8 @@ int csi_job_call(struct csi_job *j, enum csi_method method, const void *request,
 void csi_event(const struct csi *c, struct mp record, bool warning, const char *reason,
                const char *text);
 /* uses.c */
-void csi_job_note_in_use(struct csi_job *j);
+void csi_job_note_attached(struct csi_job *j);
+void csi_job_note_mounting(struct csi_job *j);
 
 /* err is never NULL. */
 int csi_job_mount(struct csi_job *j, struct error *err);

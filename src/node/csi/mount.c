@@ -85,7 +85,7 @@ static int check_agreed(const struct csi_job *j, struct error *err)
 static int await_attachment(struct csi_job *j, struct buf *attachment, struct error *err)
 {
     struct error unagreed = {0};
-    csi_job_note_in_use(j);
+    csi_job_note_attached(j);
     int agreed = check_agreed(j, &unagreed);
     int rc = read_attachment(j, attachment, err);
     if (rc == 0) rc = check_attached(j, mp_read_buf(attachment), err);
@@ -172,6 +172,7 @@ static int record(struct csi_job *j, struct error *err)
     edit_put(&all, j->record, "attached", buf_str(&attached));
     int rc = j->recorded ? 0 : csi_paths_record(j->csi, mp_read_buf(&all), err);
     j->recorded = rc == 0;
+    if (j->recorded) csi_job_note_mounting(j);
     return rc < 0 ? rc : csi_paths_make(j->csi, j->record, &j->paths, is_staged(j), err);
 }
 

@@ -259,6 +259,18 @@ void csi_paths_unmap_device(const struct csi *c, const struct csi_paths *p)
     remove_upwards(c, p->pod_link);
 }
 
+enum csi_extent csi_paths_extent(const struct csi *c, struct mp record)
+{
+    struct arena *arena = arena_new();
+    struct csi_paths p;
+    csi_paths_of(c, record, arena, &p);
+    enum csi_extent extent = mount_points_any(p.target)                 ? CSI_PUBLISHED
+                             : p.staging && mount_points_any(p.staging) ? CSI_STAGED
+                                                                        : CSI_UNMOUNTED;
+    arena_free(arena);
+    return extent;
+}
+
 void csi_paths_remove_target(const struct csi *c, const struct csi_paths *p)
 {
     remove_upwards(c, p->target);

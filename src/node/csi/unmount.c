@@ -1,21 +1,33 @@
 /* One attempt to undo a mount, however far it came. Needs nothing of the masters. */
 #include "node/csi/csi_internal.h"
 
+#include "base/trace.h"
 #include "node/host/mounts.h"
+
+/* A driver that has just started may not know its volumes yet, so it is asked several times. */
+enum { DISOWNED_MAX = 4 };
+
+/* A driver that has lost its state, or whose volume was destroyed, will never undo its mount. */
+static int unmount_disowned(const struct csi_job *j, const char *path, struct error *err)
+{
+    int rc = mount_points_unmount(path, err);
+    if (rc < 0)
+        return error_wrap(err, E_IO, "CSI driver %s does not know its mount", j->driver.name);
+    trace_warn("csi", "driver %s does not know its mount at %s, so the node has unmounted it",
+               j->driver.name, path);
+    return 0;
+}
 
 /* The mount table counts, not the driver's word: what is still mounted must not be detached. */
 static int undo(struct csi_job *j, enum csi_method method, char *path, struct error *err)
 {
     Csi__Place r = CSI__PLACE__INIT;
-    struct mount_points left = {0};
     r.volume_id = csi_job_text(j, csi_field(j->record, "handle"));
     r.path = path;
     int rc = csi_job_call(j, method, &r, NULL, err);
     if (rc < 0 && j->status != CSI_NOT_FOUND) return rc;
-    mount_points_find(path, &left);
-    bool mounted = left.count > 0;
-    mount_points_free(&left);
-    if (!mounted) return 0;
+    if (!mount_points_any(path)) return 0;
+    if (++j->disowned >= DISOWNED_MAX) return unmount_disowned(j, path, err);
     if (rc < 0) return rc;
     return error_set(err, E_IO, "CSI driver %s says that it is done, but %s is still mounted",
                      j->driver.name, path);

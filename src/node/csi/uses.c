@@ -4,7 +4,6 @@
 #include "base/clock.h"
 #include "base/trace.h"
 #include "proto/node/csi_names.h"
-#include "proto/record/record.h"
 
 #include <poll.h>
 #include <sys/stat.h>
@@ -40,8 +39,6 @@ static void tell_agent(struct csi *c)
     pthread_cond_broadcast(&c->changed);
     c->options.changed(c->options.ctx);
 }
-
-#define use_at(link_) container_of(link_, struct csi_use, link)
 
 /* --- uses and volumes --- */
 
@@ -100,11 +97,6 @@ static void use_end(struct csi *c, struct csi_use *u)
     tell_agent(c);
 }
 
-static bool use_is_of(const struct csi_use *u, struct str pod_uid)
-{
-    return str_eq(csi_field(doc_root(u->record), "uid"), pod_uid);
-}
-
 static void use_load(struct csi *c, struct doc *record, bool ending)
 {
     struct stat st;
@@ -116,7 +108,8 @@ static void use_load(struct csi *c, struct doc *record, bool ending)
         u->ending = ending;
         u->published = !ending && lstat(link, &st) == 0; /* else the machine may have restarted */
         u->volume->staged |= u->published;
-        u->volume->in_use |= mp_bool(mp_get(r, "attached"), false);
+        u->extent = CSI_PUBLISHED;
+        u->volume->attached |= mp_bool(mp_get(r, "attached"), false);
     }
     doc_unref(record);
 }
@@ -158,15 +151,40 @@ static void use_set_trouble(struct csi *c, struct csi_use *u, const struct error
     csi_event(c, r, true, "FailedUnmount", text);
 }
 
+/* The driver cannot undo a use, perhaps because it has never mounted anything. What is not in the mount
+ * table holds up neither the pod's deletion nor the volume's. The record stays, and so do the attempts. */
+static void use_check_extent(struct csi *c, struct csi_use *u)
+{
+    enum csi_extent before = u->extent;
+    u->extent = csi_paths_extent(c, doc_root(u->record));
+    if (u->extent != before) tell_agent(c);
+}
+
 /* --- jobs --- */
 
-void csi_job_note_in_use(struct csi_job *j)
+void csi_job_note_attached(struct csi_job *j)
 {
     pthread_mutex_lock(&j->csi->lock);
-    bool was = j->volume->in_use;
-    j->volume->in_use = true;
+    bool was = j->volume->attached;
+    j->volume->attached = true;
     if (!was) tell_agent(j->csi);
     pthread_mutex_unlock(&j->csi->lock);
+}
+
+void csi_job_note_mounting(struct csi_job *j)
+{
+    pthread_mutex_lock(&j->csi->lock);
+    j->use->extent = CSI_PUBLISHED;
+    tell_agent(j->csi);
+    pthread_mutex_unlock(&j->csi->lock);
+}
+
+/* A volume grows through a writable mount of a claim. */
+static bool use_can_expand(const struct csi_use *u)
+{
+    struct mp r = doc_root(u->record);
+    return u->published && !u->ending && csi_field(r, "claim").n &&
+           !mp_bool(mp_get(r, "readOnly"), false);
 }
 
 static unsigned job_backoff_steps(const struct csi_job *j, int rc)
@@ -183,6 +201,7 @@ static void job_finish(struct csi_job *j, int rc, const struct error *err)
     uint64_t now_ms = clock_now_ms();
     u->recorded = j->recorded;
     u->republishes = j->republishes;
+    u->disowned = j->disowned;
     j->volume->figures = j->figures;
     if (j->run == csi_job_unmount && rc == 0) {
         use_end(c, u);
@@ -195,12 +214,14 @@ static void job_finish(struct csi_job *j, int rc, const struct error *err)
     } else if (rc < 0) {
         u->due_ms = csi_back_off(c, &u->backoff_ms, job_backoff_steps(j, rc) * c->times.retry_ms);
         use_set_trouble(c, u, err);
+        /* Aborted means that the driver is still at work on an earlier call, which may mount. */
+        if (u->ending && j->status != CSI_ABORTED) use_check_extent(c, u);
     } else {
         u->published = u->news = true;
         u->needs_group = j->needs_group;
         u->trouble = (struct error){0};
         u->due_ms = now_ms + c->times.republish_ms;
-        j->volume->expand_ms = now_ms + c->times.expand_ms;
+        if (use_can_expand(u)) j->volume->expand_ms = now_ms + c->times.expand_ms;
         tell_agent(c);
     }
 }
@@ -241,6 +262,7 @@ static void job_start(struct csi *c, struct csi_use *u, const struct csi_driver 
                           .last = true,
                           .recorded = u->recorded,
                           .republishes = u->republishes,
+                          .disowned = u->disowned,
                           .figures = u->volume->figures};
     list_each(it, &u->volume->uses) j->last &= use_at(it) == u || !use_at(it)->recorded;
     if (!csi_spawn(c, job_run, j)) {
@@ -260,26 +282,25 @@ static unsigned use_urgency(const struct csi_use *u)
 static void volume_start(struct csi *c, struct csi_volume *v, const struct csi_driver *driver,
                          uint64_t now_ms, uint64_t *next_ms)
 {
-    struct csi_use *next = NULL, *mounted = NULL;
+    struct csi_use *next = NULL, *writer = NULL;
     list_each(it, &v->uses)
     {
         struct csi_use *u = use_at(it);
-        if (u->published && !u->ending) mounted = u;
+        if (use_can_expand(u)) writer = u;
         if (!use_urgency(u)) continue;
         if (now_ms < u->due_ms)
             csi_due_by(next_ms, u->due_ms);
         else if (!next || use_urgency(u) > use_urgency(next))
             next = u;
     }
-    bool expands = mounted && csi_driver_can(driver, CSI_EXPANDS) &&
-                   csi_field(doc_root(mounted->record), "claim").n;
+    bool expands = writer && csi_driver_can(driver, CSI_EXPANDS);
     if (next)
         job_start(c, next, driver,
                   next->ending      ? csi_job_unmount
                   : next->published ? csi_job_upkeep
                                     : csi_job_mount);
     else if (expands && now_ms >= v->expand_ms)
-        job_start(c, mounted, driver, csi_job_expand);
+        job_start(c, writer, driver, csi_job_expand);
     else if (expands)
         csi_due_by(next_ms, v->expand_ms);
 }
@@ -294,6 +315,9 @@ static void volume_lacks_driver(struct csi *c, struct csi_volume *v, uint64_t no
         /* After a start of the agent, drivers need a moment to register. */
         bool early = u->ending && now_ms < c->opened_ms + c->times.quiet_ms;
         if (use_urgency(u) > 1 && !early) use_set_trouble(c, u, &why);
+        if (!u->ending || early || now_ms < u->due_ms) continue;
+        use_check_extent(c, u);
+        u->due_ms = now_ms + c->times.quiet_ms;
     }
 }
 
@@ -408,7 +432,7 @@ bool csi_has_news(struct csi *c, struct str pod_uid)
     bool news = false;
     pthread_mutex_lock(&c->lock);
     for (size_t i = 0; (u = map_next(&c->uses, &i));) {
-        if (!u->news || !use_is_of(u, pod_uid)) continue;
+        if (!u->news || !csi_use_is_of(u, pod_uid)) continue;
         u->news = false;
         news = true;
     }
@@ -416,74 +440,17 @@ bool csi_has_news(struct csi *c, struct str pod_uid)
     return news;
 }
 
-/* Is a volume of the pod being unmounted, without trouble so far? */
-static bool pod_is_unmounting(const struct csi *c, struct str pod_uid)
-{
-    const struct csi_use *u;
-    for (size_t i = 0; (u = map_next(&c->uses, &i));)
-        if (use_is_of(u, pod_uid) && !u->trouble.code) return true;
-    return false;
-}
-
 void csi_release(struct csi *c, struct str pod_uid)
 {
-    uint64_t end_ms = clock_now_ms() + c->times.release_ms;
     struct csi_use *u;
     pthread_mutex_lock(&c->lock);
     for (size_t i = 0; (u = map_next(&c->uses, &i));) {
-        if (u->ending || !use_is_of(u, pod_uid)) continue;
+        if (u->ending || !csi_use_is_of(u, pod_uid)) continue;
         csi_paths_mark_ending(c, doc_root(u->record));
         u->ending = true;
         u->trouble = (struct error){0};
         u->due_ms = u->backoff_ms = 0;
         pthread_cond_broadcast(&c->changed);
     }
-    if (c->waiters < WAITERS_MAX) {
-        c->waiters++;
-        while (pod_is_unmounting(c, pod_uid) && clock_now_ms() < end_ms) csi_wait_until(c, end_ms);
-        c->waiters--;
-    }
     pthread_mutex_unlock(&c->lock);
-}
-
-void csi_each_pod(struct csi *c, void (*fn)(void *ctx, struct str pod_uid), void *ctx)
-{
-    const struct csi_use *u;
-    pthread_mutex_lock(&c->lock);
-    for (size_t i = 0; (u = map_next(&c->uses, &i));)
-        if (!u->ending) fn(ctx, csi_field(doc_root(u->record), "uid"));
-    pthread_mutex_unlock(&c->lock);
-}
-
-static int key_order(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-void csi_put_in_use(struct csi *c, struct buf *out)
-{
-    const struct csi_volume *v;
-    uint32_t count = 0;
-    pthread_mutex_lock(&c->lock);
-    mem_auto const char **keys = mem_alloc((c->volumes.count + 1) * sizeof(char *));
-    for (size_t i = 0; (v = map_next(&c->volumes, &i));)
-        if (v->in_use) keys[count++] = v->key;
-    qsort(keys, count, sizeof(char *), key_order);
-    record_list_auto struct record_list list = {0};
-    for (uint32_t i = 0; i < count; i++) record_list_add(&list, FIELD_TEXT(NULL, keys[i]));
-    record_write(out, FIELD_LIST(NULL, &list));
-    pthread_mutex_unlock(&c->lock);
-}
-
-bool csi_measure(struct csi *c, struct str pod_uid, struct str claim, struct csi_figures *out)
-{
-    const struct csi_use *u;
-    bool found = false;
-    pthread_mutex_lock(&c->lock);
-    for (size_t i = 0; !found && (u = map_next(&c->uses, &i));) {
-        found = use_is_of(u, pod_uid) && str_eq(csi_field(doc_root(u->record), "claim"), claim);
-        if (found) *out = u->volume->figures;
-    }
-    pthread_mutex_unlock(&c->lock);
-    return found;
 }

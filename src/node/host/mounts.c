@@ -65,6 +65,26 @@ bool mount_points_has(const char *path)
     return has;
 }
 
+bool mount_points_any(const char *path)
+{
+    struct mount_points m = {0};
+    mount_points_find(path, &m);
+    bool any = m.count > 0;
+    mount_points_free(&m);
+    return any;
+}
+
+int mount_points_unmount(const char *path, struct error *err)
+{
+    struct mount_points m = {0};
+    int rc = 0;
+    mount_points_find(path, &m);
+    for (size_t i = m.count; rc == 0 && i-- > 0;)
+        if (umount2(m.items[i], UMOUNT_NOFOLLOW) < 0) rc = files_errno(err, "unmount", m.items[i]);
+    mount_points_free(&m);
+    return rc;
+}
+
 /* The type follows the field "-", whose place differs. */
 static struct str mount_type(struct str line)
 {

@@ -2,6 +2,7 @@
 #ifndef LOGSHIP_NODE_MOUNTS_H
 #define LOGSHIP_NODE_MOUNTS_H
 
+#include "base/error.h"
 #include "base/str.h"
 
 struct mount_points {
@@ -13,6 +14,9 @@ struct mount_points {
 void mount_points_find(const char *path, struct mount_points *out);
 void mount_points_free(struct mount_points *m);
 bool mount_points_has(const char *path); /* is something mounted there? */
+bool mount_points_any(const char *path); /* is something mounted there, or below? */
+/* Unmounts all of that, the newest first. Unlike mount_detach, it fails for a mount that is in use. */
+int mount_points_unmount(const char *path, struct error *err);
 /* Is it a network file system that is mounted there? Whoever touches one may wait for ever. */
 bool mount_is_remote(const char *path);
 bool mount_is_remote_in(struct str mountinfo, const char *path); /* the same for that text */

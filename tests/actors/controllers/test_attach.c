@@ -307,6 +307,52 @@ static void what_is_mounted_stays_attached_and_is_nowhere_else(void **state)
     assert_true(mounts > 20);
 }
 
+/* --- volumes that are mounted without a pod --- */
+
+/* Two nodes have the volume, and its claim is gone, as after deletions by force. */
+static struct fixture *begin_without_claim(const char *policy)
+{
+    struct fixture *s = begin("ReadWriteMany");
+    fixture_edit(s, kind_pv, "pv", "spec.persistentVolumeReclaimPolicy", policy);
+    agent_reports(s, "n1", true);
+    agent_reports(s, "n2", true);
+    fixture_delete(s, kind_pvc, "data");
+    pass(s, 1000);
+    assert_false(fixture_has(s, kind_pvc, "data"));
+    return s;
+}
+
+static bool is_bound(struct fixture *s)
+{
+    return mp_is(status_path(fixture_get(s, kind_pv, "pv")->status, "phase"), "Bound");
+}
+
+static void a_volume_is_not_released_for_deletion_while_a_node_has_it(void **state)
+{
+    (void)state;
+    for (int way = 0; way < 3; way++) {
+        struct fixture *s = begin_without_claim("'Delete'");
+        assert_true(was_told_about(s, "pv", "when node n1 has unmounted it"));
+        agent_reports(s, "n1", false);
+        pass(s, 20000);
+        assert_true(is_bound(s) && was_told_about(s, "pv", "when node n2 has unmounted it"));
+        if (way == 0) agent_reports(s, "n2", false);
+        if (way == 1) fixture_edit(s, kind_node, "n2", "spec.taints", OFF);
+        if (way == 2) fixture_delete(s, kind_node, "n2");
+        pass(s, 1000);
+        assert_false(is_bound(s));
+        fixture_close(s);
+    }
+}
+
+static void a_volume_that_is_retained_is_released_at_once(void **state)
+{
+    (void)state;
+    struct fixture *s = begin_without_claim("'Retain'");
+    assert_phase(s, kind_pv, "pv", "Released");
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -317,6 +363,8 @@ int main(void)
         cmocka_unit_test(what_the_controller_writes_is_no_heartbeat),
         cmocka_unit_test(shared_volumes_go_to_all_nodes_unless_their_driver_attaches_none),
         cmocka_unit_test(what_is_mounted_stays_attached_and_is_nowhere_else),
+        cmocka_unit_test(a_volume_is_not_released_for_deletion_while_a_node_has_it),
+        cmocka_unit_test(a_volume_that_is_retained_is_released_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

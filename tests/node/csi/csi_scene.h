@@ -266,7 +266,6 @@ static inline int node_open(void **state)
                                     .call_ms = 60000,
                                     .retry_ms = 10,
                                     .quiet_ms = 50,
-                                    .release_ms = 50,
                                     .expand_ms = 50,
                                     .republish_ms = 50};
     node.deaf = node.away = false;

@@ -1,6 +1,8 @@
 /* CSI volumes in pods: failures of the driver, and restarts of the agent and the machine. */
 #include "node/csi/volume_scene.h"
 
+#include <fcntl.h>
+
 /* --- drivers that fail --- */
 
 static void every_failure_of_every_call_is_outlived(void **state)
@@ -106,9 +108,56 @@ static void a_driver_may_be_missing_or_die_at_any_time(void **state)
     pod_close(&s);
     eventually(was_told("keeps trying: waiting for the CSI driver disks.example"));
     assert_true(mount_points_has(target(0)));
+    assert_true(csi_is_mounted(node.csi, str_of(uids[0])) && is_in_use());
+    agent_stop();
+    agent_start();
+    assert_true(csi_is_mounted(node.csi, str_of(uids[0])) && is_in_use());
+    assert_false(csi_is_mounted(node.csi, str_of(uids[1])));
     driver_start(0, "attaches=");
     expect_clean();
+    assert_false(csi_is_mounted(node.csi, str_of(uids[0])));
     assert_int_equal(calls(0, uids[1]), 0);
+}
+
+static void the_node_undoes_mounts_that_their_driver_has_forgotten(void **state)
+{
+    static const char *const answers[] = {"fail 5 0", "lie 0 0"};
+    (void)state;
+    need_mounts();
+    begin("");
+    for (size_t i = 0; i < COUNT_OF(answers); i++) {
+        struct scene s;
+        pod_open(&s, (int)i, DATA);
+        pod_runs(&s);
+        int busy = open(text("%s/file", target((int)i)), O_RDONLY | O_CLOEXEC);
+        fault(0, "NodeUnpublishVolume", answers[i]);
+        fault(0, "NodeUnstageVolume", answers[i]);
+        pod_close(&s);
+        eventually(was_told(text("does not know its mount: cannot unmount %s", target((int)i))));
+        assert_true(csi_is_mounted(node.csi, str_of(uids[i])));
+        close(busy);
+        expect_clean();
+    }
+}
+
+static void a_volume_that_was_never_mounted_holds_up_no_deletion(void **state)
+{
+    struct scene s;
+    (void)state;
+    need_mounts();
+    begin("");
+    fault(0, "NodeStageVolume", "fail 3 0");
+    fault(0, "NodeUnpublishVolume", "fail 3 0");
+    for (int k = 0; k < 2; k++) {
+        pod_open(&s, k, DATA);
+        pod_says(&s, "NodeStageVolume failed with InvalidArgument");
+        if (k == 1) {
+            unlink(driver_socket(0));
+            eventually(api_has(CSI_NODE_PATH, "'drivers':[]"));
+        }
+        pod_close(&s);
+        eventually(!csi_is_mounted(node.csi, str_of(uids[k])) && !is_in_use());
+    }
 }
 
 /* --- agents and machines that start again --- */
@@ -171,6 +220,8 @@ int main(void)
         node_test(a_call_that_hangs_holds_up_neither_its_pods_end_nor_other_pods),
         node_test(a_call_that_outlasts_its_deadline_is_still_undone),
         node_test(a_driver_may_be_missing_or_die_at_any_time),
+        node_test(the_node_undoes_mounts_that_their_driver_has_forgotten),
+        node_test(a_volume_that_was_never_mounted_holds_up_no_deletion),
         node_test(the_next_agent_keeps_the_mounts_and_undoes_them_without_the_masters),
         node_test(after_a_restart_of_the_machine_all_is_mounted_again),
     };

@@ -1,6 +1,9 @@
 /* CSI volumes in pods: the order of calls to the driver, attachments, secrets and expansion. */
 #include "node/csi/volume_scene.h"
 
+#define DATA_READ_ONLY                                                                             \
+    "'volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'data','readOnly':true}}]"
+
 /* --- the usual course --- */
 
 static void a_volume_is_staged_once_and_published_for_each_pod(void **state)
@@ -12,9 +15,7 @@ static void a_volume_is_staged_once_and_published_for_each_pod(void **state)
     api_put(PV_PATH, "{'spec':{'mountOptions':['noatime'],'csi':{'fsType':'xfs','volumeAttributes':"
                      "{'k':'v'}}}}");
     pod_open(&a, 0, DATA);
-    pod_open(
-        &b, 1,
-        "'volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'data','readOnly':true}}]");
+    pod_open(&b, 1, DATA_READ_ONLY);
     pod_runs(&a);
     pod_runs(&b);
     expect_text(scene_path(&a, "memory/volumes/v/file"), "data");
@@ -33,7 +34,7 @@ static void a_volume_is_staged_once_and_published_for_each_pod(void **state)
                "nodeName':'n1','attachmentID':'" ATTACHMENT
                "','volumeLifecycleMode':'Persistent'}"));
     assert_int_equal(mode_at(text("%s/pods/%s", node.root, uids[0])), 0750);
-    assert_false(is_in_use());
+    assert_true(is_in_use());
     pod_close(&a);
     eventually(!files_exists(target(0)));
     expect_text(scene_path(&b, "memory/volumes/v/file"), "data");
@@ -312,6 +313,26 @@ static void a_volume_grows_before_its_pod_starts_and_while_it_runs(void **state)
     expect_clean();
 }
 
+static void a_volume_grows_whichever_of_its_pods_only_reads(void **state)
+{
+    (void)state;
+    need_mounts();
+    begin("");
+    for (int reader = 0; reader < 2; reader++) {
+        struct scene pods[2];
+        for (int k = 0; k < 2; k++) {
+            pod_open(&pods[k], k, k == reader ? DATA_READ_ONLY : DATA);
+            pod_runs(&pods[k]);
+        }
+        grow(2 + reader, "NodeResizePending");
+        eventually(api_has(CLAIM_PATH, text("'capacity':{'storage':'%dMi'}", 2 + reader)));
+        expect_call(text("NodeExpandVolume id=data path=%s size=%d", target(1 - reader),
+                         (2 + reader) << 20));
+        for (int k = 0; k < 2; k++) pod_close(&pods[k]);
+        expect_clean();
+    }
+}
+
 static void a_volume_of_many_nodes_grows_on_each(void **state)
 {
     struct scene s;
@@ -358,6 +379,7 @@ int main(void)
         node_test(a_secret_reaches_only_its_call_and_no_text),
         node_test(tokens_are_renewed_by_publishing_again),
         node_test(a_volume_grows_before_its_pod_starts_and_while_it_runs),
+        node_test(a_volume_grows_whichever_of_its_pods_only_reads),
         node_test(a_volume_of_many_nodes_grows_on_each),
         node_test(a_volume_that_cannot_grow_in_use_is_mounted_all_the_same),
     };

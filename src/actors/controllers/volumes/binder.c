@@ -138,6 +138,8 @@ static void binder_changed(struct reconciler *r, const struct change *change)
         claim_changed(&c, change);
     else if (kind == kind_pv)
         volume_changed(&c, change);
+    else if (kind == kind_node)
+        c.binder->wakes |= mounted_volumes_changed(&c.binder->mounted, change);
     else if (kind == kind_storageclass)
         c.binder->wakes = true;
 }
@@ -147,6 +149,7 @@ static void binder_changed(struct reconciler *r, const struct change *change)
 static void binder_restored(struct reconciler *r)
 {
     volume_index_restored(&binder_of(r)->volumes, r->world);
+    mounted_volumes_restored(&binder_of(r)->mounted, r->world);
 }
 
 static void free_values(struct map *m)
@@ -211,6 +214,7 @@ static void binder_free(struct reconciler *r)
 {
     struct binder *b = binder_of(r);
     volume_index_free(&b->volumes);
+    mounted_volumes_free(&b->mounted);
     recorder_free(b->recorder);
     free_values(&b->told);
     free_values(&b->gone);

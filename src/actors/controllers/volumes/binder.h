@@ -12,11 +12,13 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
+#include "actors/volumes/mounted_volumes.h"
 #include "actors/volumes/volume_index.h"
 
 struct binder {
     struct reconciler reconciler;
     struct volume_index volumes;
+    struct mounted_volumes mounted;
     struct recorder *recorder;
     struct map told; /* uid of a claim that waits -> the last Event about it */
     struct map gone; /* name of a node that does not exist -> since when volumes wait for it */

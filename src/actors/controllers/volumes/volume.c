@@ -19,10 +19,28 @@ void volume_set_phase(const struct binder_work *w, const char *phase, struct str
                                     FIELD_TEXT("phase", phase)));
 }
 
+/* A provisioner destroys a volume as soon as it is Released. The claim's protection does not cover a
+ * pod that was removed without its node's confirmation: one that was deleted by force, or had finished. */
+static bool awaits_unmount(const struct binder_work *w)
+{
+    if (!mp_is(doc_path(w->object->body, "spec.persistentVolumeReclaimPolicy"), "Delete"))
+        return false;
+    istr node = mounted_volumes_await(&w->binder->mounted, w->object);
+    if (!node) return false;
+    binder_tell(
+        w, "Normal", "WaitingForUnmount",
+        "The volume is released when node %s has unmounted it. If that machine is off, give "
+        "the Node the taint node.kubernetes.io/out-of-service:NoExecute, or delete it",
+        node);
+    return true;
+}
+
 static void release(const struct binder_work *w)
 {
     if (has_phase(w->object, "Released") || has_phase(w->object, "Failed"))
         volume_reclaim(w);
+    else if (awaits_unmount(w))
+        binder_wait(w);
     else
         volume_set_phase(w, "Released", (struct str){0});
 }
