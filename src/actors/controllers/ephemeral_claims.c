@@ -4,6 +4,7 @@
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
+#include "base/mem.h"
 #include "proto/object/object_fields.h"
 #include "proto/object/pod.h"
 
@@ -80,13 +81,15 @@ static void ephemeral_reconcile(struct reconciler *r, struct work_item *item)
     }
 }
 
-/* A claim that is deleted before its pod is made anew. */
+/* A claim that is deleted before its pod is made anew, and so is one whose name another claim had taken. */
 static void claim_removed(struct reconciler *r, const struct change *change)
 {
-    struct mp owner = body_controller(change->before->body);
-    if (mp_is(mp_get(owner, "kind"), "Pod"))
-        work_queue_add(&r->queue, kind_pod, change->before->id->ns, mp_str(mp_get(owner, "name")),
-                       change->revision);
+    const struct object *claim = change->before;
+    size_t count;
+    mem_auto struct object **pods =
+        claim_users_pods(system_claim_users(r->system), claim->id->ns, object_name(claim), &count);
+    for (size_t i = 0; i < count; i++)
+        work_queue_add(&r->queue, kind_pod, claim->id->ns, object_name(pods[i]), change->revision);
 }
 
 static void ephemeral_changed(struct reconciler *r, const struct change *change)

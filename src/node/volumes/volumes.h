@@ -30,8 +30,8 @@ int volumes_make(const struct volumes *v, struct error *err);
 /* Writes what has changed in config maps, secrets, annotations and labels, and renews tokens.
  * *next_s: the Unix time of the next renewal; 0: none. */
 int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err);
-/* Unmounts and removes them. Data of persistent volumes stays, and drivers unmount theirs in the background. Needs only `disk`, `memory` and the
- * pod's uid. */
+/* Unmounts and removes them. Data of persistent volumes stays, and drivers unmount theirs in the
+ * background. Needs only `disk`, `memory` and the pod's uid. */
 void volumes_remove(const struct volumes *v);
 
 /* Where a container's mount is on the host. */
