@@ -503,6 +503,31 @@ static void the_rate_of_evictions_is_limited(void **state)
     fixture_close(s);
 }
 
+static bool labelled(struct fixture *s, const char *node, const char *key, const char *value)
+{
+    return mp_is(mp_get(object_labels(fixture_get(s, kind_node, node)), key), value);
+}
+
+static void beta_labels_follow_the_stable_ones(void **state)
+{
+    (void)state;
+    struct fixture *s = three_nodes(default_tolerations);
+    fixture_edit(s, kind_node, "n1", "metadata.labels",
+                 "{'beta.kubernetes.io/arch':'amd64','kubernetes.io/arch':'arm64',"
+                 "'kubernetes.io/os':'linux','own':'x'}");
+    fixture_edit(s, kind_node, "n2", "metadata.labels", "{'beta.kubernetes.io/os':'other'}");
+    fixture_run(s, 500);
+    assert_true(labelled(s, "n1", "beta.kubernetes.io/arch", "arm64"));
+    assert_true(labelled(s, "n1", "beta.kubernetes.io/os", "linux"));
+    assert_int_equal(object_labels(fixture_get(s, kind_node, "n1")).count, 5);
+    assert_true(labelled(s, "n2", "beta.kubernetes.io/os", "other"));
+    assert_int_equal(object_labels(fixture_get(s, kind_node, "n2")).count, 1);
+    uint64_t revision = fixture_get(s, kind_node, "n1")->revision;
+    fixture_run(s, 500);
+    assert_int_equal(fixture_get(s, kind_node, "n1")->revision, revision);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -526,6 +551,7 @@ int main(void)
         cmocka_unit_test(a_users_taint_evicts_pods_without_a_toleration),
         cmocka_unit_test(a_new_leader_starts_tolerations_again),
         cmocka_unit_test(the_rate_of_evictions_is_limited),
+        cmocka_unit_test(beta_labels_follow_the_stable_ones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -53,7 +53,7 @@ static void find_silent_nodes(struct node_lifecycle *l)
     find_silent_in(l, &l->heard, grace_ms);
 }
 
-/* Writes the status of a silent node, or the taints that its status requires. */
+/* Writes the status of a silent node, or the taints that its status requires and its beta labels. */
 static void update_node(struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
@@ -71,7 +71,8 @@ static void update_node(struct watched_node *n)
     }
     bool no_execute =
         node_lacks_no_execute(n->object) ? node_may_be_evicted(n) : !lifecycle_is_disrupted(l);
-    struct doc *body = node_tainted_body(n->object, no_execute, now_s);
+    struct doc *body =
+        node_labelled_body(n->object, node_tainted_body(n->object, no_execute, now_s));
     if (!body) return;
     struct command *c =
         command_on_version(COMMAND_UPDATE, n->object, l->reconciler.queue.user, n->cause);

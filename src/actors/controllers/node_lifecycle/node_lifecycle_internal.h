@@ -92,6 +92,10 @@ bool taint_is_by_readiness(struct mp taint); /* not-ready or unreachable */
 /* For how many seconds the pod tolerates the node's NoExecute taints; -1: forever. */
 int64_t node_tolerated_s(const struct object *node, const struct object *pod);
 
+/* node_labels.c: the body with the beta labels that it should have. `changed` is a reference to a changed
+ * body, which is taken over, or NULL for the node's own. NULL: nothing has to be written. */
+struct doc *node_labelled_body(const struct object *node, struct doc *changed);
+
 /* node_lease.c */
 void node_lease_make(const struct watched_node *n); /* unless the node has one */
 void node_lease_end(const struct watched_node *n);  /* writes down when it was last heard */
