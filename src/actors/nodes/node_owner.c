@@ -28,6 +28,17 @@ void node_agent_recorded(const struct object *node, struct node_agent *out)
     node_agent_set(out, id, mp_str(mp_get(info, "bootID")), address);
 }
 
+static struct str host_of(const struct node_agent *a)
+{
+    const char *port = strrchr(a->address, ':');
+    return port ? (struct str){a->address, (size_t)(port - a->address)} : str_of(a->address);
+}
+
+bool node_agents_share_host(const struct node_agent *a, const struct node_agent *b)
+{
+    return str_eq(host_of(a), host_of(b));
+}
+
 /* An agent that does not say something may be any. */
 static bool matches(const char *a, const char *b)
 {
@@ -52,7 +63,11 @@ enum node_claim node_claim(const struct node_agent *new, const struct node_claim
         owner = &recorded;
     }
     bool same_id = matches(new->id, owner->id), same_boot = matches(new->boot, owner->boot);
-    if (same_id && same_boot) return CLAIM_TAKES;
+    if (same_id && same_boot) {
+        bool may_be_copy =
+            alive && *new->id && (by->contested || !node_agents_share_host(new, owner));
+        return may_be_copy ? CLAIM_REBOOTS : CLAIM_TAKES;
+    }
     if (!same_id || !*new->id || !*owner->id) return CLAIM_REFUSED;
     if (alive) return CLAIM_REBOOTS;
     return by->connected || by->left ? CLAIM_TAKES : CLAIM_REFUSED;

@@ -20,10 +20,10 @@ struct node_troubles {
 /* Conditions that are "True" when something is wrong. Others may mean anything. */
 static bool is_shortage(struct mp type)
 {
-    static const char *const types[] = {"MemoryPressure",       "DiskPressure",
-                                        "PIDPressure",          "NetworkUnavailable",
-                                        "PodPacketsDropped",    "ServerCertificateExpiring",
-                                        "CertificateNotRenewed"};
+    static const char *const types[] = {"MemoryPressure",        "DiskPressure",
+                                        "PIDPressure",           "NetworkUnavailable",
+                                        "PodPacketsDropped",     "ServerCertificateExpiring",
+                                        "CertificateNotRenewed", "AgentConflict"};
     for (size_t i = 0; i < COUNT_OF(types); i++)
         if (mp_is(type, types[i])) return true;
     return false;

@@ -285,6 +285,7 @@ void remotes_free(struct remotes *r)
         struct remote *remote = container_of(it, struct remote, known);
         remote_clear_pods(remote);
         mem_free(remote->agent);
+        rival_forget(remote);
         mem_free(remote);
     }
     map_free(&r->by_name);

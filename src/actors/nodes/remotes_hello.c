@@ -1,7 +1,10 @@
 /* An agent says hello: it is sent to the leader, refused, or welcomed and told its pods. */
 #include "actors/nodes/remotes_internal.h"
 
-enum { REBOOTED_RETRY_MS = 1000 };
+enum {
+    REBOOTED_RETRY_MS = 1000,
+    CONTESTED_MS = 60 * 1000, /* a displaced agent that is alive connects again within this time */
+};
 
 static void hello_elsewhere(struct remotes *r, struct remote_edge *e,
                             const struct remote_report *report)
@@ -71,13 +74,16 @@ static bool hello_claims(struct remotes *r, struct remote *remote, struct remote
     struct node_claimed by = {
         .connected = remote->edge ? remote->agent : NULL,
         .heard = now_ms - remote->heard_ms < 2 * (uint64_t)r->options.heartbeat_ms,
+        .contested = now_ms < remote->contested_ms || rival_is_proven(remote),
         .left = remote->left,
         .node = world_get(r->world, kind_node, NULL, istr_str(remote->name)),
     };
-    enum node_claim claim = node_claim(report->agent ? report->agent : &unknown, &by);
+    const struct node_agent *agent = report->agent ? report->agent : &unknown;
+    enum node_claim claim =
+        rival_must_wait(r, remote, agent, now_ms) ? CLAIM_REFUSED : node_claim(agent, &by);
     if (claim == CLAIM_TAKES) return true;
-    if (claim == CLAIM_REBOOTS)
-        remotes_queue(remote->edge, remote->link, NODE_MESSAGE_RESEND_STATUS);
+    if (claim == CLAIM_REBOOTS) rival_says_hello(r, remote, agent, now_ms);
+    if (rival_is_proven(remote)) claim = CLAIM_REFUSED;
     hello_refuse_claim(r, remote, e, report, claim);
     return false;
 }
@@ -101,11 +107,14 @@ static void hello_put_cluster(struct remotes *r, const struct remote *remote,
 }
 
 static void hello_welcome(struct remotes *r, struct remote *remote, struct remote_edge *e,
-                          struct remote_report *report)
+                          struct remote_report *report, uint64_t now_ms)
 {
-    if (remote->edge)
+    if (remote->edge) {
+        remote->contested_ms = now_ms + CONTESTED_MS;
         remotes_disconnect(r, remote, NODE_MESSAGE_REFUSE,
                            "another connection of this node took over");
+    }
+    rival_forget(remote); /* if it still asks, it is found again */
     remote->edge = e;
     remote->link = report->link;
     remote->agent = report->agent;
@@ -135,7 +144,7 @@ void remotes_hello(struct remotes *r, struct remote_edge *e, struct remote_repor
         remotes_request_ranges(r, e, report);
         return;
     }
-    hello_welcome(r, remote, e, report);
+    hello_welcome(r, remote, e, report, now_ms);
     if (!node) hello_make_node(r, remote, report);
     if (!remote->edge) return;
     list_push(&r->joining, &remote->joining); /* until it is told, or disconnected */

@@ -6,6 +6,14 @@
 #include "actors/controllers/common/recorder.h"
 #include "actors/nodes/remotes.h"
 
+/* An agent with the owner's directory id that has asked for the node while the owner was connected. */
+struct rival {
+    struct node_agent owner, agent;
+    uint64_t heard_ms; /* its last hello */
+    bool answered;     /* the owner has sent its status since it was asked for a sign of life */
+    int64_t since_s;   /* since when both are known to be alive; 0: that is not known */
+};
+
 /* A node: the pods bound to it, and its link while it is connected. Never freed: there is one for
  * each name of a node that was ever seen. */
 struct remote {
@@ -17,6 +25,8 @@ struct remote {
     uint64_t link, heard_ms;
     struct node_agent *agent; /* who is connected; NULL: nobody, or it did not say */
     bool left;                /* this leader has seen the end of the last connection */
+    uint64_t contested_ms;    /* until then, no agent displaces a live connection unchecked */
+    struct rival *rival;      /* owned, or NULL */
 };
 
 /* The nodes whose pods use one config map or secret. May hold too many nodes, never too few. */
@@ -67,6 +77,20 @@ void interests_clear(struct remotes *r);
 /* When an object gives up this body: erased values must leave the memory. */
 void remotes_forget_body(struct remotes *r, const struct doc *body);
 void remotes_forget_bodies(struct remotes *r);
+
+/* remotes_rival.c */
+bool rival_is_proven(const struct remote *remote);
+/* Notes a hello that is refused with CLAIM_REBOOTS, and asks the owner for its status if that is needed. */
+void rival_says_hello(struct remotes *r, struct remote *remote, const struct node_agent *agent,
+                      uint64_t now_ms);
+/* Whether the agent is a known copy, and the owner's connection has only just ended. */
+bool rival_must_wait(const struct remotes *r, const struct remote *remote,
+                     const struct node_agent *agent, uint64_t now_ms);
+/* Forgets a rival that has stopped asking. */
+void rival_expire(struct remotes *r, struct remote *remote, uint64_t now_ms);
+void rival_forget(struct remote *remote);
+/* The owner's status, with the condition that tells of its rival. Takes over the reference. */
+struct doc *rival_mark_status(struct remote *remote, struct doc *status);
 
 /* remotes_hello.c */
 void remotes_hello(struct remotes *r, struct remote_edge *e, struct remote_report *report,

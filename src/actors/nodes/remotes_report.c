@@ -50,7 +50,7 @@ void remotes_report_node(struct remotes *r, struct remote *remote, struct remote
     if (!report->status) return;
     struct command *c =
         command_new(COMMAND_STATUS, kind_node, NULL, istr_str(remote->name), remote->who);
-    c->status = report->status;
+    c->status = rival_mark_status(remote, report->status);
     report->status = NULL;
     remotes_send(r, remote, c);
 }
@@ -93,6 +93,7 @@ static void report_take(struct remotes *r, struct remote_edge *e, struct remote_
     case NODE_MESSAGE_HELLO:
     case NODE_MESSAGE_HEARTBEAT:
         report_usage(r, remote, report, now_ms);
+        rival_expire(r, remote, now_ms);
         if (r->options.beat) r->options.beat(r->options.beats, remote->name, now_ms);
         break;
     case NODE_MESSAGE_NODE_STATUS:
