@@ -286,6 +286,36 @@ static void assert_leftovers(const char *run, bool some)
     assert_int_equal(path_exists(run), some);
 }
 
+static pid_t ensured_pid(void)
+{
+    struct containerd c;
+    ensure();
+    assert_int_equal(containerd_open(node_dir, false, &c, NULL), 0);
+    pid_t pid = containerd_pid(&c);
+    containerd_close(&c);
+    return pid;
+}
+
+/* Nothing listens at the proxy's port, so the error of a pull shows where containerd has turned. */
+static void assert_pulls_use_new_proxy(void)
+{
+    Cri__ImageSpec spec = CRI__IMAGE_SPEC__INIT;
+    Cri__PullImageRequest request = CRI__PULL_IMAGE_REQUEST__INIT;
+    struct error err = {0};
+    mem_auto char *proxy = mem_printf("127.0.0.1:%d", free_port());
+    pid_t before = ensured_pid();
+    assert_int_equal(setenv("HTTPS_PROXY", proxy, 1), 0);
+    pid_t after = ensured_pid();
+    assert_int_not_equal(after, before);
+    assert_int_equal(ensured_pid(), after);
+    spec.image = "r.invalid/a:1";
+    request.image = &spec;
+    assert_true(cri_call(cri, CRI_PULL_IMAGE, &request, NULL, NULL, &err) < 0);
+    if (!strstr(err.text, proxy)) fail_msg("%s", err.text);
+    assert_int_equal(unsetenv("HTTPS_PROXY"), 0);
+    assert_int_not_equal(ensured_pid(), after);
+}
+
 static void pods_outlive_containerd_until_it_is_stopped(void **state)
 {
     (void)state;
@@ -302,6 +332,7 @@ static void pods_outlive_containerd_until_it_is_stopped(void **state)
     mem_auto char *run = mem_strdup(c.run);
     containerd_close(&c);
     ensure();
+    assert_pulls_use_new_proxy();
     assert_exec(id, "echo hi; exit 3", PROBE_BAD, "hi\n");
     assert_exec(id, "echo there >&2", PROBE_GOOD, "there\n");
     assert_exec(id, "sleep 20", PROBE_BAD, "command timed out after 1s");

@@ -102,7 +102,10 @@ static int containerd_run(const struct containerd *c, const struct containerd_op
     bool changed = false;
     int rc = containerd_configure(c, options, &changed, err);
     if (rc < 0) return rc;
-    if (changed || !containerd_pid(c) || !containerd_answers(c)) {
+    const char *stale = containerd_stale_variable(c);
+    if (stale)
+        trace_info("node", "%s has changed: containerd is restarted, and pods keep running", stale);
+    if (changed || stale || !containerd_pid(c) || !containerd_answers(c)) {
         containerd_end(c); /* one that hangs, or has another configuration */
         rc = containerd_start(c, err);
         if (rc == 0) socket_link(c);

@@ -23,8 +23,9 @@ struct containerd_options {
     const char *cni_conf; /* a CNI configuration list that replaces the default network, or NULL */
     const char *cni_bin;  /* directory of the CNI plugins; NULL: /usr/lib/cni */
 };
-/* Starts containerd unless it runs, and waits until it answers. Called again by the agent when the
- * runtime has gone. *socket (mem_free): where it listens. The error says what is missing and what to
+/* Starts containerd unless it runs, and waits until it answers. One that has other proxy variables than
+ * this process is restarted. Called again by the agent when the runtime has gone.
+ * *socket (mem_free): where it listens. The error says what is missing and what to
  * install. */
 int containerd_ensure(const struct containerd_options *options, char **socket, struct error *err);
 /* Gives a running one its network, once the addresses are known, and waits until it uses it. */

@@ -28,6 +28,9 @@ void containerd_close(struct containerd *c);
 /* containerd_process.c */
 pid_t containerd_pid(const struct containerd *c); /* 0: it does not run */
 bool containerd_answers(const struct containerd *c);
+/* The name of a variable that affects image pulls, and has another value in this process than in the running
+ * containerd. NULL: there is none. */
+const char *containerd_stale_variable(const struct containerd *c);
 /* Starts it with its configuration and waits until it answers. */
 int containerd_start(const struct containerd *c, struct error *err);
 void containerd_end(const struct containerd *c); /* its containers run on */

@@ -37,6 +37,31 @@ pid_t containerd_pid(const struct containerd *c)
     return memmem(command.data, command.len, c->config, strlen(c->config)) ? (pid_t)pid : 0;
 }
 
+/* `environment` has a "NAME=value" and a NUL for each variable. One that is not set counts as empty. */
+static struct str variable_in(struct str environment, const char *name)
+{
+    struct str entry, key;
+    while (str_split(&environment, '\0', &entry))
+        if (str_split(&entry, '=', &key) && str_is(key, name) && entry.n) return entry;
+    return STR("");
+}
+
+/* The process itself is asked, because a proxy's address may hold a password that belongs in no further file. */
+const char *containerd_stale_variable(const struct containerd *c)
+{
+    static const char *const names[] = {"HTTP_PROXY",    "HTTPS_PROXY", "NO_PROXY",
+                                        "http_proxy",    "https_proxy", "no_proxy",
+                                        "SSL_CERT_FILE", "SSL_CERT_DIR"};
+    struct buf buf_auto environment = BUF_INIT;
+    mem_auto char *file = mem_printf("/proc/%ld/environ", (long)containerd_pid(c));
+    if (path_read(file, &environment, NULL) < 0 || !environment.len) return NULL;
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        const char *own = getenv(names[i]);
+        if (!str_is(variable_in(buf_str(&environment), names[i]), own ? own : "")) return names[i];
+    }
+    return NULL;
+}
+
 bool containerd_answers(const struct containerd *c)
 {
     Cri__VersionRequest request = CRI__VERSION_REQUEST__INIT;
