@@ -6,6 +6,7 @@ import subprocess
 import unittest
 
 from cluster import HERE, Cluster, until
+from doc_examples import manifests
 
 TOP = HERE.parent.parent
 NEEDED = ("containerd", "umoci", "busybox")
@@ -85,13 +86,28 @@ class PodVolumes(unittest.TestCase):
         self.k("delete", "pod", "first")
         self.apply(pod("second", script, mounts, volumes))
         self.assertEqual(self.lines("second", 3), ["first", "first", "second"])
-        found = list(self.cluster.dir.rglob("storage/pvc-*"))
+        volume = self.cluster.get("/api/v1/namespaces/default/persistentvolumeclaims/data")["spec"]["volumeName"]
+        found = list(self.cluster.dir.rglob(f"storage/{volume}"))
         self.assertEqual(len(found), 1)
         self.k("delete", "pod", "second")
         self.assertTrue((found[0] / "pods/first/file").exists())
         self.k("delete", "pvc", "data")
         # Nodes look for such volumes once a minute; the other tests run meanwhile.
-        self.addClassCleanup(lambda: until(lambda: not found[0].exists() and "pvc-" not in self.k("get", "pv"), 120))
+        self.addClassCleanup(lambda: until(lambda: not found[0].exists() and volume not in self.k("get", "pv"), 120))
+
+    def test_the_first_example_of_the_manual_keeps_its_database(self):
+        """Like the real image, this one declares a volume for its data, and ends without a password."""
+        data = "/var/lib/postgresql/data"
+        script = (f'test "$POSTGRES_PASSWORD" || exit 1; trap exit TERM; echo start >>{data}/starts; '
+                  f"wc -l <{data}/starts; sleep 1000 & wait")
+        subprocess.run(["umoci", "config", "--image", f"{self.cluster.dir}/images:busybox", "--tag", "postgres_16",
+                        "--config.volume", data, *(f"--config.cmd={word}" for word in ("sh", "-c", script))],
+                       check=True)
+        self.cluster.create_namespace("manual")
+        for starts in (1, 2):
+            self.k("-n", "manual", "apply", "-f", "-", stdin=manifests(TOP / "docs/volumes.md")[0])
+            self.assertEqual(until(lambda: self.cluster.get("/api/v1/namespaces/manual/pods/db/log")), starts)
+            self.k("-n", "manual", "delete", "pod", "db")
 
     def claim_of(self, name, **spec):
         """A claim with a volume of its own."""

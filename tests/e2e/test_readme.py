@@ -1,13 +1,14 @@
-"""The commands of README.md and docs/install.md work as they stand."""
+"""The commands of README.md and docs/install.md work as they stand, and so do the manifests of all pages."""
 import contextlib
 import os
-import pathlib
 import re
 import subprocess
 import tempfile
 import unittest
 
-TOP = pathlib.Path(__file__).resolve().parent.parent.parent
+from cluster import Cluster, until
+from doc_examples import PAGES, TOP, manifests
+
 FOLDERS = ("/tmp/ship", "/tmp/logship-demo")  # of the clusters that these commands start
 # A namespace of its own for everything: the ports are free, and nothing outlives the test.
 SANDBOX = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
@@ -62,6 +63,22 @@ class Commands(unittest.TestCase):
             subprocess.run(["bash", "-euc", "\n".join(lines[:end])], cwd=folder, check=True, capture_output=True)
             names = ["m1.crt", "m2.crt", "m3.crt", "admin.crt"]
             subprocess.run(["openssl", "verify", "-x509_strict", "-CAfile", "ca.crt", *names], cwd=folder, check=True)
+
+
+class Manifests(unittest.TestCase):
+    def test_a_cluster_accepts_every_manifest_without_a_warning(self):
+        cluster = Cluster("--nodes", "0", masters=1)
+        self.addCleanup(cluster.close)
+        until(lambda: cluster.get("/api/v1/namespaces/default/serviceaccounts/default"))
+        for page in PAGES:
+            examples = manifests(page)
+            self.assertEqual("".join(examples).count("apiVersion: "), page.read_text().count("apiVersion: "), page)
+            # The audit policy is a file of the masters, and no object of the API.
+            objects = "---\n".join(text for text in examples if not text.startswith("apiVersion: audit.k8s.io/"))
+            if objects:
+                done = cluster.kubectl("create", "--dry-run=server", "-o", "name", "-f", "-", stdin=objects)
+                self.assertEqual((len(done.stdout.split()), done.stderr),
+                                 (len(re.findall("^kind:", objects, re.M)), ""), page)
 
 
 if __name__ == "__main__":
