@@ -27,14 +27,16 @@ struct node_options {
     const char *address;       /* the node's IP address; NULL: from which it reaches the masters */
     unsigned port;             /* of the node's server; 0: any free port */
     /* Of the oci driver: */
-    const char *images;        /* an OCI layout directory; NULL: DIR/images */
-    const char *pod_cidr;      /* of its pods; NULL: the masters give it one */
-    const char *cni_conf;      /* a CNI configuration list that replaces the default network */
-    const char *cni_bin;       /* directory of the CNI plugins; NULL: /usr/lib/cni */
-    const char *runtime;       /* runc, crun or a path; NULL: the first of these two that works */
-    const char *cri;           /* socket of a container runtime; NULL: a containerd of its own */
-    const char *manifests;     /* a directory of static pods, or NULL */
-    const char *kubelet_dir;   /* where storage drivers find the node; NULL: see csi_root_open */
+    const char *images;   /* an OCI layout directory; NULL: DIR/images */
+    const char *pod_cidr; /* of its pods; NULL: the masters give it one */
+    const char *cni_conf; /* a CNI configuration list that replaces the default network */
+    const char *cni_bin;  /* directory of the CNI plugins; NULL: /usr/lib/cni */
+    const char *runtime;  /* runc, crun or a path; NULL: the first of these two that works */
+    const char *cri;      /* socket of a container runtime; NULL: a containerd of its own */
+    const char
+        *cgroup_driver;      /* of that runtime: cgroupfs or systemd; NULL: the runtime is asked */
+    const char *manifests;   /* a directory of static pods, or NULL */
+    const char *kubelet_dir; /* where storage drivers find the node; NULL: see csi_root_open */
     const char *eviction_hard; /* thresholds, as kubelets take them; NULL: a kubelet's own */
     /* The node's capacity. NULL: what the machine has; pods 0: 110. */
     const char *cpu, *memory;

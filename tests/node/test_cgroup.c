@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "node/host/paths.h"
+#include "node/runtime/allocatable.h"
 #include "node/runtime/runtime_internal.h"
 
 #include <setjmp.h>
@@ -135,6 +136,57 @@ static void containers_are_measured_where_their_runtime_puts_them(void **state)
     doc_unref(pod.body);
 }
 
+static void systemd_has_slices_for_pods_and_scopes_for_containers(void **state)
+{
+    static const char *const runtimes[][2] = {{"containerd", "cri-containerd-"},
+                                              {"cri-o", "crio-"}};
+    struct buf buf_auto body = BUF_INIT;
+    mp_put_map(&body, 0);
+    struct pod_brief pod = {.uid = "u-1", .body = doc_new(body.data, body.len)};
+    for (size_t i = 0; i < 2; i++) {
+        const struct runtime r = {.name = (char *)runtimes[i][0],
+                                  .cgroups = {.root = *state, .unified = true, .systemd = true}};
+        mem_auto char *file =
+            mem_printf("kubepods.slice/kubepods-besteffort.slice/"
+                       "kubepods-besteffort-podu_1.slice/%sc1.scope/%scgroup.procs",
+                       runtimes[i][1], i ? "container/" : "");
+        assert_int_equal(runtime_process(&r, &pod, "c1"), 0);
+        put(*state, file, "4711\n");
+        assert_int_equal(runtime_process(&r, &pod, "c1"), 4711);
+    }
+    doc_unref(pod.body);
+}
+
+static void all_pods_get_what_the_nodes_of_their_machine_offer(void **state)
+{
+    const char *dir = *state;
+    const struct allocatable machine = {4000, 1000};
+    assert_int_equal(allocatable_sum(dir, machine).memory, 1000);
+    assert_int_equal(allocatable_publish(dir, "/n1", (struct allocatable){1500, 300}, NULL), 0);
+    assert_int_equal(allocatable_publish(dir, "/n2", (struct allocatable){3000, 200}, NULL), 0);
+    assert_int_equal(allocatable_sum(dir, machine).memory, 500);
+    assert_int_equal(allocatable_sum(dir, machine).cpu_milli, 4000);
+    allocatable_withdraw(dir, "/n2");
+    assert_int_equal(allocatable_sum(dir, machine).cpu_milli, 1500);
+    put(dir, "0123456789ab", "damaged");
+    assert_int_equal(allocatable_sum(dir, machine).memory, 1000);
+}
+
+static void a_lower_limit_waits_until_the_group_fits(void **state)
+{
+    const char *root = *state;
+    const struct cgroups c = {.root = root, .unified = true};
+    put(root, "kubepods/cpu.stat", "usage_usec 1\n");
+    put(root, "kubepods/memory.max", "max\n");
+    put(root, "kubepods/memory.current", "2097152\n");
+    assert_int_equal(cgroup_adjust(&c, "/kubepods", 2048, 1 << 20, NULL), 0);
+    assert_file(root, "kubepods/cpu.weight", "79");
+    assert_file(root, "kubepods/memory.max", "max\n");
+    put(root, "kubepods/memory.current", "4096\n");
+    assert_int_equal(cgroup_adjust(&c, "/kubepods", 2048, 1 << 20, NULL), 0);
+    assert_file(root, "kubepods/memory.max", "1048576");
+}
+
 static void shares_become_weights(void **state)
 {
     static const int cases[][2] = {{2, 1}, {1024, 39}, {262144, 10000}, {1, 1}, {300000, 10000}};
@@ -212,6 +264,9 @@ int main(void)
         TEST(version_1_has_a_tree_for_each_controller),
         TEST(version_2_passes_controllers_down),
         TEST(containers_are_measured_where_their_runtime_puts_them),
+        TEST(systemd_has_slices_for_pods_and_scopes_for_containers),
+        TEST(all_pods_get_what_the_nodes_of_their_machine_offer),
+        TEST(a_lower_limit_waits_until_the_group_fits),
         TEST(shares_become_weights),
         TEST(groups_exist_where_limits_cannot_be_set),
         TEST(removal_takes_what_is_below),

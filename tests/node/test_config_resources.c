@@ -42,6 +42,15 @@ static void amounts_become_the_kernels_numbers(void **state)
     assert_string_equal(r->hugepage_limits[1]->page_size, "1GB");
 }
 
+static void with_cgroup_version_2_the_oom_killer_ends_whole_containers(void **state)
+{
+    const Cri__Resources *r = make_on(*state, &(struct node_offer){.unified = true}, "{}", "{}");
+    assert_int_equal(r->n_unified, 1);
+    assert_string_equal(r->unified[0]->key, "memory.oom.group");
+    assert_string_equal(r->unified[0]->value, "1");
+    assert_int_equal(make(*state, "{}")->n_unified, 0); /* runc refuses them with version 1 */
+}
+
 static void extreme_amounts_stay_within_the_kernels_limits(void **state)
 {
     const Cri__Resources *r = make(*state, "{}");
@@ -180,6 +189,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(amounts_become_the_kernels_numbers),
+        TEST(with_cgroup_version_2_the_oom_killer_ends_whole_containers),
         TEST(extreme_amounts_stay_within_the_kernels_limits),
         TEST(pods_limit_counts_for_containers_without_one),
         TEST(no_limits_are_sent_where_none_can_be_set),

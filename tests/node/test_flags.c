@@ -41,6 +41,9 @@ static void a_bad_flag_is_named_with_its_value(void **state)
     assert_non_null(strstr(refusal((struct node_options){.labels = bad_value}), "\"a=b c\""));
     assert_non_null(strstr(refusal((struct node_options){.address = "host"}), "--address"));
     assert_non_null(strstr(refusal((struct node_options){.port = 70000}), "--port 70000"));
+    assert_non_null(strstr(refusal((struct node_options){.cgroup_driver = "none"}), "\"none\""));
+    assert_non_null(
+        strstr(refusal((struct node_options){.cgroup_driver = "systemd"}), "needs --cri"));
     assert_non_null(strstr(refusal((struct node_options){.name = "Node_1"}), "--name: \"Node_1\""));
 }
 

@@ -58,6 +58,10 @@ static int cmd_node(int argc, char **argv)
          "NAME  runc, crun or a path (default: the first that works here)", false},
         {"cri", OPTION_TEXT, &o.cri,
          "SOCKET  container runtime to use (default: a containerd of its own)", false},
+        {"cgroup-driver", OPTION_TEXT, &o.cgroup_driver,
+         "NAME  cgroupfs or systemd, for a runtime at --cri that does not tell its driver "
+         "(default: cgroupfs)",
+         false},
         {"pod-manifest-path", OPTION_TEXT, &o.manifests,
          "DIR  files of static pods, which this node runs without the masters", false},
         {"kubelet-dir", OPTION_TEXT, &o.kubelet_dir,

@@ -215,6 +215,7 @@ static int agent_prepare(struct agent *a, struct error *err)
         .node = o->name,
         .address = a->network.address,
         .cri = o->cri,
+        .cgroup_driver = o->cgroup_driver,
         .images = o->images,
         .network = a->network.pods,
         .cni_conf = o->cni_conf,
@@ -275,6 +276,18 @@ static int node_run_sim(const struct node_options *o, struct error *err)
     return simnodes_run(&sim, err);
 }
 
+/* When memory runs out, pods must die before the agent that restarts them. Containers do not inherit the
+ * score, since the runtime is told one for each. Without CAP_SYS_RESOURCE, 0 is the lowest score. */
+static void agent_avoid_oom_killer(void)
+{
+    static const char path[] = "/proc/self/oom_score_adj";
+    struct buf buf_auto score = BUF_INIT;
+    if (path_read(path, &score, NULL) < 0) return;
+    long now = strtol(score.data, NULL, 10);
+    if (now > 0) (void)path_write(path, STR("0"), 0644, NULL);
+    if (now > -999) (void)path_write(path, STR("-999"), 0644, NULL);
+}
+
 int node_run(const struct node_options *options, struct error *err)
 {
     int checked = node_flags_check(options, err);
@@ -285,6 +298,7 @@ int node_run(const struct node_options *options, struct error *err)
                          options->driver);
     }
     (void)signal(SIGPIPE, SIG_IGN);
+    agent_avoid_oom_killer();
     /* Steps block their thread, an image pull or a grace period for minutes: they must not delay
      * other pods or probes. */
     (void)setenv("UV_THREADPOOL_SIZE", "256", 0);

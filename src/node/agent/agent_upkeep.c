@@ -90,7 +90,7 @@ static void upkeep_run(uv_work_t *work)
         if (p->count) runtime_pod_traffic(&pod, p->containers[0].id, &p->figures.traffic);
         p->figures.claim_count = runtime_pod_claims(&pod, &p->figures.claims);
     }
-    runtime_share_cpu(r);
+    runtime_update_cgroups(r);
     if (u->reclaim) runtime_reclaim_volumes(r);
     runtime_machine_state(r, &u->machine);
     u->scarce = pressures_update(&u->pressures, &u->limits, &u->machine, u->now_ms);

@@ -16,6 +16,7 @@
 #define CRI_METHODS(X)                                                                             \
     X(CRI_VERSION, Runtime, Version, version_response, 10000)                                      \
     X(CRI_STATUS, Runtime, Status, status_response, 120000)                                        \
+    X(CRI_RUNTIME_CONFIG, Runtime, RuntimeConfig, runtime_config_response, 120000)                 \
     X(CRI_UPDATE_RUNTIME_CONFIG, Runtime, UpdateRuntimeConfig, nothing, 120000)                    \
     X(CRI_RUN_POD_SANDBOX, Runtime, RunPodSandbox, run_pod_sandbox_response, 240000)               \
     X(CRI_STOP_POD_SANDBOX, Runtime, StopPodSandbox, nothing, 120000)                              \

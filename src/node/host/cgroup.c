@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "node/host/paths.h"
+#include "node/host/slice.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -105,12 +106,35 @@ static int make_v1(const struct cgroups *c, const char *path, struct error *err)
     return rc;
 }
 
+void cgroup_path(const struct cgroups *c, const char *name, struct buf *out)
+{
+    if (c->systemd)
+        slice_path(name, out);
+    else
+        buf_puts(out, name);
+}
+
+/* The value of the file that holds a group's share of the CPU. */
+static int64_t share_value(const struct cgroups *c, int64_t shares)
+{
+    return c->unified && shares ? weight_of_shares(shares) : shares;
+}
+
+static int limit_group(const struct cgroups *c, const char *path, const struct cgroup_limits *l,
+                       struct error *err)
+{
+    if (c->no_limits) return 0;
+    if (c->systemd) return slice_limit(path, c->unified, share_value(c, l->cpu_shares), l, err);
+    return c->unified ? limit_v2(c, path, l, err) : limit_v1(c, path, l, err);
+}
+
 int cgroup_make(const struct cgroups *c, const char *path, const struct cgroup_limits *limits,
                 struct error *err)
 {
-    int rc = c->unified ? make_v2(c, path, err) : make_v1(c, path, err);
-    if (rc < 0 || c->no_limits) return rc;
-    return c->unified ? limit_v2(c, path, limits, err) : limit_v1(c, path, limits, err);
+    int rc = c->systemd   ? slice_start(path, err)
+             : c->unified ? make_v2(c, path, err)
+                          : make_v1(c, path, err);
+    return rc < 0 ? rc : limit_group(c, path, limits, err);
 }
 
 int cgroups_open(struct cgroups *c, const char *root, struct error *err)
@@ -174,7 +198,8 @@ static int remove_with(int (*remove)(const char *dir, struct error *err), const 
 
 int cgroup_remove(const struct cgroups *c, const char *path, struct error *err)
 {
-    return remove_with(remove_tree, c, path, err);
+    int rc = c->systemd ? slice_stop(path, err) : 0;
+    return rc < 0 ? rc : remove_with(remove_tree, c, path, err);
 }
 
 void cgroup_remove_empty(const struct cgroups *c, const char *path)
@@ -212,8 +237,14 @@ static void share_write(const struct cgroups *c, const char *path, int64_t share
     mem_auto char *dir = mem_printf("%s%s%s", c->root, c->unified ? "" : "/cpu", path);
     const char *file = c->unified ? "cpu.weight" : "cpu.shares";
     int64_t least = c->unified ? 1 : SHARES_MIN, most = c->unified ? WEIGHT_MAX : SHARES_MAX;
-    if (path_exists(dir) && !c->no_limits)
-        (void)write_number(dir, file, share < least ? least : share > most ? most : share, NULL);
+    uint64_t now = 0;
+    share = share < least ? least : share > most ? most : share;
+    if (c->no_limits || !path_exists(dir)) return;
+    if (read_entry(dir, file, NULL, &now) && now == (uint64_t)share) return;
+    if (c->systemd)
+        (void)slice_limit(path, c->unified, share, &(struct cgroup_limits){0}, NULL);
+    else
+        (void)write_number(dir, file, share, NULL);
 }
 
 void cgroup_share_least(const struct cgroups *c, const char *path)
@@ -238,6 +269,19 @@ void cgroup_share_sum(const struct cgroups *c, const char *path)
     share_write(c, path, sum < SHARES_MAX ? (int64_t)sum : SHARES_MAX);
 }
 
+int cgroup_adjust(const struct cgroups *c, const char *path, int64_t cpu_shares, int64_t memory,
+                  struct error *err)
+{
+    struct cgroup_usage used;
+    struct cgroup_details now;
+    if (!cgroup_measure(c, path, &used)) return 0;
+    share_write(c, path, share_value(c, cpu_shares));
+    cgroup_read_details(c, path, &now);
+    memory -= memory % sysconf(_SC_PAGESIZE); /* as the kernel does */
+    if (now.memory_limit == (uint64_t)memory || used.memory > (uint64_t)memory) return 0;
+    return limit_group(c, path, &(struct cgroup_limits){.memory = memory}, err);
+}
+
 bool cgroup_measure(const struct cgroups *c, const char *path, struct cgroup_usage *out)
 {
     bool v2 = c->unified;
@@ -259,7 +303,10 @@ int64_t cgroup_process(const struct cgroups *c, const char *path)
 {
     mem_auto char *dir = mem_printf("%s%s%s", c->root, c->unified ? "" : "/memory", path);
     uint64_t pid = 0;
-    return read_entry(dir, "cgroup.procs", NULL, &pid) ? (int64_t)pid : 0;
+    /* Under systemd, crun puts the processes into a group below the container's. */
+    bool found = read_entry(dir, "cgroup.procs", NULL, &pid) ||
+                 read_entry(dir, "container/cgroup.procs", NULL, &pid);
+    return found ? (int64_t)pid : 0;
 }
 
 void cgroup_read_details(const struct cgroups *c, const char *path, struct cgroup_details *out)

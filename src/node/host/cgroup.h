@@ -3,6 +3,7 @@
 #ifndef LOGSHIP_NODE_CGROUP_H
 #define LOGSHIP_NODE_CGROUP_H
 
+#include "base/buf.h"
 #include "base/error.h"
 
 #include <stdbool.h>
@@ -20,19 +21,27 @@ struct cgroups {
     const char *root; /* "/sys/fs/cgroup" */
     bool unified;     /* version 2 */
     bool no_limits;   /* none can be set, as in some virtual machines and nested containers */
+    bool systemd;     /* the groups are slices of systemd (slice.h) */
 };
 /* Finds the version, and tries whether limits can be set. E_UNSUPPORTED: they cannot, and the error
  * says why; then cgroup_make goes on without them, and containers must have none either. */
 int cgroups_open(struct cgroups *c, const char *root, struct error *err);
 
-/* Makes the group and those above it, or changes the limits of an existing one. path: from the root
- * of the hierarchies, such as "/kubepods/burstable/podUID". */
+/* Appends the path of the group with this name, such as "/kubepods/burstable/podUID", from the root of
+ * the hierarchies. Only with systemd do the two differ. The functions below take paths. */
+void cgroup_path(const struct cgroups *c, const char *name, struct buf *out);
+
+/* Makes the group and those above it, or changes the limits of an existing one. */
 int cgroup_make(const struct cgroups *c, const char *path, const struct cgroup_limits *limits,
                 struct error *err);
 /* Gives a group as much of the processor as the groups below it have in all, or as little as possible.
  * Ignores one that does not exist. */
 void cgroup_share_sum(const struct cgroups *c, const char *path);
 void cgroup_share_least(const struct cgroups *c, const char *path);
+/* Gives an existing group these CPU shares and this memory limit, unless it has them. The memory limit waits
+ * while the group needs more, since the kernel would kill processes at once. */
+int cgroup_adjust(const struct cgroups *c, const char *path, int64_t cpu_shares, int64_t memory,
+                  struct error *err);
 /* Removes the group with all below it; none is fine. E_BUSY: processes are left. */
 int cgroup_remove(const struct cgroups *c, const char *path, struct error *err);
 /* Removes the group if no group is below it. */

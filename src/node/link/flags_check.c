@@ -58,6 +58,19 @@ static int check_ranges(const char *text, struct error *err)
                             text);
 }
 
+static int check_cgroup_driver(const struct node_options *o, struct error *err)
+{
+    if (strcmp(o->cgroup_driver, "cgroupfs") == 0) return 0;
+    if (strcmp(o->cgroup_driver, "systemd") != 0)
+        return error_set(err, E_INVALID, "--cgroup-driver \"%s\" is neither cgroupfs nor systemd",
+                         o->cgroup_driver);
+    if (o->cri) return 0;
+    return error_set(
+        err, E_INVALID,
+        "--cgroup-driver systemd needs --cri: the node's own containerd uses cgroupfs, "
+        "also on machines with systemd");
+}
+
 int node_flags_check(const struct node_options *o, struct error *err)
 {
     unsigned char ip[16];
@@ -66,6 +79,7 @@ int node_flags_check(const struct node_options *o, struct error *err)
     if (!rc && o->address && !address_parse(str_of(o->address), ip))
         rc = error_set(err, E_INVALID, "--address \"%s\" is not an IP address", o->address);
     if (!rc && o->pod_cidr) rc = check_ranges(o->pod_cidr, err);
+    if (!rc && o->cgroup_driver) rc = check_cgroup_driver(o, err);
     if (!rc && o->port > PORT_MAX)
         rc = error_set(err, E_INVALID, "--port %u is too large; the last port is %d", o->port,
                        PORT_MAX);

@@ -18,7 +18,7 @@ struct node_offer {
                                    use the machine's */
     const char *cluster_domain; /* NULL: cluster.local */
     bool apparmor, selinux;     /* does the kernel have it? */
-    bool no_limits;             /* as in struct cgroups */
+    bool no_limits, unified;    /* as in struct cgroups */
 };
 
 struct sandbox_plan {

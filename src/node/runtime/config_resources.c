@@ -178,6 +178,9 @@ Cri__Resources *config_resources(const struct container_plan *plan, struct arena
     if (r->cpu_quota) r->cpu_period = CPU_PERIOD_US;
     r->memory_limit_in_bytes = limit_of(plan, "memory");
     add_huge_pages(plan, arena, r);
+    /* The OOM killer then ends the whole container, which is restarted, and not one process of it. */
+    if (plan->node->unified)
+        CONFIG_ADD(arena, r, unified, config_entry(arena, STR("memory.oom.group"), STR("1")));
     return r;
 }
 

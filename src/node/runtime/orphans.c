@@ -74,8 +74,10 @@ static int cgroups_remove(const struct runtime *r, const char *uid, struct error
     static const char *const classes[] = {"", "/burstable", "/besteffort"};
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < COUNT_OF(classes); i++) {
-        mem_auto char *path = mem_printf("/kubepods%s/pod%s", classes[i], uid);
-        rc = cgroup_remove(&r->cgroups, path, err);
+        struct buf buf_auto path = BUF_INIT;
+        mem_auto char *name = mem_printf("/kubepods%s/pod%s", classes[i], uid);
+        cgroup_path(&r->cgroups, name, &path);
+        rc = cgroup_remove(&r->cgroups, path.data, err);
     }
     return rc;
 }

@@ -4,7 +4,9 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "node/host/paths.h"
+#include "node/runtime/cgroup_driver.h"
 #include "node/runtime/conmon_pods.h"
+#include "node/runtime/upkeep.h"
 #include "proto/scalar/quantity.h"
 
 #include <limits.h>
@@ -37,14 +39,25 @@ static int runtime_identify(struct runtime *r, struct error *err)
     return 0;
 }
 
-static int runtime_connect(struct runtime *r, const char *given, struct error *err)
+static int runtime_find_cgroup_driver(struct runtime *r, const char *option, struct error *err)
 {
+    int rc = cgroup_driver_find(r->cri, option, &r->cgroups.systemd, err);
+    if (rc < 0 || !r->cgroups.systemd || path_exists("/run/systemd/system")) return rc;
+    return error_set(err, E_UNSUPPORTED,
+                     "its cgroup driver is systemd, which does not run on this machine: set the "
+                     "runtime to cgroupfs (containerd: SystemdCgroup = false)");
+}
+
+static int runtime_connect(struct runtime *r, const struct runtime_options *o, struct error *err)
+{
+    const char *given = o->cri;
     r->own = !given;
     char *socket = given ? mem_strdup(given) : NULL;
     int rc = given ? 0 : containerd_ensure(&r->containerd, &socket, err);
     if (rc < 0) return rc;
     r->cri = cri_new(socket);
     rc = runtime_identify(r, err);
+    if (rc == 0 && given) rc = runtime_find_cgroup_driver(r, o->cgroup_driver, err);
     if (rc < 0) error_wrap(err, rc, "container runtime at %s", socket);
     mem_free(socket);
     return rc;
@@ -96,6 +109,7 @@ static void runtime_measure_machine(struct runtime *r, const struct runtime_opti
         .apparmor = apparmor_is_on(),
         .selinux = path_exists("/sys/fs/selinux/enforce"),
         .no_limits = r->cgroups.no_limits,
+        .unified = r->cgroups.unified,
     };
     all->cpu_milli = 1000 * sysconf(_SC_NPROCESSORS_ONLN);
     all->memory = r->offer.memory;
@@ -127,13 +141,15 @@ int runtime_open(struct runtime **out, const struct runtime_options *options, st
                                                                    : mem_printf("%s/images", real);
     conmon_pods_end(real);
     rc = mount_tmpfs(run, "mode=0700", err);
-    if (rc == 0) rc = runtime_connect(r, options->cri, err);
+    if (rc == 0) rc = runtime_connect(r, options, err);
     if (rc < 0) {
         runtime_close(r);
         return rc;
     }
     r->images = images_new(r->cri, layout);
-    trace_info("node", "pods run through %s", r->version);
+    trace_info("node", "pods run through %s, with the cgroup driver %s", r->version,
+               r->cgroups.systemd ? "systemd" : "cgroupfs");
+    runtime_update_cgroups(r);
     *out = r;
     return 0;
 }

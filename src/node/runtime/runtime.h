@@ -25,6 +25,7 @@ struct runtime_options {
     const char *node, *address;
     const char *cri; /* socket of a runtime; NULL: a containerd of the node's own */
     const char *images, *cni_conf, *cni_bin, *runtime; /* see node.h */
+    const char *cgroup_driver;                         /* likewise */
     struct pod_network network;
     const char *cpu, *memory; /* that the node offers; NULL: all of the machine */
     struct node_api *api;

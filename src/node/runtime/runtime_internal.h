@@ -70,6 +70,12 @@ int sandbox_config(const struct runtime_pod *p, const struct pod_environment *v,
                    struct arena *arena, Cri__SandboxConfig **out, const char **warning,
                    struct error *err);
 
+/* pod_cgroups.c. The first two append a path from the root of the hierarchies. */
+void runtime_pod_cgroup(const struct runtime *r, const struct pod_context *pod, struct buf *out);
+void runtime_container_cgroup(const struct runtime *r, const struct pod_brief *p, const char *id,
+                              struct buf *out);
+int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, struct error *err);
+
 /* Ends and removes all sandboxes of a pod, with their containers. keep: only stops them. */
 int sandboxes_end(const struct runtime_pod *p, bool keep, struct error *err);
 

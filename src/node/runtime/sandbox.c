@@ -6,9 +6,7 @@
 #include "node/api/node_api.h"
 #include "node/host/cgroup.h"
 #include "node/host/paths.h"
-#include "node/runtime/upkeep.h"
 
-#include <pthread.h>
 #include <stdio.h>
 
 enum { API_MS = 10000 };
@@ -52,7 +50,7 @@ int runtime_release(const struct runtime_pod *p, struct error *err)
     struct buf buf_auto cgroup = BUF_INIT;
     pod_environment_open(p, &v);
     volumes_remove(&v.volumes);
-    pod_cgroup_path(&v.context, &cgroup);
+    runtime_pod_cgroup(p->runtime, &v.context, &cgroup);
     rc = cgroup_remove(&p->runtime->cgroups, cgroup.data, err);
     pod_environment_close(&v);
     return rc;
@@ -107,7 +105,7 @@ int sandbox_config(const struct runtime_pod *p, const struct pod_environment *v,
     struct buf buf_auto cgroup = BUF_INIT;
     struct node_offer offer = p->runtime->offer;
     offer.cluster_dns = p->runtime->cluster_dns;
-    pod_cgroup_path(&v->context, &cgroup);
+    runtime_pod_cgroup(p->runtime, &v->context, &cgroup);
     const struct sandbox_plan plan = {
         .pod = &v->context,
         .node = &offer,
@@ -185,26 +183,6 @@ static int hosts_write(const struct runtime_pod *p, const struct pod_sandbox_mad
     return rc;
 }
 
-static int cgroup_prepare(const struct runtime *r, const struct pod_environment *v,
-                          struct error *err)
-{
-    struct buf buf_auto path = BUF_INIT;
-    struct cgroup_limits limits = pod_cgroup_limits(mp_get(v->context.body, "spec"));
-    pod_cgroup_path(&v->context, &path);
-    int rc = cgroup_make(&r->cgroups, path.data, &limits, err);
-    runtime_share_cpu(r);
-    return rc;
-}
-
-void runtime_share_cpu(const struct runtime *r)
-{
-    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* the last sum must be the newest */
-    pthread_mutex_lock(&lock);
-    cgroup_share_sum(&r->cgroups, "/kubepods/burstable");
-    cgroup_share_least(&r->cgroups, "/kubepods/besteffort");
-    pthread_mutex_unlock(&lock);
-}
-
 int runtime_setup(const struct runtime_pod *p, unsigned attempt, struct pod_sandbox_made *out,
                   const char **reason, struct error *err)
 {
@@ -216,7 +194,7 @@ int runtime_setup(const struct runtime_pod *p, unsigned attempt, struct pod_sand
     pod_environment_open(p, &v);
     rc = path_make_dir(v.dir, 0755, err);
     if (rc == 0) rc = path_make_dir(v.log_dir, 0755, err);
-    if (rc == 0) rc = cgroup_prepare(p->runtime, &v, err);
+    if (rc == 0) rc = runtime_make_cgroup(p->runtime, &v.context, err);
     if (rc == 0) {
         *reason = "FailedMount";
         rc = volumes_make(&v.volumes, err);
@@ -241,21 +219,12 @@ int runtime_refresh(const struct runtime_pod *p, int64_t *next_s, struct error *
     return rc;
 }
 
-/* The runtime names a container's group after its id, below the pod's; CRI-O puts "crio-" before it. */
-static void container_cgroup(const struct runtime *r, const struct pod_brief *p, const char *id,
-                             struct buf *out)
-{
-    const struct pod_context context = {.body = doc_root(p->body), .uid = str_of(p->uid)};
-    pod_cgroup_path(&context, out);
-    buf_printf(out, "/%s%s", strcmp(r->name, "cri-o") == 0 ? "crio-" : "", id);
-}
-
 bool runtime_measure(const struct runtime *r, const struct pod_brief *p, const char *id,
                      struct container_usage *out)
 {
     struct cgroup_usage used;
     struct buf buf_auto path = BUF_INIT;
-    container_cgroup(r, p, id, &path);
+    runtime_container_cgroup(r, p, id, &path);
     if (!cgroup_measure(&r->cgroups, path.data, &used)) return false;
     *out = (struct container_usage){used.cpu_us, used.memory};
     return true;
@@ -265,13 +234,13 @@ void runtime_read_details(const struct runtime *r, const struct pod_brief *p, co
                           struct cgroup_details *out)
 {
     struct buf buf_auto path = BUF_INIT;
-    container_cgroup(r, p, id, &path);
+    runtime_container_cgroup(r, p, id, &path);
     cgroup_read_details(&r->cgroups, path.data, out);
 }
 
 int64_t runtime_process(const struct runtime *r, const struct pod_brief *p, const char *id)
 {
     struct buf buf_auto path = BUF_INIT;
-    container_cgroup(r, p, id, &path);
+    runtime_container_cgroup(r, p, id, &path);
     return cgroup_process(&r->cgroups, path.data);
 }

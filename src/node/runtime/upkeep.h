@@ -15,8 +15,8 @@ void runtime_machine_state(const struct runtime *r, struct machine_state *out);
 /* Removes images that nobody uses if the disk is rather full; all: in any case. */
 void runtime_collect_images(struct runtime *r, bool all);
 /* Pods with requests compete as a group against those without: gives both groups their shares of the
- * processor. Other nodes of this machine have pods there, too. */
-void runtime_share_cpu(const struct runtime *r);
+ * processor, and all pods together their limits. Other nodes of this machine have pods there, too. */
+void runtime_update_cgroups(const struct runtime *r);
 /* Deletes data of persistent volumes whose claims are gone, as their reclaim policy says. */
 void runtime_reclaim_volumes(struct runtime *r);
 

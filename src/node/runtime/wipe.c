@@ -8,6 +8,7 @@
 #include "node/host/pod_network/network_wipe.h"
 #include "node/network/network.h"
 #include "node/node.h"
+#include "node/runtime/allocatable.h"
 #include "node/runtime/conmon_pods.h"
 
 #include <limits.h>
@@ -20,6 +21,7 @@ int node_wipe(const char *dir, struct error *err)
     mem_auto char *run = mem_printf("%s/run", real), *pods = mem_printf("%s/pods", real);
     mem_auto char *state = mem_printf("%s/state", real), *cni = mem_printf("%s/cni", real);
     mem_auto char *network = mem_printf("%s/network", real);
+    allocatable_withdraw(ALLOCATABLE_DIR, real);
     int rc = containerd_stop(real, err);
     if (rc == E_NOTFOUND) rc = 0;
     conmon_pods_end(real);

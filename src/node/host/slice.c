@@ -1,0 +1,54 @@
+#include "node/host/slice.h"
+
+#include "base/mem.h"
+#include "node/host/exec.h"
+#include "node/host/paths.h"
+
+/* Where `systemctl set-property --runtime` keeps what it has set. */
+#define SETTINGS "/run/systemd/system.control"
+
+void slice_path(const char *name, struct buf *out)
+{
+    struct buf buf_auto unit = BUF_INIT;
+    struct str rest = str_of(name + 1), part;
+    while (str_split(&rest, '/', &part)) {
+        if (unit.len) buf_putc(&unit, '-');
+        for (size_t i = 0; i < part.n; i++) buf_putc(&unit, part.p[i] == '-' ? '_' : part.p[i]);
+        buf_printf(out, "/%.*s.slice", STR_ARGS(buf_str(&unit)));
+    }
+}
+
+static const char *unit_of(const char *path)
+{
+    return strrchr(path, '/') + 1;
+}
+
+int slice_start(const char *path, struct error *err)
+{
+    return exec_run(EXEC("systemctl", "start", unit_of(path)), NULL, NULL, err);
+}
+
+int slice_limit(const char *path, bool unified, int64_t cpu, const struct cgroup_limits *limits,
+                struct error *err)
+{
+    enum { PERCENT_US = CPU_PERIOD_US / 100 }; /* systemd keeps whole percents across a reload */
+    int64_t percent = limits->cpu_quota / PERCENT_US + (limits->cpu_quota % PERCENT_US != 0);
+    mem_auto char *share =
+        mem_printf("%s=%lld", unified ? "CPUWeight" : "CPUShares", (long long)cpu);
+    mem_auto char *quota = mem_printf("CPUQuota=%lld%%", (long long)percent);
+    mem_auto char *memory = mem_printf("MemoryMax=%lld", (long long)limits->memory);
+    const char *argv[8] = {"systemctl", "set-property", "--runtime", unit_of(path)};
+    size_t n = 4;
+    if (cpu) argv[n++] = share;
+    if (percent) argv[n++] = quota;
+    if (limits->memory) argv[n++] = memory;
+    return n > 4 ? exec_run(argv, NULL, NULL, err) : 0;
+}
+
+int slice_stop(const char *path, struct error *err)
+{
+    int rc = exec_run(EXEC("systemctl", "stop", unit_of(path)), NULL, NULL, err);
+    mem_auto char *settings = mem_printf(SETTINGS "/%s.d", unit_of(path));
+    if (rc == 0) path_remove_tree(settings);
+    return rc;
+}

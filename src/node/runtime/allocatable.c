@@ -1,0 +1,59 @@
+#include "node/runtime/allocatable.h"
+
+#include "base/digest.h"
+#include "base/mem.h"
+#include "node/host/paths.h"
+
+#include <dirent.h>
+#include <unistd.h>
+
+enum { NAME_LENGTH = 12 };
+
+static char *file_of(const char *dir, const char *node)
+{
+    char id[DIGEST_HEX];
+    struct digest digest = digest_of(node, strlen(node));
+    digest_hex(&digest, id);
+    return mem_printf("%s/%.*s", dir, NAME_LENGTH, id);
+}
+
+int allocatable_publish(const char *dir, const char *node, struct allocatable amounts,
+                        struct error *err)
+{
+    mem_auto char *file = file_of(dir, node);
+    mem_auto char *text =
+        mem_printf("%lld %lld", (long long)amounts.cpu_milli, (long long)amounts.memory);
+    int rc = path_make_dir(dir, 0700, err);
+    return rc < 0 ? rc : path_replace(file, str_of(text), 0600, err);
+}
+
+void allocatable_withdraw(const char *dir, const char *node)
+{
+    mem_auto char *file = file_of(dir, node);
+    (void)unlink(file);
+    (void)rmdir(dir); /* if no other node is there */
+}
+
+/* What cannot be read counts as the whole machine, so that a mistake never limits another node's pods. */
+static int64_t add_up_to(int64_t sum, struct str text, int64_t most)
+{
+    uint64_t more;
+    return str_to_u64(text, &more) && more < (uint64_t)(most - sum) ? sum + (int64_t)more : most;
+}
+
+struct allocatable allocatable_sum(const char *dir, struct allocatable machine)
+{
+    struct allocatable sum = {0};
+    DIR *list = opendir(dir);
+    for (struct dirent *entry; list && (entry = readdir(list));) {
+        struct buf buf_auto text = BUF_INIT;
+        mem_auto char *file = mem_printf("%s/%s", dir, entry->d_name);
+        if (strlen(entry->d_name) != NAME_LENGTH || path_read(file, &text, NULL) < 0) continue;
+        struct str memory = buf_str(&text), cpu = {0};
+        str_split(&memory, ' ', &cpu);
+        sum.cpu_milli = add_up_to(sum.cpu_milli, cpu, machine.cpu_milli);
+        sum.memory = add_up_to(sum.memory, memory, machine.memory);
+    }
+    if (list) closedir(list);
+    return sum.memory ? sum : machine;
+}

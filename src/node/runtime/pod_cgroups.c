@@ -1,0 +1,67 @@
+/* The control groups of pods, of their QoS classes, and of all pods together. */
+#include "node/runtime/runtime_internal.h"
+
+#include "base/mem.h"
+#include "base/trace.h"
+#include "node/runtime/allocatable.h"
+#include "node/runtime/upkeep.h"
+
+#include <unistd.h>
+
+void runtime_pod_cgroup(const struct runtime *r, const struct pod_context *pod, struct buf *out)
+{
+    struct buf buf_auto name = BUF_INIT;
+    pod_cgroup_path(pod, &name);
+    cgroup_path(&r->cgroups, name.data, out);
+}
+
+/* The runtime names a container's group after its id, below the pod's. */
+void runtime_container_cgroup(const struct runtime *r, const struct pod_brief *p, const char *id,
+                              struct buf *out)
+{
+    const struct pod_context context = {.body = doc_root(p->body), .uid = str_of(p->uid)};
+    bool systemd = r->cgroups.systemd;
+    const char *prefix = strcmp(r->name, "cri-o") == 0 ? "crio-" : systemd ? "cri-containerd-" : "";
+    runtime_pod_cgroup(r, &context, out);
+    buf_printf(out, "/%s%s%s", prefix, id, systemd ? ".scope" : "");
+}
+
+int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, struct error *err)
+{
+    struct buf buf_auto path = BUF_INIT;
+    struct cgroup_limits limits = pod_cgroup_limits(mp_get(pod->body, "spec"));
+    runtime_pod_cgroup(r, pod, &path);
+    int rc = cgroup_make(&r->cgroups, path.data, &limits, err);
+    runtime_update_cgroups(r);
+    return rc;
+}
+
+/* The node publishes its amounts each time, as the directory goes when another node is wiped at the wrong moment. */
+static int limit_all_pods(const struct runtime *r, struct error *err)
+{
+    struct buf buf_auto path = BUF_INIT;
+    const struct allocatable own = {r->allocatable.cpu_milli, r->allocatable.memory};
+    const struct allocatable machine = {1000 * sysconf(_SC_NPROCESSORS_ONLN), r->offer.memory};
+    int rc = allocatable_publish(ALLOCATABLE_DIR, r->dir, own, err);
+    if (rc < 0) return rc;
+    struct allocatable all = allocatable_sum(ALLOCATABLE_DIR, machine);
+    cgroup_path(&r->cgroups, "/kubepods", &path);
+    return cgroup_adjust(&r->cgroups, path.data, all.cpu_milli * 1024 / 1000, all.memory, err);
+}
+
+void runtime_update_cgroups(const struct runtime *r)
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* the last sum must be the newest */
+    static bool failed;
+    struct buf buf_auto burstable = BUF_INIT, best_effort = BUF_INIT;
+    struct error err = {0};
+    cgroup_path(&r->cgroups, "/kubepods/burstable", &burstable);
+    cgroup_path(&r->cgroups, "/kubepods/besteffort", &best_effort);
+    pthread_mutex_lock(&lock);
+    cgroup_share_sum(&r->cgroups, burstable.data);
+    cgroup_share_least(&r->cgroups, best_effort.data);
+    bool fails = limit_all_pods(r, &err) < 0;
+    if (fails && !failed) trace_warn("node", "cannot limit all pods together: %s", err.text);
+    failed = fails;
+    pthread_mutex_unlock(&lock);
+}
