@@ -176,7 +176,6 @@ static void a_lower_limit_waits_until_the_group_fits(void **state)
 {
     const char *root = *state;
     const struct cgroups c = {.root = root, .unified = true};
-    put(root, "kubepods/cpu.stat", "usage_usec 1\n");
     put(root, "kubepods/memory.max", "max\n");
     put(root, "kubepods/memory.current", "2097152\n");
     assert_int_equal(cgroup_adjust(&c, "/kubepods", 2048, 1 << 20, NULL), 0);

@@ -269,33 +269,41 @@ void cgroup_share_sum(const struct cgroups *c, const char *path)
     share_write(c, path, sum < SHARES_MAX ? (int64_t)sum : SHARES_MAX);
 }
 
+/* What was read from files and not used lately does not count, since it can be reclaimed at once. */
+static bool read_working_set(const struct cgroups *c, const char *path, uint64_t *out)
+{
+    bool v2 = c->unified;
+    mem_auto char *dir = mem_printf("%s%s%s", c->root, v2 ? "" : "/memory", path);
+    uint64_t used = 0, inactive = 0;
+    if (!read_entry(dir, v2 ? "memory.current" : "memory.usage_in_bytes", NULL, &used))
+        return false;
+    read_entry(dir, "memory.stat", v2 ? "inactive_file" : "total_inactive_file", &inactive);
+    *out = used > inactive ? used - inactive : 0;
+    return true;
+}
+
 int cgroup_adjust(const struct cgroups *c, const char *path, int64_t cpu_shares, int64_t memory,
                   struct error *err)
 {
-    struct cgroup_usage used;
+    uint64_t used;
     struct cgroup_details now;
-    if (!cgroup_measure(c, path, &used)) return 0;
+    if (!read_working_set(c, path, &used)) return 0;
     share_write(c, path, share_value(c, cpu_shares));
     cgroup_read_details(c, path, &now);
     memory -= memory % sysconf(_SC_PAGESIZE); /* as the kernel does */
-    if (now.memory_limit == (uint64_t)memory || used.memory > (uint64_t)memory) return 0;
+    if (now.memory_limit == (uint64_t)memory || used > (uint64_t)memory) return 0;
     return limit_group(c, path, &(struct cgroup_limits){.memory = memory}, err);
 }
 
 bool cgroup_measure(const struct cgroups *c, const char *path, struct cgroup_usage *out)
 {
     bool v2 = c->unified;
-    mem_auto char *cpu = mem_printf("%s%s%s", c->root, v2 ? "" : "/cpuacct", path),
-                  *memory = mem_printf("%s%s%s", c->root, v2 ? "" : "/memory", path);
-    uint64_t time = 0, used = 0, inactive = 0;
+    mem_auto char *cpu = mem_printf("%s%s%s", c->root, v2 ? "" : "/cpuacct", path);
+    uint64_t time = 0, memory = 0;
     bool known = v2 ? read_entry(cpu, "cpu.stat", "usage_usec", &time)
                     : read_entry(cpu, "cpuacct.usage", NULL, &time);
-    known =
-        known && read_entry(memory, v2 ? "memory.current" : "memory.usage_in_bytes", NULL, &used);
-    if (!known) return false;
-    /* What was read from files and not used lately can be reclaimed at once. */
-    read_entry(memory, "memory.stat", v2 ? "inactive_file" : "total_inactive_file", &inactive);
-    *out = (struct cgroup_usage){v2 ? time : time / 1000, used > inactive ? used - inactive : 0};
+    if (!known || !read_working_set(c, path, &memory)) return false;
+    *out = (struct cgroup_usage){v2 ? time : time / 1000, memory};
     return true;
 }
 
