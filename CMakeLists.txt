@@ -88,7 +88,7 @@ add_module(raft module_store module_net PkgConfig::RAFT)
 add_module(actors module_proto)
 add_module(api module_actors module_net PkgConfig::ZLIB)
 add_module(node module_net module_actors PkgConfig::PROTOBUF_C PkgConfig::ZLIB PkgConfig::MNL)
-add_module(master module_api module_actors module_raft module_store module_net)
+add_module(master module_api module_node module_actors module_raft module_store module_net)
 add_module(cli module_master module_node)
 
 # Version and commit, for `logship --version` and GET /version. Written when the build is configured, for tools that only

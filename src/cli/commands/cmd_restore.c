@@ -184,6 +184,7 @@ static int restore_run(const struct restore_args *w, struct error *err)
     if (local) options.last_master = restore_last_master(&d);
     if (!rc) rc = restore_masters(&from, &options, &result, err);
     if (!rc && local) rc = restore_adopt(&d, &result, err);
+    if (!rc) restore_check_clock(&result, options.now_ms);
     if (!rc) restore_say(&from, &result);
     if (!rc) restore_say_next(w, &result, local);
     backup_source_close(&from);

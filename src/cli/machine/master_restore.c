@@ -97,7 +97,7 @@ static int restore_data(struct machine *m, const char *path, uint64_t last_maste
     if (rc) return rc;
     struct restore_options options = {.into = m->data_dir,
                                       .alone = true,
-                                      .now_ms = clock_wall_s() * 1000,
+                                      .now_ms = clock_wall_ms(),
                                       .check = check_restored,
                                       .last_master = last_master,
                                       .ctx = m};
@@ -105,6 +105,7 @@ static int restore_data(struct machine *m, const char *path, uint64_t last_maste
         if (files_exists(master_setup_dir(m, id))) options.last_master = id;
     rc = check_backup(m, &from.info, err);
     if (!rc) rc = restore_masters(&from, &options, out, err);
+    if (!rc) restore_check_clock(out, options.now_ms);
     backup_source_close(&from);
     return rc;
 }

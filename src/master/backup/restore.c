@@ -5,22 +5,26 @@
 #include "master/backup/backup_folder.h"
 #include "master/backup/backup_internal.h"
 #include "master/backup/backup_reader.h"
+#include "master/backup/earlier_runs.h"
+#include "master/backup/revision_bound.h"
 #include "raft/wire/wire.h"
 
 #include <assert.h>
 #include <endian.h>
 #include <raft.h>
+#include <stdio.h>
 
 enum {
-    REVISIONS_A_MS = 1000,   /* no cluster gives out more */
-    MARGIN_MS = 3600 * 1000, /* clocks may differ */
     TERMS_SKIPPED = 1000,
+    /* The term must stay small: an empty master ignores a leader that is 2^32 terms ahead of it. */
+    TERMS_BY_CLOCK = 1 << 20,
 };
 
 struct restore {
     struct restore_options options;
     struct backup_writer *first; /* the directory of the first master; the others are copies */
     struct restore_result result;
+    struct earlier_runs earlier;
     uint64_t entries[STORE_PEERS_MAX]; /* by slot: the entry that gives it to its new master */
 };
 
@@ -81,11 +85,13 @@ static int restore_replace(struct restore *r, unsigned slot, struct error *err)
     return rc;
 }
 
-static int restore_skip_revisions(struct restore *r, uint64_t elapsed_ms, struct error *err)
+static int restore_skip_revisions(struct restore *r, struct error *err)
 {
     struct entry_writer writer;
     buf_auto struct buf entry = BUF_INIT;
-    r->result.revision = r->result.info.revision + (elapsed_ms + MARGIN_MS) * REVISIONS_A_MS;
+    const struct revision_sample backup = {r->result.info.revision, r->result.info.time_ms};
+    r->result.revision = revision_bound(backup, r->options.now_ms);
+    if (r->result.revision < r->earlier.revision) r->result.revision = r->earlier.revision;
     entry_begin(&writer);
     writer.format = LOG_FORMAT_GAPS; /* else earlier builds would take the gap for damage */
     entry_finish(&writer, r->options.now_ms, r->result.revision + 1, &entry);
@@ -102,11 +108,11 @@ static int restore_skip_revisions(struct restore *r, uint64_t elapsed_ms, struct
 static int restore_found_quorum(struct restore *r, struct error *err)
 {
     struct backup_writer *w = r->first;
-    int64_t elapsed = r->options.now_ms - w->info.time_ms;
-    uint64_t elapsed_ms = elapsed > 0 ? (uint64_t)elapsed : 0;
-    int rc = store_hard_state_set(w->store, w->info.term + TERMS_SKIPPED + elapsed_ms, 0, err);
+    uint64_t last_term = w->info.term > r->earlier.term ? w->info.term : r->earlier.term;
+    uint64_t term = last_term + TERMS_SKIPPED + (uint64_t)r->options.now_ms % TERMS_BY_CLOCK;
+    int rc = store_hard_state_set(w->store, term, 0, err);
     for (unsigned k = 1; !rc && k <= r->result.masters; k++) rc = restore_replace(r, k, err);
-    if (!rc) rc = restore_skip_revisions(r, elapsed_ms, err);
+    if (!rc) rc = restore_skip_revisions(r, err);
     if (rc) return rc;
     store_committed_set(w->store, store_bounds(w->store).last_index);
     rc = replay_step(w->replay, 0, err);
@@ -198,7 +204,9 @@ static int restore_write(struct restore *r, const struct backup_source *from, st
 int restore_masters(const struct backup_source *from, const struct restore_options *options,
                     struct restore_result *out, struct error *err)
 {
-    struct restore r = {.options = *options};
+    struct restore r = {.options = *options,
+                        .earlier =
+                            earlier_runs_find(options->into, from->info.cluster, options->now_ms)};
     mem_auto char *first = mem_printf("%s/restored-1", options->into);
     int rc = files_make_dirs(options->into, err);
     if (!rc) rc = backup_writer_open(&r.first, first, err);
@@ -211,4 +219,17 @@ int restore_masters(const struct backup_source *from, const struct restore_optio
     }
     if (!rc) *out = r.result;
     return rc;
+}
+
+void restore_check_clock(const struct restore_result *result, int64_t now_ms)
+{
+    enum { TOLERANCE_MS = 2000 };
+    if (result->info.time_ms - now_ms <= TOLERANCE_MS) return;
+    fprintf(stderr,
+            "warning: this machine's clock is %lld s behind the last restored change. New "
+            "revisions are derived from "
+            "the clock, so they may be below those of an earlier restore on another machine. If "
+            "this clock is wrong, "
+            "set it and restore again\n",
+            (long long)(result->info.time_ms - now_ms) / 1000);
 }

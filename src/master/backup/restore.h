@@ -4,7 +4,7 @@
  *   - a replacement for each member slot (raft/members/membership.h). So the new masters have new
  *     ids, and those of the lost quorum can never take part again, should they come back;
  *   - an entry without events, which leaves out all revisions that the lost cluster can have given
- *     out since (proto/log/event.h).
+ *     out since, also after other restores (revision_bound.h, proto/log/event.h).
  * The id of the cluster stays, and with it the uids of all objects. */
 #ifndef LOGSHIP_MASTER_BACKUP_RESTORE_H
 #define LOGSHIP_MASTER_BACKUP_RESTORE_H
@@ -39,5 +39,7 @@ struct restore_options {
 /* The directories get their names when all are whole and on the disk, and nothing is overwritten. */
 int restore_masters(const struct backup_source *from, const struct restore_options *options,
                     struct restore_result *out, struct error *err);
+/* Warns on stderr if the clock is behind the last restored change, in which case revisions may repeat. */
+void restore_check_clock(const struct restore_result *result, int64_t now_ms);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "master/backup/restore.h"
+#include "node/link/masters_seen.h"
 
 enum { DAY_MS = 24 * 3600 * 1000 };
 
@@ -23,18 +24,24 @@ static void master_at(struct scratch *t, const char *name, uint64_t id, uint64_t
     scratch_close(&m);
 }
 
-static int restore(struct scratch *t, const char *from, const char *into,
-                   struct restore_result *out)
+static int restore_at(struct scratch *t, const char *from, const char *into, int64_t now_ms,
+                      struct restore_result *out)
 {
     struct backup_source source;
     mem_auto char *path = mem_printf("%s/%s", t->dir, from);
     mem_auto char *to = mem_printf("%s/%s", t->dir, into);
     int rc = backup_source_open(&source, path, &t->err);
     if (rc) return rc;
-    struct restore_options options = {.into = to, .now_ms = NOW_MS + DAY_MS};
+    struct restore_options options = {.into = to, .now_ms = now_ms};
     rc = restore_masters(&source, &options, out, &t->err);
     backup_source_close(&source);
     return rc;
+}
+
+static int restore(struct scratch *t, const char *from, const char *into,
+                   struct restore_result *out)
+{
+    return restore_at(t, from, into, NOW_MS + DAY_MS, out);
 }
 
 static void revisions_of_the_lost_cluster_are_never_given_out_again(void **state)
@@ -57,6 +64,60 @@ static void revisions_of_the_lost_cluster_are_never_given_out_again(void **state
     assert_int_equal(scene_state(t, new, 10, &after, NULL), E_GONE);
     assert_int_equal(scene_state(t, new, r.revision - 1, &after, NULL), E_GONE);
     assert_ok(t, scene_state(t, new, r.revision, &after, NULL));
+}
+
+static void a_newer_backup_continues_above_the_restore_of_an_older_one(void **state)
+{
+    struct scratch *t = *state;
+    struct restore_result first, second;
+    master_at(t, "older/m1", 1, 3, 0);
+    master_at(t, "newer/m1", 1, 12, 0);
+    assert_ok(t, restore_at(t, "older", "here", NOW_MS + DAY_MS, &first));
+    assert_ok(t, restore_at(t, "newer", "elsewhere", NOW_MS + DAY_MS + 1, &second));
+    assert_true(second.revision > first.revision);
+}
+
+static void the_directories_of_an_earlier_restore_outweigh_the_clock(void **state)
+{
+    struct scratch *t = *state;
+    struct restore_result first, second;
+    struct backup_source source;
+    mem_auto char *here = mem_printf("%s/here", t->dir);
+    master_at(t, "older/m1", 1, 3, 0);
+    master_at(t, "newer/m4", 4, 12, 0);
+    assert_ok(t, restore_at(t, "older", "here", NOW_MS + 9LL * DAY_MS, &first));
+    assert_ok(t, restore_at(t, "newer", "here", NOW_MS + 100, &second));
+    assert_true(second.revision > first.revision + DAY_MS);
+    /* A third restore from these directories must take the log of the second one. */
+    assert_ok(t, backup_source_open(&source, here, &t->err));
+    assert_true(str_ends(str_of(source.dir), "/m7"));
+    backup_source_close(&source);
+}
+
+static void the_revision_that_a_node_has_seen_outweighs_the_clock(void **state)
+{
+    struct scratch *t = *state;
+    struct restore_result r;
+    const struct masters_seen seen = {CLUSTER, UINT64_C(1) << 52};
+    mem_auto char *dir = mem_printf("%s/here/n1", t->dir), *file = mem_printf("%s/masters", dir);
+    master_at(t, "old/m1", 1, 3, 0);
+    assert_ok(t, files_make_dirs(dir, &t->err));
+    assert_ok(t, masters_seen_save(&seen, file, &t->err));
+    assert_ok(t, restore(t, "old", "here", &r));
+    assert_true(r.revision > seen.revision);
+}
+
+/* An empty master is in term 0, and ignores a leader that is 2^32 terms ahead. */
+static void masters_can_join_after_the_restore_of_a_very_old_backup(void **state)
+{
+    struct scratch *t = *state;
+    struct restore_result r;
+    master_at(t, "old/m1", 1, 3, 0);
+    assert_ok(t, restore_at(t, "old", "new", NOW_MS + 400LL * DAY_MS, &r));
+    mem_auto char *dir = mem_printf("%s/new/m4", t->dir);
+    t->options = (struct store_options){.dir = dir, .read_only = true};
+    scratch_open(t);
+    assert_in_range(store_bounds(t->store).last_term, 8, UINT32_MAX / 1000);
 }
 
 /* They take an entry that leaves out revisions for damage. */
@@ -253,6 +314,10 @@ int main(void)
     schema_init();
     const struct CMUnitTest tests[] = {
         story(revisions_of_the_lost_cluster_are_never_given_out_again),
+        story(a_newer_backup_continues_above_the_restore_of_an_older_one),
+        story(the_directories_of_an_earlier_restore_outweigh_the_clock),
+        story(the_revision_that_a_node_has_seen_outweighs_the_clock),
+        story(masters_can_join_after_the_restore_of_a_very_old_backup),
         story(earlier_builds_see_that_they_need_a_newer_one),
         story(a_client_that_saw_lost_changes_is_told_so),
         story(each_slot_has_a_new_master_that_votes),
