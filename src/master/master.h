@@ -34,7 +34,9 @@ struct master_options {
     const char *const *shared; /* options that a master which joins takes over; NULL-terminated */
 };
 
-/* Runs until SIGTERM or SIGINT. */
+enum { MASTER_REMOVED = 1 };
+/* Runs until SIGTERM, which lets running requests finish, or SIGINT, which does not. Returns only if the master cannot
+ * start: with an error code, or with MASTER_REMOVED if it never will, because its cluster has removed it. */
 int master_run(const struct master_options *options, struct error *err);
 
 #endif

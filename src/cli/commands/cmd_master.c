@@ -6,6 +6,7 @@
 #include "master/master.h"
 
 #include <string.h>
+#include <sysexits.h>
 
 static const char about[] =
     "Runs one master until SIGTERM. ('logship up' starts all masters of a local cluster.)\n"
@@ -30,7 +31,10 @@ static int cmd_master(int argc, char **argv)
     if (rc) return rc > 0 ? 0 : 2;
     if (!master_args_complete()) return 2;
     struct error err = {0};
-    return master_run(master_args(), &err) ? cli_fail("master", &err) : 0;
+    rc = master_run(master_args(), &err);
+    int status = rc ? cli_fail("master", &err) : 0;
+    return rc == MASTER_REMOVED ? EX_CONFIG
+                                : status; /* The systemd unit does not restart after this status. */
 }
 
 const struct verb verb_master = {"master", "runs one master process", cmd_master};

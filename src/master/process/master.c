@@ -343,6 +343,13 @@ static int loop_open(struct master *m, struct error *err)
     return 0;
 }
 
+static bool master_was_removed(const struct master *m)
+{
+    struct stale_disk_evidence evidence;
+    return m->store && !store_stale_disk_get(m->store, &evidence, NULL) &&
+           evidence.refused == STALE_DISK_REMOVED;
+}
+
 int master_run(const struct master_options *options, struct error *err)
 {
     wipe_when_freed = true;
@@ -353,6 +360,7 @@ int master_run(const struct master_options *options, struct error *err)
     schema_init();
     open_files_raise(); /* for connections of nodes and clients */
     int rc = loop_open(m, err);
+    if (rc && master_was_removed(m)) return MASTER_REMOVED;
     if (rc) return rc;
     if (options->api.open_access)
         trace_warn("core",
