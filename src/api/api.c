@@ -109,6 +109,14 @@ const char *api_address(const struct api *a)
     return http_server_address(a->server);
 }
 
+bool api_drain(struct api *a)
+{
+    a->draining = true;
+    watch_hub_end_all(a->watches);
+    network_feed_end_streams(a->network);
+    return http_server_drain(a->server);
+}
+
 static void api_part_stopped(struct api *a)
 {
     if (--a->parts_running == 0 && a->stopped) a->stopped(a->stopped_arg);

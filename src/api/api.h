@@ -15,6 +15,9 @@ struct api;
 /* Listens and serves. */
 int api_start(struct api **out, const struct api_options *options, struct error *err);
 const char *api_address(const struct api *a); /* with the port that was bound */
+/* Lets running requests finish, and ends every watch; /readyz fails from now on. The caller repeats the call every few
+ * milliseconds until it returns true: see http_server_drain. */
+bool api_drain(struct api *a);
 /* Stops listening and ends every watch. `stopped` (may be NULL) is called on the loop when no
  * connection is left. The feed still refers to the instance: free it after the gate has closed. */
 void api_stop(struct api *a, void (*stopped)(void *arg), void *arg);

@@ -357,6 +357,13 @@ static const char *dispatch_choose_credential(struct http_exchange *x, int64_t n
     return NULL;
 }
 
+/* Watches, followed logs, and connections to pods and nodes go on until their clients leave. */
+static bool dispatch_is_endless(struct request *r)
+{
+    if (r->route.connect.n || (r->plain && r->plain->streams)) return true;
+    return str_is(http_method(r->x), "GET") && (request_watches(r) || request_flag(r, "follow"));
+}
+
 void dispatch_request(void *ctx, struct http_exchange *x)
 {
     struct api *a = ctx;
@@ -367,6 +374,7 @@ void dispatch_request(void *ctx, struct http_exchange *x)
         reply_error(r, 401, NULL, "%s", mistake);
         return;
     }
+    if (dispatch_is_endless(r)) http_mark_endless(x);
     r->masters = true;
     r->user = a->options.tls ? auth_user(a->auth, http_peer(x), http_header(x, "Authorization"),
                                          now_s, &r->masters)

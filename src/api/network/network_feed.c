@@ -238,13 +238,18 @@ void network_feed_tick(struct network_feed *f, uint64_t now_ms)
     }
 }
 
-void network_feed_close(struct network_feed *f, uv_close_cb timer_closed)
+void network_feed_end_streams(struct network_feed *f)
 {
     for (unsigned i = 0; i < 2; i++) list_each_safe(it, &f->record_sets[i].streams)
         {
             struct node_stream *s = container_of(it, struct node_stream, link);
             if (s->begun) node_stream_end(s);
         }
+}
+
+void network_feed_close(struct network_feed *f, uv_close_cb timer_closed)
+{
+    network_feed_end_streams(f);
     uv_close((uv_handle_t *)&f->timer, timer_closed);
 }
 

@@ -43,6 +43,7 @@ struct network_feed {
 struct network_feed *network_feed_new(struct api *a);
 /* Ends every stream. */
 void network_feed_close(struct network_feed *f, uv_close_cb timer_closed);
+void network_feed_end_streams(struct network_feed *f); /* The nodes then ask again. */
 void network_feed_free(struct network_feed *f);
 void network_feed_tick(struct network_feed *f, uint64_t now_ms); /* once a second */
 

@@ -58,7 +58,7 @@ struct api {
     struct list past_link;
     unsigned readers;
     uint64_t read_ms;
-    bool stopping;
+    bool draining, stopping;
     unsigned parts_running; /* of those that api_stop waits for */
     void (*stopped)(void *arg);
     void *stopped_arg;

@@ -150,6 +150,11 @@ static void health_not_serving(struct request *r, struct fetch *f)
 
 void health_ready(struct request *r)
 {
+    static const struct health_check shutdown = {"shutdown", "this master is stopping"};
+    if (r->api->draining && !health_check_name(r).n && !health_excluded(r, &shutdown)) {
+        health_reply(r, &shutdown, 1);
+        return;
+    }
     if (atomic_load(&r->api->options.gate->not_serving)) {
         fetch_start(r, NULL, (struct str){0}, (struct str){0}, FRESH_ANY, health_not_serving);
         return;

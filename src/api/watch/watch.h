@@ -66,6 +66,7 @@ struct watch_hub {
 
 struct watch_hub *watch_hub_new(struct api *a); /* listens to the feed */
 void watch_hub_close(struct watch_hub *h);      /* ends every watch */
+void watch_hub_end_all(struct watch_hub *h); /* likewise, but the hub goes on following the feed */
 void watch_hub_free(struct watch_hub *h);
 void watch_hub_tick(struct watch_hub *h, uint64_t now_ms); /* deadlines, bookmarks */
 /* Ends all watches of the kind. */

@@ -185,15 +185,20 @@ static void hub_send_bookmark(struct watch *w)
 }
 
 /* With a last bookmark, clients can continue at another master. */
-void watch_hub_close(struct watch_hub *h)
+void watch_hub_end_all(struct watch_hub *h)
 {
-    h->closing = true;
     list_each_safe(it, &h->watches)
     {
         struct watch *w = container_of(it, struct watch, link);
         hub_send_bookmark(w);
         watch_end(w);
     }
+}
+
+void watch_hub_close(struct watch_hub *h)
+{
+    h->closing = true;
+    watch_hub_end_all(h);
     while (h->batches) hub_drop_oldest(h);
 }
 

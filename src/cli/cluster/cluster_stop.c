@@ -10,12 +10,12 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { STOP_PATIENCE_MS = 10000 };
+enum { STOP_PATIENCE_MS = 10000, REQUESTS_PATIENCE_MS = 500 };
 
-static bool ends_in_time(pid_t pid)
+static bool ends_in_time(pid_t pid, int patience_ms)
 {
     for (int waited = 0; process_alive(pid); waited += 20) {
-        if (waited >= STOP_PATIENCE_MS) return false;
+        if (waited >= patience_ms) return false;
         nanosleep(&(struct timespec){0, 20000000}, NULL);
     }
     return true;
@@ -23,9 +23,11 @@ static bool ends_in_time(pid_t pid)
 
 static void stop_wait(const struct process *p)
 {
-    bool stopped = ends_in_time(p->pid);
+    /* A master waits for its running requests, which may need the other masters that are being stopped with it. */
+    if (p->name[0] == 'm' && !ends_in_time(p->pid, REQUESTS_PATIENCE_MS)) kill(p->pid, SIGINT);
+    bool stopped = ends_in_time(p->pid, STOP_PATIENCE_MS);
     if (!stopped && kill(p->pid, SIGKILL) == 0)
-        ends_in_time(p->pid); /* it holds its locks until then */
+        ends_in_time(p->pid, STOP_PATIENCE_MS); /* it holds its locks until then */
     printf("  %-4s %s\n", p->name, stopped ? "stopped" : "killed");
 }
 

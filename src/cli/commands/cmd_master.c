@@ -9,7 +9,9 @@
 #include <sysexits.h>
 
 static const char about[] =
-    "Runs one master until SIGTERM. ('logship up' starts all masters of a local cluster.)\n"
+    "Runs one master until SIGTERM, after which running requests get up to 35 s to finish, or "
+    "until\n"
+    "SIGINT, which ends it at once. ('logship up' starts all masters of a local cluster.)\n"
     "Each master gets the same --cluster and the same lists --peer and --node-port-of, in the\n"
     "same order. --id is its place in these lists, from 1. A master that replaces another one\n"
     "gets the id that 'logship master replace' printed.\n"

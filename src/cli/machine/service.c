@@ -14,7 +14,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-enum { SERVICE_LOOK_MS = 100, SERVICE_STOP_LOOKS = 300, SERVICE_LOG_BYTES = 1500 };
+enum { SERVICE_LOOK_MS = 100, SERVICE_STOP_LOOKS = 600, SERVICE_LOG_BYTES = 1500 };
 
 static const char *unit_name(const struct service *s)
 {

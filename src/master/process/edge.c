@@ -15,6 +15,8 @@
 
 #include <stdio.h>
 
+enum { DRAIN_LOOK_MS = 10 };
+
 struct edge {
     struct master *m;
     unsigned number;
@@ -26,6 +28,9 @@ struct edge {
     struct node_gateway *gateway;
     struct endpoints endpoints;
     struct rate_limit joining;
+    struct inbox_task
+        stop; /* goes to the edge when the master stops, and back when its requests have ended */
+    uv_timer_t stop_timer;
     uv_sem_t started;
     int status;
     struct error err;
@@ -138,4 +143,33 @@ struct edge *edge_start(struct master *m, unsigned number, struct error *err)
     if (!e->status) return e;
     *err = e->err;
     return NULL;
+}
+
+/* Runs on the core's thread. */
+static void edge_stopped(struct inbox_task *task)
+{
+    struct master *m = container_of(task, struct edge, stop)->m;
+    if (++m->edges_stopped == m->edge_count) uv_stop(m->loop);
+}
+
+static void edge_look_at_requests(uv_timer_t *timer)
+{
+    struct edge *e = container_of(timer, struct edge, stop_timer);
+    if (!api_drain(e->api)) return;
+    uv_timer_stop(timer);
+    e->stop.run = edge_stopped;
+    inbox_post(&e->m->inbox, &e->stop);
+}
+
+static void edge_begin_stop(struct inbox_task *task)
+{
+    struct edge *e = container_of(task, struct edge, stop);
+    uv_timer_init(&e->loop, &e->stop_timer);
+    uv_timer_start(&e->stop_timer, edge_look_at_requests, 0, DRAIN_LOOK_MS);
+}
+
+void edge_stop(struct edge *e)
+{
+    e->stop.run = edge_begin_stop;
+    inbox_post(&e->inbox, &e->stop);
 }

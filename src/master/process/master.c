@@ -30,7 +30,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { SCRUB_BYTES_S = 8 << 20 };
+enum {
+    SCRUB_BYTES_S = 8 << 20,
+    /* A webhook may take 30 s. The systemd unit and service_stop wait longer than this. */
+    STOP_PATIENCE_MS = 35 * 1000,
+};
 
 /* --- The loop --- */
 
@@ -78,12 +82,25 @@ static void loop_heartbeat(uv_timer_t *timer)
     spare_memory_tick(&m->spare_memory, &m->bulk, m->host.monotonic_ms(&m->host));
 }
 
+static void loop_give_up_requests(uv_timer_t *timer)
+{
+    trace_warn("core", "stops although requests are still running after %d s",
+               STOP_PATIENCE_MS / 1000);
+    uv_stop(timer->loop);
+}
+
+/* The master keeps its part in the quorum while its requests finish. A leader does not resign first: that would make
+ * the next one call the webhooks of these requests again, and the others elect sooner when its connections close. */
 static void loop_signal(uv_signal_t *signal, int number)
 {
     struct master *m = signal->data;
     trace_info("core", "stops on signal %d", number);
-    m->core.stopping = true;
-    uv_stop(m->loop);
+    if (number == SIGINT) {
+        uv_stop(m->loop);
+    } else if (!uv_is_active((uv_handle_t *)&m->stop_deadline)) {
+        uv_timer_start(&m->stop_deadline, loop_give_up_requests, STOP_PATIENCE_MS, 0);
+        for (unsigned i = 0; i < m->edge_count; i++) edge_stop(m->edges[i]);
+    }
 }
 
 /* Sent when a terminal closes, and by habit to make a daemon read its files again. */
@@ -104,6 +121,7 @@ static void loop_open_handles(struct master *m)
     uv_check_start(&m->check, loop_check);
     uv_timer_init(m->loop, &m->heartbeat);
     uv_timer_init(m->loop, &m->alarm);
+    uv_timer_init(m->loop, &m->stop_deadline);
     uv_signal_init(m->loop, &m->terminate);
     uv_signal_init(m->loop, &m->interrupt);
     m->terminate.data = m->interrupt.data = m;
@@ -370,7 +388,8 @@ int master_run(const struct master_options *options, struct error *err)
                    "then start the masters with --authorization rbac");
     trace_info("core", "%s serves the API at https://%s", options->core.name, options->api.address);
     uv_run(m->loop, UV_RUN_DEFAULT);
-    /* What was acknowledged is on a quorum of disks, so open requests can be dropped. The store
+    m->core.stopping = true;
+    /* What was acknowledged is on a quorum of disks, so remaining requests can be dropped. The store
      * stays open, because a job on the pool may still read it or write a keyframe; an unfinished
      * keyframe is removed at the next start. */
     committer_stop(m->disk);

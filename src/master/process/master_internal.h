@@ -28,7 +28,7 @@ struct master {
     uv_loop_t *loop;
     uv_async_t wake;
     uv_check_t check;
-    uv_timer_t heartbeat, alarm;
+    uv_timer_t heartbeat, alarm, stop_deadline;
     uv_signal_t terminate, interrupt, hangup;
     struct inbox inbox;
     struct host host;
@@ -44,7 +44,7 @@ struct master {
     struct request_metrics *request_metrics; /* of all edges */
     struct master_audit *audit;              /* or NULL */
     struct edge **edges;
-    unsigned edge_count;
+    unsigned edge_count, edges_stopped;
     struct certificate_files certificates;
     struct tls_config *peer_tls, *api_tls, *node_tls, *node_client_tls;
     struct keyring keys;
@@ -57,5 +57,7 @@ struct master {
 
 /* edge.c */
 struct edge *edge_start(struct master *m, unsigned number, struct error *err);
+/* Lets the edge's running requests finish. The master's loop ends when those of all edges have. */
+void edge_stop(struct edge *e);
 
 #endif

@@ -54,6 +54,7 @@ struct http2 {
     size_t queued;        /* of the connection at the last look, */
     uint64_t progress_ms; /* which got less at this time */
     bool stopping;
+    bool going_away; /* GOAWAY is submitted: no further stream is handled */
 };
 
 /* http2_session.c */
@@ -62,6 +63,8 @@ void http2_receive(struct http_session *s, const char *bytes, size_t n);
 void http2_sent(struct http_session *s);
 void http2_timeout(struct http_session *s);
 void http2_stop(struct http_session *s); /* sends what is answered, and closes the connection */
+void http2_go_away(
+    struct http_session *s); /* closes the connection when its present streams have ended */
 void http2_free(struct http_session *s);
 uint64_t http2_now(const struct http2 *h);
 /* From now on the client has to do its part in time, or not. */

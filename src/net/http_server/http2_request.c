@@ -48,6 +48,8 @@ int http2_on_begin_headers(nghttp2_session *frames, const nghttp2_frame *frame, 
 {
     struct http2 *h = user;
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
+    /* The GOAWAY, which may still be queued, tells the client that it can repeat this request elsewhere. */
+    if (h->going_away) return 0;
     struct http2_stream *st = mem_new(struct http2_stream);
     st->connection = h;
     st->id = frame->hd.stream_id;

@@ -159,14 +159,22 @@ void http2_timeout(struct http_session *s)
     http2_wake(h);
 }
 
-void http2_stop(struct http_session *s)
+void http2_go_away(struct http_session *s)
 {
     struct http2 *h = s->http2;
-    h->stopping = true;
+    if (h->going_away) return;
+    h->going_away = true;
     nghttp2_submit_goaway(h->frames, NGHTTP2_FLAG_NONE,
                           nghttp2_session_get_last_proc_stream_id(h->frames), NGHTTP2_NO_ERROR,
                           NULL, 0);
     http2_wake(h);
+}
+
+void http2_stop(struct http_session *s)
+{
+    s->http2->stopping = true;
+    http2_go_away(s);
+    http2_wake(s->http2);
 }
 
 void http2_free(struct http_session *s)

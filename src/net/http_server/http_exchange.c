@@ -47,6 +47,7 @@ static struct buf http_reusable(struct buf b)
 void http_exchange_free(struct http_exchange *x)
 {
     struct http_server *server = x->session->server;
+    http_drain_note_activity(x->session, x);
     if (x->observer) x->observer->ended(x->observer, x->status);
     if (x->destroy) x->destroy(x, x->data);
     arena_free(x->arena);

@@ -74,7 +74,7 @@ static struct http_session *http_start_response(struct http_exchange *x)
 {
     assert(x->stage == HTTP_HANDLING && "answered twice, or not asked yet");
     struct http_session *s = x->session;
-    if (s->eof || s->server->stopping) x->keep_alive = false;
+    if (s->eof || s->server->stopping || s->server->draining) x->keep_alive = false;
     return s;
 }
 

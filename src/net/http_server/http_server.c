@@ -41,27 +41,29 @@ int http_server_start(struct http_server **out, const struct http_server_options
         mem_free(s);
         return result;
     }
+    s->address = mem_strdup(conn_listener_address(s->listener));
     *out = s;
     return 0;
 }
 
 const char *http_server_address(const struct http_server *s)
 {
-    return conn_listener_address(s->listener);
+    return s->address;
 }
 
 static void http_server_check_stopped(struct http_server *s)
 {
-    if (!s->listener_closed || s->session_count) return;
+    if (!s->stopping || !s->listener_closed || s->session_count) return;
     http_exchange_free_spare(s);
     if (s->stopped) s->stopped(s->stopped_arg);
+    mem_free(s->address);
     mem_free(s);
 }
 
 void http_server_session_closed(struct http_server *s)
 {
     s->session_count--;
-    if (s->stopping) http_server_check_stopped(s);
+    http_server_check_stopped(s);
 }
 
 static void http_server_on_listener_closed(void *arg)
@@ -71,6 +73,12 @@ static void http_server_on_listener_closed(void *arg)
     http_server_check_stopped(s);
 }
 
+void http_server_close_listener(struct http_server *s)
+{
+    if (s->listener) conn_listener_close(s->listener, http_server_on_listener_closed, s);
+    s->listener = NULL;
+}
+
 void http_server_stop(struct http_server *s, void (*stopped)(void *arg), void *arg)
 {
     assert(!s->stopping);
@@ -78,5 +86,6 @@ void http_server_stop(struct http_server *s, void (*stopped)(void *arg), void *a
     s->stopped = stopped;
     s->stopped_arg = arg;
     list_each(it, &s->sessions) http_session_stop(container_of(it, struct http_session, link));
-    conn_listener_close(s->listener, http_server_on_listener_closed, s);
+    http_server_close_listener(s);
+    http_server_check_stopped(s);
 }

@@ -58,6 +58,12 @@ int http_server_start(struct http_server **out, const struct http_server_options
  * `stopped` is called when the last connection is closed: within a second if the clients close
  * their side, else after stall_ms at most. s is freed after it. */
 void http_server_stop(struct http_server *s, void (*stopped)(void *arg), void *arg);
+/* Lets the running requests finish. The first call closes the listener and tells the clients to leave: by GOAWAY in
+ * HTTP/2, and by "Connection: close" on each further response in HTTP/1.1. The caller repeats the call every few
+ * milliseconds until it returns true, which means that the process can end without cutting a request short. Endless
+ * exchanges and connections that were taken over are not waited for. http_server_stop may follow at any time, and
+ * then calls `stopped` from within if nothing is left. */
+bool http_server_drain(struct http_server *s);
 const char *http_server_address(const struct http_server *s); /* with the port in use */
 
 /* The request. Its texts live as long as the exchange. */
@@ -106,6 +112,9 @@ void http_observe(struct http_exchange *x, struct http_observer *o); /* one at m
 /* For responses that may take long. A client that closes its side is gone, also before it has got a
  * response; and it may read nothing for so long, instead of stall_ms. */
 void http_watch_client(struct http_exchange *x, unsigned stall_ms);
+
+/* Marks a response that has no end of its own, such as a watch, so that http_server_drain does not wait for it. */
+void http_mark_endless(struct http_exchange *x);
 
 /* Responses. headers: additional lines "Name: value\r\n..." or NULL. Bodies are copied; HEAD gets
  * none. */

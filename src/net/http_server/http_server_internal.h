@@ -1,6 +1,7 @@
 /* Internal to src/net/http_server.
  *
  *   http_server.c      listens, counts connections, stops
+ *   http_drain.c       lets running requests finish before the process ends
  *   http_session.c     one connection: its requests in order, and its deadlines
  *   http_parse.c       bytes -> exchange; rejects malformed requests
  *   http_line_ends.c   checks the line ends, which the parser does not
@@ -67,6 +68,7 @@ struct http_exchange {
     unsigned stall_ms; /* 0: the server's */
     bool keep_alive, http10, is_head, chunked, params_parsed;
     bool ends_with_client; /* also before it has its response */
+    bool endless;          /* see http_mark_endless */
 };
 
 enum http_part { HTTP_HEAD_PART, HTTP_BODY, HTTP_CHUNK };
@@ -88,7 +90,8 @@ struct http_session {
     struct http_line_ends line_ends;
     struct http_exchange *x; /* NULL: idle */
     struct http_raw *raw;
-    struct buf pipelined;       /* bytes after the present request */
+    struct buf pipelined;   /* bytes after the present request */
+    uint64_t wait_until_ms; /* A draining server waits so long for it, even without a request. */
     unsigned short reject_with; /* the status to refuse the request with; 0: none */
     bool value_last, complete, over_limit, eof;
 };
@@ -103,7 +106,8 @@ struct http_raw {
 
 struct http_server {
     struct http_server_options options;
-    struct conn_listener *listener;
+    struct conn_listener *listener; /* NULL: it accepts no more connections */
+    char *address;
     struct list sessions;
     unsigned session_count;
     struct list incomplete; /* sessions with an incomplete request, the oldest request first */
@@ -112,7 +116,7 @@ struct http_server {
     unsigned spare_count;
     time_t date_at;
     char date[40];
-    bool stopping, listener_closed;
+    bool draining, stopping, listener_closed;
     void (*stopped)(void *arg);
     void *stopped_arg;
 };
@@ -126,6 +130,11 @@ void http_session_stop(struct http_session *s);
 
 /* http_server.c */
 void http_server_session_closed(struct http_server *s);
+void http_server_close_listener(struct http_server *s); /* may be called again */
+
+/* http_drain.c. The connection is new (`ended` is NULL) or has just had a response, so its client
+ * may be about to send a request. */
+void http_drain_note_activity(struct http_session *s, const struct http_exchange *ended);
 
 /* http_parse.c. http_parse returns 0 if more bytes are needed, 1 if s->x is complete, else the
  * status to refuse the request with. */

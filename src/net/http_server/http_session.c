@@ -180,6 +180,7 @@ bool http_session_accepted(void *arg, struct conn *c)
     list_init(&s->incomplete);
     list_push(&server->sessions, &s->link);
     server->session_count++;
+    http_drain_note_activity(s, NULL);
     conn_set_owner(c, &session_events, s);
     return true;
 }

@@ -96,6 +96,17 @@ static inline void fixture_end(struct fixture *s)
     buf_free(&s->raw_received);
 }
 
+static inline void fixture_drain(struct fixture *s)
+{
+    uint64_t end = uv_hrtime() + WAIT_MAX_S * 1000000000ull;
+    while (!http_server_drain(s->server)) {
+        if (uv_hrtime() > end) fail_msg("the server does not finish draining");
+        uv_sleep(1);
+        uv_update_time(&s->loop);
+        uv_run(&s->loop, UV_RUN_NOWAIT);
+    }
+}
+
 static inline int fixture_connect(struct fixture *s)
 {
     return socket_connect(http_server_address(s->server));

@@ -512,6 +512,30 @@ static void a_request_may_have_two_thousand_headers(void **state)
     fixture_end(&s);
 }
 
+static void a_server_that_drains_finishes_its_streams_and_takes_no_more(void **state)
+{
+    (void)state;
+    struct fixture s;
+    struct client c;
+    fixture_start(&s, speaks_http2);
+    client_open(&c, &s, 65535);
+    struct answer *held = answer_of(&c, client_ask(&c, "GET", "/hold", NULL));
+    client_wait(&c, &s.is_handled, "the request");
+    struct answer *late = answer_of(&c, client_ask(&c, "POST", "/late", NULL));
+    assert_false(http_server_drain(s.server));
+    client_wait(&c, &late->closed, "the refusal of the late request");
+    assert_true(c.goaway && !held->closed);
+    assert_int_equal(late->code, NGHTTP2_REFUSED_STREAM);
+    assert_false(http_server_drain(s.server));
+    http_reply(s.held, 201, "text/plain", NULL, "made", 4);
+    client_wait(&c, &c.gone, "the end of the connection");
+    assert_true(held->closed && !held->code && held->status == 201);
+    assert_int_equal(s.handled, 1);
+    client_close(&c);
+    fixture_drain(&s);
+    fixture_end(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -528,6 +552,7 @@ int main(void)
         cmocka_unit_test(a_response_keeps_all_its_headers),
         cmocka_unit_test(a_request_that_is_too_large_or_too_slow_is_refused),
         cmocka_unit_test(a_server_that_stops_sends_what_is_answered),
+        cmocka_unit_test(a_server_that_drains_finishes_its_streams_and_takes_no_more),
         cmocka_unit_test(a_client_that_expects_100_gets_it_before_its_body),
         cmocka_unit_test(a_request_may_have_two_thousand_headers),
     };
