@@ -69,8 +69,9 @@ class Machine:
         self.kubeconfig = self.config / "admin.conf"
         self.dirs = ["--config-dir", self.config, "--data-dir", self.data]
 
-    def run(self, *args, check=True, stdin=None):
-        done = subprocess.run([LOGSHIP, *map(str, args)], capture_output=True, text=True, timeout=300, input=stdin)
+    def run(self, *args, check=True, stdin=None, prefix=()):
+        done = subprocess.run([*prefix, LOGSHIP, *map(str, args)], capture_output=True, text=True, timeout=300,
+                              input=stdin)
         if check and done.returncode:
             raise AssertionError(f"{self.name}: logship {args}: {done.returncode}\n{done.stdout}{done.stderr}")
         return done

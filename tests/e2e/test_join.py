@@ -6,6 +6,7 @@ import signal
 import socket
 import unittest
 
+import hosts
 from cluster import until
 from machines import Machines, join_lines, make_keys
 
@@ -54,6 +55,37 @@ class Tokens(MachinesTest):
         with socket.create_server((machine.address, 7100)):
             self.assert_refused(machine.set_up("init", check=False), "port 7100")
         self.assertFalse(machine.config.parent.exists())
+
+    @unittest.skipIf(hosts.missing(), hosts.missing())
+    def test_ranges_are_compared_with_the_network_of_the_machine(self):
+        machine, resolver = self.machines.add("routed"), self.machines.dir / "resolv.conf"
+        self.addCleanup(machine.kill)
+        resolver.write_text("nameserver 172.20.0.53\n")
+        network = f"""
+            mount --bind {resolver} /etc/resolv.conf
+            ip link set lo up; ip link add eth0 type veth peer name other; ip link set other up; ip link set eth0 up
+            ip address add 192.0.2.10/24 dev eth0; ip address add fd00:1::10/64 dev eth0 nodad
+            ip route add 10.0.0.0/8 via 192.0.2.1 table 7; ip route add default via 172.21.0.1 dev eth0 onlink
+            exec "$@" """
+        inside = ("unshare", "--net", "--mount", "sh", "-ec", network, "sh")
+        for option, value, cause in (
+                ("--cluster-cidr", "192.0.0.0/16", "address 192.0.2.10/24 on eth0"),
+                ("--cluster-cidr", "10.244.0.0/16,fd00:1::/48", "address fd00:1::10/64 on eth0"),
+                ("--cluster-cidr", "172.21.0.0/16", "gateway 172.21.0.1"),
+                ("--service-cluster-ip-range", "172.20.0.0/16", "name server 172.20.0.53")):
+            refused = machine.set_up("init", option, value, check=False, prefix=inside)
+            self.assert_refused(refused, cause)
+            self.assertIn(f"Choose another range with {option}", refused.stderr)
+        self.assertFalse(machine.config.parent.exists())
+        warned = machine.set_up("init", "--cluster-cidr", "172.22.0.0/16", "--no-node", prefix=inside).stderr
+        self.assertRegex(warned, r"^warning: the Service range 10.96.0.0/12 overlaps .* 10.0.0.0/8 .*-ip-range.*\n$")
+
+        resolver.write_text("nameserver 10.244.9.9\n")
+        inside = ("unshare", "--mount", "sh", "-ec", f'mount --bind {resolver} /etc/resolv.conf; exec "$@"', "sh")
+        joining = self.machines.add("resolving")
+        self.assert_refused(joining.set_up("join", self.token, check=False, prefix=inside), "name server 10.244.9.9")
+        self.assertFalse(joining.config.parent.exists())
+        self.assertIn("warning", joining.set_up("join", self.token, "--allow-range-overlap", prefix=inside).stderr)
 
     def test_an_init_that_failed_can_be_repeated(self):
         machine = self.machines.add("repeated")

@@ -7,6 +7,7 @@
 #include "cli/machine/joining.h"
 #include "cli/machine/master_restore.h"
 #include "cli/machine/master_setup.h"
+#include "cli/machine/range_check.h"
 #include "cli/machine/service.h"
 #include "cli/machine/tokens.h"
 #include "net/tls/authority.h"
@@ -77,6 +78,7 @@ static void init_set_options(struct init_args *w)
     if (w->pod_ranges) options_file_set(o, "--cluster-cidr", w->pod_ranges);
     if (w->service_ranges) options_file_set(o, "--service-cluster-ip-range", w->service_ranges);
     options_file_merge(o, &w->machine.master_words);
+    range_check_read_options(&w->machine);
 }
 
 static int init_print_tokens(const struct init_args *w, struct error *err)
@@ -121,6 +123,7 @@ static int init_found(struct init_args *w, struct error *err)
     master_setup_member(m, begun ? begun : cluster, 1);
     init_set_options(w);
     rc = master_setup_check(m, err);
+    if (!rc) rc = range_check(m, RANGE_CHECK_INIT, err);
     if (!rc) rc = master_setup_check_ports(m, err);
     if (!rc) rc = machine_lock(m, err);
     if (!rc) rc = files_replace(machine_file(m, UNFINISHED), "", 0, 0600, true, err);
@@ -194,6 +197,7 @@ static int init_restore(struct init_args *w, struct error *err)
     int rc = machine_find_address(m, NULL, err);
     if (!rc)
         rc = init_check_keys(m, "Put your copy of a master's " MACHINE_CONFIG_DIR " there", err);
+    if (!rc) rc = range_check(m, RANGE_CHECK_MEMBER, err);
     if (!rc) rc = master_setup_check_ports(m, err);
     if (!rc) rc = machine_lock(m, err);
     if (!rc) rc = master_restore_data(m, w->backup, &restored, err);

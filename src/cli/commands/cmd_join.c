@@ -7,6 +7,7 @@
 #include "base/text_file.h"
 #include "cli/machine/joining.h"
 #include "cli/machine/master_setup.h"
+#include "cli/machine/range_check.h"
 #include "cli/machine/service.h"
 #include "node/identity/join_call.h"
 
@@ -126,6 +127,10 @@ static int join_run(struct machine *m, const struct invitation *token, struct er
     int rc = machine_open(m, err);
     if (!rc) rc = joining_trust(token, &j.tls, err);
     if (!rc) rc = machine_find_address(m, token->address, err);
+    if (!rc) rc = range_check_ask(m, token->address, j.tls, err);
+    if (!rc)
+        rc = range_check(
+            m, m->master.exists || m->node.exists ? RANGE_CHECK_MEMBER : RANGE_CHECK_JOIN, err);
     if (!rc && token->master) rc = join_check_master(m, err);
     if (!rc) rc = machine_lock(m, err);
     if (!rc) rc = joining_ask(m, &j, &answer, err);

@@ -4,6 +4,7 @@
 #define LOGSHIP_CLI_MACHINE_MACHINE_H
 
 #include "cli/machine/options_file.h"
+#include "cli/machine/range_conflict.h"
 
 #define MACHINE_CONFIG_DIR "/etc/logship"
 #define MACHINE_DATA_DIR   "/var/lib/logship"
@@ -21,11 +22,12 @@ struct machine {
     /* As the command line says; machine_open and machine_find_address fill in the rest. */
     const char *config_dir, *data_dir, *name, *address;
     unsigned api_port;
-    bool no_node;
+    bool no_node, allows_range_overlap;
     struct option_list names, master_words, node_words;
 
     bool address_is_given;
     struct service master, node;
+    struct cluster_ranges ranges; /* see range_check.h */
 };
 
 #define MACHINE_DIR_OPTIONS(m)                                                                     \
@@ -46,6 +48,10 @@ struct machine {
         {"tls-san", OPTION_IN((m).names),                                                          \
          "NAME  another name or address for a master's certificate, such as that of a load "       \
          "balancer; may be repeated",                                                              \
+         false},                                                                                   \
+        {"allow-range-overlap", OPTION_IN((m).allows_range_overlap),                               \
+         "go on although the pod or Service range contains an address, a gateway or a name "       \
+         "server of this machine",                                                                 \
          false},                                                                                   \
         {"master-arg", OPTION_IN((m).master_words),                                                \
          "OPTION  for 'logship master', as in --master-arg=--edges=2; may be repeated", false},    \

@@ -225,7 +225,7 @@ static bool overlaps_with_services(struct ip_range pods)
 /* Nodes get a /24 or /64 each. */
 static bool read_pod_ranges(void)
 {
-    const char *text = w.cluster_cidr ? w.cluster_cidr : "10.244.0.0/16";
+    const char *text = w.cluster_cidr ? w.cluster_cidr : DEFAULT_POD_RANGE;
     bool good = ip_ranges_parse(str_of(text), w.pod_ranges, &o.core.pod_range_count);
     o.core.pod_ranges = w.pod_ranges;
     for (unsigned i = 0; good && i < o.core.pod_range_count; i++)

@@ -9,6 +9,8 @@
 
 #include "cli/options/options.h"
 
+#define DEFAULT_POD_RANGE "10.244.0.0/16"
+
 extern const struct option_rows master_rows;
 /* What was parsed with any of these rows. A process has one command line. */
 const struct master_options *master_args(void);

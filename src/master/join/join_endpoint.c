@@ -3,6 +3,7 @@
  * stays if a later step fails, and the next request finds it so. */
 #include "master/join/join_endpoint.h"
 
+#include "actors/admission/addresses/service_range.h"
 #include "api/auth/caller.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
@@ -346,12 +347,27 @@ static int join_read(struct join_job *j, struct str json, struct error *err)
     return error_set(err, E_INVALID, "the address is too long");
 }
 
+static void join_put_ranges(const struct core_options *o, struct buf *json)
+{
+    buf_auto struct buf pods = BUF_INIT, services = BUF_INIT;
+    ip_ranges_write(o->pod_ranges, o->pod_range_count, &pods);
+    if (o->service_range_count)
+        ip_ranges_write(o->service_ranges, o->service_range_count, &services);
+    else
+        ip_ranges_write(&service_range_default, 1, &services);
+    record_write_json(
+        json, RECORD(FIELD_TEXT("podRanges", &pods), FIELD_TEXT("serviceRanges", &services)));
+}
+
 void join_endpoint_serve(struct request *r)
 {
     const struct endpoints *e = endpoints_of(r);
     if (str_is(http_method(r->x), "GET")) {
         buf_auto struct buf json = BUF_INIT;
-        keyring_put_public(e->keyring, &json);
+        if (request_flag(r, "ranges"))
+            join_put_ranges(&e->keyring->options->core, &json);
+        else
+            keyring_put_public(e->keyring, &json);
         keys_reply(r, &json, &(struct error){0});
     } else if (!str_is(http_method(r->x), "POST")) {
         reply_no_such_method(r);

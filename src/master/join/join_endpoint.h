@@ -2,6 +2,7 @@
  *
  * /logship/join is open to everybody:
  *   GET    {"authority": PEM, "masters": [{"api", "node"}]}: the CA's certificates, that which signs first
+ *   GET ?ranges=true   {"podRanges", "serviceRanges"}, which a machine compares with its own network
  *   POST   {"request": a signed request for the certificate of system:node:NAME, "node": whether it wants that,
  *           "token", "listedToken", "cluster", "seen", "peer", "id"}, as in join_rules.h. The answer has
  *          "certificate" for a node, and "id" for a master. Only for a master's token it has "cluster", "options",

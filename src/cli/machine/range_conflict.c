@@ -1,0 +1,61 @@
+#include "cli/machine/range_conflict.h"
+
+/* Wider routes, such as a VPN's 0.0.0.0/1 or 2000::/3, stand for a default route. */
+enum { ROUTE_BITS_MIN = 4 };
+
+static const struct {
+    const char *name, *option;
+} uses[RANGE_USES] = {[RANGE_PODS] = {"pod", "--cluster-cidr"},
+                      [RANGE_SERVICES] = {"Service", "--service-cluster-ip-range"}};
+
+const char *range_option(enum range_use use)
+{
+    return uses[use].option;
+}
+
+/* An agent's bridge and tunnel are called ls or lv with eight hexadecimal digits. Each of its pods has a veth device
+ * with a single address and a route to a single address. */
+static bool belongs_to_an_agent(const struct network_fact *fact)
+{
+    struct str device = str_of(fact->device);
+    if (str_starts(device, "veth"))
+        return fact->kind != NETWORK_GATEWAY && fact->bits == 8 * fact->ip.size;
+    return (str_starts(device, "ls") || str_starts(device, "lv")) && device.n == 10 &&
+           strspn(fact->device + 2, "0123456789abcdef") == 8;
+}
+
+static enum range_conflict conflict_with(struct ip_range range, const struct network_fact *fact)
+{
+    if (fact->kind != NETWORK_ROUTE)
+        return ip_range_holds(range, fact->ip) ? RANGE_TAKEN : RANGE_FREE;
+    bool overlaps = ip_ranges_overlap(range, ip_range_around(fact->ip, fact->bits));
+    return overlaps && fact->bits >= ROUTE_BITS_MIN ? RANGE_SHARED : RANGE_FREE;
+}
+
+static void put_cause(enum range_use use, struct ip_range range, const struct network_fact *fact,
+                      struct buf *why)
+{
+    static const char *const relations[] = {[NETWORK_ADDRESS] = "contains this machine's address",
+                                            [NETWORK_GATEWAY] = "contains this machine's gateway",
+                                            [NETWORK_NAME_SERVER] =
+                                                "contains this machine's name server",
+                                            [NETWORK_ROUTE] = "overlaps this machine's route to"};
+    char range_text[IP_RANGE_TEXT], address[IP_TEXT];
+    buf_printf(why, "the %s range %s %s %s", uses[use].name, ip_range_text(range, range_text),
+               relations[fact->kind], ip_text(fact->ip, address));
+    if (fact->kind == NETWORK_ADDRESS || fact->kind == NETWORK_ROUTE)
+        buf_printf(why, "/%u", fact->bits);
+    if (*fact->device) buf_printf(why, " on %s", fact->device);
+}
+
+enum range_conflict range_conflict_find(const struct cluster_ranges *ranges, enum range_use use,
+                                        const struct network_fact *fact, struct buf *why)
+{
+    for (unsigned i = 0; i < ranges->count[use]; i++) {
+        enum range_conflict conflict = conflict_with(ranges->of[use][i], fact);
+        if (conflict == RANGE_FREE || belongs_to_an_agent(fact)) continue;
+        put_cause(use, ranges->of[use][i], fact, why);
+        return conflict;
+    }
+    return RANGE_FREE;
+}
