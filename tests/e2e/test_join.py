@@ -10,6 +10,7 @@ import hosts
 from cluster import until
 from machines import Machines, join_lines, make_keys
 
+ROLE = "node-role.kubernetes.io/control-plane"
 SECRETS = "/api/v1/namespaces/kube-system/secrets"
 
 
@@ -203,8 +204,16 @@ class Masters(MachinesTest):
         a.lose_disk()
         c.kill("master")
         _, for_a, for_c = join_lines(b.set_up("init", "--restore", b.data / "m2", "--masters", 3).stdout)
-        b.call("DELETE", "/api/v1/nodes/a")
+        own = {"metadata": {"labels": {"rack": "7"}}, "spec": {"taints": [{"key": "own", "effect": "NoSchedule"}]}}
+        before = b.call("PATCH", "/api/v1/nodes/a", own)[1]
+        a.name = "node"
+        self.assert_refused(a.set_up("join", for_a, check=False), "has a node node already")
+        a.name = "a"
         a.set_up("join", for_a)
+        after = b.get("/api/v1/nodes/a")
+        self.assertEqual(after["metadata"]["labels"], {**before["metadata"]["labels"], "rack": "7", ROLE: ""})
+        self.assertIn(own["spec"]["taints"][0], after["spec"]["taints"])
+        self.assertNotEqual(after["status"]["conditions"], before["status"]["conditions"])  # of the new agent
         c.set_up("join", for_c)
         until(lambda: len(masters_of(c)) == 3)
         a.get("/api/v1/namespaces/kept")

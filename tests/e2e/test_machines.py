@@ -296,7 +296,6 @@ class Life(HostsTest):
             restored = first.run("logship", "init", "--restore", self.network.dir / "backup", "--masters", HOSTS)
         with self.step("the other masters join again, and all hosts serve"):
             for host in lost:
-                first.call("DELETE", f"/api/v1/nodes/{host.name}")
                 host.boot()
                 host.install(self.package)
             for host, line in zip(others, join_lines(restored.stdout)[1:]):

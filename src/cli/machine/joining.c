@@ -1,7 +1,9 @@
 #include "cli/machine/joining.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "cli/machine/master_node.h"
 #include "cli/machine/master_setup.h"
 #include "cli/machine/service.h"
 #include "net/tls/csr.h"
@@ -9,6 +11,7 @@
 #include "node/link/join_token.h"
 #include "node/link/masters_seen.h"
 #include "proto/record/record.h"
+#include "proto/scalar/timefmt.h"
 
 #include <stdio.h>
 #include <uv.h>
@@ -176,6 +179,8 @@ int joining_ask(const struct machine *m, const struct joining *j, struct buf *an
 }
 
 static const char *ready_master; /* that node_is_ready asks */
+/* The time in the Ready condition as the last agent wrote it, and as node_is_ready saw it last; 0: none. */
+static int64_t old_report_s, last_report_s;
 
 static bool node_is_ready(const struct machine *m, struct error *why)
 {
@@ -191,6 +196,8 @@ static bool node_is_ready(const struct machine *m, struct error *why)
     struct mp conditions = mp_path(mp_read_buf(&answer), "status.conditions");
     for (struct mp_iter it = mp_items(conditions); !rc && mp_iter_next(&it);) {
         if (!mp_is(mp_get(it.value, "type"), "Ready")) continue;
+        last_report_s = time_parse_s(mp_str(mp_get(it.value, "lastHeartbeatTime")));
+        if (old_report_s && last_report_s == old_report_s) return false;
         struct str message = mp_str(mp_get(it.value, "message"));
         error_set(why, E_BUSY, "%.*s", STR_ARGS(message));
         return mp_is(mp_get(it.value, "status"), "True");
@@ -214,6 +221,25 @@ static void set_node_options(struct machine *m)
     options_file_merge(o, &m->node_words);
 }
 
+static bool runs_managed_master(const struct machine *m)
+{
+    return master_setup_option(m, "--admin-kubeconfig") && service_runs(m, &m->master);
+}
+
+/* The Node may still say that it is ready. So this notes the last agent's report, to tell the new one's from it. */
+static int start_new_agent(struct machine *m, struct error *err)
+{
+    struct error why;
+    int rc = service_stop(m, &m->node, err);
+    if (rc) return rc;
+    node_is_ready(m, &why);
+    old_report_s = last_report_s;
+    if (old_report_s == clock_wall_s()) uv_sleep(1000 - (unsigned)(clock_wall_ms() % 1000));
+    if (old_report_s && !files_exists(node_dir(m)) && runs_managed_master(m))
+        master_node_release(m);
+    return service_start(m, &m->node, false, err);
+}
+
 int joining_start_node(struct machine *m, const struct joining *j, struct mp answer,
                        struct error *err)
 {
@@ -229,9 +255,12 @@ int joining_start_node(struct machine *m, const struct joining *j, struct mp ans
                                options_file_get(&m->node.options, "--masters-file"), err);
     if (!rc) rc = load_key(m, &own, err);
     if (!rc) rc = join_save_certificate(&own, answer, node_certificate(m), err);
-    if (!rc) rc = service_start(m, &m->node, false, err);
     ready_master = j->master;
+    if (!rc && !service_is_current(m, &m->node)) rc = start_new_agent(m, err);
     if (!rc) rc = service_await(m, &m->node, NODE_START_S, node_is_ready, err);
+    if (!rc && runs_managed_master(m) && master_node_mark(m, err))
+        fprintf(stderr, "warning: node %s did not get the label of a master: %s\n", m->name,
+                err->text);
     if (!rc) printf("  node %s is ready\n", m->name);
     return rc;
 }

@@ -147,6 +147,11 @@ static bool options_have_changed(const struct machine *m, const struct service *
     return !str_eq(buf_str(&before), buf_str(&now));
 }
 
+bool service_is_current(const struct machine *m, const struct service *s)
+{
+    return !options_have_changed(m, s) && service_runs(m, s);
+}
+
 int service_start(const struct machine *m, struct service *s, bool anew, struct error *err)
 {
     /* Stopped first: after an interruption, nothing runs with other options than the file has. */

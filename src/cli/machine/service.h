@@ -8,6 +8,8 @@
 int service_save(const struct machine *m, struct service *s, struct error *err); /* its options */
 /* Saves them, too. One that runs is restarted only if they have changed, or if `anew`. */
 int service_start(const struct machine *m, struct service *s, bool anew, struct error *err);
+bool service_is_current(const struct machine *m,
+                        const struct service *s); /* It runs with these options. */
 int service_stop(const struct machine *m, const struct service *s, struct error *err);
 bool service_runs(const struct machine *m, const struct service *s);
 bool service_is_unit(const struct machine *m, const struct service *s);

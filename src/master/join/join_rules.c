@@ -1,5 +1,7 @@
 #include "master/join/join_rules.h"
 
+#include "base/mem.h"
+#include "proto/object/condition.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
 
@@ -131,6 +133,25 @@ static int decide_master(const struct join_request *q, const struct join_state *
     return 0;
 }
 
+/* The joining master has the address of this Node, so the Node cannot be running on another machine. */
+static bool node_is_at(const struct object *node, struct str peer)
+{
+    if (!node || !peer.n) return false;
+    mem_auto char *address = mem_strndup(peer.p, peer.n);
+    struct str host = address_host(address);
+    if (host.n && str_eq(annotation(node, JOIN_MASTER_ADDRESS), host)) return true;
+    for (struct mp_iter it = mp_items(status_path(node->status, "addresses")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "type"), "InternalIP") &&
+            str_eq(mp_str(mp_get(it.value, "address")), host))
+            return true;
+    return false;
+}
+
+static bool node_is_live(const struct object *node)
+{
+    return node && mp_is(mp_get(status_condition(node->status, "Ready"), "status"), "True");
+}
+
 static int decide_name(const struct join_request *q, const struct join_state *s, bool heir,
                        struct join_plan *plan, struct error *err)
 {
@@ -146,7 +167,9 @@ static int decide_name(const struct join_request *q, const struct join_state *s,
     /* After a restore no key, or an outdated one, may be registered for the name; the node's certificate then proves
      * its claim. Only a joining master may displace a registered key that way. */
     bool returns = q->is_that_node && (!s->holder || q->peer.n);
-    bool may_take = heir || returns || (!s->holder && (q->has_listed_token || q->administrator));
+    bool reinstalled = node_is_at(s->node, q->peer) || (heir && !node_is_live(s->node));
+    bool may_take =
+        reinstalled || returns || (!s->holder && (q->has_listed_token || q->administrator));
     if (!holds && s->node && !may_take)
         return error_set(
             err, E_CONFLICT,

@@ -6,7 +6,8 @@
  *     repeated, until the master that it has made is removed;
  *   - a node's name belongs to the key with which it has joined, until the Node is deleted. So a token cannot take
  *     the place of another node, and a node gets new certificates without a token: also when its own has expired, or
- *     is of a CA that was retired while it was off. */
+ *     is of a CA that was retired while it was off;
+ *   - a master that was set up anew has a new key. It gets the Node that was at its address, with labels and taints. */
 #ifndef LOGSHIP_MASTER_JOIN_JOIN_RULES_H
 #define LOGSHIP_MASTER_JOIN_JOIN_RULES_H
 
@@ -19,6 +20,9 @@
  * who can write Secrets cannot make or change a token. expires_s 0: never. */
 struct doc *join_token_body(const struct invitation *token, int64_t expires_s,
                             const struct seal_keys *keys);
+
+/* An annotation of a master's Node: the IP address at which the other masters reach that machine. */
+#define JOIN_MASTER_ADDRESS "node.logship/master-address"
 
 struct join_request {
     const struct invitation *token; /* or NULL */
