@@ -192,8 +192,14 @@ class Masters(MachinesTest):
             c.run("move", *c.dirs, "--address", c.address)
         until(lambda: masters_of(b)["m3"] == f"{c.address}:7000" and c.address in api_endpoints(c))
 
-        b.admin("master", "remove", "m3")
+        self.assert_refused(b.admin("master", "remove", "c", check=False), "logship master remove m3")
+        c.admin("master", "remove", "m3")
         until(lambda: not c.pid("master"))
+        b.admin("master", "remove", "m3")
+        self.assertEqual([n["metadata"]["name"] for n in b.get(f"/api/v1/nodes?labelSelector={ROLE}")["items"]],
+                         ["a", "b"])
+        options = re.search(r'"(.*)"', (c.config / "master").read_text(), re.S)[1].replace("\\", "").split()
+        self.assertEqual(c.run("master", *options, check=False).returncode, 78)  # which systemd does not restart
         self.assert_refused(c.set_up("join", for_c, check=False), "works once")
         c.set_up("join", b.token("--master"))
         until(lambda: set(masters_of(a)) == {"m2", "m4", "m5"})

@@ -7,6 +7,7 @@
 #include "cli/cluster/cluster_start.h"
 #include "cli/cluster/cluster_status.h"
 #include "cli/cluster/cluster_stop.h"
+#include "cli/machine/master_node.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -34,9 +35,8 @@ static const char about_remove[] =
     "Removes a master from a running cluster, for ever. It ends when it learns of that.\n"
     "  logship master remove m4\n"
     "  logship master remove m4 --dir /tmp/ship\n"
-    "Ask another master than the one to be removed (--context, --server): that one ends, maybe "
-    "before\n"
-    "it has answered. To have a master on this machine again, add one: it gets a new id.";
+    "The name is that of the master, as 'logship status' shows it, not that of its machine.\n"
+    "To have a master on this machine again, add one: it gets a new id.";
 static const char about_move[] =
     "Gives a master another address. The others connect to it there from now on.\n"
     "  logship master move m2 192.0.2.7:6543\n"
@@ -243,12 +243,76 @@ static int masters_add(struct masters_args *w, struct error *err)
     return 0;
 }
 
+static bool remove_reaches_another(const struct access_options *access, const char *name)
+{
+    const struct session_call call = {
+        .method = "GET", .path = "/logship/status", .silence_ms = 10000};
+    struct session_answer session_answer_auto a = {0};
+    struct session *s = NULL;
+    struct error ignored;
+    bool other = !session_open(access, "logship-master", &s, &ignored) &&
+                 !session_ask(s, &call, &a, &ignored) && a.status == 200 &&
+                 !mp_is(mp_get(mp_read_buf(&a.packed), "self"), name);
+    session_close(s);
+    return other;
+}
+
+/* A removed master ends before it has answered, so another one of the kubeconfig is asked if there is one. */
+static void remove_ask_another(struct masters_args *w)
+{
+    struct kubeconfig *files = kubeconfig_new();
+    struct access_options other = w->access;
+    struct kube_access found;
+    size_t at = 0;
+    bool settled =
+        remove_reaches_another(&w->access, w->name) || access_find(&w->access, files, &found, NULL);
+    other.server = other.cluster = NULL;
+    for (const char *context; !settled && (context = access_other_master(files, &found, &at));) {
+        other.context = istr_of(context);
+        settled = remove_reaches_another(&other, w->name);
+        if (settled) w->access = other;
+    }
+    kubeconfig_free(files);
+}
+
+/* Removing a master that is gone succeeds, which must not be taken for the removal of a machine of that name. */
+static int remove_check_name(struct session *s, struct mp members, const char *name,
+                             struct error *err)
+{
+    for (struct mp_iter it = mp_items(members); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "name"), name)) return 0;
+    struct str master = master_node_find_master(s, members, name);
+    if (!master.n) return 0;
+    return error_set(err, E_CONFLICT,
+                     "%s is the name of a machine, whose master is %.*s, so nothing was changed. "
+                     "To remove that one: "
+                     "logship master remove %.*s",
+                     name, STR_ARGS(master), STR_ARGS(master));
+}
+
+static int remove_from_machines(struct masters_args *w, const char *query, struct error *err)
+{
+    struct session_answer session_answer_auto before = {0};
+    struct session *s = NULL;
+    unsigned long long id = 0;
+    remove_ask_another(w);
+    int rc = masters_open(w, &s, err);
+    if (!rc) rc = masters_ask(s, "GET", "/logship/masters", &before, err);
+    if (!rc) rc = remove_check_name(s, masters_members(&before), w->name, err);
+    if (!rc) rc = masters_change(w, query, &id, err);
+    mem_auto char *removed = mem_printf("m%llu", id);
+    if (!rc && master_node_unmark_former(s, masters_members(&before), removed, err))
+        fprintf(stderr, "warning: its node keeps the label of a master: %s\n", err->text);
+    session_close(s);
+    return rc;
+}
+
 static int masters_remove(struct masters_args *w, struct error *err)
 {
     unsigned long long id = 0;
     mem_auto char *query = mem_printf("remove=%s", w->name);
-    int rc = w->dir ? local_ask_another(w, err) : 0;
-    if (!rc) rc = masters_change(w, query, &id, err);
+    int rc = w->dir ? local_ask_another(w, err) : remove_from_machines(w, query, err);
+    if (!rc && w->dir) rc = masters_change(w, query, &id, err);
     if (!rc) printf("%s is not a master of this cluster any more\n", w->name);
     return rc || !w->dir ? rc : local_removed(w->dir, id, err);
 }
