@@ -110,6 +110,18 @@ class Tokens(MachinesTest):
         for method, path in (("GET", SECRETS), ("GET", "/logship/keys"), ("POST", "/logship/join-tokens?role=master")):
             self.assertEqual(self.first.call(method, path, tls=tls)[0], 403)
 
+    def test_the_proxy_of_the_shell_goes_to_the_node(self):
+        machine = self.machines.add("proxied")
+        shell = ("env", "-i", "https_proxy=http://u:$x@127.0.0.1:9", "NO_PROXY=.example,localhost")
+        machine.set_up("join", self.token, prefix=shell)
+        pid = machine.pid("node")
+        machine.set_up("join", self.token, prefix=shell)
+        self.assertEqual(machine.pid("node"), pid)
+        self.assertEqual((machine.config / "node").read_text().splitlines()[:2], [
+            r'HTTPS_PROXY="http://u:\$x@127.0.0.1:9"',
+            f'NO_PROXY=".example,localhost,127.0.0.1,::1,.svc,.cluster.local,{machine.address},{self.first.address},'
+            '10.244.0.0/16,10.96.0.0/12"'])
+
     def test_a_node_token_makes_no_master(self):
         machine = self.machines.add("ambitious")
         self.assert_refused(machine.set_up("join", self.token.replace("node.", "master."), check=False), "is wrong")

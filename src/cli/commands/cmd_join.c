@@ -230,6 +230,7 @@ static int move_master(struct machine *m, struct error *err)
 static int move_run(struct machine *m, struct error *err)
 {
     int rc = machine_open(m, err);
+    m->keeps_proxy = true;
     if (!rc && !m->master.exists && !m->node.exists)
         return error_set(err, E_NOTFOUND, "this machine belongs to no cluster: %s has no options",
                          m->config_dir);

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "cli/machine/master_node.h"
 #include "cli/machine/master_setup.h"
+#include "cli/machine/proxy_variables.h"
 #include "cli/machine/service.h"
 #include "net/tls/csr.h"
 #include "node/identity/join_call.h"
@@ -255,6 +256,8 @@ int joining_start_node(struct machine *m, const struct joining *j, struct mp ans
                                options_file_get(&m->node.options, "--masters-file"), err);
     if (!rc) rc = load_key(m, &own, err);
     if (!rc) rc = join_save_certificate(&own, answer, node_certificate(m), err);
+    if (!rc && !m->keeps_proxy)
+        rc = proxy_variables_take(m, mp_get(mp_read_buf(&public), "masters"), err);
     ready_master = j->master;
     if (!rc && !service_is_current(m, &m->node)) rc = start_new_agent(m, err);
     if (!rc) rc = service_await(m, &m->node, NODE_START_S, node_is_ready, err);

@@ -26,6 +26,7 @@ struct machine {
     struct option_list names, master_words, node_words;
 
     bool address_is_given;
+    bool keeps_proxy; /* The shell's proxy variables are not copied to the node. */
     struct service master, node;
     struct cluster_ranges ranges; /* see range_check.h */
 };

@@ -137,3 +137,29 @@ void options_file_merge(struct options_file *f, const struct option_list *words)
     for (size_t i = 0; i < split.count; i++) option_list_add(&f->words, mem_strdup(split.items[i]));
     free_all(&split);
 }
+
+static void remove_assignments(struct buf *text, const char *name)
+{
+    const char *line = NULL;
+    while (text->len && find_value(name, buf_str(text), &line)) {
+        size_t at = (size_t)(line - text->data);
+        const char *end = memchr(line, '\n', text->len - at);
+        size_t next = end ? (size_t)(end + 1 - text->data) : text->len;
+        memmove(text->data + at, text->data + next, text->len - next);
+        text->len -= next - at;
+    }
+}
+
+int options_file_set_variable(struct options_file *f, const char *name, const char *value,
+                              struct error *err)
+{
+    if (strpbrk(value, "\r\n"))
+        return error_set(err, E_INVALID, "%s has a line break: correct it, or unset it", name);
+    remove_assignments(&f->before, name);
+    remove_assignments(&f->after, name);
+    buf_printf(&f->before, "%s=\"", name);
+    for (const char *c = value; *c; c++)
+        buf_printf(&f->before, "%s%c", strchr("\"\\$`", *c) ? "\\" : "", *c);
+    buf_puts(&f->before, "\"\n");
+    return 0;
+}

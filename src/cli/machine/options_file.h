@@ -23,5 +23,8 @@ void options_file_set(struct options_file *f, const char *name,
                       const char *value); /* NULL: a flag */
 /* Appends the words, in the place of all options that they name. */
 void options_file_merge(struct options_file *f, const struct option_list *words);
+/* Sets another variable of the file. E_INVALID: the value has a line break. */
+int options_file_set_variable(struct options_file *f, const char *name, const char *value,
+                              struct error *err);
 
 #endif
