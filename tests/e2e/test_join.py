@@ -154,6 +154,13 @@ class Tokens(MachinesTest):
         self.assert_refused(machine.set_up("join", brief, check=False), "has expired")
         self.assert_refused(self.first.admin("token", "create", "--master", "--ttl", "0", check=False), "an hour")
 
+    def test_a_backup_by_a_kubeconfig(self):
+        named, found = self.machines.dir / "named", self.machines.dir / "found"
+        self.first.admin("backup", "--context", "m1", "--to", named)
+        self.first.run("backup", "--to", found, prefix=("env", f"KUBECONFIG={self.first.kubeconfig}"))
+        for backup in (named, found):
+            self.assertIn("node-key-node", self.first.run("log", "--dir", backup).stdout)
+
     def test_bad_requests(self):
         tls = self.first.anonymous()
         self.assertEqual(set(self.first.call("GET", "/logship/join", tls=tls)[1]), {"authority", "masters"})

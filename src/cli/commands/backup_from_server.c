@@ -56,18 +56,19 @@ static int stream_refused(const struct backup_stream *s, const char *server, str
                      s->http == 404 ? " (builds before this one cannot make a backup)" : "");
 }
 
-int backup_from_server(const char *server, struct tls_config *tls, const char *since,
+int backup_from_server(const struct backup_server *from, const char *since,
                        struct backup_writer *to, struct error *err)
 {
     static const struct http_call_events events = {stream_status, stream_body, stream_done};
-    const char *scheme = strstr(server, "://");
+    const char *server = from->url;
     buf_auto struct buf target = BUF_INIT;
-    buf_puts(&target, "/logship/backup");
+    buf_printf(&target, "%s/logship/backup", from->prefix);
     if (since) buf_puts(&target, "?since=");
     if (since) http_put_escaped(str_of(since), "", &target);
     struct backup_stream s = {.to = to};
-    struct http_client *hc = http_client_new(uv_default_loop(), scheme ? scheme + 3 : server, tls);
-    http_call(hc, "GET", target.data, NULL, NULL, 0, SILENCE_MS, &events, &s);
+    struct http_client *hc = http_client_new(uv_default_loop(), from->address, from->tls);
+    if (from->tls_name) http_client_set_tls_name(hc, from->tls_name);
+    http_call(hc, "GET", target.data, from->headers, NULL, 0, SILENCE_MS, &events, &s);
     uv_run(uv_default_loop(), UV_RUN_DEFAULT);
     int rc = s.status;
     if (rc)

@@ -7,8 +7,14 @@
 struct backup_writer;
 struct tls_config;
 
-/* server: "https://HOST:PORT". since: a revision or a time, or NULL. */
-int backup_from_server(const char *server, struct tls_config *tls, const char *since,
+struct backup_server {
+    const char *url;              /* as messages name it */
+    const char *address, *prefix; /* HOST:PORT, and what all paths begin with */
+    struct tls_config *tls;
+    const char *tls_name, *headers; /* or NULL */
+};
+/* since: a revision or a time, or NULL. */
+int backup_from_server(const struct backup_server *from, const char *since,
                        struct backup_writer *to, struct error *err);
 
 #endif

@@ -3,6 +3,8 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "cli/access/credentials.h"
+#include "cli/access/session.h"
 #include "cli/cluster/cluster_dir.h"
 #include "cli/cluster/cluster_key.h"
 #include "cli/cluster/cluster_status.h"
@@ -25,6 +27,7 @@ static const char about[] =
     "it. PATH is a new directory, which 'logship restore', 'log', 'replay' and 'verify' read. It\n"
     "is checked while it is written, and complete when it exists.\n"
     "  logship backup --to /mnt/monday          on a master of 'logship init'\n"
+    "  logship backup --kubeconfig admin.conf --to /mnt/monday\n"
     "  logship backup --dir /tmp/ship --to /mnt/monday\n"
     "  logship backup --server https://192.0.2.1:6443 --ca ca.crt --cert admin.crt --key "
     "admin.key\\\n"
@@ -34,7 +37,7 @@ static const char about[] =
     "seal.key no Secret can be read again.";
 
 struct backup_args {
-    const char *dir, *server, *ca, *cert, *key, *to, *since;
+    const char *dir, *server, *ca, *cert, *key, *to, *since, *kubeconfig, *context;
     bool no_history;
 };
 
@@ -88,18 +91,59 @@ static int backup_from_files(const struct backup_args *w, struct backup_writer *
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
+static int backup_by_options(const struct backup_args *w, const char *since,
+                             struct backup_writer *to, struct error *err)
+{
+    const char *scheme = strstr(w->server, "://");
+    struct backup_server from = {
+        .url = w->server, .address = scheme ? scheme + 3 : w->server, .prefix = ""};
+    int rc = backup_tls(w, &from.tls, err);
+    return rc ? rc : backup_from_server(&from, since, to, err);
+}
+
+static int backup_by_kubeconfig(const struct backup_args *w, const char *since,
+                                struct backup_writer *to, struct error *err)
+{
+    const struct access_options options = {.kubeconfig = w->kubeconfig,
+                                           .context = w->context,
+                                           .server = w->server,
+                                           .ca = w->ca,
+                                           .cert = w->cert,
+                                           .key = w->key};
+    struct kubeconfig *files = kubeconfig_new();
+    struct credentials credentials = {0};
+    struct kube_access access;
+    struct server_url url;
+    int rc = access_find(&options, files, &access, err);
+    if (!rc) rc = server_url_parse(access.server, &url, err);
+    if (!rc) rc = credentials_load(&access, url.secure, &credentials, err);
+    if (!rc) {
+        const struct backup_server from = {access.server,
+                                           url.address,
+                                           url.prefix,
+                                           credentials.tls,
+                                           access.tls_server_name,
+                                           credentials.headers.data};
+        rc = backup_from_server(&from, since, to, err);
+    }
+    credentials_free(&credentials);
+    kubeconfig_free(files);
+    return rc;
+}
+
 static int backup_run(const struct backup_args *w, struct error *err)
 {
     struct backup_writer *to;
     struct backup_info info;
-    struct tls_config *tls = NULL;
     char since[24], time[TIME_TEXT], digest[DIGEST_HEX];
     snprintf(since, sizeof since, "%" PRId64, INT64_MAX);
-    int rc = w->server ? backup_tls(w, &tls, err) : 0;
-    if (!rc) rc = backup_writer_open(&to, w->to, err);
+    const char *start = w->no_history ? since : w->since;
+    int rc = backup_writer_open(&to, w->to, err);
     if (rc) return rc;
-    rc = w->server ? backup_from_server(w->server, tls, w->no_history ? since : w->since, to, err)
-                   : backup_from_files(w, to, err);
+    if (w->kubeconfig || w->context || (!w->server && !w->dir))
+        rc = backup_by_kubeconfig(w, start, to, err);
+    else
+        rc = w->server ? backup_by_options(w, start, to, err) : backup_from_files(w, to, err);
     if (rc) {
         backup_writer_abandon(to);
         return rc;
@@ -135,6 +179,11 @@ static int cmd_backup(int argc, char **argv)
          "DIR  read the files of this cluster, or of this master (no master is asked)", false},
         {"server", OPTION_TEXT, &w.server, "URL  ask this master, such as https://192.0.2.1:6443",
          false},
+        {"kubeconfig", OPTION_TEXT, &w.kubeconfig,
+         "FILE  ask its master (default: this machine's master, else $KUBECONFIG, then "
+         "~/.kube/config)",
+         false},
+        {"context", OPTION_TEXT, &w.context, "NAME  this context of the kubeconfig", false},
         {"ca", OPTION_TEXT, &w.ca, "FILE  certificate of the cluster's CA, for --server", false},
         {"cert", OPTION_TEXT, &w.cert, "FILE  certificate of an administrator, for --server",
          false},
@@ -145,11 +194,12 @@ static int cmd_backup(int argc, char **argv)
     };
     int rc = OPTIONS_PARSE("backup", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
-    if (!w.dir && !w.server) backup_find_master(&w);
-    if ((!w.dir && !w.server) || (w.since && w.no_history)) {
+    bool names_kubeconfig = w.kubeconfig || w.context;
+    if (!w.dir && !w.server && !names_kubeconfig) backup_find_master(&w);
+    if ((w.dir && names_kubeconfig) || (w.since && w.no_history)) {
         fputs(w.since && w.no_history
                   ? "logship backup: --since and --no-history exclude each other\n"
-                  : "logship backup: give --dir or --server\nTry 'logship backup --help'.\n",
+                  : "logship backup: --dir excludes --kubeconfig and --context\n",
               stderr);
         return 2;
     }
