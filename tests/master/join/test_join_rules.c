@@ -1,6 +1,7 @@
 /* Who may join as what (master/join/join_rules.h). */
 #include "master/join/join_rules.h"
 #include "proto/object/edit.h"
+#include "proto/record/record.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -200,6 +201,32 @@ static void a_name_belongs_to_a_key_while_its_node_exists(void **state)
     scene_close(&c);
 }
 
+static void a_reinstalled_master_gets_only_the_node_at_its_address(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *peer;
+        int rc;
+    } cases[] = {{"d:7000", 0}, {"e:7000", E_CONFLICT}, {"b:7000", E_CONFLICT}};
+    buf_auto struct buf status = BUF_INIT;
+    record_write(&status, RECORD(FIELD_ARRAY("addresses", RECORD(FIELD_TEXT("address", "d"),
+                                                                 FIELD_TEXT("type", "InternalIP"))),
+                                 FIELD_ARRAY("conditions", RECORD(FIELD_TEXT("status", "True"),
+                                                                  FIELD_TEXT("type", "Ready")))));
+    struct object *node =
+        object_new(ident_new(kind_node, NULL, STR("n")), doc_empty(), doc_from_buf(&status));
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct scene c;
+        scene_open(&c, true);
+        c.s.node = node;
+        c.s.holder = c.other;
+        c.q.peer = str_of(cases[i].peer);
+        assert_int_equal(decide(&c), cases[i].rc);
+        scene_close(&c);
+    }
+    object_unref(node);
+}
+
 static void a_machine_stays_with_its_cluster(void **state)
 {
     (void)state;
@@ -225,6 +252,7 @@ int main(void)
         cmocka_unit_test(address_and_data_say_which_master_it_is),
         cmocka_unit_test(data_from_before_a_restore_make_nobody_a_master),
         cmocka_unit_test(a_name_belongs_to_a_key_while_its_node_exists),
+        cmocka_unit_test(a_reinstalled_master_gets_only_the_node_at_its_address),
         cmocka_unit_test(a_machine_stays_with_its_cluster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
