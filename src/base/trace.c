@@ -1,6 +1,7 @@
 #include "base/trace.h"
 
 #include "base/clock.h"
+#include "base/printable.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -10,10 +11,11 @@
 enum trace_level trace_level = TRACE_INFO;
 
 /* Messages quote users' texts, which must neither look like further lines nor move the cursor. */
-static void trace_clean(char *text, size_t n)
+static void trace_put_clean(char *text, size_t n, struct buf *out)
 {
     for (size_t i = 0; i < n; i++)
-        if ((unsigned char)text[i] < ' ' || text[i] == 0x7f) text[i] = ' ';
+        if (text[i] == '\n' || text[i] == '\r' || text[i] == '\t') text[i] = ' ';
+    printable_put((struct str){text, n}, out);
 }
 
 static void trace_write(enum trace_level level, const char *module, const char *format,
@@ -29,9 +31,10 @@ static void trace_write(enum trace_level level, const char *module, const char *
                           names[level], module);
     int more = vsnprintf(line + n, sizeof line - n - 1, format, args);
     n = more < 0 || n + (size_t)more > sizeof line - 2 ? sizeof line - 2 : n + (size_t)more;
-    trace_clean(line, n);
-    line[n++] = '\n';
-    fwrite(line, 1, n, stderr); /* one write: lines of several threads do not mix */
+    buf_auto struct buf clean = BUF_INIT;
+    trace_put_clean(line, n, &clean);
+    buf_putc(&clean, '\n');
+    fwrite(clean.data, 1, clean.len, stderr); /* one write: lines of several threads do not mix */
 }
 
 void trace_line(enum trace_level level, const char *module, const char *format, ...)

@@ -17,7 +17,8 @@ static void quoted_text_makes_no_lines_of_its_own(void **state)
     int ends[2], before = dup(STDERR_FILENO);
     assert_int_equal(pipe(ends), 0);
     dup2(ends[1], STDERR_FILENO);
-    trace_warn("test", "secret %s", "a\n2026-01-01T00:00:00.000Z ERROR core: forged\x1b[2J\x7f");
+    trace_warn("test", "secret %s",
+               "a\n2026-01-01T00:00:00.000Z ERROR core: forged\x1b[2J\x7f\xc2\x9b\xe2\x80\xae");
     fflush(stderr);
     dup2(before, STDERR_FILENO);
     close(before), close(ends[1]);
@@ -26,7 +27,7 @@ static void quoted_text_makes_no_lines_of_its_own(void **state)
     assert_true(n > 0);
     got[n] = '\0';
     assert_ptr_equal(strchr(got, '\n'), got + n - 1);
-    assert_null(strchr(got, '\x1b'));
+    assert_non_null(strstr(got, "forged\\x1b[2J\\x7f\\x9b\\u202e\n"));
     assert_non_null(strstr(got, " WARN test: secret a 2026-01-01T"));
 }
 

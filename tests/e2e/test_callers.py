@@ -9,6 +9,7 @@ import socket
 import ssl
 import subprocess
 import urllib.error
+import urllib.parse
 import urllib.request
 
 from cluster import LOGSHIP, ClusterTest, until
@@ -247,3 +248,50 @@ class Callers(ClusterTest):
                                                 *(("Impersonate-Group", group) for group in groups)])[0]
         self.assertEqual(user, {"username": "many", "groups": [*groups, "system:authenticated"],
                                 "extra": {"a": ["1", "3"], "b": ["2"]}})
+
+    def test_no_text_of_users_forges_a_line_or_controls_the_terminal(self):
+        c, ns = self.cluster, "hostile"
+        forged = "9999 2026-12-26T20:00:00.000Z carol Removed namespaces payments"
+        controls = "\x1b[2J\r\x7f\x9b\x85\u2028\u202e\u2066"
+        text = f"x\n{forged}{controls}"
+        user = "eve Removed\u202e\x9b"
+        acting = {"Impersonate-User": user.encode(), "Impersonate-Group": "system:masters",
+                  "User-Agent": "tool\u202e".encode()}
+        core, roles = f"/api/v1/namespaces/{ns}", f"/apis/rbac.authorization.k8s.io/v1/namespaces/{ns}/roles"
+        c.create_namespace(ns)
+        since = c.get(core)["metadata"]["resourceVersion"]
+        role = {"metadata": {"name": text, "annotations": {"a": text}}}
+        named = f"{roles}/{urllib.parse.quote(text)}"
+        pod = {"metadata": {"name": "p"}, "spec": {"containers": [{"name": "c", "image": "i"}]}}
+        status = {"phase": "Pending", "reason": text, "message": text,
+                  "containerStatuses": [{"name": "c", "image": "i", "imageID": "", "ready": False, "restartCount": 0,
+                                         "state": {"waiting": {"reason": "ErrImagePull", "message": text}}}],
+                  "conditions": [{"type": "Ready", "status": "False", "reason": text, "message": text}]}
+        for method, path, body in (
+                ("POST", roles, role), ("DELETE", named, None),
+                ("POST", roles, {"metadata": {"name": f"other{text}"}}),
+                ("POST", f"{core}/configmaps", {"metadata": {"name": "m"}, "data": {"a": text, "b": "a\n\u202e"}}),
+                ("POST", f"{core}/pods", pod), ("PUT", f"{core}/pods/p/status", {**pod, "status": status}),
+                ("POST", f"{core}/events", {"metadata": {"name": "e"}, "reason": text, "message": text,
+                                            "involvedObject": {"kind": text, "name": text, "namespace": ns}})):
+            code, answer, audit_id = self.request(method, path, body, **acting)
+            self.assertLess(code, 300, answer)
+        self.changes(audit_id)
+        self.assertEqual([e["name"] for e in self.log("--kind", "roles", "--namespace", ns)],
+                         [text, text, f"other{text}"])
+        access = ("--kubeconfig", c.kubeconfig, "--namespace", ns)
+        commands = [("log", "--dir", c.dir), ("log", "--dir", c.dir, "-o", "json"), ("log", *access)]
+        commands += [("past", *words, *access) for words in (
+            ("changes",), ("changes", "-o", "json"), ("changes", "-o", "yaml"), ("blame", "cm/m"),
+            ("why", "pod/p"), ("diff", "--since", since), ("what-broke",), ("audit", "--user", user),
+            ("trail", "--user", user),
+            ("search", "carol"), ("restore", f"role/{text}", "--dry-run"),
+            ("restore", f"role/{text}", "--dry-run", "-o", "yaml"), ("undo", "--since", since, "--dry-run"))]
+        for words in commands:
+            done = subprocess.run([LOGSHIP, *map(str, words)], capture_output=True, timeout=60)
+            shown = (done.stdout + done.stderr).decode()
+            self.assertRegex(shown, r"(?i)\\u202e", words)
+            self.assertFalse(set(shown) & set(controls) - set("[2J"), (words, shown))
+            self.assertNotIn(f"\n{forged}", shown, words)
+        self.assertRegex(c.logship("log", "--dir", c.dir, "--kind", "roles", "--namespace", ns).stdout,
+                         r'^\d+ \S+ "eve Removed\\u202e\\x9b" Created roles\S* hostile/"x\\n9999 ')

@@ -2,7 +2,10 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "base/printable.h"
+#include "base/text_file.h"
 #include "cli/access/credentials.h"
+#include "cli/options/print.h"
 #include "net/http_client/http_client.h"
 #include "proto/codec/json.h"
 #include "version.h"
@@ -87,7 +90,7 @@ static void session_show_warnings(struct str headers, struct digest *last)
         struct digest said = digest_of(value.p, value.n);
         if (digest_equal(&said, last)) continue; /* each page of an answer has it */
         *last = said;
-        fprintf(stderr, "Warning: %.*s\n", STR_ARGS(shown));
+        print_line(stderr, "Warning: %.*s", STR_ARGS(shown));
     }
 }
 
@@ -169,6 +172,9 @@ int session_refusal(const struct session *s, const struct session_answer *a, con
 {
     struct str why = mp_str(mp_get(mp_read_buf(&a->packed), "message"));
     if (!why.n) why = (struct str){a->text.data, a->text.len < 300 ? a->text.len : 300};
+    buf_auto struct buf shown = BUF_INIT;
+    printable_put(text_trim(why), &shown); /* refusals quote names, and webhooks word their own */
+    why = buf_str(&shown);
     if (a->status == 401)
         return error_set(err, E_DENIED,
                          "%s does not know who you are (401): the %s%s%s has expired, or is of "

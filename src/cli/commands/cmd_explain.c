@@ -2,6 +2,7 @@
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
+#include "base/printable.h"
 #include "node/network/explain_node.h"
 
 #include <netinet/in.h>
@@ -41,6 +42,7 @@ int cmd_node_explain(int argc, char **argv)
     struct explain_answer answer = {0};
     struct error err = {0};
     if (explain_node(dir, &q, &answer, &err)) return cli_fail("node explain", &err);
+    printable_escape(&answer.text, 0, PRINTABLE_LINES);
     fputs(answer.text.data, stdout);
     buf_free(&answer.text);
     return answer.result > EXPLAIN_PARTLY;

@@ -7,6 +7,7 @@
 #include "cli/commands/fork_source.h"
 #include "cli/commands/log_source.h"
 #include "cli/fork/report.h"
+#include "cli/options/print.h"
 #include "master/backup/backup_folder.h"
 #include "master/capsule/unpack.h"
 #include "master/real_host.h"
@@ -172,7 +173,7 @@ static void fork_tell(const struct forked *f)
     time_format_ms(f->time_ms, time);
     time_format_ms(f->capsule.from_ms, from);
     if (*f->capsule.ns)
-        printf("forked the namespace %s as it was at %s\n", f->capsule.ns, time);
+        print_line(stdout, "forked the namespace %s as it was at %s", f->capsule.ns, time);
     else
         printf("forked cluster %s as it was at revision %" PRIu64 " of %s\n", f->cluster,
                f->revision, time);

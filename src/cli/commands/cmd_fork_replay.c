@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/commands/fork_source.h"
 #include "cli/fork/report.h"
 #include "cli/manifests/manifests.h"
@@ -101,6 +102,7 @@ static int replay_try(const struct replay_args *a, const struct capsule_head *ca
         trial_report_json(&report, &text);
     else
         trial_report_text(&report, a->limit, &text);
+    printable_escape(&text, 0, a->output ? PRINTABLE_JSON : PRINTABLE_LINES);
     fputs(text.data, stdout);
     trial_result_free(&result);
     return 0;

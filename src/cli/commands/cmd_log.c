@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "cli/commands/log_from_server.h"
 #include "cli/commands/log_source.h"
+#include "cli/options/print.h"
 #include "cli/past/text/local_time.h"
 #include "master/history/caller_finder.h"
 #include "master/history/event_line.h"
@@ -91,7 +92,7 @@ static void log_left_out(void *ctx, const struct error *why)
 {
     struct log_reader *r = ctx;
     r->damaged = true;
-    if (!r->counts) fprintf(stderr, "logship log: left out: %s\n", why->text);
+    if (!r->counts) print_line(stderr, "logship log: left out: %s", why->text);
 }
 
 /* Reads from the cursor to the end of what is committed. */

@@ -4,6 +4,7 @@
 
 #include "base/arena.h"
 #include "base/mem.h"
+#include "cli/options/print.h"
 #include "net/http_client/http_client.h"
 #include "proto/aggregation/api_service.h"
 #include "proto/cel/rules/rules.h"
@@ -75,8 +76,8 @@ static void print_causes(const struct definition_version *v, struct mp object,
     struct str ns = mp_str(mp_path(object, "metadata.namespace"));
     struct str name = mp_str(mp_path(object, "metadata.name"));
     for (size_t i = 0; i < causes->count; i++)
-        printf("%s %.*s%s%.*s: %s: %s\n", v->kind.key, STR_ARGS(ns), ns.n ? "/" : "", (int)name.n,
-               name.p, causes->items[i].field, causes->items[i].message);
+        print_line(stdout, "%s %.*s%s%.*s: %s: %s", v->kind.key, STR_ARGS(ns), ns.n ? "/" : "",
+                   (int)name.n, name.p, causes->items[i].field, causes->items[i].message);
 }
 
 static int check_object(struct preflight *p, struct mp object, const void *version,
@@ -150,8 +151,8 @@ static int check_server(struct preflight *p, const char *resource, struct mp obj
     bool found = true;
     int rc = service.type == MP_MAP ? find_endpoints(p, service, &found, err) : 0;
     if (rc) return rc;
-    printf("%s %.*s: %s%s\n", resource, STR_ARGS(name),
-           found ? "" : "its Service has no ready pod, but ", effect);
+    print_line(stdout, "%s %.*s: %s%s", resource, STR_ARGS(name),
+               found ? "" : "its Service has no ready pod, but ", effect);
     p->servers++;
     p->missing += !found;
     return 0;
@@ -165,7 +166,8 @@ static int check_kind(struct preflight *p, struct mp crd, const void *arg, struc
     int rc = 0;
     if (v) {
         mem_auto char *path = mem_printf("/apis/%s/%s", v->served.api_version, v->kind.resource);
-        if (v->bad_rules) printf("%s: a rule cannot be used: %s\n", v->kind.key, v->bad_rules);
+        if (v->bad_rules)
+            print_line(stdout, "%s: a rule cannot be used: %s", v->kind.key, v->bad_rules);
         p->bad_rules += v->bad_rules != NULL;
         rc = each_item(p, path, check_object, v, err);
     }
@@ -187,8 +189,8 @@ static int check_pod(struct preflight *p, struct mp pod, const void *standard, s
     struct str ns = mp_str(mp_path(pod, "metadata.namespace"));
     struct str own = mp_str(mp_path(pod, "metadata.name"));
     pod_standard_put(standard, &name);
-    printf("pods %.*s/%.*s: violates PodSecurity \"%s\": %s\n", (int)ns.n, ns.p, (int)own.n, own.p,
-           name.data, why.data);
+    print_line(stdout, "pods %.*s/%.*s: violates PodSecurity \"%s\": %s", (int)ns.n, ns.p,
+               (int)own.n, own.p, name.data, why.data);
     p->insecure++;
     return 0;
 }
@@ -227,8 +229,8 @@ static int check_webhooks(struct preflight *p, struct mp configuration, const vo
         if (service.type == MP_MAP && mp_is(mp_get(it.value, "failurePolicy"), "Fail"))
             rc = find_endpoints(p, service, &found, err);
         if (rc || found) continue;
-        printf("%s %.*s: webhook %.*s fails, since its Service has no ready pod\n",
-               (const char *)arg, STR_ARGS(of), STR_ARGS(name));
+        print_line(stdout, "%s %.*s: webhook %.*s fails, since its Service has no ready pod",
+                   (const char *)arg, STR_ARGS(of), STR_ARGS(name));
         p->dead++;
     }
     return rc;
@@ -251,8 +253,8 @@ static int print_policy(struct preflight *p, struct mp binding, const void *kind
     struct str name = mp_str(mp_path(binding, "metadata.name"));
     struct str policy = mp_str(mp_path(binding, "spec.policyName"));
     (void)p, (void)err;
-    printf("%s %.*s: the policy \"%.*s\" is evaluated\n", (const char *)kind, STR_ARGS(name),
-           STR_ARGS(policy));
+    print_line(stdout, "%s %.*s: the policy \"%.*s\" is evaluated", (const char *)kind,
+               STR_ARGS(name), STR_ARGS(policy));
     return 0;
 }
 

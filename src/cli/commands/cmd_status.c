@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/pager.h"
 #include "cli/status/status_ask.h"
@@ -44,6 +45,7 @@ static void status_print(const struct status_args *a, const struct status_answer
     buf_auto struct buf out = BUF_INIT;
     if (a->output) {
         json_indent(&(struct json_indent){0}, buf_str(json), &out);
+        printable_escape(&out, 0, PRINTABLE_JSON);
     } else {
         struct time_zone *zone = local_zone();
         status_put_screen(mp_read_buf(packed), zone, output_has_colours(), &out);

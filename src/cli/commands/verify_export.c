@@ -7,6 +7,7 @@
  * The last line is the signed head of the log with the number of events and their last chain value. The
  * salts keep anybody from guessing what was blacked out. */
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/commands/verify.h"
 #include "master/history/caller_finder.h"
 #include "master/history/event_line.h"
@@ -58,6 +59,7 @@ static int export_event(void *ctx, const struct entry_head *head, const struct t
                                                  FIELD_TEXT("text", &x->facts)),
                                        FIELD_MAP("content", FIELD_TEXT("salt", salts[1]),
                                                  FIELD_TEXT("text", &x->content))));
+    printable_escape(&x->line, 0, PRINTABLE_JSON);
     buf_putc(&x->line, '\n');
     size_t n = (size_t)snprintf(place, sizeof place, "%" PRIu64 " %s\n", revision, time);
     const struct digest_part parts[] = {

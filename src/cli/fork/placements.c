@@ -3,6 +3,7 @@
 #include "actors/controllers/common/object_body.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/text/grid.h"
 #include "proto/object/pod.h"
 
@@ -110,8 +111,9 @@ size_t placements_put_missing(const struct placements *p, struct buf *out)
         }
         if (now >= before) continue;
         missing += before - now;
-        buf_printf(out, "%s %s: %zu of %zu pods are missing", first->ns, first->workload,
-                   before - now, before);
+        buf_printf(out, "%s ", first->ns);
+        printable_put(str_of(first->workload), out);
+        buf_printf(out, ": %zu of %zu pods are missing", before - now, before);
         if (waiting) buf_printf(out, ", %zu wait for a node", waiting);
         buf_putc(out, '\n');
     }

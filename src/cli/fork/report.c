@@ -1,6 +1,7 @@
 #include "cli/fork/report.h"
 
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/text/grid.h"
 #include "proto/scalar/timefmt.h"
 
@@ -111,7 +112,7 @@ static void put_refused_users(const struct trial_result *t, struct buf *out)
     for (size_t i = 0, next; i < n; i = next) {
         for (next = i; next < n && names[next] == names[i];) next++;
         buf_puts(out, i ? ", " : "Refusals by user: ");
-        put_printable(str_of(names[i]), out);
+        printable_put(str_of(names[i]), out);
         buf_printf(out, " %zu%s", next - i, next == n ? ".\n" : "");
     }
 }

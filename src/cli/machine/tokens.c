@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "cli/options/print.h"
 #include "proto/node/invitation.h"
 #include "proto/scalar/timefmt.h"
 
@@ -53,8 +54,8 @@ static void print_token(struct mp metadata)
     buf_puts(&end, !expires_s ? "never" : expires_s > clock_wall_s() ? "in " : "expired");
     if (expires_s > clock_wall_s()) time_put_age(expires_s - clock_wall_s(), &end);
     if (!user.n) user = STR("-");
-    printf("%-10.*s %-8.*s %-10s %.*s\n", (int)name.n - skipped, name.p + skipped, STR_ARGS(role),
-           end.data, STR_ARGS(user));
+    print_line(stdout, "%-10.*s %-8.*s %-10s %.*s", (int)name.n - skipped, name.p + skipped,
+               STR_ARGS(role), end.data, STR_ARGS(user));
 }
 
 int tokens_list(struct session *s, struct error *err)

@@ -2,6 +2,7 @@
 
 #include "base/buf.h"
 #include "base/mem.h"
+#include "base/printable.h"
 
 #include <assert.h>
 #include <limits.h>
@@ -183,7 +184,9 @@ void arg_list_add_number(struct arg_list *a, const char *name, unsigned long lon
 
 int cli_fail(const char *verb, const struct error *err)
 {
-    fprintf(stderr, "%s %s: %s\n", cli_program, verb,
-            err->text[0] ? err->text : error_string(err->code));
+    buf_auto struct buf text = BUF_INIT;
+    buf_puts(&text, err->text[0] ? err->text : error_string(err->code));
+    printable_escape(&text, 0, PRINTABLE_LINES);
+    fprintf(stderr, "%s %s: %s\n", cli_program, verb, text.data);
     return 1;
 }

@@ -1,5 +1,6 @@
 /* logship past bisect: the change since which a condition no longer holds, and its cause. */
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/ask/catalog.h"
 #include "cli/past/ask/past_list.h"
 #include "cli/past/bisect/bisection.h"
@@ -117,7 +118,7 @@ static void put_state(const struct past_cli *p, struct mp moment, struct buf *ou
                time.n ? " of " : "");
     put_local_text(p->zone, time, out);
     buf_puts(out, " (");
-    put_printable(mp_str(mp_get(moment, "found")), out);
+    printable_put(mp_str(mp_get(moment, "found")), out);
     buf_putc(out, ')');
 }
 
@@ -128,7 +129,7 @@ static void put_subject(const struct bisect_args *w, struct buf *out)
         return;
     }
     buf_putc(out, '\'');
-    put_printable(buf_str(&w->text), out);
+    printable_put(buf_str(&w->text), out);
     buf_putc(out, '\'');
 }
 

@@ -1,5 +1,6 @@
 /* logship past blame: a manifest with author, time and request at each line. */
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/ask/past_list.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
@@ -58,7 +59,7 @@ static void say_deleted(const struct past_cli *p, struct mp change)
     buf_auto struct buf who = BUF_INIT, line = BUF_INIT;
     if (change.type == MP_END) return;
     who_put(change, p->wide, &who);
-    put_printable(buf_str(&who), &line);
+    printable_put(buf_str(&who), &line);
     buf_puts(&line, " at ");
     put_local_text(p->zone, mp_str(mp_get(change, "time")), &line);
     fprintf(stderr, "It was deleted by %s. This is its last version.\n", line.data);

@@ -1,5 +1,6 @@
 /* logship past erase: erases old values of an object for good. */
 #include "base/mem.h"
+#include "cli/options/print.h"
 #include "cli/past/past.h"
 #include "cli/past/text/local_time.h"
 
@@ -57,7 +58,7 @@ static void erase_show(const struct erase_args *w, struct mp answer)
     if (versions.count > 1) buf_puts(&line, " to ");
     if (versions.count > 1) put_version(w, mp_at(versions, versions.count - 1), &line);
     if (w->dry_run) buf_puts(&line, " (dry run)");
-    printf("%s\n", line.data);
+    print_line(stdout, "%s", line.data);
 }
 
 /* The names of masters that have not carried out the erasure; false: the status cannot be read. */

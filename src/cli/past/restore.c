@@ -1,5 +1,7 @@
 /* logship past restore: objects as they were, back in the cluster. */
 #include "base/mem.h"
+#include "base/printable.h"
+#include "cli/options/print.h"
 #include "cli/past/restore/carry_out.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/pager.h"
@@ -29,11 +31,8 @@ static void put_line(struct restore_args *w, const struct restore_item *i, const
                      const char *why)
 {
     struct str name = mp_str(mp_path(i->past, "metadata.name"));
-    buf_auto struct buf line = BUF_INIT;
-    buf_printf(&line, "%s/", i->type->key);
-    put_printable(name, &line);
-    printf("%s %s%s%s%s\n", line.data, what, w->dry_run ? " (dry run)" : "", why ? ": " : "",
-           why ? why : "");
+    print_line(stdout, "%s/%.*s %s%s%s%s", i->type->key, STR_ARGS(name), what,
+               w->dry_run ? " (dry run)" : "", why ? ": " : "", why ? why : "");
     fflush(stdout);
 }
 
@@ -130,6 +129,7 @@ static int run_plan(struct restore_args *w, struct restore_from *from, struct re
         struct str name = mp_str(mp_path(plan->items[0].past, "metadata.name"));
         buf_printf(&w->refused, "%s%s/%.*s (%s)", w->refused.len ? ", " : "",
                    plan->items[0].type->key, STR_ARGS(name), plan->items[0].reason);
+        printable_escape(&w->refused, 0, PRINTABLE_LINE);
     }
     if (w->dry_run && (w->past.json || w->past.yaml)) {
         print_manifests(w, &run, plan);

@@ -1,5 +1,6 @@
 /* logship past undo: takes back what was changed since a moment, after one preview. */
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/ask/past_list.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/pager.h"
@@ -145,7 +146,7 @@ static void print_command(const char *purpose, struct mp words)
         for (const char *c = word; *c; c++) buf_printf(&line, *c == '\'' ? "'\\'%c" : "%c", *c);
         buf_puts(&line, quote);
     }
-    put_printable(buf_str(&line), &shown);
+    printable_put(buf_str(&line), &shown);
     printf("%s:\n  %s past undo%s\n", purpose, cli_program, shown.data);
 }
 

@@ -2,6 +2,7 @@
 
 #include "api/server/advice.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
 #include "proto/scalar/timefmt.h"
@@ -23,7 +24,7 @@ static void put_problem(struct str sentence, const struct time_zone *zone, struc
     buf_auto struct buf text = BUF_INIT;
     put_local_sentence(zone, sentence, &text);
     buf_puts(out, "- ");
-    put_printable(buf_str(&text), out);
+    printable_put(buf_str(&text), out);
     buf_putc(out, '\n');
 }
 

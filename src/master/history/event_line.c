@@ -1,6 +1,7 @@
 #include "master/history/event_line.h"
 
 #include "base/mem.h"
+#include "base/printable.h"
 #include "master/history/moment_fields.h"
 #include "proto/codec/json.h"
 #include "proto/log/erasure.h"
@@ -18,7 +19,13 @@ static void put_object_name(const struct event *e, struct buf *out)
 {
     buf_printf(out, " %s ", e->kind->key);
     if (e->ns.p) buf_printf(out, "%.*s/", STR_ARGS(e->ns));
-    buf_append(out, e->name.p, e->name.n);
+    printable_put_word(e->name, out);
+}
+
+static void put_word_field(const char *name, struct str value, struct buf *out)
+{
+    buf_printf(out, " %s=", name);
+    printable_put_word(value, out);
 }
 
 static void put_fields(struct mp map, const char *const shown[], size_t count, struct buf *out)
@@ -28,7 +35,7 @@ static void put_fields(struct mp map, const char *const shown[], size_t count, s
         if (v.type == MP_END) continue;
         buf_printf(out, " %s=", shown[i]);
         if (v.type == MP_STR)
-            buf_append(out, v.s.p, v.s.n);
+            printable_put_word(v.s, out);
         else
             json_write(v, out);
     }
@@ -53,7 +60,11 @@ static void put_report(struct mp event, struct buf *out)
     static const char *const texts[] = {"reason", "message"};
     struct mp about = mp_get(event, "involvedObject");
     struct str kind = mp_str(mp_get(about, "kind")), name = mp_str(mp_get(about, "name"));
-    if (name.n) buf_printf(out, " about=%.*s/%.*s", STR_ARGS(kind), STR_ARGS(name));
+    if (name.n) {
+        put_word_field("about", kind, out);
+        buf_putc(out, '/');
+        printable_put_word(name, out);
+    }
     for (int i = 0; i < 2; i++) {
         struct mp text = mp_get(event, texts[i]);
         if (text.type != MP_STR) continue;
@@ -89,12 +100,14 @@ static void put_details(const struct event *e, struct buf *out)
         (e->type == EVENT_ERASED ? put_erasure : put_drop)(e, out);
         return;
     }
-    if (e->node.p) buf_printf(out, " node=%.*s", STR_ARGS(e->node));
-    if (e->placed_by.p) buf_printf(out, " placedBy=%.*s", STR_ARGS(e->placed_by));
+    if (e->node.p) put_word_field("node", e->node, out);
+    if (e->placed_by.p) put_word_field("placedBy", e->placed_by, out);
     if (e->type == EVENT_DELETING) buf_printf(out, " grace=%ds", e->grace_s);
-    for (int i = 0; i < 4; i++)
-        if (e->condition.all[i].n)
-            buf_printf(out, " %s=\"%.*s\"", names[i], STR_ARGS(e->condition.all[i]));
+    for (int i = 0; i < 4; i++) {
+        if (!e->condition.all[i].n) continue;
+        buf_printf(out, " %s=", names[i]);
+        printable_put_quoted(e->condition.all[i], out);
+    }
     if (body_has_expired(e->body))
         buf_puts(out, " (not kept)");
     else if (e->kind == kind_event && e->body)
@@ -127,13 +140,16 @@ static void put_caller(const struct logged_event *l, struct buf *out)
 void event_line_text(const struct logged_event *l, struct buf *out)
 {
     char time[TIME_TEXT];
+    size_t begin = out->len;
     time_format_ms(l->time_ms, time);
-    buf_printf(out, "%" PRIu64 " %s %.*s %s", l->revision, time, STR_ARGS(l->txn->user),
-               event_type_name(l->event->type));
+    buf_printf(out, "%" PRIu64 " %s ", l->revision, time);
+    printable_put_word(l->txn->user, out);
+    buf_printf(out, " %s", event_type_name(l->event->type));
     put_object_name(l->event, out);
     put_details(l->event, out);
     put_caller(l, out);
     if (l->txn->cause) buf_printf(out, " <- %" PRIu64, l->txn->cause);
+    printable_escape(out, begin, PRINTABLE_LINE); /* the values that are written as JSON */
 }
 
 void request_audit_id(const struct request_id *id, char out[UID_TEXT])
@@ -181,8 +197,12 @@ void event_line_json(const struct logged_event *l, struct buf *out, struct buf *
                                          OMIT_EMPTY(FIELD_BOOL("expired", erasure.expired)),
                                          FIELD_IF(erasure.fields.type == MP_ARRAY,
                                                   FIELD_VALUE("fields", erasure.fields))));
+    size_t begin = out->len;
     record_write_json(out, RECORD(facts, FIELD_IF(!content_apart, content)));
-    if (content_apart) record_write_json(content_apart, RECORD(content));
+    if (content_apart) /* an export is hashed, so its bytes must stay the same in every release */
+        record_write_json(content_apart, RECORD(content));
+    else
+        printable_escape(out, begin, PRINTABLE_JSON);
 }
 
 /* `by`: the id of a successor, or NULL. */

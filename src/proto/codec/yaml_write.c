@@ -1,6 +1,7 @@
 /* Documents as YAML that parsers of YAML 1.1 and 1.2 read alike. */
 #include "proto/codec/yaml_write.h"
 
+#include "base/printable.h"
 #include "proto/codec/json.h"
 #include "proto/codec/yaml_scalar.h"
 
@@ -13,6 +14,7 @@ enum { INDENT = 2, NEVER_WRAP = -1 };
 struct yaml_writer {
     yaml_emitter_t emitter;
     bool failed;
+    bool has_unprintable; /* libyaml escapes only some of these characters */
 };
 
 static void writer_put(struct yaml_writer *w, yaml_event_t *event, int made)
@@ -41,8 +43,11 @@ static void write_scalar(struct yaml_writer *w, struct str text, yaml_scalar_sty
 static void write_text(struct yaml_writer *w, struct str text, bool key)
 {
     bool lines = !key && text.n && memchr(text.p, '\n', text.n);
+    bool unprintable = printable_span(text, PRINTABLE_LINES) < text.n;
+    w->has_unprintable |= unprintable;
     write_scalar(w, text,
-                 lines                 ? YAML_LITERAL_SCALAR_STYLE
+                 unprintable           ? YAML_DOUBLE_QUOTED_SCALAR_STYLE
+                 : lines               ? YAML_LITERAL_SCALAR_STYLE
                  : text_is_plain(text) ? YAML_ANY_SCALAR_STYLE
                                        : YAML_DOUBLE_QUOTED_SCALAR_STYLE);
 }
@@ -110,6 +115,8 @@ int yaml_write(struct mp v, struct buf *out)
     writer_put(&w, &event, yaml_document_end_event_initialize(&event, 1));
     writer_put(&w, &event, yaml_stream_end_event_initialize(&event));
     yaml_emitter_delete(&w.emitter);
+    if (w.has_unprintable)
+        printable_escape(out, begin, PRINTABLE_JSON); /* YAML has these escapes, too */
     if (!w.failed) return 0;
     out->len = begin;
     return E_INVALID;

@@ -1,6 +1,7 @@
 /* What all verbs share: the cluster, requests and documents. */
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/ask/catalog.h"
 #include "cli/past/ask/past_cli.h"
 #include "cli/past/text/local_time.h"
@@ -138,6 +139,7 @@ bool past_cli_print_document(const struct past_cli *p, struct str packed)
     } else {
         json_write(document, &compact);
         json_indent(&(struct json_indent){0}, buf_str(&compact), &text);
+        printable_escape(&text, 0, PRINTABLE_JSON);
         buf_putc(&text, '\n');
     }
     output_show(buf_str(&text));

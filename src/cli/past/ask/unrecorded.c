@@ -1,6 +1,7 @@
 #include "cli/past/ask/unrecorded.h"
 
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/text/grid.h"
 #include "proto/log/audit_words.h"
 
@@ -31,7 +32,7 @@ void past_cli_say_unrecorded(struct past_cli *p, unsigned words)
         if (!lacks || !mp_str(mp_get(it.value, "build")).n) continue; /* or was never heard */
         lacked |= lacks;
         if (names.len) buf_puts(&names, ", ");
-        put_printable(mp_str(mp_get(it.value, "name")), &names);
+        printable_put(mp_str(mp_get(it.value, "name")), &names);
     }
     audit_words_put(known ? lacked : words, &lacking);
     if (!known)

@@ -1,6 +1,7 @@
 #include "cli/past/restore/gather.h"
 
 #include "base/mem.h"
+#include "cli/options/print.h"
 #include "cli/past/ask/past_list.h"
 #include "cli/past/restore/listing.h"
 #include "cli/past/restore/moment.h"
@@ -34,8 +35,8 @@ static int find_deletion(struct past_cli *p, const struct past_target *t, struct
     buf_auto struct buf who = BUF_INIT;
     who_put(deletion, true, &who);
     buf_printf(out, "%" PRId64, revision);
-    fprintf(stderr, "As of revision %" PRId64 ", before %s deleted %s/%s.\n", revision,
-            who.len ? who.data : "the cluster", t->type, t->name);
+    print_line(stderr, "As of revision %" PRId64 ", before %s deleted %s/%s.", revision,
+               who.len ? who.data : "the cluster", t->type, t->name);
     return 0;
 }
 
@@ -212,7 +213,7 @@ int restore_wait(struct restore_from *f, const struct past_target *t, struct err
         if (rc) return rc == E_NOTFOUND ? 0 : rc;
         struct mp live = mp_read_buf(&now.packed);
         if (mp_path(live, "metadata.deletionTimestamp").type == MP_END) return 0;
-        if (!n) fprintf(stderr, "Waiting until %s/%s is deleted...\n", t->type, t->name);
+        if (!n) print_line(stderr, "Waiting until %s/%s is deleted...", t->type, t->name);
         nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
     }
     return type ? error_set(err, E_BUSY,

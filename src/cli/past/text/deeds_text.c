@@ -1,6 +1,7 @@
 #include "cli/past/text/deeds_text.h"
 
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/who.h"
@@ -138,7 +139,7 @@ static void put_deeds(struct mp answer, const struct deeds_style *style, bool ce
     }
     if (count) {
         buf_puts(out, certain ? "\nDone by " : "\nNot shown to be by ");
-        put_printable(mp_str(mp_get(answer, "user")), out);
+        printable_put(mp_str(mp_get(answer, "user")), out);
         buf_puts(out, certain ? ":\n" : ", since somebody else may hold the credential:\n");
         grid_write(&g, style->colours, out);
     }

@@ -1,34 +1,16 @@
 #include "cli/past/text/grid.h"
 
 #include "base/mem.h"
+#include "base/printable.h"
 
 #include <stdarg.h>
 
 enum { GAP = 3, COLUMNS = 16 };
 
-void put_printable(struct str text, struct buf *out)
-{
-    for (size_t i = 0; i < text.n; i++) {
-        unsigned char c = (unsigned char)text.p[i];
-        /* U+0080 to U+009F, which are C2 80 to C2 9F, control some terminals, too. */
-        bool c1 = c == 0xc2 && i + 1 < text.n && (unsigned char)text.p[i + 1] < 0xa0;
-        if (c == '\n')
-            buf_puts(out, "\\n");
-        else if (c == '\t')
-            buf_puts(out, "\\t");
-        else if (c < ' ' || c == 127)
-            buf_printf(out, "\\x%02x", c);
-        else if (c1)
-            buf_printf(out, "\\x%02x", (unsigned char)text.p[++i]);
-        else
-            buf_putc(out, (char)c);
-    }
-}
-
 void grid_cell(struct grid *g, enum grid_style style, struct str text)
 {
     size_t at = g->text.len;
-    put_printable(text, &g->text);
+    printable_put(text, &g->text);
     mem_grow(g->cells, g->count, g->cap, 64);
     g->cells[g->count++] =
         (struct grid_cell){(uint32_t)at, (uint32_t)(g->text.len - at), style, false};

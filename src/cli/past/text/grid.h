@@ -31,7 +31,4 @@ void grid_titles(struct grid *g, const char *const *titles, size_t count);
 void grid_write(const struct grid *g, bool colours, struct buf *out);
 void grid_free(struct grid *g);
 
-/* The same escapes for other texts. */
-void put_printable(struct str text, struct buf *out);
-
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/who.h"
@@ -29,7 +30,7 @@ static void put_word(struct str word, struct buf *out)
     bool plain = word.n > 0;
     for (size_t i = 0; i < word.n; i++)
         plain &= isalnum((unsigned char)word.p[i]) || (word.p[i] && strchr("./-_:@", word.p[i]));
-    put_printable(word, &printable);
+    printable_put(word, &printable);
     if (!plain) buf_putc(out, '\'');
     for (size_t i = 0; i < printable.len; i++)
         if (printable.data[i] == '\'')

@@ -1,6 +1,7 @@
 #include "cli/past/undo/preview.h"
 
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/noise.h"
@@ -22,7 +23,7 @@ static void put_name(const struct undo_step *step, const struct undo_style *styl
     buf_auto struct buf name = BUF_INIT;
     put_object_name(step->planned, &name);
     if (style->namespaces && *step->ns) buf_printf(&name, " in %s", step->ns);
-    put_printable(buf_str(&name), out);
+    printable_put(buf_str(&name), out);
 }
 
 /* ---- what is to be done */
@@ -101,7 +102,7 @@ static void put_stay(struct mp stay, const struct undo_style *style, struct buf 
         buf_puts(&line, " at ");
         put_local_text(style->zone, mp_str(mp_get(by, "time")), &line);
     }
-    put_printable(buf_str(&line), out);
+    printable_put(buf_str(&line), out);
 }
 
 static void put_left_out(const struct undo_step *step, const struct undo_style *style,
@@ -111,7 +112,7 @@ static void put_left_out(const struct undo_step *step, const struct undo_style *
         buf_puts(out, "  ");
         put_name(step, style, out);
         buf_puts(out, ": ");
-        put_printable(str_of(step->reason), out);
+        printable_put(str_of(step->reason), out);
         buf_putc(out, '\n');
     }
     for (struct mp_iter it = mp_items(mp_get(step->planned, "stays")); mp_iter_next(&it);) {
@@ -150,7 +151,7 @@ void undo_put_result(const struct undo_step *step, const struct undo_style *styl
     put_name(step, style, out);
     buf_printf(out, " %s%s%s", step->done ? "" : "NOT ", action_words[step->action].done,
                step->note ? ": " : "");
-    put_printable(str_of(step->note), out);
+    printable_put(str_of(step->note), out);
     buf_putc(out, '\n');
 }
 

@@ -1,6 +1,7 @@
 #include "cli/past/undo/requests.h"
 
 #include "base/mem.h"
+#include "cli/options/print.h"
 #include "cli/past/restore/carry_out.h"
 #include "proto/record/record.h"
 
@@ -102,7 +103,8 @@ static int create_object(struct undoing *u, struct undo_step *step, struct error
         if (u->waits++ >= WAITS)
             return error_set(err, E_BUSY,
                              "it is still being deleted: something holds it with a finalizer");
-        if (!n) fprintf(stderr, "Waiting until %s/%s is deleted...\n", step->type->key, step->name);
+        if (!n)
+            print_line(stderr, "Waiting until %s/%s is deleted...", step->type->key, step->name);
         nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
     }
     bool is_claim =

@@ -1,0 +1,124 @@
+#include "base/printable.h"
+
+#include "base/mem.h"
+
+enum { NOT_UTF8 = 0x110000 };
+
+struct code_range {
+    uint32_t first, last;
+};
+
+/* The joiners U+200C and U+200D are missing on purpose: several scripts need them. */
+static const struct code_range escaped_codes[] = {
+    {0x00, 0x1f},     {0x7f, 0x9f},     {0x61c, 0x61c},   {0x200b, 0x200b}, {0x200e, 0x200f},
+    {0x2028, 0x202e}, {0x2060, 0x206f}, {0xfeff, 0xfeff}, {0xfff9, 0xfffb}, {NOT_UTF8, NOT_UTF8},
+};
+
+/* These are displayed as a gap. */
+static const struct code_range blank_codes[] = {
+    {' ', ' '},       {0xa0, 0xa0},     {0x115f, 0x1160}, {0x1680, 0x1680},
+    {0x2000, 0x200a}, {0x202f, 0x202f}, {0x205f, 0x205f}, {0x2800, 0x2800},
+    {0x3000, 0x3000}, {0x3164, 0x3164}, {0xffa0, 0xffa0},
+};
+
+static bool code_is_in(uint32_t code, const struct code_range *ranges, size_t count)
+{
+    for (size_t i = 0; i < count && ranges[i].first <= code; i++)
+        if (code <= ranges[i].last) return true;
+    return false;
+}
+
+/* The character at this offset, and how many bytes it has. NOT_UTF8 stands for one byte. */
+static uint32_t code_at(struct str text, size_t at, size_t *length)
+{
+    const unsigned char *p = (const unsigned char *)text.p + at;
+    size_t n = *p >= 0xf0 ? 4 : *p >= 0xe0 ? 3 : 2;
+    *length = 1;
+    if (*p < 0x80) return *p;
+    if (n > text.n - at || !str_is_utf8((struct str){text.p + at, n})) return NOT_UTF8;
+    uint32_t code = *p & (0x7fU >> n);
+    for (size_t i = 1; i < n; i++) code = code << 6 | (p[i] & 0x3f);
+    *length = n;
+    return code;
+}
+
+static bool code_needs_escape(uint32_t code, enum printable_form form)
+{
+    if (code == '"' || code == '\\') return form == PRINTABLE_QUOTED;
+    if (code == '\n' || code == '\t') return form == PRINTABLE_LINE || form == PRINTABLE_QUOTED;
+    return code_is_in(code, escaped_codes, COUNT_OF(escaped_codes));
+}
+
+size_t printable_span(struct str text, enum printable_form form)
+{
+    size_t at = 0, length;
+    while (at < text.n) {
+        unsigned char c = (unsigned char)text.p[at];
+        length = 1;
+        bool ordinary = c >= ' ' && c < 0x7f && form != PRINTABLE_QUOTED;
+        if (!ordinary && code_needs_escape(code_at(text, at, &length), form)) break;
+        at += length;
+    }
+    return at;
+}
+
+static void put_escape(uint32_t code, unsigned char first_byte, enum printable_form form,
+                       struct buf *out)
+{
+    if (form == PRINTABLE_JSON)
+        buf_printf(out, "\\u%04x", code == NOT_UTF8 ? 0xfffd : code);
+    else if (code == '"' || code == '\\')
+        buf_printf(out, "\\%c", (char)code);
+    else if (code == '\n' || code == '\t')
+        buf_puts(out, code == '\n' ? "\\n" : "\\t");
+    else if (code <= 0xff || code == NOT_UTF8)
+        buf_printf(out, "\\x%02x", code == NOT_UTF8 ? first_byte : code);
+    else
+        buf_printf(out, "\\u%04x", code);
+}
+
+static void put_escaped(struct str text, enum printable_form form, struct buf *out)
+{
+    while (text.n) {
+        size_t plain = printable_span(text, form), length = 0;
+        buf_append(out, text.p, plain);
+        if (plain < text.n)
+            put_escape(code_at(text, plain, &length), (unsigned char)text.p[plain], form, out);
+        text = (struct str){text.p + plain + length, text.n - plain - length};
+    }
+}
+
+void printable_escape(struct buf *b, size_t from, enum printable_form form)
+{
+    if (from == b->len) return;
+    from += printable_span((struct str){b->data + from, b->len - from}, form);
+    if (from == b->len) return;
+    buf_auto struct buf rest = BUF_INIT;
+    buf_append(&rest, b->data + from, b->len - from);
+    b->len = from;
+    put_escaped(buf_str(&rest), form, b);
+}
+
+void printable_put(struct str text, struct buf *out)
+{
+    buf_puts(out, ""); /* so that an empty text can be printed, too */
+    put_escaped(text, PRINTABLE_LINE, out);
+}
+
+void printable_put_quoted(struct str text, struct buf *out)
+{
+    buf_putc(out, '"');
+    put_escaped(text, PRINTABLE_QUOTED, out);
+    buf_putc(out, '"');
+}
+
+void printable_put_word(struct str text, struct buf *out)
+{
+    bool plain = true;
+    for (size_t at = 0, length; plain && at < text.n; at += length) {
+        uint32_t code = code_at(text, at, &length);
+        plain = code != '"' && !code_needs_escape(code, PRINTABLE_LINE) &&
+                !code_is_in(code, blank_codes, COUNT_OF(blank_codes));
+    }
+    (plain ? printable_put : printable_put_quoted)(text, out);
+}
