@@ -9,7 +9,7 @@ import tempfile
 import threading
 
 from cluster import LOGSHIP, ClusterTest, config_map, until
-from webhook_server import WebhookServer, configuration
+from webhook_server import WebhookServer, configuration, patch
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 POLICY = """apiVersion: audit.k8s.io/v1
@@ -123,6 +123,30 @@ class Audit(ClusterTest):
                         "validatingwebhookconfigurations/look")
         events = self.events(self.request("POST", MAPS, config_map("seen")), 2)
         self.assertEqual(events[-1]["annotations"]["look.example.com/why"], "it is fine")
+
+    def test_patches_of_webhooks_are_told_only_where_objects_are(self):
+        operation = {"op": "add", "path": "/metadata/labels", "value": {"a": "b"}}
+        server = WebhookServer(self, idle=lambda request: {"allowed": True}, edit=lambda request: patch(operation))
+        hooks = (server.webhook(name, resources=["configmaps", "secrets"]) for name in ("idle", "edit"))
+        self.cluster.create(configuration("Mutating", "both", *hooks), namespace=None)
+        self.addCleanup(self.cluster.call, "DELETE", "/apis/admissionregistration.k8s.io/v1/"
+                        "mutatingwebhookconfigurations/both")
+
+        def told(path):
+            notes = self.events(self.request("POST", path, {"metadata": {"name": "edited"}}), 2)[-1]["annotations"]
+            return {key.replace(".webhook.admission.k8s.io/round_0_index_", ""): json.loads(value)
+                    for key, value in notes.items() if ".webhook." in key}
+        idle, edit = ({"configuration": "both", "webhook": f"{name}.example.com"} for name in ("idle", "edit"))
+        calls = {"mutation0": {**idle, "mutated": False}, "mutation1": {**edit, "mutated": True}}
+        self.assertEqual(told(MAPS), {**calls, "patch1": {**edit, "patch": [operation], "patchType": "JSONPatch"}})
+        self.assertEqual(told("/api/v1/namespaces/default/secrets"), calls)
+
+    def test_an_issued_token_is_named(self):
+        account = "/api/v1/namespaces/default/serviceaccounts/default"
+        until(lambda: self.cluster.get(account))
+        audit_id = self.request("POST", f"{account}/token", {"spec": {}})
+        notes = self.events(audit_id, 2)[-1]["annotations"]
+        self.assertEqual(notes["authentication.kubernetes.io/issued-credential-id"], f"JTI={audit_id}")
 
     def test_the_webhook_gets_all_events_although_it_fails_at_first(self):
         connection, ids = self.cluster.connect(), []

@@ -1,5 +1,6 @@
 #include "api/audit/audit_event.h"
 
+#include "base/printable.h"
 #include "proto/codec/json.h"
 #include "proto/record/record.h"
 #include "proto/scalar/address.h"
@@ -18,6 +19,7 @@ static uint32_t count_pairs(struct str pairs)
 void audit_event_put(const struct audit_event *e, struct buf *out)
 {
     const struct audit_object *o = &e->object;
+    size_t begin = out->len;
     const struct record_list annotations = {
         .items = {(char *)e->annotations.p, e->annotations.n, 0},
         .count = count_pairs(e->annotations)};
@@ -40,6 +42,8 @@ void audit_event_put(const struct audit_event *e, struct buf *out)
                     FIELD_TIME_US("requestReceivedTimestamp", e->received_us),
                     FIELD_TIME_US("stageTimestamp", e->stage_us),
                     OMIT_EMPTY(FIELD_MAP("annotations", FIELD_PAIRS(&annotations)))));
+    /* Headers, messages that were cut and bodies in protobuf may hold any bytes. */
+    printable_escape(out, begin, PRINTABLE_JSON);
     buf_putc(out, '\n');
 }
 

@@ -4,6 +4,9 @@
 
 #include "api/audit/audit_policy.h"
 
+/* The keys of what mutating webhooks have changed. They hold parts of objects, so they need the level Request. */
+#define AUDIT_PATCH_ANNOTATION "patch.webhook.admission.k8s.io/"
+
 /* Empty texts are left out. */
 struct audit_object {
     struct str resource, ns, name, uid, group, version, revision, subresource;

@@ -39,6 +39,17 @@ struct rbac_access access_of_route(const struct route *route, uint32_t verb, str
     return a;
 }
 
+/* The field selector of a list or a watch; NULL if it has none, or a wrong one. */
+static struct field_selector *fields_of_collection(struct request *r, uint32_t verb)
+{
+    struct field_selector *fields = NULL;
+    struct str text = http_param(r->x, "fieldSelector");
+    const struct kind *kind = r->route.kind;
+    if (!(verb & (VERB_LIST | VERB_WATCH)) || r->route.name.p || !text.n) return NULL;
+    return field_selector_parse(kind, definition_selectable(kind), text, &fields, NULL) ? NULL
+                                                                                        : fields;
+}
+
 struct rbac_access access_to_old_secrets(struct str ns, struct str name)
 {
     return (struct rbac_access){.verb = STR("get"),
@@ -147,13 +158,9 @@ static struct str selected_node(const struct kind *kind, const struct field_sele
 static bool decide_route(struct request *r, uint32_t verb,
                          bool (*decide)(struct request *r, const struct rbac_access *a))
 {
-    struct field_selector *fields = NULL;
-    struct str text = http_param(r->x, "fieldSelector"), selected = {0};
-    bool collection = (verb & (VERB_LIST | VERB_WATCH)) && !r->route.name.p;
-    if (collection && text.n &&
-        !field_selector_parse(r->route.kind, definition_selectable(r->route.kind), text, &fields,
-                              NULL))
-        selected = field_selector_required_value(fields, "metadata.name");
+    struct field_selector *fields = fields_of_collection(r, verb);
+    struct str selected =
+        fields ? field_selector_required_value(fields, "metadata.name") : (struct str){0};
     struct rbac_access a = access_of_route(&r->route, verb, selected);
     if (fields) a.of_node = selected_node(r->route.kind, fields);
     bool result = decide(r, &a);
@@ -254,7 +261,13 @@ bool authorize_unknown(struct request *r)
 
 struct rbac_access access_of_request(struct request *r, uint32_t verb, char word[METHOD_TEXT])
 {
-    return r->route.type == ROUTE_RESOURCE  ? access_of_route(&r->route, verb, (struct str){0})
-           : r->route.type == ROUTE_UNKNOWN ? access_of_unknown(r, word)
-                                            : access_of_path(r, word);
+    if (r->route.type != ROUTE_RESOURCE)
+        return r->route.type == ROUTE_UNKNOWN ? access_of_unknown(r, word)
+                                              : access_of_path(r, word);
+    struct field_selector *fields = fields_of_collection(r, verb);
+    struct str selected =
+        fields ? field_selector_required_value(fields, "metadata.name") : (struct str){0};
+    if (selected.n) selected.p = memcpy(http_alloc(r->x, selected.n), selected.p, selected.n);
+    field_selector_free(fields);
+    return access_of_route(&r->route, verb, selected);
 }

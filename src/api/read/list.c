@@ -38,7 +38,7 @@ static void listing_free(void *state)
 static size_t list_flush(struct request *r, struct listing *l, bool last)
 {
     buf_auto struct buf pretty = BUF_INIT;
-    request_audit_answer(r, buf_str(&l->out));
+    request_audit_answer(r, buf_str(&l->out), last);
     if (r->form.pretty) json_indent(&l->indent, buf_str(&l->out), &pretty);
     size_t queued = reply_piece(r, l->gzip, buf_str(r->form.pretty ? &pretty : &l->out), last);
     buf_clear(&l->out);

@@ -1,6 +1,7 @@
 #include "api/server/deprecated.h"
 
 #include "api/server/reply.h"
+#include "api/server/request_audit.h"
 
 static const struct {
     const char *group, *version, *kind; /* NULL: all kinds without a line of their own */
@@ -55,5 +56,7 @@ void deprecated_warn(struct request *r)
         deprecated_describe(r->route.served, &text);
     else if (definition_of(r->route.kind)->deprecated)
         deprecated_describe_custom(definition_of(r->route.kind), &text);
-    if (text.len) reply_warn(r, buf_str(&text));
+    if (!text.len) return;
+    reply_warn(r, buf_str(&text));
+    request_annotate(r, "k8s.io/deprecated", STR("true"));
 }

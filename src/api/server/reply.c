@@ -76,7 +76,7 @@ static bool reply_as_protobuf(struct request *r, int code, const struct buf *jso
 void reply_json(struct request *r, int code, struct buf *json)
 {
     buf_auto struct buf pretty = BUF_INIT;
-    request_audit_answer(r, buf_str(json));
+    request_audit_answer(r, buf_str(json), true);
     if (r->form.yaml && reply_as_yaml(r, code, json)) return;
     if (r->form.protobuf && reply_as_protobuf(r, code, json)) return;
     if (r->form.pretty) {

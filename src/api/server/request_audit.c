@@ -11,6 +11,7 @@ enum {
     AGENT_MAX = 1024,            /* bytes, as in Kubernetes */
     DOCUMENT_MAX = 10 << 20,     /* bytes of an answer that an event holds */
     ANNOTATIONS_MAX = 256 << 10, /* bytes */
+    ANNOTATION_COUNT_MAX = 500,
 };
 
 struct request_audit {
@@ -23,6 +24,9 @@ struct request_audit {
     struct arena *texts; /* what the event points into, but for the following */
     struct buf request, answer, status, annotations, reason;
     bool is_long, decided, allowed, too_long, failed;
+    bool is_answered; /* `answer` is a whole document */
+    bool lacks_annotations;
+    unsigned annotation_count;
     bool is_stranger; /* the client could not be authenticated */
 };
 
@@ -50,6 +54,7 @@ static void put_annotation(struct buf *out, const char *key, struct str value)
 static void add_answer(struct request_audit *a, struct buf *reduced)
 {
     buf_auto struct buf document = BUF_INIT;
+    if (!a->is_answered) return;
     a->event.response = buf_str(&a->answer);
     while (a->event.response.n && a->event.response.p[a->event.response.n - 1] == '\n')
         a->event.response.n--; /* the event is a single line */
@@ -72,7 +77,8 @@ static void send_event(struct request_audit *a, enum audit_stage stage)
                        a->allowed ? STR("allow") : STR("forbid"));
         put_annotation(&notes, "authorization.k8s.io/reason", buf_str(&a->reason));
     }
-    if (a->too_long) put_annotation(&notes, "audit.k8s.io/truncated", STR("true"));
+    if (a->too_long || a->lacks_annotations || (a->answer.len && !a->is_answered))
+        put_annotation(&notes, "audit.k8s.io/truncated", STR("true"));
     buf_append(&notes, a->annotations.data, a->annotations.len);
     a->event.annotations = buf_str(&notes);
     a->event.status = buf_str(&a->status);
@@ -235,11 +241,24 @@ static bool has_annotation(const struct request_audit *a, const char *key)
     return false;
 }
 
+/* A webhook's keys begin with its name, so one that is named like Kubernetes' own keys could overwrite them. */
+static bool takes_annotation(const struct request_audit *a, struct str key)
+{
+    if (str_starts(key, "authorization.k8s.io/") || str_starts(key, "audit.k8s.io/")) return false;
+    return a->how.level >= AUDIT_LEVEL_REQUEST || !str_starts(key, AUDIT_PATCH_ANNOTATION);
+}
+
 void request_annotate(struct request *r, const char *key, struct str value)
 {
     struct request_audit *a = audit_of(r);
-    if (!a || a->annotations.len + value.n > ANNOTATIONS_MAX) return;
-    if (!a->annotations.len || !has_annotation(a, key)) put_annotation(&a->annotations, key, value);
+    if (!a || !takes_annotation(a, str_of(key))) return;
+    if (a->annotation_count == ANNOTATION_COUNT_MAX ||
+        a->annotations.len + strlen(key) + value.n > ANNOTATIONS_MAX) {
+        a->lacks_annotations = true;
+    } else if (!a->annotations.len || !has_annotation(a, key)) {
+        put_annotation(&a->annotations, key, value);
+        a->annotation_count++;
+    }
 }
 
 void request_audit_body(struct request *r, struct mp document, bool is_object)
@@ -266,13 +285,16 @@ void request_audit_name(struct request *r, struct str name)
 bool request_audit_is_detailed(const struct request *r)
 {
     const struct request_audit *a = audit_of(r);
-    return a && (a->how.level >= AUDIT_LEVEL_REQUEST || a->annotations.len);
+    return a && (a->how.level >= AUDIT_LEVEL_REQUEST ||
+                 (a->annotations.len &&
+                  has_annotation(a, "pod-security.kubernetes.io/audit-violations")));
 }
 
-void request_audit_answer(struct request *r, struct str json)
+void request_audit_answer(struct request *r, struct str json, bool last)
 {
     struct request_audit *a = audit_of(r);
     if (!a || a->how.level < AUDIT_LEVEL_REQUEST_RESPONSE || !a->event.object.resource.n) return;
+    a->is_answered = last;
     a->too_long |= a->answer.len + json.n > DOCUMENT_MAX;
     if (a->too_long)
         buf_free(&a->answer);

@@ -22,10 +22,10 @@ void request_audit_decided(struct request *r, bool allowed, struct str reason);
 void request_audit_body(struct request *r, struct mp document, bool is_object);
 /* The name of the object, if neither path nor document had it. */
 void request_audit_name(struct request *r, struct str name);
-/* Does the event tell more than what equal requests have in common: the document, or annotations? */
+/* Does the event tell more than what equal requests have in common: the document, or a pod's violations? */
 bool request_audit_is_detailed(const struct request *r);
-/* The next part of the answer, in JSON. */
-void request_audit_answer(struct request *r, struct str json);
+/* The next part of the answer, in JSON. An answer whose `last` part never comes is left out. */
+void request_audit_answer(struct request *r, struct str json, bool last);
 /* The answer is this Status. */
 void request_audit_status(struct request *r, const struct status *s);
 /* The server cannot complete an answer that has begun. */

@@ -1,5 +1,6 @@
 #include "api/webhooks/webhooks_internal.h"
 
+#include "api/audit/audit_event.h"
 #include "base/clock.h"
 #include "base/histogram.h"
 #include "base/mem.h"
@@ -136,6 +137,18 @@ static void note_words(struct webhook *h, const struct admission_answer *a)
     }
 }
 
+static void annotate_mutation(struct webhook *h, const char *prefix, struct record_field what)
+{
+    enum {
+        VALUE_MAX = 64 << 10
+    }; /* the annotation goes with the result to the master that was asked */
+    buf_auto struct buf key = BUF_INIT, value = BUF_INIT;
+    buf_printf(&key, "%sround_%u_index_%u", prefix, h->of->round, h->number);
+    record_write_json(&value, RECORD(FIELD_TEXT("configuration", h->configuration),
+                                     FIELD_TEXT("webhook", h->name), what));
+    if (value.len <= VALUE_MAX) reviewing_annotate(h->of, buf_str(&key), buf_str(&value));
+}
+
 static void heed_patch(struct webhook *h, const struct buf *patch)
 {
     struct reviewing *v = h->of;
@@ -150,11 +163,10 @@ static void heed_patch(struct webhook *h, const struct buf *patch)
             STR_ARGS(h->name), err.text);
     v->changes = before + v->subject.changed;
     if (v->subject.changed) reviewing_name(&v->changers, "webhook", h->name);
-    buf_auto struct buf key = BUF_INIT, value = BUF_INIT;
-    buf_printf(&key, "mutation.webhook.admission.k8s.io/round_%u_index_%u", v->round, h->number);
-    record_write_json(
-        &value, RECORD(FIELD_TEXT("webhook", h->name), FIELD_BOOL("mutated", v->subject.changed)));
-    reviewing_annotate(v, buf_str(&key), buf_str(&value));
+    if (h->result.http < 400 && mp_read_buf(patch).count)
+        annotate_mutation(
+            h, AUDIT_PATCH_ANNOTATION,
+            FIELD_GROUP(FIELD_VALUE("patch", patch), FIELD_TEXT("patchType", "JSONPatch")));
     v->subject.changed |= was;
 }
 
@@ -177,6 +189,7 @@ void webhook_heed(struct webhook *h, const struct error *err)
     struct error bad = {0};
     bool may_patch = !is_check(h) && subject_may_change(&h->of->subject);
     const char *version = admission_review_version(mp_get(h->doc, "admissionReviewVersions"));
+    unsigned changes = h->of->changes;
     if (err->code) {
         mem_auto char *what = mem_printf("failed to call webhook: Post \"%s\": ", h->call.url);
         heed_failure(h, what, err);
@@ -190,6 +203,9 @@ void webhook_heed(struct webhook *h, const struct error *err)
         else if (answer.patch.len)
             heed_patch(h, &answer.patch);
     }
+    if (!is_check(h))
+        annotate_mutation(h, "mutation.webhook.admission.k8s.io/",
+                          FIELD_BOOL("mutated", h->of->changes != changes));
     h->changes_seen = h->of->changes;
     count_call(h, err->code || bad.code);
     admission_answer_free(&answer);

@@ -192,6 +192,7 @@ static void list_webhooks(struct reviewing *v)
              mp_iter_next(&it); v->count++)
             v->list[v->count] = (struct webhook){.of = v,
                                                  .name = mp_str(mp_get(it.value, "name")),
+                                                 .configuration = object_name(r->configurations[i]),
                                                  .doc = it.value,
                                                  .number = (unsigned)v->count};
 }

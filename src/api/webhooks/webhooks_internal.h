@@ -24,7 +24,7 @@ struct webhooks {
 
 struct webhook {
     struct reviewing *of;
-    struct str name;
+    struct str name, configuration;
     struct mp doc;                      /* from its configuration */
     const struct kind_version *version; /* that it wants */
     char uid[UID_TEXT];

@@ -11,6 +11,7 @@
 #include "api/write/handlers.h"
 #include "api/write/node_restriction.h"
 #include "api/write/ownership.h"
+#include "api/write/pod_security.h"
 #include "api/write/policy_types.h"
 #include "api/write/prepare.h"
 #include "api/write/signer.h"
@@ -212,6 +213,7 @@ static bool create_equal(struct request *r)
     if (!create_describe(r, &pod) || !equal_pods_find(r->api->equal_pods, &pod, &parts))
         return false;
     create_choose_name(c, parts.name, parts.generate_name);
+    pod_security_annotate(r);
     create_send(r, &parts);
     return true;
 }

@@ -49,6 +49,16 @@ void pod_security_warn(struct request *r, struct mp doc)
         request_annotate(r, "pod-security.kubernetes.io/audit-violations", buf_str(&note));
 }
 
+void pod_security_annotate(struct request *r)
+{
+    static const struct pod_standard privileged = {.version = POD_VERSION_LATEST};
+    if (!r->audited || r->route.kind != kind_pod) return;
+    buf_auto struct buf text = BUF_INIT;
+    const struct pod_policy *p = pod_policies_find(r->api->pod_policies, r->route.ns);
+    pod_standard_put(p ? &p->enforce : &privileged, &text);
+    request_annotate(r, "pod-security.kubernetes.io/enforce-policy", buf_str(&text));
+}
+
 /* Pods that break the same rules. */
 struct offenders {
     char *why;

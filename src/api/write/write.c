@@ -90,6 +90,7 @@ void write_warn(struct request *r, struct mp doc)
     struct causes causes = {0};
     if (r->route.sub) return;
     pod_security_warn(r, doc);
+    pod_security_annotate(r);
     if (r->route.kind == kind_pod) return;
     write_warn_template(r, doc);
     without_effect_find(r->route.kind, doc, &causes);

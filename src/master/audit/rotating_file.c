@@ -127,16 +127,36 @@ static void rotate(struct rotating_file *f)
     mem_free(n.dir);
 }
 
-/* A line that a crash has cut off gets its end, so that the next one can be read. */
+/* Where the last line of the file begins, which is its size if that line has its end. */
+static off_t last_line_start(int fd, off_t size)
+{
+    char piece[4096];
+    while (size) {
+        size_t n = size < (off_t)sizeof piece ? (size_t)size : sizeof piece;
+        if (pread(fd, piece, n, size - (off_t)n) != (ssize_t)n) break;
+        const char *end = memrchr(piece, '\n', n);
+        size -= (off_t)n;
+        if (end) return size + (end - piece) + 1;
+    }
+    return size;
+}
+
+/* An event that a crash has cut off is removed, because readers stop at a line that is no JSON. Other text is not
+ * ours to remove, and gets a line break. */
 static int end_last_line(struct rotating_file *f, struct error *err)
 {
-    char last = '\n';
+    char first = 0;
     int fd = open(f->path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) return 0;
-    ssize_t n = f->size ? pread(fd, &last, 1, (off_t)f->size - 1) : 0;
+    off_t start = last_line_start(fd, (off_t)f->size);
+    bool cut = (uint64_t)start < f->size && pread(fd, &first, 1, start) == 1;
     close(fd);
     size_t at = 0;
-    return n == 1 && last != '\n' ? rotating_file_write(f, STR("\n"), &at, err) : 0;
+    if (!cut) return 0;
+    if (first != '{' || ftruncate(f->fd, start)) return rotating_file_write(f, STR("\n"), &at, err);
+    trace_warn("audit", "%s ended in the middle of an event, which is removed", f->path);
+    f->size = (uint64_t)start;
+    return 0;
 }
 
 int rotating_file_open(struct rotating_file *f, struct error *err)
@@ -171,6 +191,20 @@ static size_t fitting(const struct rotating_file *f, struct str lines)
     return end ? (size_t)(end - lines.p) + 1 : 0;
 }
 
+/* After a failed write: removes the line that was only begun, so that the file can be read while the disk is full.
+ * Where that is impossible, as in a pipe, the next write goes on with the rest of the line. */
+static void take_back_begun_line(struct rotating_file *f, struct str lines, size_t *at)
+{
+    const char *end = *at ? memrchr(lines.p, '\n', *at) : NULL;
+    size_t begun = *at - (end ? (size_t)(end - lines.p) + 1 : 0);
+    struct stat s;
+    if (!begun || f->fd == STDOUT_FILENO || fstat(f->fd, &s) || s.st_size < (off_t)begun ||
+        ftruncate(f->fd, s.st_size - (off_t)begun))
+        return;
+    *at -= begun;
+    f->size -= begun;
+}
+
 int rotating_file_write(struct rotating_file *f, struct str lines, size_t *at, struct error *err)
 {
     while (*at < lines.n) {
@@ -184,7 +218,11 @@ int rotating_file_write(struct rotating_file *f, struct str lines, size_t *at, s
         }
         ssize_t written = write(f->fd, rest.p, n);
         if (written < 0 && errno == EINTR) continue;
-        if (written < 0) return files_errno(err, "write", f->path);
+        if (written < 0) {
+            int rc = files_errno(err, "write", f->path);
+            take_back_begun_line(f, lines, at);
+            return rc;
+        }
         *at += (size_t)written;
         f->size += (uint64_t)written;
     }

@@ -41,6 +41,7 @@ static void annotate(struct request *r)
 {
     request_annotate(r, "example.com/first", STR("1"));
     request_annotate(r, "example.com/first", STR("2"));
+    request_annotate(r, "authorization.k8s.io/decision", STR("forged"));
     request_annotate(r, "example.com/second", STR("\"x\""));
     http_reply(r->x, 200, "text/plain", NULL, "", 0);
 }
@@ -277,6 +278,82 @@ static void pods_that_break_a_standard_are_marked(void **state)
     assert_text(event(c, 1), "objectRef.name", "p1");
 }
 
+static void a_list_that_its_client_leaves_is_left_out(void **state)
+{
+    struct local_cluster *c = *state;
+    mem_auto char *large = mem_printf("{\"metadata\":{},\"data\":{\"a\":\"%100000s\"}}", "");
+    for (unsigned i = 0; i < 90; i++) {
+        mem_auto char *name = mem_printf("c%u", i);
+        local_create_json(c, kind_configmap, "default", name, large);
+    }
+    use_policy(c, "omitStages: [RequestReceived],", "{level: RequestResponse}");
+    struct response *a =
+        request_begin(c, "GET", CONFIGMAPS, "Authorization: Bearer root\r\n", STR(""));
+    while (!a->body.len) uv_run(&c->loop, UV_RUN_ONCE);
+    response_free(c, a);
+    struct mp e = event(c, 0);
+    assert_int_equal(mp_get(e, "responseObject").type, MP_END);
+    assert_annotation(e, "audit.k8s.io/truncated", "true");
+    ask(c, "root", "GET", CONFIGMAPS "?limit=10", NULL); /* also written in pieces */
+    assert_int_equal(mp_path(event(c, 1), "responseObject.items").count, 10);
+}
+
+/* `take` refuses every line that is no JSON. */
+static void events_are_json_whatever_is_sent(void **state)
+{
+    struct local_cluster *c = *state;
+    static const char *const headers[] = {"Content-Type: application/json",
+                                          "Content-Type: application/yaml",
+                                          "Content-Type: text/\xff\"",
+                                          "Content-Type: application/vnd.kubernetes.protobuf",
+                                          "Content-Type: application/merge-patch+json",
+                                          "Accept: application/yaml",
+                                          "Accept: application/vnd.kubernetes.protobuf",
+                                          "Accept: \xc2",
+                                          "Content-Encoding: gzip",
+                                          "User-Agent: \xe2\x80\xff\\",
+                                          "X-Forwarded-For: \xff, \"",
+                                          "Impersonate-User: \xff",
+                                          "Impersonate-User: a\r\nImpersonate-Extra-%ff: b"};
+    static const char *const bodies[] = {"",
+                                         "{\"metadata\":{\"name\":\"\xff\"}}",
+                                         "{\"metadata\":{\"name\":\"a\\ud800\\n\"}}",
+                                         "\x1f\x8b\x08",
+                                         "metadata: {name: \"\\x01\\xff\"}\n? [1]\n: .nan",
+                                         "k8s"};
+    static const char *const requests[][2] = {
+        {"POST", CONFIGMAPS},
+        {"PATCH", CONFIGMAPS "/%22%0a%5c?pretty=true"},
+        {"GET", CONFIGMAPS "?labelSelector=%c2%9b%22&x=\"\\"}};
+    uint32_t asked = 0;
+    use_policy(c, "omitStages: [RequestReceived],", "{level: RequestResponse}");
+    for (size_t h = 0; h < COUNT_OF(headers); h++)
+        for (size_t b = 0; b < COUNT_OF(bodies); b++)
+            for (size_t r = 0; r < COUNT_OF(requests); r++) {
+                mem_auto char *lines =
+                    mem_printf("Authorization: Bearer root\r\n%s\r\n", headers[h]);
+                request_with(c, requests[r][0], requests[r][1], lines, str_of(bodies[b]));
+                event(c, asked++);
+            }
+}
+
+static void events_name_what_kubernetes_names(void **state)
+{
+    struct local_cluster *c = *state;
+    use_policy(c, "omitStages: [RequestReceived],", "{level: Metadata}");
+    ask(c, "root", "GET", CONFIGMAPS "?fieldSelector=metadata.name%3Done", NULL);
+    assert_text(event(c, 0), "objectRef.name", "one");
+    ask(c, "root", "GET", "/apis/extensions/v1beta1/ingresses", NULL);
+    assert_annotation(event(c, 1), "k8s.io/deprecated", "true");
+    for (uint32_t i = 2; i < 4; i++) { /* the second pod is taken for a copy of the first */
+        ask(c, "root", "POST", PODS,
+            "{\"metadata\":{\"generateName\":\"p\"},\"spec\":{\"containers\":[{\"name\":\"a\","
+            "\"image\":\"a\"}]}}");
+        assert_annotation(event(c, i), "pod-security.kubernetes.io/enforce-policy",
+                          "privileged:latest");
+    }
+}
+
 #define test(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -290,6 +367,9 @@ int main(void)
         test(strangers_are_told_apart),
         test(handlers_add_annotations),
         test(pods_that_break_a_standard_are_marked),
+        test(a_list_that_its_client_leaves_is_left_out),
+        test(events_are_json_whatever_is_sent),
+        test(events_name_what_kubernetes_names),
     };
     return cmocka_run_group_tests(tests, make_files, remove_files);
 }

@@ -112,19 +112,23 @@ static void old_parts_are_removed(void **state)
     assert_true(files_exists(other));
 }
 
-static void a_cut_line_gets_its_end(void **state)
+static void an_event_that_a_crash_cut_off_is_removed(void **state)
 {
     (void)state;
-    struct rotating_file f = {.path = path, .size_max = 1000};
-    buf_auto struct buf found = BUF_INIT;
+    struct rotating_file f = {.path = path, .size_max = 100000};
+    buf_auto struct buf found = BUF_INIT, cut = BUF_INIT;
+    buf_printf(&cut, "{\"line\":%9000s", "");
+    const struct str ends[] = {STR("{\"li"), buf_str(&cut), STR("a note")};
     assert_int_equal(rotating_file_open(&f, NULL), 0);
-    assert_int_equal(write(f.fd, "{\"li", 4), 4);
-    rotating_file_close(&f);
-    assert_int_equal(rotating_file_open(&f, NULL), 0);
-    write_lines(&f, 1, 1);
+    for (unsigned i = 0; i < COUNT_OF(ends); i++) {
+        assert_int_equal(write(f.fd, ends[i].p, ends[i].n), ends[i].n);
+        rotating_file_close(&f);
+        assert_int_equal(rotating_file_open(&f, NULL), 0);
+        write_lines(&f, i, 1);
+    }
     rotating_file_close(&f);
     read_parts(&found);
-    assert_string_equal(found.data, "{\"li\n{\"line\":0001}\n");
+    assert_string_equal(found.data, "{\"line\":0000}\n{\"line\":0001}\na note\n{\"line\":0002}\n");
 }
 
 /* A limit on the size of files stands for the full disk: writes are cut off, and then fail. */
@@ -142,9 +146,10 @@ static void writing_goes_on_where_it_failed(void **state)
     signal(SIGXFSZ, SIG_IGN);
     setrlimit(RLIMIT_FSIZE, &small);
     assert_int_not_equal(rotating_file_write(&f, STR(lines), &at, &err), 0);
-    assert_int_equal(at, 20);
-    assert_non_null(strstr(err.text, path));
     setrlimit(RLIMIT_FSIZE, &before);
+    assert_int_equal(at, 14);
+    assert_non_null(strstr(err.text, path));
+    assert_lines(0, 1, 1);
     assert_int_equal(rotating_file_write(&f, STR(lines), &at, &err), 0);
     rotating_file_close(&f);
     assert_lines(0, 3, 1);
@@ -157,7 +162,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(no_line_is_lost_or_divided),
         test(old_parts_are_removed),
-        test(a_cut_line_gets_its_end),
+        test(an_event_that_a_crash_cut_off_is_removed),
         test(writing_goes_on_where_it_failed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,6 +7,7 @@
 #include "api/server/body.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
+#include "api/server/request_audit.h"
 #include "base/mem.h"
 #include "net/tls/jwt.h"
 #include "proto/record/record.h"
@@ -71,6 +72,8 @@ static void put_status(struct request *r, const struct object *bound, struct mp 
     struct uid request;
     memcpy(request.bytes, r->id.bytes, sizeof request.bytes);
     uid_text(&request, id); /* the token can be traced to the request that issued it */
+    mem_auto char *credential = mem_printf("JTI=%s", id);
+    request_annotate(r, "authentication.kubernetes.io/issued-credential-id", str_of(credential));
     uid_text(&account->id->uid, uid);
     struct account_claims claims = {.ns = istr_str(account->id->ns),
                                     .name = object_name(account),
