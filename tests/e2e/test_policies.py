@@ -58,6 +58,8 @@ class Policies(ClusterTest):
             self.assertEqual(refusal["message"],
                              'configmaps "b" is forbidden: ValidatingAdmissionPolicy \'sizes\' with binding \'sizes\' '
                              "denied request: 4 is too large")
+        patched = self.cluster.kubectl("-n", self.ns, "patch", "cm", "a", "-p", '{"data":{"text":"abcd"}}', check=False)
+        self.assertIn("denied request: 4 is too large", patched.stderr)
         code, refusal = self.cluster.call("PATCH", f"/api/v1/namespaces/{self.ns}/configmaps/a",
                                           {"data": {"text": "abcde"}},
                                           headers={"Content-Type": "application/merge-patch+json"})

@@ -2,7 +2,7 @@
 import json
 import time
 
-from cluster import ClusterTest, config_map, replica_set, until
+from cluster import ClusterTest, config_map, kubectl_current, replica_set, until
 from webhook_server import WebhookServer, configuration, patch
 
 CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1"
@@ -43,6 +43,25 @@ class Webhooks(ClusterTest):
         self.assertEqual(request["resource"], {"group": "", "version": "v1", "resource": "configmaps"})
         self.assertEqual(request["userInfo"]["username"], "kubernetes-admin")
         self.assertEqual((request["namespace"], request["name"], request["oldObject"]), (self.ns, "m", None))
+
+    def test_kubectl_prints_why_an_object_is_invalid(self):
+        details = {"name": "x", "kind": "Thing", "causes": [{"field": "data.size", "message": "too large"}]}
+        statuses = {"causes": {"code": 422, "reason": "Invalid", "message": "é" * 3000, "details": details},
+                    "plain": {"code": 422, "message": "too large"},
+                    "bare": {"code": 400, "reason": "Invalid", "message": "too large", "details": {"name": "x"}},
+                    "later": {"code": 403, "message": "busy", "details": {"retryAfterSeconds": 7, "odd": 1}}}
+        server = WebhookServer(self, no=lambda request: {
+            "allowed": False, "status": statuses[request["name"]], "warnings": ['keep "it" <= 5 && > 0']})
+        self.register("Validating", server.webhook("no"))
+        for master in (1, 2, 3):
+            refusal = self.post(config_map("causes"), master=master)[1]
+            self.assertEqual((refusal["details"], refusal["message"].count("é")), (details, 3000))
+            self.assertEqual(self.post(config_map("later"), master=master)[1]["details"], {"retryAfterSeconds": 7})
+        for name, kubectl in ("causes", None), ("plain", None), ("bare", kubectl_current()):
+            said = self.cluster.kubectl("-n", self.ns, "create", "-f", "-", "--validate=false", kubectl=kubectl,
+                                        stdin=json.dumps(config_map(name)), check=False).stderr
+            self.assertIn("too large", said)
+            self.assertIn('Warning: keep "it" <= 5 && > 0', said)
 
     def test_the_object_is_changed_before_it_is_checked(self):
         def label(request):

@@ -64,8 +64,12 @@ void result_refuse(struct result *r, int http, const char *reason, const char *f
     r->reason = reason;
     va_list args;
     va_start(args, format);
-    vsnprintf(r->message, sizeof r->message, format, args);
+    int n = vsnprintf(r->message, sizeof r->message, format, args);
     va_end(args);
+    if (n < (int)sizeof r->message) return;
+    size_t end = sizeof r->message - sizeof "...";
+    while (end && (r->message[end] & 0xc0) == 0x80) end--; /* whole characters */
+    memcpy(r->message + end, "...", sizeof "...");
 }
 
 /* Fields that came later stand at the end: masters of older builds skip or lack them. */

@@ -41,7 +41,8 @@ void command_review_note(struct command_review *v, struct doc *notes)
 #define BOTH(key) FIELD_ITEMS_OF(doc_path(v->notes, key)), FIELD_ITEMS_OF(doc_path(notes, key))
     struct doc *both = RECORD_DOC(
         FIELD_ARRAY("warnings", BOTH("warnings")), FIELD_MAP("annotations", BOTH("annotations")),
-        FIELD_ARRAY("changedBy", BOTH("changedBy")), FIELD_ARRAY("refusedBy", BOTH("refusedBy")));
+        FIELD_ARRAY("changedBy", BOTH("changedBy")), FIELD_ARRAY("refusedBy", BOTH("refusedBy")),
+        FIELD_COPY("refusal", doc_root(notes)));
 #undef BOTH
     doc_unref(v->notes);
     v->notes = both;

@@ -46,7 +46,7 @@ struct review {
     struct doc *body, *status;
     istr node; /* of a pod, or NULL */
     /* {"warnings": [text ...], "annotations": {key: text}, "changedBy": ["webhook NAME", "policy NAME" ...],
-     * "refusedBy": [the same]}, or NULL. */
+     * "refusedBy": [the same], "refusal": {"message": in full, "details": of a Status}}, or NULL. */
     struct doc *notes;
 
     struct inbox_task task; /* for crossing threads */

@@ -276,7 +276,16 @@ void reply_refusal(struct request *r, struct str name, const struct result *resu
     struct cause cause = {result->cause.reason, (char *)result->cause.field,
                           (char *)result->cause.message};
     struct causes causes = {&cause, 1, 1};
-    if (cause.reason) s.causes = &causes;
+    /* A cause that has filled its array was cut. The status then takes one from the whole message. */
+    bool cut = result->http == 422 && strlen(cause.message) + 1 == sizeof result->cause.message;
+    if (cause.reason && !cut) s.causes = &causes;
+    struct mp refusal = doc_path(result->notes, "refusal");
+    struct str whole = mp_str(mp_get(refusal, "message"));
+    mem_auto char *message = whole.n ? mem_strndup(whole.p, whole.n) : NULL;
+    if (message) s.message = message;
+    s.foreign_details = mp_get(refusal, "details");
+    int64_t wait_s = mp_i64(mp_get(s.foreign_details, "retryAfterSeconds"), 0);
+    if (wait_s > 0 && wait_s <= INT32_MAX) s.retry_after_s = (unsigned)wait_s;
     if (!s.retry_after_s && result->http == 429) s.retry_after_s = 1;
     reply_status(r, &s);
 }
@@ -291,7 +300,5 @@ void reply_warn(struct request *r, struct str text)
     while (n && n < text.n && ((unsigned char)text.p[n] & 0xc0) == 0x80) n--; /* whole characters */
     buf_append(&shown, text.p, n);
     if (n < text.n) buf_puts(&shown, "...");
-    buf_puts(&r->headers, "Warning: 299 - ");
-    json_write_str(buf_str(&shown), &r->headers);
-    buf_puts(&r->headers, "\r\n");
+    status_put_warning(buf_str(&shown), &r->headers);
 }

@@ -187,6 +187,7 @@ int admission_answer_read(struct str json, const char *review_version, const cha
     out->code = (int)mp_i64(mp_get(status, "code"), 0);
     out->reason = mp_str(mp_get(status, "reason"));
     out->message = mp_str(mp_get(status, "message"));
+    out->details = mp_get(status, "details");
     out->warnings = mp_get(response, "warnings");
     out->annotations = mp_get(response, "auditAnnotations");
     return 0;

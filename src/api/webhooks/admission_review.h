@@ -21,7 +21,7 @@ struct admission_answer {
     bool allowed;
     int code; /* of a refusal; 0: not given */
     struct str reason, message;
-    struct mp warnings, annotations;
+    struct mp details, warnings, annotations;
     struct buf patch; /* JSON patch as msgpack; empty: none. The caller frees it */
     struct buf text;  /* that the others point into; likewise */
 };

@@ -241,20 +241,29 @@ static void each_input(struct reviewing *v, struct review_view *w, struct policy
 
 /* --- what follows --- */
 
+static void refuse(struct reviewing *v, const struct policy_result *result)
+{
+    struct review *r = v->r;
+    buf_auto struct buf message = BUF_INIT, details = BUF_INIT;
+    if (!result->is_whole) buf_printf(&message, "%s \"%s\" is forbidden: ", r->kind->key, r->name);
+    buf_puts(&message, result->message.data);
+    record_write(&details,
+                 RECORD(FIELD_TEXT("name", r->name), FIELD_TEXT("group", r->kind->group),
+                        FIELD_TEXT("kind", r->kind->resource),
+                        FIELD_ARRAY("causes", RECORD(FIELD_TEXT("message", &result->message)))));
+    refusal_put(&r->result, (int)result->code, result->reason, message.data, mp_read_buf(&details),
+                &v->refusal);
+}
+
 static void heed(struct reviewing *v, struct policy_result *result)
 {
-    const struct review *r = v->r;
     buf_auto struct buf annotations = BUF_INIT;
     for (size_t i = 0; i < result->warnings.count; i++)
         record_list_add(&v->warnings, FIELD_TEXT(NULL, result->warnings.items[i].message));
     policy_result_put_annotations(result, &annotations);
     for (struct mp_iter it = mp_items(mp_read_buf(&annotations)); mp_iter_next(&it);)
         reviewing_annotate(v, it.key, mp_str(it.value));
-    if (result->code && result->is_whole)
-        result_refuse(&v->r->result, (int)result->code, result->reason, "%s", result->message.data);
-    else if (result->code)
-        result_refuse(&v->r->result, (int)result->code, result->reason,
-                      "%s \"%s\" is forbidden: %s", r->kind->key, r->name, result->message.data);
+    if (result->code) refuse(v, result);
     policy_result_free(result);
 }
 

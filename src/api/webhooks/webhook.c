@@ -116,13 +116,32 @@ static void heed_failure(struct webhook *h, const char *what, const struct error
     reviewing_annotate(h->of, buf_str(&key), h->name);
 }
 
+void refusal_put(struct result *result, int http, const char *reason, const char *message,
+                 struct mp details, struct buf *out)
+{
+    enum {
+        PART_MAX = 64 << 10
+    }; /* of the message and of the details, which go to the master that was asked */
+    struct str text = str_of(message);
+    if (text.n > PART_MAX)
+        for (text.n = PART_MAX; (message[text.n] & 0xc0) == 0x80;) text.n--;
+    mem_auto char *kept = mem_printf("%.*s%s", STR_ARGS(text), message[text.n] ? "..." : "");
+    result_refuse(result, http, reason, "%s", message);
+    buf_clear(out);
+    record_write(out, RECORD(FIELD_IF(str_is_utf8(text), FIELD_TEXT("message", kept)),
+                             FIELD_IF(details.type == MP_MAP && details.raw.n <= PART_MAX,
+                                      FIELD_VALUE("details", details))));
+}
+
 static void heed_refusal(struct webhook *h, const struct admission_answer *a)
 {
     struct str why = a->message.n ? a->message : a->reason;
     int code = a->code < DENIAL_CODE_LEAST || a->code > 599 ? DENIAL_CODE_LEAST : a->code;
-    result_refuse(&h->result, code, a->reason.n && a->reason.n < 64 ? istr_get(a->reason) : "",
-                  "admission webhook \"%.*s\" denied the request%s%.*s", STR_ARGS(h->name),
-                  why.n ? ": " : " without explanation", STR_ARGS(why));
+    mem_auto char *message =
+        mem_printf("admission webhook \"%.*s\" denied the request%s%.*s", STR_ARGS(h->name),
+                   why.n ? ": " : " without explanation", STR_ARGS(why));
+    refusal_put(&h->result, code, a->reason.n && a->reason.n < 64 ? istr_get(a->reason) : "",
+                message, a->details, &h->refusal);
 }
 
 static void note_words(struct webhook *h, const struct admission_answer *a)

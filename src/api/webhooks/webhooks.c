@@ -41,11 +41,16 @@ static void reviewing_finish(struct reviewing *v)
 {
     struct review *r = v->r;
     if (v->warnings.count + v->annotations.count + v->changers.count + v->refusers.count)
-        r->notes = RECORD_DOC(FIELD_LIST("warnings", &v->warnings),
-                              FIELD_MAP("annotations", FIELD_PAIRS(&v->annotations)),
-                              FIELD_LIST("changedBy", &v->changers),
-                              FIELD_LIST("refusedBy", &v->refusers));
-    for (size_t i = 0; i < v->count; i++) callee_call_free(&v->list[i].call);
+        r->notes =
+            RECORD_DOC(FIELD_LIST("warnings", &v->warnings),
+                       FIELD_MAP("annotations", FIELD_PAIRS(&v->annotations)),
+                       FIELD_LIST("changedBy", &v->changers), FIELD_LIST("refusedBy", &v->refusers),
+                       FIELD_IF(v->refusal.len, FIELD_VALUE("refusal", &v->refusal)));
+    for (size_t i = 0; i < v->count; i++) {
+        callee_call_free(&v->list[i].call);
+        buf_free(&v->list[i].refusal);
+    }
+    buf_free(&v->refusal);
     record_list_free(&v->warnings);
     record_list_free(&v->annotations);
     record_list_free(&v->changers);
@@ -63,7 +68,10 @@ static void reviewing_end(struct reviewing *v)
     struct error err = {0};
     for (size_t i = 0; i < v->count; i++) {
         if (v->list[i].result.http < 400) continue;
-        if (r->result.http < 400) r->result = v->list[i].result;
+        if (r->result.http < 400) {
+            r->result = v->list[i].result;
+            buf_append(&v->refusal, v->list[i].refusal.data, v->list[i].refusal.len);
+        }
         reviewing_name(&v->refusers, "webhook", v->list[i].name);
     }
     if (r->result.http < 400 && v->subject.changed &&

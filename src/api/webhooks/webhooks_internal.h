@@ -34,6 +34,7 @@ struct webhook {
     bool called, unreached;
     unsigned changes_seen; /* of the object, when it had answered */
     struct result result;  /* http >= 400: its refusal */
+    struct buf refusal;    /* what does not fit into that, from refusal_put */
 };
 
 struct reviewing {
@@ -47,6 +48,7 @@ struct reviewing {
     uint64_t deadline_ms;
     struct record_list warnings, annotations;
     struct record_list changers, refusers; /* "webhook NAME", "policy NAME" */
+    struct buf refusal;                    /* of the review's result, from refusal_put */
     void (*after_conversion)(struct reviewing *v);
     void (*done)(void *ctx, struct review *r);
     void *ctx;
@@ -63,6 +65,10 @@ void webhook_heed(struct webhook *h, const struct error *err);
 bool reviewing_selects(const struct reviewing *v, struct mp match);
 /* Notes an annotation of the audit: "failed-open.validating.webhook.admission.k8s.io/round_0_index_2". */
 void reviewing_annotate(struct reviewing *v, struct str key, struct str value);
+
+/* Refuses in `result`, and writes the whole message and the details of the Status to `out`, for the review's notes. */
+void refusal_put(struct result *result, int http, const char *reason, const char *message,
+                 struct mp details, struct buf *out);
 
 /* Adds a "webhook" or "policy" to the changers or refusers, once. */
 void reviewing_name(struct record_list *list, const char *what, struct str name);

@@ -5,6 +5,7 @@
 
 #include "api/auth/audit.h"
 #include "api/auth/viewer.h"
+#include "api/encoding/status.h"
 #include "api/server/reply.h"
 #include "base/clock.h"
 #include "base/inbox.h"
@@ -224,13 +225,6 @@ static int refusal_code(int status)
     }
 }
 
-static void put_warning(const char *text, struct buf *headers)
-{
-    buf_puts(headers, "Warning: 299 - ");
-    json_write_str(str_of(text), headers);
-    buf_puts(headers, "\r\n");
-}
-
 static void asking_answer(struct request *r)
 {
     const struct asking *a = r->state;
@@ -254,7 +248,7 @@ static void asking_untraced(struct request *r, const char *why)
     buf_clear(&a->headers);
     buf_clear(&a->secrets);
     buf_clear(&a->moment);
-    put_warning(warning, &a->headers);
+    status_put_warning(str_of(warning), &a->headers);
     asking_send(a, r);
 }
 
@@ -285,7 +279,7 @@ static void warn_of_damage(struct str lines, struct buf *headers)
     for (struct str line; str_split(&lines, '\n', &line);) {
         if (!line.n) continue;
         mem_auto char *text = mem_printf("left out: %.*s", STR_ARGS(line));
-        put_warning(text, headers);
+        status_put_warning(str_of(text), headers);
     }
 }
 
@@ -305,7 +299,7 @@ static void say_not_kept(struct asking *a, struct past_log *log)
                    text.len ? "; " : "", time);
     }
     if (!text.len) return;
-    put_warning(text.data, &a->headers);
+    status_put_warning(str_of(text.data), &a->headers);
     buf_puts(&json, "{\"notKept\":");
     json_write_str(buf_str(&text), &json);
     buf_putc(&json, ',');

@@ -70,6 +70,26 @@ static void every_used_code_has_a_reason(void **state)
         assert_true(strlen(status_reason(codes[i])) > 0);
 }
 
+static void an_invalid_object_always_has_a_cause(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"Job.batch \"j\" is invalid: spec.selector: Required value",
+         "{\"message\":\"Required value\",\"field\":\"spec.selector\"}"},
+        {"Job.batch \"j\" is invalid: [a: one, b: two]", "{\"message\":\"[a: one, b: two]\"}"},
+        {"pods \"p\" is forbidden: no owner", "{\"message\":\"no owner\"}"},
+        {"admission webhook \"w\" denied: Pod \"p\" is invalid: x",
+         "{\"message\":\"admission webhook \\\"w\\\" denied: Pod \\\"p\\\" is invalid: x\"}"},
+        {"cut \xc3", "{\"message\":\"cut \\ufffd\"}"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        buf_auto struct buf json = BUF_INIT, wanted = BUF_INIT;
+        status_put(&(struct status){.code = 422, .message = cases[i][0]}, &json);
+        buf_printf(&wanted, "\"details\":{\"causes\":[%s]}", cases[i][1]);
+        if (!strstr(json.data, wanted.data)) fail_msg("%s", json.data);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -78,6 +98,7 @@ int main(void)
         cmocka_unit_test(a_busy_master_sends_retry_after),
         cmocka_unit_test(several_causes_are_put_in_brackets),
         cmocka_unit_test(every_used_code_has_a_reason),
+        cmocka_unit_test(an_invalid_object_always_has_a_cause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

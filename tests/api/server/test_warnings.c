@@ -31,11 +31,22 @@ static void many_warnings_end_after_the_first_ones(void **state)
     buf_free(&r.headers);
 }
 
+static void a_warning_is_a_quoted_string_of_http(void **state)
+{
+    (void)state;
+    struct request r = {0};
+    reply_warn(&r, STR("é <= 5 && \"a\\b\"\r\nSet-Cookie: x"));
+    assert_string_equal(r.headers.data,
+                        "Warning: 299 - \"é <= 5 && \\\"a\\\\b\\\"\\\\x0d\\\\nSet-Cookie: x\"\r\n");
+    buf_free(&r.headers);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(long_warnings_are_cut_between_characters),
         cmocka_unit_test(many_warnings_end_after_the_first_ones),
+        cmocka_unit_test(a_warning_is_a_quoted_string_of_http),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
