@@ -284,7 +284,7 @@ class Callers(ClusterTest):
         commands += [("past", *words, *access) for words in (
             ("changes",), ("changes", "-o", "json"), ("changes", "-o", "yaml"), ("blame", "cm/m"),
             ("why", "pod/p"), ("diff", "--since", since), ("what-broke",), ("audit", "--user", user),
-            ("trail", "--user", user),
+            ("trail", "--user", user), ("trail", "--user", "kubernetes-admin"),
             ("search", "carol"), ("restore", f"role/{text}", "--dry-run"),
             ("restore", f"role/{text}", "--dry-run", "-o", "yaml"), ("undo", "--since", since, "--dry-run"))]
         for words in commands:

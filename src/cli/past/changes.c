@@ -1,5 +1,6 @@
 /* logship past changes and logship past audit: what was changed, field by field. */
 #include "base/mem.h"
+#include "cli/options/print.h"
 #include "cli/past/ask/past_list.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/pager.h"
@@ -83,9 +84,9 @@ static void say_nothing_found(const struct changes_args *w, struct mp list)
 {
     const char *ns = past_cli_namespace(&w->past, &w->target);
     const char *user = w->user ? w->user : w->people ? "people" : NULL;
-    fprintf(stderr, "No changes%s%s found%s%s%s.\n", user ? " by " : "", user ? user : "",
-            ns ? " in the namespace " : "", ns ? ns : "",
-            mp_get(list, "notKept").type == MP_STR ? ", in the past that is kept" : "");
+    print_line(stderr, "No changes%s%s found%s%s%s.", user ? " by " : "", user ? user : "",
+               ns ? " in the namespace " : "", ns ? ns : "",
+               mp_get(list, "notKept").type == MP_STR ? ", in the past that is kept" : "");
 }
 
 /* One edit of a Deployment has dozens. */

@@ -1,4 +1,5 @@
 /* logship past access and logship past trail: what people did beside changes, and under other names. */
+#include "cli/options/print.h"
 #include "cli/past/ask/past_list.h"
 #include "cli/past/ask/unrecorded.h"
 #include "cli/past/past.h"
@@ -119,11 +120,12 @@ static int trail_run(struct deeds_args *w, char **words, int count, struct error
     bool any = mp_get(answer, "items").count;
     if (!printed && (any || mp_get(answer, "steps").count > 1)) show_deeds(w, answer, trail_put);
     if (!printed && !any)
-        fprintf(stderr, "Nothing found that %s did%s.\n", w->user,
-                mp_get(answer, "notKept").type == MP_STR
-                    ? ", as far as the log reaches. 'past audit --user' also has the changes that "
-                      "are kept longer"
-                    : "");
+        print_line(
+            stderr, "Nothing found that %s did%s.", w->user,
+            mp_get(answer, "notKept").type == MP_STR
+                ? ", as far as the log reaches. 'past audit --user' also has the changes that "
+                  "are kept longer"
+                : "");
     say_steps_left_out(answer);
     say_what_is_left_out(w, answer);
     past_cli_say_unrecorded(&w->past,
