@@ -1,4 +1,4 @@
-/* Creates the default roles and their bindings where they are missing, and keeps the rules of
+/* Creates the default roles and their bindings where they are missing or were deleted, and keeps the rules of
  * aggregated cluster roles (admin, edit, view and those of users): all rules of the cluster roles
  * that they select.
  *
@@ -7,6 +7,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/default_roles.h"
+#include "actors/volumes/claims.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "proto/object/edit.h"
@@ -14,6 +15,22 @@
 #include "proto/selector/selector.h"
 
 #include <stdlib.h>
+
+#define AUTOUPDATE "rbac.authorization.kubernetes.io/autoupdate"
+
+/* A deleted default comes back after this time. So a client that deletes one in order to create its own, which is the
+ * only way to change the role of a binding, comes first, and one that deletes it again and again causes few writes. */
+enum { RESTORE_AFTER_MS = 3000 };
+
+struct default_role {
+    uint64_t restore_at_ms;
+    char key[]; /* from put_key */
+};
+
+struct roles_controller {
+    struct reconciler reconciler;
+    struct map defaults; /* of struct default_role */
+};
 
 /* --- aggregated cluster roles --- */
 
@@ -91,6 +108,47 @@ static void reconcile_aggregated_roles(struct reconciler *r, struct work_item *i
 
 /* --- default roles --- */
 
+static struct map *defaults_of(struct reconciler *r)
+{
+    return &container_of(r, struct roles_controller, reconciler)->defaults;
+}
+
+static void put_key(const struct kind *kind, istr ns, struct str name, struct buf *out)
+{
+    buf_printf(out, "%s/%s/%.*s", kind->key, ns ? ns : "", STR_ARGS(name));
+}
+
+/* NULL: this object is none of the defaults. */
+static struct default_role *find_default_role(struct reconciler *r, const struct kind *kind,
+                                              istr ns, struct str name)
+{
+    buf_auto struct buf key = BUF_INIT;
+    if (kind != kind_role && kind != kind_clusterrole && kind != kind_binding &&
+        kind != kind_clusterbinding)
+        return NULL;
+    put_key(kind, ns, name, &key);
+    return map_get(defaults_of(r), key.data, key.len);
+}
+
+static void note_default_role(void *ctx, const struct kind *kind, istr ns, struct str name)
+{
+    buf_auto struct buf key = BUF_INIT;
+    put_key(kind, ns, name, &key);
+    struct default_role *d = mem_zalloc(sizeof *d + key.len);
+    memcpy(d->key, key.data, key.len);
+    mem_free(map_put(defaults_of(ctx), d->key, key.len, d));
+}
+
+/* One that its owner has taken over stays deleted while this master leads, as in Kubernetes until a restart. */
+static void restore_if_default(struct reconciler *r, const struct object *removed, uint64_t cause)
+{
+    const struct ident *id = removed->id;
+    struct default_role *d = find_default_role(r, id->kind, id->ns, object_name(removed));
+    if (!d || str_is(object_annotation(removed, AUTOUPDATE), "false")) return;
+    d->restore_at_ms = controller_now_ms(r->system) + RESTORE_AFTER_MS;
+    work_queue_add(&r->queue, id->kind, id->ns, object_name(removed), cause);
+}
+
 static void reconcile_default_role(struct reconciler *r, struct work_item *item)
 {
     struct str name = work_item_name(item);
@@ -98,6 +156,11 @@ static void reconcile_default_role(struct reconciler *r, struct work_item *item)
         item->ns ? world_get(r->world, kind_namespace, NULL, istr_str(item->ns)) : NULL;
     if (item->ns && (!ns || ns->deleted_s)) return;
     if (world_get(r->world, item->kind, item->ns, name)) return;
+    const struct default_role *d = find_default_role(r, item->kind, item->ns, name);
+    if (d && d->restore_at_ms > r->queue.now_ms) {
+        work_item_requeue_at(item, d->restore_at_ms);
+        return;
+    }
     work_item_send(item, work_item_create(item, item->kind, item->ns, name,
                                           default_role_body(item->kind, item->ns, name)));
 }
@@ -121,6 +184,7 @@ static void add_default_role_of_namespace(void *ctx, const struct kind *kind, is
 static void roles_changed(struct reconciler *r, const struct change *change)
 {
     const struct object *any = change_object(change);
+    if (!change->after) restore_if_default(r, any, change->revision);
     if (any->id->kind == kind_clusterrole)
         work_queue_add(&r->queue, kind_clusterrole, NULL, STR(""), change->revision);
     else if (any->id->kind == kind_namespace && !change->before)
@@ -143,9 +207,25 @@ static void roles_reconcile(struct reconciler *r, struct work_item *item)
         reconcile_aggregated_roles(r, item);
 }
 
+static void roles_init(struct reconciler *r, const struct controller_times *times)
+{
+    (void)times;
+    default_roles_each(note_default_role, r);
+}
+
+static void roles_free(struct reconciler *r)
+{
+    struct default_role *d;
+    for (size_t i = 0; (d = map_next(defaults_of(r), &i));) mem_free(d);
+    map_free(defaults_of(r));
+}
+
 static const struct reconciler_type roles_type = {.name = "roles",
                                                   .user = "system:apiserver",
+                                                  .size = sizeof(struct roles_controller),
                                                   .items_per_turn = 200,
+                                                  .init = roles_init,
+                                                  .free = roles_free,
                                                   .changed = roles_changed,
                                                   .add_all = roles_add_all,
                                                   .reconcile = roles_reconcile};
