@@ -60,9 +60,10 @@ struct node_stream {
     struct request *request;
     struct record_set *records;
     struct record_reader reader;
-    uint64_t since;                                                 /* as the node asked */
-    bool whole;                                                     /* it gets everything */
-    bool begun;                                                     /* the answer has begun */
+    struct viewer *viewer; /* of a client that is no node; NULL: it gets all records */
+    uint64_t since;        /* as the node asked */
+    bool whole;            /* it gets everything */
+    bool begun;            /* the answer has begun */
     enum { QUORUM_UNASKED, QUORUM_ASKED, QUORUM_CONFIRMED } quorum; /* is there such a revision? */
     bool behind;        /* the node reads more slowly than it is told */
     uint64_t revision;  /* of the last REVISION record */

@@ -1,6 +1,8 @@
 /* The streams of nodes. */
 #include "api/network/network_feed.h"
 
+#include "api/auth/authorize.h"
+#include "api/auth/viewer.h"
 #include "api/network/handlers.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
@@ -23,6 +25,7 @@ static void stream_free(void *state)
 {
     struct node_stream *s = state;
     list_remove(&s->link);
+    viewer_free(s->viewer);
     mem_free(s);
 }
 
@@ -46,12 +49,27 @@ static void stream_put_revision(struct node_stream *s, struct buf *out)
     s->spoken_ms = now_ms;
 }
 
+/* Leaves only the records about objects that the client may list. */
+static void stream_filter(const struct viewer *viewer, struct buf *records)
+{
+    struct network_record r;
+    size_t kept = 0, used;
+    for (struct str rest = buf_str(records); network_record_read(rest, &r, &used, NULL) > 0;
+         rest.p += used, rest.n -= used) {
+        const struct kind *kind = network_kind_of(r.type);
+        if (!kind || !viewer_may_read(viewer, kind, r.ns, r.name)) continue;
+        memmove(records->data + kept, rest.p, used);
+        kept += used;
+    }
+    records->len = kept;
+}
+
 static void stream_tell(struct node_stream *s)
 {
     struct http_exchange *x = s->request->x;
     const struct record_index *index = &s->records->index;
     buf_auto struct buf piece = BUF_INIT;
-    if (record_index_lost(index, &s->reader)) {
+    if (record_index_lost(index, &s->reader) || !viewer_is_ready(s->viewer)) {
         node_stream_end(s); /* the node asks again, and gets everything */
         return;
     }
@@ -59,6 +77,7 @@ static void stream_tell(struct node_stream *s)
     while (s->behind && http_stream_queued(x) < STREAM_AHEAD) {
         buf_clear(&piece);
         s->behind = !record_index_read(index, &s->reader, STREAM_PIECE, &piece);
+        if (s->viewer) stream_filter(s->viewer, &piece);
         if (!s->behind) stream_put_revision(s, &piece);
         http_stream_write(x, piece.data, piece.len);
         s->records->feed->told_bytes += piece.len;
@@ -153,6 +172,7 @@ void serve_network(struct request *r)
     }
     struct node_stream *s = mem_new(struct node_stream);
     s->request = r;
+    s->viewer = authorize_node(r).n ? NULL : viewer_new(r);
     s->records = &r->api->network->record_sets[kinds.n > 0];
     s->since = revision;
     s->whole = !revision;

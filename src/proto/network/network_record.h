@@ -50,6 +50,8 @@ bool node_is_ingress_proxy(const struct object *node);
 
 /* The type of the records about objects of this kind, or 0: nodes need none. */
 enum network_type network_type_of(const struct kind *kind);
+const struct kind *
+network_kind_of(enum network_type type); /* NULL: its records are about no object */
 /* Appends the record of the object; `o` NULL or without interest for nodes: a record without body,
  * about the object that `id` names. */
 void network_record_write(const struct ident *id, const struct object *o, struct buf *out);

@@ -250,6 +250,13 @@ enum network_type network_type_of(const struct kind *kind)
     return gateway < GATEWAY_KINDS ? NETWORK_GATEWAY_CLASS + gateway : 0;
 }
 
+const struct kind *network_kind_of(enum network_type type)
+{
+    if (type >= NETWORK_GATEWAY_CLASS && type <= NETWORK_GRANT)
+        return gateway_kind((enum gateway_kind)(type - NETWORK_GATEWAY_CLASS));
+    return type < NETWORK_TYPES && writers[type].kind ? *writers[type].kind : NULL;
+}
+
 static bool concerns_nodes(enum network_type type, const struct object *o)
 {
     if (type == NETWORK_SLICE) return !mp_is(doc_path(o->body, "addressType"), "FQDN");

@@ -1,5 +1,6 @@
 /* Nodes as clients of the API: their tokens, what they may read, and what they may write. */
 #include "api/local_roles.h"
+#include "proto/network/network_record.h"
 #include "proto/scalar/timefmt.h"
 
 #include "api/auth/credentials/account_claims.h"
@@ -498,11 +499,62 @@ static void a_proxy_may_read_the_certificates_of_ingresses(void **state)
     assert_int_equal(status_of(c, "n1", "GET", SECRETS "/cert"), 403);
 }
 
+/* The namespaces of the Services "seen" in the stream, up to its first revision. */
+static void assert_network_services(struct local_cluster *c, const char *token, const char *wanted)
+{
+    mem_auto char *header = mem_printf("Authorization: Bearer %s\r\n", token);
+    struct response *a = request_begin(c, "GET", "/logship/network", header, STR(""));
+    buf_auto struct buf names = BUF_INIT;
+    struct network_record r = {0};
+    buf_puts(&names, "");
+    for (size_t at = 0, used; r.type != NETWORK_REVISION;) {
+        assert_false(a->done);
+        if (at == a->body.len ||
+            network_record_read((struct str){a->body.data + at, a->body.len - at}, &r, &used,
+                                NULL) <= 0) {
+            uv_run(&c->loop, UV_RUN_ONCE);
+            continue;
+        }
+        at += used;
+        if (r.type == NETWORK_SERVICE && str_is(r.name, "seen"))
+            buf_printf(&names, " %.*s", STR_ARGS(r.ns));
+    }
+    response_free(c, a);
+    assert_string_equal(names.data, wanted);
+}
+
+static void others_than_nodes_see_of_the_network_what_they_may_list(void **state)
+{
+    struct local_cluster *c = *state;
+    static const char *const spaces[] = {"default", "kube-node-lease"};
+    for (size_t i = 0; i < COUNT_OF(spaces); i++) {
+        mem_auto char *path = mem_printf("/api/v1/namespaces/%s/services", spaces[i]);
+        ask(c, "root", "POST", path,
+            "{\"metadata\":{\"name\":\"seen\"},\"spec\":{\"ports\":[{\"port\":80}]}}");
+        assert_int_equal(last_response->status, 201);
+    }
+    local_create_json(
+        c, kind_clusterrole, NULL, "paths",
+        "{\"metadata\":{},\"rules\":[{\"verbs\":[\"get\"],\"nonResourceURLs\":[\"*\"]}]}");
+    local_create_json(c, kind_clusterrole, NULL, "services",
+                      "{\"metadata\":{},\"rules\":[{\"verbs\":[\"list\"],\"apiGroups\":[\"\"],"
+                      "\"resources\":[\"services\"]}]}");
+    local_bind(c, NULL, "paths", "paths", "User", "system:node:n1");
+    ask(c, "root", "GET", PODS, NULL); /* the roles have reached the API then */
+    assert_network_services(c, "n1", " default kube-node-lease");
+    assert_network_services(c, "alone", "");
+    local_bind(c, "default", "services", "services", "User", "system:node:n1");
+    ask(c, "root", "GET", PODS, NULL);
+    assert_network_services(c, "alone", " default");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_node_is_known_by_a_token_of_the_masters),
         cmocka_unit_test(no_token_is_taken_for_one_of_the_other_kind),
+        cmocka_unit_test_setup_teardown(others_than_nodes_see_of_the_network_what_they_may_list,
+                                        setup, local_teardown),
         TEST(a_node_may_read_what_its_pods_use),
         TEST(rights_end_with_the_pod),
         TEST(a_master_that_lags_behind_looks_again),
