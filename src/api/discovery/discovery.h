@@ -7,14 +7,12 @@
 #include "api/routing/definitions.h"
 #include "base/buf.h"
 
-enum { DISCOVERY_VERSIONS_MAX = 32 };
-
 struct discovery_group {
     const char *name;
-    int priority;                                 /* among the groups */
-    const char *versions[DISCOVERY_VERSIONS_MAX]; /* by preference */
-    int priorities[DISCOVERY_VERSIONS_MAX];       /* of these */
-    unsigned count;
+    int priority;          /* among the groups */
+    const char **versions; /* by preference */
+    int *priorities;       /* of these */
+    unsigned count, cap;
 };
 
 /* Everything that is served now. Refers to the definitions. */

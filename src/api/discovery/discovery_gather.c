@@ -40,7 +40,11 @@ static void gather_version(struct discovery_group *g, const char *version, int p
 {
     for (unsigned i = 0; i < g->count; i++)
         if (strcmp(g->versions[i], version) == 0) return;
-    if (g->count == DISCOVERY_VERSIONS_MAX) return;
+    if (g->count == g->cap) {
+        g->cap = g->cap ? 2 * g->cap : 4;
+        g->versions = mem_resize(g->versions, g->cap * sizeof *g->versions);
+        g->priorities = mem_resize(g->priorities, g->cap * sizeof *g->priorities);
+    }
     unsigned at = g->count++;
     for (; at > 0; at--) {
         int before = g->priorities[at - 1];
@@ -89,6 +93,10 @@ void discovery_gather(const struct definitions *definitions, const struct api_se
 
 void discovery_free(struct discovery *d)
 {
+    for (size_t i = 0; i < d->group_count; i++) {
+        mem_free(d->groups[i].versions);
+        mem_free(d->groups[i].priorities);
+    }
     mem_free(d->all);
     mem_free(d->groups);
 }

@@ -31,6 +31,26 @@ static void define(struct local_cluster *c)
     assert_int_equal(last_response->status, 201);
 }
 
+static void discovery_has_all_versions_of_a_group(void **state)
+{
+    struct local_cluster *c = *state;
+    buf_auto struct buf json = BUF_INIT;
+    buf_puts(&json,
+             "{\"metadata\":{\"name\":\"crons.example.com\"},\"spec\":{\"group\":\"example.com\","
+             "\"scope\":\"Namespaced\",\"names\":{\"plural\":\"crons\",\"kind\":\"Cron\"},"
+             "\"versions\":[");
+    for (unsigned i = 1; i <= 100; i++)
+        buf_printf(&json, "{\"name\":\"v%u\",\"served\":true,\"storage\":%s," SCHEMA "}%s", i,
+                   i == 1 ? "true" : "false", i < 100 ? "," : "]}}");
+    request(c, "POST", CRDS, json.data);
+    assert_int_equal(last_response->status, 201);
+    establish(c);
+    struct mp versions = mp_get(request(c, "GET", "/apis/example.com", NULL), "versions");
+    assert_int_equal(versions.count, 100);
+    assert_text(mp_at(versions, 0), "version", "v100");
+    assert_text(mp_at(versions, 99), "version", "v1");
+}
+
 static void put(struct local_cluster *c, const char *name)
 {
     mem_auto char *body = mem_printf("{\"metadata\":{\"name\":\"%s\"},\"spec\":{}}", name);
@@ -318,6 +338,7 @@ int main(void)
         TEST(a_watch_ends_when_its_definition_changes),
         TEST(a_watch_reads_the_log),
         TEST(discovery_prefers_the_stable_version),
+        TEST(discovery_has_all_versions_of_a_group),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
