@@ -3,7 +3,11 @@
 #include "base/files.h"
 #include "base/mem.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdint.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 /* --- encodings --- */
 
@@ -52,10 +56,38 @@ void text_decode(struct buf *text)
     *text = decoded;
 }
 
+/* Pipes and devices have no size, so the limit is also checked while reading. */
+int text_file_read_bytes(const char *path, size_t max, struct buf *out, struct error *err)
+{
+    enum { PIECE = 4096 };
+    struct stat st;
+    size_t begin = out->len;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return files_errno(err, "open", path);
+    bool fits = fstat(fd, &st) || !S_ISREG(st.st_mode) || (uint64_t)st.st_size <= max;
+    ssize_t n = 1;
+    while (fits && (n > 0 || (n < 0 && errno == EINTR))) {
+        n = read(fd, buf_reserve(out, PIECE), PIECE);
+        if (n > 0) out->len += (size_t)n;
+        fits = out->len - begin <= max;
+    }
+    int rc = n < 0 ? files_errno(err, "read", path) : 0;
+    close(fd);
+    if (!fits) {
+        out->len = begin;
+        rc = error_set(
+            err, E_TOOBIG,
+            "%s is larger than %zu MiB, the limit for such a file: check that it is the right one",
+            path, max >> 20);
+    }
+    buf_puts(out, "");
+    return rc;
+}
+
 int text_file_read(const char *path, struct buf *out, struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
-    int rc = files_read_all(path, &text, err);
+    int rc = text_file_read_bytes(path, TEXT_FILE_MAX, &text, err);
     if (rc) return rc;
     text_decode(&text);
     buf_append(out, text.len ? text.data : "", text.len);

@@ -7,7 +7,12 @@
 #include "base/error.h"
 #include "base/str.h"
 
-/* Appends the file's text without its mark, in UTF-8 if there was one, and a NUL that is not counted. */
+enum { TEXT_FILE_MAX = 64 << 20 };
+
+/* Appends the bytes of a file, a pipe or a device, and a NUL that is not counted. E_TOOBIG: more than `max`. */
+int text_file_read_bytes(const char *path, size_t max, struct buf *out, struct error *err);
+/* Appends the file's text without its mark, in UTF-8 if there was one, and a NUL that is not counted. E_TOOBIG: it has
+ * more than TEXT_FILE_MAX bytes. */
 int text_file_read(const char *path, struct buf *out, struct error *err);
 /* The same for a text that was read already. */
 void text_decode(struct buf *text);

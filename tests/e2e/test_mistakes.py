@@ -275,6 +275,23 @@ class Masters(Story):
             self.assertEqual(status, 1, said)
             self.assertIn("/nowhere/file: No such file", said, option)
 
+    def test_files_without_an_end_are_refused(self):
+        c = self.cluster()
+        huge = c.dir / "huge"
+        huge.touch()
+        os.truncate(huge, 8 << 30)
+        commands = [("status", "--kubeconfig", huge), ("past", "changes", "--kubeconfig", "/dev/zero"),
+                    ("past", "drift", "-f", huge, "--kubeconfig", c.kubeconfig),
+                    ("past", "changes", "--client-key", "/dev/zero", "--kubeconfig", c.kubeconfig)]
+        for words in commands:
+            self.assertIn("is larger than 64 MiB", run(*words)[1], words)
+        master = self.command(c, "m1")
+        for option in ("--ca", "--cert", "--key", "--tokens", "--join-tokens", "--account-key", "--audit-policy-file"):
+            for file in huge, "/dev/zero":
+                words = master + ([option, "", "--audit-log-path", "-"] if "audit" in option else [])
+                words[words.index(option) + 1] = file
+                self.assertIn(f"{file} is larger than 64 MiB", run(*words)[1], option)
+
     def test_a_seal_key_of_another_size_is_refused_except_where_it_was_used(self):
         c = self.cluster()
         c.call("POST", "/api/v1/namespaces/default/secrets",

@@ -2,6 +2,7 @@
 
 #include "base/arena.h"
 #include "base/mem.h"
+#include "base/text_file.h"
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
 #include "proto/codec/yaml.h"
@@ -43,7 +44,9 @@ int kubeconfig_add(struct kubeconfig *k, struct str text, const char *path, stru
     struct str first = {0};
     buf_auto struct buf packed = BUF_INIT;
     yaml_documents_next(&text, &first); /* kubectl, too, reads only the first document */
-    int rc = yaml_parse(first.p ? first.p : "", first.n, &packed, err);
+    const struct yaml_source source = {.text = first.p ? first : STR(""),
+                                       .size_max = TEXT_FILE_MAX};
+    int rc = yaml_parse_source(&source, &packed, err);
     if (rc) return error_wrap(err, rc, "%s", path);
     enum mp_type type = mp_read_buf(&packed).type;
     if (type != MP_MAP && type != MP_NIL)

@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/text_file.h"
 #include "cli/commands/log_source.h"
 #include "cli/fork/from_server.h"
 #include "master/backup/backup_folder.h"
@@ -27,9 +28,13 @@ static int load_capsule(const char *path, struct capsule **out, struct error *er
 {
     struct stat st;
     buf_auto struct buf file = BUF_INIT;
-    if (stat(path, &st) == 0 && st.st_size > 4 * (off_t)CAPSULE_BYTES_MAX)
+    bool regular = stat(path, &st) == 0 && S_ISREG(st.st_mode);
+    size_t max =
+        (regular ? 4 : 1) *
+        (size_t)CAPSULE_BYTES_MAX; /* a pipe is read up to the limit before it is refused */
+    if (regular && (uint64_t)st.st_size > max)
         return error_set(err, E_TOOBIG, "%s is too large for a capsule", path);
-    int rc = files_read_all(path, &file, err);
+    int rc = text_file_read_bytes(path, max, &file, err);
     if (rc) return rc;
     rc = capsule_read(buf_str(&file), out, err);
     return rc ? error_wrap(err, rc, "%s", path) : 0;

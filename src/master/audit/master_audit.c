@@ -8,6 +8,8 @@
 #include "master/audit/audit_file.h"
 #include "master/audit/audit_webhook.h"
 
+#include <sys/stat.h>
+
 enum { LOOK_MS = 5000, BACKENDS = 2, LOG_BYTES_MAX = 100 << 20 };
 
 struct master_audit {
@@ -86,8 +88,11 @@ struct audit_trail *master_audit_trail(const struct master_audit *a)
 /* Uses a changed policy. False: it is wrong, and `err` says why until the file changes again. */
 static bool follow_policy(struct master_audit *a, struct error *err)
 {
-    bool changed;
-    int rc = read_policy(a, &changed, err);
+    bool changed = false;
+    struct stat st;
+    bool is_pipe = stat(a->policy_file, &st) == 0 &&
+                   S_ISFIFO(st.st_mode); /* reading it again would wait for ever */
+    int rc = is_pipe ? 0 : read_policy(a, &changed, err);
     if (!rc && changed) trace_info("audit", "uses the changed policy of %s", a->policy_file);
     if (!rc && a->is_wrong) *err = a->why;
     return !rc && !a->is_wrong;

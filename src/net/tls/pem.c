@@ -21,23 +21,26 @@ static bool is_read_once(const char *path)
     return stat(path, &st) == 0 && !S_ISREG(st.st_mode);
 }
 
-void pem_file_open(struct pem_file *f, const char *path)
+int pem_file_open(struct pem_file *f, const char *path, struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
     *f = (struct pem_file){path, -1, ""};
-    if (!path || files_read_all(path, &text, NULL)) return;
+    struct error why;
+    int rc = path ? text_file_read_bytes(path, TEXT_FILE_MAX, &text, &why) : E_NOTFOUND;
+    if (rc) return rc == E_TOOBIG ? error_set(err, rc, "%s", why.text) : 0;
     size_t length = text.len;
     text_decode(&text);
-    if (text.len == length && !is_read_once(path)) return; /* OpenSSL reads it as it is */
+    if (text.len == length && !is_read_once(path)) return 0; /* OpenSSL reads it as it is */
     int fd = memfd_create("pem", MFD_CLOEXEC);
-    if (fd < 0) return;
+    if (fd < 0) return 0;
     if (files_write_at(fd, text.data, text.len, 0)) {
         close(fd);
-        return;
+        return 0;
     }
     f->fd = fd;
     snprintf(f->copy, sizeof f->copy, "/proc/self/fd/%d", fd);
     f->path = f->copy;
+    return 0;
 }
 
 void pem_file_close(struct pem_file *f)
@@ -49,7 +52,7 @@ void pem_file_close(struct pem_file *f)
 int pem_read(const char *path, X509 **cert, EVP_PKEY **key, struct error *err)
 {
     struct pem_file file;
-    pem_file_open(&file, path);
+    if (pem_file_open(&file, path, err)) return E_TOOBIG;
     BIO *in = BIO_new_file(file.path, "r");
     pem_file_close(&file);
     if (!in) return tls_file_error(err, path, "certificate or key");

@@ -14,7 +14,8 @@ struct pem_file {
     int fd; /* of the copy, or -1 */
     char copy[32];
 };
-void pem_file_open(struct pem_file *f, const char *path);
+/* E_TOOBIG: the file must not be read. Other failures show when OpenSSL opens the path. */
+int pem_file_open(struct pem_file *f, const char *path, struct error *err);
 void pem_file_close(struct pem_file *f);
 /* Reads a certificate and a private key; either may be NULL. */
 int pem_read(const char *path, X509 **cert, EVP_PKEY **key, struct error *err);

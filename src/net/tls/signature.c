@@ -36,7 +36,7 @@ int signature_key_load_private(struct signature_key **out, const char *file, str
 int signature_key_load_public(struct signature_key **out, const char *file, struct error *err)
 {
     struct pem_file given;
-    pem_file_open(&given, file);
+    if (pem_file_open(&given, file, err)) return E_TOOBIG;
     BIO *in = BIO_new_file(given.path, "r");
     pem_file_close(&given);
     EVP_PKEY *pair = in ? PEM_read_bio_PUBKEY(in, NULL, NULL, NULL) : NULL;

@@ -134,9 +134,10 @@ static int tls_load_pair(SSL_CTX *ctx, const char *cert_file, const char *key_fi
 {
     struct pem_file cert, key;
     int rc = 0;
-    pem_file_open(&cert, cert_file);
-    pem_file_open(&key, key_file);
-    if (SSL_CTX_use_certificate_chain_file(ctx, cert.path) != 1)
+    if (pem_file_open(&cert, cert_file, err)) return E_TOOBIG;
+    if (pem_file_open(&key, key_file, err))
+        rc = E_TOOBIG;
+    else if (SSL_CTX_use_certificate_chain_file(ctx, cert.path) != 1)
         rc = tls_file_error(err, cert_file, "certificate");
     else if (SSL_CTX_use_PrivateKey_file(ctx, key.path, SSL_FILETYPE_PEM) != 1)
         rc = ERR_GET_REASON(ERR_peek_last_error()) == X509_R_KEY_VALUES_MISMATCH
@@ -151,7 +152,7 @@ static int tls_load_pair(SSL_CTX *ctx, const char *cert_file, const char *key_fi
 static int tls_load_ca(SSL_CTX *ctx, const char *ca_file, struct error *err)
 {
     struct pem_file ca;
-    pem_file_open(&ca, ca_file);
+    if (pem_file_open(&ca, ca_file, err)) return E_TOOBIG;
     bool loaded = SSL_CTX_load_verify_locations(ctx, ca.path, NULL) == 1;
     STACK_OF(X509_NAME) *names = loaded ? SSL_load_client_CA_file(ca.path) : NULL;
     pem_file_close(&ca);

@@ -56,11 +56,16 @@ static int reader_next(struct yaml_reader *r)
                           r->parser.problem ? r->parser.problem : "malformed YAML");
 }
 
+static int source_check_size(const struct yaml_source *source, size_t size, struct error *err)
+{
+    size_t max = source->size_max ? source->size_max : JSON_BODY_MAX;
+    return size <= max ? 0 : error_set(err, E_TOOBIG, "the document is larger than %zu bytes", max);
+}
+
 static int reader_count_bytes(struct yaml_reader *r, size_t bytes)
 {
     r->spent += bytes;
-    if (r->spent <= JSON_BODY_MAX) return 0;
-    return error_set(r->err, E_TOOBIG, "the document is larger than %d bytes", JSON_BODY_MAX);
+    return source_check_size(r->source, r->spent, r->err);
 }
 
 static struct str reader_text(const struct yaml_reader *r)
@@ -263,8 +268,7 @@ int yaml_parse_source(const struct yaml_source *source, struct buf *out, struct 
 {
     struct str text = source->text;
     size_t start = 0, before = out->len;
-    if (text.n > JSON_BODY_MAX)
-        return error_set(err, E_TOOBIG, "the document is larger than %d bytes", JSON_BODY_MAX);
+    if (source_check_size(source, text.n, err)) return E_TOOBIG;
     while (start < text.n && strchr(" \t\r\n", text.p[start]) && text.p[start]) start++;
     if (start < text.n && text.p[start] == '{' &&
         json_parse_noting(text.p, text.n, out, source->repeated, NULL) == 0)

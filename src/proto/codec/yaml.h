@@ -25,6 +25,7 @@ struct yaml_source {
     /* NULL: a key may occur once. Else its last value counts, and the first such keys are appended here: as by
      * json_parse_noting if the text is JSON, else each as a list of its line and its name. */
     struct buf *repeated;
+    size_t size_max; /* of the text and of the document; 0: that of a request's body */
 };
 int yaml_parse_source(const struct yaml_source *source, struct buf *out, struct error *err);
 

@@ -238,6 +238,21 @@ static void other_masters_of_a_cluster_have_the_same_authority(void **state)
     kubeconfig_free(f.files);
 }
 
+static void a_file_may_have_thousands_of_clusters(void **state)
+{
+    (void)state;
+    struct fixture f;
+    buf_auto struct buf text = BUF_INIT;
+    buf_puts(&text, CONTEXT USERS "token: a\nclusters:\n");
+    for (unsigned i = 0; i < 3000; i++)
+        buf_printf(&text, "- name: k%u\n  cluster: {certificate-authority-data: A%02000u}\n", i, i);
+    buf_puts(&text, "- name: k\n  cluster: {server: '" SERVER "'}\n");
+    assert_true(text.len > 6000000);
+    assert_int_equal(load(&f, buf_str(&text), "a", NULL), 0);
+    assert_string_equal(f.access.server, SERVER);
+    kubeconfig_free(f.files);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -250,6 +265,7 @@ int main(void)
         cmocka_unit_test(a_program_makes_the_token),
         cmocka_unit_test(urls_of_servers),
         cmocka_unit_test(other_masters_of_a_cluster_have_the_same_authority),
+        cmocka_unit_test(a_file_may_have_thousands_of_clusters),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
