@@ -43,7 +43,7 @@ void text_decode(struct buf *text)
     struct str s = {text->data, text->len};
     bool little = str_starts(s, "\xff\xfe"), big = str_starts(s, "\xfe\xff");
     size_t mark = little || big ? 2 : str_starts(s, "\xef\xbb\xbf") ? 3 : 0;
-    if (!mark) return;
+    if (!mark || !s.p) return;
     if (mark == 3) {
         buf_consume(text, mark);
         buf_puts(text, "");
