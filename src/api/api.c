@@ -90,7 +90,7 @@ int api_start(struct api **out, const struct api_options *options, struct error 
     list_init(&a->document_waits);
     const struct service_dialer_options way = {options->loop, options->home, options->gate,
                                                options->node_tls};
-    if (!options->gate->read_only) a->converter = converter_new(&way);
+    if (!options->gate->read_only) a->converter = converter_new(&way, options->webhook_failures);
     a->pod_policies = pod_policies_new();
     if (options->tls && !options->open_access) a->authorizer = authorizer_new(a);
     a->openapi = openapi_cache_new();

@@ -48,7 +48,7 @@ class Problem:
 
 def advised(place, name, about="", args=(), **options):
     """Waits until `logship status` fails and gives this advice in a line that matches the pattern `about`."""
-    pattern = re.escape(TEXTS[name]).replace(r"\{\}", "(.+?)") + r"(?=[.,]|$)"
+    pattern = re.escape(TEXTS[name]).replace(r"\{\}", "(.+?)") + r"(?=[.,] |$)"
 
     def printed():
         done = status(place, *args, **options)

@@ -3,6 +3,7 @@ import json
 import tempfile
 import time
 
+from advice import advised, until_well
 from cluster import ClusterTest, kubectl_current, replica_set, until
 from extension_server import DEMO, GROUP, ExtensionServer, api_service, make_certificate
 
@@ -62,6 +63,12 @@ class Aggregation(ClusterTest):
             self.assertEqual([h for h in answer["headers"] if h[0].startswith("x-remote-")],
                              [["x-remote-user", "kubernetes-admin"], ["x-remote-group", "system:masters"],
                               ["x-remote-group", "system:authenticated"]])
+
+    def test_status_names_an_api_that_is_not_available(self):
+        self.remove_later("v1.gone.example.com")
+        self.register("gone.example.com", "v1", service="gone", reason="ServiceNotFound")
+        advised(self.cluster, "REPAIR_API_SERVICE", "v1.gone.example.com .* is not present").follow("kubectl delete")
+        until_well(self.cluster)
 
     def test_roles_decide_first(self):
         ann = {"Impersonate-User": "ann", "Impersonate-Extra-Example.com%2fteam": "blue"}

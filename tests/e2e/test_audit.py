@@ -2,12 +2,14 @@
 import http.server
 import json
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
 import tempfile
 import threading
 
+from advice import advised, status
 from cluster import LOGSHIP, ClusterTest, config_map, until
 from webhook_server import WebhookServer, configuration, patch
 
@@ -29,6 +31,7 @@ class Webhook(http.server.ThreadingHTTPServer):
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
         self.events, self.refused, self.works = [], 0, False
+        self.refusal = 503
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def handle_error(self, *args):
@@ -48,7 +51,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.server.events += body["items"]
         else:
             self.server.refused += 1
-        self.send_response(200 if self.server.works else 503)
+        self.send_response(200 if self.server.works else self.server.refusal)
         self.send_header("Content-Length", "0")
         self.end_headers()
 
@@ -164,6 +167,21 @@ class Audit(ClusterTest):
         until(lambda: not self.cluster.running("m1"))
         self.cluster.up()
 
+    def test_the_webhook_refuses_events_for_good(self):
+        def fill_a_batch():
+            connection = self.cluster.connect()
+            for _ in range(200):
+                connection.request("GET", MAPS)
+                connection.getresponse().read()
+            connection.close()
+        self.webhook.works, self.webhook.refusal = False, 400
+        fill_a_batch()
+        advised(self.cluster, "REPAIR_AUDIT_WEBHOOK", r"m1.*: its audit webhook has lost \d+ events: .* with 400")
+        self.webhook.works, self.webhook.refusal = True, 503
+        fill_a_batch()
+        until(lambda: "nodes are ready" in (shown := status(self.cluster).stdout)
+              and not re.search("(?m)^- m1.*audit webhook", shown))
+
     def test_a_changed_policy_is_used_without_a_restart(self):
         def level():
             audit_id = self.request("GET", MAPS, master=3)
@@ -174,6 +192,7 @@ class Audit(ClusterTest):
         self.policy.write_text(POLICY.replace("Metadata", "Metdata"))
         concerns = until(lambda: [text for text in self.cluster.status(3)["concerns"] if "audit policy" in text])
         self.assertIn("rules[2].level: 'Metdata' is no level", concerns[0])
+        advised(self.cluster, "CORRECT_AUDIT_POLICY")
         self.assertEqual(level(), "Request")
         self.policy.write_text(POLICY)
         until(lambda: level() == "RequestResponse")
@@ -196,6 +215,9 @@ class Audit(ClusterTest):
         errors = 'apiserver_audit_error_total{plugin="log"} '
         until(lambda: int(self.cluster.call("GET", "/metrics", master=2)[1].split(errors)[1].split()[0]) > 0)
         until(lambda: any("No space left on device" in text for text in self.cluster.status(2)["concerns"]))
+        advised(self.cluster, "REPAIR_AUDIT_FILE", "^- m2: ")
+        self.doCleanups()  # gives it a file that can be written
+        until(lambda: "No space left on device" not in str(self.cluster.status(2)["concerns"]))
 
     def test_wrong_options_are_refused_with_the_cure(self):
         wrong = self.folder / "wrong.yaml"

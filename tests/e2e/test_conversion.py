@@ -2,6 +2,7 @@
 import json
 import urllib.request
 
+from advice import advised, status as ask_status
 from cluster import ClusterTest, until
 from webhook_server import WebhookServer, configuration, patch
 
@@ -104,6 +105,17 @@ class Conversion(ClusterTest):
         self.assertEqual(self.cluster.call("DELETE", self.path("v2", "/s"))[1]["spec"]["host"], "a")
         self.assertEqual(self.change(self.path("v2", "/s"), {"metadata": {"finalizers": None}})["spec"]["host"], "a")
         self.assertEqual(self.cluster.call("GET", self.path("v1", "/s"))[0], 404)
+
+    def test_status_names_a_webhook_while_it_fails(self):
+        self.define()
+        self.old("s")
+        self.server.answers["convert"] = lambda request: b"no review"
+        self.assertEqual(self.cluster.call("GET", self.path("v2", "/s"), master=2)[0], 500)
+        problem = advised(self.cluster, "REPAIR_CONVERSION", f"of {self.plural}")
+        self.assertIn("clientConfig", problem.follow("kubectl get").stdout)
+        self.server.answers["convert"] = convert
+        self.cluster.get(self.path("v2", "/s"), master=2)
+        until(lambda: "nodes are ready" in (shown := ask_status(self.cluster).stdout) and self.plural not in shown)
 
     def test_a_list_is_one_call_and_selectors_see_the_clients_version(self):
         self.define()

@@ -7,6 +7,7 @@ import socket
 import unittest
 
 import hosts
+from advice import advised, until_well
 from cluster import until
 from machines import Machines, join_lines, make_keys
 
@@ -204,7 +205,8 @@ class Masters(MachinesTest):
         node.start("node")
         until(lambda: b.get("/api/v1/nodes/node"))
         until(lambda: api_endpoints(b) == {b.address, c.address})
-        self.assertIn("m4 takes the place of m1", a.set_up("join", b.token("--master")).stdout)
+        token, = join_lines(advised(b, "JOIN_AGAIN", "m1 is down").follow("logship token create").stdout)
+        self.assertIn("m4 takes the place of m1", a.set_up("join", token).stdout)
 
         c.address = self.machines.new_address()
         for _ in range(2):
@@ -228,7 +230,8 @@ class Masters(MachinesTest):
         self.assertEqual(b.call("POST", "/api/v1/namespaces", {"metadata": {"name": "kept"}})[0], 201)
         a.lose_disk()
         c.kill("master")
-        _, for_a, for_c = join_lines(b.set_up("init", "--restore", b.data / "m2", "--masters", 3).stdout)
+        restore = advised(b, "RESTORE_MAJORITY").command("logship init")
+        _, for_a, for_c = join_lines(b.set_up(*restore[1:], "--masters", 3).stdout)
         own = {"metadata": {"labels": {"rack": "7"}}, "spec": {"taints": [{"key": "own", "effect": "NoSchedule"}]}}
         before = b.call("PATCH", "/api/v1/nodes/a", own)[1]
         a.name = "node"
@@ -257,6 +260,44 @@ class Mistakes(MachinesTest):
 
     def wait_until_known(self, masters):
         until(lambda: all(f"//{one.address}:6443" in m.kubeconfig.read_text() for m in masters for one in masters))
+
+    def test_a_single_master_whose_disk_is_not_mounted(self):
+        a, = self.start("s")
+        a.kill()
+        (a.data / "m1").rename(a.data / "unmounted")
+        a.start("master")
+        directory = advised(a, "MOUNT_DISK").subject
+        self.assertNotIn("master add", a.admin("status", check=False).stdout)
+        a.kill()
+        shutil.rmtree(directory)
+        (a.data / "unmounted").rename(directory)
+        a.start("master")
+        until_well(a)
+
+    def test_a_kubeconfig_from_before_the_authority_was_retired(self):
+        a, _ = self.start("tu")
+        laptop = self.machines.add("laptop")
+        laptop.config.mkdir(parents=True)
+        shutil.copy(a.kubeconfig, laptop.kubeconfig)
+        for verb in ("rotate", "retire"):
+            a.admin("keys", verb, "ca")
+        self.assertNotIn("Start them", advised(laptop, "RENEW_KUBECONFIG").line)
+        shutil.copy(a.kubeconfig, laptop.kubeconfig)
+        until_well(laptop)
+
+    def test_nodes_that_have_not_reconnected_after_a_restore(self):
+        a, node = self.machines.add("v"), self.machines.add("w")
+        for m in (a, node):
+            self.addCleanup(m.kill)
+        for_nodes, = join_lines(a.set_up("init", "--no-node", "--master-arg=--node-grace-ms=600000").stdout)
+        node.set_up("join", for_nodes)
+        a.kill()
+        a.address = self.machines.new_address()
+        a.set_up("init", "--restore", a.data / "m1", "--no-node", "--master-arg=--node-grace-ms=600000")
+        problem = advised(a, "RECONNECT_NODES", "1 node has not reconnected .*: w")
+        self.assertIn("0 of 1 nodes are ready", a.admin("status", check=False).stdout)
+        node.set_up("join", *join_lines(problem.follow("logship token create").stdout))
+        until_well(a)
 
     def test_one_of_two_masters_moves(self):
         a, b = self.start("ab")
@@ -316,11 +357,12 @@ class Mistakes(MachinesTest):
         key = (a.config / "seal.key").read_bytes()
         until(lambda: a.get(SECRETS))
         (a.config / "seal.key").unlink()
-        until(lambda: "seal.key is missing" in a.admin("status", check=False).stdout)
+        advised(a, "PUT_KEY_BACK", "seal.key is missing")
         (a.config / "seal.key").write_bytes(bytes(range(32)))
         self.assert_refused(a.set_up(*restore, check=False), "lacks the key")
         self.assertEqual(a.pid("master"), pid)
         (a.config / "seal.key").write_bytes(key)
+        until(lambda: "seal.key is missing" not in str(a.get("/logship/status")["concerns"]))
         self.assertIn("keep earlier masters stopped", a.set_up(*restore).stdout)
         with socket.create_connection((a.address, 6443)) as plain:
             a.anonymous().wrap_socket(plain, server_hostname="balancer.example").close()

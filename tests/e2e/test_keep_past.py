@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
+from advice import advised, until_well
 from cluster import Cluster, config_map, until
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -197,6 +198,12 @@ class KeepPast(unittest.TestCase):
         self.restart("1s,gadget.example.com=1y", "m1")
         until(lambda: "Write gadgets.example.com there" in str(c.status()["concerns"]))
         c.get(f"/logship/at/{first - 1}{MAPS}")
+        right = advised(c, "CORRECT_RESOURCE").subject
+        self.restart("1y,gadgets.exmple.com=2y", "m1")
+        listed = advised(c, "DEFINE_RESOURCE", "gadgets.exmple.com").follow("kubectl get").stdout
+        self.assertIn(right, listed)
+        self.restart("1y,gadgets.example.com=2y", "m1")
+        until_well(c)
 
     def test_keyframes_that_are_lost_after_a_drop(self):
         c = self.start("--keep-past", "1s,people=forever", masters=1)
@@ -207,7 +214,15 @@ class KeepPast(unittest.TestCase):
         keyframes = c.dir / "m1" / "keyframes"
         until(lambda: len(list(keyframes.glob("*.mdb"))) > 1)
         c.kill("m1")
-        min(keyframes.glob("*.mdb")).unlink()
+        base = min(keyframes.glob("*.mdb"))
+        shutil.move(base, self.folder)
+        c.up("--keep-past", "")
+        advised(c, "PUT_KEYFRAME_BACK")
+        shutil.move(self.folder / base.name, base)
+        self.restart("", "m1")
+        until_well(c)
+        c.kill("m1")
+        base.unlink()
         c.up("--keep-past", "")
         until(lambda: "is missing, and with it the past" in str(c.status()["concerns"]))
         self.assertNotEqual(c.logship("verify", "--dir", c.dir, check=False).returncode, 0)
@@ -228,10 +243,13 @@ class KeepPast(unittest.TestCase):
         self.leave_free(disk, 10)
         self.write("POST", "/logship/past/erase?resource=configmaps&namespace=default&name=settings", {})
         until(lambda: "erased are still in its files" in str(c.status()["concerns"]))
+        advised(c, "ROOM_FOR_ERASURE")
+        advised(c, "FREE_DISK")
         for other in disk.glob("tmp*"):
             other.unlink()
         until(lambda: "erased" not in str(c.status()["concerns"]))
         until(lambda: not self.holders("first-value"))
+        until(lambda: not c.status()["lowSpace"])  # the concern about the disk stays for another minute
 
     def small_disk(self):
         """Of 100 MiB, of which 20 are the reserve."""
@@ -269,6 +287,7 @@ class KeepPast(unittest.TestCase):
         self.leave_free(disk, 10)
         self.restart("size=1Mi", "m1")
         until(lambda: any("cannot drop its old past" in text for text in c.status()["concerns"]))
+        advised(c, "ROOM_FOR_DROP")
         for path in large:
             self.write("DELETE", path)
         until(lambda: self.creating_gives(201))
@@ -324,9 +343,11 @@ class KeepPast(unittest.TestCase):
         self.create_large(2)
         until(lambda: "m3: it is behind the other masters and its disk is full" in str(c.status()["concerns"]))
         self.assertRegex(c.logship("status", "--dir", c.dir, check=False).stdout, r"\nm3 +NotReady .* of 100Mi ")
+        advised(c, "ROOM_TO_CATCH_UP")
         self.assertEqual(c.call("GET", MAPS + "/without-m3", master=3)[0], 503)
         (disk / "other").unlink()
         until(lambda: c.get(MAPS + "/large-3", master=3))
+        until(lambda: "it is behind" not in str(c.status()["concerns"]))
 
     def test_ages(self):
         c = self.start("--keep-past", "leases=1s", masters=1)

@@ -9,6 +9,7 @@ import tempfile
 import time
 import unittest
 
+from advice import advised, until_well
 from cluster import HERE, LOGSHIP, Cluster, alive, config_map, reserve_ports, until
 
 ROOT = os.geteuid() == 0
@@ -347,8 +348,10 @@ class Keys(Story):
         self.assert_withheld(c, 2, "--seal-key")
         done = c.kubectl("annotate", "secret", "s", "note=1", master=2, check=False)
         self.assertIn("--seal-key", done.stderr)
+        advised(c, "USE_SEAL_KEY")
         stop()
         c.up()
+        until_well(c)
         for master in (1, 2, 3):
             until(lambda m=master: c.call("GET", "/readyz", master=m)[0] == 200)
             self.assertEqual(c.get(self.SECRETS + "/s", master=master)["data"], {"word": "aHVudGVy"})
@@ -359,17 +362,23 @@ class Keys(Story):
         leader = int(c.leader()[1:])
         stop = self.restart(c, f"m{leader}", "--account-key", c.dir / "other.key")
         self.assert_withheld(c, leader, "--account-key")
+        advised(c, "USE_ACCOUNT_KEY")
         stop()
         c.up()
+        until_well(c)
         until(lambda: c.call("GET", "/readyz", master=leader)[0] == 200)
 
     def test_a_single_master(self):
         c = self.cluster()
         c.call("POST", self.SECRETS, {**config_map("s", word="aHVudGVy"), "kind": "Secret"})
         (c.dir / "other.key").write_bytes(os.urandom(32))
-        self.restart(c, "m1", "--seal-key", c.dir / "other.key")
+        stop = self.restart(c, "m1", "--seal-key", c.dir / "other.key")
         until(lambda: "--seal-key" in c.call("GET", "/readyz")[1])
         self.assertEqual(c.call("GET", self.SECRETS)[0], 503)
+        advised(c, "AWAIT_ELECTION")
+        stop()
+        c.up()
+        until_well(c)
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@ import tempfile
 import time
 import unittest
 
+from advice import advised, until_well
 from cluster import LOGSHIP, Cluster, config_map, until
 
 
@@ -62,7 +63,7 @@ class Clocks(Story):
         c = self.cluster()
         leader = c.leader()
         wrong = next(k for k in (1, 2, 3) if f"m{k}" != leader)
-        self.restart(c, f"m{wrong}", AN_HOUR_AHEAD)
+        ahead = self.restart(c, f"m{wrong}", AN_HOUR_AHEAD)
         until(lambda: "ahead of those of the other masters" in "".join(c.status(wrong)["concerns"]))
         clocks = {m["name"]: m["clockAheadSeconds"] for m in c.status(wrong)["masters"]}
         self.assertTrue(-3700 < clocks[leader] < -3500, clocks)
@@ -78,6 +79,21 @@ class Clocks(Story):
         self.assertEqual(until(lambda: c.call("POST", self.maps, config_map("new"), master=third))[0], 201)
         self.assertTrue(abs(age(c, "new", third)) < 60)
         c.kill(leader, 18)
+        advised(c, "SET_CLOCK", f"^- m{wrong}: ")
+        ahead.process.kill()
+        ahead.process.wait()
+        c.up()
+        until_well(c)
+
+    def test_two_masters_cannot_tell_whose_clock_is_right(self):
+        c = self.cluster()
+        c.kill("m3")
+        ahead = self.restart(c, "m2", AN_HOUR_AHEAD)
+        advised(c, "COMPARE_CLOCKS")
+        ahead.process.kill()
+        ahead.process.wait()
+        c.up()
+        until_well(c)
 
     def test_new_changes_get_the_right_time_when_a_clock_is_set_right(self):
         c = self.cluster(masters=1)
@@ -110,6 +126,7 @@ class EmptyDirectories(Story):
         masters = [self.start(words) for words in commands]
         for said in masters:
             until(lambda: said("has an empty directory", "m3 is not connected", "mount"))
+        advised(c, "MOUNT_DISK")
         self.assertEqual(c.status(1)["leader"], "")
         self.assertEqual(c.call("GET", "/readyz")[0] // 100, 5)
         for said in masters:
@@ -120,6 +137,7 @@ class EmptyDirectories(Story):
             (c.dir / f"{name}-unmounted").rename(c.dir / name)
         c.up()
         self.assertEqual(until(lambda: c.get("/api/v1/namespaces/default/configmaps/kept"))["metadata"]["name"], "kept")
+        until_well(c)
 
     def test_masters_that_start_one_after_another_begin_a_cluster(self):
         c = self.cluster()

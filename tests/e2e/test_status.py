@@ -1,89 +1,232 @@
-"""`logship status`: one command that tells whether all is well."""
+"""`logship status`: one command that tells whether all is well, and whose advice works."""
 import json
+import pathlib
+import shutil
+import signal
+import socket
 import subprocess
 import unittest
 
-from cluster import Cluster, until
+from advice import advised, status, until_well
+from cluster import LOGSHIP, Cluster, config_map, until
+from test_disk_faults import flip_bit
+
+MAPS = "/api/v1/namespaces/default/configmaps"
 
 
-class Status(unittest.TestCase):
-    def start(self, *options, **kwargs):
-        cluster = Cluster("--nodes", "0", "--sim-nodes", "2", "--runtime", "sim", *options, **kwargs)
+class Story(unittest.TestCase):
+    def start(self, *options, nodes=0, **kwargs):
+        cluster = Cluster("--nodes", "0", "--sim-nodes", str(nodes), "--runtime", "sim", *options, **kwargs)
         self.addCleanup(cluster.close)
-        cluster.wait_for_nodes(2)
+        cluster.wait_for_nodes(nodes)
         return cluster
 
-    def ask(self, cluster, *args):
-        return cluster.logship("status", *args, check=False)
+    def restore_backup(self, cluster, problem):
+        if cluster.running("m1"):
+            cluster.kill("m1")
+        problem.follow("logship restore", BACKUP=cluster.dir / "backup", DIR=cluster.dir)
+        cluster.up()
+        until_well(cluster)
+        cluster.get(f"{MAPS}/kept")
 
-    def concerns(self, cluster, *args):
-        """Of a cluster whose problem is not the disk of the machine that runs the tests."""
-        said = json.loads(self.ask(cluster, "--dir", cluster.dir, "-o", "json", *args).stdout)
-        return [text for text in said["concerns"] if "disk with its data" not in text]
 
-    def test_a_healthy_cluster_and_one_whose_master_was_killed(self):
-        cluster = self.start()
-
-        def looks_healthy():
-            self.assertEqual(self.concerns(cluster), [])
-            healthy = self.ask(cluster, "--kubeconfig", cluster.kubeconfig)
-            self.assertRegex(healthy.stdout, r"(?m)^m1 +Ready +(leader|follower) +\d+ ")
-            self.assertIn("\n2 of 2 nodes are ready.\n", healthy.stdout)
-            if "disk with its data" not in healthy.stdout:
-                self.assertEqual((healthy.returncode, healthy.stderr), (0, ""))
-                self.assertIn("All is well.", healthy.stdout)
-            return True
-        until(looks_healthy)
+class Masters(Story):
+    def test_masters_that_are_down(self):
+        cluster = self.start(nodes=2)
+        healthy = until_well(cluster)
+        self.assertRegex(healthy, r"(?m)^m1 +Ready +(leader|follower) +\d+ ")
+        self.assertIn("\n2 of 2 nodes are ready.\n", healthy)
         cluster.kill("m1")  # the current context's
-        until(lambda: "m1 is down" in str(self.concerns(cluster)))
-        broken = self.ask(cluster, "--dir", cluster.dir)
-        self.assertEqual(broken.returncode, 1)
-        self.assertRegex(broken.stdout, r"(?m)^m1 +Down ")
-        self.assertIn("- m1 is down: it has not answered for ", broken.stdout)
+        advised(cluster, "START_MASTER", "^- m1 is down: it has not answered for ")
+        broken = cluster.logship("status", "--dir", cluster.dir, check=False)
+        self.assertRegex(broken.stdout, rf"(?m)^m1 +Down .* {socket.gethostname()} +127.0.0.1:{cluster.port + 100} ")
         self.assertIn(f"Warning: https://127.0.0.1:{cluster.port} does not answer", broken.stderr)
         cluster.kill("m2")
-        until(lambda: "there is no leader" in str(self.concerns(cluster)))
         cluster.kill("m3")
-        self.assertIn("Nor does any other of the 3 masters", self.ask(cluster, "--dir", cluster.dir).stderr)
+        advised(cluster, "START_ALL_MASTERS", "Nor does any other of the 3 masters")
+        cluster.up()
+        until_well(cluster)
 
-    def test_a_master_whose_files_are_gone(self):
+        cluster.call_with_retry("POST", MAPS, config_map("kept"))
+        until(lambda: cluster.get(f"{MAPS}/kept"))
+        for lost in ("m2", "m3"):
+            cluster.kill(lost)
+            shutil.rmtree(cluster.dir / lost)
+        problem = advised(cluster, "RESTORE_MAJORITY", "there is no leader")
+        self.assertNotIn("master replace", status(cluster).stdout)
+        cluster.kill("m1")
+        problem.follow("logship restore", DIR=cluster.dir)
+        cluster.up()
+        until_well(cluster)
+        cluster.get(f"{MAPS}/kept")
+
+    def test_a_master_that_hangs_and_one_that_has_lost_its_data(self):
+        cluster = self.start()
+        cluster.kill("m1", signal.SIGSTOP)
+        advised(cluster, "RESTART_MASTER", "m1 is down", args=["--request-timeout", "500ms"])
+        cluster.kill("m1")
+        cluster.up()
+        until_well(cluster)
+        cluster.kill("m3")
+        shutil.rmtree(cluster.dir / "m3")
+        advised(cluster, "REPLACE_MASTER", "m3 is down").follow("logship master replace", DIR=cluster.dir)
+        until_well(cluster)
+
+    def test_masters_that_differ_in_what_they_keep(self):
+        cluster = self.start()
+        cluster.kill("m1")
+        cluster.up("--keep-past", "30d")
+        advised(cluster, "SAME_KEEP_PAST")
+        cluster.kill("m2")
+        cluster.kill("m3")
+        cluster.up("--keep-past", "30d")
+        until_well(cluster)
+
+
+class SingleMaster(Story):
+    def start_with_backup(self, *options):
+        cluster = self.start(*options, masters=1)
+        cluster.create(config_map("kept"))
+        cluster.logship("backup", "--dir", cluster.dir, "--to", cluster.dir / "backup")
+        return cluster
+
+    def test_its_files_are_gone(self):
+        cluster = self.start_with_backup()
+        (cluster.dir / "m1").rename(cluster.dir / "aside")
+        advised(cluster, "PUT_FILES_BACK", "m1: its data directory, or the log in it, was removed")
+        (cluster.dir / "aside").rename(cluster.dir / "m1")
+        until_well(cluster)
+        shutil.rmtree(cluster.dir / "m1/log")
+        self.restore_backup(cluster, advised(cluster, "RESTORE_BACKUP", "was removed"))
+
+    def test_its_data_is_damaged(self):
+        cluster = self.start_with_backup("--keyframe-entries", "20")
+        for i in range(60):
+            cluster.create(config_map(f"map-{i}"))
+        until(lambda: len(list(cluster.dir.glob("m1/keyframes/*.mdb"))) > 1)
+        cluster.kill("m1")
+        flip_bit(min(cluster.dir.glob("m1/keyframes/*.mdb")))
+        cluster.up("--keyframe-entries", "100000")
+        self.restore_backup(cluster, advised(cluster, "RESTORE_BACKUP", "its data is damaged"))
+
+    def test_a_second_one_waits_until_it_is_added(self):
         cluster = self.start(masters=1)
-        for gone in (cluster.dir / "m1", cluster.dir / "m1/log"):
-            gone.rename(cluster.dir / "aside")
-            until(lambda: "m1: its data directory, or the log in it, was removed" in str(self.concerns(cluster)))
-            (cluster.dir / "aside").rename(gone)
-            until(lambda: self.concerns(cluster) == [])
+        words = pathlib.Path(f"/proc/{cluster.pids()['m1']}/cmdline").read_text().split("\0")[1:-1]
+        pki = cluster.dir / "pki"
+        shutil.copy(pki / "m1.key", pki / "m2.key")
+        Certificates.issue(self, cluster, "m2", 400)
+        own = {"--id": 2, "--dir": cluster.dir / "m2", "--cert": pki / "m2.crt", "--key": pki / "m2.key"}
+        for options, offset in ((("--api", "--api-of"), 1), (("--peer",), 101), (("--node", "--node-port-of"), 201)):
+            own.update(dict.fromkeys(options, f"127.0.0.1:{cluster.port + offset}"))
+        words = [str(own.get(before, word)) for before, word in zip([None, *words], words)]
+        master = subprocess.Popen([LOGSHIP, *words, "--join"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.addCleanup(lambda: (master.kill(), master.wait()))
+        second = ["--server", f"https://127.0.0.1:{cluster.port + 1}"]
+        advised(cluster, "ADD_MASTER", args=second).follow("logship master add")
+        until_well(cluster, args=second)
 
-    def issue(self, cluster, name, days):
+    def test_a_user_without_the_permission(self):
+        cluster = self.start("--authorization", "rbac", masters=1)
+        problem = advised(cluster, "GRANT_PERMISSION", args=["--as", "ann"])
+        problem.follow("kubectl create clusterrole ")
+        problem.follow("kubectl create clusterrolebinding", NAME="ann")
+        until_well(cluster, args=["--as", "ann"])
+
+        self.assertIn("nobody", status(cluster, "--user", "nobody").stderr)
+        for args, said in ((["--dir", "/nowhere"], "/nowhere is not the directory of a local cluster"),
+                           (["--request-timeout", "soon"], "--request-timeout must be a duration"),
+                           (["--dir", cluster.dir, "-o", "table"], "--output can be json, not table")):
+            done = status(cluster, *args)
+            self.assertEqual((done.returncode, said in done.stderr), (2, True), done.stderr)
+
+
+class Certificates(Story):
+    def issue(self, cluster, name, days, authority="ca"):
         """Gives a running master another certificate, as docs/install.md does it."""
         pki = cluster.dir / "pki"
         (pki / "extensions").write_text("subjectAltName=IP:127.0.0.1,DNS:localhost\n")
         asked = subprocess.run(["openssl", "req", "-new", "-key", pki / f"{name}.key", "-subj",
                                 f"/O=system:masters/CN=logship-master-{name[1:]}"], check=True, capture_output=True)
-        subprocess.run(["openssl", "x509", "-req", "-CA", pki / "ca.crt", "-CAkey", pki / "ca.key", "-days", str(days),
-                        "-extfile", pki / "extensions", "-out", pki / f"{name}.crt"], input=asked.stdout, check=True,
-                       capture_output=True)
+        subprocess.run(["openssl", "x509", "-req", "-CA", pki / f"{authority}.crt", "-CAkey", pki / f"{authority}.key",
+                        "-days", str(days), "-extfile", pki / "extensions", "-out", pki / f"{name}.crt"],
+                       input=asked.stdout, check=True, capture_output=True)
+
+    def make_authority(self, cluster, name, days):
+        pki = cluster.dir / "pki"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
+                        "-nodes", "-days", str(days), "-subj", f"/CN={name}", "-out", pki / f"{name}.crt",
+                        "-keyout", pki / f"{name}.key"], check=True, capture_output=True)
+        return (pki / f"{name}.crt").read_text()
 
     def test_a_certificate_that_expires_and_is_renewed(self):
         cluster = self.start()
         self.issue(cluster, "m2", 10)
-        said = until(lambda: [text for text in self.concerns(cluster) if "its certificate expires at" in text][0])
-        self.assertRegex(said, "^m2: its certificate expires at .* Put a new certificate into the files of --cert")
-        shown = self.ask(cluster, "--dir", cluster.dir)
-        self.assertEqual(shown.returncode, 1)
-        self.assertRegex(shown.stdout, r"(?m)^m2 .* (10d|9d) ")
+        advised(cluster, "RENEW_CERTIFICATE", "^- m2: its certificate expires at ")
+        self.assertRegex(status(cluster).stdout, r"(?m)^m2 .* (10d|9d) ")
         self.assertRegex(cluster.call("GET", "/metrics")[1],
                          r'\nlogship_certificate_expiration_timestamp_seconds\{master="m2",file="cert"\} \d+\n')
+        (cluster.dir / "pki/m2.crt").write_text("no certificate")
+        advised(cluster, "CORRECT_CERTIFICATE", "^- m2: ")
         self.issue(cluster, "m2", 400)
-        until(lambda: self.concerns(cluster) == [])
+        until_well(cluster)
 
-    def test_mistakes_are_named(self):
+    def test_a_master_that_the_others_do_not_trust(self):
+        cluster = self.start()
+        self.make_authority(cluster, "foreign", 400)
+        words = pathlib.Path(f"/proc/{cluster.pids()['m3']}/cmdline").read_text().split("\0")[1:-1]
+        cluster.kill("m3")
+        self.issue(cluster, "m3", 400, authority="foreign")
+        master = subprocess.Popen([LOGSHIP, *words], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.addCleanup(lambda: (master.kill(), master.wait()))
+        advised(cluster, "CHECK_TRUST", "m3 is down")
+        self.issue(cluster, "m3", 400)
+        until_well(cluster)
+
+    def test_an_authority_that_expires_and_is_replaced(self):
         cluster = self.start(masters=1)
-        self.assertIn("nobody", self.ask(cluster, "--dir", cluster.dir, "--user", "nobody").stderr)
-        for args, said in ((["--dir", "/nowhere"], "/nowhere is not the directory of a local cluster"),
-                           (["--dir", cluster.dir, "-o", "table"], "--output can be json, not table")):
-            done = self.ask(cluster, *args)
-            self.assertEqual((done.returncode, said in done.stderr), (2, True), done.stderr)
+        trusted, bundle = cluster.dir / "pki/ca.crt", cluster.dir / "client-ca.crt"
+        args = ["--certificate-authority", bundle]
+
+        def change_to(name, days):
+            trusted.write_text(trusted.read_text() + self.make_authority(cluster, name, days))
+            shutil.copy(trusted, bundle)
+            self.issue(cluster, "m1", 400, authority=name)
+        change_to("ending", 10)
+        advised(cluster, "RENEW_AUTHORITY", args=args)
+        change_to("lasting", 400)
+        until_well(cluster, args=args)
+
+
+class Nodes(Story):
+    def test_nodes_that_are_silent(self):
+        cluster = self.start("--node-grace-ms", "2000", nodes=2, masters=1)
+        cluster.kill("sim")
+        problem = advised(cluster, "START_AGENT", "is not ready since")
+        problem.follow("kubectl delete node")
+        until(lambda: f"node {problem.subject} " not in status(cluster).stdout)
+        cluster.up()
+        until_well(cluster)
+
+    def test_what_a_node_reports_is_printed_whole(self):
+        cluster = self.start("--node-grace-ms", "600000", masters=1)
+        cure = "run: " + " && ".join(f"nft insert rule ip filter FORWARD ip saddr 10.{i}.0.0/16 accept"
+                                     for i in range(100))
+        names = [f"w{i}" for i in range(7)]
+        ready = {"type": "Ready", "status": "True"}
+        for name in names:
+            cluster.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}, "status": {"conditions": [
+                ready, {"type": "PodPacketsDropped", "status": "True", "message": f"{name}\n{cure}"}]}}, None)
+        problem = advised(cluster, "LOOK_AT_NODE", "node w0 reports PodPacketsDropped")
+        self.assertTrue(problem.line.endswith(f"w0 {cure}"), problem.line)
+        self.assertEqual(len([line for line in json.loads(status(cluster, "-o", "json").stdout)["concerns"]
+                              if line.endswith(cure)]), 5)
+        self.assertIn("PodPacketsDropped", problem.follow("kubectl describe node").stdout)
+        listed = advised(cluster, "LIST_NODES", "2 more nodes").follow("kubectl describe nodes").stdout
+        self.assertEqual(listed.count("PodPacketsDropped"), len(names))
+        for name in names:
+            cluster.call("PATCH", f"/api/v1/nodes/{name}/status", {"status": {"conditions": [ready]}},
+                         headers={"Content-Type": "application/merge-patch+json"})
+        until_well(cluster)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,9 @@
 """Admission webhooks: what they refuse, change and see, and a cluster whose webhook does not answer."""
 import json
+import socket
 import time
 
+from advice import advised, until_well
 from cluster import ClusterTest, config_map, kubectl_current, replica_set, until
 from webhook_server import WebhookServer, configuration, patch
 
@@ -25,6 +27,37 @@ class Webhooks(ClusterTest):
         plural = manifest["kind"].lower() + "s"
         place = "apis/apps/v1" if manifest["apiVersion"] == "apps/v1" else "api/v1"
         return self.cluster.call("POST", f"/{place}/namespaces/{self.ns}/{plural}{query}", manifest, **kwargs)
+
+    def test_status_names_a_webhook_while_it_fails(self):
+        server = WebhookServer(self, flaky=lambda request: b"no review")
+        self.register("Validating", server.webhook("flaky"))
+        self.assertEqual(self.post(config_map("m"))[0], 500)
+        for master in ("m1", "m2", "m3"):
+            advised(self.cluster, "REPAIR_WEBHOOK", "flaky.example.com fails", args=["--context", master])
+        server.answers["flaky"] = lambda request: {"allowed": True}
+        self.assertEqual(self.post(config_map("m"))[0], 201)
+        until_well(self.cluster)
+
+        # A server that was unreachable is found to be back without another write.
+        late = WebhookServer(self)
+        webhook = late.webhook("late", failurePolicy="Ignore")
+        port = late.server.server_port
+        context = late.server.socket.context
+        late.stop()
+        with socket.socket() as reserved:
+            reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            reserved.bind(("127.0.0.1", port))
+            self.register("Mutating", webhook)
+            self.assertEqual(self.post(config_map("n"))[0], 201)
+            advised(self.cluster, "REPAIR_WEBHOOK", "late.example.com fails, so requests pass")
+            late.listen(port, context)
+        until_well(self.cluster)
+
+        server.answers["flaky"] = lambda request: b"no review"
+        self.assertEqual(self.post(config_map("o"))[0], 500)
+        advised(self.cluster, "REPAIR_WEBHOOK", "flaky.example.com fails").follow("kubectl delete")
+        self.cluster.call("DELETE", f"{CONFIGURATIONS}/mutatingwebhookconfigurations/{self.ns}")
+        until_well(self.cluster)
 
     def test_a_refusal_reads_as_in_kubernetes(self):
         server = WebhookServer(self, no=lambda request: {

@@ -46,13 +46,17 @@ class WebhookServer:
             def log_message(self, *args):
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.server.handle_error = lambda *args: None  # masters leave when they have waited long enough
+        self.handler = Handler
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(*files)
+        self.listen(0, context)
+        test.addCleanup(self.stop)
+
+    def listen(self, port, context):
+        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", port), self.handler)
+        self.server.handle_error = lambda *args: None  # masters leave when they have waited long enough
         self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
-        test.addCleanup(self.stop)
 
     def stop(self):
         self.server.shutdown()

@@ -165,6 +165,11 @@ void controllers_node_heartbeat(struct controllers *c, istr node, uint64_t now_m
     if (c->node_lifecycle) node_lifecycle_heartbeat(c->node_lifecycle, node, now_ms);
 }
 
+size_t controllers_awaited_nodes(const struct controllers *c, struct buf *names)
+{
+    return c->node_lifecycle ? node_lifecycle_awaited(c->node_lifecycle, names) : 0;
+}
+
 void controllers_set_masters_gone(struct controllers *c, uint32_t gone)
 {
     c->masters_gone = gone;

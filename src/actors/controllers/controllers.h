@@ -84,6 +84,8 @@ void controllers_put_metrics(const struct controllers *c, struct buf *out);
 
 /* A heartbeat of a node's agent. */
 void controllers_node_heartbeat(struct controllers *c, istr node, uint64_t now_ms);
+/* Counts the ready nodes that this leader has not heard of yet, and appends the first names. */
+size_t controllers_awaited_nodes(const struct controllers *c, struct buf *names);
 /* Masters that do not answer: bit k for the master at system_options.api_addresses[k]. Pods are no
  * longer led to them. */
 void controllers_set_masters_gone(struct controllers *c, uint32_t gone);

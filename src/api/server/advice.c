@@ -5,7 +5,7 @@
 static const char *const texts[ADVICE_COUNT] = {
     /* test_status.Masters.test_masters_that_are_down */
     [ADVICE_START_MASTER] = "Start it; its log says why it ended",
-    /* test_status.Masters.test_a_master_that_hangs */
+    /* test_status.Masters.test_a_master_that_hangs_and_one_that_has_lost_its_data */
     [ADVICE_RESTART_MASTER] =
         "Its connection is still open. If its machine and network work, it hangs: restart it",
     /* test_status_network.Network.test_a_master_that_is_cut_off */
@@ -14,7 +14,7 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_status.Certificates.test_a_master_that_the_others_do_not_trust */
     [ADVICE_CHECK_TRUST] = "It runs: check whether its clock is far off, and otherwise its log and "
                            "the files of its --cert and --ca",
-    /* test_status.Masters.test_a_master_that_has_lost_its_data */
+    /* test_status.Masters.test_a_master_that_hangs_and_one_that_has_lost_its_data */
     [ADVICE_REPLACE_MASTER] =
         "To replace a master whose data is lost or damaged, run 'logship master replace --dir DIR "
         "{}'; its --help has the steps for masters that were set up by hand",
@@ -44,8 +44,6 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_status_network.Network.test_a_master_that_is_cut_off */
     [ADVICE_RECONNECT_MASTER] =
         "Repair the network or the firewall between {} and the other masters, and restore nothing",
-    /* test_status_network.Network.test_a_master_that_is_cut_off */
-    [ADVICE_CONNECT_INTERFACE] = "Connect this machine to the network again",
     /* test_status_network.Network.test_blocked_ports_of_a_master */
     [ADVICE_OPEN_MASTER_PORT] = "Open that port in the firewall of {} and on the way there",
     /* test_mistakes_masters.EmptyDirectories.test_two_masters_without_their_disks_begin_no_new_cluster
@@ -59,27 +57,27 @@ static const char *const texts[ADVICE_COUNT] = {
     [ADVICE_USE_SEAL_KEY] = "Start this master with the key file of {}; no Secret was lost",
     /* test_mistakes.Keys.test_another_account_key */
     [ADVICE_USE_ACCOUNT_KEY] = "Start all masters with the same key file",
-    /* test_status.Masters.test_a_master_with_another_state */
+    /* No test follows this advice. */
     [ADVICE_USE_SAME_BUILD] =
         "Start it again with the build of the others; if it still differs, its data is damaged",
     /* test_mistakes_masters.Clocks.test_a_master_that_is_an_hour_ahead_leaves_leading_to_others */
     [ADVICE_SET_CLOCK] =
         "Set this machine's clock, and keep it right with NTP (chrony or systemd-timesyncd)",
-    /* test_mistakes_masters.Clocks.test_a_master_that_is_an_hour_ahead_leaves_leading_to_others */
+    /* test_mistakes_masters.Clocks.test_two_masters_cannot_tell_whose_clock_is_right */
     [ADVICE_COMPARE_CLOCKS] =
         "Compare the machines' clocks, and keep them right with NTP (chrony or systemd-timesyncd)",
     /* test_keep_past.KeepPast.test_an_erasure_without_room_is_a_concern */
     [ADVICE_FREE_DISK] = "Enlarge the disk, remove other files from it, or keep less with "
                          "--keep-past. Deleting large objects frees the room of their copies, but "
                          "the log keeps them as long as that option says",
-    /* test_status.SingleMaster.test_its_disk_will_be_full */
+    /* No test follows this advice. */
     [ADVICE_SLOW_GROWTH] =
         "Enlarge it, or remove other files from it, or keep less with --keep-past",
     /* test_status.SingleMaster.test_its_files_are_gone */
     [ADVICE_PUT_FILES_BACK] = "Put the files back",
     /* test_keep_past.KeepPast.test_a_follower_whose_disk_is_full_serves_nobody_until_it_has_room */
     [ADVICE_ROOM_TO_CATCH_UP] = "Make room there: then it catches up",
-    /* test_status.Masters.test_a_master_whose_disk_hangs */
+    /* No test follows this advice. */
     [ADVICE_CHECK_SLOW_MASTER] =
         "Unless it has just joined or come back, look at its disk, its network and its log",
     /* test_keep_past.KeepPast.test_an_erasure_without_room_is_a_concern */
@@ -87,7 +85,7 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_keep_past.KeepPast.test_deleting_helps_on_a_disk_that_is_nearly_full */
     [ADVICE_ROOM_FOR_DROP] = "Make room for a copy of its state and of the changes that it keeps "
                              "longer, delete large objects, or keep less with --keep-past",
-    /* test_keep_past.KeepPast.test_a_drop_that_cannot_write_is_repeated */
+    /* No test follows this advice. */
     [ADVICE_REPAIR_FILES] = "Remove that cause; the master tries again by itself",
     /* test_keep_past.KeepPast.test_keyframes_that_are_lost_after_a_drop */
     [ADVICE_PUT_KEYFRAME_BACK] = "Put that file back and restart it",
@@ -99,7 +97,7 @@ static const char *const texts[ADVICE_COUNT] = {
     [ADVICE_DEFINE_RESOURCE] =
         "Write a name that 'kubectl get customresourcedefinitions' lists, install the missing "
         "definition, or remove that item from the option",
-    /* test_keep_past.KeepPast.test_changes_that_are_kept_longer_have_no_room */
+    /* No test follows this advice. */
     [ADVICE_RAISE_SIZE] = "Raise the size, or shorten that age",
     /* test_status.Certificates.test_a_certificate_that_expires_and_is_renewed */
     [ADVICE_RENEW_CERTIFICATE] =
@@ -111,16 +109,16 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_status.Certificates.test_a_certificate_that_expires_and_is_renewed */
     [ADVICE_CORRECT_CERTIFICATE] = "Put a certificate and its key into the files of --cert and "
                                    "--key, and its authority into that of --ca",
-    /* test_join.Mistakes.test_a_master_that_cannot_write_its_kubeconfig */
+    /* No test follows this advice. */
     [ADVICE_ALLOW_RENEWAL] = "Make that file writable; the master tries again by itself",
     /* test_join.Mistakes.test_a_restore_needs_the_right_key_and_stopped_masters */
     [ADVICE_PUT_KEY_BACK] = "Put back your copy, or that of another master",
     /* test_audit.Audit.test_a_changed_policy_is_used_without_a_restart */
     [ADVICE_CORRECT_AUDIT_POLICY] = "Correct the file: it is read again within seconds",
-    /* test_audit.Losses.test_a_file_on_a_full_disk */
+    /* test_audit.Audit.test_a_full_disk_is_told_and_stops_nobody */
     [ADVICE_REPAIR_AUDIT_FILE] =
         "Make room for the file of --audit-log-path, and make sure that it can be written",
-    /* test_audit.Losses.test_a_webhook_that_refuses_events_or_fails */
+    /* test_audit.Audit.test_the_webhook_refuses_events_for_good */
     [ADVICE_REPAIR_AUDIT_WEBHOOK] = "Repair the server that --audit-webhook-config-file names",
     /* test_webhooks.Webhooks.test_status_names_a_webhook_while_it_fails */
     [ADVICE_REPAIR_WEBHOOK] = "Repair its server, or correct its clientConfig. If it is no longer "

@@ -201,8 +201,8 @@ static void call_send(struct callee_call *c)
     static const char headers[] = "Content-Type: application/json\r\n"
                                   "Accept: application/json\r\n"
                                   "User-Agent: kube-apiserver-admission\r\n";
-    http_call(c->client->http, "POST", c->target, headers, c->question.data, c->question.len,
-              c->timeout_ms, &events, c);
+    http_call(c->client->http, c->is_probe ? "OPTIONS" : "POST", c->is_probe ? "*" : c->target,
+              headers, c->question.data, c->question.len, c->timeout_ms, &events, c);
 }
 
 int callee_post(struct callees *all, struct callee *to, struct callee_call *c, struct str json,

@@ -9,10 +9,12 @@
 #include "proto/codec/mp.h"
 
 struct service_dialer;
+struct webhook_failures;
 
 struct callees {
     struct uv_loop_s *loop;
-    struct service_dialer *dialer; /* to Services; NULL: there is no way */
+    struct service_dialer *dialer;     /* to Services; NULL: there is no way */
+    struct webhook_failures *failures; /* where callers note outcomes, or NULL */
     struct map by_key;
 };
 void callees_close(struct callees *all);
@@ -32,6 +34,7 @@ struct callee_call {
     int status;
     unsigned timeout_ms;
     uint64_t began_ms;
+    bool is_probe; /* it sends "OPTIONS *", which HTTP servers answer without their handlers */
     bool repeated;
     struct callee_client *client;
 };

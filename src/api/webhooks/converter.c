@@ -3,6 +3,7 @@
 #include "api/server/request.h"
 #include "api/webhooks/admission_review.h"
 #include "api/webhooks/callee.h"
+#include "api/webhooks/webhook_failures.h"
 #include "base/mem.h"
 
 enum {
@@ -189,6 +190,11 @@ static void job_step(struct job *j);
 static void job_settle(struct job *j, struct object **converted, const struct error *why)
 {
     struct conversion *c = j->conversion;
+    const struct definition *d = c->asked ? c->asked : c->to->definition;
+    webhook_failures_note(
+        j->of->callees.failures,
+        &(struct webhook_call_outcome){kind_crd, str_of(d->identity->key), STR(""), d->webhook,
+                                       converted ? &(struct error){0} : why, j->call.status != 0});
     if (!converted) {
         struct str source = conversion_source(c->to->definition, c->objects[j->batch[0].index]);
         error_set(&c->err, E_IO, "conversion webhook for %.*s, Kind=%s %s", STR_ARGS(source),
@@ -268,11 +274,13 @@ static void converter_convert(struct converter *self, struct conversion *c)
     job_step(j);
 }
 
-struct converter *converter_new(const struct service_dialer_options *way)
+struct converter *converter_new(const struct service_dialer_options *way,
+                                struct webhook_failures *failures)
 {
     struct webhook_converter *w = mem_new(struct webhook_converter);
     w->base = (struct converter){converter_convert, converter_forget};
     w->callees = (struct callees){.loop = way->loop,
+                                  .failures = failures,
                                   .dialer = way->node_tls ? service_dialer_new(way) : NULL};
     list_init(&w->used);
     return &w->base;

@@ -9,8 +9,11 @@
 #include "api/connect/service_dialer.h"
 #include "api/server/conversion.h"
 
+struct webhook_failures;
+
 /* Without way->node_tls only webhooks with a URL can be called. */
-struct converter *converter_new(const struct service_dialer_options *way);
+struct converter *converter_new(const struct service_dialer_options *way,
+                                struct webhook_failures *failures);
 /* Closes its connections when the last conversion is over, and calls `closed` then, which may be NULL. */
 void converter_close(struct converter *c, void (*closed)(void *arg), void *arg);
 void converter_free(struct converter *c); /* after that; NULL is fine */

@@ -1,6 +1,7 @@
 #include "api/webhooks/webhooks_internal.h"
 
 #include "api/audit/audit_event.h"
+#include "api/webhooks/webhook_failures.h"
 #include "base/clock.h"
 #include "base/histogram.h"
 #include "base/mem.h"
@@ -189,8 +190,13 @@ static void heed_patch(struct webhook *h, const struct buf *patch)
     v->subject.changed |= was;
 }
 
-static void count_call(const struct webhook *h, bool failed)
+static void count_call(const struct webhook *h, const struct error *failure)
 {
+    bool failed = failure->code != 0;
+    webhook_failures_note(h->of->w->callees.failures,
+                          &(struct webhook_call_outcome){h->configuration_kind, h->configuration,
+                                                         h->name, h->doc, failure,
+                                                         h->call.status != 0});
     const struct webhook_outcome o = {
         .name = h->name,
         .type = is_check(h) ? "validating" : "admit",
@@ -226,7 +232,7 @@ void webhook_heed(struct webhook *h, const struct error *err)
         annotate_mutation(h, "mutation.webhook.admission.k8s.io/",
                           FIELD_BOOL("mutated", h->of->changes != changes));
     h->changes_seen = h->of->changes;
-    count_call(h, err->code || bad.code);
+    count_call(h, err->code ? err : &bad);
     admission_answer_free(&answer);
     callee_call_free(&h->call);
 }
@@ -279,7 +285,7 @@ int webhook_call(struct webhook *h)
     }
     if (!err.code) return 0;
     heed_failure(h, "", &err);
-    count_call(h, true);
+    count_call(h, &err);
     callee_call_free(&h->call);
     return err.code;
 }

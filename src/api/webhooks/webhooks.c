@@ -12,10 +12,11 @@ struct webhooks *webhooks_new(const struct webhooks_options *options)
     struct webhooks *w = mem_new(struct webhooks);
     w->options = *options;
     w->metrics = webhook_metrics_new();
-    w->callees = (struct callees){.loop = options->loop, .dialer = options->dialer};
+    w->callees = (struct callees){
+        .loop = options->loop, .dialer = options->dialer, .failures = options->failures};
     const struct service_dialer_options way = {options->loop, options->home, options->gate,
                                                options->node_tls};
-    w->converter = converter_new(&way);
+    w->converter = converter_new(&way, options->failures);
     return w;
 }
 
@@ -198,11 +199,13 @@ static void list_webhooks(struct reviewing *v)
     for (size_t i = 0; i < r->configuration_count; i++)
         for (struct mp_iter it = mp_items(doc_path(r->configurations[i]->body, "webhooks"));
              mp_iter_next(&it); v->count++)
-            v->list[v->count] = (struct webhook){.of = v,
-                                                 .name = mp_str(mp_get(it.value, "name")),
-                                                 .configuration = object_name(r->configurations[i]),
-                                                 .doc = it.value,
-                                                 .number = (unsigned)v->count};
+            v->list[v->count] =
+                (struct webhook){.of = v,
+                                 .name = mp_str(mp_get(it.value, "name")),
+                                 .configuration = object_name(r->configurations[i]),
+                                 .doc = it.value,
+                                 .configuration_kind = r->configurations[i]->id->kind,
+                                 .number = (unsigned)v->count};
 }
 
 void webhooks_review(struct webhooks *w, struct review *r,

@@ -11,6 +11,7 @@
 
 struct service_dialer;
 struct uv_loop_s;
+struct webhook_failures;
 struct webhooks;
 struct seal_keys;
 
@@ -18,9 +19,10 @@ struct webhooks_options {
     struct uv_loop_s *loop;
     struct inbox *home; /* of this thread */
     struct gate *gate;
-    struct service_dialer *dialer;    /* NULL: only webhooks with a URL can be called */
-    struct tls_config *node_tls;      /* likewise, for conversion webhooks */
-    const struct seal_keys *seal_key; /* for Secrets */
+    struct service_dialer *dialer;     /* NULL: only webhooks with a URL can be called */
+    struct tls_config *node_tls;       /* likewise, for conversion webhooks */
+    const struct seal_keys *seal_key;  /* for Secrets */
+    struct webhook_failures *failures; /* or NULL */
 };
 struct webhooks *webhooks_new(const struct webhooks_options *options);
 void webhooks_free(struct webhooks *w); /* no review is under way */

@@ -25,6 +25,7 @@ struct webhooks {
 struct webhook {
     struct reviewing *of;
     struct str name, configuration;
+    const struct kind *configuration_kind;
     struct mp doc;                      /* from its configuration */
     const struct kind_version *version; /* that it wants */
     char uid[UID_TEXT];

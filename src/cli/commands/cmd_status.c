@@ -9,6 +9,7 @@
 #include "cli/status/status_ask.h"
 #include "cli/status/status_text.h"
 #include "proto/codec/json_indent.h"
+#include "proto/scalar/duration.h"
 #include "proto/scalar/time_zone.h"
 
 #include <stdio.h>
@@ -22,14 +23,30 @@ static const char about[] =
 
 struct status_args {
     struct access_options access;
-    const char *dir, *output;
+    const char *dir, *output, *timeout;
+    unsigned timeout_ms;
 };
+
+/* As with kubectl, a number without a unit means seconds, and 0 means no limit. */
+static int timeout_parse(const char *text, unsigned *out_ms, struct error *err)
+{
+    enum { LONGEST_MS = INT32_MAX };
+    int64_t ns;
+    mem_auto char *duration = mem_printf("%s%s", text, text[strspn(text, "0123456789")] ? "" : "s");
+    if (duration_parse(str_of(duration), &ns, err) || ns < 0)
+        return error_set(err, E_INVALID,
+                         "--request-timeout must be a duration such as 5s or 1m, not %s", text);
+    int64_t ms = ns / 1000000 + (ns % 1000000 != 0);
+    *out_ms = !ms || ms > LONGEST_MS ? LONGEST_MS : (unsigned)ms;
+    return 0;
+}
 
 /* Checks what the options say together, and finds the kubeconfig of a local cluster. */
 static int args_check(struct status_args *a, char **kubeconfig, struct error *err)
 {
     if (a->output && strcmp(a->output, "json") != 0)
         return error_set(err, E_INVALID, "--output can be json, not %s", a->output);
+    if (timeout_parse(a->timeout ? a->timeout : "10s", &a->timeout_ms, err)) return E_INVALID;
     if (!a->dir) return 0;
     if (a->access.kubeconfig)
         return error_set(err, E_INVALID, "--dir and --kubeconfig exclude each other");
@@ -62,6 +79,8 @@ static int cmd_status(int argc, char **argv)
         {"output", OPTION_TEXT, &a.output, "FORMAT  json", false},
         {"o", OPTION_TEXT, &a.output, "FORMAT  the same as --output", false},
         {"user", OPTION_TEXT, &a.access.user, "NAME  this user of the kubeconfig", false},
+        {"request-timeout", OPTION_TEXT, &a.timeout,
+         "DURATION  how long to wait for each master (default: 10s; 0: no limit)", false},
         ACCESS_OPTIONS(a.access),
     };
     int rc = OPTIONS_PARSE("status", about, rows, argc, argv, NULL);
@@ -73,16 +92,16 @@ static int cmd_status(int argc, char **argv)
         cli_fail("status", &err);
         return 2;
     }
-    if (status_ask(&a.access, &answer, &err)) {
+    buf_auto struct buf message = BUF_INIT;
+    if (status_ask(&a.access, a.timeout_ms, &answer, &message)) {
         status_answer_free(&answer);
-        return cli_fail("status", &err);
+        fprintf(stderr, "logship status: %s", message.data);
+        return 1;
     }
-    if (answer.failed.code) /* its further lines say what was just done */
-        fprintf(stderr, "Warning: %.*s. So %s was asked\n", (int)strcspn(answer.failed.text, "\n"),
-                answer.failed.text, answer.server);
+    if (message.len) fprintf(stderr, "Warning: %s", message.data);
     status_print(&a, &answer);
     const struct buf *packed = &answer.document.packed;
-    bool good = !answer.failed.code && status_is_good(mp_read_buf(packed));
+    bool good = !message.len && status_is_good(mp_read_buf(packed));
     status_answer_free(&answer);
     return good ? 0 : 1;
 }

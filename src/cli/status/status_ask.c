@@ -1,12 +1,18 @@
 #include "cli/status/status_ask.h"
 
+#include "api/server/advice.h"
+#include "cli/status/status_text.h"
+
 #include <stdio.h>
 
-static int ask_one(const struct access_options *o, struct status_answer *out, struct error *err)
+/* The first line of an error: the others are the advice for commands that ask only one master. */
+#define FIRST_LINE(err) (int)strcspn((err).text, "\n"), (err).text
+
+static int ask_one(const struct access_options *o, unsigned timeout_ms, struct status_answer *out,
+                   struct error *err)
 {
-    enum { HUNG_MS = 10000 }; /* then the next master is asked */
     const struct session_call call = {
-        .method = "GET", .path = "/logship/status", .silence_ms = HUNG_MS};
+        .method = "GET", .path = "/logship/status", .silence_ms = timeout_ms};
     struct session *s;
     int rc = session_open(o, "logship-status", &s, err);
     if (rc) return rc;
@@ -15,47 +21,107 @@ static int ask_one(const struct access_options *o, struct status_answer *out, st
     if (!rc && out->document.status == 404)
         rc = error_set(err, E_UNSUPPORTED, "%s is no master of Logship", out->server);
     else if (!rc && out->document.status != 200)
-        rc = session_refusal(s, &out->document,
-                             RIGHT_OF_ITS_OWN("Reading the status", "status",
-                                              "--verb=get --non-resource-url=/logship/status"),
-                             err);
+        rc = session_refusal(s, &out->document, NULL, err);
     session_close(s);
     return rc;
 }
 
-/* *asked: how many there were. */
-static int ask_others(const struct access_options *o, struct status_answer *out, unsigned *asked)
+static bool has_leader(const struct status_answer *a)
+{
+    return mp_str(mp_get(mp_read_buf(&a->document.packed), "leader")).n > 0;
+}
+
+/* The master runs, but one side does not accept the certificate or token of the other. */
+static bool is_distrust(const struct status_answer *a, const struct error *err)
+{
+    return a->document.status == 401 ||
+           (a->server[0] && !a->document.status &&
+            (err->code == E_DENIED || strstr(err->text, "certificate") ||
+             strstr(err->text, "unknown ca")));
+}
+
+struct other_masters {
+    unsigned asked;
+    struct status_answer
+        best; /* of a master that knows a leader, else of any; status 0: none has answered */
+    struct error distrust; /* code 0: no master has failed for that reason */
+};
+
+static void ask_others(const struct access_options *o, unsigned timeout_ms,
+                       struct other_masters *out)
 {
     struct kubeconfig *files = kubeconfig_new();
     struct kube_access found;
     const char *context;
     size_t at = 0;
     int rc = access_find(o, files, &found, NULL);
-    while (!rc && (context = access_other_master(files, &found, &at))) {
+    while (!rc && !has_leader(&out->best) && (context = access_other_master(files, &found, &at))) {
         struct access_options other = *o;
+        struct status_answer answer = {0};
+        struct error err = {0};
         other.context = context;
         other.server = other.cluster = NULL;
-        ++*asked;
-        if (ask_one(&other, out, NULL) == 0) break;
+        out->asked++;
+        if (!ask_one(&other, timeout_ms, &answer, &err) &&
+            (!out->best.document.status || has_leader(&answer))) {
+            status_answer_free(&out->best);
+            out->best = answer;
+            continue;
+        }
+        if (err.code && is_distrust(&answer, &err)) out->distrust = err;
+        status_answer_free(&answer);
     }
-    rc = rc || !context ? E_NOTFOUND : 0;
     kubeconfig_free(files);
-    return rc;
 }
 
-int status_ask(const struct access_options *o, struct status_answer *out, struct error *err)
+static void explain_failure(const struct status_answer *own, const struct error *err,
+                            const struct other_masters *others, struct buf *message)
 {
+    const struct error *distrust = is_distrust(own, err) ? err : &others->distrust;
+    if (distrust->code)
+        advice_put_problem(message, ADVICE(ADVICE_RENEW_KUBECONFIG), "%.*s", FIRST_LINE(*distrust));
+    else if (own->document.status == 403)
+        advice_put_problem(message, ADVICE(ADVICE_GRANT_PERMISSION), "%s", err->text);
+    else if (others->asked)
+        advice_put_problem(message, ADVICE(ADVICE_START_ALL_MASTERS),
+                           "%.*s. Nor does any other of the %u masters of the kubeconfig",
+                           FIRST_LINE(*err), others->asked + 1);
+    else
+        buf_printf(message, "%s\n", err->text);
+}
+
+static void explain_detour(const struct status_answer *own, const struct error *err,
+                           const struct status_answer *other, struct buf *message)
+{
+    if (err->code) {
+        advice_put_problem(message, NULL, "%.*s. So %s was asked", FIRST_LINE(*err), other->server);
+        return;
+    }
+    advice_put_problem(message, ADVICE(ADVICE_RECONNECT_MASTER, .subject = own->server),
+                       "%s is cut off: it knows no leader, but %s does, whose answer follows",
+                       own->server, other->server);
+}
+
+int status_ask(const struct access_options *o, unsigned timeout_ms, struct status_answer *out,
+               struct buf *message)
+{
+    struct other_masters others = {0};
+    struct error err = {0};
     *out = (struct status_answer){0};
-    unsigned asked = 0;
-    int rc = ask_one(o, out, &out->failed);
-    /* Not if the master has answered, with whatever it was. */
-    if (rc && !out->document.status && ask_others(o, out, &asked) == 0) return 0;
-    if (asked && !out->document.status)
-        return error_set(err, rc,
-                         "%.*s\n  Nor does any other of the %u masters of the kubeconfig. Start "
-                         "them; their logs say why they ended.",
-                         (int)strcspn(out->failed.text, "\n"), out->failed.text, asked + 1);
-    if (rc && err) *err = out->failed;
+    int rc = ask_one(o, timeout_ms, out, &err);
+    /* Others would repeat a refusal. But a master that does not reach them cannot tell whether they are gone. */
+    if (rc ? !out->document.status : !has_leader(out)) ask_others(o, timeout_ms, &others);
+    bool is_better =
+        rc ? others.best.document.status != 0
+           : has_leader(&others.best) && status_lacks_majority(mp_read_buf(&out->document.packed));
+    if (is_better) {
+        explain_detour(out, &err, &others.best, message);
+        status_answer_free(out);
+        *out = others.best;
+        return 0;
+    }
+    if (rc) explain_failure(out, &err, &others, message);
+    status_answer_free(&others.best);
     return rc;
 }
 

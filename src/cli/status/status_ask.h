@@ -7,10 +7,12 @@
 
 struct status_answer {
     struct session_answer document;
-    char server[300];    /* that answered */
-    struct error failed; /* code 0, or why the kubeconfig's own master did not */
+    char server[300]; /* that answered */
 };
-int status_ask(const struct access_options *o, struct status_answer *out, struct error *err);
+/* Waits up to timeout_ms for each master. `message` gets the reason for a failure, or else a warning if another master
+ * than that of the kubeconfig gave the answer. Both end with a line break. */
+int status_ask(const struct access_options *o, unsigned timeout_ms, struct status_answer *out,
+               struct buf *message);
 void status_answer_free(struct status_answer *a);
 
 #endif

@@ -61,6 +61,14 @@ static unsigned put_problems(struct mp status, const struct time_zone *zone, str
     return count + 1;
 }
 
+bool status_lacks_majority(struct mp status)
+{
+    struct mp masters = mp_get(status, "masters");
+    unsigned up = 0;
+    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) up += is_up(it.value);
+    return masters.count && up <= masters.count / 2;
+}
+
 bool status_is_good(struct mp status)
 {
     buf_auto struct buf problems = BUF_INIT;

@@ -9,6 +9,8 @@ struct time_zone;
 
 void status_put_screen(struct mp status, const struct time_zone *zone, bool colours,
                        struct buf *out);
+/* The master that gave this answer reaches at most half of all masters. */
+bool status_lacks_majority(struct mp status);
 /* Nothing is wrong. */
 bool status_is_good(struct mp status);
 

@@ -215,10 +215,29 @@ static const struct actor *definition_meant(struct world *w, const char *key)
     return NULL;
 }
 
+/* This does not stop drops: the definition may have been deleted, or may be installed later. */
+static void report_unknown_kinds(struct retention_job *job)
+{
+    struct core *core = job->core;
+    buf_auto struct buf lines = BUF_INIT;
+    for (unsigned i = 0; i < job->policy.rule_count; i++) {
+        const struct kind *kind = job->policy.rules[i].kind;
+        if (!kind || !kind_key_is_custom(str_of(kind->key)) ||
+            world_get(core->world, kind_crd, NULL, str_of(kind->key)) ||
+            definition_meant(core->world, kind->key))
+            continue;
+        advice_put_problem(&lines, ADVICE(ADVICE_DEFINE_RESOURCE),
+                           "its --keep-past names %s, but there is no such custom resource",
+                           kind->key);
+    }
+    concern_set_lines(&core->concerns, CONCERN_KEEP_PAST_UNKNOWN, CONCERN_NOTED, buf_str(&lines));
+}
+
 /* The option is read before any definition is known. A rule with a wrong name would keep nothing. */
 static bool kinds_are_named_right(struct retention_job *job)
 {
     struct core *core = job->core;
+    report_unknown_kinds(job);
     for (unsigned i = 0; i < job->policy.rule_count; i++) {
         const struct kind *kind = job->policy.rules[i].kind;
         const struct actor *meant = kind ? definition_meant(core->world, kind->key) : NULL;

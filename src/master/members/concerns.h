@@ -35,11 +35,10 @@ enum concern {
     CONCERN_KEEP_PAST_ROOM,    /* or its size cuts the changes that are kept longer */
     CONCERN_LOST_PAST,         /* it lacks some that the others keep */
     CONCERN_KEEP_PAST_UNKNOWN, /* --keep-past names a custom resource that does not exist */
-    CONCERN_INTERFACE,         /* the network interface with its address is down */
     CONCERN_MASTER_PORTS,      /* it cannot reach the ports of masters for clients or nodes */
     CONCERN_NODE_PORTS,        /* it leads, and cannot reach the servers of nodes */
     CONCERN_AWAITED_NODES,     /* it leads, and nodes have not connected to it yet */
-    CONCERN_WEBHOOKS,          /* its calls of webhooks fail */
+    CONCERN_WEBHOOKS,          /* webhooks or aggregated APIs fail */
     CONCERN_COUNT
 };
 

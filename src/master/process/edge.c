@@ -63,6 +63,7 @@ static int edge_open_api(struct edge *e)
     options.account_key = e->m->keys.account;
     options.node_tls = e->m->node_client_tls;
     options.front_proxy = &e->m->front_proxy;
+    options.webhook_failures = &e->m->extensions.failures;
     options.metrics = e->m->request_metrics;
     e->endpoints = (struct endpoints){&e->m->core, e->m->store,  e->m->past,  &e->loop,
                                       &e->inbox,   options.gate, &e->m->keys, &e->joining};

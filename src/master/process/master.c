@@ -6,6 +6,7 @@
 #include "master/process/master_internal.h"
 
 #include "actors/system/api_call.h"
+#include "api/connect/service_dialer.h"
 #include "api/encoding/seal.h"
 #include "api/server/request_metrics.h"
 #include "base/files.h"
@@ -76,6 +77,8 @@ static void loop_heartbeat(uv_timer_t *timer)
     keyring_tick(&m->keys);
     certificate_files_tick(&m->certificates, &m->core);
     master_audit_tick(m->audit, &m->core);
+    extension_watch_tick(&m->extensions, &m->core);
+    if (!m->core.stopping) reach_watch_tick(&m->reach, &m->core);
     directory_format_tick(&m->directory_format, &m->core);
     data_size_tick(&m->data_size, &m->bulk);
     room_job_tick(&m->room, &m->bulk);
@@ -251,9 +254,14 @@ static int loop_open_extensions(struct master *m, struct error *err)
 {
     int rc = loop_derive_front_proxy(m, err);
     if (rc) return rc;
+    const struct service_dialer_options way = {m->loop, &m->inbox, &m->core.gate.gate,
+                                               m->node_client_tls};
+    pthread_mutex_init(&m->extensions.failures.lock, NULL);
+    m->extensions.callees = (struct callees){.loop = m->loop, .dialer = service_dialer_new(&way)};
     m->reviewer =
         review_thread_new(&(struct review_thread_options){.core = &m->core,
                                                           .core_inbox = &m->inbox,
+                                                          .failures = &m->extensions.failures,
                                                           .gate = &m->core.gate.gate,
                                                           .node_tls = m->node_client_tls,
                                                           .seal_key = &m->keys.seal,
@@ -354,6 +362,7 @@ static int loop_open(struct master *m, struct error *err)
     if (!rc) rc = loop_open_edges(m, err);
     if (rc) return rc;
     m->data_size = (struct data_size){.core = &m->core, .dir = m->options.dir};
+    m->reach.loop = m->loop;
     m->room.core = &m->core;
     m->spare_memory.store = m->store;
     unsigned beat = m->options.core.heartbeat_ms ? m->options.core.heartbeat_ms : 100;

@@ -9,6 +9,8 @@
 #include "master/process/certificate_issuer.h"
 #include "master/process/data_size.h"
 #include "master/process/directory_format.h"
+#include "master/process/extension_watch.h"
+#include "master/process/reach_watch.h"
 #include "master/process/room_job.h"
 #include "master/process/spare_memory.h"
 #include "master/process/token_issuer.h"
@@ -36,6 +38,8 @@ struct master {
     struct spare_memory spare_memory;
     struct data_size data_size;
     struct room_job room;
+    struct extension_watch extensions;
+    struct reach_watch reach;
     struct directory_format directory_format;
     struct store *store;
     struct disk *disk;

@@ -69,6 +69,7 @@ static void thread_start(struct review_thread *t)
                                                           .home = &t->inbox,
                                                           .gate = o->gate,
                                                           .dialer = dialer,
+                                                          .failures = o->failures,
                                                           .node_tls = o->node_tls,
                                                           .seal_key = o->seal_key});
     uv_thread_create(&t->thread, thread_main, t);

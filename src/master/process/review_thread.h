@@ -10,6 +10,7 @@ struct core;
 struct derived_ca;
 struct tls_config;
 struct seal_keys;
+struct webhook_failures;
 
 struct review_thread_options {
     struct core *core;
@@ -18,6 +19,7 @@ struct review_thread_options {
     struct tls_config *node_tls; /* for webhooks that run on nodes */
     const struct seal_keys *seal_key;
     const struct derived_ca *front_proxy;
+    struct webhook_failures *failures;
 };
 /* Never freed: it ends with the process. */
 struct reviewer *review_thread_new(const struct review_thread_options *options);

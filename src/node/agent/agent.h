@@ -151,7 +151,7 @@ struct agent {
     char id[UID_TEXT]; /* of the directory */
     struct masters_seen seen, saved_seen;
     char *seen_file;
-    char distrust[512];           /* why the node does not obey these masters, or empty */
+    char distrust[768];           /* why the node does not obey these masters, or empty */
     struct map pods;              /* uid -> agent_pod */
     struct map statics;           /* uid -> static_pod (agent_static.c) */
     struct buf manifest_troubles; /* what is wrong with files, a line for each; it is logged once */

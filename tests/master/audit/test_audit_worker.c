@@ -68,19 +68,28 @@ static void all_events_arrive_in_order(void **state)
     mem_free(p);
 }
 
+static bool has_problem(struct place *p, struct audit_health *health)
+{
+    audit_worker_check(&p->worker, 0, health);
+    return health->problem[0] != '\0';
+}
+
 static void events_wait_until_it_works_again(void **state)
 {
     (void)state;
-    char problem[AUDIT_PROBLEM_TEXT];
+    struct audit_health health;
     struct place *p = start(false, 6);
     send(p, 0, 9); /* three do not fit */
-    for (unsigned i = 0; i < 6000 && !audit_worker_problem(&p->worker, problem); i++) usleep(10000);
-    assert_string_equal(problem, "there is no space");
+    for (unsigned i = 0; i < 6000 && !has_problem(p, &health); i++) usleep(10000);
+    assert_string_equal(health.problem, "there is no space");
     assert_in_range(atomic_load(&p->worker.backend.errors), 4, 9); /* also those that are late */
     assert_int_equal(atomic_load(&p->worker.lost), 3);
     atomic_store(&p->works, true);
-    for (unsigned i = 0; i < 6000 && audit_worker_problem(&p->worker, problem); i++) usleep(10000);
-    assert_string_equal(problem, "");
+    for (unsigned i = 0; i < 6000 && has_problem(p, &health); i++) usleep(10000);
+    assert_string_equal(health.problem, "");
+    assert_int_equal(health.lost, 3); /* the loss is reported for a while longer */
+    audit_worker_check(&p->worker, 10000, &health);
+    assert_int_equal(health.lost, 0);
     unsigned long long errors;
     do { /* until there is room */
         usleep(1000);

@@ -26,6 +26,22 @@ void node_lifecycle_heartbeat(struct subscriber *s, istr node, uint64_t now_ms)
     node_lease_make(n);
 }
 
+size_t node_lifecycle_awaited(struct subscriber *s, struct buf *names)
+{
+    enum { NAMED = 5 };
+    struct node_lifecycle *l = container_of(s, struct node_lifecycle, reconciler.subscriber);
+    size_t count = 0;
+    list_each(it, &l->awaited)
+    {
+        const struct watched_node *n = container_of(it, struct watched_node, by_heartbeat);
+        if (!n->ready) continue;
+        if (count < NAMED) buf_printf(names, "%s%s", count ? ", " : "", n->name);
+        count++;
+    }
+    if (count > NAMED) buf_puts(names, " and others");
+    return count;
+}
+
 /* Thousands of nodes may need longer than a grace period to connect to a new leader. While they still come in
  * numbers, those that are missing are likely to be next. */
 static bool nodes_rush_in(const struct node_lifecycle *l)

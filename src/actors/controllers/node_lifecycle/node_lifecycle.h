@@ -6,5 +6,7 @@
 
 /* s: what node_lifecycle_controller.start returned. Ignored for a node that does not exist. */
 void node_lifecycle_heartbeat(struct subscriber *s, istr node, uint64_t now_ms);
+/* See controllers_awaited_nodes. */
+size_t node_lifecycle_awaited(struct subscriber *s, struct buf *names);
 
 #endif

@@ -1,0 +1,138 @@
+#include "master/process/extension_watch.h"
+
+#include "actors/system/system.h"
+#include "api/server/advice.h"
+#include "base/mem.h"
+#include "master/core.h"
+#include "proto/aggregation/api_service.h"
+#include "proto/object/condition.h"
+
+#include <stdlib.h>
+#include <uv.h>
+
+/* Only a real call shows whether a webhook that gave a wrong answer is repaired. Without one, its failure is forgotten
+ * after FORGET_MS. */
+enum { LOOK_MS = 1000, FORGET_MS = 5 * 60 * 1000, PROBE_MS = 3000 };
+
+struct webhook_probe {
+    struct callee_call call;
+    struct webhook_failures *failures;
+    char *key;
+};
+
+static void probe_end(struct webhook_probe *p)
+{
+    callee_call_free(&p->call);
+    mem_free(p->key);
+    mem_free(p);
+}
+
+static void probe_done(struct callee_call *call, const struct error *err)
+{
+    struct webhook_probe *p = container_of(call, struct webhook_probe, call);
+    (void)err; /* an answer of any status shows that the server is back */
+    pthread_mutex_lock(&p->failures->lock);
+    struct webhook_failure *f = map_get(&p->failures->by_key, p->key, strlen(p->key));
+    if (f && call->status && f->is_unreachable) {
+        webhook_failures_remove(p->failures, f);
+    } else if (f) {
+        f->is_probed = false;
+        f->is_unreachable |= !call->status;
+    }
+    pthread_mutex_unlock(&p->failures->lock);
+    probe_end(p);
+}
+
+static void probe_start(struct extension_watch *w, struct webhook_failure *f)
+{
+    struct error err = {0};
+    struct callee *to =
+        callee_get(&w->callees, mp_get(mp_read_buf(&f->settings), "clientConfig"), &err);
+    if (!to) return;
+    struct webhook_probe *p = mem_new(struct webhook_probe);
+    *p = (struct webhook_probe){
+        {.done = probe_done, .is_probe = true}, &w->failures, mem_strdup(f->key)};
+    f->is_probed = callee_post(&w->callees, to, &p->call, STR(""), PROBE_MS, &err) == 0;
+    if (!f->is_probed) probe_end(p);
+}
+
+/* A failure says nothing about a webhook that was changed or deleted since. */
+static bool failure_is_current(const struct webhook_failure *f, struct world *world)
+{
+    const struct object *o = world_get(world, f->kind, NULL, str_of(f->object));
+    struct mp called = mp_read_buf(&f->settings);
+    if (!o) return false;
+    if (f->kind == kind_crd) return mp_same(doc_path(o->body, "spec.conversion.webhook"), called);
+    for (struct mp_iter it = mp_items(doc_path(o->body, "webhooks")); mp_iter_next(&it);)
+        if (mp_same(it.value, called)) return true;
+    return false;
+}
+
+static void failure_put(const struct webhook_failure *f, struct buf *lines)
+{
+    if (f->kind == kind_crd) {
+        advice_put_problem(lines, ADVICE(ADVICE_REPAIR_CONVERSION, .subject = f->object),
+                           "the conversion webhook of %s fails: %s", f->object, f->reason.text);
+        return;
+    }
+    mem_auto char *configuration = mem_printf("%s %s", f->kind->resource, f->object);
+    bool is_ignored = mp_is(mp_get(mp_read_buf(&f->settings), "failurePolicy"), "Ignore");
+    advice_put_problem(lines, ADVICE(ADVICE_REPAIR_WEBHOOK, .subject = configuration),
+                       "the admission webhook %s fails, so requests %s: %s", f->name,
+                       is_ignored ? "pass without it" : "are refused", f->reason.text);
+}
+
+static int failure_compare(const void *a, const void *b)
+{
+    return strcmp((*(struct webhook_failure *const *)a)->key,
+                  (*(struct webhook_failure *const *)b)->key);
+}
+
+static void watch_webhooks(struct extension_watch *w, struct core *core, struct buf *lines)
+{
+    uint64_t now_ms = uv_hrtime() / 1000000;
+    size_t count = 0;
+    pthread_mutex_lock(&w->failures.lock);
+    mem_auto struct webhook_failure **all =
+        mem_alloc((w->failures.by_key.count + 1) * sizeof(struct webhook_failure *));
+    struct webhook_failure *f;
+    for (size_t i = 0; (f = map_next(&w->failures.by_key, &i));) all[count++] = f;
+    qsort(all, count, sizeof(struct webhook_failure *), failure_compare);
+    for (size_t i = 0; i < count; i++) {
+        f = all[i];
+        bool still_calls = f->kind == kind_crd || system_leads(core->system);
+        bool is_recent = still_calls && now_ms < f->failed_ms + FORGET_MS;
+        if (!(f->is_unreachable || is_recent) || !failure_is_current(f, core->world)) {
+            webhook_failures_remove(&w->failures, f);
+            continue;
+        }
+        failure_put(f, lines);
+        if (!f->is_probed) probe_start(w, f);
+    }
+    pthread_mutex_unlock(&w->failures.lock);
+}
+
+static void watch_api_services(struct world *world, struct buf *lines)
+{
+    for (struct actor *a = world_first(world, kind_apiservice, NULL); a; a = world_next(a, NULL)) {
+        const struct object *o = a->object;
+        struct mp available = status_condition(o->status, "Available");
+        if (!mp_is(mp_get(available, "status"), "False") ||
+            !api_service_is_remote(doc_path(o->body, "spec")))
+            continue;
+        struct str message = mp_str(mp_get(available, "message"));
+        advice_put_problem(lines, ADVICE(ADVICE_REPAIR_API_SERVICE, .subject = o->id->name),
+                           "the aggregated API %s is not available: %.*s", o->id->name,
+                           STR_ARGS(message));
+    }
+}
+
+void extension_watch_tick(struct extension_watch *w, struct core *core)
+{
+    buf_auto struct buf lines = BUF_INIT;
+    if (core_now_ms(core) < w->due_ms) return;
+    w->due_ms = core_now_ms(core) + LOOK_MS;
+    watch_webhooks(w, core, &lines);
+    if (system_leads(core->system)) watch_api_services(core->world, &lines);
+    concern_set_lines(&core->concerns, CONCERN_WEBHOOKS, CONCERN_NOTED, buf_str(&lines));
+}
