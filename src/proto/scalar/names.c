@@ -91,6 +91,8 @@ const char *name_check_path_segment(struct str s)
     if (str_is(s, "..")) return "may not be '..'";
     if (s.n && memchr(s.p, '/', s.n)) return "may not contain '/'";
     if (s.n && memchr(s.p, '%', s.n)) return "may not contain '%'";
+    /* Commands carry names as C strings, so this name would stand for a shorter one. */
+    if (s.n && memchr(s.p, 0, s.n)) return "may not contain a NUL character";
     return NULL;
 }
 
