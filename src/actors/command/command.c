@@ -171,10 +171,16 @@ int command_decode(struct str bytes, struct command **out, struct error *err)
     const struct kind *kind = kind_by_key(mp_str(take(&it)));
     istr ns = take_istr(&it);
     struct str name = mp_str(take(&it));
-    bool named = name.n && name.n <= 512 && !memchr(name.p, 0, name.n);
-    if (op < COMMAND_CREATE || op > COMMAND_CONNECT || !kind || !named ||
-        kind->namespaced != (ns != NULL))
-        return error_set(err, E_INVALID, "the command names no valid operation, kind or object");
+    if (op < COMMAND_CREATE || op > COMMAND_CONNECT)
+        return error_set(err, E_INVALID, "the command has the unknown operation %lld",
+                         (long long)op);
+    if (!kind) return error_set(err, E_INVALID, "the command names an unknown resource");
+    /* Only its definition knows the scope of a custom resource, and the API has checked it there.
+     * The actor system judges the name, so that a client gets the same answer from every master. */
+    if (!kind->custom && kind->namespaced != (ns != NULL))
+        return error_set(err, E_INVALID, "the command has the wrong scope for %s", kind->key);
+    if (!name.p || memchr(name.p, 0, name.n))
+        return error_set(err, E_INVALID, "the command has no valid object name");
     struct command *c = command_new((enum command_op)op, kind, ns, name, NULL);
     if (!take_rest(c, &it)) {
         command_free(c);

@@ -9,6 +9,7 @@
 #include "master/core/core_internal.h"
 
 #include "base/mem.h"
+#include "base/trace.h"
 #include "proto/record/record.h"
 
 enum { COMMAND_TIMEOUT_MS = 15000, RESEND_MS = 1000 };
@@ -163,7 +164,13 @@ static void client_command_send(struct client_command *x)
     record_write(&message,
                  FIELD_ARRAY(NULL, FIELD_TEXT(NULL, "command"), FIELD_UINT(NULL, x->sequence),
                              FIELD_BYTES(NULL, inner.data, inner.len), FIELD_UINT(NULL, q.term)));
-    x->sent = quorum_send(core->quorum, q.leader_id, buf_str(&message)) == 0;
+    int rc = quorum_send(core->quorum, q.leader_id, buf_str(&message));
+    if (rc == E_TOOBIG) {
+        client_command_refuse(x, 413, "RequestEntityTooLarge",
+                              "the object is too large to be stored; make it smaller");
+        return;
+    }
+    x->sent = rc == 0;
     x->undecided += x->sent;
     x->sent_to = q.leader_id;
 }
@@ -227,7 +234,15 @@ static void client_command_receive_result(struct core_gate *g, uint64_t sequence
 {
     struct client_command *x = map_get(&g->by_sequence, &sequence, sizeof sequence);
     struct result r;
-    if (!x || x->answered || term != x->sent_term || result_decode(bytes, &r, NULL)) return;
+    if (!x || x->answered || term != x->sent_term) return;
+    if (result_decode(bytes, &r, NULL)) {
+        static const char unreadable[] =
+            "this master cannot read the leader's answer to a request, which may have been carried "
+            "out. Run the same build on all masters";
+        trace_error("core", "%s", unreadable);
+        client_command_refuse(x, 500, "InternalError", unreadable);
+        return;
+    }
     x->result = r;
     client_command_note(x, r.notes);
     client_command_decided(x, result_is_undecided(&r));

@@ -13,6 +13,7 @@
 
 #include "actors/command/review.h"
 #include "base/mem.h"
+#include "base/trace.h"
 #include "proto/record/record.h"
 
 enum { REFUSED_MAX = 4096 }; /* refusals that are kept for a term */
@@ -150,19 +151,25 @@ void remote_command_receive(struct core *core, uint64_t from, uint64_t sequence,
                             struct str bytes)
 {
     struct command *c = NULL;
-    if (command_decode(bytes, &c, NULL)) return;
+    struct error err = {0};
+    struct result r = {0};
     struct remote_command *e = mem_new(struct remote_command);
-    *e = (struct remote_command){
-        .core = core, .from = from, .sequence = sequence, .term = term, .request = c->request};
-    if (core_leads_in(core, term)) {
+    *e = (struct remote_command){.core = core, .from = from, .sequence = sequence, .term = term};
+    if (!core_leads_in(core, term)) {
+        result_refuse(&r, 503, "ServiceUnavailable", "this master does not lead in that term");
+    } else if (command_decode(bytes, &c, &err)) {
+        result_refuse(&r, 500, "InternalError",
+                      "the leader cannot read a request that %s forwarded to it: %s. Run the same "
+                      "build on all masters, or send the request to the leader",
+                      core_member_name(core, from), err.text);
+        trace_error("core", "%s", r.message);
+    } else {
+        e->request = c->request;
         remote_command_forget_earlier_terms(&core->gate, term);
         remote_command_begin(core, e, c);
         return;
     }
-    struct result r = {0};
-    result_refuse(&r, 503, "ServiceUnavailable", "this master does not lead in that term");
     result_encode(&r, &e->result);
     remote_command_reply(core, e);
     remote_command_free(e);
-    command_free(c);
 }

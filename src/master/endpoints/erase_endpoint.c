@@ -203,7 +203,8 @@ static const char *kind_mistake(const struct erasing *e)
         return "the values of a Secret are encrypted together: erase them all, without field";
     if (fields && kind == kind_job)
         return "of jobs only whole versions can be erased, without field";
-    if (kind->namespaced && (!e->ns || !*e->ns)) return "name the object's namespace, too";
+    if (kind->namespaced && !kind->custom && (!e->ns || !*e->ns))
+        return "name the object's namespace, too";
     return NULL;
 }
 
@@ -227,7 +228,7 @@ static bool read_target(struct request *r, struct erasing *e)
     if (!read_fields(r, e)) return false;
     const char *mistake = kind_mistake(e);
     if (mistake) reply_error(r, 400, NULL, "%s", mistake);
-    if (!e->plan.kind->namespaced) {
+    if (!e->plan.kind->namespaced || (e->ns && !*e->ns)) {
         mem_free(e->ns);
         e->ns = NULL;
     }

@@ -79,9 +79,41 @@ static void an_encoded_command_keeps_every_field(void **state)
     command_free(there);
 }
 
+static int forward(const struct kind *kind, const char *ns, struct str name)
+{
+    struct command *there = NULL, *c = command_new(COMMAND_DELETE, kind, ns ? istr_of(ns) : NULL,
+                                                   name, istr_of("admin"));
+    buf_auto struct buf bytes = BUF_INIT;
+    command_encode(c, &bytes);
+    int rc = command_decode(buf_str(&bytes), &there, NULL);
+    if (!rc) expect_equal(c, there);
+    command_free(c);
+    command_free(there);
+    return rc;
+}
+
+static void every_command_that_the_api_can_make_is_decoded(void **state)
+{
+    (void)state;
+    schema_init();
+    char long_name[2 * ACTOR_NAME_MAX];
+    memset(long_name, 'x', sizeof long_name);
+    for (unsigned i = 0; i < kind_builtin_count(); i++) {
+        const struct kind *kind = kind_at(i);
+        assert_int_equal(forward(kind, kind->namespaced ? "default" : NULL, STR("x")), 0);
+        assert_int_equal(forward(kind, kind->namespaced ? NULL : "default", STR("x")), E_INVALID);
+    }
+    const struct kind *custom = kind_by_key(STR("harbours.sea.example"));
+    assert_int_equal(forward(custom, "default", STR("x")), 0);
+    assert_int_equal(forward(custom, NULL, STR("x")), 0);
+    assert_int_equal(forward(kind_pod, "default", (struct str){long_name, sizeof long_name}), 0);
+    assert_int_equal(forward(kind_pod, "default", STR("")), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_command_that_the_api_can_make_is_decoded),
         cmocka_unit_test(a_copy_has_the_same_content_and_no_callback),
         cmocka_unit_test(an_encoded_command_keeps_every_field),
     };

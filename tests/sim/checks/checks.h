@@ -110,6 +110,9 @@ void raft_check_forget(struct sim *s, unsigned position); /* an empty master tak
 
 /* --- convergence.c, outages.c, disks.c, bounds.c: the end of a run --- */
 void convergence_check(struct sim *s);
+
+/* forwarding.c: every follower forwards commands of a converged cluster, and gets answers. */
+void forwarding_check(struct sim *s);
 void outage_of_masters_play(struct sim *s);
 void outage_of_node_play(struct sim *s);
 void disks_check(struct sim *s);

@@ -186,4 +186,5 @@ void convergence_check(struct sim *s)
     retention_check(s);
     api_clients_log_summary(s);
     history_check(s);
+    forwarding_check(s);
 }

@@ -41,7 +41,8 @@ struct sim;
     X(ROLLOUT_SURGE, "rollout-surge") X(ROLLOUT_GAP, "rollout-gap") X(JOB_COUNTED, "job-counted") \
     X(CRON_TWICE, "cron-twice") X(WORKLOAD_SHORT, "workload-short") \
     X(WEBHOOK_UNSEEN, "webhook-unseen") \
-    X(DROPPED_EARLY, "dropped-early") X(DROP_UNDONE, "drop-undone") X(KEPT_LOST, "kept-lost")
+    X(DROPPED_EARLY, "dropped-early") X(DROP_UNDONE, "drop-undone") X(KEPT_LOST, "kept-lost") \
+    X(FORWARD_SILENT, "forward-silent")
 /* clang-format on */
 enum lie {
 #define X(name, text) LIE_##name,

@@ -1,18 +1,19 @@
-/* Clients of a custom resource, in a third of the runs. They create and delete its definition, and
- * objects that match the schema or violate it, some with finalizers. Lists are compared with the
- * log. Two of them also own fields of one config map by server-side apply. Rules for all objects
- * are checked in checks/; here is only what an answer alone can show. */
+/* Clients of a custom resource, in a third of the runs; in half of those it is cluster-scoped. They
+ * create and delete its definition, and objects that match the schema or violate it, some with
+ * finalizers. Lists are compared with the log. Two of them also own fields of one config map by
+ * server-side apply. Rules for all objects are checked in checks/; here is only what an answer
+ * alone can show. */
 #include "clients/api_client.h"
 
 enum { OBJECTS = 5 };
 
 #define DEFINITIONS "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-#define WIDGETS     "/apis/sim.example/v1/namespaces/default/widgets"
 
 struct custom_client {
     struct api_client client;
     unsigned number;
-    bool against, listing, applies, began, done;
+    const char *widgets; /* the path of the collection */
+    bool namespaced, against, listing, applies, began, done;
     unsigned closed; /* at the end: number of objects that are released */
     uint64_t value;  /* the last one that it applied */
 };
@@ -23,9 +24,10 @@ struct custom_clients {
 
 static const char json[] = "application/json", merge[] = "application/merge-patch+json";
 
+/* The argument of this format is the scope. */
 static const char definition[] =
     "{\"metadata\":{\"name\":\"widgets.sim.example\"},\"spec\":{\"group\":\"sim.example\","
-    "\"scope\":\"Namespaced\",\"names\":{\"plural\":\"widgets\",\"kind\":\"Widget\"},\"versions\":"
+    "\"scope\":\"%s\",\"names\":{\"plural\":\"widgets\",\"kind\":\"Widget\"},\"versions\":"
     "[{\"name\":\"v1\",\"served\":true,\"storage\":true,\"subresources\":{\"status\":{}},"
     "\"schema\":{\"openAPIV3Schema\":{\"type\":\"object\",\"properties\":{\"spec\":{\"type\":"
     "\"object\",\"properties\":{\"size\":{\"type\":\"integer\",\"minimum\":0,\"default\":7},\"v\":"
@@ -68,7 +70,8 @@ static void custom_client_check_list(struct custom_client *c, struct mp doc)
     uint64_t revision = 0;
     str_to_u64(mp_str(mp_path(doc, "metadata.resourceVersion")), &revision);
     object_history_check_list(c->client.sim, kind_by_key(STR("widgets.sim.example")),
-                              istr_of("default"), revision, mp_path(doc, "items"), c->client.name);
+                              c->namespaced ? istr_of("default") : NULL, revision,
+                              mp_path(doc, "items"), c->client.name);
     c->client.sim->api_clients->lists_checked++;
 }
 
@@ -105,10 +108,11 @@ static unsigned any_object(struct custom_client *c)
 
 static void create_definition(struct custom_client *c)
 {
+    mem_auto char *body = mem_printf(definition, c->namespaced ? "Namespaced" : "Cluster");
     if (random_chance(c->client.sim, 150))
         custom_client_request(c, "DELETE", NULL, NULL, DEFINITIONS "/widgets.sim.example");
     else
-        custom_client_request(c, "POST", json, definition, DEFINITIONS);
+        custom_client_request(c, "POST", json, body, DEFINITIONS);
 }
 
 /* Some have no size, for which the schema has a default; all have a field that is not in the
@@ -125,7 +129,7 @@ static void create_widget(struct custom_client *c)
         c->against              ? ",\"size\":-1"
         : random_chance(s, 500) ? ",\"size\":3"
                                 : "");
-    custom_client_request(c, "POST", json, body, WIDGETS);
+    custom_client_request(c, "POST", json, body, "%s", c->widgets);
 }
 
 /* A PUT without a version must be refused. */
@@ -137,7 +141,7 @@ static void put_widget(struct custom_client *c)
         "{\"apiVersion\":\"sim.example/v1\",\"kind\":\"Widget\",\"metadata\":{\"name\":\"w%u\"},"
         "\"spec\":{\"v\":\"%llu\"}}",
         which, (unsigned long long)random_below(c->client.sim, 1000));
-    custom_client_request(c, put ? "PUT" : "PATCH", put ? json : merge, body, WIDGETS "/w%u",
+    custom_client_request(c, put ? "PUT" : "PATCH", put ? json : merge, body, "%s/w%u", c->widgets,
                           which);
 }
 
@@ -149,27 +153,27 @@ static void patch_widget(struct custom_client *c)
                                           "{\"spec\":{\"size\":-5}}"};
     unsigned which = (unsigned)random_below(s, 4);
     c->against = which == 3;
-    custom_client_request(c, "PATCH", merge, patches[which], WIDGETS "/w%u", any_object(c));
+    custom_client_request(c, "PATCH", merge, patches[which], "%s/w%u", c->widgets, any_object(c));
 }
 
 static void patch_widget_status(struct custom_client *c)
 {
     mem_auto char *body = mem_printf("{\"status\":{\"seen\":%llu}}",
                                      (unsigned long long)random_below(c->client.sim, 1000));
-    custom_client_request(c, "PATCH", merge, body, WIDGETS "/w%u/status", any_object(c));
+    custom_client_request(c, "PATCH", merge, body, "%s/w%u/status", c->widgets, any_object(c));
 }
 
 static void delete_widget(struct custom_client *c)
 {
     static const char *const policies[] = {"Background", "Foreground", "Orphan"};
-    custom_client_request(c, "DELETE", NULL, NULL, WIDGETS "/w%u?propagationPolicy=%s",
+    custom_client_request(c, "DELETE", NULL, NULL, "%s/w%u?propagationPolicy=%s", c->widgets,
                           any_object(c), policies[random_below(c->client.sim, 3)]);
 }
 
 static void list_widgets(struct custom_client *c)
 {
     c->listing = true;
-    custom_client_request(c, "GET", NULL, NULL, WIDGETS);
+    custom_client_request(c, "GET", NULL, NULL, "%s", c->widgets);
 }
 
 /* Every second time it applies one more field, which must be gone after the next apply. */
@@ -208,8 +212,8 @@ static void (*const requests[])(struct custom_client *) = {
 static void custom_client_release(struct custom_client *c)
 {
     if (c->closed < OBJECTS)
-        custom_client_request(c, "PATCH", merge, "{\"metadata\":{\"finalizers\":null}}",
-                              WIDGETS "/w%u", c->closed);
+        custom_client_request(c, "PATCH", merge, "{\"metadata\":{\"finalizers\":null}}", "%s/w%u",
+                              c->widgets, c->closed);
     else
         c->done = true;
 }
@@ -247,6 +251,9 @@ void custom_clients_start(struct sim *s)
         struct custom_client *c = &all->clients[i];
         mem_auto char *name = mem_printf("x%u", i + 1);
         c->number = i + 1;
+        c->namespaced = sim_seed_hash(s, "custom scope") % 2;
+        c->widgets = c->namespaced ? "/apis/sim.example/v1/namespaces/default/widgets"
+                                   : "/apis/sim.example/v1/widgets";
         api_client_init(&c->client, s, name);
         sim_after(s, NULL, 1 + random_below(s, US), custom_client_next, c);
     }
