@@ -136,7 +136,7 @@ target_link_libraries(logship-sim PRIVATE module_master)
 target_link_options(logship-sim PRIVATE -rdynamic -Wl,--wrap=clock_gettime -Wl,--wrap=randombytes_buf
                     -Wl,--wrap=trace_line -Wl,--wrap=trace_fatal
                     -Wl,--wrap=randombytes_uniform -Wl,--wrap=time -Wl,--wrap=shutdown
-                    -Wl,--wrap=open_files_allow_connection)
+                    -Wl,--wrap=open_files_allow_connection -Wl,--wrap=pthread_create)
 foreach(call accept check_init check_start close fileno hrtime idle_init idle_start idle_stop is_active is_closing
         listen now prepare_init prepare_start read_start read_stop tcp_bind tcp_close_reset
         tcp_connect tcp_getpeername tcp_getsockname tcp_init tcp_init_ex tcp_keepalive tcp_nodelay

@@ -1,7 +1,9 @@
 /* Replacements (linker option --wrap) for what the code takes from the system: time, random
- * numbers and trace output. So no run can depend on the machine. */
+ * numbers, threads and trace output. So no run can depend on the machine. */
 #include "sim.h"
 
+#include <errno.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <time.h>
 
@@ -11,6 +13,8 @@ int __wrap_clock_gettime(clockid_t id, struct timespec *out);
 time_t __wrap_time(time_t *out);
 void __wrap_randombytes_buf(void *bytes, size_t n);
 uint32_t __wrap_randombytes_uniform(uint32_t n);
+int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*run)(void *),
+                          void *arg);
 void __wrap_trace_line(enum trace_level level, const char *module, const char *format, ...);
 void __wrap_trace_fatal(const char *module, const char *format, ...) __attribute__((noreturn));
 
@@ -42,6 +46,15 @@ void __wrap_randombytes_buf(void *bytes, size_t n)
 uint32_t __wrap_randombytes_uniform(uint32_t n)
 {
     return (uint32_t)random_below(sim_current, n);
+}
+
+/* How far a thread gets, such as the one that reads ahead of a replay, depends on the machine. Code
+ * that gets no thread does the work itself. */
+int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*run)(void *),
+                          void *arg)
+{
+    (void)thread, (void)attributes, (void)run, (void)arg;
+    return EAGAIN;
 }
 
 static void trace_to_log(const char *module, const char *format, va_list args)
