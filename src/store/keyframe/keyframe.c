@@ -1,5 +1,6 @@
 /* Reading keyframes. */
 #include "store/keyframe/keyframe_internal.h"
+#include "store/log/map_guard.h"
 #include "store/marks.h"
 
 #include "base/trace.h"
@@ -98,29 +99,46 @@ const struct keyframe_meta *keyframe_meta(const struct keyframe *k)
     return &k->meta;
 }
 
-int keyframe_next(struct keyframe *k, struct str *record, struct error *err)
+struct keyframe_read {
+    struct keyframe *k;
+    struct str *record;
+    struct error *err;
+};
+
+static int keyframe_read_record(void *arg)
 {
-    if (k->next > k->meta.record_count) {
-        if (k->records_seen == k->records_crc) return E_NOTFOUND;
-        return error_set(err, E_CORRUPT, "%s: its records do not match the checksum in its head",
-                         k->path);
-    }
+    const struct keyframe_read *read = arg;
+    struct keyframe *k = read->k;
+    struct error *err = read->err;
     size_t number = k->next;
     uint32_t crc;
     MDB_val key = {sizeof number, &number}, value;
     int rc = mdb_cursor_get(k->cursor, &key, &value, MDB_SET);
     if (rc)
         return error_set(err, E_CORRUPT, "%s: record %zu: %s", k->path, number, mdb_strerror(rc));
-    if (value.mv_size < sizeof crc)
-        return error_set(err, E_CORRUPT, "%s: record %zu: too short", k->path, number);
+    if (value.mv_size < sizeof crc || value.mv_size > k->size)
+        return error_set(err, E_CORRUPT, "%s: record %zu: wrong length", k->path, number);
     memcpy(&crc, value.mv_data, sizeof crc);
     struct str bytes = {(const char *)value.mv_data + sizeof crc, value.mv_size - sizeof crc};
     if (crc != keyframe_record_crc(number, bytes))
         return error_set(err, E_CORRUPT, "%s: record %zu: checksum mismatch", k->path, number);
     k->records_seen = crc32c(k->records_seen, &crc, sizeof crc);
     k->next++;
-    *record = bytes;
+    *read->record = bytes;
     return 0;
+}
+
+int keyframe_next(struct keyframe *k, struct str *record, struct error *err)
+{
+    struct keyframe_read read = {.k = k, .record = record, .err = err};
+    int rc;
+    if (k->next > k->meta.record_count) {
+        if (k->records_seen == k->records_crc) return E_NOTFOUND;
+        return error_set(err, E_CORRUPT, "%s: its records do not match the checksum in its head",
+                         k->path);
+    }
+    if (map_guard_run(keyframe_read_record, &read, &rc)) return rc;
+    return error_set(err, E_CORRUPT, "%s: a page is damaged or cannot be read", k->path);
 }
 
 void keyframe_close(struct keyframe *k)

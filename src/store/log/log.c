@@ -203,6 +203,8 @@ static int truncate_segments(struct store *s, uint64_t from, struct error *err)
 {
     while (s->count > 1 && s->segments[s->count - 1]->first >= from) {
         store_mark(STORE_MARK_segment_cut);
+        /* The segment before may be written next, and writes through damaged pages are not guarded. */
+        segment_distrust(s, s->segments[s->count - 2]);
         int rc = segment_unlink(s, s->segments[s->count - 1], err);
         if (!rc && !s->no_sync) rc = files_sync_dir(s->log_dir, err);
         if (rc) return rc;

@@ -23,6 +23,8 @@ int lmdb_write_code(const char *dir, int rc);
 
 /* segment_pages.c: can LMDB be trusted with the pages of this file? Not while it is written. */
 int segment_pages_check(const char *path, const char *name, struct error *err);
+/* Checks only the meta pages, which LMDB needs to open the file. */
+int segment_metas_check(const char *path, const char *name, struct error *err);
 
 /* segment.c: the table of segments. */
 int segments_scan(struct store *s, struct error *err); /* makes it match the directory */

@@ -1,5 +1,6 @@
 /* Reading records inside one short LMDB transaction. */
 #include "store/log/log_internal.h"
+#include "store/log/map_guard.h"
 #include "store/marks.h"
 
 #include <inttypes.h>
@@ -33,53 +34,88 @@ static bool reader_plausible(const struct reader *r, const MDB_val *v)
     return v->mv_size <= r->limit;
 }
 
-static int reader_base(struct reader *r, struct error *err)
+/* The arguments of a function that reads LMDB's memory map. Each uses some of them. */
+struct map_read {
+    struct reader *r;
+    struct error *err;
+    MDB_env *env;
+    MDB_cursor *cursor;
+    uint64_t index;
+    struct buf *copy;
+    struct record *record;
+    struct digest *previous;
+};
+
+/* After a fault the segment's pages are checked again, which names the damage to the next reader. */
+static int reader_guard(int (*read)(void *arg), struct map_read *m)
 {
+    int rc;
+    if (map_guard_run(read, m, &rc)) return rc;
+    if (m->r->s) segment_distrust(m->r->s, m->r->seg);
+    return error_set(m->err, E_CORRUPT, "%s: a page is damaged or cannot be read",
+                     reader_name(m->r));
+}
+
+static int map_read_ends(void *arg)
+{
+    const struct map_read *m = arg;
+    struct reader *r = m->r;
     MDB_val key, value;
     size_t number = 0;
-    MDB_cursor *c;
-    int rc = mdb_cursor_open(r->txn, STORE_DBI, &c);
-    if (rc) return reader_lmdb(r, rc, err, "cannot read");
-    rc = mdb_cursor_get(c, &key, &value, MDB_FIRST);
+    int rc = mdb_cursor_get(m->cursor, &key, &value, MDB_FIRST);
     if (!rc && key.mv_size == sizeof number) memcpy(&number, key.mv_data, sizeof number);
     if (rc || key.mv_size != sizeof number || number != 0 || !reader_plausible(r, &value) ||
-        record_base_decode(value.mv_data, value.mv_size, &r->base)) {
-        mdb_cursor_close(c);
-        return error_set(err, E_CORRUPT, "%s: its first page is damaged", reader_name(r));
-    }
+        record_base_decode(value.mv_data, value.mv_size, &r->base))
+        return error_set(m->err, E_CORRUPT, "%s: its first page is damaged", reader_name(r));
     r->base_in_map = value.mv_data;
-    rc = mdb_cursor_get(c, &key, &value, MDB_LAST);
+    rc = mdb_cursor_get(m->cursor, &key, &value, MDB_LAST);
     if (!rc && key.mv_size == sizeof number)
         memcpy(&number, key.mv_data, sizeof number);
     else if (!rc)
         rc = MDB_CORRUPTED;
-    mdb_cursor_close(c);
-    if (rc) return reader_lmdb(r, rc, err, "cannot find its last entry");
+    if (rc) return reader_lmdb(r, rc, m->err, "cannot find its last entry");
     r->last = number ? number : r->base.index;
     if (r->last < r->base.index)
-        return error_set(err, E_CORRUPT, "%s: its last entry %zu comes before its first one",
+        return error_set(m->err, E_CORRUPT, "%s: its last entry %zu comes before its first one",
                          reader_name(r), number);
+    return 0;
+}
+
+static int map_read_begin(void *arg)
+{
+    const struct map_read *m = arg;
+    struct reader *r = m->r;
+    MDB_envinfo info;
+    MDB_stat stat;
+    struct stat st;
+    /* This touches the meta pages, so that a fault comes before LMDB allocates the transaction. */
+    mdb_env_stat(m->env, &stat);
+    int rc = reader_txn(r, m->env);
+    if (rc) {
+        r->txn = NULL;
+        return reader_lmdb(r, rc, m->err, "cannot read");
+    }
+    mdb_env_info(m->env,
+                 &info); /* read before the size of the file: the writer grows the file first */
+    mdb_env_get_fd(m->env, &r->fd);
+    r->page_size = stat.ms_psize;
+    r->limit = fstat(r->fd, &st) ? 0 : (size_t)st.st_size;
+    if (r->limit < (info.me_last_pgno + 1) * stat.ms_psize) /* space_reserve keeps it longer */
+        return error_set(m->err, E_CORRUPT, "%s: the file is shorter than its pages",
+                         reader_name(r));
     return 0;
 }
 
 int reader_attach(MDB_env *env, struct reader *r, struct error *err)
 {
-    int rc = reader_txn(r, env);
-    if (rc) {
-        r->txn = NULL;
-        return reader_lmdb(r, rc, err, "cannot read");
-    }
-    MDB_envinfo info; /* read before the size of the file: the writer grows the file first */
-    MDB_stat stat;
-    mdb_env_info(env, &info);
-    mdb_env_stat(env, &stat);
-    struct stat st;
-    mdb_env_get_fd(env, &r->fd);
-    r->page_size = stat.ms_psize;
-    r->limit = fstat(r->fd, &st) ? 0 : (size_t)st.st_size;
-    if (r->limit < (info.me_last_pgno + 1) * stat.ms_psize) /* space_reserve keeps it longer */
-        return error_set(err, E_CORRUPT, "%s: the file is shorter than its pages", reader_name(r));
-    return reader_base(r, err);
+    struct map_read m = {.r = r, .err = err, .env = env};
+    int rc = reader_guard(map_read_begin, &m);
+    if (rc) return rc;
+    rc = mdb_cursor_open(r->txn, STORE_DBI, &m.cursor);
+    if (rc) return reader_lmdb(r, rc, err, "cannot read");
+    rc = reader_guard(map_read_ends, &m);
+    mdb_cursor_close(m.cursor);
+    return rc;
 }
 
 int reader_begin(struct store *s, uint64_t index, struct reader *r, struct error *err)
@@ -127,15 +163,22 @@ static int reader_find(struct reader *r, uint64_t index, MDB_val *value, struct 
     return reader_plausible(r, value) ? 0 : reader_damaged(r, index, "longer than the file", err);
 }
 
+static int map_read_record(void *arg)
+{
+    const struct map_read *m = arg;
+    MDB_val value;
+    const char *what;
+    int rc = reader_find(m->r, m->index, &value, m->err);
+    if (!rc && record_decode(value.mv_data, value.mv_size, m->index, m->record, m->previous, &what))
+        rc = reader_damaged(m->r, m->index, what, m->err);
+    return rc;
+}
+
 int reader_get(struct reader *r, uint64_t index, struct record *out, struct digest *previous,
                struct error *err)
 {
-    MDB_val value;
-    const char *what;
-    int rc = reader_find(r, index, &value, err);
-    if (!rc && record_decode(value.mv_data, value.mv_size, index, out, previous, &what))
-        rc = reader_damaged(r, index, what, err);
-    return rc;
+    struct map_read m = {.r = r, .err = err, .index = index, .record = out, .previous = previous};
+    return reader_guard(map_read_record, &m);
 }
 
 /* A long value begins behind the head of a page, which holds the page's number, and fills the pages behind it.
@@ -153,23 +196,31 @@ static bool read_long_value(const struct reader *r, const MDB_val *value, char *
     return n >= 0 && (size_t)n == value->mv_size;
 }
 
+static int map_read_copy(void *arg)
+{
+    const struct map_read *m = arg;
+    MDB_val value;
+    const char *what;
+    int rc = reader_find(m->r, m->index, &value, m->err);
+    if (rc) return rc;
+    char *place = buf_reserve(m->copy, value.mv_size);
+    bool whole = read_long_value(m->r, &value, place) &&
+                 !record_decode(place, value.mv_size, m->index, m->record, m->previous, &what);
+    if (!whole) {
+        memcpy(place, value.mv_data, value.mv_size);
+        if (record_decode(place, value.mv_size, m->index, m->record, m->previous, &what))
+            return reader_damaged(m->r, m->index, what, m->err);
+    }
+    m->copy->len += value.mv_size;
+    return 0;
+}
+
 int reader_copy(struct reader *r, uint64_t index, struct buf *out, struct record *record,
                 struct digest *previous, struct error *err)
 {
-    MDB_val value;
-    const char *what;
-    int rc = reader_find(r, index, &value, err);
-    if (rc) return rc;
-    char *place = buf_reserve(out, value.mv_size);
-    bool whole = read_long_value(r, &value, place) &&
-                 !record_decode(place, value.mv_size, index, record, previous, &what);
-    if (!whole) {
-        memcpy(place, value.mv_data, value.mv_size);
-        if (record_decode(place, value.mv_size, index, record, previous, &what))
-            return reader_damaged(r, index, what, err);
-    }
-    out->len += value.mv_size;
-    return 0;
+    struct map_read m = {
+        .r = r, .err = err, .index = index, .copy = out, .record = record, .previous = previous};
+    return reader_guard(map_read_copy, &m);
 }
 
 int reader_point(struct reader *r, uint64_t index, struct record_base *out, struct error *err)

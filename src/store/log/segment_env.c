@@ -1,5 +1,6 @@
 /* LMDB environments: opening them, their error codes, and making a segment. */
 #include "store/log/log_internal.h"
+#include "store/log/map_guard.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -48,6 +49,7 @@ int segment_env_open(const char *path, unsigned flags, size_t map, MDB_env **out
     int rc = mdb_env_create(&env);
     if (rc) return error_set(err, E_IO, "cannot set up LMDB: %s", mdb_strerror(rc));
     mdb_env_set_mapsize(env, map);
+    map_guard_attach(env);
     rc = mdb_env_open(env, path, MDB_NOSUBDIR | MDB_NORDAHEAD | MDB_NOTLS | flags, 0600);
     MDB_txn *txn = NULL;
     MDB_dbi dbi;

@@ -82,7 +82,9 @@ static int segment_prepare(struct store *s, struct segment *seg, struct error *e
     while (seg->checking) pthread_cond_wait(&s->pages_checked, &s->lock);
     seg->waiting--;
     if (seg->env && !seg->unchecked) return 0;
-    if (seg->checked && !seg->unchecked) return segment_open(s, seg, err);
+    /* Reads are guarded (map_guard.h), but opening is not, and the file may have rotted since its check. */
+    if (seg->checked && !seg->unchecked && !segment_metas_check(seg->path, seg->name, NULL))
+        return segment_open(s, seg, err);
     bool newest = seg == s->segments[s->count - 1];
     seg->checking = true;
     seg->unchecked = false;

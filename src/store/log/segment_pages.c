@@ -247,8 +247,6 @@ static int walk_tree(struct page_walk *w, const struct tree *t, bool free_list)
     w->count = (struct tree){0};
     w->free_list = free_list;
     w->next_key = 0;
-    if ((t->flags & TREE_FLAGS) != TREE_INTEGER_KEYS || t->depth >= DEPTH_MAX)
-        return walk_damage(w, 0, "the head of a tree is damaged");
     int rc = 0;
     if (t->root != UINT64_MAX) rc = walk_page(w, t->root, t->depth);
     if (rc) return rc;
@@ -257,6 +255,11 @@ static int walk_tree(struct page_walk *w, const struct tree *t, bool free_list)
         c->overflows != t->overflows || (t->root == UINT64_MAX && t->depth))
         return walk_damage(w, t->root, "the tree has other pages or entries than its head says");
     return 0;
+}
+
+static bool tree_head_is_valid(const struct tree *t)
+{
+    return (t->flags & TREE_FLAGS) == TREE_INTEGER_KEYS && t->depth < DEPTH_MAX;
 }
 
 /* The two meta pages belong to two consecutive transactions, or to a file that was just made. LMDB
@@ -282,10 +285,12 @@ static int walk_metas(struct page_walk *w, struct meta *newest)
     if (!made && (m[newer].txn - m[1 - newer].txn != 1 || m[newer].txn % 2 != newer))
         return walk_damage(w, newer, "the meta page does not follow the other one");
     *newest = m[made ? 0 : newer];
+    if (!tree_head_is_valid(&newest->main) || !tree_head_is_valid(&newest->free))
+        return walk_damage(w, 0, "the head of a tree is damaged");
     return 0;
 }
 
-int segment_pages_check(const char *path, const char *name, struct error *err)
+static int walk_file(const char *path, const char *name, bool trees, struct error *err)
 {
     struct page_walk w = {.name = name, .err = err, .fd = open(path, O_RDONLY | O_CLOEXEC)};
     struct meta meta;
@@ -295,7 +300,7 @@ int segment_pages_check(const char *path, const char *name, struct error *err)
                         : error_set(err, E_CORRUPT, "%s: the file is empty", name);
     if (!rc && (meta.last_page < 1 || meta.last_page >= (uint64_t)st.st_size / w.page_size))
         rc = error_set(err, E_CORRUPT, "%s: the file is shorter than its pages", name);
-    if (!rc) {
+    if (!rc && trees) {
         w.pages = meta.last_page + 1;
         w.seen = mem_zalloc((size_t)(w.pages / 8 + 1));
         w.asked = mem_zalloc((size_t)(w.pages * w.page_size / ASKED_BYTES + ASKED_AHEAD + 1));
@@ -310,4 +315,14 @@ int segment_pages_check(const char *path, const char *name, struct error *err)
     close(w.fd);
     if (rc == E_CORRUPT) store_mark(STORE_MARK_pages_damaged);
     return rc;
+}
+
+int segment_pages_check(const char *path, const char *name, struct error *err)
+{
+    return walk_file(path, name, true, err);
+}
+
+int segment_metas_check(const char *path, const char *name, struct error *err)
+{
+    return walk_file(path, name, false, err);
 }

@@ -61,16 +61,6 @@ static char *disk_pick_file(struct sim *s, const char *dir, bool old_only)
     return path;
 }
 
-/* A running master has checked the files that it has open; it notices damage only when it opens a
- * file again. */
-static bool disk_has_open(const struct sim_master *m, const char *path)
-{
-    const struct store *store = m->process ? m->process->store : NULL;
-    for (size_t i = 0; store && i < store->count; i++)
-        if (strcmp(store->segments[i]->path, path) == 0 && store->segments[i]->env) return true;
-    return false;
-}
-
 static void disk_rot_page(struct sim *s, struct sim_master *m, const char *path, uint64_t size)
 {
     char page[MEDIUM_PAGE];
@@ -109,7 +99,7 @@ void disk_rot(struct sim *s, struct sim_master *m)
     bool in_log = random_chance(s, 700);
     mem_auto char *path = disk_pick_file(s, in_log ? log : keyframes, in_log && m->process);
     struct stat st;
-    if (!path || disk_has_open(m, path) || stat(path, &st) || st.st_size < 2 * MEDIUM_PAGE) return;
+    if (!path || stat(path, &st) || st.st_size < 2 * MEDIUM_PAGE) return;
     disk_mark_damaged(m);
     uint64_t size = (uint64_t)st.st_size, pages = size / MEDIUM_PAGE;
     switch (random_below(s, 5)) {
@@ -138,7 +128,7 @@ void disk_scratch_old_file(struct sim *s, struct sim_master *m)
                   *keyframes = mem_printf("%s/keyframes", m->dir);
     bool in_log = random_chance(s, 700);
     mem_auto char *path = disk_pick_file(s, in_log ? log : keyframes, true);
-    if (!path || disk_has_open(m, path)) return;
+    if (!path) return;
     int fd = disk_raw_open(path, O_RDWR);
     long size = fd < 0 ? 0 : lseek(fd, 0, SEEK_END);
     disk_mark_damaged(m);

@@ -1,0 +1,57 @@
+#include "store/log/map_guard.h"
+
+#include "base/mem.h"
+
+#include <setjmp.h>
+#include <signal.h>
+
+static _Thread_local sigjmp_buf *volatile guard_exit; /* NULL outside of a guarded function */
+
+static const int guarded_signals[] = {SIGSEGV, SIGBUS};
+static struct sigaction earlier_actions[COUNT_OF(guarded_signals)];
+
+static void guard_on_signal(int number, siginfo_t *info, void *context)
+{
+    (void)context;
+    bool is_fault = info->si_code > 0; /* Otherwise a process has sent the signal. */
+    if (is_fault && guard_exit) siglongjmp(*guard_exit, 1);
+    sigaction(number, &earlier_actions[number == SIGBUS], NULL);
+    /* After a fault the instruction runs again, so the earlier handler gets the true address. */
+    if (!is_fault) raise(number);
+}
+
+/* LMDB aborts the process if this returns. */
+static void guard_on_assertion(MDB_env *env, const char *message)
+{
+    (void)env, (void)message;
+    if (guard_exit) siglongjmp(*guard_exit, 1);
+}
+
+/* The handlers are installed again for each environment, because test runners and the checks in
+ * child processes replace them. SA_NODEFER lets the guard jump out without restoring a signal mask,
+ * which would cost a system call for each read. */
+void map_guard_attach(MDB_env *env)
+{
+    const struct sigaction ours = {.sa_sigaction = guard_on_signal,
+                                   .sa_flags = SA_SIGINFO | SA_NODEFER | SA_ONSTACK};
+    mdb_env_set_assert(env, guard_on_assertion);
+    for (size_t i = 0; i < COUNT_OF(guarded_signals); i++) {
+        struct sigaction before;
+        sigaction(guarded_signals[i], &ours, &before);
+        if (before.sa_sigaction != guard_on_signal) earlier_actions[i] = before;
+    }
+}
+
+bool map_guard_run(int (*read)(void *arg), void *arg, int *out)
+{
+    sigjmp_buf here;
+    sigjmp_buf *outer = guard_exit;
+    if (sigsetjmp(here, 0)) {
+        guard_exit = outer;
+        return false;
+    }
+    guard_exit = &here;
+    *out = read(arg);
+    guard_exit = outer;
+    return true;
+}
