@@ -115,13 +115,17 @@ bool space_ballast_release(struct store *s)
     return unlink(path) == 0;
 }
 
+bool store_space_is_low(uint64_t free_bytes, uint64_t disk_bytes)
+{
+    return free_bytes < space_limit(disk_bytes);
+}
+
 struct store_usage store_usage(struct store *s)
 {
     struct store_usage usage = {.ballast_spent = !s->read_only && s->ballast_spent};
     if (space_read(s->dir, &usage.disk_free_bytes, &usage.disk_bytes)) {
-        uint64_t limit = space_limit(usage.disk_bytes);
-        usage.low = usage.disk_free_bytes < limit;
-        usage.scarce = usage.disk_free_bytes < limit / 4;
+        usage.low = store_space_is_low(usage.disk_free_bytes, usage.disk_bytes);
+        usage.scarce = usage.disk_free_bytes < space_limit(usage.disk_bytes) / 4;
     }
     return usage;
 }

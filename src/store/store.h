@@ -149,6 +149,9 @@ int store_rewrite(struct store *s, uint64_t index, store_rewrite_fn *fn, void *c
 /* Makes the log begin with this entry, which is committed, and removes the files before. A crash leaves it as it was,
  * or beginning here or with the segment of this entry. Threads and errors as for store_rewrite. */
 int store_drop_before(struct store *s, uint64_t index, struct error *err);
+/* E_FULL: store_drop_before would find no room for its copy of the rest of a segment, even if the caller freed
+ * `freed_bytes` first. */
+int store_check_drop_room(struct store *s, uint64_t index, uint64_t freed_bytes, struct error *err);
 uint64_t store_log_bytes(struct store *s); /* of all segments */
 /* The pages of the log that were read since the last call no longer count as this process's memory. They stay in the
  * kernel's cache. Any thread, beside readers and the writer; takes some milliseconds for each full segment. */
@@ -257,6 +260,8 @@ struct store_usage {
     bool ballast_spent;
 };
 struct store_usage store_usage(struct store *s); /* one statvfs: cheap enough for every tick */
+/* Whether a disk of this size is `low` with so much free. */
+bool store_space_is_low(uint64_t free_bytes, uint64_t disk_bytes);
 /* False: somebody has removed or moved the directory, or the newest segment. Writes to open files succeed all the same.
  * Also false for a moment while the log is cut or replaced. */
 bool store_is_in_place(struct store *s);

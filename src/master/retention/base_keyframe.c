@@ -76,6 +76,16 @@ int base_keyframe_measure(struct store *s, struct past_drop *drop, uint64_t last
     return rc;
 }
 
+/* A base keyframe cannot be taken back. If it took the room that cutting the log needs, the drop could never finish,
+ * and no later one would fit either. */
+static int check_room_is_left(struct kept_writer *k, uint64_t last)
+{
+    int rc = keyframe_flush(k->out, k->err);
+    if (rc) return rc;
+    uint64_t replaced_bytes = keyframe_bytes_up_to(k->store, k->drop.revision);
+    return store_check_drop_room(k->store, last + 1, replaced_bytes, k->err);
+}
+
 int base_keyframe_write(struct store *s, const struct past_drop *drop, uint64_t last,
                         struct error *err)
 {
@@ -88,6 +98,7 @@ int base_keyframe_write(struct store *s, const struct past_drop *drop, uint64_t 
     if (!rc) rc = keyframe_create(s, &meta, &k.out, err);
     if (!rc) rc = put_changes(&k, last, &r);
     if (!rc) rc = put_state(&k, replay_world(r));
+    if (!rc) rc = check_room_is_left(&k, last);
     replay_close(r);
     kept_writer_free(&k);
     keyframe_masters_free(&masters);

@@ -5,7 +5,8 @@
 #include "proto/log/past_drop.h"
 #include "store/store.h"
 
-/* `last`: the last entry that goes. E_CORRUPT: damage, or the log leads to another state than the drop names. */
+/* `last`: the last entry that goes. E_CORRUPT: damage, or the log leads to another state than the drop names.
+ * E_FULL: the keyframe does not fit, or would leave no room to cut the log behind `last`; nothing was written. */
 int base_keyframe_write(struct store *s, const struct past_drop *drop, uint64_t last,
                         struct error *err);
 

@@ -27,6 +27,8 @@ int keyframe_create(struct store *s, const struct keyframe_meta *meta, struct ke
                     struct error *err);
 uint64_t keyframe_record_bytes(size_t n); /* about what a record of this length takes in the file */
 int keyframe_add(struct keyframe_writer *w, struct str record, struct error *err);
+/* Writes the records that were added, so that they take their room on the disk. */
+int keyframe_flush(struct keyframe_writer *w, struct error *err);
 /* Gives the file its name. Frees the writer in any case. */
 int keyframe_finish(struct keyframe_writer *w, struct error *err);
 void keyframe_abandon(struct keyframe_writer *w);
@@ -76,5 +78,7 @@ struct keyframe_place {
 int keyframe_find_base(struct store *s, struct keyframe_place *out, struct error *err);
 /* Deletes all that are older than this one, the oldest last: a crash leaves the base as it was. */
 int keyframe_drop_before(struct store *s, uint64_t revision, struct error *err);
+/* The size of all keyframes up to this revision. */
+uint64_t keyframe_bytes_up_to(struct store *s, uint64_t revision);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 int keyframe_list(struct store *s, uint64_t **out, size_t *count, struct error *err)
 {
@@ -42,6 +43,20 @@ int keyframe_drop_before(struct store *s, uint64_t revision, struct error *err)
     }
     mem_free(revisions);
     return rc;
+}
+
+uint64_t keyframe_bytes_up_to(struct store *s, uint64_t revision)
+{
+    uint64_t *revisions = NULL, bytes = 0;
+    size_t n = 0;
+    if (keyframe_list(s, &revisions, &n, NULL)) return 0;
+    for (size_t i = 0; i < n && revisions[i] <= revision; i++) {
+        mem_auto char *path = keyframe_path(s, revisions[i]);
+        struct stat st;
+        if (stat(path, &st) == 0) bytes += (uint64_t)st.st_size;
+    }
+    mem_free(revisions);
+    return bytes;
 }
 
 int keyframe_prune(struct store *s, unsigned keep, uint64_t spacing, struct error *err)

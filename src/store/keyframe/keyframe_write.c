@@ -91,6 +91,11 @@ int keyframe_add(struct keyframe_writer *w, struct str record, struct error *err
     return 0;
 }
 
+int keyframe_flush(struct keyframe_writer *w, struct error *err)
+{
+    return w->txn ? writer_commit(w, err) : 0;
+}
+
 static int writer_meta(struct keyframe_writer *w, struct error *err)
 {
     int rc = 0;

@@ -142,6 +142,36 @@ uint64_t store_log_bytes(struct store *s)
     return bytes;
 }
 
+static uint64_t bytes_before(struct store *s, const struct segment *seg)
+{
+    uint64_t bytes = 0;
+    pthread_mutex_lock(&s->lock);
+    for (size_t i = 0; i < s->count && s->segments[i]->first < seg->first; i++)
+        bytes += segment_bytes(s->segments[i], false);
+    pthread_mutex_unlock(&s->lock);
+    return bytes;
+}
+
+int store_check_drop_room(struct store *s, uint64_t index, uint64_t freed_bytes, struct error *err)
+{
+    enum { OVERHEAD_BYTES = 64 << 10 }; /* LMDB's own pages, and the end of the caller's keyframe */
+    struct reader r;
+    struct record record;
+    struct digest previous;
+    struct store_usage disk = store_usage(s);
+    int rc = reader_begin(s, index, &r, err);
+    if (rc) return rc;
+    uint64_t room = disk.disk_free_bytes + freed_bytes + bytes_before(s, r.seg), rest = 0;
+    bool is_tight = disk.disk_bytes && index > r.seg->first && room < r.limit + OVERHEAD_BYTES;
+    for (uint64_t i = index; is_tight && !rc && i <= r.last; i++)
+        if (!(rc = reader_get(&r, i, &record, &previous, err))) rest += record_room(&record);
+    if (!rc && is_tight && rest + OVERHEAD_BYTES > room)
+        rc = error_set(err, E_FULL, "the disk has no room for a copy of the rest of %s",
+                       r.seg->name);
+    reader_end(&r);
+    return rc;
+}
+
 /* The last entry that has to go so that this share of the segment's records is left. */
 static int find_in_segment(struct store *s, uint64_t first, double share, uint64_t *out,
                            struct error *err)

@@ -9,6 +9,9 @@
 #include "master/retention/make_room.h"
 #include "proto/record/record.h"
 
+#include <sched.h>
+#include <sys/mount.h>
+
 enum { STEP_MS = 1000, VALUE_BYTES = 2000, BASE_REST = 64 << 10 /* beside the changes */ };
 
 struct scene {
@@ -341,6 +344,42 @@ static void a_drop_without_room_is_decided_again_by_another_policy(void **state)
     callers_forget(&s.callers);
 }
 
+/* The scratch directory becomes a small disk, in a mount namespace of this process. That needs root. */
+static bool mount_small_disk(struct scratch *t)
+{
+    return !unshare(CLONE_NEWNS) && !mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) &&
+           !mount("logship-test", t->dir, "tmpfs", 0, "size=16m");
+}
+
+static void leave_free(struct scratch *t, uint64_t bytes)
+{
+    mem_auto char *path = mem_printf("%s/filler", t->dir);
+    int fd = open(path, O_WRONLY | O_CREAT, 0600);
+    assert_int_equal(posix_fallocate(fd, 0, (off_t)(store_usage(t->store).disk_free_bytes - bytes)),
+                     0);
+    close(fd);
+}
+
+/* The kept changes of 150 entries just fit, but then the other 250 entries of the segment cannot be copied. */
+static void a_drop_that_cannot_finish_leaves_the_room_to_a_later_one(void **state)
+{
+    struct scratch *t = *state;
+    struct past_drop d;
+    if (!mount_small_disk(t)) skip();
+    t->options.segment_bytes = 8 << 20;
+    struct scene s = scene_begin(t, 400);
+    assert_true(decide(&s, "250s,people=forever", 0, &d));
+    leave_free(t, 800 << 10);
+    assert_int_equal(drop_carry_out(t->store, &d, NULL, 0, &t->err), E_FULL);
+    s.stuck = d.revision;
+    assert_true(decide(&s, "1s,size=1Mi,people=forever", 100000, &d));
+    assert_int_equal(drop_carry_out(t->store, &d, NULL, 0, &t->err), E_FULL);
+    assert_true(drop(&s, "1s,size=1Mi,people=forever", 100000) >= 400);
+    callers_forget(&s.callers);
+    scratch_close(t);
+    assert_int_equal(umount(t->dir), 0);
+}
+
 static void write_keyframe(struct scene *s)
 {
     struct scratch *t = s->t;
@@ -395,6 +434,7 @@ int main(void)
         story(deleted_objects_leave_the_base_only_on_a_disk_that_is_nearly_full),
         story(a_drop_without_room_is_overtaken_by_later_changes_only),
         story(a_drop_without_room_is_decided_again_by_another_policy),
+        story(a_drop_that_cannot_finish_leaves_the_room_to_a_later_one),
         story(room_is_made_of_old_keyframes_and_of_deleted_objects),
         story(another_state_than_the_leaders_drops_nothing),
     };
