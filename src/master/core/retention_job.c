@@ -41,7 +41,6 @@ struct retention_job {
     struct doc *planned;           /* a drop */
     struct expiry_plan expiry;
     uint64_t expiry_from, expiry_due_ms;
-    bool decides; /* its command is on its way, so entries need the format for that */
 };
 
 struct retention_job *retention_job_new(struct core *core)
@@ -55,9 +54,11 @@ struct retention_job *retention_job_new(struct core *core)
     return job;
 }
 
+/* With --keep-past, the log takes the format for drops as soon as all masters know it. At the first drop one of them
+ * may be down, and a leader that has started since cannot know which build that one runs. */
 uint64_t retention_job_format(const struct retention_job *job, uint64_t known)
 {
-    return known == LOG_FORMAT_DROPS && !job->decides ? LOG_FORMAT_DROPS - 1 : known;
+    return known == LOG_FORMAT_DROPS && !job->policy.text[0] ? LOG_FORMAT_DROPS - 1 : known;
 }
 
 static void job_submit(struct retention_job *job, void (*work)(struct bulk_job *),
@@ -180,6 +181,16 @@ static const char *who_differs(struct retention_job *job, unsigned *agreeing)
     return NULL;
 }
 
+/* A master that this one has not heard since its start, or NULL. */
+static const char *who_is_unheard(struct core *core)
+{
+    for (uint64_t slot = 1; slot <= core->members.count; slot++) {
+        const struct member *p = members_get(&core->members, slot);
+        if (p && !p->heard_ms) return core_member_name(core, slot);
+    }
+    return NULL;
+}
+
 static bool masters_agree(struct retention_job *job)
 {
     struct core *core = job->core;
@@ -188,12 +199,18 @@ static bool masters_agree(struct retention_job *job)
     bool known = core->world->format >= LOG_FORMAT_DROPS ||
                  members_format(&core->members) >= LOG_FORMAT_DROPS;
     uint64_t now_ms = core_now_ms(core);
-    if (!other) job->differs_since_ms = now_ms;
+    const char *unheard = !other && !known ? who_is_unheard(core) : NULL;
+    if (!other && !unheard) job->differs_since_ms = now_ms;
     if (other && now_ms - job->differs_since_ms > DIFFER_MS)
         concern_raise(&core->concerns, CONCERN_KEEP_PAST_DIFFERS, CONCERN_NOTED,
                       ADVICE(ADVICE_SAME_KEEP_PAST),
                       "it has --keep-past %s, but %s has not, so nothing is dropped",
                       job->policy.text, other);
+    else if (unheard && now_ms - job->differs_since_ms > MEMBERS_GONE_MS)
+        concern_raise(&core->concerns, CONCERN_KEEP_PAST_DIFFERS, CONCERN_NOTED,
+                      "it drops nothing until it has heard from %s, whose build may not know "
+                      "--keep-past. Start that master, or replace it if it is lost",
+                      unheard);
     else
         concern_clear(&core->concerns, CONCERN_KEEP_PAST_DIFFERS);
     return !other && known && agreeing >= members_majority(&core->members);
@@ -276,7 +293,6 @@ static void plan_end(struct retention_job *job, bool recorded)
     expiry_plan_free(&job->expiry);
     doc_unref(job->planned);
     job->planned = NULL;
-    job->decides = false;
     if (job->look.stuck)
         job->running = false; /* the concern stays, and the drop is tried again */
     else
@@ -299,8 +315,9 @@ static void plan_send(struct retention_job *job)
     c->body = doc_ref(job->planned ? job->planned : job->expiry.body);
     c->done = plan_recorded;
     c->data = job;
-    job->decides = true;
-    if (job->look.stuck) job->overtake_due_ms = core_now_ms(core) + FULL_RETRY_MS;
+    /* Deciding the same drop by a new policy is no attempt to overtake it, so no pause follows. */
+    if (job->look.stuck && strcmp(job->drop.policy, job->policy.text) == 0)
+        job->overtake_due_ms = core_now_ms(core) + FULL_RETRY_MS;
     system_set_format(core->system, members_format(&core->members));
     system_send(core->system, c);
 }

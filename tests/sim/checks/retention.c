@@ -25,16 +25,26 @@ static bool is_whole(const struct sim_master *m)
     return m->process && !m->damaged && !m->copy_damaged && !m->leaving;
 }
 
+/* A leader that cannot drop anything must say why. One with damaged files may be unable to read its log. */
+static bool first_drop_is_due(struct sim *s)
+{
+    const struct sim_master *leader = sim_leader(s);
+    if (!leader || !is_whole(leader)) return false;
+    const struct core *core = &leader->process->core;
+    return !core->world->drop.body && !core->concerns.of[CONCERN_KEEP_PAST_DIFFERS].effects;
+}
+
 const char *retention_behind(struct sim *s)
 {
     static char why[600];
+    if (first_drop_is_due(s)) return "the leader has decided no drop, and does not say why";
     for (unsigned i = 0; s->keep_past && i < s->master_count; i++) {
         struct sim_master *m = &s->masters[i];
         struct keyframe_place base = {0};
         struct past_drop drop;
         if (!is_whole(m)) continue;
         const struct world *w = m->process->core.world;
-        if (!w->drop.body) continue; /* the leader may be a damaged one */
+        if (!w->drop.body) continue;
         s->running = m->process;
         keyframe_find_base(m->process->store, &base, NULL);
         past_drop_read(doc_root(w->drop.body), &drop);
@@ -123,7 +133,7 @@ void retention_check(struct sim *s)
         struct sim_master *m = &s->masters[i];
         struct kept_past kept;
         struct error err = {0};
-        if (!is_whole(m)) continue;
+        if (!is_whole(m) || !m->process->core.world->drop.body) continue;
         s->running = m->process;
         int rc = kept_past_open(&kept, m->process->store, &err);
         if (rc == E_NOTFOUND && any_damage) continue;
