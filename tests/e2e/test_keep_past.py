@@ -349,6 +349,62 @@ class KeepPast(unittest.TestCase):
         until(lambda: c.get(MAPS + "/large-3", master=3))
         until(lambda: "it is behind" not in str(c.status()["concerns"]))
 
+    def test_a_leader_whose_disk_is_full_hands_over(self):
+        disks = {name: self.small_disk() for name in ("m1", "m2", "m3")}
+        c = self.start(masters=3)
+        c.logship("down", "--dir", c.dir)
+        for name, disk in disks.items():
+            shutil.move(c.dir / name, disk)
+            (c.dir / name).symlink_to(disk / name)
+        c.up()
+        for free in (10 * MIB, 0):
+            full = c.leader()
+            with open(disks[full] / "other", "wb") as other:
+                os.posix_fallocate(other.fileno(), 0, shutil.disk_usage(disks[full]).free - free)
+            roomy = int(full[1:]) % 3 + 1
+            until(lambda: c.status(roomy)["leader"] not in (full, None, ""))
+            for _ in range(5):
+                self.assertEqual(c.call("POST", MAPS, {"metadata": {"generateName": "goes-on-"}}, master=roomy)[0], 201)
+
+            advised(c, "FREE_DISK", about=full)
+            (disks[full] / "other").unlink()
+            until_well(c)
+
+    def test_the_first_drop_while_a_master_is_down(self):
+        policy = "size=3Mi"
+        c = self.start(masters=3)
+        commands = [pathlib.Path(f"/proc/{c.pids()[name]}/cmdline").read_text().split("\0")[:-1]
+                    for name in ("m1", "m2")]
+        running = []
+
+        def stop():
+            while running:
+                process = running.pop()
+                process.kill()
+                process.wait()
+
+        def start_without_m3():
+            running.extend(subprocess.Popen([*command, "--keep-past", policy], stdout=subprocess.DEVNULL,
+                                            stderr=subprocess.DEVNULL) for command in commands)
+        self.addCleanup(stop)
+
+        # The option is new, and nobody knows which build m3 runs.
+        for name in ("m1", "m2", "m3"):
+            c.kill(name)
+        start_without_m3()
+        self.assertEqual(advised(c, "START_UNHEARD").subject, "m3")
+        stop()
+        c.up("--keep-past", policy)
+        until_well(c)
+        self.write("POST", MAPS, config_map("settings"))
+
+        # Once all masters have had the option, the log says so, and drops no longer wait for m3.
+        for name in ("m1", "m2", "m3"):
+            c.kill(name)
+        start_without_m3()
+        self.fill(3)
+        until(lambda: self.base("m1"))
+
     def test_ages(self):
         c = self.start("--keep-past", "leases=1s", masters=1)
         old = self.write("POST", LEASES, {"metadata": {"name": "held"}, "spec": {"holderIdentity": "first-holder"}})

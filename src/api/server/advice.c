@@ -66,7 +66,8 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_mistakes_masters.Clocks.test_two_masters_cannot_tell_whose_clock_is_right */
     [ADVICE_COMPARE_CLOCKS] =
         "Compare the machines' clocks, and keep them right with NTP (chrony or systemd-timesyncd)",
-    /* test_keep_past.KeepPast.test_an_erasure_without_room_is_a_concern */
+    /* test_keep_past.KeepPast.test_an_erasure_without_room_is_a_concern
+     * test_keep_past.KeepPast.test_a_leader_whose_disk_is_full_hands_over */
     [ADVICE_FREE_DISK] = "Enlarge the disk, remove other files from it, or keep less with "
                          "--keep-past. Deleting large objects frees the room of their copies, but "
                          "the log keeps them as long as that option says",
@@ -89,6 +90,8 @@ static const char *const texts[ADVICE_COUNT] = {
     [ADVICE_REPAIR_FILES] = "Remove that cause; the master tries again by itself",
     /* test_keep_past.KeepPast.test_keyframes_that_are_lost_after_a_drop */
     [ADVICE_PUT_KEYFRAME_BACK] = "Put that file back and restart it",
+    /* test_keep_past.KeepPast.test_the_first_drop_while_a_master_is_down */
+    [ADVICE_START_UNHEARD] = "Start {}, or replace it if it is lost",
     /* test_status.Masters.test_masters_that_differ_in_what_they_keep */
     [ADVICE_SAME_KEEP_PAST] = "Start all masters with the same option",
     /* test_keep_past.KeepPast.test_a_wrong_name_of_a_custom_kind_drops_nothing */

@@ -2,11 +2,15 @@
  * before; also when the data are gone, or fall behind. */
 #include "master/core/core_internal.h"
 
+enum { REPORT_DELAY_MS = 200 }; /* A report that arrives now may be this old. */
+
 static const char *const disk_texts[] = {
     [DISK_FIFTH_FREE] = "a fifth of the disk with its data is free, or less",
     [DISK_TENTH_FREE] = "a tenth of the disk with its data is free, or less",
-    [DISK_LOW] = "the disk with its data is nearly full, so while it leads clients can only delete "
-                 "and change statuses. Controllers and their Leases go on",
+    [DISK_LOW] =
+        "the disk with its data is nearly full. Unless a majority of the masters has room, "
+        "clients can only delete and change statuses while it leads. Controllers and their Leases "
+        "go on",
     [DISK_SCARCE] =
         "the disk with its data is full but for a small rest, which is kept for deletions "
         "and statuses. While it leads, controllers cannot go on: Services may keep old endpoints",
@@ -66,6 +70,17 @@ static void disk_lag_tick(struct core *core, bool is_low)
         concern_clear(&core->concerns, CONCERN_BEHIND);
 }
 
+static bool others_have_room(struct core *core, uint64_t since_ms)
+{
+    uint32_t voters = 0;
+    for (unsigned i = 0; i < core->members.count; i++)
+        voters |= (uint32_t)quorum_seat(core->quorum, i + 1).votes << i;
+    return disk_check_others_have_room(&core->members, voters, since_ms);
+}
+
+/* A master in the reserve leaves leading to a majority that has room. It waits for their next
+ * reports first, because masters that share a disk reach the reserve together. Until it has handed
+ * over it spends some of its reserve, so that clients are not refused meanwhile. */
 void disk_space_tick(struct core *core)
 {
     disk_growth_tick(core);
@@ -73,12 +88,16 @@ void disk_space_tick(struct core *core)
     struct store_usage usage = store_usage(core->store);
     enum disk_level level = disk_check_update(&core->disk_check, &usage, core_now_ms(core));
     disk_lag_tick(core, usage.low);
+    bool refuses = usage.low && !others_have_room(core, 0);
+    bool stands_back =
+        usage.low && others_have_room(core, core->disk_check.had_room_ms + REPORT_DELAY_MS);
     system_set_space(core->system, usage.scarce ? SYSTEM_SPACE_SCARCE
-                                   : usage.low  ? SYSTEM_SPACE_LOW
+                                   : refuses    ? SYSTEM_SPACE_LOW
                                                 : SYSTEM_SPACE_ENOUGH);
     if (level == DISK_ROOMY)
         concern_clear(&core->concerns, CONCERN_DISK);
     else
-        concern_raise(&core->concerns, CONCERN_DISK, CONCERN_NOTED, ADVICE(ADVICE_FREE_DISK), "%s",
-                      disk_texts[level]);
+        concern_raise(&core->concerns, CONCERN_DISK,
+                      stands_back ? CONCERN_LEADS_NOT : CONCERN_NOTED, ADVICE(ADVICE_FREE_DISK),
+                      "%s", disk_texts[level]);
 }

@@ -208,8 +208,9 @@ static bool masters_agree(struct retention_job *job)
                       job->policy.text, other);
     else if (unheard && now_ms - job->differs_since_ms > MEMBERS_GONE_MS)
         concern_raise(&core->concerns, CONCERN_KEEP_PAST_DIFFERS, CONCERN_NOTED,
+                      ADVICE(ADVICE_START_UNHEARD, .subject = unheard),
                       "it drops nothing until it has heard from %s, whose build may not know "
-                      "--keep-past. Start that master, or replace it if it is lost",
+                      "--keep-past",
                       unheard);
     else
         concern_clear(&core->concerns, CONCERN_KEEP_PAST_DIFFERS);

@@ -9,14 +9,37 @@ static enum disk_level disk_level_of(const struct store_usage *u)
     return u->disk_free_bytes <= u->disk_bytes / 5 ? DISK_FIFTH_FREE : DISK_ROOMY;
 }
 
+/* Whether the disk would still be below the level with a quarter less free space. */
+static bool is_far_below(const struct store_usage *u, enum disk_level level)
+{
+    struct store_usage less = {.disk_free_bytes = u->disk_free_bytes / 4 * 3,
+                               .disk_bytes = u->disk_bytes};
+    less.low = less.scarce = store_space_is_low(less.disk_free_bytes, less.disk_bytes);
+    return disk_level_of(&less) < level;
+}
+
 enum disk_level disk_check_update(struct disk_check *c, const struct store_usage *usage,
                                   uint64_t now_ms)
 {
     enum disk_level now = disk_level_of(usage);
+    if (!usage->low) c->had_room_ms = now_ms;
     if (now >= c->level) c->reached_ms = now_ms;
-    if (now > c->level || now_ms - c->reached_ms >= DISK_LEVEL_STAYS_MS) {
+    uint64_t stays_ms = is_far_below(usage, c->level) ? DISK_LEVEL_CLEARS_MS : DISK_LEVEL_STAYS_MS;
+    if (now > c->level || now_ms - c->reached_ms >= stays_ms) {
         c->level = now;
         c->reached_ms = now_ms;
     }
     return c->level;
+}
+
+bool disk_check_others_have_room(const struct members *m, uint32_t voters, uint64_t since_ms)
+{
+    unsigned roomy = 0;
+    for (unsigned i = 0; i < m->count; i++) {
+        const struct member *p = &m->slots[i];
+        if (i + 1 == m->self || !(voters >> i & 1) || !p->up || !p->known) continue;
+        roomy += p->heard_ms > since_ms && !p->facts.not_serving &&
+                 !store_space_is_low(p->facts.disk_free_bytes, p->facts.disk_bytes);
+    }
+    return roomy >= members_majority(m);
 }
