@@ -180,7 +180,7 @@ class Forks(Story):
         self.assertNotIn("data", fork.get(f"{SECRETS}/password"))
         done = c.kubectl("--server", f"https://127.0.0.1:{fork.port}", "--certificate-authority",
                          fork.dir / "pki/ca.crt", "get", "pods", check=False)
-        self.assertIn("remote error: tls: unknown certificate authority", done.stderr)
+        self.assertIn("You must be logged in to the server", done.stderr)
         moved = self.drain(fork, "sim-0")
         self.assertEqual(moved, ["sim-1"] * 6)  # not to sim-2, which had a taint then
         self.assertEqual(Fork.places(c), after)
