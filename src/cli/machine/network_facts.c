@@ -21,7 +21,7 @@ static int visit_addresses(const struct visitor *v, struct error *err)
     struct ifaddrs *all;
     if (getifaddrs(&all)) return error_set(err, E_IO, "its addresses: %s", strerror(errno));
     for (const struct ifaddrs *a = all; a; a = a->ifa_next) {
-        const struct network_fact fact = {NETWORK_ADDRESS, ip_of_socket(a->ifa_addr),
+        const struct network_fact fact = {HOST_ADDRESS, ip_of_socket(a->ifa_addr),
                                           ip_mask_bits(ip_of_socket(a->ifa_netmask)), a->ifa_name};
         if (fact.ip.size && (a->ifa_flags & IFF_UP)) v->visit(v->ctx, &fact);
     }
@@ -34,7 +34,7 @@ static void visit_name_servers(const struct visitor *v, const char *file)
     buf_auto struct buf text = BUF_INIT;
     files_read_all(file, &text, NULL);
     for (struct str rest = buf_str(&text), line, word, address; text_line(&rest, &line);) {
-        struct network_fact fact = {.kind = NETWORK_NAME_SERVER, .device = ""};
+        struct network_fact fact = {.kind = HOST_NAME_SERVER, .device = ""};
         if (resolv_conf_word(&line, &word) && str_is(word, "nameserver") &&
             resolv_conf_word(&line, &word) && str_split(&word, '%', &address) &&
             ip_parse(address, &fact.ip))
@@ -73,10 +73,10 @@ static int visit_route(const struct nlmsghdr *message, void *data)
     if (route.interface && !if_indextoname(route.interface, device))
         return MNL_CB_OK; /* It is gone by now. */
     if (route.gateway.size)
-        v->visit(v->ctx, &(struct network_fact){NETWORK_GATEWAY, route.gateway, 0, device});
+        v->visit(v->ctx, &(struct network_fact){HOST_GATEWAY, route.gateway, 0, device});
     if (route.destination.size)
-        v->visit(v->ctx, &(struct network_fact){NETWORK_ROUTE, route.destination,
-                                                header->rtm_dst_len, device});
+        v->visit(v->ctx, &(struct network_fact){HOST_ROUTE, route.destination, header->rtm_dst_len,
+                                                device});
     return MNL_CB_OK;
 }
 

@@ -19,15 +19,14 @@ static bool belongs_to_an_agent(const struct network_fact *fact)
 {
     struct str device = str_of(fact->device);
     if (str_starts(device, "veth"))
-        return fact->kind != NETWORK_GATEWAY && fact->bits == 8 * fact->ip.size;
+        return fact->kind != HOST_GATEWAY && fact->bits == 8 * fact->ip.size;
     return (str_starts(device, "ls") || str_starts(device, "lv")) && device.n == 10 &&
            strspn(fact->device + 2, "0123456789abcdef") == 8;
 }
 
 static enum range_conflict conflict_with(struct ip_range range, const struct network_fact *fact)
 {
-    if (fact->kind != NETWORK_ROUTE)
-        return ip_range_holds(range, fact->ip) ? RANGE_TAKEN : RANGE_FREE;
+    if (fact->kind != HOST_ROUTE) return ip_range_holds(range, fact->ip) ? RANGE_TAKEN : RANGE_FREE;
     bool overlaps = ip_ranges_overlap(range, ip_range_around(fact->ip, fact->bits));
     return overlaps && fact->bits >= ROUTE_BITS_MIN ? RANGE_SHARED : RANGE_FREE;
 }
@@ -35,16 +34,15 @@ static enum range_conflict conflict_with(struct ip_range range, const struct net
 static void put_cause(enum range_use use, struct ip_range range, const struct network_fact *fact,
                       struct buf *why)
 {
-    static const char *const relations[] = {[NETWORK_ADDRESS] = "contains this machine's address",
-                                            [NETWORK_GATEWAY] = "contains this machine's gateway",
-                                            [NETWORK_NAME_SERVER] =
+    static const char *const relations[] = {[HOST_ADDRESS] = "contains this machine's address",
+                                            [HOST_GATEWAY] = "contains this machine's gateway",
+                                            [HOST_NAME_SERVER] =
                                                 "contains this machine's name server",
-                                            [NETWORK_ROUTE] = "overlaps this machine's route to"};
+                                            [HOST_ROUTE] = "overlaps this machine's route to"};
     char range_text[IP_RANGE_TEXT], address[IP_TEXT];
     buf_printf(why, "the %s range %s %s %s", uses[use].name, ip_range_text(range, range_text),
                relations[fact->kind], ip_text(fact->ip, address));
-    if (fact->kind == NETWORK_ADDRESS || fact->kind == NETWORK_ROUTE)
-        buf_printf(why, "/%u", fact->bits);
+    if (fact->kind == HOST_ADDRESS || fact->kind == HOST_ROUTE) buf_printf(why, "/%u", fact->bits);
     if (*fact->device) buf_printf(why, " on %s", fact->device);
 }
 

@@ -14,7 +14,7 @@ struct cluster_ranges {
 
 /* Something that the machine has, or has to reach. */
 struct network_fact {
-    enum { NETWORK_ADDRESS, NETWORK_GATEWAY, NETWORK_NAME_SERVER, NETWORK_ROUTE } kind;
+    enum { HOST_ADDRESS, HOST_GATEWAY, HOST_NAME_SERVER, HOST_ROUTE } kind;
     struct ip ip;
     uint8_t bits;       /* the prefix length of an address's network, or of a route */
     const char *device; /* "" if it has none */

@@ -13,26 +13,26 @@ static const struct {
     const char *device;
     enum range_conflict pods, services;
 } cases[] = {
-    {NETWORK_ADDRESS, "192.0.2.7", 24, "eth0", RANGE_FREE, RANGE_FREE},
-    {NETWORK_ADDRESS, "10.244.3.7", 24, "eth0", RANGE_TAKEN, RANGE_FREE},
-    {NETWORK_ADDRESS, "10.111.255.255", 8, "eth0", RANGE_FREE, RANGE_TAKEN},
-    {NETWORK_ADDRESS, "10.112.0.0", 8, "eth0", RANGE_FREE, RANGE_FREE},
-    {NETWORK_ADDRESS, "fd00:1::7", 64, "eth0", RANGE_TAKEN, RANGE_FREE},
-    {NETWORK_ADDRESS, "af4::", 64, "eth0", RANGE_FREE,
+    {HOST_ADDRESS, "192.0.2.7", 24, "eth0", RANGE_FREE, RANGE_FREE},
+    {HOST_ADDRESS, "10.244.3.7", 24, "eth0", RANGE_TAKEN, RANGE_FREE},
+    {HOST_ADDRESS, "10.111.255.255", 8, "eth0", RANGE_FREE, RANGE_TAKEN},
+    {HOST_ADDRESS, "10.112.0.0", 8, "eth0", RANGE_FREE, RANGE_FREE},
+    {HOST_ADDRESS, "fd00:1::7", 64, "eth0", RANGE_TAKEN, RANGE_FREE},
+    {HOST_ADDRESS, "af4::", 64, "eth0", RANGE_FREE,
      RANGE_FREE}, /* begins with the bytes of 10.244 */
-    {NETWORK_GATEWAY, "10.96.0.1", 0, "eth0", RANGE_FREE, RANGE_TAKEN},
-    {NETWORK_NAME_SERVER, "fd00:2::a", 0, "", RANGE_FREE, RANGE_TAKEN},
-    {NETWORK_ROUTE, "10.0.0.0", 8, "eth0", RANGE_SHARED, RANGE_SHARED},
-    {NETWORK_ROUTE, "10.100.0.0", 24, "tun0", RANGE_FREE, RANGE_SHARED},
-    {NETWORK_ROUTE, "fd00::", 8, "", RANGE_SHARED, RANGE_SHARED},
-    {NETWORK_ROUTE, "0.0.0.0", 1, "tun0", RANGE_FREE, RANGE_FREE},
+    {HOST_GATEWAY, "10.96.0.1", 0, "eth0", RANGE_FREE, RANGE_TAKEN},
+    {HOST_NAME_SERVER, "fd00:2::a", 0, "", RANGE_FREE, RANGE_TAKEN},
+    {HOST_ROUTE, "10.0.0.0", 8, "eth0", RANGE_SHARED, RANGE_SHARED},
+    {HOST_ROUTE, "10.100.0.0", 24, "tun0", RANGE_FREE, RANGE_SHARED},
+    {HOST_ROUTE, "fd00::", 8, "", RANGE_SHARED, RANGE_SHARED},
+    {HOST_ROUTE, "0.0.0.0", 1, "tun0", RANGE_FREE, RANGE_FREE},
     /* An agent's own devices, and others with similar names. */
-    {NETWORK_ADDRESS, "10.244.3.1", 24, "ls0af40300", RANGE_FREE, RANGE_FREE},
-    {NETWORK_ROUTE, "10.244.4.0", 24, "lv0af40300", RANGE_FREE, RANGE_FREE},
-    {NETWORK_ADDRESS, "10.244.3.1", 32, "veth1234abcd", RANGE_FREE, RANGE_FREE},
-    {NETWORK_ROUTE, "fd00:1::9", 128, "veth1234abcd", RANGE_FREE, RANGE_FREE},
-    {NETWORK_ADDRESS, "10.244.3.1", 24, "veth0", RANGE_TAKEN, RANGE_FREE},
-    {NETWORK_ADDRESS, "10.244.3.1", 24, "lsbridge00", RANGE_TAKEN, RANGE_FREE},
+    {HOST_ADDRESS, "10.244.3.1", 24, "ls0af40300", RANGE_FREE, RANGE_FREE},
+    {HOST_ROUTE, "10.244.4.0", 24, "lv0af40300", RANGE_FREE, RANGE_FREE},
+    {HOST_ADDRESS, "10.244.3.1", 32, "veth1234abcd", RANGE_FREE, RANGE_FREE},
+    {HOST_ROUTE, "fd00:1::9", 128, "veth1234abcd", RANGE_FREE, RANGE_FREE},
+    {HOST_ADDRESS, "10.244.3.1", 24, "veth0", RANGE_TAKEN, RANGE_FREE},
+    {HOST_ADDRESS, "10.244.3.1", 24, "lsbridge00", RANGE_TAKEN, RANGE_FREE},
 };
 
 static void each_fact_is_judged_for_both_uses_and_families(void **state)
