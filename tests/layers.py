@@ -203,6 +203,7 @@ FOLDERS = {
         "link",
         "cri",
         "network/view",
+        "network/report",
         "network/feed",
         "network/routes",
         "network/netfilter",

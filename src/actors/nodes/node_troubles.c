@@ -23,7 +23,8 @@ static bool is_shortage(struct mp type)
     static const char *const types[] = {"MemoryPressure",        "DiskPressure",
                                         "PIDPressure",           "NetworkUnavailable",
                                         "PodPacketsDropped",     "ServerCertificateExpiring",
-                                        "CertificateNotRenewed", "AgentConflict"};
+                                        "CertificateNotRenewed", "NetworkObjectsNotServed",
+                                        "AgentConflict"};
     for (size_t i = 0; i < COUNT_OF(types); i++)
         if (mp_is(type, types[i])) return true;
     return false;

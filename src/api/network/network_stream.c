@@ -44,7 +44,7 @@ static void stream_put_revision(struct node_stream *s, struct buf *out)
 {
     uint64_t now_ms = uv_now(s->request->api->options.loop), revision = s->records->index.revision;
     if (revision == s->revision && now_ms - s->spoken_ms < STREAM_SILENT_MS) return;
-    network_record_write_revision(revision, NETWORK_TYPES, out);
+    network_record_write_revision(revision, NETWORK_VERSION, out);
     s->revision = revision;
     s->spoken_ms = now_ms;
 }

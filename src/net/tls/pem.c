@@ -6,6 +6,7 @@
 #include "net/tls/tls_internal.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
@@ -97,6 +98,32 @@ bool pki_is_for_host(struct str certificate, struct str host)
     bool fits = cert && host.n && X509_check_host(cert, host.p, host.n, 0, NULL) == 1;
     X509_free(cert);
     return fits;
+}
+
+static void put_host_name(const ASN1_STRING *name, struct buf *out)
+{
+    const unsigned char *bytes = ASN1_STRING_get0_data(name);
+    size_t n = (size_t)ASN1_STRING_length(name);
+    if (!n || memchr(bytes, ' ', n)) return;
+    if (out->len) buf_putc(out, ' ');
+    for (size_t i = 0; i < n; i++) buf_putc(out, (char)tolower(bytes[i]));
+}
+
+void pem_put_host_names(struct str certificate, struct buf *out)
+{
+    X509 *cert = first_certificate(certificate);
+    if (!cert) return;
+    GENERAL_NAMES *names = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
+    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
+        if (name->type == GEN_DNS) put_host_name(name->d.dNSName, out);
+    }
+    const X509_NAME *subject = X509_get_subject_name(cert);
+    for (int i = -1; (i = X509_NAME_get_index_by_NID(subject, NID_commonName, i)) >= 0;)
+        put_host_name(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, i)), out);
+    GENERAL_NAMES_free(names);
+    X509_free(cert);
+    ERR_clear_error();
 }
 
 static bool issuers_differ(X509 *a, X509 *b)

@@ -2,6 +2,7 @@
 #ifndef LOGSHIP_NET_TLS_PEM_H
 #define LOGSHIP_NET_TLS_PEM_H
 
+#include "base/buf.h"
 #include "base/error.h"
 
 #include <openssl/x509.h>
@@ -21,5 +22,9 @@ void pem_file_close(struct pem_file *f);
 int pem_read(const char *path, X509 **cert, EVP_PKEY **key, struct error *err);
 /* Writes the key, or the certificate if it is NULL, and syncs and closes the file. */
 bool pem_write(int fd, X509 *cert, EVP_PKEY *key);
+
+/* Appends the DNS names and the common names of the first certificate in a text, in lower case and
+ * separated by blanks. */
+void pem_put_host_names(struct str certificate, struct buf *out);
 
 #endif

@@ -135,13 +135,13 @@ static void agent_on_poll_timer(uv_timer_t *timer)
     struct agent *a = timer->data;
     agent_poll(a);
     agent_csi_look(a);
+    agent_network_look(a);
     bool due = agent_now_ms(a) - a->tidied_ms >= UPKEEP_MS;
     if (due || a->statics_wait) agent_static_look(a);
     if (!due) return;
     a->tidied_ms = agent_now_ms(a);
     agent_masters_save(a);
     agent_upkeep(a);
-    agent_network_look(a);
     agent_certificate_look(a);
     agent_network_retry(a);
     agent_remove_orphans(a);

@@ -130,6 +130,7 @@ struct agent_network {
     struct network *thread; /* NULL: it does not run */
     pthread_rwlock_t lock;  /* of `thread`, which other threads use */
     struct buf trouble;     /* why the machine drops pods' packets; empty: it does not */
+    struct buf unserved;    /* which Ingresses, routes and policies are left out; empty: none */
     /* The masters listen on this machine's loopback addresses: pods need a way there. */
     atomic_bool loopback_masters;
 };

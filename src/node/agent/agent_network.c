@@ -204,6 +204,7 @@ void agent_network_close(struct agent *a)
     network_stop(a->network.thread);
     pthread_rwlock_destroy(&a->network.lock);
     buf_free(&a->network.trouble);
+    buf_free(&a->network.unserved);
     mem_free(a->network.dir);
 }
 

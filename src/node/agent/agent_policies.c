@@ -56,15 +56,24 @@ void agent_pod_unguard(struct agent *a, const char *text)
     pthread_rwlock_unlock(&a->network.lock);
 }
 
+/* Takes over the present message of one of the Node's conditions. True: it has changed. */
+static bool condition_update(struct network *n, void (*put)(struct network *, struct buf *),
+                             struct buf *kept, const char **fact)
+{
+    struct buf now = BUF_INIT;
+    if (n) put(n, &now);
+    bool changed = !str_eq(buf_str(&now), buf_str(kept));
+    buf_free(kept);
+    *kept = now;
+    *fact = now.len ? now.data : NULL;
+    return changed;
+}
+
 void agent_network_look(struct agent *a)
 {
     struct agent_network *n = &a->network;
-    struct buf trouble = BUF_INIT;
-    if (n->thread) network_put_trouble(n->thread, &trouble);
-    struct buf old = n->trouble;
-    bool same = str_eq(buf_str(&trouble), buf_str(&old));
-    n->trouble = trouble;
-    a->facts.packets_dropped = trouble.len ? trouble.data : NULL;
-    buf_free(&old);
-    if (!same) agent_send_node_status(a);
+    bool changed =
+        condition_update(n->thread, network_put_trouble, &n->trouble, &a->facts.packets_dropped);
+    changed |= condition_update(n->thread, network_put_unserved, &n->unserved, &a->facts.unserved);
+    if (changed) agent_send_node_status(a);
 }

@@ -149,6 +149,7 @@ int exec_run(const char *const *argv, const struct exec_options *options, struct
     int cut = exec_transfer(&c, o, out ? out : &own, &noise);
     exec_close(&c.in), exec_close(&c.out), exec_close(&c.err);
     if (cut) kill(o->cancel ? -c.pid : c.pid, SIGKILL);
+    if (o->errors && noise.len) buf_append(o->errors, noise.data, noise.len);
     int status = 0;
     while (waitpid(c.pid, &status, 0) < 0 && errno == EINTR) {
     }

@@ -17,6 +17,7 @@ struct exec_options {
     /* A descriptor that becomes readable when the program is to end early, with all that it has started; 0:
      * none. */
     int cancel;
+    struct buf *errors; /* gets all of the program's stderr, or NULL */
 };
 /* Returns 0 if the exit code is 0. E_TIMEOUT; E_GONE: cancelled; E_IO with the end of the program's stderr in the
  * text, or of its stdout if stderr is empty. out gets the program's stdout. out and options may be

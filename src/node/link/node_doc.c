@@ -55,6 +55,9 @@ static void list_conditions(const struct node_facts *f, struct record_list *list
     if (f->packets_dropped)
         add_condition(list, "PodPacketsDropped", "True", "ForeignPacketRules", f->packets_dropped,
                       f->ready_since_s);
+    if (f->unserved)
+        add_condition(list, "NetworkObjectsNotServed", "True", "ConfigurationRefused", f->unserved,
+                      f->ready_since_s);
     if (f->certificate)
         add_condition(list, "ServerCertificateExpiring", "True", "CertificateExpires",
                       f->certificate, f->ready_since_s);

@@ -26,6 +26,7 @@ struct node_facts {
     bool pressure[3];            /* of memory, disk and process ids */
     const char *not_ready;       /* why the node cannot run pods, or NULL */
     const char *packets_dropped; /* why the machine drops packets of pods, or NULL */
+    const char *unserved;        /* which Ingresses, routes and policies are left out, or NULL */
     const char *certificate;     /* what is wrong with that of the node's server, or NULL */
     const char *renewal; /* why its certificate for the masters is not renewed; NULL or "": it is */
     struct mp volumes_in_use; /* an array of names, or MP_END */

@@ -9,6 +9,7 @@
 #include "node/network/ingress/ingress.h"
 #include "node/network/packet_check/packet_check.h"
 #include "node/network/policies/pod_gate.h"
+#include "node/network/report/reporter.h"
 #include "node/network/routes/routes.h"
 #include "node/network/services/services.h"
 #include "node/network/view_file.h"
@@ -27,6 +28,7 @@ struct network {
     pthread_t thread;
     struct view *view;
     struct feed *feed;
+    struct reporter *reporter;
     struct dns *dns;
     struct services *services;
     struct policies *policies;
@@ -90,6 +92,7 @@ static void network_close(struct network *n)
     if (n->services) services_close(n->services);
     if (n->dns) dns_close(n->dns);
     routes_close(n->routes);
+    reporter_close(n->reporter);
     uv_close((uv_handle_t *)&n->save, NULL);
     uv_close((uv_handle_t *)&n->wake, NULL);
 }
@@ -131,13 +134,14 @@ static int network_open_parts(struct network *n, struct node_api *api, struct er
     int rc = dns_open(&n->dns, &dns, err);
     if (!rc) rc = services_open(&n->services, &n->loop, n->view, &n->self, err);
     if (rc) return rc;
+    n->reporter = reporter_open(&n->loop, n->self.node, api);
     n->routes = routes_open(&n->loop, n->view, &n->self);
     n->policies = policies_open(&n->loop, n->view, &n->self);
     n->gate = pod_gate_open(&n->loop, n->policies);
     mem_auto char *path = mem_printf("%s/socket", n->self.dir);
     n->socket = view_socket_open(&n->loop, path, n->view);
     n->packet_check = packet_check_open(&n->loop, n->view, &n->self);
-    n->ingress = ingress_open(&n->loop, n->view, &n->self, api);
+    n->ingress = ingress_open(&n->loop, n->view, &n->self, api, n->reporter);
     n->announcer = announcer_open(&n->loop, n->view, &n->self);
     return 0;
 }
@@ -187,6 +191,11 @@ void network_pod_down(struct network *n, struct ip ip)
 void network_put_trouble(struct network *n, struct buf *out)
 {
     packet_check_put_trouble(n->packet_check, out);
+}
+
+void network_put_unserved(struct network *n, struct buf *out)
+{
+    reporter_put_summary(n->reporter, out);
 }
 
 void network_forget(struct network *n, const char *dir)

@@ -27,6 +27,8 @@ void network_stop(struct network *n); /* its rules stay in force */
 
 /* Appends why pods' packets do not pass this machine, and the cure; nothing if they do. */
 void network_put_trouble(struct network *n, struct buf *out);
+/* Appends which objects this node leaves out, and why; nothing if it serves all. */
+void network_put_unserved(struct network *n, struct buf *out);
 /* The node obeys masters that know less than it has seen, or others (node/link/masters_seen.h): they
  * tell everything anew. `n` may be NULL: then it is only forgotten what the directory keeps. */
 void network_forget(struct network *n, const char *dir);

@@ -44,10 +44,19 @@ const struct record_layout network_class_layout =
 const struct record_layout network_map_layout =
     LAYOUT_ARRAY(network_document, MEMBER(network_document, map, "map"));
 
+#define IDENTITY_MEMBERS                                                                           \
+    MEMBER_BYTES(network_document, origin.uid, "uid", .optional = true),                           \
+        MEMBER(network_document, origin.created_revision, "created revision", .optional = true)
+#define ORIGIN_MEMBERS                                                                             \
+    MEMBER(network_document, origin.created_s, "created", .optional = true), IDENTITY_MEMBERS
+
+const struct record_layout network_policy_layout =
+    LAYOUT_ARRAY(network_document, MEMBER(network_document, map, "spec"), ORIGIN_MEMBERS);
+
 const struct record_layout network_ingress_layout =
     LAYOUT_ARRAY(network_document, MEMBER(network_document, class, "class"),
-                 MEMBER(network_document, map, "spec"));
+                 MEMBER(network_document, map, "spec"), ORIGIN_MEMBERS);
 
 const struct record_layout network_gateway_layout =
-    LAYOUT_ARRAY(network_document, MEMBER(network_document, created_s, "created"),
-                 MEMBER(network_document, map, "spec"));
+    LAYOUT_ARRAY(network_document, MEMBER(network_document, origin.created_s, "created"),
+                 MEMBER(network_document, map, "spec"), IDENTITY_MEMBERS);

@@ -21,7 +21,7 @@ static int record_parse(struct mp m, struct network_record *out, struct error *e
         return error_set(err, E_INVALID, "a record of the network has no revision");
     out->revision = (uint64_t)body.i;
     int64_t types = mp_i64(mp_at(m, 4), NETWORK_REVISION + 1);
-    out->types = types < 0 ? 0 : types > NETWORK_TYPES ? NETWORK_TYPES : (unsigned)types;
+    out->types = types < 0 ? 0 : types > NETWORK_VERSION ? NETWORK_VERSION : (unsigned)types;
     return 0;
 }
 

@@ -8,7 +8,7 @@
  * array, one of the structs below, whose layouts stand in network_layouts.c.
  *
  * The body of REVISION is an integer; namespace and name are empty. The masters have sent all changes
- * up to this revision of the cluster. A fifth element is the number of types that the writer knows:
+ * up to this revision of the cluster. A fifth element is the writer's NETWORK_VERSION:
  * nodes need everything anew when it has grown.
  *
  * Pure. Readers take nothing on trust: a record may come from a damaged file. */
@@ -36,6 +36,9 @@ enum network_type {
     NETWORK_GRANT,
     NETWORK_TYPES
 };
+/* What a REVISION says the writer knows. It grows with each new type, and with each new member that nodes
+ * need also of objects that do not change. */
+enum { NETWORK_VERSION = NETWORK_TYPES + 1 };
 
 /* Nodes with this label, "true", are proxies for Ingresses. Nodes cannot set it themselves. */
 #define INGRESS_NODE_LABEL "node-restriction.kubernetes.io/ingress"
@@ -55,7 +58,7 @@ network_kind_of(enum network_type type); /* NULL: its records are about no objec
 /* Appends the record of the object; `o` NULL or without interest for nodes: a record without body,
  * about the object that `id` names. */
 void network_record_write(const struct ident *id, const struct object *o, struct buf *out);
-/* `types`: NETWORK_TYPES, or what the view knows. */
+/* `types`: NETWORK_VERSION, or what the view knows. */
 void network_record_write_revision(uint64_t revision, unsigned types, struct buf *out);
 
 struct network_record {
@@ -93,15 +96,31 @@ struct network_pod {
 struct network_class { /* an IngressClass */
     bool ours, is_default;
 };
+/* Which object a record is about, and how old it is. Masters of earlier releases tell only created_s, and
+ * only of the kinds of the Gateway API; the rest is zero then. */
+struct network_origin {
+    struct uid uid;
+    uint64_t created_revision;
+    int64_t created_s;
+};
+/* Negative if `a` is older. The revision decides between objects that were created in the same second. */
+static inline int network_origin_compare(const struct network_origin *a,
+                                         const struct network_origin *b)
+{
+    if (a->created_s != b->created_s) return a->created_s < b->created_s ? -1 : 1;
+    return (a->created_revision > b->created_revision) -
+           (a->created_revision < b->created_revision);
+}
 /* Of the other types, each with the members that it needs. ROUTE is an HTTPRoute. */
 struct network_document {
-    struct mp map;     /* the labels of a NAMESPACE, else the spec */
-    struct str class;  /* of an INGRESS, or "" */
-    int64_t created_s; /* of the kinds of the Gateway API */
+    struct mp map;                /* the labels of a NAMESPACE, else the spec */
+    struct str class;             /* of an INGRESS, or "" */
+    struct network_origin origin; /* not of a NAMESPACE */
 };
 extern const struct record_layout network_node_layout, network_service_layout, network_pod_layout,
-    network_class_layout, network_map_layout, network_ingress_layout, network_gateway_layout,
-    network_slice_layout, network_port_layout, network_service_port_layout, network_fact_layout;
+    network_class_layout, network_map_layout, network_policy_layout, network_ingress_layout,
+    network_gateway_layout, network_slice_layout, network_port_layout, network_service_port_layout,
+    network_fact_layout;
 
 /* The addresses or ranges in a list of texts, for mem_free. Other texts are left out: masters have
  * checked what clients sent. */

@@ -68,21 +68,29 @@ static void put_namespace(const struct object *o, struct buf *out)
     record_write(out, FIELD_STRUCT(NULL, &network_map_layout, &d));
 }
 
+static struct network_document document_of(const struct object *o)
+{
+    return (struct network_document){
+        .map = doc_path(o->body, "spec"),
+        .origin = {o->id->uid, o->id->created_revision, o->id->created_s}};
+}
+
 static void put_policy(const struct object *o, struct buf *out)
 {
-    struct network_document d = {.map = doc_path(o->body, "spec")};
-    record_write(out, FIELD_STRUCT(NULL, &network_map_layout, &d));
+    struct network_document d = document_of(o);
+    record_write(out, FIELD_STRUCT(NULL, &network_policy_layout, &d));
 }
 
 static void put_ingress(const struct object *o, struct buf *out)
 {
-    struct network_document d = {.map = doc_path(o->body, "spec"), .class = ingress_class_of(o)};
+    struct network_document d = document_of(o);
+    d.class = ingress_class_of(o);
     record_write(out, FIELD_STRUCT(NULL, &network_ingress_layout, &d));
 }
 
 static void put_gateway(const struct object *o, struct buf *out)
 {
-    struct network_document d = {.map = doc_path(o->body, "spec"), .created_s = o->id->created_s};
+    struct network_document d = document_of(o);
     record_write(out, FIELD_STRUCT(NULL, &network_gateway_layout, &d));
 }
 

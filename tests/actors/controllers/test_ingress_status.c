@@ -162,7 +162,7 @@ static void put_path(struct fixture *s, const char *name, const char *class, con
 static void events_tell_who_else_has_the_path(void **state)
 {
     (void)state;
-    static const char by_a[] = "requests: a.example/x (default/a)";
+    static const char by_m[] = "requests: a.example/x (default/m)";
     struct fixture *s = fixture_open(&fixture_times);
     put_node(s, "n", "192.0.2.1", "True");
     put_path(s, "m", "logship", "a.example", "/x");
@@ -170,15 +170,22 @@ static void events_tell_who_else_has_the_path(void **state)
     put_path(s, "0", "elsewhere", "a.example", "/x"); /* served by nobody here */
     assert_int_equal(world_count(s->world, kind_event), 0);
     put_path(s, "a", "logship", "A.example", "/x/");
-    assert_true(told(s, "m", "PathTaken", by_a));
+    assert_true(told(s, "a", "PathTaken", by_m));
     assert_int_equal(world_count(s->world, kind_event), 1);
     put_path(s, "z", "logship", "a.example", "/x");
-    assert_true(told(s, "z", "PathTaken", by_a));
-    assert_int_equal(fixture_delete(s, kind_ingress, "a").http, 200);
+    assert_true(told(s, "z", "PathTaken", by_m));
+    assert_int_equal(fixture_delete(s, kind_ingress, "m").http, 200);
     controllers_stop(s->controllers);
     controllers_start(s->controllers);
     put_path(s, "y", "logship", "a.example", "/x");
-    assert_true(told(s, "y", "PathTaken", "requests: a.example/x (default/m)"));
+    assert_true(told(s, "y", "PathTaken", "requests: a.example/x (default/a)"));
+    static const char *const defaults[] = {
+        "{'metadata':{'name':'old'},'spec':{'defaultBackend':" BACKEND "}}",
+        "{'metadata':{'name':'new'},'spec':{'defaultBackend':" BACKEND "}}"};
+    for (unsigned i = 0; i < 2; i++) fixture_create(s, kind_ingress, defaults[i]);
+    fixture_advance(s, 300);
+    assert_true(told(s, "new", "PathTaken", "requests: / (default/old)"));
+    assert_false(told(s, "old", "PathTaken", ""));
     fixture_close(s);
 }
 

@@ -167,7 +167,7 @@ static void check_round(const struct network_self *self, unsigned round)
         name);
     view_put_object(v, "httproutes.gateway.networking.k8s.io", "shop", "marker", marker);
     struct routes *r = routes_new(v);
-    if (haproxy_serve(self, NULL, r, NULL, &err)) fail_msg("%s", err.text);
+    if (haproxy_serve(&(struct haproxy){.self = self}, r, NULL, &err)) fail_msg("%s", err.text);
     const struct asked probe = {"marker.test", "/", "GET", NULL, NULL};
     for (int i = 0; i < 500 && (ask(&probe, got), strncmp(got, name, 2) != 0); i++)
         poll(NULL, 0, 10);
@@ -245,7 +245,7 @@ static void matches_have_any_conditions(void **state)
     put_gateway(v);
     put_long_match(v, &request);
     struct routes *r = routes_new(v);
-    if (haproxy_serve(&self, NULL, r, NULL, &err)) fail_msg("%s", err.text);
+    if (haproxy_serve(&(struct haproxy){.self = &self}, r, NULL, &err)) fail_msg("%s", err.text);
     for (int i = 0; i < 100 && !strstr(answer, "http://long/"); i++) {
         int fd = connect_to_proxy();
         assert_int_equal(write(fd, request.data, request.len), request.len);
@@ -327,7 +327,7 @@ static void check_protocol(const char *app_protocol, const char *expected)
                    port);
     view_put_object(v, "httproutes.gateway.networking.k8s.io", "shop", "api", route);
     struct routes *r = routes_new(v);
-    if (haproxy_serve(&self, NULL, r, NULL, &err)) fail_msg("%s", err.text);
+    if (haproxy_serve(&(struct haproxy){.self = &self}, r, NULL, &err)) fail_msg("%s", err.text);
     for (int i = 0; i < 100 && !*got; i++) {
         int client = connect_to_proxy();
         dprintf(client, "GET / HTTP/1.1\r\nHost: a\r\n\r\n");
@@ -363,10 +363,10 @@ static void refused_configurations_stay_errors(void **state)
     struct routes *good = routes_new(v), *bad = routes_new(v);
     struct error err = {0};
     buf_puts(&bad->backends, "nonsense\n");
-    if (haproxy_serve(&self, NULL, good, NULL, &err)) fail_msg("%s", err.text);
+    if (haproxy_serve(&(struct haproxy){.self = &self}, good, NULL, &err)) fail_msg("%s", err.text);
     for (int i = 0; i < 2; i++)
-        assert_int_not_equal(haproxy_serve(&self, NULL, bad, NULL, &err), 0);
-    if (haproxy_serve(&self, NULL, good, NULL, &err)) fail_msg("%s", err.text);
+        assert_int_not_equal(haproxy_serve(&(struct haproxy){.self = &self}, bad, NULL, &err), 0);
+    if (haproxy_serve(&(struct haproxy){.self = &self}, good, NULL, &err)) fail_msg("%s", err.text);
     haproxy_stop(self.device);
     routes_free(good);
     routes_free(bad);
@@ -384,8 +384,10 @@ static void a_proxy_stops_also_while_it_loads(void **state)
     inet_pton(AF_INET, "127.0.78.1", &at.sin_addr);
     buf_puts(&other->exact, "a/ 0.0.0.0_0\n");
     for (int i = 0; i < 5; i++) {
-        if (haproxy_serve(&self, NULL, one, NULL, &err)) fail_msg("%s", err.text);
-        if (haproxy_serve(&self, NULL, other, NULL, &err)) fail_msg("%s", err.text);
+        if (haproxy_serve(&(struct haproxy){.self = &self}, one, NULL, &err))
+            fail_msg("%s", err.text);
+        if (haproxy_serve(&(struct haproxy){.self = &self}, other, NULL, &err))
+            fail_msg("%s", err.text);
         haproxy_stop(self.device);
         int fd = socket(AF_INET, SOCK_STREAM, 0);
         assert_int_equal(connect(fd, (struct sockaddr *)&at, sizeof at), -1);

@@ -213,7 +213,7 @@ static void haproxy_finds_the_service_of_a_request(void **state)
                                                                                       80)) "]}}]");
     struct routes *r = routes_new(v);
     struct error err = {0};
-    if (haproxy_serve(&self, NULL, r, NULL, &err)) fail_msg("%s", err.text);
+    if (haproxy_serve(&(struct haproxy){.self = &self}, r, NULL, &err)) fail_msg("%s", err.text);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char got[4];
         get(cases[i].host, cases[i].path, got);
@@ -229,11 +229,12 @@ static void haproxy_finds_the_service_of_a_request(void **state)
     r = routes_new(v);
     static const char old[] = "/run/logship/lstest-ingress/shop_old.pem";
     assert_int_equal(path_write(old, STR("a key that no Ingress names any more"), 0600, &err), 0);
-    struct buf buf_auto left_out = BUF_INIT;
-    if (haproxy_serve(&self, NULL, r, &left_out, &err)) fail_msg("%s", err.text);
-    assert_string_equal(left_out.data,
-                        "secret shop/../../kube-system/secrets/x: no Secret can have "
-                        "this name");
+    struct haproxy proxy = {.self = &self};
+    if (haproxy_serve(&proxy, r, &r->notices, &err)) fail_msg("%s", err.text);
+    certificates_free(&proxy.certificates);
+    assert_int_equal(r->notices.count, 1);
+    assert_non_null(strstr(r->notices.items[0].text, "Secret shop/../../kube-system/secrets/x "));
+    assert_non_null(strstr(r->notices.items[0].text, "no Secret can have this name"));
     assert_false(path_exists(old));
     char got[4] = "";
     for (int i = 0; i < 200 && strcmp(got, "b") != 0; i++)
@@ -269,7 +270,7 @@ static void all_is_looked_at_again_whatever_changes(void **state)
     struct view *v = view_fill();
     uv_loop_t loop;
     uv_loop_init(&loop);
-    struct ingress *g = ingress_open(&loop, v, &self, NULL);
+    struct ingress *g = ingress_open(&loop, v, &self, NULL, NULL);
     view_put_object(v, "nodes", "", "n1",
                     "{'metadata':{'labels':{'node-restriction.kubernetes.io/ingress':'true'}},"
                     "'spec':{},'status':{}}");
@@ -318,7 +319,7 @@ static void the_network_does_not_wait_for_a_dead_haproxy(void **state)
     uv_loop_init(&loop);
     assert_int_equal(path_make_dir(dir, 0700, NULL), 0);
     assert_int_equal(path_replace(pid, STR(""), 0600, NULL), 0);
-    struct ingress *g = ingress_open(&loop, v, &self, NULL);
+    struct ingress *g = ingress_open(&loop, v, &self, NULL, NULL);
     view_put_object(v, "nodes", "", "n1", "{'metadata':{},'spec':{},'status':{}}");
     view_tell_revision(v, 1);
     turn_for(&loop, 500);

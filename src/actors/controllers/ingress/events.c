@@ -66,8 +66,8 @@ static void warn_taken(struct ingress_controller *c, const struct object *o)
     ingress_paths_taken(&c->paths, o, ingress_is_served, c, &list);
     if (list.len)
         recorder_event(c->recorder, o, "Warning", "PathTaken",
-                       "other Ingresses, which come first by namespace and name, have the same "
-                       "paths and get the requests: %s",
+                       "older Ingresses have the same paths, or a default backend for them, and "
+                       "get the requests: %s",
                        list.data);
 }
 

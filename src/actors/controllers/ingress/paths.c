@@ -13,7 +13,7 @@ struct path_owner {
     uint32_t uses; /* in how many of its rules: "/x" and "/x/" are the same */
 };
 struct shared_path {
-    struct tree owners; /* by namespace and name */
+    struct tree owners; /* the oldest first */
     uint32_t key_len;
     char key[];
 };
@@ -40,23 +40,34 @@ struct path_iter {
     struct mp_iter rules, paths;
     struct str host;
     struct buf key;
+    /* A default backend has the path "/" of each rule's host, and of any host. */
+    bool has_default, default_is_next;
 };
 
 static struct path_iter paths_of(const struct object *ingress)
 {
-    return (struct path_iter){.rules = mp_items(doc_path(ingress->body, "spec.rules")),
+    bool has_default = doc_path(ingress->body, "spec.defaultBackend").type == MP_MAP;
+    return (struct path_iter){.has_default = has_default,
+                              .default_is_next = has_default,
+                              .rules = mp_items(doc_path(ingress->body, "spec.rules")),
                               .paths = mp_items((struct mp){0})};
 }
 
 static bool path_next(struct path_iter *it)
 {
     while (!mp_iter_next(&it->paths)) {
+        if (it->default_is_next) {
+            it->default_is_next = false;
+            put_key(&it->key, it->host, (struct mp){0});
+            return true;
+        }
         if (!mp_iter_next(&it->rules)) {
             buf_free(&it->key);
             return false;
         }
         it->host = mp_str(mp_get(it->rules.value, "host"));
         it->paths = mp_items(mp_path(it->rules.value, "http.paths"));
+        it->default_is_next = it->has_default;
     }
     put_key(&it->key, it->host, it->paths.value);
     return true;
@@ -69,9 +80,12 @@ static struct path_owner *owner_at(const struct tree_node *node)
     return node ? container_of((struct tree_node *)node, struct path_owner, node) : NULL;
 }
 
-static int by_name(const void *key, const struct tree_node *node)
+static int by_age(const void *key, const struct tree_node *node)
 {
     const struct ident *a = key, *b = owner_at(node)->id;
+    if (a->created_s != b->created_s) return a->created_s < b->created_s ? -1 : 1;
+    if (a->created_revision != b->created_revision)
+        return a->created_revision < b->created_revision ? -1 : 1;
     int order = strcmp(a->ns, b->ns);
     return order ? order : strcmp(a->name, b->name);
 }
@@ -81,7 +95,7 @@ static struct shared_path *path_need(struct ingress_paths *p, const struct buf *
     struct shared_path *path = map_get(&p->by_key, key->data, key->len);
     if (path) return path;
     path = mem_zalloc(sizeof *path + key->len);
-    path->owners.compare = by_name;
+    path->owners.compare = by_age;
     memcpy(path->key, key->data, key->len);
     path->key_len = (uint32_t)key->len;
     map_put(&p->by_key, path->key, key->len, path);
@@ -142,7 +156,7 @@ static const struct path_owner *owner_before(const struct shared_path *path, con
                                              ingress_visit *serves, void *arg)
 {
     const struct tree_node *at = path ? tree_first(&path->owners) : NULL;
-    for (unsigned n = 0; at && n < INGRESS_PATHS_ASKED && by_name(id, at) > 0; n++) {
+    for (unsigned n = 0; at && n < INGRESS_PATHS_ASKED && by_age(id, at) > 0; n++) {
         if (serves(arg, owner_at(at)->id)) return owner_at(at);
         at = tree_next(at);
     }

@@ -1,4 +1,4 @@
-/* Which Ingresses have the same path of a host: proxies serve only the first one, by namespace and name.
+/* Which Ingresses have the same path of a host: proxies serve only the oldest one.
  * All Ingresses are in here, as their class may change without them. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_INGRESS_PATHS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_INGRESS_PATHS_H

@@ -1,66 +1,77 @@
 #include "node/network/ingress/certificates.h"
 
 #include "base/mem.h"
+#include "net/tls/pem.h"
 #include "net/tls/pki.h"
 #include "node/api/node_api.h"
 #include "node/host/paths.h"
+#include "node/network/ingress/haproxy_check.h"
+#include "node/network/report/culprits.h"
 #include "proto/codec/base64.h"
 #include "proto/scalar/names.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <unistd.h>
 
-enum { API_MS = 5000, READERS = 8 };
+enum {
+    API_MS = 5000,
+    READERS = 8,
+    FILE_NAME_MAX = 200, /* The file system allows 255 bytes, and suffixes are added. */
+};
 
-/* A Secret, however many hosts it is for. */
+/* A Secret during an update, however many hosts it is for. */
 struct secret {
-    const struct route_certificate *certificate;
+    const struct route_certificate *wanted;
+    struct certificate *certificate;
     struct buf pem;
     struct error err;
-    int rc;
-    bool usable; /* its file is good */
-    char name[]; /* of the file */
+    int rc; /* E_NOTFOUND and E_INVALID are about the Secret, all others about the masters */
 };
 
 struct reading {
     struct node_api *api;
-    struct secret **secrets;
+    struct secret *secrets;
     unsigned count;
     atomic_uint next;
     atomic_bool away; /* no master answers: the others need not wait for that, too */
 };
 
-int proxy_file_put(const char *dir, const char *name, const struct buf *bytes, bool *changed,
-                   struct error *err)
+/* The API's beta versions take any text for a Secret's name, which must not lead elsewhere as a part of a
+ * path. */
+static bool has_valid_name(const struct route_certificate *c)
 {
-    mem_auto char *path = mem_printf("%s/%s", dir, name);
-    struct buf buf_auto old = BUF_INIT;
-    bool same = path_read(path, &old, NULL) == 0 && old.len == bytes->len &&
-                (!old.len || memcmp(old.data, bytes->data, old.len) == 0);
-    if (same) return 0;
-    *changed = true;
-    return path_replace(path, buf_str(bytes), 0600, err);
+    return !name_check_dns_subdomain(str_of(c->secret)) && !name_check_dns_label(istr_str(c->ns));
+}
+
+static char *file_name(const struct route_certificate *c)
+{
+    char *name = mem_printf("%s_%s.pem", c->ns, c->secret), hex[DIGEST_HEX];
+    if (has_valid_name(c) && strlen(name) <= FILE_NAME_MAX) return name;
+    struct digest digest = digest_of(name, strlen(name));
+    digest_hex(&digest, hex);
+    mem_free(name);
+    return mem_printf("%s.pem", hex);
 }
 
 /* --- reading --- */
 
-/* The Secret's certificate and key, one after the other. The API's beta versions take any text for its
- * name, which must not lead elsewhere as a part of a path. */
+/* The Secret's certificate and key, one after the other. */
 static int secret_read(struct node_api *api, const struct route_certificate *c, struct buf *pem,
                        struct error *err)
 {
     struct buf buf_auto answer = BUF_INIT, certificate = BUF_INIT, key = BUF_INIT;
-    if (name_check_dns_subdomain(str_of(c->secret)) || name_check_dns_label(istr_str(c->ns)))
-        return error_set(err, E_INVALID, "no Secret can have this name");
     mem_auto char *path = mem_printf("/api/v1/namespaces/%s/secrets/%s", c->ns, c->secret);
     int rc = node_api_call(api, "GET", path, (struct str){0}, API_MS, &answer, err);
     struct mp secret = mp_read_buf(&answer), data = mp_get(secret, "data");
     if (rc < 0) return rc;
     if (rc != 200) {
         struct str why = mp_str(mp_get(secret, "message"));
-        return error_set(err, E_NOTFOUND, "%.*s", STR_ARGS(why));
+        bool passing = rc == 401 || rc == 429 || rc >= 500;
+        return error_set(err, passing ? E_BUSY : E_NOTFOUND, "%.*s", STR_ARGS(why));
     }
     bool read = base64_decode(mp_str(mp_get(data, "tls.crt")), &certificate) &&
                 base64_decode(mp_str(mp_get(data, "tls.key")), &key);
@@ -83,11 +94,13 @@ static void *secrets_read(void *arg)
 {
     struct reading *r = arg;
     for (unsigned i; (i = atomic_fetch_add(&r->next, 1)) < r->count;) {
-        struct secret *s = r->secrets[i];
-        if (r->away)
+        struct secret *s = &r->secrets[i];
+        if (!has_valid_name(s->wanted))
+            s->rc = error_set(&s->err, E_INVALID, "no Secret can have this name");
+        else if (r->away)
             s->rc = error_set(&s->err, E_BUSY, "no master answers");
         else
-            s->rc = secret_read(r->api, s->certificate, &s->pem, &s->err);
+            s->rc = secret_read(r->api, s->wanted, &s->pem, &s->err);
         if (s->rc && !is_refusal(s->rc)) r->away = true;
     }
     return NULL;
@@ -104,99 +117,174 @@ static void read_all(struct reading *r)
     for (unsigned i = 0; i < count; i++) pthread_join(threads[i], NULL);
 }
 
-/* --- files --- */
+/* --- trying --- */
 
-/* One bad certificate would stop HAProxy from loading anything. */
-static int secret_write(const char *dir, struct secret *s, bool *changed, struct buf *left_out,
-                        struct error *err)
+/* The Secrets with contents that HAProxy has not seen yet. Their files are in `new_dir`. */
+struct trial {
+    struct culprit_search search;
+    const char *dir, *new_dir;
+    struct secret **secrets;
+    size_t count;
+};
+
+static bool trial_accepts(struct culprit_search *search, size_t first, size_t count,
+                          struct error *why)
 {
-    mem_auto char *path = mem_printf("%s/%s", dir, s->name);
-    s->usable = !s->rc || (!is_refusal(s->rc) && path_exists(path));
-    if (!s->rc) return proxy_file_put(dir, s->name, &s->pem, changed, err);
-    if (!s->usable)
-        buf_printf(left_out, "%ssecret %s/%s: %s", left_out->len ? "; " : "", s->certificate->ns,
-                   s->certificate->secret, s->err.text);
-    return 0;
+    const struct trial *t = container_of(search, struct trial, search);
+    struct buf buf_auto config = BUF_INIT;
+    struct proxy_files files = {0};
+    buf_puts(&config, "defaults\n  timeout client 1s\nfrontend trial\n  bind 127.0.0.1:1\n");
+    for (size_t i = first; i < first + count; i++)
+        buf_printf(&config, "  bind 127.0.0.1:1 ssl crt %s/%s\n", t->new_dir,
+                   t->secrets[i]->certificate->file);
+    proxy_files_add(&files, HAPROXY_CONFIG_FILE, buf_str(&config));
+    int rc = haproxy_check(t->dir, &files, why);
+    proxy_files_free(&files);
+    return !rc;
 }
 
-static void list_add(struct certificate_lists *lists, const struct secret *s,
-                     const struct route_certificate *c)
+static void trial_blame(struct culprit_search *search, size_t item, const struct error *why)
 {
-    unsigned i = 0;
-    while (i < lists->count && lists->items[i].port != c->port) i++;
-    if (i == lists->count) {
-        mem_grow(lists->items, lists->count, lists->cap, 4);
-        lists->items[lists->count++] = (struct certificate_list){.port = c->port};
-    }
-    buf_printf(&lists->items[i].lines, "%s %s\n", s->name, c->hosts);
+    struct secret *s = container_of(search, struct trial, search)->secrets[item];
+    const char *cause = strstr(why->text, "' : "); /* It follows the trial's own `bind`. */
+    s->rc = error_set(&s->err, E_INVALID, "HAProxy refuses it: %s", cause ? cause + 4 : why->text);
 }
 
-int certificates_put(const char *dir, struct node_api *api, const struct routes *r, bool *changed,
-                     struct certificate_lists *out, struct error *err)
+/* Moves the file of an accepted Secret into place, unless the same one is there. */
+static int secret_install(struct certificates *all, const struct trial *t, const struct secret *s,
+                          struct error *err)
 {
-    struct reading reading = {.api = api};
-    struct map by_name = {0};
-    struct secret **of = mem_alloc((r->certificate_count + 1) * sizeof(struct secret *));
-    int rc = 0;
-    reading.secrets = mem_alloc((r->certificate_count + 1) * sizeof(struct secret *));
-    for (unsigned i = 0; i < r->certificate_count; i++) {
-        const struct route_certificate *c = &r->certificates[i];
-        mem_auto char *name = mem_printf("%s_%s.pem", c->ns, c->secret);
-        size_t n = strlen(name);
-        of[i] = map_get(&by_name, name, n);
-        if (of[i]) continue;
-        of[i] = mem_zalloc(sizeof **of + n + 1);
-        memcpy(of[i]->name, name, n);
-        of[i]->certificate = c;
-        map_put(&by_name, of[i]->name, n, of[i]);
-        reading.secrets[reading.count++] = of[i];
+    mem_auto char *from = mem_printf("%s/%s", t->new_dir, s->certificate->file);
+    mem_auto char *to = mem_printf("%s/%s", t->dir, s->certificate->file);
+    struct buf buf_auto old = BUF_INIT;
+    if (!path_read(to, &old, NULL) && str_eq(buf_str(&old), buf_str(&s->pem))) return 0;
+    all->changed = true;
+    return rename(from, to) ? error_set(err, E_IO, "%s: %s", to, strerror(errno)) : 0;
+}
+
+static void verdict_note(const struct secret *s)
+{
+    struct certificate *c = s->certificate;
+    c->state = !s->rc               ? CERTIFICATE_USABLE
+               : s->rc == E_INVALID ? CERTIFICATE_REFUSED
+                                    : CERTIFICATE_MISSING;
+    c->why = s->err;
+    c->tried = s->pem.len ? digest_of(s->pem.data, s->pem.len) : (struct digest){0};
+    buf_clear(&c->names);
+    if (!s->rc) pem_put_host_names(buf_str(&s->pem), &c->names);
+}
+
+static int trial_run(struct certificates *all, struct trial *t, struct error *err)
+{
+    int rc = path_make_dir(t->new_dir, 0700, err);
+    for (size_t i = 0; !rc && i < t->count; i++) {
+        mem_auto char *path = mem_printf("%s/%s", t->new_dir, t->secrets[i]->certificate->file);
+        rc = path_write(path, buf_str(&t->secrets[i]->pem), 0600, err);
     }
-    read_all(&reading);
-    for (unsigned i = 0; !rc && i < reading.count; i++)
-        rc = secret_write(dir, reading.secrets[i], changed, &out->left_out, err);
-    for (unsigned i = 0; i < r->certificate_count; i++)
-        if (of[i]->usable) list_add(out, of[i], &r->certificates[i]);
-    for (unsigned i = 0; i < reading.count; i++) {
-        buf_free(&reading.secrets[i]->pem);
-        mem_free(reading.secrets[i]);
+    if (!rc) rc = culprits_find(&t->search, t->count, err);
+    for (size_t i = 0; !rc && i < t->count; i++) {
+        if (!t->secrets[i]->rc) rc = secret_install(all, t, t->secrets[i], err);
+        if (!rc) verdict_note(t->secrets[i]);
     }
-    map_free(&by_name);
-    mem_free(reading.secrets);
-    mem_free(of);
+    path_remove_tree(t->new_dir);
     return rc;
 }
 
-static void names_add(struct map *names, const struct buf *lines)
+/* While the masters are away, the file stands in for the Secret. An earlier release may have written it
+ * without asking HAProxy. */
+static bool needs_trial(struct secret *s, const char *dir)
 {
-    struct str rest = {lines->data, lines->len}, line, name;
-    while (str_split(&rest, '\n', &line))
-        if (str_split(&line, ' ', &name)) map_put(names, name.p, name.n, names);
+    const struct certificate *c = s->certificate;
+    mem_auto char *path = mem_printf("%s/%s", dir, c->file);
+    if (s->rc && !is_refusal(s->rc)) {
+        if (!path_read(path, &s->pem, NULL) && s->pem.len)
+            s->rc = 0;
+        else if (c->state == CERTIFICATE_REFUSED)
+            return false;
+    }
+    if (s->rc) {
+        verdict_note(s);
+        return false;
+    }
+    struct digest digest = digest_of(s->pem.data, s->pem.len);
+    return !digest_equal(&digest, &c->tried) ||
+           (c->state == CERTIFICATE_USABLE && !path_exists(path));
 }
 
-void certificates_tidy(const char *dir, const struct certificate_lists *lists)
+/* --- all --- */
+
+static void certificate_map_free(struct map *by_file)
 {
-    struct map names = {0}; /* of the files that are listed */
+    struct certificate *c;
+    for (size_t i = 0; (c = map_next(by_file, &i));) {
+        buf_free(&c->names);
+        mem_free(c->file);
+        mem_free(c);
+    }
+    map_free(by_file);
+    *by_file = (struct map){0};
+}
+
+/* Lists each Secret of the routes once, and forgets the others. */
+static void secrets_list(struct certificates *all, const struct routes *r, struct reading *out)
+{
+    struct map former = all->by_file;
+    all->by_file = (struct map){0};
+    out->secrets = mem_zalloc((r->certificate_count + 1) * sizeof *out->secrets);
+    for (unsigned i = 0; i < r->certificate_count; i++) {
+        mem_auto char *file = file_name(&r->certificates[i]);
+        if (map_get(&all->by_file, file, strlen(file))) continue;
+        struct certificate *c = map_del(&former, file, strlen(file));
+        if (!c) {
+            c = mem_new(struct certificate);
+            c->file = mem_strdup(file);
+        }
+        map_put(&all->by_file, c->file, strlen(file), c);
+        out->secrets[out->count++] =
+            (struct secret){.wanted = &r->certificates[i], .certificate = c};
+    }
+    certificate_map_free(&former);
+}
+
+int certificates_update(struct certificates *all, const char *dir, const struct routes *r,
+                        struct error *err)
+{
+    mem_auto char *new_dir = mem_printf("%s/new", dir);
+    struct reading reading = {.api = all->api};
+    struct trial trial = {.search = {trial_accepts, trial_blame}, .dir = dir, .new_dir = new_dir};
+    secrets_list(all, r, &reading);
+    read_all(&reading);
+    trial.secrets = mem_alloc((reading.count + 1) * sizeof(struct secret *));
+    for (unsigned i = 0; i < reading.count; i++)
+        if (needs_trial(&reading.secrets[i], dir))
+            trial.secrets[trial.count++] = &reading.secrets[i];
+    int rc = trial.count ? trial_run(all, &trial, err) : 0;
+    for (unsigned i = 0; i < reading.count; i++) buf_free(&reading.secrets[i].pem);
+    mem_free(reading.secrets);
+    mem_free(trial.secrets);
+    return rc;
+}
+
+const struct certificate *certificates_find(const struct certificates *all,
+                                            const struct route_certificate *wanted)
+{
+    mem_auto char *file = file_name(wanted);
+    return map_get(&all->by_file, file, strlen(file));
+}
+
+void certificates_tidy(const struct certificates *all, const char *dir)
+{
     DIR *d = opendir(dir);
-    for (unsigned i = 0; i < lists->count; i++) names_add(&names, &lists->items[i].lines);
     for (const struct dirent *e; d && (e = readdir(d));) {
         mem_auto char *path = mem_printf("%s/%s", dir, e->d_name);
-        bool listed = map_get(&names, e->d_name, strlen(e->d_name));
-        if (str_ends(str_of(e->d_name), ".pem") && !listed) unlink(path);
+        const struct certificate *c = map_get(&all->by_file, e->d_name, strlen(e->d_name));
+        bool used = c && c->state == CERTIFICATE_USABLE;
+        if (str_ends(str_of(e->d_name), ".pem") && !used) unlink(path);
     }
     if (d) closedir(d);
-    map_free(&names);
 }
 
-const struct buf *certificate_list_of(const struct certificate_lists *lists, uint16_t port)
+void certificates_free(struct certificates *all)
 {
-    for (unsigned i = 0; i < lists->count; i++)
-        if (lists->items[i].port == port) return &lists->items[i].lines;
-    return NULL;
-}
-
-void certificate_lists_free(struct certificate_lists *lists)
-{
-    for (unsigned i = 0; i < lists->count; i++) buf_free(&lists->items[i].lines);
-    buf_free(&lists->left_out);
-    mem_free(lists->items);
+    certificate_map_free(&all->by_file);
 }

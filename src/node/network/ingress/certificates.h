@@ -1,4 +1,5 @@
-/* The certificates of the proxy: read from Secrets, and written where HAProxy finds them. Blocking. */
+/* The certificates of the proxy: read from Secrets, tried with HAProxy, and written where it finds them.
+ * Blocking; one call at a time. */
 #ifndef LOGSHIP_NODE_NETWORK_INGRESS_CERTIFICATES_H
 #define LOGSHIP_NODE_NETWORK_INGRESS_CERTIFICATES_H
 
@@ -7,29 +8,32 @@
 
 struct node_api;
 
-/* Which certificate is for which hosts of a port: "NAMESPACE_SECRET.pem HOST ..." */
-struct certificate_list {
-    uint16_t port;
-    struct buf lines;
-};
-struct certificate_lists {
-    struct certificate_list *items;
-    unsigned count, cap;
-    struct buf left_out; /* the Secrets that cannot be used, with the causes */
+/* What is known about one Secret. */
+struct certificate {
+    enum { CERTIFICATE_MISSING, CERTIFICATE_REFUSED, CERTIFICATE_USABLE } state;
+    struct error why;    /* unless it is usable */
+    struct buf names;    /* the hosts that it is issued for, separated by blanks */
+    struct digest tried; /* of the contents that `state` is about */
+    char *file;          /* in the proxy's directory */
 };
 
-/* Reads the Secrets, several at a time, and writes a file for each into `dir`. One that cannot be read
- * now stays as it was; a bad one is left out. *changed turns true if a file was another one. */
-int certificates_put(const char *dir, struct node_api *api, const struct routes *r, bool *changed,
-                     struct certificate_lists *out, struct error *err);
-/* Deletes the files that are in no list, so that private keys are not kept longer than needed. */
-void certificates_tidy(const char *dir, const struct certificate_lists *lists);
-void certificate_lists_free(struct certificate_lists *lists);
-/* The lines for this port; NULL: it has no certificate. */
-const struct buf *certificate_list_of(const struct certificate_lists *lists, uint16_t port);
+/* Begins as {.api = api}. */
+struct certificates {
+    struct node_api *api;
+    struct map by_file;
+    bool
+        changed; /* A file has new contents. The caller clears this when HAProxy has loaded them. */
+};
 
-/* Writes a file if it has another content. */
-int proxy_file_put(const char *dir, const char *name, const struct buf *bytes, bool *changed,
-                   struct error *err);
+/* Reads the Secrets that the routes name, several at a time, and writes a file into `dir` for each that
+ * HAProxy accepts. One that cannot be read now stays as it was. Others are forgotten. */
+int certificates_update(struct certificates *all, const char *dir, const struct routes *r,
+                        struct error *err);
+/* NULL: the routes of the last update did not name this Secret. */
+const struct certificate *certificates_find(const struct certificates *all,
+                                            const struct route_certificate *wanted);
+/* Deletes the files of all but the usable ones, so that private keys are not kept longer than needed. */
+void certificates_tidy(const struct certificates *all, const char *dir);
+void certificates_free(struct certificates *all); /* It can be used again. */
 
 #endif

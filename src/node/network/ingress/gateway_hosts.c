@@ -52,6 +52,13 @@ static bool host_widen(struct str *name)
     return true;
 }
 
+const struct gateway_host *host_serving(const struct host_table *t, uint16_t port, struct str name)
+{
+    const struct gateway_host *h = host_find(t, port, name);
+    while (!h && host_widen(&name)) h = host_find(t, port, name);
+    return h;
+}
+
 const struct gateway_host *host_next_wider(const struct host_table *t, const struct gateway_host *h,
                                            struct str *name)
 {
@@ -145,6 +152,8 @@ void hosts_free(struct host_table *t)
         struct gateway_host *h = t->all[i];
         map_free(&h->exact);
         map_free(&h->prefix);
+        map_free(&h->ingress_exact);
+        map_free(&h->ingress_prefix);
         mem_free(h->groups);
         mem_free(h->matches);
         mem_free(h);

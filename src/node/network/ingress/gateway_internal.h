@@ -5,6 +5,20 @@
 #include "node/network/ingress/routes.h"
 #include "proto/gateway/gateway.h"
 
+/* A path of a host that an Ingress has won against all other Ingresses. */
+struct ingress_claim {
+    const struct view_ingress *ingress;
+    struct str host, path; /* A prefix has no slash at its end. */
+    bool exact;
+};
+struct ingress_claims {
+    struct ingress_claim *items;
+    size_t count, cap;
+};
+/* gateway_routes.c */
+void routes_add_gateways(struct routes *r, struct view *v, const struct map *refusals,
+                         const struct ingress_claims *claims);
+
 /* The rules' questions, answered from a view. */
 struct view_facts {
     struct gateway_facts facts;

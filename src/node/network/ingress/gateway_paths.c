@@ -74,20 +74,35 @@ static bool is_of(const struct rule_match *m, const struct gateway_host *h)
     return m >= h->matches && m < h->matches + h->count;
 }
 
+bool rule_chain_find(struct rule_chain *c, const struct host_table *t, const struct gateway_host *h,
+                     struct str path, bool exact)
+{
+    struct str name = h->name;
+    bool whole = false;
+    for (const struct gateway_host *at = h; at && !whole; at = host_next_wider(t, h, &name))
+        whole = chain_add_host(c, at, path, exact);
+    return whole;
+}
+
+struct buf *path_line_begin(struct routes *r, const struct gateway_host *h, struct str path,
+                            bool exact)
+{
+    struct buf *out = exact ? &r->path_exact : &r->path_prefix;
+    buf_printf(out, "%u", h->id);
+    put_path(out, path);
+    buf_puts(out, exact ? " " : "/ ");
+    return out;
+}
+
 /* True: the host's own rules fit every request with this path. */
 static bool put_path_line(struct writer *w, const struct gateway_host *h, struct str path,
                           bool exact)
 {
     const struct rule_match *matches[GATEWAY_MATCHES_MAX];
     struct rule_chain c = {.matches = matches, .port = h->port, .tls = h->tls};
-    struct buf *out = exact ? &w->routes->path_exact : &w->routes->path_prefix;
-    struct str name = h->name;
-    bool whole = false;
-    for (const struct gateway_host *at = h; at && !whole; at = host_next_wider(w->hosts, h, &name))
-        whole = chain_add_host(&c, at, path, exact);
-    buf_printf(out, "%u", h->id);
-    put_path(out, path);
-    buf_puts(out, exact ? " " : "/ ");
+    if (map_get(exact ? &h->ingress_exact : &h->ingress_prefix, path.p, path.n)) return true;
+    bool whole = rule_chain_find(&c, w->hosts, h, path, exact);
+    struct buf *out = path_line_begin(w->routes, h, path, exact);
     put_target(w, &c, out);
     buf_putc(out, '\n');
     return whole && c.count && is_of(c.matches[c.count - 1], h);

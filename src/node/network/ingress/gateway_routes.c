@@ -77,7 +77,7 @@ static void add_certificates(struct builder *b, const struct gateway *g,
     for (struct mp_iter it = mp_items(mp_path(l->spec, "tls.certificateRefs"));
          mp_iter_next(&it);) {
         struct gateway_reference r = certificate_reference(istr_str(g->object->ns), it.value);
-        routes_add_certificate(b->routes, l->port, r.ns, r.name, l->hostname);
+        routes_add_certificate(b->routes, &g->object->entry, l->port, r.ns, r.name, l->hostname);
     }
 }
 
@@ -129,7 +129,8 @@ static int by_age(const void *a, const void *b)
 {
     const struct view_gateway *x = *(const struct view_gateway *const *)a;
     const struct view_gateway *y = *(const struct view_gateway *const *)b;
-    int order = (x->created_s > y->created_s) - (x->created_s < y->created_s);
+    int order =
+        (x->origin.created_s > y->origin.created_s) - (x->origin.created_s < y->origin.created_s);
     if (!order) order = strcmp(x->ns, y->ns);
     return order ? order : strcmp(x->name, y->name);
 }
@@ -163,7 +164,8 @@ static void builder_free(struct builder *b)
     mem_free(b);
 }
 
-void routes_add_gateways(struct routes *r, struct view *v)
+void routes_add_gateways(struct routes *r, struct view *v, const struct map *refusals,
+                         const struct ingress_claims *claims)
 {
     size_t count = 0, route_count = 0;
     const struct view_gateway **gateways = sorted(v, NETWORK_GATEWAY, &count);
@@ -178,12 +180,14 @@ void routes_add_gateways(struct routes *r, struct view *v)
     view_facts_init(&b->facts, v, b->ports);
     gateway_ports_init(b->ports);
     for (size_t i = 0; i < count; i++) gateway_ports_add(b->ports, doc_root(gateways[i]->spec));
-    for (size_t i = 0; i < count; i++) add_gateway(b, gateways[i]);
+    for (size_t i = 0; i < count; i++)
+        if (!routes_leave_out(r, refusals, &gateways[i]->entry)) add_gateway(b, gateways[i]);
     for (size_t i = 0; i < route_count; i++) {
-        add_route(b, routes[i], order);
+        if (!routes_leave_out(r, refusals, &routes[i]->entry)) add_route(b, routes[i], order);
         order += count_matches(routes[i]);
     }
     hosts_group(&b->hosts);
+    hosts_settle_conflicts(&b->hosts, claims, r);
     hosts_write(&b->hosts, &b->facts, r);
     builder_free(b);
     mem_free(routes);

@@ -10,7 +10,10 @@
 #include <netinet/in.h>
 #include <stdio.h>
 
-enum { ENDPOINTS_MAX = 64 }; /* of a headless Service that are used */
+enum {
+    ENDPOINTS_MAX = 64,                     /* of a headless Service that are used */
+    TIMEOUT_MAX_MS = 24 * 24 * 3600 * 1000, /* HAProxy counts milliseconds in 31 bits. */
+};
 
 /* --- which action --- */
 
@@ -212,6 +215,7 @@ static void put_timeouts(struct rule_writer *w, struct mp timeouts)
     int64_t backend = gateway_duration_ms(mp_str(mp_get(timeouts, "backendRequest")));
     int64_t ms = backend > 0 && (request <= 0 || backend < request) ? backend : request;
     if (ms < 0 && backend < 0) return;
+    if (ms > TIMEOUT_MAX_MS) ms = TIMEOUT_MAX_MS;
     if (ms > 0)
         buf_printf(w->out, "  http-request set-timeout server %" PRId64 "ms", ms);
     else

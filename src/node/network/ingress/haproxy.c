@@ -5,7 +5,8 @@
 #include "node/host/exec.h"
 #include "node/host/interface.h"
 #include "node/host/paths.h"
-#include "node/network/ingress/certificates.h"
+#include "node/network/ingress/certificate_lists.h"
+#include "node/network/ingress/haproxy_check.h"
 #include "node/network/ingress/haproxy_config.h"
 
 #include <errno.h>
@@ -39,14 +40,15 @@ static bool port_is_usable(struct ip ip, uint16_t port)
     return usable;
 }
 
-/* Adds the port, unless it cannot be served now; *busy names those that others use. */
+/* Adds the port, unless it cannot be served now; *busy names those that others use.
+ * With `busy` NULL, all count as free. */
 static void add_port(const struct network_self *self, const struct certificate_lists *lists,
                      struct route_port p, struct route_port *ports, unsigned *count,
                      struct buf *busy)
 {
     bool usable = true;
     if (p.tls && !certificate_list_of(lists, p.port)) return;
-    for (int i = 0; i < 2; i++)
+    for (int i = 0; busy && i < 2; i++)
         usable = usable && (!self->ips[i].size || port_is_usable(self->ips[i], p.port));
     if (usable)
         ports[(*count)++] = p;
@@ -56,9 +58,8 @@ static void add_port(const struct network_self *self, const struct certificate_l
 
 /* --- files --- */
 
-static int files_put(const struct network_self *self, const char *dir, const struct routes *r,
-                     const struct certificate_lists *lists, struct buf *busy, bool *changed,
-                     struct error *err)
+static void files_make(const struct haproxy *h, const char *dir, const struct routes *r,
+                       struct buf *busy, struct notices *notices, struct proxy_files *out)
 {
     const struct {
         const char *name;
@@ -70,22 +71,24 @@ static int files_put(const struct network_self *self, const char *dir, const str
                 {"path-prefix.map", &r->path_prefix}};
     struct buf buf_auto configuration = BUF_INIT;
     struct route_port *ports = mem_alloc((r->port_count + 2) * sizeof *ports);
+    struct certificate_lists lists = {0};
     unsigned count = 0;
-    int rc = 0;
-    add_port(self, lists, (struct route_port){80, false}, ports, &count, busy);
-    add_port(self, lists, (struct route_port){443, true}, ports, &count, busy);
+    certificate_lists_make(&h->certificates, dir, r, &lists, notices);
+    add_port(h->self, &lists, (struct route_port){80, false}, ports, &count, busy);
+    add_port(h->self, &lists, (struct route_port){443, true}, ports, &count, busy);
     for (unsigned i = 0; i < r->port_count; i++)
-        add_port(self, lists, r->ports[i], ports, &count, busy);
-    haproxy_config_write(self, dir, ports, count, r, &configuration);
+        add_port(h->self, &lists, r->ports[i], ports, &count, busy);
+    haproxy_config_write(h->self, dir, ports, count, r, &configuration);
     mem_free(ports);
-    for (unsigned i = 0; !rc && i < lists->count; i++) {
+    for (unsigned i = 0; i < lists.count; i++) {
         char name[40];
-        snprintf(name, sizeof name, "certificates-%u.list", lists->items[i].port);
-        rc = proxy_file_put(dir, name, &lists->items[i].lines, changed, err);
+        snprintf(name, sizeof name, "certificates-%u.list", lists.items[i].port);
+        proxy_files_add(out, name, buf_str(&lists.items[i].lines));
     }
-    for (unsigned i = 0; !rc && i < COUNT_OF(maps); i++)
-        rc = proxy_file_put(dir, maps[i].name, maps[i].bytes, changed, err);
-    return rc ? rc : proxy_file_put(dir, "haproxy.cfg", &configuration, changed, err);
+    for (unsigned i = 0; i < COUNT_OF(maps); i++)
+        proxy_files_add(out, maps[i].name, buf_str(maps[i].bytes));
+    proxy_files_add(out, HAPROXY_CONFIG_FILE, buf_str(&configuration));
+    certificate_lists_free(&lists);
 }
 
 /* --- the process --- */
@@ -126,57 +129,59 @@ static int proxy_reload(const char *dir, pid_t pid, struct error *err)
     return rc;
 }
 
-static int proxy_run(const char *program, const char *dir, bool only_check, struct error *err)
+static int proxy_start(const char *dir, struct error *err)
 {
-    mem_auto char *config = mem_printf("%s/haproxy.cfg", dir);
+    mem_auto char *program = haproxy_find(err);
+    mem_auto char *config = mem_printf("%s/" HAPROXY_CONFIG_FILE, dir);
     mem_auto char *pid = mem_printf("%s/pid", dir);
-    const struct exec_options options = {.timeout_ms = START_MS};
-    return exec_run(only_check ? EXEC(program, "-c", "-q", "-f", config)
-                               : EXEC(program, "-W", "-D", "-q", "-f", config, "-p", pid),
-                    &options, NULL, err);
+    if (!program) return E_NOTFOUND;
+    if (haproxy_run(EXEC(program, "-W", "-D", "-f", config, "-p", pid), dir, err))
+        return error_wrap(err, E_IO, "HAProxy does not start");
+    /* Until its pid is known it would be started twice. */
+    for (int i = 0; i < TRIES && !proxy_pid(dir); i++) poll(NULL, 0, WAIT_MS);
+    return 0;
 }
 
-static int proxy_load(const char *dir, bool changed, struct error *err)
+static int proxy_load(struct haproxy *h, const char *dir, const struct proxy_files *files,
+                      struct error *err)
 {
-    mem_auto char *program = exec_find("haproxy");
-    pid_t pid = proxy_pid(dir);
-    if (pid && !changed) return 0;
-    if (!program)
-        return error_set(err, E_NOTFOUND,
-                         "haproxy is not installed; on Debian: apt-get install haproxy");
-    int rc = proxy_run(program, dir, true, err);
+    bool *changed = &h->certificates.changed;
+    if (proxy_pid(dir) && !*changed && proxy_files_are_in(files, dir)) return 0;
+    int rc = haproxy_check(dir, files, err);
     if (rc) return rc;
-    if (pid) return proxy_reload(dir, pid, err);
-    rc = proxy_run(program, dir, false, err);
-    /* Until its pid is known it would be started twice. */
-    for (int i = 0; !rc && i < TRIES && !proxy_pid(dir); i++) poll(NULL, 0, WAIT_MS);
+    pid_t pid = proxy_pid(dir);
+    rc = proxy_files_write(files, dir, err);
+    if (!rc) rc = pid ? proxy_reload(dir, pid, err) : proxy_start(dir, err);
+    *changed =
+        rc != 0; /* After a failure the next attempt loads the files, even if they are the same. */
     return rc;
 }
 
-/* The next attempt finds a changed configuration, so that it is loaded, or refused again. */
-static void config_forget(const char *dir)
+int haproxy_serve(struct haproxy *h, const struct routes *r, struct notices *notices,
+                  struct error *err)
 {
-    mem_auto char *config = mem_printf("%s/haproxy.cfg", dir);
-    unlink(config);
+    mem_auto char *dir = proxy_dir(h->self->device);
+    struct proxy_files files = {0};
+    struct buf buf_auto busy = BUF_INIT;
+    int rc = path_make_dir(dir, 0700, err);
+    if (!rc) rc = certificates_update(&h->certificates, dir, r, err);
+    if (rc) return rc;
+    files_make(h, dir, r, &busy, notices, &files);
+    rc = proxy_load(h, dir, &files, err);
+    proxy_files_free(&files);
+    if (rc) return rc;
+    certificates_tidy(&h->certificates, dir);
+    if (!busy.len) return 0;
+    return error_set(err, E_BUSY, "other programs of this node use port%s", busy.data);
 }
 
-int haproxy_serve(const struct network_self *self, struct node_api *api, const struct routes *r,
-                  struct buf *left_out, struct error *err)
+int haproxy_try(const struct haproxy *h, const struct routes *r, struct error *err)
 {
-    mem_auto char *dir = proxy_dir(self->device);
-    struct certificate_lists lists = {0};
-    struct buf buf_auto busy = BUF_INIT;
-    bool changed = false;
-    int rc = path_make_dir(dir, 0700, err);
-    if (!rc) rc = certificates_put(dir, api, r, &changed, &lists, err);
-    if (!rc) rc = files_put(self, dir, r, &lists, &busy, &changed, err);
-    if (!rc) rc = proxy_load(dir, changed, err);
-    if (rc) config_forget(dir);
-    if (!rc) certificates_tidy(dir, &lists);
-    if (!rc && busy.len)
-        rc = error_set(err, E_BUSY, "other programs of this node use port%s", busy.data);
-    if (left_out) buf_append(left_out, lists.left_out.data, lists.left_out.len);
-    certificate_lists_free(&lists);
+    mem_auto char *dir = proxy_dir(h->self->device);
+    struct proxy_files files = {0};
+    files_make(h, dir, r, NULL, NULL, &files);
+    int rc = haproxy_check(dir, &files, err);
+    proxy_files_free(&files);
     return rc;
 }
 

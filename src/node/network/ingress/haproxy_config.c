@@ -81,6 +81,8 @@ static void put_gateway_rules(const struct routes *r, struct buf *out)
                    "  http-request set-var(txn.k) var(txn.i),concat(,txn.dir)\n"
                    "  http-request set-var(txn.t) var(txn.k),map_beg(path-prefix.map) if !found\n",
                    i);
+    buf_puts(out,
+             "  http-request unset-var(txn.t) if { var(txn.t) -m str " ROUTE_TO_INGRESSES " }\n");
     buf_puts(out, "  use_backend %[var(txn.t)] if { var(txn.t) -m beg r }\n");
 }
 

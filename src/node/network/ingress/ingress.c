@@ -2,7 +2,8 @@
 
 #include "base/mem.h"
 #include "base/trace.h"
-#include "node/network/ingress/haproxy.h"
+#include "node/network/ingress/refusals.h"
+#include "node/network/report/reporter.h"
 
 enum {
     GATHER_MS = 100, /* from a change to loading it, so that many changes share one load */
@@ -11,13 +12,14 @@ enum {
     REFRESH_MS = 5 * 1000,
     REFRESH_MAX_MS = 30 * 1000,
     CERTIFICATE_MS = 50,
+    /* Refused objects are tried again, because the cause may have been another object, or HAProxy's version. */
+    REFUSALS_MS = 10 * 60 * 1000,
 };
 
 struct ingress {
     struct view *view;
     struct view_listener listener;
-    const struct network_self *self;
-    struct node_api *api;
+    struct reporter *reporter;
     uv_loop_t *loop;
     uv_timer_t timer;
     uint64_t refresh_ms;  /* when all is looked at again, whatever changes until then */
@@ -26,11 +28,15 @@ struct ingress {
     bool is_proxy;        /* HAProxy was told to run */
     struct digest served; /* the routes that it has, or was to have when it refused them */
     unsigned refs;        /* the timer, and work under way */
-    char trouble[400], left_out[400]; /* that were logged last */
-    bool working;                     /* the worker thread has these: */
+    uint64_t refusals_expire_ms;
+    bool failed;  /* the last attempt to serve */
+    bool working; /* the worker thread has these: */
     uv_work_t work;
-    struct routes *routes;   /* NULL: HAProxy is to end */
-    struct buf certificates; /* that are left out */
+    struct haproxy proxy;
+    struct map refusals;
+    struct routes *routes; /* NULL: HAProxy is to end */
+    struct view
+        *suspects; /* a copy of the view, in which to find what HAProxy refuses of `routes` */
     struct error err;
     int status;
 };
@@ -40,7 +46,8 @@ static void ingress_on_timer(uv_timer_t *timer);
 static void ingress_unref(struct ingress *g)
 {
     if (--g->refs) return;
-    buf_free(&g->certificates);
+    certificates_free(&g->proxy.certificates);
+    refusals_clear(&g->refusals);
     mem_free(g);
 }
 
@@ -58,64 +65,81 @@ static unsigned refresh_interval(const struct routes *r)
     return ms < REFRESH_MAX_MS ? (unsigned)ms : REFRESH_MAX_MS;
 }
 
+/* --- work that blocks, which this thread cannot do: it also answers DNS --- */
+
 static void work_run(uv_work_t *work)
 {
     struct ingress *g = container_of(work, struct ingress, work);
-    if (!g->routes) {
-        haproxy_stop(g->self->device);
-        return;
-    }
     g->err = (struct error){0};
-    buf_clear(&g->certificates);
-    buf_puts(&g->certificates, "");
-    g->status = haproxy_serve(g->self, g->api, g->routes, &g->certificates, &g->err);
-}
-
-/* What is wrong is looked at again and again, and logged once. */
-static bool is_news(char said[400], const char *text)
-{
-    char now[400];
-    snprintf(now, sizeof now, "%s", text);
-    if (strcmp(said, now) == 0) return false;
-    memcpy(said, now, sizeof now);
-    return true;
-}
-
-static void tell_trouble(struct ingress *g)
-{
-    if (is_news(g->trouble, g->status ? g->err.text : "")) {
-        if (g->status)
-            trace_error("network", "Ingresses are not served as they should be: %s", g->err.text);
-        else
-            trace_info("network", "Ingresses are served again");
+    if (g->suspects) {
+        g->status = refusals_search(&g->refusals, &g->proxy, g->suspects, &g->err);
+    } else if (g->routes) {
+        g->status = haproxy_serve(&g->proxy, g->routes, &g->routes->notices, &g->err);
+    } else {
+        haproxy_stop(g->proxy.self->device);
+        certificates_free(&g->proxy.certificates);
+        refusals_clear(&g->refusals);
     }
-    if (is_news(g->left_out, g->certificates.data) && *g->left_out)
-        trace_warn("network", "requests are served without these certificates: %s", g->left_out);
 }
 
-static void work_done(uv_work_t *work, int cancelled)
-{
-    struct ingress *g = container_of(work, struct ingress, work);
-    (void)cancelled;
-    g->working = false;
-    if (g->routes) {
-        tell_trouble(g);
-        g->refresh_ms = uv_now(g->loop) + refresh_interval(g->routes);
-        routes_free(g->routes);
-        g->routes = NULL;
-    }
-    if (!uv_is_closing((uv_handle_t *)&g->timer) && (g->is_proxy || g->changed))
-        timer_set(g, g->changed);
-    ingress_unref(g);
-}
+static void work_done(uv_work_t *work, int cancelled);
 
-/* What blocks is for the worker thread: this one also answers DNS. */
 static void work_start(struct ingress *g, struct routes *routes)
 {
     g->routes = routes;
     g->working = true;
     g->refs++;
     uv_queue_work(g->loop, &g->work, work_run, work_done);
+}
+
+static void report(struct ingress *g)
+{
+    struct notices none = {0}, *notices = g->routes ? &g->routes->notices : &none;
+    bool failed = g->routes && g->status;
+    if (failed)
+        notices_add(notices, NOTICE_NODE_FAILURE, NULL,
+                    "Ingresses are not served as they should be: %s", g->err.text);
+    if (g->failed && !failed && g->routes) trace_info("network", "Ingresses are served again");
+    g->failed = failed;
+    reporter_set(g->reporter, REPORT_PROXY, notices);
+    notices_free(&none);
+}
+
+/* False: the work goes on, with a search for the objects that HAProxy refuses. */
+static bool work_conclude(struct ingress *g, bool searched)
+{
+    if (g->routes && !searched && g->status == E_INVALID) {
+        g->suspects = view_copy(g->view);
+        work_start(g, g->routes);
+        return false;
+    }
+    if (searched &&
+        !g->status) { /* The routes are made again at once, without what it has found. */
+        if (g->refusals_expire_ms <= uv_now(g->loop))
+            g->refusals_expire_ms = uv_now(g->loop) + REFUSALS_MS;
+        g->changed = true;
+        g->refresh_ms = 0;
+        return true;
+    }
+    report(g);
+    if (g->routes) g->refresh_ms = uv_now(g->loop) + refresh_interval(g->routes);
+    return true;
+}
+
+static void work_done(uv_work_t *work, int cancelled)
+{
+    struct ingress *g = container_of(work, struct ingress, work);
+    bool closing = uv_is_closing((uv_handle_t *)&g->timer), searched = g->suspects;
+    (void)cancelled;
+    if (searched) view_free(g->suspects);
+    g->suspects = NULL;
+    g->working = false;
+    if (closing || work_conclude(g, searched)) {
+        routes_free(g->routes);
+        g->routes = NULL;
+        if (!closing && (g->is_proxy || g->changed)) timer_set(g, g->changed);
+    }
+    ingress_unref(g);
 }
 
 /* Certificates are only read again when the routes differ, and when it is time. */
@@ -132,7 +156,8 @@ static void ingress_on_timer(uv_timer_t *timer)
         work_start(g, NULL);
     }
     if (!wanted) return;
-    struct routes *routes = routes_new(g->view);
+    if (uv_now(g->loop) >= g->refusals_expire_ms) refusals_clear(&g->refusals);
+    struct routes *routes = routes_new_without(g->view, &g->refusals);
     struct digest digest = routes_digest(routes);
     if (!refresh && digest_equal(&digest, &g->served)) {
         routes_free(routes);
@@ -198,12 +223,12 @@ static void on_settled(struct view_listener *l)
 /* --- start and end --- */
 
 struct ingress *ingress_open(uv_loop_t *loop, struct view *view, const struct network_self *self,
-                             struct node_api *api)
+                             struct node_api *api, struct reporter *reporter)
 {
     struct ingress *g = mem_new(struct ingress);
     g->view = view;
-    g->self = self;
-    g->api = api;
+    g->proxy = (struct haproxy){.self = self, .certificates.api = api};
+    g->reporter = reporter;
     g->loop = loop;
     g->is_proxy = true; /* an earlier agent may have left it running */
     g->listener = (struct view_listener){.ingress = on_ingress,

@@ -9,7 +9,10 @@
  *   routes.c           from the view to the entries; pure
  *   gateway_*.c        the same for Gateways and HTTPRoutes, by the rules of proto/gateway
  *   haproxy_config.c   the configuration; pure
- *   certificates.c     reads Secrets
+ *   certificates.c     reads Secrets, and leaves out those that HAProxy refuses
+ *   certificate_lists.c  which certificate a host gets; pure
+ *   haproxy_check.c    asks HAProxy about a configuration; blocking
+ *   refusals.c         finds the objects because of which it refuses one; blocking
  *   haproxy.c          files and the process; blocking
  *   ingress.c          puts these together on the network's thread */
 #ifndef LOGSHIP_NODE_NETWORK_INGRESS_INGRESS_H
@@ -22,10 +25,12 @@
 
 struct ingress;
 struct node_api;
+struct reporter;
 
-/* Before the first view_settle. All on the loop's thread. `self` and `api` must outlive it. */
+/* Before the first view_settle. All on the loop's thread. `self`, `api` and `reporter`,
+ * which may be NULL, must outlive it. */
 struct ingress *ingress_open(uv_loop_t *loop, struct view *view, const struct network_self *self,
-                             struct node_api *api);
+                             struct node_api *api, struct reporter *reporter);
 /* HAProxy goes on. The memory is freed when the loop has closed the handles. */
 void ingress_close(struct ingress *g);
 

@@ -5,7 +5,11 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 
-enum { ROUTES_TEXT_COUNT = 6 };
+enum {
+    ROUTES_TEXT_COUNT = 6,
+    /* HAProxy would take the rest of a line beyond 64 KB for another entry. */
+    KEY_MAX = 63 * 1024,
+};
 #define ROUTES_TEXTS(r)                                                                            \
     {                                                                                              \
         &(r)->exact, &(r)->prefix, &(r)->hosts, &(r)->path_exact, &(r)->path_prefix,               \
@@ -16,6 +20,7 @@ struct route_writer {
     struct view *view;
     struct routes *routes;
     struct map seen; /* keys of both files, "=" in front of exact ones; the values are the keys */
+    struct ingress_claims claims;
     const struct view_ingress *ingress;
 };
 
@@ -59,6 +64,17 @@ static void put_host(struct buf *out, struct str host)
     for (size_t i = 0; i < host.n; i++) buf_putc(out, (char)tolower((unsigned char)host.p[i]));
 }
 
+static void claim_add(struct route_writer *w, struct str host, struct str path, bool exact)
+{
+    struct ingress_claims *all = &w->claims;
+    if (!path.n) path = STR("/");
+    if (path.p[0] != '/') return; /* No request has such a path. */
+    while (!exact && path.n && path.p[path.n - 1] == '/') path.n--;
+    mem_grow(all->items, all->count, all->cap, 16);
+    all->items[all->count++] =
+        (struct ingress_claim){w->ingress, host.n ? host : STR(""), path, exact};
+}
+
 static void put_route(struct route_writer *w, struct str host, struct str path, bool exact,
                       struct mp backend)
 {
@@ -69,6 +85,15 @@ static void put_route(struct route_writer *w, struct str host, struct str path, 
     put_path(&key, path.n ? path : STR("/"));
     if (!exact && key.data[key.len - 1] != '/') buf_putc(&key, '/');
     if (map_get(&w->seen, key.data, key.len)) return;
+    if (key.len > KEY_MAX) {
+        struct view_object ingress = view_object_of(&w->ingress->entry);
+        notices_add(&w->routes->notices, NOTICE_REFUSED, &ingress,
+                    "a path is left out: with its host it has %zu bytes, and a request may have "
+                    "%d; shorten %.80s...",
+                    key.len, KEY_MAX, key.data + exact);
+        return;
+    }
+    claim_add(w, host, path, exact);
     char *kept = mem_copy(key.data, key.len);
     map_put(&w->seen, kept, key.len, kept);
     buf_append(out, key.data + exact, key.len - exact);
@@ -88,13 +113,37 @@ void routes_add_port(struct routes *r, uint16_t port, bool tls)
     r->ports[r->port_count++] = (struct route_port){port, tls};
 }
 
-void routes_add_certificate(struct routes *r, uint16_t port, struct str ns, struct str secret,
-                            struct str hosts)
+void routes_add_certificate(struct routes *r, const struct view_entry *owner, uint16_t port,
+                            struct str ns, struct str secret, struct str hosts)
 {
     mem_grow(r->certificates, r->certificate_count, r->certificate_cap, 4);
-    r->certificates[r->certificate_count++] =
-        (struct route_certificate){istr_get(ns), mem_strndup(secret.p ? secret.p : "", secret.n),
-                                   mem_strndup(hosts.p ? hosts.p : "", hosts.n), port};
+    r->certificates[r->certificate_count] =
+        (struct route_certificate){.ns = istr_get(ns),
+                                   .secret = mem_strndup(str_not_null(secret.p), secret.n),
+                                   .hosts = mem_strndup(str_not_null(hosts.p), hosts.n),
+                                   .port = port,
+                                   .owner = view_object_of(owner),
+                                   .position = r->certificate_count};
+    r->certificate_count++;
+}
+
+static int by_age_of_owner(const void *a, const void *b)
+{
+    const struct route_certificate *x = a, *y = b;
+    int order = view_object_compare_age(&x->owner, &y->owner);
+    return order ? order : (x->position > y->position) - (x->position < y->position);
+}
+
+bool routes_leave_out(struct routes *r, const struct map *refusals, const struct view_entry *e)
+{
+    const struct route_refusal *refusal =
+        refusals->count ? map_get(refusals, e->record, e->record_len) : NULL;
+    if (!refusal) return false;
+    struct view_object object = view_object_of(e);
+    notices_add(&r->notices, NOTICE_REFUSED, &object,
+                "it is left out until it is changed, because HAProxy refuses it: %s",
+                refusal->why.text);
+    return true;
 }
 
 /* --- Ingresses --- */
@@ -110,7 +159,8 @@ static void put_certificates(struct route_writer *w, struct mp spec)
             if (hosts.len) buf_putc(&hosts, ' ');
             put_host(&hosts, mp_str(h.value));
         }
-        routes_add_certificate(w->routes, 443, istr_str(w->ingress->ns), secret, buf_str(&hosts));
+        routes_add_certificate(w->routes, &w->ingress->entry, 443, istr_str(w->ingress->ns), secret,
+                               buf_str(&hosts));
     }
 }
 
@@ -132,21 +182,29 @@ static void put_ingress(struct route_writer *w, const struct view_ingress *i)
         for (struct mp_iter p = mp_items(paths); mp_iter_next(&p);)
             put_route(w, host, path_of(p.value), mp_is(mp_get(p.value, "pathType"), "Exact"),
                       mp_get(p.value, "backend"));
-        if (other.type == MP_MAP) put_route(w, host, STR("/"), false, other);
     }
+    for (struct mp_iter r = mp_items(mp_get(spec, "rules")); mp_iter_next(&r);)
+        if (other.type == MP_MAP)
+            put_route(w, mp_str(mp_get(r.value, "host")), STR("/"), false, other);
     if (other.type == MP_MAP) put_route(w, STR(""), STR("/"), false, other);
     put_certificates(w, spec);
 }
 
-static int by_name(const void *a, const void *b)
+static int by_age(const void *a, const void *b)
 {
     const struct view_ingress *x = *(struct view_ingress *const *)a;
     const struct view_ingress *y = *(struct view_ingress *const *)b;
-    int order = strcmp(x->ns, y->ns);
+    int order = network_origin_compare(&x->origin, &y->origin);
+    if (!order) order = strcmp(x->ns, y->ns);
     return order ? order : strcmp(x->name, y->name);
 }
 
 struct routes *routes_new(struct view *v)
+{
+    return routes_new_without(v, &(struct map){0});
+}
+
+struct routes *routes_new_without(struct view *v, const struct map *refusals)
 {
     struct route_writer w = {.view = v, .routes = mem_new(struct routes)};
     struct view_ingress *ingress, **all = NULL;
@@ -156,11 +214,16 @@ struct routes *routes_new(struct view *v)
         mem_grow(all, count, cap, 16); // NOLINT: an array of pointers
         all[count++] = ingress;
     }
-    if (count) qsort(all, count, sizeof(struct view_ingress *), by_name);
+    if (count) qsort(all, count, sizeof(struct view_ingress *), by_age);
     struct buf *const texts[] = ROUTES_TEXTS(w.routes);
     for (unsigned i = 0; i < ROUTES_TEXT_COUNT; i++) buf_puts(texts[i], "");
-    for (size_t i = 0; i < count; i++) put_ingress(&w, all[i]);
-    routes_add_gateways(w.routes, v);
+    for (size_t i = 0; i < count; i++)
+        if (!routes_leave_out(w.routes, refusals, &all[i]->entry)) put_ingress(&w, all[i]);
+    routes_add_gateways(w.routes, v, refusals, &w.claims);
+    if (w.routes->certificate_count)
+        qsort(w.routes->certificates, w.routes->certificate_count, sizeof *w.routes->certificates,
+              by_age_of_owner);
+    mem_free(w.claims.items);
     char *key;
     for (size_t i = 0; (key = map_next(&w.seen, &i));) mem_free(key);
     map_free(&w.seen);
@@ -179,6 +242,7 @@ void routes_free(struct routes *r)
     for (unsigned i = 0; i < ROUTES_TEXT_COUNT; i++) buf_free(texts[i]);
     mem_free(r->certificates);
     mem_free(r->ports);
+    notices_free(&r->notices);
     mem_free(r);
 }
 
@@ -193,5 +257,7 @@ struct digest routes_digest(const struct routes *r)
         const struct route_certificate *c = &r->certificates[i];
         buf_printf(&text, "%u %s/%s %s\n", c->port, c->ns, c->secret, c->hosts);
     }
+    for (size_t i = 0; i < r->notices.count; i++)
+        buf_printf(&text, "%s %s\n", r->notices.items[i].object.name, r->notices.items[i].text);
     return digest_of(text.data, text.len);
 }

@@ -9,14 +9,15 @@ static const struct entry_form {
     bool name_is_interned;
     /* Of the types whose body is a struct network_document: */
     const struct record_layout *layout;
-    size_t doc;
+    size_t doc, origin;
 } entry_forms[NETWORK_TYPES] = {
 #define FORM(tag)                                                                                  \
     .size = sizeof(struct tag), .gone = offsetof(struct tag, gone),                                \
     .name = offsetof(struct tag, name)
 #define NAMESPACED(tag) FORM(tag), .ns = offsetof(struct tag, ns)
 #define WITH_SPEC(tag, its_layout)                                                                 \
-    NAMESPACED(tag), .layout = &(its_layout), .doc = offsetof(struct tag, spec)
+    NAMESPACED(tag), .layout = &(its_layout), .doc = offsetof(struct tag, spec),                   \
+                     .origin = offsetof(struct tag, origin)
     [NETWORK_NODE] = {FORM(view_node), .name_is_interned = true},
     [NETWORK_NAMESPACE] = {FORM(view_namespace), .name_is_interned = true,
                            .layout = &network_map_layout,
@@ -25,7 +26,7 @@ static const struct entry_form {
                          .ns = offsetof(struct view_service, ns),
                          .name = offsetof(struct view_service, name)},
     [NETWORK_SLICE] = {.size = sizeof(struct view_slice)},
-    [NETWORK_POLICY] = {WITH_SPEC(view_policy, network_map_layout)},
+    [NETWORK_POLICY] = {WITH_SPEC(view_policy, network_policy_layout)},
     [NETWORK_POD] = {NAMESPACED(view_pod)},
     [NETWORK_INGRESS] = {WITH_SPEC(view_ingress, network_ingress_layout)},
     [NETWORK_CLASS] = {FORM(view_class), .name_is_interned = true},
@@ -217,7 +218,7 @@ static bool put_document(struct view_entry *e, struct mp body)
     doc_unref(*doc);
     *doc = d.map.type == MP_MAP ? doc_new(d.map.raw.p, d.map.raw.n) : doc_empty();
     if (e->type == NETWORK_INGRESS) ((struct view_ingress *)e)->class = istr_get(d.class);
-    if (e->type > NETWORK_REVISION) ((struct view_gateway *)e)->created_s = d.created_s;
+    if (entry_forms[e->type].origin) ENTRY_MEMBER(e, struct network_origin, origin) = d.origin;
     return !rc;
 }
 

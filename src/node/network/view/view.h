@@ -92,6 +92,7 @@ struct view_policy {
     struct view_entry entry;
     istr ns;
     const char *name;
+    struct network_origin origin;
     struct doc *spec;
     bool gone;
     void *user;
@@ -112,6 +113,7 @@ struct view_ingress {
     struct view_entry entry;
     istr ns, class; /* class: "" if it has none */
     const char *name;
+    struct network_origin origin;
     struct doc *spec;
     bool gone;
 };
@@ -127,7 +129,7 @@ struct view_gateway {
     struct view_entry entry;
     istr ns; /* "" if cluster-scoped */
     const char *name;
-    int64_t created_s;
+    struct network_origin origin;
     struct doc *spec;
     bool gone;
 };
@@ -160,7 +162,7 @@ int view_put(struct view *v, const struct network_record *r, struct error *err);
 void view_begin_sync(struct view *v, enum view_part part);
 /* The records up to this revision have been put. */
 void view_end_sync(struct view *v, enum view_part part, uint64_t revision);
-/* How many types of records (enum network_type) the masters have told in full. With a newer release
+/* The NETWORK_VERSION in which the masters have told everything. With a newer release
  * they know more, and have to tell everything anew. */
 unsigned view_types(const struct view *v);
 void view_set_types(struct view *v, unsigned types);
@@ -169,6 +171,8 @@ void view_settle(struct view *v);
 uint64_t view_revision(const struct view *v, enum view_part part); /* 0: never told */
 /* The whole part as records, with REVISION last: for a file. */
 void view_write(const struct view *v, enum view_part part, struct buf *out);
+/* A view with the same part VIEW_CLUSTER and no listeners, for another thread. */
+struct view *view_copy(const struct view *v);
 
 istr view_own_node(const struct view *v);
 struct view_node *view_find_node(struct view *v, struct str name);

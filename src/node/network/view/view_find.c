@@ -82,3 +82,16 @@ void view_write(const struct view *v, enum view_part part, struct buf *out)
     }
     network_record_write_revision(v->revision[part], v->types, out);
 }
+
+struct view *view_copy(const struct view *v)
+{
+    struct view *copy = view_new(v->own_node);
+    struct buf buf_auto records = BUF_INIT;
+    struct network_record r;
+    view_write(v, VIEW_CLUSTER, &records);
+    struct str rest = buf_str(&records);
+    for (size_t used; network_record_read(rest, &r, &used, NULL) == 1;
+         rest.p += used, rest.n -= used)
+        (void)view_put(copy, &r, NULL);
+    return copy;
+}

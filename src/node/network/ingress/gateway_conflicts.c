@@ -1,0 +1,95 @@
+/* Who gets a path that several objects claim. Routes come before Ingresses, so that a site can move path by
+ * path, but a route does not take requests from an older Ingress of another namespace. */
+#include "node/network/ingress/gateway_hosts.h"
+
+static void notice_taken(struct routes *r, const struct view_entry *loser, struct str host,
+                         struct str path, const struct view_entry *winner)
+{
+    struct view_object lost = view_object_of(loser), won = view_object_of(winner);
+    if (!path.n) path = STR("/");
+    notices_add(&r->notices, NOTICE_PATH_TAKEN, &lost,
+                "the older %s %s/%s gets the requests for %.*s%.*s", view_object_kind(&won), won.ns,
+                won.name, STR_ARGS(host), STR_ARGS(path));
+}
+
+/* --- among routes --- */
+
+/* Matches without conditions stand last in their group, the oldest first. */
+static void notice_hidden_routes(const struct gateway_host *h, const struct path_group *g,
+                                 struct routes *r)
+{
+    const struct rule_match *winner = NULL;
+    for (const struct rule_match *m = g->first; m < g->first + g->count; m++) {
+        if (winner && m->route != winner->route)
+            notice_taken(r, &m->route->entry, h->name, m->path, &winner->route->entry);
+        if (!winner && match_is_plain(m)) winner = m;
+    }
+}
+
+/* --- between routes and Ingresses --- */
+
+static bool only_redirects_to_https(struct mp rule)
+{
+    for (struct mp_iter it = mp_items(mp_get(rule, "filters")); mp_iter_next(&it);) {
+        struct mp redirect = mp_get(it.value, "requestRedirect");
+        if (mp_is(mp_get(redirect, "scheme"), "https"))
+            return mp_get(redirect, "hostname").type != MP_STR &&
+                   mp_get(redirect, "path").type != MP_MAP &&
+                   mp_i64(mp_get(redirect, "port"), 443) == 443;
+    }
+    return false;
+}
+
+/* A redirect to HTTPS takes nothing from an Ingress that goes on to serve the requests there. */
+static bool is_rival(const struct rule_match *m, const struct view_ingress *ingress, bool tls)
+{
+    if (m->route->ns == ingress->ns) return false;
+    return tls || !mp_get(doc_root(ingress->spec), "tls").count ||
+           !only_redirects_to_https(m->rule);
+}
+
+static bool is_younger(const struct rule_match *m, const struct view_ingress *ingress)
+{
+    /* Masters of earlier releases do not tell the age of an Ingress. */
+    return ingress->origin.created_s &&
+           network_origin_compare(&m->route->origin, &ingress->origin) > 0;
+}
+
+static void claim_settle(struct host_table *t, uint16_t port, const struct ingress_claim *claim,
+                         struct routes *r)
+{
+    const struct rule_match *matches[GATEWAY_MATCHES_MAX];
+    struct rule_chain chain = {.matches = matches};
+    const struct gateway_host *serving = host_serving(t, port, claim->host);
+    if (!serving) return;
+    bool whole = rule_chain_find(&chain, t, serving, claim->path, claim->exact);
+    for (unsigned i = 0; i < chain.count; i++) {
+        const struct rule_match *m = matches[i];
+        if (!is_rival(m, claim->ingress, serving->tls)) return;
+        if (is_younger(m, claim->ingress)) continue;
+        if (whole && i + 1 == chain.count)
+            notice_taken(r, &claim->ingress->entry, claim->host, claim->path, &m->route->entry);
+        return;
+    }
+    const struct gateway_listener listener = {
+        .hostname = serving->listener, .port = port, .tls = serving->tls};
+    struct gateway_host *h = chain.count ? host_need(t, &listener, claim->host) : NULL;
+    if (!h) return;
+    map_put(claim->exact ? &h->ingress_exact : &h->ingress_prefix, claim->path.p, claim->path.n, h);
+    buf_puts(path_line_begin(r, h, claim->path, claim->exact), ROUTE_TO_INGRESSES "\n");
+    for (unsigned i = 0; i < chain.count; i++)
+        notice_taken(r, &matches[i]->route->entry, claim->host, claim->path,
+                     &claim->ingress->entry);
+}
+
+void hosts_settle_conflicts(struct host_table *t, const struct ingress_claims *claims,
+                            struct routes *r)
+{
+    for (unsigned i = 0; i < t->count; i++)
+        for (unsigned k = 0; k < t->all[i]->group_count; k++)
+            notice_hidden_routes(t->all[i], &t->all[i]->groups[k], r);
+    for (size_t i = 0; i < claims->count; i++) {
+        claim_settle(t, 80, &claims->items[i], r);
+        claim_settle(t, 443, &claims->items[i], r);
+    }
+}
