@@ -87,6 +87,22 @@ class Entrances(unittest.TestCase):
                               "web.example 2>/dev/null | openssl x509 -noout -subject").stdout
         self.assertIn("web.example", seen)
 
+    def test_a_refused_certificate_is_left_out_and_named(self):
+        crt, key = self.cluster.dir / "cut.crt", self.cluster.dir / "cut.key"
+        shell("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
+              "-subj", "/CN=cut.example", "-keyout", key, "-out", crt)
+        whole = crt.read_text()
+        crt.write_text(whole + "".join(whole.splitlines(keepends=True)[:4]))
+        self.make("secret", "generic", "cut", f"--from-file=tls.crt={crt}", f"--from-file=tls.key={key}")
+        self.make("ingress", "cut", "--class=logship", "--rule=cut.example/*=web:80,tls=cut")
+        self.cluster.kubectl("label", "node", "n2", "node-restriction.kubernetes.io/ingress=true", "--overwrite")
+        url = f"http://{self.hosts.addresses['n2']}/"
+        until(lambda: self.ask("outsider", url, "-H", "Host: cut.example").startswith("web-"))
+        until(lambda: "HAProxy refuses it" in self.cluster.kubectl("describe", "ingress", "cut").stdout)
+        until(lambda: "Ingress default/cut" in json.dumps(self.cluster.status()))
+        self.cluster.kubectl("delete", "ingress", "cut")
+        until(lambda: "default/cut" not in json.dumps(self.cluster.status()))
+
     def test_a_gateway_leads_requests_by_its_routes(self):
         self.cluster.kubectl("label", "node", "n2", "node-restriction.kubernetes.io/ingress=true", "--overwrite")
         group = {"apiVersion": "gateway.networking.k8s.io/v1"}

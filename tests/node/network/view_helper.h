@@ -24,9 +24,9 @@ static inline void view_put_bytes(struct view *v, struct str bytes)
     assert_int_equal(bytes.n, 0);
 }
 
-/* The object as the masters would tell it; json NULL: it has gone. */
-static inline void view_put_object(struct view *v, const char *resource, const char *ns,
-                                   const char *name, const char *json)
+/* The object as the masters would tell it, created at this revision; json NULL: it has gone. */
+static inline void view_put_created(struct view *v, const char *resource, const char *ns,
+                                    const char *name, const char *json, uint64_t revision)
 {
     struct buf buf_auto whole = BUF_INIT, record = BUF_INIT;
     struct object_parts parts;
@@ -35,6 +35,8 @@ static inline void view_put_object(struct view *v, const char *resource, const c
     const struct kind *kind = kind_by_key(str_of(resource));
     struct ident *id = ident_new(kind, *ns ? istr_of(ns) : NULL, str_of(name));
     struct object *o = NULL;
+    id->created_revision = revision;
+    id->created_s = revision > 0; /* all in the same second */
     if (json) {
         mem_auto char *text = mem_strdup(json);
         for (char *p = text; *p; p++)
@@ -48,6 +50,12 @@ static inline void view_put_object(struct view *v, const char *resource, const c
     view_put_bytes(v, (struct str){record.data, record.len});
     object_unref(o);
     ident_unref(id);
+}
+
+static inline void view_put_object(struct view *v, const char *resource, const char *ns,
+                                   const char *name, const char *json)
+{
+    view_put_created(v, resource, ns, name, json, 0);
 }
 
 /* A slice with the ports "[{...}]" and the endpoints "[{...}]" of the service. */
