@@ -136,7 +136,7 @@ static int network_open_parts(struct network *n, struct node_api *api, struct er
     if (rc) return rc;
     n->reporter = reporter_open(&n->loop, n->self.node, api);
     n->routes = routes_open(&n->loop, n->view, &n->self);
-    n->policies = policies_open(&n->loop, n->view, &n->self);
+    n->policies = policies_open(&n->loop, n->view, &n->self, n->reporter);
     n->gate = pod_gate_open(&n->loop, n->policies);
     mem_auto char *path = mem_printf("%s/socket", n->self.dir);
     n->socket = view_socket_open(&n->loop, path, n->view);

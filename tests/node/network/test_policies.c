@@ -123,38 +123,57 @@ static const char *rules_of(struct scene *s, const char *spec, enum policy_direc
     if (json_parse(json, strlen(json), &doc, &err)) fail_msg("%s", err.text);
     struct policy_spec *policy = policy_spec_new(STR("x"), mp_read(doc.data, doc.len));
     buf_clear(out);
-    if (policy->isolates[d]) policy_text_chain(d, 1, &policy, 1, &s->groups, out);
+    bool isolates = policy->isolates[d];
+    const struct policy_text text = {.table = "t", .groups = &s->groups, .out = out};
+    policy->isolates[!d] = false;
+    policy_text_rules(&text, policy);
     policy_spec_free(policy);
-    return out->len ? out->data : "";
+    return !isolates ? "open" : out->len ? out->data : "closed";
 }
 
 static void rules_say_what_the_policy_says(void **state)
 {
     struct scene *s = *state;
     struct buf buf_auto out = BUF_INIT;
-    assert_string_equal(rules_of(s, "{'podSelector':{}}", INGRESS, &out),
-                        "  chain d0-1 {\n    drop\n  }\n");
-    assert_string_equal(rules_of(s, "{'podSelector':{}}", EGRESS, &out), "");
+    assert_string_equal(rules_of(s, "{'podSelector':{}}", INGRESS, &out), "closed");
+    assert_string_equal(rules_of(s, "{'podSelector':{}}", EGRESS, &out), "open");
     assert_string_equal(rules_of(s, "{'policyTypes':['Egress'],'egress':[{}]}", EGRESS, &out),
-                        "  chain d1-1 {\n    return\n    drop\n  }\n");
-    assert_string_equal(rules_of(s, "{'policyTypes':['Egress']}", INGRESS, &out), "");
+                        "add rule inet t n0-p0-1 accept\n");
+    assert_string_equal(rules_of(s, "{'policyTypes':['Egress']}", INGRESS, &out), "open");
     assert_string_equal(
         rules_of(s,
                  "{'ingress':[{'from':[{'ipBlock':{'cidr':'10.0.0.0/8','except':['10.1.0.0/16',"
                  "'10.1.2.0/24']}}],'ports':[{'protocol':'UDP','port':53},{'protocol':'TCP',"
                  "'port':80,'endPort':90},{'protocol':'SCTP'}]}]}",
                  INGRESS, &out),
-        "  chain d0-1 {\n"
-        "    ip saddr 10.0.0.0/8 ip saddr != 10.1.0.0/16 ip saddr != 10.1.2.0/24 "
-        "meta l4proto udp th dport 53 return\n"
-        "    ip saddr 10.0.0.0/8 ip saddr != 10.1.0.0/16 ip saddr != 10.1.2.0/24 "
-        "meta l4proto tcp th dport 80-90 return\n"
-        "    ip saddr 10.0.0.0/8 ip saddr != 10.1.0.0/16 ip saddr != 10.1.2.0/24 "
-        "meta l4proto sctp return\n"
-        "    drop\n  }\n");
+        "add rule inet t n0-p0-0 ip saddr 10.0.0.0 - 10.0.255.255 meta l4proto tcp th dport 80 - "
+        "90 accept\n"
+        "add rule inet t n0-p0-0 ip saddr 10.0.0.0 - 10.0.255.255 meta l4proto udp th dport 53 "
+        "accept\n"
+        "add rule inet t n0-p0-0 ip saddr 10.0.0.0 - 10.0.255.255 meta l4proto sctp th dport 0 - "
+        "65535 accept\n"
+        "add rule inet t n0-p0-0 ip saddr 10.2.0.0 - 10.255.255.255 meta l4proto tcp th dport 80 - "
+        "90 accept\n"
+        "add rule inet t n0-p0-0 ip saddr 10.2.0.0 - 10.255.255.255 meta l4proto udp th dport 53 "
+        "accept\n"
+        "add rule inet t n0-p0-0 ip saddr 10.2.0.0 - 10.255.255.255 meta l4proto sctp th dport 0 - "
+        "65535 accept\n");
     /* A peer of a kind that did not exist yet must not mean everybody. */
     assert_string_equal(rules_of(s, "{'ingress':[{'from':[{'newKind':{}}]}]}", INGRESS, &out),
-                        "  chain d0-1 {\n    drop\n  }\n");
+                        "closed");
+}
+
+static void a_rule_costs_its_peers_plus_its_ports(void **state)
+{
+    struct buf buf_auto spec = BUF_INIT, out = BUF_INIT;
+    buf_puts(&spec, "{'ingress':[{'from':[");
+    for (unsigned i = 0; i < 3000; i++)
+        buf_printf(&spec, "%s{'ipBlock':{'cidr':'10.%u.%u.0/25'}}", i ? "," : "", i / 256, i % 256);
+    buf_puts(&spec, "],'ports':[");
+    for (unsigned i = 0; i < 100; i++) buf_printf(&spec, "%s{'port':%u}", i ? "," : "", 2 * i + 1);
+    buf_puts(&spec, "]}]}");
+    assert_non_null(strstr(rules_of(*state, spec.data, INGRESS, &out), "10.11.183.127 }"));
+    assert_true(out.len < spec.len);
 }
 
 static void pods_of_the_same_policies_share_a_chain(void **state)
@@ -209,6 +228,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(groups_follow_pods_and_namespaces, begin, end),
         cmocka_unit_test_setup_teardown(rules_say_what_the_policy_says, begin, end),
+        cmocka_unit_test_setup_teardown(a_rule_costs_its_peers_plus_its_ports, begin, end),
         cmocka_unit_test_setup_teardown(pods_of_the_same_policies_share_a_chain, begin, end),
         cmocka_unit_test_setup_teardown(a_pod_is_isolated_at_both_of_its_addresses, begin, end),
     };

@@ -2,7 +2,11 @@
  * under each policy. Pods a and b are in namespace x, c is in y. */
 #include "node/network/namespaces.h"
 #include "node/network/policies/policies.h"
+#include "node/network/report/reporter.h"
 #include "node/network/view_helper.h"
+
+#include <stdio.h>
+#include <sys/stat.h>
 
 enum { PODS = 3, HELD_MS = 150, REACHED_MS = 5000 };
 
@@ -17,6 +21,7 @@ struct scene {
     uv_loop_t loop;
     struct view *view;
     struct policies *policies;
+    struct reporter *reporter;
     int tcp[PODS], alt[PODS]; /* servers on ports 8080 and 9090 */
     uint64_t revision;
     bool done;
@@ -72,7 +77,8 @@ static int begin(void **state)
     }
     uv_loop_init(&s->loop);
     s->view = view_new(istr_of("n1"));
-    s->policies = policies_open(&s->loop, s->view, &self);
+    s->reporter = reporter_open(&s->loop, istr_of("n1"), NULL);
+    s->policies = policies_open(&s->loop, s->view, &self, s->reporter);
     view_put_object(s->view, "namespaces", "", "x", "{'metadata':{'labels':{'ns':'x'}}}");
     view_put_object(s->view, "namespaces", "", "y", "{'metadata':{'labels':{'ns':'y'}}}");
     put_pod(s, "x", 'a'), put_pod(s, "x", 'b'), put_pod(s, "y", 'c');
@@ -84,6 +90,7 @@ static int end(void **state)
     struct scene *s = *state;
     if (!s) return 0;
     policies_close(s->policies);
+    reporter_close(s->reporter);
     policies_remove(self.device);
     while (uv_run(&s->loop, UV_RUN_DEFAULT)) {
     }
@@ -200,11 +207,118 @@ static void policies_add_up_and_open_connections_stay(void **state)
     close(open), close(server);
 }
 
+static void policy_create(struct scene *s, const char *ns, const char *name, const char *rules)
+{
+    mem_auto char *json =
+        mem_printf("{'metadata':{},'spec':{'podSelector':{},'ingress':[%s]}}", rules);
+    view_put_object(s->view, "networkpolicies.networking.k8s.io", ns, name, json);
+}
+
+static void rule_generate(struct buf *out)
+{
+    static const char *const peers[] = {"{'podSelector':{}}",
+                                        "{'namespaceSelector':{}}",
+                                        "{'ipBlock':{'cidr':'0.0.0.0/0'}}",
+                                        "{'ipBlock':{'cidr':'::/0','except':['::/1','ffff::/16']}}",
+                                        "{'ipBlock':{'cidr':'::ffff:1.2.3.4/128'}}",
+                                        "{'ipBlock':{'cidr':'255.255.255.255/32'}}",
+                                        "{'ipBlock':{'cidr':'10.0.0.0/8','except':['10.0.0.0/8']}}",
+                                        "{'ipBlock':{'cidr':'0.0.0.0/0','except':['0.0.0.0/"
+                                        "8','10.1.0.0/16','10.1.2.0/24','fd00::/8']}}"};
+    static const char *const ports[] = {"", ",'port':'web'", ",'port':'other'", ",'port':65535",
+                                        ",'port':1,'endPort':80"};
+    static const char *const protocols[] = {"TCP", "UDP", "SCTP"};
+    buf_printf(out, "%s{'from':[", out->len ? "," : "");
+    for (int n = rand() % 12; n > 0; n--) {
+        if (rand() % 2)
+            buf_puts(out, peers[(size_t)rand() % COUNT_OF(peers)]);
+        else
+            buf_printf(out, "{'ipBlock':{'cidr':'10.%d.0.0/%d'}}", rand() % 8, 14 + rand() % 4);
+        if (n > 1) buf_putc(out, ',');
+    }
+    buf_puts(out, "],'ports':[");
+    for (int n = rand() % 8; n > 0; n--)
+        buf_printf(out, "{'protocol':'%s'%s}%s", protocols[rand() % 3],
+                   ports[(size_t)rand() % COUNT_OF(ports)], n > 1 ? "," : "");
+    buf_puts(out, "]}");
+}
+
+static void nft_accepts_generated_policies(void **state)
+{
+    struct scene *s = *state;
+    const char *given = getenv("SEED");
+    unsigned seed = given ? (unsigned)strtoul(given, NULL, 10) : (unsigned)getpid();
+    struct buf buf_auto summary = BUF_INIT, listing = BUF_INIT;
+    if (!s) return;
+    print_message("seed %u\n", seed);
+    srand(seed);
+    for (int round = 0; round < 4; round++) {
+        struct buf buf_auto rules = BUF_INIT;
+        for (int i = 0; i < 40; i++) rule_generate(&rules);
+        policy_create(s, "x", "generated", rules.data);
+        scene_settle(s);
+        reporter_put_summary(s->reporter, &summary);
+        if (summary.len) fail_msg("%s", summary.data);
+    }
+    /* The chains of the earlier rounds have been removed. */
+    assert_int_equal(exec_run(EXEC("nft", "list", "chains"), NULL, &listing, NULL), 0);
+    assert_non_null(strstr(listing.data, "chain n4-"));
+    assert_null(strstr(listing.data, "chain n3-"));
+}
+
+/* A script in front of nft holds back the rules with port 4444 while its file `hold` exists, and then
+ * spoils them, so that nft refuses them. */
+static void a_slow_or_refused_policy_holds_up_no_other(void **state)
+{
+    struct scene *s = *state;
+    char dir[] = "/tmp/logship-nft-XXXXXX";
+    struct buf buf_auto summary = BUF_INIT;
+    if (!s) return;
+    assert_non_null(mkdtemp(dir));
+    mem_auto char *real = exec_find("nft"), *former = mem_strdup(str_not_null(getenv("PATH")));
+    mem_auto char *script = mem_printf("%s/nft", dir), *hold = mem_printf("%s/hold", dir);
+    mem_auto char *path = mem_printf("%s:%s", dir, former);
+    FILE *file = fopen(script, "w");
+    assert_non_null(file);
+    fprintf(file,
+            "#!/bin/sh\nt=$(cat)\ncase $t in *'dport 4444'*) while [ -e %s ]; do sleep 0.02; done; "
+            "esac\n"
+            "echo \"$t\" | sed 's/dport 4444/dport 444444/' | %s \"$@\"\n",
+            hold, real);
+    fclose(file);
+    assert_int_equal(chmod(script, 0700) | mkdir(hold, 0700) | setenv("PATH", path, 1), 0);
+    policy_create(s, "y", "good", "{'ports':[{'port':8080}]}");
+    scene_settle(s);
+    policy_create(s, "y", "bad", "{'ports':[{'port':4444},{'port':9090}]}");
+    policy_create(s, "x", "new", "");
+    bool started = false;
+    const struct ip ip = {4, {10, 244, 1, 9}};
+    view_tell_revision(s->view, ++s->revision);
+    policies_pod_up(s->policies, &(struct policies_pod){.ns = STR("x"),
+                                                        .name = STR("new"),
+                                                        .ips = &ip,
+                                                        .ip_count = 1,
+                                                        .done = on_done,
+                                                        .arg = &started});
+    while (!started) uv_run(&s->loop, UV_RUN_ONCE);
+    assert_false(policies_are_written(s->policies));
+    assert_false(reaches(s, POD_C, 0, false, 8080, false));
+    rmdir(hold);
+    scene_settle(s);
+    reporter_put_summary(s->reporter, &summary);
+    assert_true(str_starts(buf_str(&summary), "NetworkPolicy y/bad: "));
+    assert_true(reaches(s, POD_A, 2, false, 8080, true));
+    assert_false(reaches(s, POD_A, 2, false, 9090, false));
+    assert_int_equal(setenv("PATH", former, 1) | unlink(script) | rmdir(dir), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(each_policy_lets_through_what_it_says, begin, end),
         cmocka_unit_test_setup_teardown(policies_add_up_and_open_connections_stay, begin, end),
+        cmocka_unit_test_setup_teardown(nft_accepts_generated_policies, begin, end),
+        cmocka_unit_test_setup_teardown(a_slow_or_refused_policy_holds_up_no_other, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

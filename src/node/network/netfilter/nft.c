@@ -177,6 +177,12 @@ int nft_run(const struct buf *text, struct error *err)
         return error_set(err, E_NOTFOUND,
                          "the program nft is missing: install the package nftables");
     }
-    struct exec_options options = {.input = text->data, .input_len = text->len};
-    return exec_run(EXEC(program, "-f", "-"), &options, NULL, err);
+    buf_auto struct buf output = BUF_INIT;
+    struct exec_options options = {.input = text->data, .input_len = text->len, .errors = &output};
+    int rc = exec_run(EXEC(program, "-f", "-"), &options, NULL, err);
+    /* The cause stands in the first line; nft then repeats the command, which may be very long. */
+    const char *cause = rc && output.len ? strstr(output.data, "Error: ") : NULL;
+    if (!cause) return rc;
+    cause += strlen("Error: ");
+    return error_set(err, rc, "nft: %.*s", (int)strcspn(cause, "\n"), cause);
 }

@@ -5,8 +5,8 @@
 static void load_run(void *arg)
 {
     struct nft_load *l = arg;
-    l->rc = nft_run(&l->text, &l->err);
-    if (!l->rc && l->changes) l->rc = nft_commit(l->nft, l->table, l->changes, &l->err);
+    l->rc = l->run ? l->run(l) : nft_run(&l->text, &l->err);
+    if (!l->rc && !l->run && l->changes) l->rc = nft_commit(l->nft, l->table, l->changes, &l->err);
     uv_async_send(&l->ended);
 }
 

@@ -12,6 +12,8 @@ struct nft_load {
     char table[NFT_NAME_MAX];
     struct nft_changes *changes; /* NULL: none. These and `nft` are the thread's until `done` */
     struct nft *nft;
+    int (*run)(
+        struct nft_load *l); /* if set, the thread calls this instead of loading text and changes */
     void (*done)(struct nft_load *l); /* on the loop's thread */
     int rc;
     struct error err;

@@ -43,21 +43,30 @@ static struct selector *read_selector(struct mp doc)
     return s;
 }
 
+static struct group_term term_read(struct mp parts)
+{
+    struct mp first = mp_at(parts, 0);
+    if (parts.count == 2)
+        return (struct group_term){.port = istr_get(mp_str(first)),
+                                   .protocol = (uint8_t)mp_i64(mp_at(parts, 1), 0)};
+    return (struct group_term){.ns = first.type == MP_STR ? istr_get(first.s) : NULL,
+                               .namespaces = read_selector(mp_at(parts, 1)),
+                               .pods = read_selector(mp_at(parts, 2))};
+}
+
 static struct group *group_new(struct str key)
 {
     struct group *g = mem_new(struct group);
     g->key = mem_copy(key.p, key.n);
     g->key_len = (uint32_t)key.n;
-    struct mp parts = mp_whole(g->key, key.n), first = mp_at(parts, 0);
-    if (parts.count == 2) {
-        g->is_port = true;
-        g->port = istr_get(mp_str(first));
-        g->protocol = (uint8_t)mp_i64(mp_at(parts, 1), 0);
-        return g;
+    list_init(&g->uses);
+    for (size_t at = 0; at < key.n;) {
+        struct mp parts = mp_read(g->key + at, key.n - at);
+        mem_grow(g->terms, g->term_count, g->term_cap, 1);
+        g->terms[g->term_count++] = term_read(parts);
+        g->is_port = parts.count == 2;
+        at += parts.raw.n;
     }
-    g->ns = first.type == MP_STR ? istr_get(first.s) : NULL;
-    g->namespaces = read_selector(mp_at(parts, 1));
-    g->pods = read_selector(mp_at(parts, 2));
     return g;
 }
 
@@ -66,19 +75,36 @@ static void group_free(struct group *g)
     struct group_member *m;
     for (size_t i = 0; (m = map_next(&g->members, &i));) mem_free(m);
     map_free(&g->members);
-    selector_free(g->namespaces);
-    selector_free(g->pods);
+    for (unsigned i = 0; i < g->term_count; i++) {
+        selector_free(g->terms[i].namespaces);
+        selector_free(g->terms[i].pods);
+    }
+    mem_free(g->terms);
     mem_free(g->key);
     mem_free(g);
 }
 
+static bool term_selects(struct groups *all, const struct group_term *t, const struct view_pod *pod)
+{
+    if (t->ns && t->ns != pod->ns) return false;
+    if (!selector_matches(t->pods, doc_root(pod->labels))) return false;
+    if (t->ns) return true;
+    const struct view_namespace *ns = view_find_namespace(all->view, istr_str(pod->ns));
+    return ns && selector_matches(t->namespaces, doc_root(ns->labels));
+}
+
 static bool group_selects(struct groups *all, const struct group *g, const struct view_pod *pod)
 {
-    if (g->ns && g->ns != pod->ns) return false;
-    if (!selector_matches(g->pods, doc_root(pod->labels))) return false;
-    if (g->ns) return true;
-    const struct view_namespace *ns = view_find_namespace(all->view, istr_str(pod->ns));
-    return ns && selector_matches(g->namespaces, doc_root(ns->labels));
+    for (unsigned i = 0; i < g->term_count; i++)
+        if (term_selects(all, &g->terms[i], pod)) return true;
+    return false;
+}
+
+static bool group_names(const struct group *g, const struct view_port *port)
+{
+    for (unsigned i = 0; i < g->term_count; i++)
+        if (port->name == g->terms[i].port && port->protocol == g->terms[i].protocol) return true;
+    return false;
 }
 
 /* --- members --- */
@@ -125,7 +151,7 @@ static void places_find(struct groups *all, struct places *p, struct group *g,
     }
     for (unsigned k = 0; k < pod->port_count; k++) {
         const struct view_port *port = &pod->ports[k];
-        if (port->name != g->port || port->protocol != g->protocol) continue;
+        if (!group_names(g, port)) continue;
         for (int i = 0; i < 2; i++) places_add(all, p, g, pod->ips[i], port);
     }
 }

@@ -8,21 +8,27 @@
 #include "proto/selector/selector.h"
 
 /* The keys, appended to `out`. A missing selector of namespaces: only `ns`. A missing selector of
- * pods: all. */
+ * pods: all. Several keys of one sort, one after the other, are the key of their union. */
 void group_key_pods(struct str ns, struct mp namespaces, struct mp pods, struct buf *out);
 void group_key_port(istr name, uint8_t protocol, struct buf *out);
+
+/* What one of the joined keys selects. */
+struct group_term {
+    istr port; /* of a group of ports: the name */
+    uint8_t protocol;
+    istr ns; /* NULL: those that `namespaces` selects */
+    struct selector *namespaces, *pods;
+};
 
 struct group {
     char *key;
     uint32_t key_len;
-    unsigned id;  /* names its sets */
-    unsigned set; /* for the user of the groups */
-    bool used;    /* by the policies as they are now */
+    unsigned id;      /* names its sets */
+    struct list uses; /* for the user of the groups */
+    bool used;        /* by the policies as they are now */
     bool is_port;
-    istr port; /* is_port: the name */
-    uint8_t protocol;
-    istr ns; /* NULL: those that `namespaces` selects */
-    struct selector *namespaces, *pods;
+    struct group_term *terms;
+    unsigned term_count, term_cap;
     struct map members; /* struct group_member */
 };
 /* An address, with a port if the group is one of ports. */

@@ -2,13 +2,6 @@
 
 #include "base/mem.h"
 
-/* The policies of a namespace. */
-struct isolation_namespace {
-    istr name;
-    struct policy_spec **specs;
-    unsigned count, cap;
-};
-
 /* --- policies --- */
 
 static struct isolation_namespace *namespace_of(struct isolation *x, istr name)
@@ -29,14 +22,14 @@ static void namespace_remove(struct isolation_namespace *ns, const struct policy
     ns->count = kept;
 }
 
-static void chains_clear(struct isolation *x)
+static void chains_clear(struct isolation_namespace *ns)
 {
     struct isolation_chain *c;
     for (enum policy_direction d = 0; d < DIRECTIONS; d++) {
-        for (size_t i = 0; (c = map_next(&x->chains[d], &i));) mem_free(c);
-        map_free(&x->chains[d]);
+        for (size_t i = 0; (c = map_next(&ns->chains[d], &i));) mem_free(c);
+        map_free(&ns->chains[d]);
     }
-    x->chains_changed = x->outdated = true;
+    for (unsigned i = 0; i < ns->count; i++) ns->specs[i]->in_chain = false;
 }
 
 void isolation_put_policy(struct isolation *x, struct view_policy *p)
@@ -46,11 +39,15 @@ void isolation_put_policy(struct isolation *x, struct view_policy *p)
     if (old) namespace_remove(ns, old);
     p->user = p->gone ? NULL : policy_spec_new(istr_str(p->ns), doc_root(p->spec));
     if (p->user) {
+        struct policy_spec *spec = p->user;
+        spec->object = view_object_of(&p->entry);
+        spec->number = ++x->last_policy;
         mem_grow(ns->specs, ns->count, ns->cap, 4); // NOLINT: an array of pointers
-        ns->specs[ns->count++] = p->user;
+        ns->specs[ns->count++] = spec;
     }
     policy_spec_free(old);
-    chains_clear(x);
+    chains_clear(ns);
+    x->outdated = true;
 }
 
 /* --- pods --- */
@@ -99,24 +96,24 @@ void isolated_pod_free(struct isolated_pod *p)
 
 /* --- which policies select which pod --- */
 
-static unsigned chain_of(struct isolation *x, enum policy_direction d, struct policy_spec **specs,
-                         unsigned count)
+static unsigned chain_of(struct isolation *x, struct isolation_namespace *ns,
+                         enum policy_direction d, struct policy_spec **specs, unsigned count)
 {
     size_t size = count * sizeof(struct policy_spec *);
-    struct isolation_chain *c = count ? map_get(&x->chains[d], specs, size) : NULL;
+    struct isolation_chain *c = count ? map_get(&ns->chains[d], specs, size) : NULL;
     if (c || !count) return c ? c->number : 0;
     c = mem_alloc(sizeof *c + size);
     c->number = ++x->last_chain;
     c->count = count;
     memcpy(c->specs, specs, size);
-    map_put(&x->chains[d], c->specs, size, c);
-    x->chains_changed = true;
+    map_put(&ns->chains[d], c->specs, size, c);
+    for (unsigned i = 0; i < count; i++) specs[i]->in_chain = true;
     return c->number;
 }
 
 static void pod_update(struct isolation *x, struct isolated_pod *p)
 {
-    const struct isolation_namespace *ns = map_get(&x->namespaces, &p->ns, sizeof p->ns);
+    struct isolation_namespace *ns = map_get(&x->namespaces, &p->ns, sizeof p->ns);
     struct policy_spec **found = mem_alloc((ns ? ns->count + 1 : 1) * sizeof(struct policy_spec *));
     for (enum policy_direction d = 0; d < DIRECTIONS; d++) {
         unsigned count = 0;
@@ -124,7 +121,7 @@ static void pod_update(struct isolation *x, struct isolated_pod *p)
             if (ns->specs[i]->isolates[d] &&
                 selector_matches(ns->specs[i]->pods, doc_root(p->labels)))
                 found[count++] = ns->specs[i];
-        p->chains[d] = chain_of(x, d, found, count);
+        p->chains[d] = chain_of(x, ns, d, found, count);
     }
     mem_free(found);
 }
@@ -136,6 +133,13 @@ void isolation_update(struct isolation *x)
     x->outdated = false;
 }
 
+struct isolation_namespace *isolation_namespace_of(const struct isolation *x,
+                                                   const struct isolated_pod *p)
+{
+    if (!p->chains[INGRESS] && !p->chains[EGRESS]) return NULL;
+    return map_get(&x->namespaces, &p->ns, sizeof p->ns);
+}
+
 void isolation_free(struct isolation *x, struct view *view)
 {
     struct isolated_pod *p;
@@ -144,12 +148,12 @@ void isolation_free(struct isolation *x, struct view *view)
     for (size_t i = 0; (p = map_next(&x->pods, &i));) isolated_pod_free(p);
     for (size_t i = 0; (policy = view_next_policy(view, &i));) policy->user = NULL;
     for (size_t i = 0; (ns = map_next(&x->namespaces, &i));) {
+        chains_clear(ns);
         /* Also those of policies that have gone, and of which nobody was told yet. */
         for (unsigned k = 0; k < ns->count; k++) policy_spec_free(ns->specs[k]);
         mem_free(ns->specs);
         mem_free(ns);
     }
-    chains_clear(x);
     map_free(&x->pods);
     map_free(&x->namespaces);
 }

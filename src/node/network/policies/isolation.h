@@ -12,26 +12,42 @@ struct isolation_chain {
     struct policy_spec *specs[]; /* in one order for all chains */
 };
 
+struct generation;
+
+/* The policies of a namespace. */
+struct isolation_namespace {
+    istr name;
+    struct policy_spec **specs;
+    unsigned count, cap;
+    struct map chains[DIRECTIONS]; /* specs -> isolation_chain */
+    /* These are for the user: */
+    struct generation *loaded, *loading;
+    uint64_t retry_ms; /* 0: the last load has not failed */
+    struct error failure;
+};
+
+/* Where the packets of a pod go. */
+struct pod_chains {
+    bool known;
+    struct generation *generation; /* NULL: they are dropped in each direction that has a chain */
+    unsigned chains[DIRECTIONS];
+};
+
 struct isolated_pod {
     struct ip ips[2]; /* the first is its key */
     istr ns;
     char *name;
     struct doc *labels;
-    bool announced;              /* by the agent, which also says when it has gone */
-    unsigned chains[DIRECTIONS]; /* 0: not isolated */
-    struct isolated_in_kernel {
-        bool known;
-        unsigned chains[DIRECTIONS];
-    } in_kernel; /* for the user */
+    bool announced;                       /* by the agent, which also says when it has gone */
+    unsigned chains[DIRECTIONS];          /* 0: not isolated */
+    struct pod_chains in_kernel, planned; /* for the user */
 };
 
 struct isolation {
-    struct map pods;               /* struct ip -> isolated_pod */
-    struct map namespaces;         /* name -> struct isolation_namespace */
-    struct map chains[DIRECTIONS]; /* specs -> isolation_chain */
-    unsigned last_chain;
-    bool chains_changed; /* there are new chains, or the rules of old ones differ */
-    bool outdated;       /* isolation_update has something to do */
+    struct map pods;                  /* struct ip -> isolated_pod */
+    struct map namespaces;            /* name -> struct isolation_namespace */
+    unsigned last_chain, last_policy; /* Numbers are never used again. */
+    bool outdated;                    /* isolation_update has something to do */
 };
 
 void isolation_put_policy(struct isolation *x, struct view_policy *p); /* new, changed or gone */
@@ -47,6 +63,9 @@ struct isolated_pod *isolation_take_pod(struct isolation *x, struct ip ip, struc
 void isolated_pod_free(struct isolated_pod *p);
 /* Finds the chains of all pods. */
 void isolation_update(struct isolation *x);
+/* NULL: the pod is not isolated. */
+struct isolation_namespace *isolation_namespace_of(const struct isolation *x,
+                                                   const struct isolated_pod *p);
 void isolation_free(struct isolation *x, struct view *view);
 
 #endif

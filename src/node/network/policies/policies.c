@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "base/trace.h"
+#include "node/network/report/reporter.h"
 
 #include <stdio.h>
 
@@ -26,12 +27,13 @@ static bool is_current(const struct policies *p, struct ip ip)
 {
     const struct isolated_pod *pod = map_get(&p->isolation.pods, &ip, sizeof ip);
     bool isolated = pod && (pod->chains[INGRESS] || pod->chains[EGRESS]);
-    return !isolated || policies_are_written(p);
+    return !isolated ||
+           (policies_table_serves(p, pod) && !uv_is_active((const uv_handle_t *)&p->write));
 }
 
 bool policies_are_written(const struct policies *p)
 {
-    return *p->table && !p->load.working && !uv_is_active((const uv_handle_t *)&p->write);
+    return *p->table && !p->asleep && !p->working && !uv_is_active((const uv_handle_t *)&p->write);
 }
 
 static void release_waiters(struct policies *p)
@@ -52,8 +54,13 @@ static void on_write(uv_timer_t *timer);
 
 static void write_failed(struct policies *p, const struct error *err)
 {
-    trace_warn("network", "network policies are not up to date, trying again: %s", err->text);
-    p->table[0] = '\0';
+    struct notices failure = {0};
+    notices_add(&failure, NOTICE_NODE_FAILURE, NULL, "network policies are not up to date: %s",
+                err->text);
+    reporter_set(p->reporter, REPORT_POLICIES, &failure);
+    notices_free(&failure);
+    p->notices_changed = true;
+    policies_table_abandon(p);
     uv_timer_start(&p->write, on_write, RETRY_MS, 0);
 }
 
@@ -62,18 +69,17 @@ static void on_write(uv_timer_t *timer)
     struct policies *p = timer->data;
     struct error err = {0};
     bool needed = view_policy_count(p->view);
-    p->changed = p->load.working; /* then it follows */
-    if (p->load.working) return;
+    if (p->load.working) return; /* This is called again when the load has ended. */
     if (needed && !view_revision(p->view, VIEW_PODS)) return; /* they are on their way */
     isolation_update(&p->isolation);
     int rc = needed ? policies_table_change(p, &err) : policies_table_drop(p, &err);
-    if (rc && needed && *p->table) {
-        p->table[0] = '\0';
+    if (rc && needed && *p->table && !p->asleep) {
+        policies_table_abandon(p);
         rc = policies_table_change(p, &err);
     }
     if (rc)
         write_failed(p, &err);
-    else if (!p->load.working)
+    else
         release_waiters(p);
 }
 
@@ -83,25 +89,23 @@ static void policies_release(struct policies *p)
     if (p->changes) nft_changes_free(p->changes);
     if (p->nft) nft_close(p->nft);
     buf_free(&p->old);
-    mem_free(p->sets);
-    mem_free(p->names);
     mem_free(p);
+}
+
+void policies_load_ended(struct policies *p)
+{
+    if (!p->closing && *p->table) {
+        uv_timer_stop(&p->write);
+        on_write(&p->write);
+    }
+    policies_release(p);
 }
 
 static void on_loaded(struct nft_load *l)
 {
     struct policies *p = container_of(l, struct policies, load);
-    struct error err;
-    nft_changes_free(l->changes);
-    if (!p->closing) {
-        if (policies_table_end(p, &err))
-            write_failed(p, &err);
-        else if (p->changed)
-            on_write(&p->write);
-        else
-            release_waiters(p);
-    }
-    policies_release(p);
+    if (l->rc && !p->closing) write_failed(p, &l->err);
+    policies_load_ended(p);
 }
 
 static void write_soon(struct policies *p)
@@ -114,10 +118,11 @@ static void on_check(uv_timer_t *timer)
     struct policies *p = timer->data;
     struct buf buf_auto names = BUF_INIT;
     if (!*p->table || p->load.working) return;
+    if (p->has_failures) write_soon(p);
     if (nft_tables(p->nft, p->table, &names, NULL) < 0 || names.len) return;
     trace_warn("network", "another program has removed the rules of network policies: writing them "
                           "again");
-    p->table[0] = '\0';
+    policies_table_abandon(p);
     write_soon(p);
 }
 
@@ -136,6 +141,13 @@ static void on_policy(struct view_listener *l, struct view_policy *policy)
 static void on_namespace(struct view_listener *l, struct view_namespace *ns)
 {
     groups_put_namespace(&policies_of(l)->groups, ns);
+}
+
+static void on_member(void *ctx, const struct group *g, const struct group_member *m, bool added)
+{
+    struct policies *p = ctx;
+    generations_change_member(g, m, added);
+    p->members_changed |= !list_empty(&g->uses);
 }
 
 static void forget_pod(struct policies *p, struct isolated_pod *pod)
@@ -162,7 +174,8 @@ static void on_settled(struct view_listener *l)
     struct policies *p = policies_of(l);
     if (p->sweeps) groups_sweep(&p->groups);
     p->sweeps = false;
-    bool changed = p->isolation.outdated || (p->changes && nft_changes_size(p->changes)) ||
+    bool changed = p->isolation.outdated || (p->members_changed && *p->table) ||
+                   (p->changes && nft_changes_size(p->changes)) ||
                    (view_policy_count(p->view) && !*p->table);
     if (changed)
         write_soon(p);
@@ -203,15 +216,18 @@ static void timer_open(struct policies *p, uv_loop_t *loop, uv_timer_t *timer)
     p->open++;
 }
 
-struct policies *policies_open(uv_loop_t *loop, struct view *view, const struct network_self *self)
+struct policies *policies_open(uv_loop_t *loop, struct view *view, const struct network_self *self,
+                               struct reporter *reporter)
 {
     struct policies *p = mem_new(struct policies);
     p->view = view;
-    p->groups = (struct groups){.view = view, .changed = policies_table_member, .ctx = p};
+    p->groups = (struct groups){.view = view, .changed = on_member, .ctx = p};
     p->listener = (struct view_listener){
         .policy = on_policy, .ns = on_namespace, .pod = on_pod, .settled = on_settled};
     p->load.done = on_loaded;
+    p->reporter = reporter;
     list_init(&p->waiters);
+    list_init(&p->generations);
     snprintf(p->prefix, sizeof p->prefix, "%s-policies-", self->device);
     timer_open(p, loop, &p->write);
     timer_open(p, loop, &p->check);
@@ -238,7 +254,7 @@ void policies_close(struct policies *p)
         mem_free(w);
     }
     list_remove(&p->listener.link);
-    p->table[0] = '\0'; /* what is freed now stays in the kernel */
+    policies_table_abandon(p); /* What is in force stays in the kernel. */
     groups_free(&p->groups);
     isolation_free(&p->isolation, p->view);
     uv_close((uv_handle_t *)&p->write, on_timer_closed);

@@ -60,6 +60,17 @@ static bool read_peer(struct str ns, struct mp peer, struct policy_peer *p)
     return true;
 }
 
+static void join_keys(struct policy_rule *r)
+{
+    struct buf pods = BUF_INIT, ports = BUF_INIT;
+    for (unsigned i = 0; i < r->peer_count; i++)
+        if (r->peers[i].key.n) buf_append(&pods, r->peers[i].key.p, r->peers[i].key.n);
+    for (unsigned i = 0; i < r->port_count; i++)
+        if (r->ports[i].name) group_key_port(r->ports[i].name, r->ports[i].protocol, &ports);
+    r->pods_key = buf_str(&pods);
+    r->ports_key = buf_str(&ports);
+}
+
 /* Peers and ports that cannot be read allow nothing, but must not turn into "everybody" and "all",
  * which empty lists mean. */
 static bool read_rule(struct str ns, struct mp rule, enum policy_direction d, struct policy_rule *r)
@@ -71,6 +82,7 @@ static bool read_rule(struct str ns, struct mp rule, enum policy_direction d, st
         if (read_peer(ns, it.value, &r->peers[r->peer_count])) r->peer_count++;
     for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);)
         r->ports[r->port_count++] = read_port(it.value);
+    join_keys(r);
     return r->peer_count || !item_count(peers);
 }
 
@@ -80,6 +92,8 @@ static void rule_free(struct policy_rule *r)
         mem_free((char *)r->peers[i].key.p);
         mem_free(r->peers[i].except);
     }
+    mem_free((char *)r->pods_key.p);
+    mem_free((char *)r->ports_key.p);
     mem_free(r->peers);
     mem_free(r->ports);
 }

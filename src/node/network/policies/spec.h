@@ -3,6 +3,7 @@
 #define LOGSHIP_NODE_NETWORK_POLICIES_SPEC_H
 
 #include "base/str.h"
+#include "node/network/view/view_object.h"
 #include "proto/codec/mp.h"
 #include "proto/scalar/address.h"
 #include "proto/selector/selector.h"
@@ -23,12 +24,18 @@ struct policy_rule {
     struct policy_peer *peers; /* none: everybody */
     struct policy_port *ports; /* none: all */
     unsigned peer_count, port_count;
+    /* The keys of two groups: all pods that its peers select, and all ports that it names; n == 0: none. */
+    struct str pods_key, ports_key;
 };
 struct policy_spec {
     struct selector *pods; /* that it isolates, in its namespace */
     bool isolates[DIRECTIONS];
     struct policy_rule *rules[DIRECTIONS];
     unsigned rule_counts[DIRECTIONS];
+    /* These are set by isolation.c: */
+    struct view_object object;
+    unsigned number; /* names its chains */
+    bool in_chain;   /* It has selected a pod of this node. */
 };
 
 /* `ns`: the policy's own namespace. What masters have checked is not checked again: a part that

@@ -1,51 +1,31 @@
-/* The table in the kernel. */
+/* The table in the kernel: leads each isolated pod to a chain in a generation of its namespace. */
 #include "node/network/policies/policies_internal.h"
 
 #include "base/mem.h"
 #include "node/network/policies/text.h"
+#include "node/network/report/reporter.h"
 
-#include <stdio.h>
+enum {
+    LOADS_MAX = 8,       /* Each is a thread, and a process of nft. */
+    RETRY_MS = 4 * 1000, /* after the rules of a namespace could not be loaded */
+};
 
-/* The sets of each table; behind them come those of the groups, two for each. */
 enum { SET_SELF, SET_INGRESS = 2, SET_EGRESS = 4, SETS_FIXED = 6 };
-static const char *const fixed_sets[SETS_FIXED] = {"self4",    "self6",   "ingress4",
-                                                   "ingress6", "egress4", "egress6"};
+static const struct nft_set fixed_sets[SETS_FIXED] = {
+    {"self4", NFT_PLAIN},    {"self6", NFT_PLAIN},   {"ingress4", NFT_PLAIN},
+    {"ingress6", NFT_PLAIN}, {"egress4", NFT_PLAIN}, {"egress6", NFT_PLAIN}};
 static const unsigned maps[DIRECTIONS] = {[INGRESS] = SET_INGRESS, [EGRESS] = SET_EGRESS};
 
-/* --- elements --- */
+/* --- the elements of pods --- */
 
-static void element_change(struct policies *p, bool add, unsigned set, const struct nft_element *e)
+static void put_verdict(struct policies *p, enum policy_direction d, struct ip ip,
+                        const struct pod_chains *to, bool add)
 {
-    (add ? nft_add : nft_remove)(p->changes, set, e);
-}
-
-static void put_member(struct policies *p, const struct group *g, const struct group_member *m,
-                       bool add)
-{
-    struct nft_element e = {0};
-    nft_put_ip(&e.key, m->place.ip);
-    if (g->is_port) {
-        nft_put_protocol(&e.key, m->place.protocol);
-        nft_put_port(&e.key, m->place.port);
-    }
-    element_change(p, add, g->set + (m->place.ip.size == 16), &e);
-}
-
-void policies_table_member(void *ctx, const struct group *g, const struct group_member *m,
-                           bool added)
-{
-    struct policies *p = ctx;
-    if (*p->table && g->set) put_member(p, g, m, added);
-}
-
-static void put_verdict(struct policies *p, enum policy_direction d, struct ip ip, unsigned chain,
-                        bool add)
-{
-    struct nft_element e = {.verdict = NFT_JUMP_TO_CHAIN};
-    if (!ip.size || !chain) return;
+    struct nft_element e = {.verdict = NFT_JUMP_TO_CHAIN, .chain = POLICY_DENY_CHAIN};
+    if (!ip.size || !to->chains[d]) return;
     nft_put_ip(&e.key, ip);
-    snprintf(e.chain, sizeof e.chain, "d%d-%u", d, chain);
-    element_change(p, add, maps[d] + (ip.size == 16), &e);
+    if (to->generation) policy_chain_name(to->generation->number, d, to->chains[d], e.chain);
+    (add ? nft_add : nft_remove)(p->changes, maps[d] + (ip.size == 16), &e);
 }
 
 static void put_self(struct policies *p, struct ip ip, bool add)
@@ -54,152 +34,242 @@ static void put_self(struct policies *p, struct ip ip, bool add)
     if (!ip.size) return;
     nft_put_ip(&e.key, ip);
     nft_put_ip(&e.key, ip);
-    element_change(p, add, SET_SELF + (ip.size == 16), &e);
+    (add ? nft_add : nft_remove)(p->changes, SET_SELF + (ip.size == 16), &e);
 }
 
-/* Brings the pod's elements from what the kernel has to `wanted`; NULL: to none. */
-static void put_pod(struct policies *p, struct isolated_pod *pod, const unsigned *wanted)
+/* Brings the pod's elements from what the kernel has to `wanted`. */
+static void put_pod(struct policies *p, struct isolated_pod *pod, struct pod_chains wanted)
 {
-    struct isolated_in_kernel *k = &pod->in_kernel;
+    struct pod_chains *k = &pod->in_kernel;
     for (int i = 0; i < 2; i++) {
-        if (k->known != !!wanted) put_self(p, pod->ips[i], wanted);
+        if (k->known != wanted.known) put_self(p, pod->ips[i], wanted.known);
         for (enum policy_direction d = 0; d < DIRECTIONS; d++) {
-            unsigned chain = wanted ? wanted[d] : 0;
-            if (k->chains[d] == chain) continue;
-            put_verdict(p, d, pod->ips[i], k->chains[d], false);
-            put_verdict(p, d, pod->ips[i], chain, true);
+            if (k->chains[d] == wanted.chains[d] && k->generation == wanted.generation) continue;
+            put_verdict(p, d, pod->ips[i], k, false);
+            put_verdict(p, d, pod->ips[i], &wanted, true);
         }
     }
-    *k = (struct isolated_in_kernel){.known = wanted};
-    if (wanted) memcpy(k->chains, wanted, sizeof k->chains);
+    if (k->generation) k->generation->pod_count--;
+    if (wanted.generation) wanted.generation->pod_count++;
+    *k = wanted;
 }
 
-/* --- a new table --- */
-
-static void use_group(struct policies *p, struct str key)
+static struct pod_chains chains_in(struct generation *g, const struct isolated_pod *pod)
 {
-    groups_need(&p->groups, key)->used = true;
+    return (struct pod_chains){true, g, {pod->chains[INGRESS], pod->chains[EGRESS]}};
 }
 
-static void use_groups(struct policies *p, const struct isolation_chain *c, enum policy_direction d)
+static bool generation_fits(const struct generation *g, const struct isolated_pod *pod)
 {
-    struct buf buf_auto key = BUF_INIT;
-    for (unsigned k = 0; k < c->count; k++)
-        for (unsigned i = 0; i < c->specs[k]->rule_counts[d]; i++) {
-            const struct policy_rule *r = &c->specs[k]->rules[d][i];
-            for (unsigned n = 0; n < r->peer_count; n++)
-                if (r->peers[n].key.n) use_group(p, r->peers[n].key);
-            for (unsigned n = 0; n < r->port_count; n++) {
-                if (!r->ports[n].name) continue;
-                buf_clear(&key);
-                group_key_port(r->ports[n].name, r->ports[n].protocol, &key);
-                use_group(p, buf_str(&key));
-            }
-        }
+    return g && pod->chains[INGRESS] <= g->last_chain && pod->chains[EGRESS] <= g->last_chain;
 }
 
-/* Numbers the sets, and begins with no elements in them. Returns how many there are. */
-static unsigned sets_begin(struct policies *p)
+/* A pod keeps its former rules until its present ones are loaded. If its policies have changed again
+ * during a load, it still gets the rules of that load, so that constant changes do not keep it behind. */
+static void pod_place(struct policies *p, struct isolated_pod *pod)
 {
-    struct group *g;
-    unsigned n = SETS_FIXED;
-    size_t most = SETS_FIXED + 2 * p->groups.by_key.count;
-    if (p->changes) nft_changes_free(p->changes);
-    p->sets = mem_resize(p->sets, most * sizeof *p->sets);
-    p->names = mem_resize(p->names, most * sizeof *p->names);
-    for (unsigned i = 0; i < SETS_FIXED; i++)
-        p->sets[i] = (struct nft_set){fixed_sets[i], NFT_PLAIN};
-    for (size_t i = 0; (g = map_next(&p->groups.by_key, &i));) {
-        g->set = g->used ? n : 0;
-        for (int six = 0; g->used && six < 2; six++, n++) {
-            snprintf(p->names[n], sizeof p->names[n], "g%u-%c", g->id, six ? '6' : '4');
-            p->sets[n] = (struct nft_set){p->names[n], NFT_PLAIN};
-        }
-    }
-    p->changes = nft_changes_new(p->sets, n);
-    return n;
+    const struct isolation_namespace *ns = isolation_namespace_of(&p->isolation, pod);
+    if (!ns)
+        put_pod(p, pod, chains_in(NULL, pod));
+    else if (generation_fits(ns->loaded, pod))
+        put_pod(p, pod, chains_in(ns->loaded, pod));
+    else if (ns->loaded && pod->planned.generation == ns->loaded)
+        put_pod(p, pod, pod->planned);
+    else if (ns->retry_ms && !pod->in_kernel.generation)
+        put_pod(p, pod, chains_in(NULL, pod)); /* It is denied everything. */
 }
 
-static void text_write(struct policies *p, const char *table, struct buf *out)
+bool policies_table_serves(const struct policies *p, const struct isolated_pod *pod)
 {
-    struct group *g;
-    struct isolation_chain *c;
-    policy_text_begin(table, out);
-    for (size_t i = 0; (g = map_next(&p->groups.by_key, &i));)
-        if (g->used) policy_text_group(g, out);
-    for (enum policy_direction d = 0; d < DIRECTIONS; d++)
-        for (size_t i = 0; (c = map_next(&p->isolation.chains[d], &i));)
-            policy_text_chain(d, c->number, c->specs, c->count, &p->groups, out);
-    policy_text_end(out);
+    const struct pod_chains *k = &pod->in_kernel;
+    return *p->table && !p->asleep && k->generation &&
+           memcmp(k->chains, pod->chains, sizeof k->chains) == 0;
 }
 
-static void all_elements(struct policies *p)
+void policies_table_forget(struct policies *p, struct isolated_pod *pod)
 {
-    struct group *g;
-    struct group_member *m;
+    if (*p->table) put_pod(p, pod, (struct pod_chains){0});
+}
+
+/* --- generations --- */
+
+/* Nothing refers to it afterwards but its own load. */
+static void generation_detach(struct policies *p, struct generation *g)
+{
     struct isolated_pod *pod;
-    for (size_t i = 0; (g = map_next(&p->groups.by_key, &i));)
-        for (size_t k = 0; g->used && (m = map_next(&g->members, &k));) put_member(p, g, m, true);
-    for (size_t i = 0; (pod = map_next(&p->isolation.pods, &i));) {
-        pod->in_kernel = (struct isolated_in_kernel){0};
-        put_pod(p, pod, pod->chains);
+    for (size_t i = 0; (pod = map_next(&p->isolation.pods, &i));)
+        if (pod->planned.generation == g) pod->planned = (struct pod_chains){0};
+    if (g->ns->loaded == g) g->ns->loaded = NULL;
+    if (g->ns->loading == g) g->ns->loading = NULL;
+    generation_leave_groups(g);
+    list_remove(&g->link);
+    g->state = GENERATION_ENDING;
+    p->sweeps = p->notices_changed = true;
+}
+
+static void work_begin(struct policies *p)
+{
+    p->working++;
+    p->open++;
+}
+
+static void generation_remove(struct policies *p, struct generation *g)
+{
+    generation_detach(p, g);
+    work_begin(p);
+    generation_unload(g, p->write.loop);
+}
+
+static void on_generation_done(struct nft_load *l)
+{
+    struct generation *g = container_of(l, struct generation, load);
+    struct policies *p = g->owner;
+    p->working--;
+    if (g->state == GENERATION_ENDING) {
+        generation_free(g);
+    } else if (l->rc) {
+        g->ns->retry_ms = uv_now(p->write.loop) + RETRY_MS;
+        g->ns->failure = l->err;
+        generation_remove(p, g); /* A part of it may have been loaded. */
+    } else {
+        g->state = GENERATION_LOADED;
+        g->ns->loaded = g;
+        g->ns->loading = NULL;
+        g->ns->retry_ms = 0;
+        p->notices_changed = true;
+    }
+    policies_load_ended(p);
+}
+
+static void generation_begin(struct policies *p, struct isolation_namespace *ns)
+{
+    struct isolated_pod *pod;
+    struct generation *g =
+        generation_new(p->table, ++p->last_generation, &p->isolation, ns, &p->groups);
+    g->owner = p;
+    g->load.done = on_generation_done;
+    list_push(&p->generations, &g->link);
+    ns->loading = g;
+    for (size_t i = 0; (pod = map_next(&p->isolation.pods, &i));)
+        if (pod->ns == ns->name) pod->planned = chains_in(g, pod);
+    work_begin(p);
+    generation_load(g, p->write.loop);
+}
+
+static void generations_follow_pods(struct policies *p)
+{
+    struct isolated_pod *pod;
+    for (size_t i = 0; p->working < LOADS_MAX && (pod = map_next(&p->isolation.pods, &i));) {
+        struct isolation_namespace *ns = isolation_namespace_of(&p->isolation, pod);
+        if (!ns || ns->loading || generation_fits(ns->loaded, pod)) continue;
+        if (uv_now(p->write.loop) >= ns->retry_ms) generation_begin(p, ns);
+    }
+    list_each_safe(it, &p->generations)
+    {
+        struct generation *g = container_of(it, struct generation, link);
+        if (g->state == GENERATION_LOADED && !g->pod_count && p->working < LOADS_MAX)
+            generation_remove(p, g);
     }
 }
 
-/* Makes a new table that sleeps, and fills it. What changes meanwhile is written at the end. */
+static void notices_report(struct policies *p)
+{
+    struct notices all = {0};
+    struct isolated_pod *pod;
+    p->has_failures = false;
+    for (size_t i = 0; (pod = map_next(&p->isolation.pods, &i));) {
+        const struct isolation_namespace *ns = isolation_namespace_of(&p->isolation, pod);
+        if (!ns || !ns->retry_ms || p->has_failures) continue;
+        p->has_failures = true;
+        notices_add(&all, NOTICE_NODE_FAILURE, NULL,
+                    "the network policies of the namespace %s are not up to date: %s", ns->name,
+                    ns->failure.text);
+    }
+    list_each(it, &p->generations)
+    {
+        const struct generation *g = container_of(it, struct generation, link);
+        if (g->ns->loaded == g) notices_append(&all, &g->notices);
+    }
+    reporter_set(p->reporter, REPORT_POLICIES, &all);
+    notices_free(&all);
+    p->notices_changed = false;
+}
+
+/* --- the table --- */
+
+/* Makes a new table that sleeps until it has the rules of all pods. */
 static int table_begin(struct policies *p, struct error *err)
 {
-    struct isolation_chain *c;
-    struct group *g;
     buf_clear(&p->old);
     int rc = p->nft ? 0 : nft_open(&p->nft, err);
     if (!rc) rc = nft_tables(p->nft, p->prefix, &p->old, err);
     if (rc < 0) return rc;
+    if (!p->changes) p->changes = nft_changes_new(fixed_sets, SETS_FIXED);
     nft_new_name(p->prefix, &p->old, p->load.table);
-    for (size_t i = 0; (g = map_next(&p->groups.by_key, &i));) g->used = false;
-    for (enum policy_direction d = 0; d < DIRECTIONS; d++)
-        for (size_t i = 0; (c = map_next(&p->isolation.chains[d], &i));) use_groups(p, c, d);
-    p->sweeps = true;
-    unsigned count = sets_begin(p);
-    text_write(p, p->load.table, &p->load.text);
-    all_elements(p);
-    p->load.changes = p->changes;
-    p->changes = nft_changes_new(p->sets, count);
+    policy_text_table(p->load.table, &p->load.text);
     memcpy(p->table, p->load.table, sizeof p->table);
-    p->isolation.chains_changed = false;
-    p->load.nft = p->nft;
+    p->asleep = true;
     p->open++;
     nft_load_begin(&p->load, p->write.loop);
     return 0;
 }
 
-/* Replaces the old table by the new one in one transaction. */
-int policies_table_end(struct policies *p, struct error *err)
+/* Members come first, so that no pod is led to a chain whose groups are out of date. */
+static int elements_write(struct policies *p, struct error *err)
 {
-    int rc = p->load.rc;
-    *err = p->load.err;
-    if (!rc) rc = nft_commit(p->nft, p->table, p->changes, err);
-    if (!rc) rc = nft_replace_tables(p->nft, p->table, buf_str(&p->old), err);
-    if (rc) nft_replace_tables(p->nft, NULL, str_of(p->table), NULL);
-    return rc;
+    int rc = 0;
+    list_each(it, &p->generations)
+    {
+        struct generation *g = container_of(it, struct generation, link);
+        if (!rc && g->state == GENERATION_LOADED)
+            rc = nft_commit(p->nft, p->table, g->changes, err);
+    }
+    p->members_changed = false;
+    return rc ? rc : nft_commit(p->nft, p->table, p->changes, err);
 }
 
 int policies_table_change(struct policies *p, struct error *err)
 {
     struct isolated_pod *pod;
-    if (p->isolation.chains_changed || !*p->table) return table_begin(p, err);
-    for (size_t i = 0; (pod = map_next(&p->isolation.pods, &i));) put_pod(p, pod, pod->chains);
-    return nft_changes_size(p->changes) ? nft_commit(p->nft, p->table, p->changes, err) : 0;
+    bool complete = true;
+    if (!*p->table) return table_begin(p, err);
+    for (size_t i = 0; (pod = map_next(&p->isolation.pods, &i));) {
+        pod_place(p, pod);
+        complete = complete && pod->in_kernel.known;
+    }
+    int rc = elements_write(p, err);
+    /* The new table replaces the old ones in one transaction. */
+    if (!rc && p->asleep && complete)
+        rc = nft_replace_tables(p->nft, p->table, buf_str(&p->old), err);
+    if (rc) return rc;
+    p->asleep = p->asleep && !complete;
+    generations_follow_pods(p);
+    if (p->notices_changed || p->has_failures) notices_report(p);
+    return 0;
+}
+
+void policies_table_abandon(struct policies *p)
+{
+    struct isolated_pod *pod;
+    struct isolation_namespace *ns;
+    for (size_t i = 0; (pod = map_next(&p->isolation.pods, &i));)
+        pod->in_kernel = (struct pod_chains){0};
+    for (size_t i = 0; (ns = map_next(&p->isolation.namespaces, &i));) ns->retry_ms = 0;
+    list_each_safe(it, &p->generations)
+    {
+        struct generation *g = container_of(it, struct generation, link);
+        generation_detach(p, g);
+        if (!g->load.working) generation_free(g);
+    }
+    if (p->changes) nft_changes_clear(p->changes);
+    if (*p->table && p->asleep) nft_replace_tables(p->nft, NULL, str_of(p->table), NULL);
+    p->table[0] = '\0';
 }
 
 int policies_table_drop(struct policies *p, struct error *err)
 {
     if (!p->nft && nft_open(&p->nft, err)) return 0; /* as no root: then there is none */
-    p->table[0] = '\0';
+    policies_table_abandon(p);
+    notices_report(p);
     return nft_remove_tables(p->nft, p->prefix, err);
-}
-
-void policies_table_forget(struct policies *p, struct isolated_pod *pod)
-{
-    if (*p->table) put_pod(p, pod, NULL);
 }

@@ -1,15 +1,44 @@
 #include "node/network/policies/text.h"
 
+#include "base/mem.h"
+#include "node/network/policies/spans.h"
+
 #include <netinet/in.h>
+#include <stdio.h>
+
+/* A rule with up to so many pairs of a peer and a port gets a line for each pair, because the kernel takes
+ * longer for each set the more sets a table has. */
+enum { PAIRS_MAX = 16 };
 
 static const struct family {
     uint8_t ip_size;
     const char *ip, *type, *number;
 } families[2] = {{4, "ip", "ipv4_addr", "4"}, {16, "ip6", "ipv6_addr", "6"}};
 
+static const struct {
+    uint8_t number;
+    const char *match;
+} protocols[3] = {{IPPROTO_TCP, "meta l4proto tcp th dport"},
+                  {IPPROTO_UDP, "meta l4proto udp th dport"},
+                  {IPPROTO_SCTP, "meta l4proto sctp th dport"}};
+
 static const char *const side[DIRECTIONS] = {"saddr", "daddr"}; /* where the peer is */
 
-void policy_text_begin(const char *table, struct buf *out)
+/* Each direction has a hook of its own, because `accept` ends the way through one hook only. */
+static void put_hook(const char *name, int priority, const char *own_side, struct buf *out)
+{
+    buf_printf(out,
+               "  chain %s { type filter hook forward priority %d;\n"
+               "    ct state established,related accept\n"
+               "    ip saddr . ip daddr @self4 accept\n"
+               "    ip6 saddr . ip6 daddr @self6 accept\n"
+               "    ip %s vmap @%s4\n"
+               "    ip6 %s vmap @%s6\n"
+               "  }\n",
+               name, priority, own_side, name, own_side, name);
+}
+
+void policy_text_table(const char *table, struct buf *out)
 {
     buf_printf(out, "table inet %s { flags dormant;\n", table);
     for (int i = 0; i < 2; i++) {
@@ -18,100 +47,144 @@ void policy_text_begin(const char *table, struct buf *out)
         buf_printf(out, "  map ingress%s { type %s : verdict; }\n", f->number, f->type);
         buf_printf(out, "  map egress%s { type %s : verdict; }\n", f->number, f->type);
     }
-    buf_puts(out, "  chain forward { type filter hook forward priority filter;\n"
-                  "    ct state established,related accept\n"
-                  "    ip saddr . ip daddr @self4 accept\n"
-                  "    ip6 saddr . ip6 daddr @self6 accept\n"
-                  "    ip saddr vmap @egress4\n"
-                  "    ip6 saddr vmap @egress6\n"
-                  "    ip daddr vmap @ingress4\n"
-                  "    ip6 daddr vmap @ingress6\n"
-                  "  }\n");
+    put_hook("egress", 0, "saddr", out);
+    put_hook("ingress", 1, "daddr", out);
+    buf_puts(out, "  chain " POLICY_DENY_CHAIN " {\n    drop\n  }\n}\n");
 }
 
-void policy_text_group(const struct group *g, struct buf *out)
+/* --- sets and chains --- */
+
+void policy_set_name(unsigned generation, const struct group *g, bool six, char out[NFT_NAME_MAX])
 {
-    for (int i = 0; i < 2; i++)
-        buf_printf(out, "  set g%u-%s { type %s%s; }\n", g->id, families[i].number,
-                   families[i].type, g->is_port ? " . inet_proto . inet_service" : "");
+    snprintf(out, NFT_NAME_MAX, "n%u-g%u-%c", generation, g->id, six ? '6' : '4');
 }
 
-static unsigned group_id(const struct groups *groups, struct str key)
+void policy_chain_name(unsigned generation, enum policy_direction d, unsigned number,
+                       char out[NFT_NAME_MAX])
 {
-    const struct group *g = map_get(&groups->by_key, key.p, key.n);
-    return g ? g->id : 0;
+    snprintf(out, NFT_NAME_MAX, "n%u-d%d-%u", generation, d, number);
 }
 
-/* --- one rule: a peer and a port, each may be NULL for all --- */
-
-static bool peer_is_of(const struct policy_peer *peer, const struct family *f)
+static void rules_chain_name(const struct policy_text *t, const struct policy_spec *spec,
+                             enum policy_direction d, char out[NFT_NAME_MAX])
 {
-    return peer->key.n || peer->range.first.size == f->ip_size;
+    snprintf(out, NFT_NAME_MAX, "n%u-p%u-%d", t->generation, spec->number, d);
 }
 
-static void put_peer(enum policy_direction d, const struct policy_peer *peer,
-                     const struct family *f, const struct groups *groups, struct buf *out)
+void policy_text_group(const struct policy_text *t, const struct group *g)
 {
-    char text[IP_RANGE_TEXT];
-    if (peer->key.n) {
-        buf_printf(out, "%s %s @g%u-%s ", f->ip, side[d], group_id(groups, peer->key), f->number);
-        return;
-    }
-    buf_printf(out, "%s %s %s ", f->ip, side[d], ip_range_text(peer->range, text));
-    for (unsigned i = 0; i < peer->except_count; i++)
-        buf_printf(out, "%s %s != %s ", f->ip, side[d], ip_range_text(peer->except[i], text));
-}
-
-static void put_port(const struct policy_port *port, const struct family *f,
-                     const struct groups *groups, struct buf *out)
-{
-    const char *protocol = port->protocol == IPPROTO_UDP    ? "udp"
-                           : port->protocol == IPPROTO_SCTP ? "sctp"
-                                                            : "tcp";
-    if (port->name) {
-        struct buf buf_auto key = BUF_INIT;
-        group_key_port(port->name, port->protocol, &key);
-        buf_printf(out, "%s daddr . meta l4proto . th dport @g%u-%s ", f->ip,
-                   group_id(groups, buf_str(&key)), f->number);
-        return;
-    }
-    buf_printf(out, "meta l4proto %s ", protocol);
-    if (port->first == port->last && port->first) buf_printf(out, "th dport %u ", port->first);
-    if (port->first < port->last) buf_printf(out, "th dport %u-%u ", port->first, port->last);
-}
-
-static void put_rule(enum policy_direction d, const struct policy_peer *peer,
-                     const struct policy_port *port, const struct groups *groups, struct buf *out)
-{
-    bool one_family = !peer && !(port && port->name);
-    for (int i = 0; i < (one_family ? 1 : 2); i++) {
-        const struct family *f = &families[i];
-        if (peer && !peer_is_of(peer, f)) continue;
-        buf_puts(out, "    ");
-        if (peer) put_peer(d, peer, f, groups, out);
-        if (port) put_port(port, f, groups, out);
-        buf_puts(out, "return\n");
+    char name[NFT_NAME_MAX];
+    for (int six = 0; six < 2; six++) {
+        policy_set_name(t->generation, g, six, name);
+        buf_printf(t->out, "add set inet %s %s { type %s%s; }\n", t->table, name,
+                   families[six].type, g->is_port ? " . inet_proto . inet_service" : "");
+        buf_printf(t->removal, "delete set inet %s %s\n", t->table, name);
     }
 }
 
-/* --- chains --- */
-
-void policy_text_chain(enum policy_direction d, unsigned number, struct policy_spec *const *specs,
-                       unsigned count, const struct groups *groups, struct buf *out)
+static void put_chain(const struct policy_text *t, const char *name)
 {
-    buf_printf(out, "  chain d%d-%u {\n", d, number);
-    for (unsigned k = 0; k < count; k++)
-        for (unsigned i = 0; i < specs[k]->rule_counts[d]; i++) {
-            const struct policy_rule *r = &specs[k]->rules[d][i];
-            for (unsigned p = 0; p < r->peer_count || p == 0; p++)
-                for (unsigned q = 0; q < r->port_count || q == 0; q++)
-                    put_rule(d, r->peer_count ? &r->peers[p] : NULL,
-                             r->port_count ? &r->ports[q] : NULL, groups, out);
-        }
-    buf_puts(out, "    drop\n  }\n");
+    buf_printf(t->out, "add chain inet %s %s\n", t->table, name);
+    buf_printf(t->removal, "delete chain inet %s %s\n", t->table, name);
 }
 
-void policy_text_end(struct buf *out)
+void policy_text_policy(const struct policy_text *t, const struct policy_spec *spec)
 {
-    buf_puts(out, "}\n");
+    char name[NFT_NAME_MAX];
+    for (enum policy_direction d = 0; d < DIRECTIONS; d++) {
+        rules_chain_name(t, spec, d, name);
+        if (spec->isolates[d]) put_chain(t, name);
+    }
+}
+
+void policy_text_chain(const struct policy_text *t, enum policy_direction d,
+                       const struct isolation_chain *c)
+{
+    char name[NFT_NAME_MAX], target[NFT_NAME_MAX];
+    policy_chain_name(t->generation, d, c->number, name);
+    put_chain(t, name);
+    for (unsigned i = 0; i < c->count; i++) {
+        rules_chain_name(t, c->specs[i], d, target);
+        buf_printf(t->out, "add rule inet %s %s jump %s\n", t->table, name, target);
+    }
+    buf_printf(t->out, "add rule inet %s %s drop\n", t->table, name);
+}
+
+/* --- one rule: lists of conditions, one a line, of which a packet must meet one for its peer and one for
+ * its port --- */
+
+static void put_spans(const char *match, const struct spans *spans, bool as_set, struct buf *out)
+{
+    as_set = as_set && spans->count > 1;
+    for (size_t i = 0; i < spans->count; i++) {
+        if (!i || !as_set) buf_printf(out, "%s %s", match, as_set ? "{ " : "");
+        span_write(&spans->items[i], out);
+        buf_puts(out, !as_set ? " \n" : i + 1 < spans->count ? ", " : " } \n");
+    }
+}
+
+static void put_group(const struct policy_text *t, const char *match, struct str key, bool six,
+                      struct buf *out)
+{
+    const struct group *g = key.n ? map_get(&t->groups->by_key, key.p, key.n) : NULL;
+    char name[NFT_NAME_MAX];
+    if (!g) return;
+    policy_set_name(t->generation, g, six, name);
+    buf_printf(out, "%s @%s \n", match, name);
+}
+
+static void put_pairs(const struct policy_text *t, const char *chain, const struct buf *peers,
+                      const struct buf *ports)
+{
+    struct str peer, port;
+    for (struct str a = buf_str(peers); a.n && str_split(&a, '\n', &peer);)
+        for (struct str b = buf_str(ports); b.n && str_split(&b, '\n', &port);)
+            buf_printf(t->out, "add rule inet %s %s %.*s%.*saccept\n", t->table, chain,
+                       STR_ARGS(peer), STR_ARGS(port));
+}
+
+static void put_rule(const struct policy_text *t, const char *chain, enum policy_direction d,
+                     const struct policy_rule *r)
+{
+    struct spans blocks[2], numbers[COUNT_OF(protocols)];
+    struct buf buf_auto numbered = BUF_INIT, everybody = BUF_INIT;
+    size_t peer_count = 1, port_count = 0;
+    for (unsigned i = 0; i < 2; i++) {
+        blocks[i] = spans_of_blocks(r, families[i].ip_size);
+        peer_count += blocks[i].count;
+    }
+    for (unsigned i = 0; i < COUNT_OF(protocols); i++) {
+        numbers[i] = spans_of_ports(r, protocols[i].number);
+        port_count += numbers[i].count;
+    }
+    bool as_set = peer_count * (port_count ? port_count : 1) > PAIRS_MAX;
+    for (unsigned i = 0; i < COUNT_OF(protocols); i++) {
+        put_spans(protocols[i].match, &numbers[i], as_set, &numbered);
+        mem_free(numbers[i].items);
+    }
+    if (!r->port_count) buf_putc(&numbered, '\n');
+    if (!r->peer_count) buf_putc(&everybody, '\n');
+    put_pairs(t, chain, &everybody, &numbered);
+    for (unsigned six = 0; six < 2; six++) {
+        struct buf buf_auto peers = BUF_INIT, named = BUF_INIT;
+        char address[16], place[48];
+        snprintf(address, sizeof address, "%s %s", families[six].ip, side[d]);
+        snprintf(place, sizeof place, "%s daddr . meta l4proto . th dport", families[six].ip);
+        put_group(t, address, r->pods_key, six, &peers);
+        put_spans(address, &blocks[six], as_set, &peers);
+        put_group(t, place, r->ports_key, six, &named);
+        put_pairs(t, chain, &peers, &numbered);
+        put_pairs(t, chain, r->peer_count ? &peers : &everybody, &named);
+        mem_free(blocks[six].items);
+    }
+}
+
+void policy_text_rules(const struct policy_text *t, const struct policy_spec *spec)
+{
+    char chain[NFT_NAME_MAX];
+    for (enum policy_direction d = 0; d < DIRECTIONS; d++) {
+        rules_chain_name(t, spec, d, chain);
+        for (unsigned i = 0; spec->isolates[d] && i < spec->rule_counts[d]; i++)
+            put_rule(t, chain, d, &spec->rules[d][i]);
+    }
 }
