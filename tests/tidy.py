@@ -31,9 +31,6 @@ HAND_WRITING = {
     "msgpack": re.compile(r"mp_(put_map|put_array|begin)\("),
     "JSON": re.compile(r"""\\"(?<=[{,]..)[\w%]+\\":|buf_put[cs]\([^,]*, ['"]\{['"]\)"""),
 }
-# Advice of `logship status` that no test follows. New advice comes with a test, so this list only shrinks.
-UNTESTED_ADVICE = {"ALLOW_RENEWAL", "CHECK_SLOW_MASTER", "RAISE_SIZE", "REPAIR_FILES", "SLOW_GROWTH",
-                   "USE_SAME_BUILD"}
 TABLES = [  # a page, what it lists, and how it names that
     ("ARCHITECTURE.md", "src/*/*/", "`{}`"),
     ("ARCHITECTURE.md", "src/node/network/*/", "`{}`"),
@@ -97,14 +94,14 @@ def check_hand_writing(report):
 
 
 def check_advice(report):
-    """Each piece of advice names tests that wait for it, or stands in the list of those that have none."""
+    """Each piece of advice names tests that wait for it."""
     table = "src/api/server/advice.c"
     found = re.findall(r"/\*([^/]*)\*/\s*\[ADVICE_(\w+)\] =", (TOP / table).read_text())
     rows = {name: comment for comment, name in found}
     for name in re.findall(r"^    ADVICE_(\w+),", (TOP / "src/api/server/advice.h").read_text(), re.M):
         tests = re.findall(r"(test_\w+)\.(\w+)\.(test_\w+)", rows.get(name, ""))
-        if name not in rows or bool(tests) == (name in UNTESTED_ADVICE):
-            report(table, 1, f"ADVICE_{name} needs a row with a test, and then no entry in UNTESTED_ADVICE")
+        if not tests:
+            report(table, 1, f"ADVICE_{name} needs a row with a test")
         for module, group, test in tests:
             file = TOP / f"tests/e2e/{module}.py"
             pattern = rf"^class {group}\b(?:(?!^class ).)*?def {test}\(((?:(?!^    def |^class ).)*)"

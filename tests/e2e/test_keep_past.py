@@ -328,6 +328,20 @@ class KeepPast(unittest.TestCase):
         until(lambda: "too small a size for the age of people" in str(c.status()["concerns"]))
         until(lambda: len(self.values("large")) in (1, 2))
 
+        # With a larger size the next drops keep all new changes, and those that are lost are no longer reported.
+        advised(c, "RAISE_SIZE", "the age of people")
+        for other in disk.glob("tmp*"):
+            other.unlink()
+        self.restart("1s,size=30Mi,people=1y", "m1")
+        written = [self.write("PATCH", MAPS + "/large", {"data": {"v": os.urandom(MIB // 4).hex()}}) for _ in range(4)]
+        until(lambda: (self.base("m1") or 0) >= written[-1])
+        page, kept = {"continue": ""}, []
+        while not kept or page["continue"]:
+            page = c.get(f"/logship/past/changes?resource=cm&namespace=default&name=large&continue={page['continue']}")
+            kept += [item["revision"] for item in page["items"]]
+        self.assertLessEqual(set(written), set(kept))
+        until_well(c)
+
     def test_a_follower_whose_disk_is_full_serves_nobody_until_it_has_room(self):
         disk = self.small_disk()
         c = self.start(masters=3)

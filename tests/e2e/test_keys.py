@@ -1,16 +1,15 @@
 """Certificates that renew themselves, and `logship keys`: each key is changed to the end while clients write."""
 import base64
-import glob
 import itertools
 import subprocess
 import threading
 import unittest
 
 from cluster import LOGSHIP, until
+from fake_clock import FAKETIME
 from machines import Machines, join_lines, tls_of
 
 DEFAULT = "/api/v1/namespaces/default"
-FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
 
 
 def openssl(*args):
@@ -154,7 +153,7 @@ class Years(unittest.TestCase):
         files = [master.config / "master.pem", master.config / "admin.conf.pem", node.config / "node.pem"]
         for days in (250, 3000):  # in the last third of the certificates; after their end, and in that of the CA
             self.assertEqual([f for f in files if lasts(f, days + 300)], [])
-            later = ["env", f"LD_PRELOAD={FAKETIME[0]}", f"FAKETIME=+{days}d", "DONT_FAKE_MONOTONIC=1"]
+            later = ["env", f"LD_PRELOAD={FAKETIME}", f"FAKETIME=+{days}d", "DONT_FAKE_MONOTONIC=1"]
             master.kill()
             node.kill()
             master.start("master", later)

@@ -1,7 +1,6 @@
 """Mistakes that concern whole masters and agents: missing data disks, wrong clocks, two agents for one node."""
 import datetime
 import fcntl
-import glob
 import os
 import pathlib
 import subprocess
@@ -11,9 +10,8 @@ import unittest
 
 from advice import advised, until_well
 from cluster import LOGSHIP, Cluster, config_map, until
+from fake_clock import FAKETIME
 
-
-FAKETIME = next(iter(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")), None)
 AN_HOUR_AHEAD = {"LD_PRELOAD": FAKETIME, "FAKETIME": "+3600", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
 
 

@@ -1,17 +1,26 @@
 """`logship status`: one command that tells whether all is well, and whose advice works."""
 import json
+import os
 import pathlib
+import resource
 import shutil
 import signal
 import socket
 import subprocess
+import tempfile
 import unittest
 
 from advice import advised, status, until_well
 from cluster import LOGSHIP, Cluster, config_map, until
+from fake_clock import FAKETIME, FakeClock
+from machines import Machines
 from test_disk_faults import flip_bit
 
 MAPS = "/api/v1/namespaces/default/configmaps"
+MIB = 1 << 20
+HOUR = 3600
+# With this prefix the permissions of files also bind a process of root.
+UNPRIVILEGED = ["setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override"] if os.geteuid() == 0 else []
 
 
 class Story(unittest.TestCase):
@@ -20,6 +29,15 @@ class Story(unittest.TestCase):
         self.addCleanup(cluster.close)
         cluster.wait_for_nodes(nodes)
         return cluster
+
+    def restart(self, cluster, name, *options, prefix=(), program=LOGSHIP, **popen):
+        """Starts a master again as a child of the test, and returns that process."""
+        words = pathlib.Path(f"/proc/{cluster.pids()[name]}/cmdline").read_text().split("\0")[1:-1]
+        cluster.kill(name)
+        master = subprocess.Popen([*prefix, program, *words, *options], stdout=subprocess.DEVNULL,
+                                  stderr=subprocess.DEVNULL, **popen)
+        self.addCleanup(lambda: (master.kill(), master.wait()))
+        return master
 
     def restore_backup(self, cluster, problem):
         if cluster.running("m1"):
@@ -82,6 +100,49 @@ class Masters(Story):
         cluster.up("--keep-past", "30d")
         until_well(cluster)
 
+    @unittest.skipUnless(FAKETIME, "libfaketime is not installed")
+    def test_a_master_that_falls_behind(self):
+        cluster = self.start()
+        follower = int(cluster.leader()[1:]) % 3 + 1
+        clock = FakeClock(cluster.dir)
+        # A limit on the size of files acts like a quota: writes fail although the disk has room. The master inherits
+        # from Python that it ignores SIGXFSZ.
+        master = self.restart(cluster, f"m{follower}", prefix=clock.prefix, restore_signals=False)
+        until_well(cluster)
+        limits = resource.prlimit(master.pid, resource.RLIMIT_FSIZE)
+        resource.prlimit(master.pid, resource.RLIMIT_FSIZE, (MIB, limits[1]))
+        for i in range(6):
+            cluster.call_with_retry("POST", MAPS, config_map(f"large-{i}", v=os.urandom(MIB // 4).hex()))
+
+        def is_behind():
+            clock.advance(31)
+            return "half a minute behind" in str(cluster.status(follower)["concerns"])
+        until(is_behind, every=1)
+        advised(cluster, "CHECK_SLOW_MASTER", f"^- m{follower}: ")
+        resource.prlimit(master.pid, resource.RLIMIT_FSIZE, limits)
+        until(lambda: cluster.get(f"{MAPS}/large-5", master=follower))
+        until(lambda: "half a minute behind" not in str(cluster.status(follower)["concerns"]))
+
+    def test_a_master_whose_build_computes_another_state(self):
+        cluster = self.start()
+        follower = int(cluster.leader()[1:]) % 3 + 1
+        # This build differs in the name of a condition that each master derives from the log.
+        other = cluster.dir / "other-build"
+        other.write_bytes(pathlib.Path(LOGSHIP).read_bytes().replace(b"PodScheduled\0", b"PodSchedules\0"))
+        other.chmod(0o755)
+        pod = {"metadata": {"name": "waits"}, "spec": {"containers": [{"name": "main", "image": "busybox"}]}}
+        pods = "/api/v1/namespaces/default/pods"
+        until(lambda: cluster.get("/api/v1/namespaces/default/serviceaccounts/default"))
+        cluster.call_with_retry("POST", pods, pod)
+        until(lambda: cluster.get(f"{pods}/waits", master=follower)["status"]["conditions"])
+        master = self.restart(cluster, f"m{follower}", program=other)
+        advised(cluster, "USE_SAME_BUILD", f"^- m{follower}: ")
+        master.kill()
+        master.wait()
+        cluster.up()
+        until_well(cluster)
+        cluster.wait_for_agreement()
+
 
 class SingleMaster(Story):
     def start_with_backup(self, *options):
@@ -108,6 +169,39 @@ class SingleMaster(Story):
         flip_bit(min(cluster.dir.glob("m1/keyframes/*.mdb")))
         cluster.up("--keyframe-entries", "100000")
         self.restore_backup(cluster, advised(cluster, "RESTORE_BACKUP", "its data is damaged"))
+
+    def test_a_directory_that_it_cannot_write(self):
+        cluster = self.start(masters=1)
+        first = cluster.create(config_map("kept"))["metadata"]["resourceVersion"]
+        cluster.create(config_map("later"))
+        keyframes = cluster.dir / "m1/keyframes"
+        keyframes.chmod(0o500)
+        self.restart(cluster, "m1", "--keep-past", "1s", prefix=UNPRIVILEGED)
+        advised(cluster, "REPAIR_FILES", "cannot drop its old past: .*keyframes.*Permission denied")
+        keyframes.chmod(0o700)
+        until_well(cluster)
+        until(lambda: cluster.call("GET", f"/logship/at/{first}{MAPS}/kept")[0] == 410)
+
+    @unittest.skipUnless(FAKETIME, "libfaketime is not installed")
+    def test_its_disk_will_be_full_soon(self):
+        disk = pathlib.Path(tempfile.mkdtemp(prefix="logship-e2e-disk-"))
+        self.addCleanup(disk.rmdir)
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=200m", "logship-e2e", disk]).returncode:
+            self.skipTest("no mounts here")
+        self.addCleanup(subprocess.run, ["umount", "-l", disk], check=True)
+        cluster = self.start(masters=1, dir=disk / "cluster")
+        clock = FakeClock(cluster.dir)
+        other = disk / "other"
+        other.write_bytes(bytes(20 * MIB))
+        self.restart(cluster, "m1", prefix=clock.prefix)
+        # The master measures the size of its data and the free space together.
+        until(lambda: "etcd_mvcc_db_total_size_in_bytes" in cluster.call("GET", "/metrics")[1])
+        other.write_bytes(bytes(50 * MIB))
+        clock.advance(2 * HOUR)
+        advised(cluster, "SLOW_GROWTH", "will be full in less than 1 day")
+        other.unlink()
+        clock.advance(HOUR)
+        until_well(cluster)
 
     def test_a_second_one_waits_until_it_is_added(self):
         cluster = self.start(masters=1)
@@ -169,6 +263,25 @@ class Certificates(Story):
         advised(cluster, "CORRECT_CERTIFICATE", "^- m2: ")
         self.issue(cluster, "m2", 400)
         until_well(cluster)
+
+    @unittest.skipUnless(FAKETIME, "libfaketime is not installed")
+    def test_a_certificate_that_the_master_cannot_write(self):
+        machines = Machines()
+        self.addCleanup(machines.close)
+        master, clock = machines.add("master"), FakeClock(machines.dir)
+        master.set_up("init", "--no-node")
+        master.kill()
+        master.start("master", [*UNPRIVILEGED, *clock.prefix])
+        until_well(master)
+        certificate = master.config / "master.pem"
+        old = certificate.read_text()
+        master.config.chmod(0o500)
+        clock.advance(250 * 24 * HOUR)  # into the last third of the certificate's lifetime
+        advised(master, "ALLOW_RENEWAL", "master.pem.*Permission denied", prefix=clock.prefix)
+        master.config.chmod(0o700)
+        clock.advance(HOUR)
+        until_well(master, prefix=clock.prefix)
+        self.assertNotEqual(certificate.read_text(), old)
 
     def test_a_master_that_the_others_do_not_trust(self):
         cluster = self.start()

@@ -57,7 +57,7 @@ static const char *const texts[ADVICE_COUNT] = {
     [ADVICE_USE_SEAL_KEY] = "Start this master with the key file of {}; no Secret was lost",
     /* test_mistakes.Keys.test_another_account_key */
     [ADVICE_USE_ACCOUNT_KEY] = "Start all masters with the same key file",
-    /* No test follows this advice. */
+    /* test_status.Masters.test_a_master_whose_build_computes_another_state */
     [ADVICE_USE_SAME_BUILD] =
         "Start it again with the build of the others; if it still differs, its data is damaged",
     /* test_mistakes_masters.Clocks.test_a_master_that_is_an_hour_ahead_leaves_leading_to_others */
@@ -71,14 +71,14 @@ static const char *const texts[ADVICE_COUNT] = {
     [ADVICE_FREE_DISK] = "Enlarge the disk, remove other files from it, or keep less with "
                          "--keep-past. Deleting large objects frees the room of their copies, but "
                          "the log keeps them as long as that option says",
-    /* No test follows this advice. */
+    /* test_status.SingleMaster.test_its_disk_will_be_full_soon */
     [ADVICE_SLOW_GROWTH] =
         "Enlarge it, or remove other files from it, or keep less with --keep-past",
     /* test_status.SingleMaster.test_its_files_are_gone */
     [ADVICE_PUT_FILES_BACK] = "Put the files back",
     /* test_keep_past.KeepPast.test_a_follower_whose_disk_is_full_serves_nobody_until_it_has_room */
     [ADVICE_ROOM_TO_CATCH_UP] = "Make room there: then it catches up",
-    /* No test follows this advice. */
+    /* test_status.Masters.test_a_master_that_falls_behind */
     [ADVICE_CHECK_SLOW_MASTER] =
         "Unless it has just joined or come back, look at its disk, its network and its log",
     /* test_keep_past.KeepPast.test_an_erasure_without_room_is_a_concern */
@@ -86,7 +86,7 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_keep_past.KeepPast.test_deleting_helps_on_a_disk_that_is_nearly_full */
     [ADVICE_ROOM_FOR_DROP] = "Make room for a copy of its state and of the changes that it keeps "
                              "longer, delete large objects, or keep less with --keep-past",
-    /* No test follows this advice. */
+    /* test_status.SingleMaster.test_a_directory_that_it_cannot_write */
     [ADVICE_REPAIR_FILES] = "Remove that cause; the master tries again by itself",
     /* test_keep_past.KeepPast.test_keyframes_that_are_lost_after_a_drop */
     [ADVICE_PUT_KEYFRAME_BACK] = "Put that file back and restart it",
@@ -100,7 +100,7 @@ static const char *const texts[ADVICE_COUNT] = {
     [ADVICE_DEFINE_RESOURCE] =
         "Write a name that 'kubectl get customresourcedefinitions' lists, install the missing "
         "definition, or remove that item from the option",
-    /* No test follows this advice. */
+    /* test_keep_past.KeepPast.test_changes_that_are_kept_longer_have_no_room */
     [ADVICE_RAISE_SIZE] = "Raise the size, or shorten that age",
     /* test_status.Certificates.test_a_certificate_that_expires_and_is_renewed */
     [ADVICE_RENEW_CERTIFICATE] =
@@ -112,7 +112,7 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_status.Certificates.test_a_certificate_that_expires_and_is_renewed */
     [ADVICE_CORRECT_CERTIFICATE] = "Put a certificate and its key into the files of --cert and "
                                    "--key, and its authority into that of --ca",
-    /* No test follows this advice. */
+    /* test_status.Certificates.test_a_certificate_that_the_master_cannot_write */
     [ADVICE_ALLOW_RENEWAL] = "Make that file writable; the master tries again by itself",
     /* test_join.Mistakes.test_a_restore_needs_the_right_key_and_stopped_masters */
     [ADVICE_PUT_KEY_BACK] = "Put back your copy, or that of another master",

@@ -1,0 +1,21 @@
+"""A clock for processes that the test moves forward, so that it need not wait for what takes minutes or days."""
+import glob
+
+FAKETIME = next(iter(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")), None)
+
+
+class FakeClock:
+    """Moves both the wall clock and the monotonic clock of each command that begins with `prefix`."""
+
+    def __init__(self, folder):
+        self.file, self.ahead = folder / "fake-clock", 0
+        self.prefix = ["env", f"LD_PRELOAD={FAKETIME}", f"FAKETIME_TIMESTAMP_FILE={self.file}", "FAKETIME_NO_CACHE=1",
+                       "FAKETIME_DONT_FAKE_MONOTONIC=0"]
+        self.advance(0)
+
+    def advance(self, seconds):
+        """Replaces the file in one step, because the processes read it whenever they ask for the time."""
+        self.ahead += seconds
+        new = self.file.with_suffix(".new")
+        new.write_text(f"+{self.ahead}\n")
+        new.replace(self.file)
