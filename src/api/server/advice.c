@@ -113,7 +113,8 @@ static const char *const texts[ADVICE_COUNT] = {
     [ADVICE_CORRECT_CERTIFICATE] = "Put a certificate and its key into the files of --cert and "
                                    "--key, and its authority into that of --ca",
     /* test_status.Certificates.test_a_certificate_that_the_master_cannot_write */
-    [ADVICE_ALLOW_RENEWAL] = "Make that file writable; the master tries again by itself",
+    [ADVICE_ALLOW_RENEWAL] =
+        "Make that file and its directory writable; the master tries again by itself",
     /* test_join.Mistakes.test_a_restore_needs_the_right_key_and_stopped_masters */
     [ADVICE_PUT_KEY_BACK] = "Put back your copy, or that of another master",
     /* test_audit.Audit.test_a_changed_policy_is_used_without_a_restart */
