@@ -108,12 +108,16 @@ static void owner_answers(struct remotes_fixture *p, uint64_t link)
 /* What `logship status` is told of the node. */
 static bool shows_conflict(struct remotes_fixture *p, const char *address)
 {
-    struct gate_nodes nodes;
+    struct gate_status *status = mem_new(struct gate_status);
     struct node_troubles *troubles = node_troubles_new(p->s->world);
-    node_troubles_report(troubles, &nodes);
+    node_troubles_report(troubles, status);
+    const struct gate_condition *first = &status->nodes.first[0].conditions[0];
+    bool shown = status->nodes.troubled && !strcmp(first->type, "AgentConflict") &&
+                 strstr(first->message, address);
     node_troubles_free(troubles);
-    return nodes.troubled && !strcmp(nodes.first[0].condition, "AgentConflict") &&
-           strstr(nodes.first[0].message, address);
+    gate_status_free(status);
+    mem_free(status);
+    return shown;
 }
 
 /* The agent on the link `owner` stays, while a copy on this host asks again and again. */
