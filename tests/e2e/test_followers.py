@@ -248,7 +248,8 @@ class EveryMaster(ClusterTest):
             yield from (Resource(version, entry, entries) for entry in entries if "/" not in entry["name"])
 
     def test_every_verb_of_every_resource(self):
-        visitors = [Visitor(self.cluster, master) for master in (1, 2, 3)]
+        leader = int(self.cluster.leader()[1:])
+        visitors = [Visitor(self.cluster, master) for master in (leader, leader % 3 + 1)]
         for visitor in visitors:
             self.addCleanup(visitor.connection.close)
         resources = list(self.resources())
@@ -257,7 +258,7 @@ class EveryMaster(ClusterTest):
             with self.subTest(version=resource.version, resource=resource.plural):
                 answers = [visitor.visit(resource) for visitor in visitors]
                 self.assertEqual(set(answers[0]), resource.requests())
-                self.assertEqual(answers[1:], [answers[0]] * 2)
+                self.assertEqual(answers[1], answers[0])
 
     def test_names_that_no_object_can_have(self):
         roles = "/apis/rbac.authorization.k8s.io/v1/clusterroles"

@@ -175,6 +175,26 @@ static void client_command_send(struct client_command *x)
     x->sent_to = q.leader_id;
 }
 
+/* Without a read point, as when the quorum is lost, the dry run is decided on this master's state. */
+static void client_command_caught_up(void *arg, int status)
+{
+    struct client_command *x = arg;
+    (void)status;
+    late_fold_now(x->core);
+    client_command_send(x);
+}
+
+/* A follower decides a dry run itself, so it must first have every write that was acknowledged. */
+static bool client_command_awaits_read_point(struct client_command *x)
+{
+    struct quorum_status q = quorum_status(x->core->quorum);
+    if (!x->c->dry_run || x->c->op == COMMAND_CONNECT || q.leads || !q.leader_id) return false;
+    x->sent = true; /* This keeps client_commands_tick from sending it. */
+    x->sent_to = x->core->options.id;
+    quorum_read(x->core->quorum, client_command_caught_up, x);
+    return true;
+}
+
 static void client_command_begin(struct inbox_task *n)
 {
     struct client_command *x = container_of(n, struct client_command, task);
@@ -186,7 +206,7 @@ static void client_command_begin(struct inbox_task *n)
     x->deadline_ms = core_now_ms(core) + COMMAND_TIMEOUT_MS;
     list_push(&core->gate.client_commands, &x->link);
     map_put(&core->gate.by_sequence, &x->sequence, sizeof x->sequence, x);
-    client_command_send(x);
+    if (!client_command_awaits_read_point(x)) client_command_send(x);
 }
 
 void client_command_start(struct gate *gate, struct command *c, struct inbox *home)
