@@ -223,8 +223,8 @@ static void rule_generate(struct buf *out)
                                         "{'ipBlock':{'cidr':'::ffff:1.2.3.4/128'}}",
                                         "{'ipBlock':{'cidr':'255.255.255.255/32'}}",
                                         "{'ipBlock':{'cidr':'10.0.0.0/8','except':['10.0.0.0/8']}}",
-                                        "{'ipBlock':{'cidr':'0.0.0.0/0','except':['0.0.0.0/"
-                                        "8','10.1.0.0/16','10.1.2.0/24','fd00::/8']}}"};
+                                        ("{'ipBlock':{'cidr':'0.0.0.0/0','except':['0.0.0.0/"
+                                         "8','10.1.0.0/16','10.1.2.0/24','fd00::/8']}}")};
     static const char *const ports[] = {"", ",'port':'web'", ",'port':'other'", ",'port':65535",
                                         ",'port':1,'endPort':80"};
     static const char *const protocols[] = {"TCP", "UDP", "SCTP"};
