@@ -387,7 +387,7 @@ class KeepPast(unittest.TestCase):
     def test_the_first_drop_while_a_master_is_down(self):
         policy = "size=3Mi"
         c = self.start(masters=3)
-        commands = [pathlib.Path(f"/proc/{c.pids()[name]}/cmdline").read_text().split("\0")[:-1]
+        commands = [pathlib.Path(f"/proc/{c.pids()[name]}/cmdline").read_text().split("\0")[1:-1]
                     for name in ("m1", "m2")]
         running = []
 
@@ -398,7 +398,7 @@ class KeepPast(unittest.TestCase):
                 process.wait()
 
         def start_without_m3():
-            running.extend(subprocess.Popen([*command, "--keep-past", policy], stdout=subprocess.DEVNULL,
+            running.extend(subprocess.Popen([c.program, *command, "--keep-past", policy], stdout=subprocess.DEVNULL,
                                             stderr=subprocess.DEVNULL) for command in commands)
         self.addCleanup(stop)
 
@@ -410,12 +410,15 @@ class KeepPast(unittest.TestCase):
         stop()
         c.up("--keep-past", policy)
         until_well(c)
+        c.wait_until_idle()
         self.write("POST", MAPS, config_map("settings"))
 
         # Once all masters have had the option, the log says so, and drops no longer wait for m3.
         for name in ("m1", "m2", "m3"):
             c.kill(name)
         start_without_m3()
+        self.write("POST", LEASES, {"metadata": {"name": "noise"}})
+        until(lambda: c.get(LEASES + "/noise"))
         self.fill(3)
         until(lambda: self.base("m1"))
 
