@@ -119,6 +119,13 @@ static void age_meta_page(const char *path)
                  (unsigned char)(1 << __builtin_ctzll(txn[older]) % 8));
 }
 
+/* Only a walk through all pages notices this, because LMDB needs no count of entries to read them. */
+static void miscount_entries(const char *path)
+{
+    enum { PAGE = 4096, ENTRY_COUNT = 120 };
+    for (uint64_t i = 0; i < 2; i++) scratch_flip(path, i * PAGE + ENTRY_COUNT, 1);
+}
+
 /* Only so many stay open. To look at all pages whenever one is needed again would take longer than to read it. */
 static void pages_are_checked_once_and_then_by_rounds(void **state)
 {
@@ -130,13 +137,21 @@ static void pages_are_checked_once_and_then_by_rounds(void **state)
     assert_true(scratch_count(t, "log", ".mdb") > 20);
     scratch_expect(t, 1, MANY, 1);
     mem_auto char *path = first_segment(t);
-    age_meta_page(path);
+    miscount_entries(path);
     scratch_expect(t, 1, 10, 1);
     struct scrub *c = scrub_new(t->store);
     const struct scrub_findings *f = scrub_round(c);
     assert_int_equal(f->count, 1);
-    assert_non_null(strstr(f->text[0], "the meta page does not follow the other one"));
+    assert_non_null(strstr(f->text[0], "other pages or entries than its head says"));
     scrub_free(c);
+
+    /* The meta pages are checked each time the file is opened, since LMDB's opening is not guarded. */
+    struct store_cursor *cursor;
+    miscount_entries(path);
+    scratch_expect(t, 1, MANY, 1);
+    age_meta_page(path);
+    assert_int_equal(store_cursor_open(t->store, 1, &cursor, &t->err), E_CORRUPT);
+    assert_says(t, "the meta page does not follow the other one");
 }
 
 static void a_damaged_record_is_found_and_the_round_goes_on(void **state)
