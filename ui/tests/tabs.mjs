@@ -39,8 +39,8 @@ async function load(page, address) {
       if (tries > 1) await page.goto("about:blank"); // else an address with a hash is not loaded anew
       await page.goto(address);
     } catch (error) {
-      // Its own page about that error may arrive late, and interrupt the next try.
-      if (!/ERR_NETWORK_CHANGED|chrome-error:/.test(error.message)) throw error;
+      // Chromium's page about that error, or the blank one of an earlier try, may arrive late and interrupt this try.
+      if (!/ERR_NETWORK_CHANGED|chrome-error:|interrupted by another navigation/.test(error.message)) throw error;
       lost = error;
     }
     if (!lost) return page.off("requestfailed", note);
