@@ -76,10 +76,17 @@ def fill_and_free(run, *names):
     run.wait_for_rejoin()
 
 
-@fault("disk-full-leader", "the leader's disk fills up and is freed again", mounts=True,
+@fault("disk-full-leader", "the leader's disk fills up: it hands over, and writes go on", mounts=True,
        disks=mount_small_disks)
 def disk_full_leader(run):
-    fill_and_free(run, run.leader())
+    victim = run.leader()
+    run.note(run.cluster.filesystem)
+    run.begin_fault()
+    fill(run, victim)
+    until(lambda: run.leader() != victim)
+    run.wait_for_writes(30)
+    free(run, victim)
+    run.wait_for_rejoin(victim)
 
 
 @fault("disk-full-all", "the disks of all masters fill up and are freed again", mounts=True,
