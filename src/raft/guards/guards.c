@@ -28,13 +28,16 @@ bool guard_s1_holds(struct quorum *q)
 /* S2. A follower's confirmation names the last entry that it has stored, which may lie beyond what
  * this leader has checked. It is lowered to the highest entry that a message of this leader proved.
  * When none is proved that is 0: it confirms nothing, but shows the leader that the follower is
- * alive. */
+ * alive. It is also lowered to the last entry on disk: libraft's refusal of an older term's message
+ * names the last entry in memory, and reads as a confirmation if that message began at index 0. */
 void guard_s2_clamp(struct quorum *q, struct raft_append_entries_result *result)
 {
     if (!guard_on(q, 2) || result->rejected != 0 || q->accepted.term != q->raft.current_term)
         return;
-    if (result->last_log_index <= q->accepted.match) return;
-    result->last_log_index = q->accepted.match;
+    uint64_t stored = q->raft.last_stored;
+    uint64_t limit = q->accepted.match < stored ? q->accepted.match : stored;
+    if (result->last_log_index <= limit) return;
+    result->last_log_index = limit;
     mark(q, MARK_S2_clamped);
 }
 

@@ -1,7 +1,7 @@
 /* The guards around the known defects of libraft 0.15.0, one function for each:
  *
  *   S1  a leader commits entries of an older term by counting replicas
- *   S2  a follower confirms a suffix that this leader never checked
+ *   S2  a follower confirms a suffix that this leader never checked, or that is not on its disk
  *   S3  a confirmation meant for the old leader is sent to the new one
  *   S4  a candidate campaigns on entries that are not on its disk yet
  *   S5  two votes in one term
