@@ -93,7 +93,7 @@ static bool route_resource(struct route *r, const struct definitions *d, const s
     if (!route_find_kind(r, d, rest[0])) return false;
     if (r->ns.p && !r->kind->namespaced) return false;
     if (count > 1 && (!rest[1].n || memchr(rest[1].p, 0, rest[1].n))) return false;
-    if (r->ns.n && memchr(r->ns.p, 0, r->ns.n)) return false;
+    if (r->ns.p && memchr(r->ns.p, 0, r->ns.n)) return false;
     if (r->bindings && (count > 1 || !r->ns.p)) return false;
     if (count > 1) r->name = rest[1];
     if (r->name.p && r->kind->namespaced && !r->ns.p) return false;
