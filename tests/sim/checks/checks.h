@@ -128,6 +128,7 @@ void retention_check(struct sim *s);                    /* at the end */
 /* `certain`: every reader of the file notices. */
 void scrub_note_rot(struct sim_master *m, const char *path, bool certain);
 void scrub_checks_start(struct sim *s);
+void scrub_set_round_pause(struct sim *s, unsigned ms); /* for running and future masters */
 const char *scrub_unreported(struct sim *s);
 bool scrub_reported(const struct sim_master *m, const char *name); /* as of the last check */
 

@@ -164,6 +164,18 @@ static const char *no_write_acknowledged(struct sim *s)
     return now > before + 5 ? NULL : "no write is acknowledged";
 }
 
+/* An outage lasts for minutes in which no disk is damaged. Scrubbing the same files every second meanwhile would take
+ * half of the simulation's CPU time, so the rounds are rarer until the outages are over. */
+static void convergence_play_outages(struct sim *s)
+{
+    enum { OUTAGE_SCRUB_ROUND_MS = 60 * 1000 };
+    unsigned usual_round_ms = s->scrub_round_ms;
+    scrub_set_round_pause(s, OUTAGE_SCRUB_ROUND_MS);
+    if (s->api_clients && random_chance(s, 300)) outage_of_masters_play(s);
+    if (s->api_clients && s->node_count > 2 && random_chance(s, 150)) outage_of_node_play(s);
+    scrub_set_round_pause(s, usual_round_ms);
+}
+
 void convergence_check(struct sim *s)
 {
     faults_stop(s);
@@ -172,8 +184,7 @@ void convergence_check(struct sim *s)
     s->clients_active = false;
     sim_run(s, 1 * US);
     convergence_await(s, cluster_unconverged, CONVERGE_WITHIN_US, "not converged");
-    if (s->api_clients && random_chance(s, 300)) outage_of_masters_play(s);
-    if (s->api_clients && s->node_count > 2 && random_chance(s, 150)) outage_of_node_play(s);
+    convergence_play_outages(s);
     if (!s->scenario && sim_seed_hash(s, "stops") % 5 == 0) stops_play(s);
     convergence_await(s, cluster_unconverged, CONVERGE_WITHIN_US,
                       "not converged after the outages");

@@ -136,6 +136,13 @@ static void scrub_check_all(void *arg)
     sim_after(s, NULL, LOOK_US, scrub_check_all, s);
 }
 
+void scrub_set_round_pause(struct sim *s, unsigned ms)
+{
+    s->scrub_round_ms = ms;
+    for (unsigned i = 0; i < s->master_count; i++)
+        if (s->masters[i].process) s->masters[i].process->core.options.scrub_round_ms = ms;
+}
+
 void scrub_checks_start(struct sim *s)
 {
     if (s->scrub_bytes_s) scrub_check_all(s);
