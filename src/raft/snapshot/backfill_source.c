@@ -39,6 +39,15 @@ static int fetch_records(struct fetch *f, struct store *s, uint32_t *count, stru
     return *count ? 0 : rc;
 }
 
+/* A question without a limit belongs to the follower's search for the last entry that both logs
+ * have. If it names a dropped entry, the logs may still agree at a later one, and after GONE the
+ * follower would give up a log that can be completed. FOLLOW sends the search to later entries. That
+ * proves nothing, and need not: the chain is compared when the follower asks for records. */
+static bool fetch_searches_too_early(const struct fetch *f, struct store *s)
+{
+    return f->limit == 0 && f->after + 1 < store_bounds(s).first_index;
+}
+
 /* Damaged records are reported as GONE. A read error of the disk (E_IO) may pass: there is no
  * answer, and the follower asks again. */
 static int fetch_read(struct disk_job *job, struct store *s)
@@ -52,6 +61,7 @@ static int fetch_read(struct disk_job *job, struct store *s)
     f->verdict = RECORDS_FOLLOW;
     bool differs = rc == E_NOTFOUND || (rc == 0 && !digest_equal(&chain, &f->chain));
     if (!rc && !differs) rc = fetch_records(f, s, &count, &err);
+    if (rc && fetch_searches_too_early(f, s)) rc = 0;
     if (differs) {
         f->verdict = RECORDS_DIFFER;
     } else if (rc) {

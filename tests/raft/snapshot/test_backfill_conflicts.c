@@ -64,6 +64,21 @@ static void backfill_add_suffix(struct master *m, unsigned count)
     store_close(s);
 }
 
+/* The other masters commit entries in a term that is later than that of any added suffix. */
+static void backfill_go_on_in_a_later_term(struct cluster *c, struct master *behind)
+{
+    for (unsigned i = 0; i < 3; i++) {
+        if (&c->masters[i] == behind) continue;
+        master_crash(&c->masters[i]);
+        struct store *s = backfill_open_store(&c->masters[i]);
+        assert_int_equal(store_hard_state_set(s, 20, 0, NULL), 0);
+        store_close(s);
+    }
+    for (unsigned i = 0; i < 3; i++)
+        if (&c->masters[i] != behind) master_start(&c->masters[i]);
+    cluster_commit(c, 150, 30000);
+}
+
 static void a_conflicting_suffix_is_cut_at_the_point_of_agreement(void **state)
 {
     (void)state;
@@ -71,16 +86,7 @@ static void a_conflicting_suffix_is_cut_at_the_point_of_agreement(void **state)
         struct cluster c;
         backfill_setup(&c, 60 + suffix);
         struct master *behind = backfill_leave_behind(&c, 1);
-        for (unsigned i = 0; i < 3; i++) {
-            if (&c.masters[i] == behind) continue;
-            master_crash(&c.masters[i]);
-            struct store *s = backfill_open_store(&c.masters[i]);
-            assert_int_equal(store_hard_state_set(s, 20, 0, NULL), 0);
-            store_close(s);
-        }
-        for (unsigned i = 0; i < 3; i++)
-            if (&c.masters[i] != behind) master_start(&c.masters[i]);
-        cluster_commit(&c, 150, 30000);
+        backfill_go_on_in_a_later_term(&c, behind);
         backfill_add_suffix(behind, suffix);
         master_start(behind);
         uint64_t agreed = behind->q->log_last - suffix;
@@ -153,6 +159,72 @@ static void without_the_leaders_history_the_keyframe_replaces_the_log(void **sta
     cluster_close(&c);
 }
 
+/* The logs of the other masters begin behind their oldest keyframe, as after a drop of --keep-past.
+ * Returns the first entry of the leader's log. */
+static uint64_t backfill_drop_beginnings(struct cluster *c, struct master *behind)
+{
+    for (unsigned i = 0; i < 3; i++) master_crash(&c->masters[i]);
+    for (unsigned i = 0; i < 3; i++) {
+        if (&c->masters[i] == behind) continue;
+        struct store *s = backfill_open_store(&c->masters[i]);
+        uint64_t *revisions; /* which are the indexes, in these tests */
+        size_t count;
+        assert_int_equal(keyframe_list(s, &revisions, &count, NULL), 0);
+        assert_true(count >= 2);
+        assert_int_equal(store_roll(s, NULL), 0);
+        assert_int_equal(store_drop_before(s, revisions[0] + 1, NULL), 0);
+        mem_free(revisions);
+        store_close(s);
+        master_start(&c->masters[i]);
+    }
+    return store_bounds(cluster_elect(c, 10000)->store).first_index;
+}
+
+static void backfill_check_beginning(struct cluster *c, struct master *behind, uint64_t first)
+{
+    cluster_run(c, 6000);
+    cluster_commit(c, 5, 5000);
+    cluster_converge(c, 10000);
+    assert_int_equal(store_bounds(behind->store).first_index, first);
+}
+
+/* The follower knows of no committed entry, so its search begins among the dropped ones. */
+static void a_search_among_dropped_entries_finds_the_agreement_behind_them(void **state)
+{
+    (void)state;
+    struct cluster c;
+    backfill_setup(&c, 71);
+    cluster_commit(&c, 50, 30000);
+    struct master *behind = backfill_leave_behind(&c, 1);
+    backfill_go_on_in_a_later_term(&c, behind);
+    struct store *s = backfill_open_store(behind);
+    uint64_t agreed = store_bounds(s).last_index;
+    assert_int_equal(keyframe_drop_before(s, UINT64_MAX, NULL), 0);
+    store_committed_set(s, 1);
+    store_close(s);
+    backfill_add_suffix(behind, 3);
+    assert_in_range(backfill_drop_beginnings(&c, behind), agreed / 2 + 5, agreed);
+    master_start(behind);
+    backfill_check_beginning(&c, behind, 1);
+    assert_true(cluster_mark(&c, MARK_backfill_searched) >= 1);
+    cluster_close(&c);
+}
+
+static void logs_that_agree_only_in_dropped_entries_go_on_from_the_base(void **state)
+{
+    (void)state;
+    struct cluster c;
+    backfill_setup(&c, 72);
+    struct master *behind = backfill_leave_behind(&c, 1);
+    backfill_go_on_in_a_later_term(&c, behind);
+    backfill_add_suffix(behind, 60);
+    uint64_t first = backfill_drop_beginnings(&c, behind);
+    master_start(behind);
+    backfill_check_beginning(&c, behind, first);
+    assert_true(cluster_mark(&c, MARK_backfill_searched) >= 1);
+    cluster_close(&c);
+}
+
 /* Copies the newest keyframe of one master to another, as if it had been received. */
 static void backfill_give_keyframe(struct master *from, struct master *to)
 {
@@ -221,6 +293,8 @@ int main(void)
         cmocka_unit_test(entries_appended_by_raft_replace_fetched_ones),
         cmocka_unit_test(a_conflicting_suffix_is_cut_at_the_point_of_agreement),
         cmocka_unit_test(without_the_leaders_history_the_keyframe_replaces_the_log),
+        cmocka_unit_test(a_search_among_dropped_entries_finds_the_agreement_behind_them),
+        cmocka_unit_test(logs_that_agree_only_in_dropped_entries_go_on_from_the_base),
         cmocka_unit_test(a_keyframe_beyond_the_log_waits_until_the_log_is_complete),
         cmocka_unit_test(a_log_without_its_beginning_goes_on_behind_the_keyframe),
     };
