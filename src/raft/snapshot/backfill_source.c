@@ -39,13 +39,18 @@ static int fetch_records(struct fetch *f, struct store *s, uint32_t *count, stru
     return *count ? 0 : rc;
 }
 
+static bool fetch_is_dropped(const struct fetch *f, struct store *s)
+{
+    return f->after + 1 < store_bounds(s).first_index;
+}
+
 /* A question without a limit belongs to the follower's search for the last entry that both logs
  * have. If it names a dropped entry, the logs may still agree at a later one, and after GONE the
  * follower would give up a log that can be completed. FOLLOW sends the search to later entries. That
  * proves nothing, and need not: the chain is compared when the follower asks for records. */
 static bool fetch_searches_too_early(const struct fetch *f, struct store *s)
 {
-    return f->limit == 0 && f->after + 1 < store_bounds(s).first_index;
+    return f->limit == 0 && fetch_is_dropped(f, s);
 }
 
 /* Damaged records are reported as GONE. A read error of the disk (E_IO) may pass: there is no
@@ -83,12 +88,15 @@ static void fetch_read_done(struct disk_job *job, int status)
     dispatch_begin(q);
     dispatch_job_done(q);
     f->peer->reading_records = false;
+    bool gives_up = f->peer->read_failures >= READ_FAILURES_MAX;
+    bool answers =
+        (status == 0 || gives_up) && !q->closing && install_source_touch(q, f->peer, f->stream);
+    if (answers && f->verdict == RECORDS_GONE && fetch_is_dropped(f, q->options.disk->store)) {
+        status = install_source_go_back(q, f->peer);
+        answers = status == E_IO ? gives_up : status != 0;
+    }
     f->peer->read_failures = status == E_IO ? f->peer->read_failures + 1 : 0;
-    if (f->peer->read_failures > READ_FAILURES_MAX) status = 0;
-    bool answers = status == 0 && !q->closing && install_source_touch(q, f->peer, f->stream);
-    bool dropped = answers && f->verdict == RECORDS_GONE &&
-                   f->after + 1 < store_bounds(q->options.disk->store).first_index;
-    if (answers && !(dropped && install_source_go_back(q, f->peer))) {
+    if (answers) {
         struct wire w = {.type = WIRE_RECORDS};
         w.log.stream = f->stream;
         w.log.after = f->after;

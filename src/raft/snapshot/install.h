@@ -26,9 +26,10 @@ void install_sources_cancel(struct quorum *q);
 void install_source_check_done(struct quorum *q, struct peer *p);
 /* True: the stream to this peer is the one that its frame names. Notes that the peer is alive. */
 bool install_source_touch(struct quorum *q, struct peer *from, uint64_t stream);
-/* The peer lacks entries that this log no longer has. True: it is offered the base keyframe instead, so that it gets
- * all of the past that is kept. The newest one comes after that. */
-bool install_source_go_back(struct quorum *q, struct peer *to);
+/* The peer lacks entries that this log no longer has. 0: it is offered the base keyframe instead, so that it gets
+ * all of the past that is kept. The newest one comes after that. E_IO: the base cannot be read now, but a later call
+ * may succeed. Any other error: there is no base to offer. */
+int install_source_go_back(struct quorum *q, struct peer *to);
 
 /* The follower's side. */
 void install_receive_offer(struct quorum *q, struct peer *from, const struct wire *w);

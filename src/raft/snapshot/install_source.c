@@ -76,8 +76,8 @@ static void install_source_offer(struct quorum *q, struct keyframe_source *s)
     mark(q, MARK_install_offered);
 }
 
-static struct keyframe_source *install_source_open(struct quorum *q, struct peer *to,
-                                                   uint64_t revision)
+static int install_source_open(struct quorum *q, struct peer *to, uint64_t revision,
+                               struct keyframe_source **out)
 {
     struct error err;
     struct keyframe_source *s = mem_new(struct keyframe_source);
@@ -92,10 +92,13 @@ static struct keyframe_source *install_source_open(struct quorum *q, struct peer
     if (rc == 0 && keyframe_meta(s->k)->revision != revision)
         rc = error_set(&err, E_GONE, "keyframe %llu is gone", (unsigned long long)revision);
     if (rc == 0) rc = keyframe_file_size(s->k, &s->size, &err);
-    if (rc == 0) return s;
+    if (rc == 0) {
+        *out = s;
+        return 0;
+    }
     trace_warn("quorum", "cannot offer a keyframe: %s", err.text);
     install_source_free(s);
-    return NULL;
+    return rc;
 }
 
 /* libraft sends its InstallSnapshot again when a heartbeat is refused at the snapshot's index. The
@@ -126,8 +129,8 @@ void install_send(struct quorum *q, struct peer *to, struct raft_io_send *req,
         install_source_offer(q, to->source);
         return;
     }
-    struct keyframe_source *s = install_source_open(q, to, revision);
-    if (!s) {
+    struct keyframe_source *s;
+    if (install_source_open(q, to, revision, &s)) {
         libraft_complete_send(q, req, cb, RAFT_NOCONNECTION);
         return;
     }
@@ -142,17 +145,19 @@ void install_send(struct quorum *q, struct peer *to, struct raft_io_send *req,
     install_source_offer(q, s);
 }
 
-bool install_source_go_back(struct quorum *q, struct peer *to)
+int install_source_go_back(struct quorum *q, struct peer *to)
 {
     const struct raft_progress *progress = libraft_progress(q, to->id);
     struct keyframe_source *old = to->source;
     struct keyframe_place base;
     int rc = keyframe_find_base(q->options.disk->store, &base, NULL);
-    if (rc == E_IO) return true; /* the peer asks again */
-    bool is_sent = !rc && old->is_base && base.revision == old->revision;
-    if (rc || is_sent || !progress || progress->match_index >= base.index) return false;
-    struct keyframe_source *s = install_source_open(q, to, base.revision);
-    if (!s) return false;
+    if (rc) return rc;
+    bool is_sent = old->is_base && base.revision == old->revision;
+    if (is_sent || !progress || progress->match_index >= base.index) return E_NOTFOUND;
+    struct keyframe_source *s;
+    rc = install_source_open(q, to, base.revision, &s);
+    if (rc == E_NOTFOUND) return E_IO; /* a drop has just replaced this base by a later one */
+    if (rc) return rc;
     s->req = old->req;
     s->cb = old->cb;
     s->term = old->term;
@@ -162,7 +167,7 @@ bool install_source_go_back(struct quorum *q, struct peer *to)
     install_source_release(old);
     mark(q, MARK_install_base);
     install_source_offer(q, s);
-    return true;
+    return 0;
 }
 
 static int install_source_read(struct disk_job *job, struct store *store)

@@ -2,6 +2,8 @@
  * keyframes. */
 #include "raft/snapshot/backfill_scenario.h"
 
+#include <sys/resource.h>
+
 static struct store *backfill_open_store(struct master *m)
 {
     struct store *s;
@@ -225,6 +227,38 @@ static void logs_that_agree_only_in_dropped_entries_go_on_from_the_base(void **s
     cluster_close(&c);
 }
 
+/* Runs with one free file descriptor: enough to find the base keyframe, but not to open it. */
+static void backfill_run_short_of_files(struct cluster *c, uint64_t ms)
+{
+    struct rlimit before;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+    int lowest_free = dup(STDERR_FILENO);
+    assert_int_equal(close(lowest_free), 0);
+    const struct rlimit low = {(rlim_t)lowest_free + 1, before.rlim_max};
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &low), 0);
+    cluster_run(c, ms);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
+}
+
+static void a_base_that_cannot_be_opened_is_awaited_for_a_limited_time(void **state)
+{
+    (void)state;
+    for (unsigned lasting = 0; lasting <= 1; lasting++) {
+        struct cluster c;
+        backfill_setup(&c, 73);
+        struct master *behind = backfill_leave_behind(&c, 150);
+        uint64_t first = backfill_drop_beginnings(&c, behind);
+        master_start(behind);
+        for (unsigned ms = 0; ms < 10000 && !behind->q->target; ms++) cluster_run(&c, 1);
+        assert_non_null(behind->q->target);
+        backfill_run_short_of_files(&c, lasting ? 7000 : 1500);
+        assert_int_equal(cluster_mark(&c, MARK_install_base), 0);
+        assert_int_equal(cluster_mark(&c, MARK_backfill_without) > 0, lasting);
+        if (!lasting) backfill_check_beginning(&c, behind, first);
+        cluster_close(&c);
+    }
+}
+
 /* Copies the newest keyframe of one master to another, as if it had been received. */
 static void backfill_give_keyframe(struct master *from, struct master *to)
 {
@@ -295,6 +329,7 @@ int main(void)
         cmocka_unit_test(without_the_leaders_history_the_keyframe_replaces_the_log),
         cmocka_unit_test(a_search_among_dropped_entries_finds_the_agreement_behind_them),
         cmocka_unit_test(logs_that_agree_only_in_dropped_entries_go_on_from_the_base),
+        cmocka_unit_test(a_base_that_cannot_be_opened_is_awaited_for_a_limited_time),
         cmocka_unit_test(a_keyframe_beyond_the_log_waits_until_the_log_is_complete),
         cmocka_unit_test(a_log_without_its_beginning_goes_on_behind_the_keyframe),
     };
