@@ -74,6 +74,35 @@ static void s2_only_what_this_leader_checked_is_confirmed(void **state)
     assert_int_equal(s2_confirmed(2), 5);
 }
 
+/* libraft refuses a message of an older term by naming its previous index. If that is 0, the leader
+ * reads the refusal as a confirmation. */
+static uint64_t s2_confirmed_by_a_refusal(unsigned off)
+{
+    struct single l;
+    single_open(&l, off);
+    l.m->disk->stuck = true;
+    single_append(&l, 2, 3, 1, 1, 1, 3, 3); /* Entries 2 to 4 do not reach the disk. */
+    unsigned answers = l.sent[WIRE_APPENDED];
+    single_append(&l, 2, 2, 0, 0, 0, 0, 2); /* The same leader sent this in an earlier term. */
+    assert_int_equal(l.sent[WIRE_APPENDED], answers + 1);
+    assert_int_equal(l.last[WIRE_APPENDED].term, 3);
+    assert_int_equal(l.last[WIRE_APPENDED].appended.rejected, 0);
+    assert_int_equal(l.m->q->raft.last_stored, 1);
+    uint64_t confirmed = l.last[WIRE_APPENDED].appended.last_index;
+    l.m->disk->stuck = false;
+    cluster_run(&l.c, 20);
+    assert_int_equal(l.last[WIRE_APPENDED].appended.last_index, 4);
+    single_close(&l);
+    return confirmed;
+}
+
+static void s2_only_what_is_on_disk_is_confirmed(void **state)
+{
+    (void)state;
+    assert_int_equal(s2_confirmed_by_a_refusal(0), 1);
+    assert_int_equal(s2_confirmed_by_a_refusal(2), 4);
+}
+
 static uint64_t s3_confirmed(unsigned off)
 {
     struct single l;
@@ -193,6 +222,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(s1_entries_of_an_older_term_are_not_committed_by_counting),
         cmocka_unit_test(s2_only_what_this_leader_checked_is_confirmed),
+        cmocka_unit_test(s2_only_what_is_on_disk_is_confirmed),
         cmocka_unit_test(s3_entries_of_the_old_leader_are_not_confirmed_to_the_new_one),
         cmocka_unit_test(s4_a_follower_campaigns_only_on_entries_on_its_disk),
         cmocka_unit_test(s4_a_request_for_votes_names_what_is_stored),
