@@ -1,4 +1,5 @@
 """What `cmake --install` and `cpack` produce works without the checkout."""
+import configparser
 import os
 import pathlib
 import shutil
@@ -88,6 +89,20 @@ class Installed(unittest.TestCase):
         for unit in ("master", "node"):
             text = (self.prefix / f"lib/systemd/system/logship-{unit}.service").read_text()
             self.assertIn(f"ExecStart={self.logship} {unit} ", text)
+
+    def test_units_restart_for_ever_and_are_protected_from_the_oom_killer(self):
+        for name in ("master", "node"):
+            with self.subTest(name):
+                # The section matters: systemd ignores StartLimitIntervalSec in [Service].
+                unit = configparser.ConfigParser(interpolation=None, strict=False)
+                unit.optionxform = str
+                unit.read_string((self.prefix / f"lib/systemd/system/logship-{name}.service").read_text())
+                self.assertEqual(unit["Unit"]["StartLimitIntervalSec"], "0")
+                self.assertEqual(unit["Service"]["Restart"], "always")
+                # Only a master that was removed from its cluster stays down.
+                self.assertEqual(unit["Service"].get("RestartPreventExitStatus"), "78" if name == "master" else None)
+                # Guaranteed pods have -997, and must be killed first.
+                self.assertIn(int(unit["Service"]["OOMScoreAdjust"]), range(-1000, -997))
 
     def test_debian_package_has_its_dependencies(self):
         package = packages.this_build()
