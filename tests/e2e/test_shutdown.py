@@ -30,12 +30,27 @@ class Shutdown(ClusterTest):
         connection.request("GET", path)
         return connection.getresponse()
 
+    def begin_readiness_probe(self, master):
+        """Returns a function that completes a request for /readyz and returns the answer. A draining master takes no
+        new connections, but it waits for the body of a request that has begun."""
+        connection = self.cluster.connect(master, timeout=60)
+        self.addCleanup(connection.close)
+        connection.request("GET", "/readyz", headers={"Content-Length": "1", "Expect": "100-continue"})
+        self.assertIn(b" 100 ", connection.sock.recv(1024))
+
+        def complete():
+            connection.send(b" ")
+            answer = connection.getresponse()
+            return answer.status, answer.read().decode()
+        return complete
+
     def stop_with_requests(self, master):
         """One request of HTTP/1.1 and one of kubectl, which speaks HTTP/2, wait for the webhook meanwhile."""
         c, names = self.cluster, [f"one-{master}", f"two-{master}"]
         self.release.clear()
         watch = self.open_stream(f"{MAPS}?watch=true&allowWatchBookmarks=true", master)
         self.open_stream("/logship/log?follow=true", master)
+        complete_probe = self.begin_readiness_probe(master)
         plain = self.pool.submit(self.create_over_http1, names[0], master)
         multiplexed = self.pool.submit(c.kubectl, "create", "configmap", names[1], master=master)
         until(lambda: {r["name"] for r in self.webhook.requests("hold")} >= set(names))
@@ -44,6 +59,9 @@ class Shutdown(ClusterTest):
         watch.read()  # This fails unless the stream has its proper end.
         until(lambda: self.refuses_connections(master))
         self.release.set()
+        status, text = complete_probe()
+        self.assertEqual(status, 500)
+        self.assertIn("[-]shutdown failed", text)
         self.assertEqual(plain.result(), (201, "close"))
         multiplexed.result()
         until(lambda: not c.running(f"m{master}"))
