@@ -1,6 +1,7 @@
 #include "proto/cel/schema_type.h"
 
 #include "proto/cel/fields.h"
+#include "proto/codec/lookup.h"
 
 /* A request has 3 MiB at most; two bytes of that are quotes or brackets. */
 enum { REQUEST_MAX = 3 * 1024 * 1024 - 2, DURATION_MAX = 32, DATE_MAX = 12, TIME_MAX = 37 };
@@ -81,14 +82,6 @@ static struct sized convert_map(struct arena *a, const struct structural *s)
     return map;
 }
 
-static bool is_required(const struct structural *s, struct str name)
-{
-    if (!s->rules) return false;
-    for (struct mp_iter it = mp_items(s->rules->required); mp_iter_next(&it);)
-        if (str_eq(mp_str(it.value), name)) return true;
-    return false;
-}
-
 static struct cel_type *object_of(struct cel_fields *f)
 {
     struct cel_type *t = make(f->memory, CEL_OBJECT, 2, 0).type;
@@ -120,6 +113,8 @@ static struct sized convert_object(struct arena *a, const struct structural *s, 
     size_t room = 2 * (size_t)s->property_count + 3;
     struct cel_fields f = {a, arena_array(a, struct cel_field, room), 0};
     uint64_t smallest = 2;
+    lookup_auto struct lookup required =
+        lookup_texts(s->rules ? s->rules->required : (struct mp){0});
     if (is_root) add_identity(&f);
     for (uint32_t i = 0; i < s->property_count; i++) {
         const struct structural_property *p = &s->properties[i];
@@ -127,7 +122,8 @@ static struct sized convert_object(struct arena *a, const struct structural *s, 
         struct sized field = convert(a, p->schema, p->schema->embedded);
         if (!field.type) continue;
         cel_fields_add(&f, p->name, field.type);
-        if (p->schema->default_value.type == MP_END && is_required(s, p->name))
+        if (p->schema->default_value.type == MP_END &&
+            lookup_find(&required, p->name) != LOOKUP_NONE)
             smallest += p->name.n + field.smallest + 4;
     }
     struct cel_type *object = object_of(&f);

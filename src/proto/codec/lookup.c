@@ -38,6 +38,14 @@ struct lookup lookup_map(struct mp map)
     return l;
 }
 
+struct lookup lookup_texts(struct mp list)
+{
+    struct lookup l = {0};
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+        lookup_add(&l, mp_str(it.value).n ? it.value.s : STR(""), it.value);
+    return l;
+}
+
 uint32_t lookup_find(const struct lookup *l, struct str key)
 {
     if (l->count >= LOOKUP_FEW) {

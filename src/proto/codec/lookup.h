@@ -20,6 +20,8 @@ struct lookup {
 enum { LOOKUP_NONE = UINT32_MAX };
 
 struct lookup lookup_map(struct mp map); /* empty if the value is no map */
+/* The items of an array, each with its text as the key. Items that are no texts have the empty key. */
+struct lookup lookup_texts(struct mp list);
 /* Appends. Of several members with the same key, lookups find the first. */
 void lookup_add(struct lookup *l, struct str key, struct mp value);
 uint32_t lookup_find(const struct lookup *l, struct str key);  /* index or LOOKUP_NONE */

@@ -2,6 +2,7 @@
  * and metadata added. OpenAPI 2 cannot express all of it, and its clients mishandle nullable values
  * and objects with unknown fields: these get no type there. */
 #include "base/mem.h"
+#include "proto/codec/lookup.h"
 #include "proto/crd/definition.h"
 #include "proto/openapi/openapi_schema.h"
 
@@ -151,8 +152,10 @@ static void custom_put_required(struct spec *s, struct mp schema, bool embedded)
     if (!s->v3 && mp_bool(mp_path(schema, "additionalProperties.nullable"), false))
         names = (struct mp){0};
     unsigned count = 0;
+    lookup_auto struct lookup by_name =
+        lookup_map(!s->v3 && names.count ? properties : (struct mp){0});
     for (struct mp_iter it = mp_items(names); mp_iter_next(&it);) {
-        struct mp property = mp_get_str(properties, mp_str(it.value));
+        struct mp property = lookup_value(&by_name, mp_str(it.value));
         if (s->v3 || !mp_bool(mp_get(property, "nullable"), false))
             custom_require(s, &count, it.value);
     }

@@ -1,6 +1,7 @@
 #include "proto/structural/previous.h"
 
 #include "base/mem.h"
+#include "proto/codec/lookup.h"
 
 /* What identifies an item of a list of type map; empty if it lacks a key. The document has its
  * defaults already. `joined` holds the text if there are several keys. */
@@ -8,8 +9,9 @@ static struct str item_key(struct mp keys, struct mp item, struct buf *joined)
 {
     if (keys.count == 1) return mp_get_str(item, mp_str(mp_at(keys, 0))).raw;
     buf_clear(joined);
+    lookup_auto struct lookup fields = lookup_map(item);
     for (struct mp_iter it = mp_items(keys); mp_iter_next(&it);) {
-        struct mp v = mp_get_str(item, mp_str(it.value));
+        struct mp v = lookup_value(&fields, mp_str(it.value));
         if (v.type == MP_END) return (struct str){0};
         mp_put(joined, v);
     }

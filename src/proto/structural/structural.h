@@ -46,8 +46,9 @@ struct structural_subschemas {
 
 /* Restrictions of a value beyond its type. */
 struct structural_rules {
-    struct mp enum_values; /* the array `enum` */
-    struct mp required;    /* names */
+    struct mp enum_values;         /* the array `enum` */
+    const struct str *enum_sorted; /* the encoded values of that array, sorted */
+    struct mp required;            /* names */
     const struct regex *pattern;
     struct str pattern_text;
     const struct structural_format *format;
@@ -85,6 +86,9 @@ int structural_compile(struct arena *memory, struct mp schema, const struct stru
                        struct error *err);
 /* The property of this name, or NULL. */
 const struct structural_property *structural_property(const struct structural *s, struct str name);
+
+/* Whether a value of `enum` has the same bytes. An equal value may have others: a map in another order. */
+bool structural_enum_has_bytes(const struct structural_rules *r, struct mp value);
 
 enum prune_part {
     PRUNE_DEFAULT, /* the default value of a field */

@@ -118,6 +118,26 @@ static void compile_numbers(struct mp schema, struct structural_rules *r)
     if (!number_of(mp_get(schema, "multipleOf"), &r->multiple_of)) r->multiple_of = 0;
 }
 
+static int by_bytes(const void *a, const void *b)
+{
+    return str_cmp(*(const struct str *)a, *(const struct str *)b);
+}
+
+static void compile_enum(struct compiler *c, struct mp values, struct structural_rules *r)
+{
+    if (values.type != MP_ARRAY || !values.count) return;
+    struct str *sorted = arena_array(c->memory, struct str, values.count), *next = sorted;
+    for (struct mp_iter it = mp_items(values); mp_iter_next(&it);) *next++ = it.value.raw;
+    qsort(sorted, values.count, sizeof *sorted, by_bytes);
+    r->enum_values = values;
+    r->enum_sorted = sorted;
+}
+
+bool structural_enum_has_bytes(const struct structural_rules *r, struct mp value)
+{
+    return bsearch(&value.raw, r->enum_sorted, r->enum_values.count, sizeof value.raw, by_bytes);
+}
+
 static bool has_rules(struct mp schema)
 {
     static const char *const keys[] = {
@@ -136,8 +156,8 @@ static int compile_rules(struct compiler *c, struct mp schema, struct structural
     if (!has_rules(schema)) return 0;
     struct structural_rules *r = arena_new_of(c->memory, struct structural_rules);
     s->rules = r;
-    struct mp values = mp_get(schema, "enum"), not = mp_get(schema, "not");
-    if (values.type == MP_ARRAY && values.count) r->enum_values = values;
+    struct mp not = mp_get(schema, "not");
+    compile_enum(c, mp_get(schema, "enum"), r);
     r->required = mp_get(schema, "required");
     r->format = structural_format(mp_str(mp_get(schema, "format")));
     r->unique_items = mp_bool(mp_get(schema, "uniqueItems"), false);

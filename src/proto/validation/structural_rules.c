@@ -1,6 +1,7 @@
 /* Restrictions beyond the type: bounds, patterns, choices, and items that must differ. */
 #include "base/map.h"
 #include "base/mem.h"
+#include "proto/codec/lookup.h"
 #include "proto/structural/regex.h"
 #include "proto/validation/structural_internal.h"
 
@@ -89,15 +90,18 @@ static void check_count(struct structural_walk *w, struct mp v, int64_t low, int
 static void check_map(struct structural_walk *w, const struct structural_rules *r, struct mp v)
 {
     check_count(w, v, r->min_properties, r->max_properties, "properties");
-    if (r->required.type != MP_ARRAY || !structural_spend(w, (uint64_t)r->required.count * v.count))
-        return;
+    if (r->required.type != MP_ARRAY || !r->required.count) return;
+    if (!structural_spend(w, (uint64_t)r->required.count + v.count)) return;
+    lookup_auto struct lookup fields = lookup_map(v);
     for (struct mp_iter it = mp_items(r->required); mp_iter_next(&it);)
-        if (mp_get_str(v, mp_str(it.value)).type == MP_END) report_required(w, mp_str(it.value));
+        if (lookup_find(&fields, mp_str(it.value)) == LOOKUP_NONE)
+            report_required(w, mp_str(it.value));
 }
 
 static void check_enum(struct structural_walk *w, const struct structural_rules *r, struct mp v)
 {
-    if (r->enum_values.type != MP_ARRAY || !structural_spend(w, r->enum_values.count)) return;
+    if (r->enum_values.type != MP_ARRAY || structural_enum_has_bytes(r, v)) return;
+    if (!structural_spend(w, r->enum_values.count)) return;
     for (struct mp_iter it = mp_items(r->enum_values); mp_iter_next(&it);)
         if (mp_same(it.value, v)) return;
     report_unsupported(w, v, r->enum_values);
@@ -135,8 +139,9 @@ static void put_item_key(const struct structural *s, struct mp item, struct buf 
 {
     uint32_t pairs = 0;
     size_t mark = mp_begin(out);
+    lookup_auto struct lookup fields = lookup_map(item);
     for (struct mp_iter it = mp_items(s->list_keys); mp_iter_next(&it);) {
-        struct mp v = mp_get_str(item, mp_str(it.value));
+        struct mp v = lookup_value(&fields, mp_str(it.value));
         if (v.type == MP_END) continue;
         mp_put_str(out, mp_str(it.value));
         mp_put(out, v);

@@ -387,22 +387,52 @@ static void the_nearest_of_several_schemas_is_reported(void **state)
         "\"x\"\n");
 }
 
-/* 4,000 required names, each searched among 4,000 fields. */
+static void put_names(struct buf *out, const char *after_each, int count)
+{
+    for (int i = 0; i < count; i++) buf_printf(out, "%s'k%d'%s", i ? "," : "", i, after_each);
+}
+
+/* Each of 4,000 items has to match 4,000 schemas. */
 static void the_work_of_a_schema_is_bounded(void **state)
 {
     (void)state;
     struct buf schema buf_auto = BUF_INIT, in buf_auto = BUF_INIT;
-    buf_puts(&schema, "{'type':'object','additionalProperties':true,'required':['k0'");
-    buf_puts(&in, "{'k0':1");
-    for (int i = 1; i < 4000; i++) {
-        buf_printf(&schema, ",'k%d'", i);
-        buf_printf(&in, ",'k%d':1", i);
-    }
-    buf_puts(&schema, "]}");
-    buf_puts(&in, "}");
+    buf_puts(&schema, "{'type':'array','items':{'type':'string','allOf':[{}");
+    for (int i = 1; i < 4000; i++) buf_puts(&schema, ",{}");
+    buf_puts(&schema, "]}}");
+    buf_puts(&in, "[");
+    put_names(&in, "", 4000);
+    buf_puts(&in, "]");
     assert_invalid(
         schema.data, in.data,
         "|FieldValueInvalid|Invalid value: the schema needs more checks than are allowed\n");
+}
+
+/* A search through all fields for each name would exceed the limit of work. */
+static void many_required_names_are_checked_within_the_limit(void **state)
+{
+    (void)state;
+    struct buf schema buf_auto = BUF_INIT, in buf_auto = BUF_INIT;
+    buf_puts(&schema, "{'type':'object','additionalProperties':true,'required':[");
+    put_names(&schema, "", 4001);
+    buf_puts(&schema, "]}");
+    buf_puts(&in, "{");
+    put_names(&in, ":1", 4000);
+    buf_puts(&in, "}");
+    assert_invalid(schema.data, in.data, "k4000|FieldValueRequired|Required value\n");
+}
+
+static void many_values_of_an_enum_are_checked_within_the_limit(void **state)
+{
+    (void)state;
+    struct buf schema buf_auto = BUF_INIT, in buf_auto = BUF_INIT;
+    buf_puts(&schema, "{'type':'array','items':{'enum':[{'a':1,'b':2},7,");
+    put_names(&schema, "", 4000);
+    buf_puts(&schema, "]}}");
+    buf_puts(&in, "[7,{'b':2,'a':1},"); /* The order of a map's keys does not count. */
+    put_names(&in, "", 4000);
+    buf_puts(&in, "]");
+    assert_invalid(schema.data, in.data, "");
 }
 
 int main(void)
@@ -425,6 +455,8 @@ int main(void)
         cmocka_unit_test(known_formats_are_checked),
         cmocka_unit_test(any_of_one_of_all_of_and_not),
         cmocka_unit_test(the_nearest_of_several_schemas_is_reported),
+        cmocka_unit_test(many_required_names_are_checked_within_the_limit),
+        cmocka_unit_test(many_values_of_an_enum_are_checked_within_the_limit),
         cmocka_unit_test(the_work_of_a_schema_is_bounded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,18 +1,22 @@
 /* Checks of x-kubernetes-list-type, -list-map-keys and -map-type, and of defaults. */
+#include "proto/codec/lookup.h"
 #include "proto/schema/field_path.h"
 #include "proto/validation/rules/rules_crd_schema.h"
 #include "proto/validation/structural_validate.h"
 
-static bool is_required(struct mp schema, struct str name)
+static bool has_repeated_names(struct mp names)
 {
-    for (struct mp_iter it = mp_items(mp_get(schema, "required")); mp_iter_next(&it);)
-        if (str_eq(mp_str(it.value), name)) return true;
+    lookup_auto struct lookup all = lookup_texts(names);
+    for (uint32_t i = 0; i < all.count; i++)
+        if (lookup_find(&all, all.items[i].key) != i) return true;
     return false;
 }
 
 static void check_map_keys(struct crd_schema_walk *w, struct mp schema, struct mp keys)
 {
-    struct mp items = mp_get(schema, "items"), properties = mp_get(items, "properties");
+    struct mp items = mp_get(schema, "items");
+    lookup_auto struct lookup properties = lookup_map(mp_get(items, "properties"));
+    lookup_auto struct lookup required = lookup_texts(mp_get(items, "required"));
     unsigned i = 0;
     if (keys.type != MP_ARRAY || !keys.count) {
         crd_schema_required(w, "x-kubernetes-list-map-keys",
@@ -22,20 +26,17 @@ static void check_map_keys(struct crd_schema_walk *w, struct mp schema, struct m
     if (!mp_is(mp_get(items, "type"), "object"))
         crd_schema_invalid(w, "items.type", mp_get(items, "type"),
                            "must be object if parent array's x-kubernetes-list-type is map");
-    bool repeated = false;
-    for (struct mp_iter a = mp_items(keys); mp_iter_next(&a);)
-        for (struct mp_iter b = a; mp_iter_next(&b);) repeated |= mp_same(a.value, b.value);
-    if (repeated)
+    if (has_repeated_names(keys))
         crd_schema_invalid(w, "x-kubernetes-list-map-keys", keys,
                            "must not contain duplicate entries");
     for (struct mp_iter it = mp_items(keys); mp_iter_next(&it); i++) {
         buf_auto struct buf field = BUF_INIT;
-        struct mp property = mp_get_str(properties, mp_str(it.value));
+        struct mp property = lookup_value(&properties, mp_str(it.value));
         if (property.type != MP_MAP) {
             buf_printf(&field, "x-kubernetes-list-map-keys[%u]", i);
             crd_schema_invalid(w, field.data, it.value,
                                "entries must all be names of item properties");
-        } else if (!is_required(items, mp_str(it.value)) &&
+        } else if (lookup_find(&required, mp_str(it.value)) == LOOKUP_NONE &&
                    mp_get(property, "default").type <= MP_NIL) {
             buf_printf(&field, "items.properties[%.*s].default", STR_ARGS(it.value.s));
             crd_schema_required(w, field.data,
