@@ -88,7 +88,7 @@ void discovery_group(struct request *r)
 {
     buf_auto struct buf json = BUF_INIT;
     struct discovery d;
-    discovery_gather(r->api->definitions, r->api->api_services, &d);
+    discovery_gather_group(r->api->definitions, r->api->api_services, r->route.group, &d);
     const struct discovery_group *g = discovery_find_group(&d, r->route.group);
     if (g) put_group(g, true, &json);
     discovery_free(&d);
@@ -102,7 +102,7 @@ void discovery_version(struct request *r)
 {
     buf_auto struct buf json = BUF_INIT;
     struct discovery d;
-    discovery_gather(r->api->definitions, r->api->api_services, &d);
+    discovery_gather_group(r->api->definitions, r->api->api_services, r->route.group, &d);
     discovery_put_resources(&d, r->route.group, r->route.version, &json);
     discovery_free(&d);
     reply_json(r, 200, &json);

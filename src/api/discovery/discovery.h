@@ -12,12 +12,12 @@ struct discovery_group {
     int priority;          /* among the groups */
     const char **versions; /* by preference */
     int *priorities;       /* of these */
-    unsigned count, cap;
+    unsigned count;
 };
 
 /* Everything that is served now. Refers to the definitions. */
 struct discovery {
-    const struct kind_version **all;
+    const struct kind_version **all; /* by group and version */
     size_t count;
     struct discovery_group *groups; /* by priority */
     size_t group_count;
@@ -25,9 +25,17 @@ struct discovery {
 };
 void discovery_gather(const struct definitions *definitions, const struct api_services *services,
                       struct discovery *out);
+/* Gathers only what one group serves. */
+void discovery_gather_group(const struct definitions *definitions,
+                            const struct api_services *services, struct str group,
+                            struct discovery *out);
 void discovery_free(struct discovery *d);
 /* NULL: there is none. */
 const struct discovery_group *discovery_find_group(const struct discovery *d, struct str name);
+
+/* Returns the part of `all` that has this group and version, and its length in *count. */
+const struct kind_version *const *discovery_find_kinds(const struct discovery *d, struct str group,
+                                                       struct str version, size_t *count);
 
 /* Appends the APIResourceList of one group and version. */
 void discovery_put_resources(const struct discovery *d, struct str group, struct str version,

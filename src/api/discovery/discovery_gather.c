@@ -4,47 +4,108 @@
 #include "actors/controllers/api_priorities.h"
 #include "base/mem.h"
 
-static size_t gather_size(const struct definitions *definitions)
+#include <stdlib.h>
+
+/* A kind in one of its versions, or an aggregated API. */
+struct offer {
+    const char *group, *version;
+    struct api_priority priority;
+    const struct kind_version *kind; /* NULL for an aggregated API */
+    size_t number; /* Built-in kinds come first, then custom ones, then aggregated APIs. */
+};
+
+struct offers {
+    struct str only_group; /* p is NULL for all groups. */
+    const struct api_services *services;
+    struct offer *items;
+    size_t count, cap;
+};
+
+/* --- collecting --- */
+
+static bool offers_want(const struct offers *o, const char *group)
 {
-    size_t n = 0;
-    for (unsigned i = 0; i < kind_builtin_count(); i++) n += kind_at(i)->version_count;
-    for (size_t i = 0; i < definitions_count(definitions); i++)
-        n += definitions_at(definitions, i)->version_count;
-    return n;
+    return !o->only_group.p || str_is(o->only_group, group);
+}
+
+static void offers_add(struct offers *o, struct offer offer)
+{
+    mem_grow(o->items, o->count, o->cap, 64);
+    offer.number = o->count;
+    o->items[o->count++] = offer;
+}
+
+static void offers_add_kind(struct offers *o, const struct kind_version *v)
+{
+    struct str group = str_of(v->group), version = str_of(v->version);
+    if (!offers_want(o, v->group) || api_services_find(o->services, group, version)) return;
+    struct api_priority priority = api_priority_of(group, version, v->kind->custom);
+    offers_add(o, (struct offer){v->group, v->version, priority, v, 0});
+}
+
+static void offers_collect(struct offers *o, const struct definitions *definitions)
+{
+    for (unsigned i = 0; i < kind_builtin_count(); i++)
+        for (unsigned v = 0; v < kind_at(i)->version_count; v++)
+            offers_add_kind(o, &kind_at(i)->versions[v]);
+    size_t i = o->only_group.p ? definitions_first_of_group(definitions, o->only_group) : 0;
+    for (; i < definitions_count(definitions); i++) {
+        const struct definition *custom = definitions_at(definitions, i);
+        if (!offers_want(o, custom->identity->group)) break;
+        for (unsigned v = 0; v < custom->version_count; v++)
+            if (custom->versions[v].is_served) offers_add_kind(o, &custom->versions[v].served);
+    }
+    for (i = 0; i < api_services_count(o->services); i++) {
+        const struct api_service *s = api_services_at(o->services, i);
+        struct api_priority priority = {s->group_priority, s->version_priority};
+        if (offers_want(o, s->group))
+            offers_add(o, (struct offer){s->group, s->version, priority, NULL, 0});
+    }
+}
+
+/* --- sorting --- */
+
+static bool is_built_in(const struct offer *o)
+{
+    return o->kind && !o->kind->kind->custom;
+}
+
+static int by_number(const struct offer *x, const struct offer *y)
+{
+    return (x->number > y->number) - (x->number < y->number);
+}
+
+static int by_group_and_version(const void *a, const void *b)
+{
+    const struct offer *x = a, *y = b;
+    int order = strcmp(x->group, y->group);
+    if (!order) order = strcmp(x->version, y->version);
+    return order ? order : by_number(x, y);
+}
+
+/* In this order, gather_version moves each version past built-in ones at most. */
+static int by_insertion_order(const void *a, const void *b)
+{
+    const struct offer *x = a, *y = b;
+    if (is_built_in(x) || is_built_in(y)) return by_number(x, y);
+    if (x->priority.version != y->priority.version)
+        return x->priority.version > y->priority.version ? -1 : 1;
+    int order = definition_version_compare(x->version, y->version);
+    return order ? order : by_number(x, y);
 }
 
 /* Clients use the first group that has the resource they look for, so the order matters. */
-static bool group_goes_before(int priority, const char *name, const struct discovery_group *other)
+static int by_priority(const void *a, const void *b)
 {
-    return priority != other->priority ? priority > other->priority : strcmp(name, other->name) < 0;
-}
-
-/* A group has the highest priority that any of its versions gives it. */
-static struct discovery_group *gather_group(struct discovery *d, const char *name, int priority)
-{
-    size_t at = d->group_count;
-    while (at > 0 && strcmp(d->groups[at - 1].name, name) != 0) at--; /* mostly the last one */
-    if (at && d->groups[at - 1].priority >= priority) return &d->groups[at - 1];
-    struct discovery_group g = at ? d->groups[at - 1] : (struct discovery_group){.name = name};
-    g.priority = priority;
-    for (at = at ? at - 1 : d->group_count++;
-         at > 0 && group_goes_before(priority, name, &d->groups[at - 1]); at--)
-        d->groups[at] = d->groups[at - 1];
-    d->groups[at] = g;
-    return &d->groups[at];
+    const struct discovery_group *x = a, *y = b;
+    if (x->priority != y->priority) return x->priority > y->priority ? -1 : 1;
+    return strcmp(x->name, y->name);
 }
 
 /* By priority; then in Kubernetes' order of version names, or for built-in ones as they come. */
 static void gather_version(struct discovery_group *g, const char *version, int priority,
                            bool built_in)
 {
-    for (unsigned i = 0; i < g->count; i++)
-        if (strcmp(g->versions[i], version) == 0) return;
-    if (g->count == g->cap) {
-        g->cap = g->cap ? 2 * g->cap : 4;
-        g->versions = mem_resize(g->versions, g->cap * sizeof *g->versions);
-        g->priorities = mem_resize(g->priorities, g->cap * sizeof *g->priorities);
-    }
     unsigned at = g->count++;
     for (; at > 0; at--) {
         int before = g->priorities[at - 1];
@@ -57,38 +118,58 @@ static void gather_version(struct discovery_group *g, const char *version, int p
     g->priorities[at] = priority;
 }
 
-static void gather_one(struct discovery *d, const struct kind_version *v)
+/* Makes a group from its offers, which are sorted by version, and overwrites them. A group has the highest
+ * priority that any offer gives it, and a version has that of its first offer. */
+static struct discovery_group gather_group(struct offer *offers, size_t count)
 {
-    struct str group = {v->group, strlen(v->group)}, version = {v->version, strlen(v->version)};
-    if (api_services_find(d->services, group, version)) return;
-    d->all[d->count++] = v;
-    struct api_priority p = api_priority_of(group, version, v->kind->custom);
-    gather_version(gather_group(d, v->group, p.group), v->version, p.version, !v->kind->custom);
+    struct discovery_group g = {.name = offers[0].group, .priority = offers[0].priority.group};
+    size_t distinct = 1;
+    for (size_t i = 1; i < count; i++) {
+        if (offers[i].priority.group > g.priority) g.priority = offers[i].priority.group;
+        if (strcmp(offers[i].version, offers[distinct - 1].version) != 0)
+            offers[distinct++] = offers[i];
+    }
+    qsort(offers, distinct, sizeof *offers, by_insertion_order);
+    g.versions = mem_alloc(distinct * sizeof *g.versions);
+    g.priorities = mem_alloc(distinct * sizeof *g.priorities);
+    for (size_t i = 0; i < distinct; i++)
+        gather_version(&g, offers[i].version, offers[i].priority.version, is_built_in(&offers[i]));
+    return g;
+}
+
+static void gather(const struct definitions *definitions, const struct api_services *services,
+                   struct str only_group, struct discovery *out)
+{
+    struct offers o = {.only_group = only_group, .services = services};
+    offers_collect(&o, definitions);
+    if (o.count) qsort(o.items, o.count, sizeof *o.items, by_group_and_version);
+    struct discovery d = {
+        .all = mem_alloc((o.count + 1) * sizeof(const struct kind_version *)),
+        .groups = mem_alloc((o.count + 1) * sizeof *d.groups),
+        .services = services,
+    };
+    for (size_t i = 0, first = 0; i < o.count; i++) {
+        if (o.items[i].kind) d.all[d.count++] = o.items[i].kind;
+        if (i + 1 < o.count && strcmp(o.items[i + 1].group, o.items[i].group) == 0) continue;
+        d.groups[d.group_count++] = gather_group(o.items + first, i + 1 - first);
+        first = i + 1;
+    }
+    qsort(d.groups, d.group_count, sizeof *d.groups, by_priority);
+    mem_free(o.items);
+    *out = d;
 }
 
 void discovery_gather(const struct definitions *definitions, const struct api_services *services,
                       struct discovery *out)
 {
-    size_t size = gather_size(definitions) + api_services_count(services);
-    struct discovery d = {
-        .all = mem_alloc((size + 1) * sizeof(const struct kind_version *)),
-        .groups = mem_alloc((size + 1) * sizeof *d.groups),
-        .services = services,
-    };
-    for (unsigned i = 0; i < kind_builtin_count(); i++)
-        for (unsigned v = 0; v < kind_at(i)->version_count; v++)
-            gather_one(&d, &kind_at(i)->versions[v]);
-    for (size_t i = 0; i < definitions_count(definitions); i++) {
-        const struct definition *custom = definitions_at(definitions, i);
-        for (unsigned v = 0; v < custom->version_count; v++)
-            if (custom->versions[v].is_served) gather_one(&d, &custom->versions[v].served);
-    }
-    for (size_t i = 0; i < api_services_count(services); i++) {
-        const struct api_service *s = api_services_at(services, i);
-        gather_version(gather_group(&d, s->group, s->group_priority), s->version,
-                       s->version_priority, false);
-    }
-    *out = d;
+    gather(definitions, services, (struct str){0}, out);
+}
+
+void discovery_gather_group(const struct definitions *definitions,
+                            const struct api_services *services, struct str group,
+                            struct discovery *out)
+{
+    gather(definitions, services, group.n ? group : STR(""), out);
 }
 
 void discovery_free(struct discovery *d)
@@ -106,4 +187,26 @@ const struct discovery_group *discovery_find_group(const struct discovery *d, st
     for (size_t i = 0; i < d->group_count; i++)
         if (str_is(name, d->groups[i].name)) return &d->groups[i];
     return NULL;
+}
+
+static int kind_compare(const struct kind_version *v, struct str group, struct str version)
+{
+    int order = str_cmp(str_of(v->group), group);
+    return order ? order : str_cmp(str_of(v->version), version);
+}
+
+const struct kind_version *const *discovery_find_kinds(const struct discovery *d, struct str group,
+                                                       struct str version, size_t *count)
+{
+    size_t low = 0, high = d->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (kind_compare(d->all[middle], group, version) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    while (high < d->count && kind_compare(d->all[high], group, version) == 0) high++;
+    *count = high - low;
+    return d->all + low;
 }

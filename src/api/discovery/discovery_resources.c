@@ -99,11 +99,6 @@ static void add_resource(struct record_list *resources, const struct kind *k)
     }
 }
 
-static bool is_in(const struct kind_version *v, struct str group, struct str version)
-{
-    return str_is(group, v->group) && str_is(version, v->version);
-}
-
 void discovery_put_resources(const struct discovery *d, struct str group, struct str version,
                              struct buf *json)
 {
@@ -115,8 +110,9 @@ void discovery_put_resources(const struct discovery *d, struct str group, struct
                              RECORD(FIELD_TEXT("name", "bindings"), FIELD_TEXT("singularName", ""),
                                     FIELD_BOOL("namespaced", true), FIELD_TEXT("kind", "Binding"),
                                     FIELD_ARRAY("verbs", FIELD_TEXT(NULL, "create"))));
-    for (size_t i = 0; i < d->count; i++)
-        if (is_in(d->all[i], group, version)) add_resource(&resources, d->all[i]->kind);
+    size_t count;
+    const struct kind_version *const *kinds = discovery_find_kinds(d, group, version, &count);
+    for (size_t i = 0; i < count; i++) add_resource(&resources, kinds[i]->kind);
     record_write_json(json, RECORD(FIELD_TEXT("kind", "APIResourceList"),
                                    FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("groupVersion", name),
                                    FIELD_LIST("resources", &resources)));
@@ -175,9 +171,10 @@ static void add_aggregated_version(struct record_list *versions, const struct di
         return;
     }
     record_list_auto struct record_list resources = {0};
-    for (size_t i = 0; i < d->count; i++)
-        if (is_in(d->all[i], str_of(group), str_of(version)))
-            add_aggregated_resource(&resources, d->all[i]);
+    size_t count;
+    const struct kind_version *const *kinds =
+        discovery_find_kinds(d, str_of(group), str_of(version), &count);
+    for (size_t i = 0; i < count; i++) add_aggregated_resource(&resources, kinds[i]);
     if (!group[0])
         record_list_add_json(&resources, RECORD(FIELD_TEXT("resource", "bindings"),
                                                 RESPONSE_KIND("", "v1", "Binding"),

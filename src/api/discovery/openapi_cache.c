@@ -1,20 +1,19 @@
 #include "api/discovery/openapi_cache.h"
 
+#include "base/map.h"
 #include "base/mem.h"
 
 #include <pthread.h>
 #include <xxhash.h>
 
 struct openapi_entry {
-    enum openapi_document which;
-    char *group, *version;
+    char *key;      /* the kind of document, the group and the version */
     uint64_t stamp; /* of the custom kinds in it */
     struct openapi_text *text;
 };
 
 struct openapi_cache {
-    struct openapi_entry *entries;
-    size_t count, cap;
+    struct map entries;
 };
 
 /* Documents without custom kinds are the same for every instance. */
@@ -45,12 +44,13 @@ struct openapi_cache *openapi_cache_new(void)
 void openapi_cache_free(struct openapi_cache *c)
 {
     if (!c) return;
-    for (size_t i = 0; i < c->count; i++) {
-        openapi_text_unref(c->entries[i].text);
-        mem_free(c->entries[i].group);
-        mem_free(c->entries[i].version);
+    struct openapi_entry *e;
+    for (size_t i = 0; (e = map_next(&c->entries, &i));) {
+        openapi_text_unref(e->text);
+        mem_free(e->key);
+        mem_free(e);
     }
-    mem_free(c->entries);
+    map_free(&c->entries);
     mem_free(c);
 }
 
@@ -75,18 +75,12 @@ static uint64_t cache_stamp(enum openapi_document which, struct str group, struc
 static struct openapi_entry *cache_entry(struct openapi_cache *c, enum openapi_document which,
                                          struct str group, struct str version)
 {
-    for (size_t i = 0; i < c->count; i++) {
-        struct openapi_entry *e = &c->entries[i];
-        if (e->which == which && str_is(group, e->group) && str_is(version, e->version)) return e;
-    }
-    if (c->count == c->cap) {
-        c->cap = c->cap * 2 + 8;
-        c->entries = mem_resize(c->entries, c->cap * sizeof *c->entries);
-    }
-    struct openapi_entry *e = &c->entries[c->count++];
-    *e = (struct openapi_entry){.which = which,
-                                .group = mem_strndup(group.p, group.n),
-                                .version = mem_strndup(version.p, version.n)};
+    mem_auto char *key = mem_printf("%d/%.*s/%.*s", which, STR_ARGS(group), STR_ARGS(version));
+    struct openapi_entry *e = map_get(&c->entries, key, strlen(key));
+    if (e) return e;
+    e = mem_new(struct openapi_entry);
+    e->key = mem_strdup(key);
+    map_put(&c->entries, e->key, strlen(key), e);
     return e;
 }
 

@@ -12,9 +12,6 @@ void openapi_send(struct request *r, struct openapi_text *text, const char *type
 extern const char openapi_revalidate[]; /* `caching` for documents that may change */
 
 bool openapi_check_method(struct request *r); /* GET or HEAD; else false, answered with 405 */
-/* The custom kinds that are served now, in memory of the exchange. Valid until control returns to
- * the loop. */
-void openapi_custom_kinds(struct request *r, struct openapi_custom_kinds *out);
 /* Does the media range accept JSON? */
 bool openapi_is_json(const struct media *m);
 

@@ -45,7 +45,9 @@ bool openapi_check_method(struct request *r)
     return false;
 }
 
-void openapi_custom_kinds(struct request *r, struct openapi_custom_kinds *out)
+/* The custom kinds that are served now, in memory of the exchange. Valid until control returns to
+ * the loop. */
+static void openapi_custom_kinds(struct request *r, struct openapi_custom_kinds *out)
 {
     const struct definitions *all = r->api->definitions;
     size_t size = 0, n = 0;

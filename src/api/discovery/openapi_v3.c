@@ -33,33 +33,47 @@ static bool group_version_parse(struct str path, struct group_version *out)
     return out->group.n ? str_is(root, "apis") : str_is(root, "api");
 }
 
-static bool group_version_is_served(struct request *r, const struct group_version *p)
+static bool group_version_is_served(const struct discovery *d, const struct group_version *p)
 {
-    struct discovery d;
     bool found = false;
-    discovery_gather(r->api->definitions, r->api->api_services, &d);
-    const struct discovery_group *g = discovery_find_group(&d, p->group);
+    const struct discovery_group *g = discovery_find_group(d, p->group);
     for (unsigned i = 0; g && i < g->count; i++) found |= str_is(p->version, g->versions[i]);
-    discovery_free(&d);
     return found;
 }
 
+static struct openapi_text *group_version_cached(struct request *r, const struct discovery *d,
+                                                 const struct group_version *p)
+{
+    size_t count, n = 0;
+    const struct kind_version *const *all = discovery_find_kinds(d, p->group, p->version, &count);
+    mem_auto struct openapi_kind *kinds = mem_alloc((count + 1) * sizeof *kinds);
+    mem_auto uint64_t *stamps = mem_alloc((count + 1) * sizeof *stamps);
+    for (size_t i = 0; i < count; i++) {
+        if (!all[i]->kind->custom) continue;
+        const struct definition_version *v = definition_of(all[i]->kind);
+        kinds[n] = (struct openapi_kind){all[i], v->list_kind, v->schema};
+        stamps[n++] = v->definition->revision;
+    }
+    struct openapi_custom_kinds customs = {.kinds = kinds, .stamps = stamps, .count = n};
+    return openapi_cache_get(r->api->openapi, OPENAPI_V3, p->group, p->version, &customs);
+}
+
 /* NULL: it is an aggregated API whose server has given none. */
-static struct openapi_text *group_version_text(struct request *r, const struct group_version *p,
-                                               const struct openapi_custom_kinds *customs)
+static struct openapi_text *group_version_text(struct request *r, const struct discovery *d,
+                                               const struct group_version *p)
 {
     const struct api_service *s = api_services_find(r->api->api_services, p->group, p->version);
     const struct buf *copy = s ? &s->copies[SERVICE_OPENAPI_V3].content : NULL;
     if (copy) return copy->len ? openapi_text_new(copy) : NULL;
-    return openapi_cache_get(r->api->openapi, OPENAPI_V3, p->group, p->version, customs);
+    return group_version_cached(r, d, p);
 }
 
-static void index_put(struct request *r, const struct group_version *p,
-                      const struct openapi_custom_kinds *customs, struct record_list *paths)
+static void index_put(struct request *r, const struct discovery *d, const struct group_version *p,
+                      struct record_list *paths)
 {
     buf_auto struct buf name = BUF_INIT;
     group_version_put(p, &name);
-    struct openapi_text *text = group_version_text(r, p, customs);
+    struct openapi_text *text = group_version_text(r, d, p);
     if (!text) return;
     mem_auto char *url = mem_printf("/openapi/v3/%s?hash=%s", name.data, text->hash);
     record_list_add_pair(paths, buf_str(&name), RECORD(FIELD_TEXT("serverRelativeURL", url)));
@@ -68,17 +82,15 @@ static void index_put(struct request *r, const struct group_version *p,
 
 void openapi_v3(struct request *r)
 {
-    struct openapi_custom_kinds customs;
     struct discovery d;
     buf_auto struct buf json = BUF_INIT;
     if (!openapi_check_method(r)) return;
-    openapi_custom_kinds(r, &customs);
     discovery_gather(r->api->definitions, r->api->api_services, &d);
     record_list_auto struct record_list paths = {0};
     for (size_t i = 0; i < d.group_count; i++)
         for (unsigned v = 0; v < d.groups[i].count; v++) {
             struct group_version p = {str_of(d.groups[i].name), str_of(d.groups[i].versions[v])};
-            index_put(r, &p, &customs, &paths);
+            index_put(r, &d, &p, &paths);
         }
     discovery_free(&d);
     record_write_json(&json, RECORD(FIELD_MAP("paths", FIELD_PAIRS(&paths))));
@@ -130,7 +142,7 @@ static bool v3_acceptable(struct str accept)
 
 void openapi_v3_document(struct request *r)
 {
-    struct openapi_custom_kinds customs;
+    struct discovery d;
     struct group_version place;
     if (!openapi_check_method(r)) return;
     if (!v3_acceptable(http_header(r->x, "Accept"))) {
@@ -139,12 +151,14 @@ void openapi_v3_document(struct request *r)
     }
     struct str rest = str_of(r->path);
     rest.p += strlen("/openapi/v3/"), rest.n -= strlen("/openapi/v3/");
-    if (!group_version_parse(rest, &place) || !group_version_is_served(r, &place)) {
+    if (!group_version_parse(rest, &place)) {
         reply_no_such_path(r);
         return;
     }
-    openapi_custom_kinds(r, &customs);
-    struct openapi_text *text = group_version_text(r, &place, &customs);
+    discovery_gather_group(r->api->definitions, r->api->api_services, place.group, &d);
+    struct openapi_text *text =
+        group_version_is_served(&d, &place) ? group_version_text(r, &d, &place) : NULL;
+    discovery_free(&d);
     if (text)
         group_version_reply(r, &place, text);
     else

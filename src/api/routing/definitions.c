@@ -133,6 +133,12 @@ struct definition *definitions_at(const struct definitions *d, size_t i)
     return d->all[i];
 }
 
+size_t definitions_first_of_group(const struct definitions *d, struct str group)
+{
+    bool found;
+    return d ? definitions_index(d, group, STR(""), &found) : 0;
+}
+
 const struct definition_version *definitions_find(const struct definitions *d, struct str group,
                                                   struct str version, struct str resource)
 {

@@ -26,6 +26,8 @@ void definitions_follow(struct definitions *d, const struct feed_batch *b);
 /* The served ones, sorted by group and resource. Borrowed: take a reference to keep one. */
 size_t definitions_count(const struct definitions *d);
 struct definition *definitions_at(const struct definitions *d, size_t i);
+/* The index of the group's first definition; if it has none, of whatever comes after it. */
+size_t definitions_first_of_group(const struct definitions *d, struct str group);
 /* `d` may be NULL for an empty table. NULL: there is no such kind, or not in this version. */
 const struct definition_version *definitions_find(const struct definitions *d, struct str group,
                                                   struct str version, struct str resource);

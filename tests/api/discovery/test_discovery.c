@@ -2,6 +2,8 @@
 #include "api/local_http.h"
 #include "api/server/api_internal.h"
 
+#define CRDS "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+
 static struct mp find(struct mp list, const char *key, const char *value)
 {
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
@@ -41,6 +43,52 @@ static void groups_are_sorted_by_priority(void **state)
     assert_text(mp_at(scaling, 2), "version", "v2beta1");
     struct mp core = request(*state, "GET", "/api/v1", NULL);
     assert_text(mp_at(mp_get(core, "resources"), 0), "name", "bindings");
+}
+
+static void define(struct local_cluster *c, const char *plural, const char *one, const char *other)
+{
+#define VERSION                                                                                    \
+    "{'name':'%s','served':true,'storage':%s,'schema':{'openAPIV3Schema':{'type':'object'}}}"
+    mem_auto char *json = mem_printf(
+        "{'metadata':{'name':'%s.example.com'},'spec':{'group':'example.com','scope':"
+        "'Cluster','names':{'plural':'%s','kind':'K%s'},'versions':[" VERSION "," VERSION "]}}",
+        plural, plural, plural, one, "true", other, "false");
+    for (char *p = json; (p = strchr(p, '\''));) *p = '"';
+    request(c, "POST", CRDS, json);
+    assert_int_equal(last_response->status, 201);
+    mem_auto char *path = mem_printf("/apis/example.com/%s/%s", one, plural);
+    mem_auto char *status = mem_printf(CRDS "/%s.example.com/status", plural);
+    request_patch(c, "merge-patch", status,
+                  "{\"status\":{\"conditions\":[{\"type\":\"Established\",\"status\":\"True\"}]}}");
+    request(c, "GET", path, NULL); /* This waits until the kind is served. */
+    assert_int_equal(last_response->status, 200);
+}
+
+static void assert_each(struct mp list, const char *key, const char *expected)
+{
+    buf_auto struct buf all = BUF_INIT;
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+        struct str text = mp_str(mp_get(it.value, key));
+        buf_printf(&all, "%s%.*s", all.len ? " " : "", STR_ARGS(text));
+    }
+    assert_true(all.len > 0);
+    assert_string_equal(all.data, expected);
+}
+
+static void the_versions_of_several_definitions_are_merged_and_sorted(void **state)
+{
+    static const char sorted[] = "v10 v2 v3beta1 v11alpha1 other";
+    define(*state, "cats", "other", "v2");
+    define(*state, "ants", "v2", "v11alpha1");
+    define(*state, "bees", "v3beta1", "v10");
+    struct mp groups = mp_get(request(*state, "GET", "/apis", NULL), "groups");
+    assert_each(mp_get(find(groups, "name", "example.com"), "versions"), "version", sorted);
+    assert_each(mp_get(request(*state, "GET", "/apis/example.com", NULL), "versions"), "version",
+                sorted);
+    assert_each(mp_get(request(*state, "GET", "/apis/example.com/v2", NULL), "resources"), "name",
+                "ants cats");
+    assert_each(mp_get(request(*state, "GET", "/apis/example.com/v10", NULL), "resources"), "name",
+                "bees");
 }
 
 static void preferred_versions_are_those_of_kubernetes_1_20(void **state)
@@ -272,6 +320,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(groups_and_versions_are_listed),
         TEST(groups_are_sorted_by_priority),
+        TEST(the_versions_of_several_definitions_are_merged_and_sorted),
         TEST(preferred_versions_are_those_of_kubernetes_1_20),
         TEST(resources_have_names_verbs_and_categories),
         TEST(storage_version_hashes_are_those_of_kubernetes),
