@@ -5,6 +5,7 @@
 #include "actors/controllers/api_priorities.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
+#include "actors/controllers/common/tally.h"
 #include "base/mem.h"
 #include "proto/aggregation/api_service.h"
 #include "proto/object/condition.h"
@@ -18,30 +19,26 @@ struct api_version { /* the parts of an APIService's name, "v1.apps" */
     bool custom;
 };
 
-static bool definition_serves(const struct object *crd, const struct api_version *v)
+struct apiservice_controller {
+    struct reconciler reconciler;
+    struct tally custom; /* counts the definitions that serve each "version.group" */
+};
+
+static struct tally *custom_versions(struct reconciler *r)
 {
-    struct mp versions = doc_path(crd->body, "spec.versions");
-    if (crd->deleted_s || !str_eq(mp_str(doc_path(crd->body, "spec.group")), v->group))
-        return false;
-    if (!status_condition_is_true(crd->status, "Established")) return false;
-    for (struct mp_iter it = mp_items(versions); mp_iter_next(&it);)
-        if (str_eq(mp_str(mp_get(it.value, "name")), v->version))
-            return mp_bool(mp_get(it.value, "served"), false);
-    return false;
+    return &container_of(r, struct apiservice_controller, reconciler)->custom;
 }
 
-/* Definitions are named "plural.group". */
-static bool is_name_in_group(struct str name, struct str group)
+static void count_definition(struct reconciler *r, const struct object *crd, int sign)
 {
-    return name.n > group.n && memcmp(name.p + name.n - group.n, group.p, group.n) == 0;
-}
-
-static bool is_custom(const struct reconciler *r, const struct api_version *v)
-{
-    for (struct actor *a = world_first(r->world, kind_crd, NULL); a; a = world_next(a, NULL))
-        if (is_name_in_group(object_name(a->object), v->group) && definition_serves(a->object, v))
-            return true;
-    return false;
+    if (!crd || crd->deleted_s || !status_condition_is_true(crd->status, "Established")) return;
+    struct str group = mp_str(doc_path(crd->body, "spec.group"));
+    for (struct mp_iter it = mp_items(doc_path(crd->body, "spec.versions")); mp_iter_next(&it);) {
+        if (!mp_bool(mp_get(it.value, "served"), false)) continue;
+        struct str version = mp_str(mp_get(it.value, "name"));
+        mem_auto char *name = mem_printf("%.*s.%.*s", STR_ARGS(version), STR_ARGS(group));
+        tally_add(custom_versions(r), str_of(name), sign);
+    }
 }
 
 /* The group of APIServices has none. */
@@ -61,14 +58,14 @@ static bool is_built_in(const struct api_version *v)
     return false;
 }
 
-static bool is_served(const struct reconciler *r, struct str name, struct api_version *out)
+static bool is_served(struct reconciler *r, struct str name, struct api_version *out)
 {
     struct str rest = name;
     *out = (struct api_version){0};
     str_split(&rest, '.', &out->version);
     out->group = rest.p ? rest : STR("");
     if (is_built_in(out)) return true;
-    out->custom = out->group.n && is_custom(r, out);
+    out->custom = out->group.n && tally_get(custom_versions(r), name);
     return out->custom;
 }
 
@@ -129,11 +126,25 @@ static void apiservice_changed(struct reconciler *r, const struct change *change
 {
     const struct object *any = change_object(change);
     if (any->id->kind == kind_crd) {
+        count_definition(r, change->before, -1);
+        count_definition(r, change->after, 1);
         add_definition(r, change->before, change->revision);
         add_definition(r, change->after, change->revision);
     } else if (any->id->kind == kind_apiservice) {
         work_queue_add(&r->queue, kind_apiservice, NULL, object_name(any), change->revision);
     }
+}
+
+static void apiservice_restored(struct reconciler *r)
+{
+    tally_clear(custom_versions(r));
+    for (struct actor *a = world_first(r->world, kind_crd, NULL); a; a = world_next(a, NULL))
+        count_definition(r, a->object, 1);
+}
+
+static void apiservice_free(struct reconciler *r)
+{
+    tally_clear(custom_versions(r));
 }
 
 static void apiservice_add_all(struct reconciler *r)
@@ -150,7 +161,10 @@ static void apiservice_add_all(struct reconciler *r)
 
 static const struct reconciler_type apiservice_type = {.name = "apiservices",
                                                        .user = "system:apiserver",
+                                                       .size = sizeof(struct apiservice_controller),
                                                        .items_per_turn = 200,
+                                                       .free = apiservice_free,
+                                                       .restored = apiservice_restored,
                                                        .changed = apiservice_changed,
                                                        .add_all = apiservice_add_all,
                                                        .reconcile = apiservice_reconcile};

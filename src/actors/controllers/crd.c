@@ -7,9 +7,59 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/crd_names.h"
+#include "base/mem.h"
 #include "proto/object/finalizers.h"
 
 enum { DEFINITIONS_PER_TURN = 1000, CHECK_AGAIN_MS = 100 };
+
+struct crd_controller {
+    struct reconciler reconciler;
+    struct crd_names names;
+    struct map group_changes; /* group -> struct group_change, while definitions are queued */
+};
+
+/* The last change of the accepted names in a group. It is the cause of what is written next about the
+ * definitions of that group that are already queued. */
+struct group_change {
+    uint64_t revision;
+    char group[];
+};
+
+static struct crd_controller *crd_controller_of(struct reconciler *r)
+{
+    return container_of(r, struct crd_controller, reconciler);
+}
+
+static struct crd_names *names_of(struct reconciler *r)
+{
+    return &crd_controller_of(r)->names;
+}
+
+static struct group_change *group_change_find(struct reconciler *r, const struct object *crd)
+{
+    struct str group = mp_str(doc_path(crd->body, "spec.group"));
+    return map_get(&crd_controller_of(r)->group_changes, group.p, group.n);
+}
+
+static void group_change_note(struct reconciler *r, const struct object *crd, uint64_t revision)
+{
+    struct group_change *g = group_change_find(r, crd);
+    if (!g) {
+        struct str group = mp_str(doc_path(crd->body, "spec.group"));
+        g = mem_alloc(sizeof *g + group.n);
+        if (group.n) memcpy(g->group, group.p, group.n);
+        map_put(&crd_controller_of(r)->group_changes, g->group, group.n, g);
+    }
+    g->revision = revision;
+}
+
+static void group_changes_clear(struct reconciler *r)
+{
+    struct map *all = &crd_controller_of(r)->group_changes;
+    struct group_change *g;
+    for (size_t i = 0; (g = map_next(all, &i));) mem_free(g);
+    map_free(all);
+}
 
 /* Deletes a part of the definition's objects; repeated until none is left. */
 static void delete_objects(struct reconciler *r, struct work_item *item, const struct object *crd,
@@ -36,7 +86,7 @@ static void delete_objects(struct reconciler *r, struct work_item *item, const s
 
 static void accept_names(struct reconciler *r, struct work_item *item, const struct object *crd)
 {
-    struct doc *status = crd_names_status(r->world, crd, controller_wall_s(r->system));
+    struct doc *status = crd_names_status(names_of(r), crd, controller_wall_s(r->system));
     if (doc_equal(status, status_doc(crd->status))) {
         doc_unref(status);
         return;
@@ -51,19 +101,12 @@ static void crd_reconcile(struct reconciler *r, struct work_item *item)
     const struct object *crd = world_get(r->world, kind_crd, NULL, work_item_name(item));
     const struct kind *kind = crd ? kind_by_key(object_name(crd)) : NULL;
     if (!kind || !kind->custom) return; /* gone; validation refuses definitions of other kinds */
+    const struct group_change *last = group_change_find(r, crd);
+    if (last && last->revision > item->cause) item->cause = last->revision;
     if (!crd->deleted_s)
         accept_names(r, item, crd);
     else if (body_has_finalizer(crd->body, CRD_FINALIZER))
         delete_objects(r, item, crd, kind);
-}
-
-/* Names of this definition may be free now for others of its group. */
-static void enqueue_group(struct reconciler *r, const struct object *crd, uint64_t revision)
-{
-    struct mp group = doc_path(crd->body, "spec.group");
-    for (struct actor *a = world_first(r->world, kind_crd, NULL); a; a = world_next(a, NULL))
-        if (str_eq(mp_str(doc_path(a->object->body, "spec.group")), mp_str(group)))
-            work_queue_add(&r->queue, kind_crd, NULL, actor_name(a), revision);
 }
 
 static bool same_names(const struct object *before, const struct object *after)
@@ -75,25 +118,48 @@ static bool same_names(const struct object *before, const struct object *after)
 static void crd_changed(struct reconciler *r, const struct change *change)
 {
     if (change_object(change)->id->kind != kind_crd) return;
+    if (!r->queue.items.count) group_changes_clear(r);
+    if (change->before && !same_names(change->before, change->after))
+        group_change_note(r, change->before, change->revision);
+    actor_list_auto struct actor_list affected = {0};
+    crd_names_changed(names_of(r), r->world, change->before, change->after, &affected);
     if (change->after)
         work_queue_add(&r->queue, kind_crd, NULL, object_name(change->after), change->revision);
-    if (change->before && !same_names(change->before, change->after))
-        enqueue_group(r, change->before, change->revision);
+    actor_list_sort(&affected);
+    for (size_t i = 0; i < affected.count; i++)
+        work_queue_add(&r->queue, kind_crd, NULL, actor_name(affected.items[i]), change->revision);
+}
+
+static void crd_restored(struct reconciler *r)
+{
+    crd_names_clear(names_of(r));
+    for (struct actor *a = world_first(r->world, kind_crd, NULL); a; a = world_next(a, NULL))
+        crd_names_changed(names_of(r), r->world, NULL, a->object, NULL);
+}
+
+static void crd_free(struct reconciler *r)
+{
+    group_changes_clear(r);
+    crd_names_clear(names_of(r));
 }
 
 static void crd_add_all(struct reconciler *r)
 {
+    group_changes_clear(r);
     work_queue_add_all(&r->queue, kind_crd);
 }
 
 static const struct reconciler_type crd_type = {
     .name = "crd",
     .user = "system:apiserver",
+    .size = sizeof(struct crd_controller),
     .items_per_turn = DEFINITIONS_PER_TURN,
     /* The garbage collector waits for the pods, and deletes nothing of a kind that is gone. */
     .takes_pods = true,
     .one_at_a_time = true,
+    .free = crd_free,
     .changed = crd_changed,
+    .restored = crd_restored,
     .add_all = crd_add_all,
     .reconcile = crd_reconcile,
 };

@@ -1,31 +1,95 @@
 #include "actors/controllers/crd_names.h"
 
+#include "base/arena.h"
+#include "proto/codec/lookup.h"
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
 
 #include <stdio.h>
 
+/* --- the index --- */
+
+/* Kinds and resources are separate sets of names. */
+static struct str name_key(struct buf *out, struct str group, struct str name, bool kind)
+{
+    buf_clear(out);
+    buf_printf(out, "%.*s/%c%.*s", STR_ARGS(group), kind ? 'K' : 'R', STR_ARGS(name));
+    return buf_str(out);
+}
+
+static void add_key(struct arena *memory, struct lookup *keys, struct str group, struct mp name,
+                    bool kind)
+{
+    buf_auto struct buf text = BUF_INIT;
+    if (!mp_str(name).n) return;
+    struct str key = name_key(&text, group, name.s, kind);
+    lookup_add(keys, (struct str){arena_text(memory, key), key.n}, name);
+}
+
+/* Returns the keys of all names in spec.names or status.acceptedNames. They live in the arena. */
+static struct lookup name_keys(struct arena *memory, const struct object *crd, bool accepted)
+{
+    static const struct {
+        const char *field;
+        bool kind;
+    } fields[] = {{"plural", false}, {"singular", false}, {"kind", true}, {"listKind", true}};
+    struct lookup keys = {0};
+    if (!crd) return keys;
+    struct str group = mp_str(doc_path(crd->body, "spec.group"));
+    struct mp names =
+        accepted ? status_path(crd->status, "acceptedNames") : doc_path(crd->body, "spec.names");
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
+        add_key(memory, &keys, group, mp_get(names, fields[i].field), fields[i].kind);
+    for (struct mp_iter it = mp_items(mp_get(names, "shortNames")); mp_iter_next(&it);)
+        add_key(memory, &keys, group, it.value, false);
+    return keys;
+}
+
+/* Adds or removes the keys that are not among `others`. */
+static void update_keys(struct crd_names *index, bool accepted, struct actor *a,
+                        const struct lookup *keys, const struct lookup *others, int sign,
+                        struct actor_list *affected)
+{
+    for (uint32_t i = 0; i < keys->count; i++) {
+        struct str key = keys->items[i].key;
+        if (lookup_find(others, key) != LOOKUP_NONE) continue;
+        bool changed =
+            actor_index_update(accepted ? &index->accepted : &index->wanted, key, a, sign);
+        if (changed && accepted && affected) actor_index_collect(&index->wanted, key, affected);
+    }
+}
+
+void crd_names_changed(struct crd_names *index, struct world *w, const struct object *before,
+                       const struct object *after, struct actor_list *affected)
+{
+    struct actor *a = actor_of(w, after ? after : before);
+    struct arena *memory = arena_new();
+    /* The wanted names come first, so that a removed definition is not among the affected ones. */
+    for (int accepted = 0; accepted < 2; accepted++) {
+        lookup_auto struct lookup old = name_keys(memory, before, accepted);
+        lookup_auto struct lookup new = name_keys(memory, after, accepted);
+        update_keys(index, accepted, a, &old, &new, -1, affected);
+        update_keys(index, accepted, a, &new, &old, 1, affected);
+    }
+    arena_free(memory);
+}
+
+void crd_names_clear(struct crd_names *index)
+{
+    actor_index_clear(&index->wanted);
+    actor_index_clear(&index->accepted);
+}
+
+/* --- one definition --- */
+
 struct naming {
-    struct world *world;
+    const struct crd_names *index;
     const struct object *crd;
     struct mp wanted, accepted; /* spec.names; status.acceptedNames */
     const char *reason;         /* of the last conflict, as in Kubernetes, or NULL */
     char message[320];
 };
-
-static bool is_resource_of(struct mp names, struct str name)
-{
-    return str_eq(mp_str(mp_get(names, "plural")), name) ||
-           str_eq(mp_str(mp_get(names, "singular")), name) ||
-           mp_list_has(mp_get(names, "shortNames"), name);
-}
-
-static bool is_kind_of(struct mp names, struct str name)
-{
-    return str_eq(mp_str(mp_get(names, "kind")), name) ||
-           str_eq(mp_str(mp_get(names, "listKind")), name);
-}
 
 static bool is_taken_by_builtin(struct str group, struct str name, bool kind)
 {
@@ -41,12 +105,11 @@ static bool is_taken_by_builtin(struct str group, struct str name, bool kind)
 static bool is_taken(const struct naming *n, struct str name, bool kind)
 {
     struct str group = mp_str(doc_path(n->crd->body, "spec.group"));
-    for (struct actor *a = world_first(n->world, kind_crd, NULL); a; a = world_next(a, NULL)) {
-        const struct object *o = a->object;
-        if (o == n->crd || !str_eq(mp_str(doc_path(o->body, "spec.group")), group)) continue;
-        struct mp names = status_path(o->status, "acceptedNames");
-        if (kind ? is_kind_of(names, name) : is_resource_of(names, name)) return true;
-    }
+    buf_auto struct buf key = BUF_INIT;
+    actor_list_auto struct actor_list holders = {0};
+    actor_index_collect(&n->index->accepted, name_key(&key, group, name, kind), &holders);
+    for (size_t i = 0; i < holders.count; i++)
+        if (holders.items[i]->object != n->crd) return true;
     return is_taken_by_builtin(group, name, kind);
 }
 
@@ -72,7 +135,7 @@ static struct mp choose_short_names(struct naming *n)
               accepted = mp_get(n->accepted, "shortNames");
     for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);) {
         struct str name = mp_str(it.value);
-        if (mp_list_has(accepted, name) || !is_taken(n, name, false)) continue;
+        if (!is_taken(n, name, false) || mp_list_has(accepted, name)) continue;
         conflict(n, "ShortNamesConflict", name);
         return accepted;
     }
@@ -95,9 +158,9 @@ static void put_names(struct naming *n, struct buf *out)
                              FIELD_COPY("categories", n->wanted)));
 }
 
-struct doc *crd_names_status(struct world *w, const struct object *crd, int64_t now_s)
+struct doc *crd_names_status(const struct crd_names *index, const struct object *crd, int64_t now_s)
 {
-    struct naming n = {.world = w,
+    struct naming n = {.index = index,
                        .crd = crd,
                        .wanted = doc_path(crd->body, "spec.names"),
                        .accepted = status_path(crd->status, "acceptedNames")};

@@ -83,6 +83,33 @@ static void a_name_belongs_to_the_first_definition(void **state)
     fixture_close(s);
 }
 
+static void a_new_leader_knows_the_names_and_passes_on_released_ones(void **state)
+{
+    (void)state;
+    char text[100];
+    struct fixture *s = fixture_open(&controller_times_default);
+    define(s, CRD("crons", "Cron", ",'shortNames':['c']"));
+    controllers_stop(s->controllers);
+    controllers_start(s->controllers);
+    define(s, CRD("dogs", "Dog", ",'shortNames':['c']"));
+    define(s, CRD("cats", "Cat", ",'shortNames':['c']"));
+    assert_string_equal(condition(s, "cats", "NamesAccepted", text), "False ShortNamesConflict");
+    /* Its own plural is no conflict. Of the two that wait, the first by name gets the short name. */
+    fixture_edit(s, kind_crd, "crons.example.com", "spec.names.shortNames", "['crons']");
+    fixture_advance(s, 500);
+    assert_string_equal(condition(s, "crons", "NamesAccepted", text), "True NoConflicts");
+    assert_string_equal(condition(s, "cats", "NamesAccepted", text), "True NoConflicts");
+    assert_string_equal(condition(s, "dogs", "NamesAccepted", text), "False ShortNamesConflict");
+    for (unsigned i = 0; i < 3; i++) {
+        assert_true(fixture_has(s, kind_apiservice, "v1.example.com"));
+        const char *const names[] = {"cats.example.com", "crons.example.com", "dogs.example.com"};
+        fixture_delete(s, kind_crd, names[i]);
+        fixture_advance(s, 500);
+    }
+    assert_false(fixture_has(s, kind_apiservice, "v1.example.com"));
+    fixture_close(s);
+}
+
 static void names_requested_at_the_same_moment_are_accepted_once(void **state)
 {
     (void)state;
@@ -288,6 +315,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_definition_is_established_when_its_names_are_free),
         cmocka_unit_test(a_name_belongs_to_the_first_definition),
+        cmocka_unit_test(a_new_leader_knows_the_names_and_passes_on_released_ones),
         cmocka_unit_test(names_requested_at_the_same_moment_are_accepted_once),
         cmocka_unit_test(objects_are_accepted_only_while_they_are_defined),
         cmocka_unit_test(a_definition_is_removed_after_its_objects),

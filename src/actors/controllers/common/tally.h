@@ -1,0 +1,17 @@
+/* Counts how often each key occurs, for indexes that only need to know whether some object has a key. */
+#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_TALLY_H
+#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_TALLY_H
+
+#include "base/map.h"
+#include "base/str.h"
+
+struct tally { /* A zeroed tally is empty. */
+    struct map counts;
+};
+
+/* Adds 1 or -1 to the count of the key, which is copied. */
+void tally_add(struct tally *t, struct str key, int sign);
+unsigned tally_get(const struct tally *t, struct str key);
+void tally_clear(struct tally *t);
+
+#endif
