@@ -73,6 +73,10 @@ enum { GATEWAY_PORTS = 65536 };
  * speaks TLS: add them in the order of their age. 80 and 443 are as Ingresses need them. */
 void gateway_ports_init(unsigned char ports[GATEWAY_PORTS]);
 void gateway_ports_add(unsigned char ports[GATEWAY_PORTS], struct mp gateway_spec);
+/* Frees a port that no Gateway names any more, unless Ingresses need it. */
+void gateway_ports_release(unsigned char ports[GATEWAY_PORTS], int64_t port);
+/* Returns PORT_UNUSED for a protocol that proxies do not speak. */
+enum gateway_protocol gateway_listener_protocol(struct mp listener);
 
 /* --- listeners --- */
 

@@ -7,7 +7,7 @@ void gateway_ports_init(unsigned char ports[GATEWAY_PORTS])
     ports[443] = PORT_HTTPS;
 }
 
-static enum gateway_protocol protocol_of(struct mp listener)
+enum gateway_protocol gateway_listener_protocol(struct mp listener)
 {
     struct mp protocol = mp_get(listener, "protocol");
     if (mp_is(protocol, "HTTP")) return PORT_HTTP;
@@ -19,8 +19,13 @@ void gateway_ports_add(unsigned char ports[GATEWAY_PORTS], struct mp gateway_spe
     for (struct mp_iter it = mp_items(mp_get(gateway_spec, "listeners")); mp_iter_next(&it);) {
         int64_t port = mp_i64(mp_get(it.value, "port"), 0);
         if (port > 0 && port < GATEWAY_PORTS && ports[port] == PORT_UNUSED)
-            ports[port] = (unsigned char)protocol_of(it.value);
+            ports[port] = (unsigned char)gateway_listener_protocol(it.value);
     }
+}
+
+void gateway_ports_release(unsigned char ports[GATEWAY_PORTS], int64_t port)
+{
+    if (port > 0 && port < GATEWAY_PORTS && port != 80 && port != 443) ports[port] = PORT_UNUSED;
 }
 
 struct gateway_fault gateway_check(struct mp spec)
@@ -47,7 +52,7 @@ struct gateway_fault gateway_check(struct mp spec)
 static struct gateway_fault check_accepted(const struct gateway_facts *f,
                                            const struct gateway_listener *l)
 {
-    enum gateway_protocol protocol = protocol_of(l->spec);
+    enum gateway_protocol protocol = gateway_listener_protocol(l->spec);
     struct mp tls = mp_get(l->spec, "tls");
     if (!protocol)
         return (struct gateway_fault){"UnsupportedProtocol",
@@ -92,7 +97,7 @@ static struct gateway_fault check_refs(const struct gateway_facts *f, struct str
     struct gateway_fault fault = {0};
     struct mp kinds = mp_path(l->spec, "allowedRoutes.kinds");
     struct mp certificates = mp_path(l->spec, "tls.certificateRefs");
-    bool known = protocol_of(l->spec) != PORT_UNUSED;
+    bool known = gateway_listener_protocol(l->spec) != PORT_UNUSED;
     l->takes_routes = known && !kinds.count;
     for (struct mp_iter it = mp_items(kinds); mp_iter_next(&it);) {
         struct mp group = mp_get(it.value, "group"), kind = mp_get(it.value, "kind");
@@ -137,7 +142,7 @@ unsigned gateway_listeners(const struct gateway_facts *f, struct str ns, struct 
             (struct gateway_listener){.name = mp_str(mp_get(it.value, "name")),
                                       .hostname = mp_str(mp_get(it.value, "hostname")),
                                       .port = port > 0 && port < GATEWAY_PORTS ? (uint16_t)port : 0,
-                                      .tls = protocol_of(it.value) == PORT_HTTPS,
+                                      .tls = gateway_listener_protocol(it.value) == PORT_HTTPS,
                                       .spec = it.value};
         l->accepted = check_accepted(f, l);
         l->refs = check_refs(f, ns, l);

@@ -197,11 +197,83 @@ static void routes_tell_of_more_matches_than_are_tried(void **state)
     fixture_close(s);
 }
 
+static unsigned pick(struct fixture *s, unsigned count)
+{
+    return (unsigned)(fixture_random64(s) % count);
+}
+
+static void put_random_gateway(struct fixture *s, struct buf *spec)
+{
+    static const char *const protocols[] = {"HTTP", "HTTP", "HTTP", "HTTP", "HTTPS", "TCP"};
+    static const char *const allowed[] = {"'Same'", "'All'",
+                                          "'Selector','selector':{'matchLabels':{'open':'1'}}"};
+    buf_printf(spec, "{'gatewayClassName':'%s',%s'listeners':[", pick(s, 8) ? "logship" : "other",
+               pick(s, 8) ? "" : "'tls':{'backend':{}},");
+    for (unsigned i = 0, count = 1 + pick(s, 2); i < count; i++) {
+        buf_printf(spec, "%s{'name':'l%u','port':%u,", i ? "," : "", i, 80 + pick(s, 5));
+        buf_printf(spec, "'protocol':'%s',", protocols[pick(s, 6)]);
+        buf_printf(spec, "'allowedRoutes':{'namespaces':{'from':%s}}}", allowed[pick(s, 3)]);
+    }
+    buf_puts(spec, "]}");
+}
+
+static void put_random_route(struct fixture *s, struct buf *spec)
+{
+    buf_puts(spec, "{'parentRefs':[");
+    for (unsigned i = 0, count = 1 + pick(s, 3); i < count; i++) {
+        buf_printf(spec, "%s{'namespace':'default','name':'o%u'", i ? "," : "", pick(s, 4));
+        buf_puts(spec, pick(s, 3) ? "}" : ",'sectionName':'l1'}");
+    }
+    buf_puts(spec, "]}");
+}
+
+static void change_at_random(struct fixture *s)
+{
+    bool route = pick(s, 3);
+    const struct kind *kind = gateway_kind(route ? GATEWAY_ROUTE : GATEWAY_GATEWAY);
+    mem_auto char *name = mem_printf("o%u", pick(s, route ? 8 : 4));
+    buf_auto struct buf spec = BUF_INIT;
+    (route ? put_random_route : put_random_gateway)(s, &spec);
+    mem_auto char *text =
+        mem_printf("{'metadata':{'name':'%s'},'spec':%s,'status':{}}", name, spec.data);
+    if (!pick(s, 8))
+        fixture_edit(s, kind_namespace, "default", "metadata.labels",
+                     pick(s, 2) ? "{'open':'1'}" : "{'open':'0'}");
+    else if (!fixture_has(s, kind, name))
+        fixture_create(s, kind, text);
+    else if (pick(s, 4))
+        assert_int_equal(fixture_edit(s, kind, name, "spec", spec.data).http, 200);
+    else
+        fixture_delete(s, kind, name);
+}
+
+/* A new leader counts routes and assigns ports from scratch, and must find nothing to correct. */
+static void statuses_after_random_changes_are_those_of_a_new_leader(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&fixture_times);
+    fixture_advance(s, 2000);
+    for (unsigned round = 0; round < 120; round++) {
+        for (unsigned i = 0, count = 1 + pick(s, 4); i < count; i++) {
+            change_at_random(s);
+            fixture_advance(s, 50);
+        }
+        uint64_t before = s->world->revision;
+        controllers_stop(s->controllers);
+        controllers_start(s->controllers);
+        fixture_advance(s, 50);
+        assert_true(world_changed(s->world, gateway_kind(GATEWAY_GATEWAY)) <= before);
+        assert_true(world_changed(s->world, gateway_kind(GATEWAY_ROUTE)) <= before);
+    }
+    fixture_close(s);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(routes_tell_of_more_matches_than_are_tried),
-                                       cmocka_unit_test(statuses_follow_the_cluster),
-                                       cmocka_unit_test(grants_get_no_status),
-                                       cmocka_unit_test(malformed_certificates_are_told)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(routes_tell_of_more_matches_than_are_tried),
+        cmocka_unit_test(statuses_follow_the_cluster), cmocka_unit_test(grants_get_no_status),
+        cmocka_unit_test(statuses_after_random_changes_are_those_of_a_new_leader),
+        cmocka_unit_test(malformed_certificates_are_told)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

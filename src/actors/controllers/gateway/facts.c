@@ -64,12 +64,16 @@ bool gateway_class_is_ours(const struct object *class)
     return class && mp_is(doc_path(class->body, "spec.controllerName"), GATEWAY_CONTROLLER);
 }
 
+bool gateway_is_ours(const struct gateway_controller *c, const struct object *gateway)
+{
+    struct world *w = c->reconciler.world;
+    struct str class = mp_str(doc_path(gateway->body, "spec.gatewayClassName"));
+    return class.n && gateway_class_is_ours(world_get(w, gateway_kind(GATEWAY_CLASS), NULL, class));
+}
+
 const struct object *gateway_served(const struct gateway_controller *c, istr ns, struct str name)
 {
     struct world *w = c->reconciler.world;
     const struct object *o = ns ? world_get(w, gateway_kind(GATEWAY_GATEWAY), ns, name) : NULL;
-    struct str class = o ? mp_str(doc_path(o->body, "spec.gatewayClassName")) : (struct str){0};
-    return class.n && gateway_class_is_ours(world_get(w, gateway_kind(GATEWAY_CLASS), NULL, class))
-               ? o
-               : NULL;
+    return o && gateway_is_ours(c, o) ? o : NULL;
 }

@@ -3,47 +3,18 @@
  * proxies follow them, too (node/network/ingress). */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/gateway/gateway_internal.h"
-#include "base/mem.h"
 #include "proto/object/object_fields.h"
 
 #define CLASS_NAME "logship"
 
 enum {
-    ROUTES_PER_MS = 100, /* counting the attached ones takes a part of the time only */
+    ROUTES_PER_MS = 100, /* with many routes, their Gateways' statuses are written less often */
     SWEEP_MS = 1000,     /* from a changed Service to the routes that may name it, at least */
 };
 
 static struct gateway_controller *controller_of(struct reconciler *r)
 {
     return container_of(r, struct gateway_controller, reconciler);
-}
-
-/* --- ports --- */
-
-static int by_age(const void *a, const void *b)
-{
-    const struct ident *x = (*(const struct object *const *)a)->id;
-    const struct ident *y = (*(const struct object *const *)b)->id;
-    int order = (x->created_s > y->created_s) - (x->created_s < y->created_s);
-    if (!order) order = strcmp(x->ns, y->ns);
-    return order ? order : strcmp(x->name, y->name);
-}
-
-static void read_ports(struct gateway_controller *c)
-{
-    struct world *w = c->reconciler.world;
-    const struct kind *kind = gateway_kind(GATEWAY_GATEWAY);
-    size_t count = 0;
-    const struct object **all = mem_alloc((world_count(w, kind) + 1) * sizeof(struct object *));
-    for (struct actor *a = world_first(w, kind, NULL); a; a = world_next(a, NULL))
-        if (gateway_served(c, a->object->id->ns, object_name(a->object)) &&
-            !gateway_check(doc_path(a->object->body, "spec")).reason)
-            all[count++] = a->object;
-    qsort(all, count, sizeof(struct object *), by_age);
-    gateway_ports_init(c->ports);
-    for (size_t i = 0; i < count; i++) gateway_ports_add(c->ports, doc_path(all[i]->body, "spec"));
-    mem_free(all);
-    c->ports_known = true;
 }
 
 /* --- reconciling --- */
@@ -84,7 +55,7 @@ static void gateway_reconcile(struct reconciler *r, struct work_item *item)
     enum gateway_kind kind = gateway_kind_of(item->kind);
     if (!o && kind == GATEWAY_CLASS && str_is(work_item_name(item), CLASS_NAME)) create_class(item);
     if (!o || o->deleted_s) return;
-    if (!c->ports_known) read_ports(c);
+    if (!c->ports_known) ports_read(c);
     if (kind == GATEWAY_CLASS) {
         if (gateway_class_is_ours(o)) gateway_class_status(o, now_s, &status);
     } else if (kind == GATEWAY_ROUTE) {
@@ -128,7 +99,8 @@ static void add_class(struct reconciler *r)
 
 static void add_parents(struct reconciler *r, const struct object *route, uint64_t cause)
 {
-    struct mp parents = route ? doc_path(route->body, "spec.parentRefs") : (struct mp){0};
+    if (!route) return;
+    struct mp parents = doc_path(route->body, "spec.parentRefs");
     for (struct mp_iter it = mp_items(parents); mp_iter_next(&it);) {
         struct mp other = mp_get(it.value, "namespace");
         istr ns = other.type == MP_STR ? istr_find(other.s) : route->id->ns;
@@ -136,6 +108,27 @@ static void add_parents(struct reconciler *r, const struct object *route, uint64
         if (gateway_served(controller_of(r), ns, name))
             work_queue_add(&r->queue, gateway_kind(GATEWAY_GATEWAY), ns, name, cause);
     }
+}
+
+static void add_route(struct reconciler *r, const struct actor *route)
+{
+    work_queue_add(&r->queue, route->kind, route->ns, actor_name(route), route->object->revision);
+}
+
+static void add_routes_of(struct reconciler *r, const struct object *gateway)
+{
+    actor_list_auto struct actor_list routes = {0};
+    attachments_routes(controller_of(r), gateway, &routes);
+    actor_list_sort(&routes);
+    for (size_t i = 0; i < routes.count; i++) add_route(r, routes.items[i]);
+}
+
+/* Listeners may allow routes by the labels of their namespace. */
+static void add_routes_in(struct reconciler *r, istr ns, uint64_t cause)
+{
+    struct actor *first = world_first(r->world, gateway_kind(GATEWAY_ROUTE), ns);
+    for (struct actor *a = first; a; a = world_next(a, ns)) add_parents(r, a->object, cause);
+    for (struct actor *a = first; a; a = world_next(a, ns)) add_route(r, a);
 }
 
 static bool same_body(const struct change *c)
@@ -153,6 +146,9 @@ static void own_kind_changed(struct reconciler *r, enum gateway_kind kind,
     if (kind == GATEWAY_ROUTE) {
         add_parents(r, change->before, change->revision);
         add_parents(r, change->after, change->revision);
+    } else if (kind == GATEWAY_GATEWAY) {
+        if (ports_follow(controller_of(r), change)) add_gateways(r);
+        add_routes_of(r, any);
     } else {
         controller_of(r)->ports_known = false;
         add_all(r);
@@ -165,14 +161,34 @@ static bool same_part(const struct change *c, const char *path)
            mp_same(doc_path(c->before->body, path), doc_path(c->after->body, path));
 }
 
+/* Returns the name of a namespace whose labels have changed, or NULL for any other change. */
+static istr relabeled_namespace(const struct change *c)
+{
+    const struct object *any = change_object(c);
+    if (any->id->kind != kind_namespace || same_part(c, "metadata.labels")) return NULL;
+    return istr_find(object_name(any));
+}
+
+static void follow_attachments(struct gateway_controller *c, enum gateway_kind kind,
+                               const struct change *change)
+{
+    if (same_body(change)) return;
+    if (kind == GATEWAY_GATEWAY) attachments_gateway_changed(c, change_object(change));
+    if (kind == GATEWAY_ROUTE && change->before) attachments_update(c, change->before, -1);
+    if (kind == GATEWAY_ROUTE && change->after) attachments_update(c, change->after, 1);
+}
+
 static void gateway_changed(struct reconciler *r, const struct change *change)
 {
     struct gateway_controller *c = controller_of(r);
     const struct kind *kind = change_object(change)->id->kind;
     enum gateway_kind own = gateway_kind_of(kind);
     bool moved = kind == kind_node && proxy_nodes_follow(&c->proxies, change);
+    istr relabeled = relabeled_namespace(change);
     if (kind == kind_secret && !change->after) certificate_forget(c, &change->before->id->uid);
     if (own == GATEWAY_ROUTE) path_matches_follow(c, change);
+    if (own < GATEWAY_KINDS) follow_attachments(c, own, change);
+    if (relabeled) attachments_namespace_changed(c, relabeled);
     if (!system_leads(r->system)) return; /* a new leader looks at everything */
     if (own < GATEWAY_KINDS) {
         own_kind_changed(r, own, change);
@@ -182,8 +198,8 @@ static void gateway_changed(struct reconciler *r, const struct change *change)
         c->backends_changed |= !same_part(change, "spec.ports") || !same_part(change, "spec.type");
     } else if (kind == kind_secret) {
         if (secret_is_for_tls(change_object(change)) && !same_body(change)) add_gateways(r);
-    } else if (kind == kind_namespace) {
-        if (!same_part(change, "metadata.labels")) add_all(r);
+    } else if (relabeled) {
+        add_routes_in(r, relabeled, change->revision);
     } else if (kind == kind_crd) {
         add_class(r);
     }
@@ -204,6 +220,8 @@ static void gateway_restored(struct reconciler *r)
     proxy_nodes_restore(&controller_of(r)->proxies, r->world);
     certificates_forget(controller_of(r));
     path_matches_restore(controller_of(r));
+    attachments_restore(controller_of(r));
+    controller_of(r)->ports_known = false;
 }
 
 static void gateway_add_all(struct reconciler *r)
@@ -224,6 +242,8 @@ static void gateway_free(struct reconciler *r)
     proxy_nodes_free(&controller_of(r)->proxies);
     certificates_forget(controller_of(r));
     path_matches_free(controller_of(r));
+    attachments_free(controller_of(r));
+    tally_clear(&controller_of(r)->port_claims);
 }
 
 static const struct reconciler_type gateway_type = {

@@ -4,33 +4,15 @@
 
 struct gateway_summary {
     struct gateway_listener listeners[GATEWAY_LISTENERS_MAX];
-    uint32_t routes[GATEWAY_LISTENERS_MAX]; /* attached ones */
+    const uint32_t *routes; /* attached ones */
     unsigned count, good, served;
 };
 
 /* --- listeners --- */
 
-static void count_route(const struct gateway_controller *c, const struct object *gateway,
-                        const struct object *route, struct gateway_summary *s)
-{
-    struct str ns = istr_str(route->id->ns), gateway_ns = istr_str(gateway->id->ns);
-    struct mp spec = doc_path(route->body, "spec");
-    uint64_t attached = 0;
-    for (struct mp_iter it = mp_items(mp_get(spec, "parentRefs")); mp_iter_next(&it);) {
-        struct gateway_fault why;
-        if (parent_is(it.value, ns, gateway_ns, object_name(gateway)))
-            attached |= gateway_attach(&c->facts, gateway_ns, s->listeners, s->count, ns, spec,
-                                       it.value, &why);
-    }
-    if (!attached || route_check(spec).reason) return;
-    for (unsigned i = 0; i < s->count; i++) s->routes[i] += attached >> i & 1;
-}
-
-static struct gateway_summary *summarize(const struct gateway_controller *c,
-                                         const struct object *gateway)
+static struct gateway_summary *summarize(struct gateway_controller *c, const struct object *gateway)
 {
     struct gateway_summary *s = mem_new(struct gateway_summary);
-    const struct kind *routes = gateway_kind(GATEWAY_ROUTE);
     s->count = gateway_listeners(&c->facts, istr_str(gateway->id->ns),
                                  doc_path(gateway->body, "spec"), s->listeners);
     for (unsigned i = 0; i < s->count; i++) {
@@ -38,9 +20,7 @@ static struct gateway_summary *summarize(const struct gateway_controller *c,
         s->good += !l->accepted.reason && !l->conflict.reason;
         s->served += listener_is_served(l);
     }
-    for (struct actor *a = world_first(c->reconciler.world, routes, NULL); a;
-         a = world_next(a, NULL))
-        count_route(c, gateway, a->object, s);
+    s->routes = attachments_count(c, gateway, s->listeners, s->count);
     return s;
 }
 
@@ -149,7 +129,7 @@ static void add_conditions(struct gateway_conditions *c, const struct gateway_su
     conditions_add(c, "Programmed", "Programmed", &programmed);
 }
 
-void gateway_status(const struct gateway_controller *c, const struct object *gateway, int64_t now_s,
+void gateway_status(struct gateway_controller *c, const struct object *gateway, int64_t now_s,
                     struct buf *out)
 {
     uint32_t count = 0;

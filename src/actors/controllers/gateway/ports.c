@@ -1,0 +1,78 @@
+/* Keeps the protocol of each port of the proxies, which the oldest Gateway on that port decides. While all
+ * listeners on a port ask for the same, their age does not matter, and a changed Gateway affects no other. */
+#include "actors/controllers/gateway/gateway_internal.h"
+#include "base/mem.h"
+
+/* The kinds of claims are the values of enum gateway_protocol. PORT_UNUSED stands for a listener that does
+ * not get the port: its protocol is unknown, or its Gateway is refused. */
+enum { CLAIM_KINDS = PORT_HTTPS + 1 };
+
+static int by_age(const void *a, const void *b)
+{
+    const struct ident *x = (*(const struct object *const *)a)->id;
+    const struct ident *y = (*(const struct object *const *)b)->id;
+    int order = (x->created_s > y->created_s) - (x->created_s < y->created_s);
+    if (!order) order = strcmp(x->ns, y->ns);
+    return order ? order : strcmp(x->name, y->name);
+}
+
+static struct str claim_key(int64_t key[2], int64_t port, unsigned kind)
+{
+    key[0] = port;
+    key[1] = kind;
+    return (struct str){(const char *)key, 2 * sizeof *key};
+}
+
+static unsigned count_claim_kinds(const struct gateway_controller *c, int64_t port)
+{
+    int64_t key[2];
+    unsigned kinds = 0;
+    for (unsigned kind = 0; kind < CLAIM_KINDS; kind++)
+        kinds += tally_get(&c->port_claims, claim_key(key, port, kind)) > 0;
+    return kinds;
+}
+
+/* Adds the Gateway's listeners (sign 1) or removes them (-1). Returns true if one of them shares its port
+ * with a claim of another kind. Then the table is right only if Gateways are added in the order of age. */
+static bool claim_ports(struct gateway_controller *c, const struct object *gateway, int sign)
+{
+    int64_t key[2];
+    struct mp spec = doc_path(gateway->body, "spec");
+    if (!gateway_is_ours(c, gateway)) return false;
+    bool refused = gateway_check(spec).reason, contested = false;
+    for (struct mp_iter it = mp_items(mp_get(spec, "listeners")); mp_iter_next(&it);) {
+        int64_t port = mp_i64(mp_get(it.value, "port"), 0);
+        unsigned kind = refused ? PORT_UNUSED : gateway_listener_protocol(it.value);
+        contested |= count_claim_kinds(c, port) > 1;
+        tally_add(&c->port_claims, claim_key(key, port, kind), sign);
+        unsigned kinds = count_claim_kinds(c, port);
+        contested |= kinds > 1;
+        if (!kinds) gateway_ports_release(c->ports, port);
+    }
+    if (sign > 0 && !refused) gateway_ports_add(c->ports, spec);
+    return contested;
+}
+
+void ports_read(struct gateway_controller *c)
+{
+    struct world *w = c->reconciler.world;
+    const struct kind *kind = gateway_kind(GATEWAY_GATEWAY);
+    size_t count = 0;
+    const struct object **all = mem_alloc((world_count(w, kind) + 1) * sizeof(struct object *));
+    for (struct actor *a = world_first(w, kind, NULL); a; a = world_next(a, NULL))
+        all[count++] = a->object;
+    qsort(all, count, sizeof(struct object *), by_age);
+    gateway_ports_init(c->ports);
+    tally_clear(&c->port_claims);
+    for (size_t i = 0; i < count; i++) claim_ports(c, all[i], 1);
+    mem_free(all);
+    c->ports_known = true;
+}
+
+bool ports_follow(struct gateway_controller *c, const struct change *change)
+{
+    if (c->ports_known && change->before && claim_ports(c, change->before, -1))
+        c->ports_known = false;
+    if (c->ports_known && change->after && claim_ports(c, change->after, 1)) c->ports_known = false;
+    return !c->ports_known;
+}
