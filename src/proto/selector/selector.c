@@ -110,10 +110,11 @@ bool selector_matches(const struct selector *s, struct mp labels)
     return true;
 }
 
-bool selector_required_label(const struct selector *s, struct str *key, struct str *value)
+bool selector_next_required_label(const struct selector *s, size_t *at, struct str *key,
+                                  struct str *value)
 {
-    for (size_t i = 0; s && i < s->count; i++) {
-        const struct requirement *r = &s->items[i];
+    while (s && *at < s->count) {
+        const struct requirement *r = &s->items[(*at)++];
         bool one = r->op == OP_EQUALS || r->op == OP_DOUBLE_EQUALS || r->op == OP_IN;
         if (!one || r->count != 1) continue;
         *key = r->key;
@@ -121,6 +122,12 @@ bool selector_required_label(const struct selector *s, struct str *key, struct s
         return true;
     }
     return false;
+}
+
+bool selector_required_label(const struct selector *s, struct str *key, struct str *value)
+{
+    size_t at = 0;
+    return selector_next_required_label(s, &at, key, value);
 }
 
 static void requirement_format(const struct requirement *r, struct buf *out)

@@ -23,6 +23,9 @@ bool selector_matches(const struct selector *s, struct mp labels);
  * none. With it, selectors can be indexed and found by the labels of an object. The slices live as
  * long as the selector. */
 bool selector_required_label(const struct selector *s, struct str *key, struct str *value);
+/* Iterates over all such labels. *at begins at 0. */
+bool selector_next_required_label(const struct selector *s, size_t *at, struct str *key,
+                                  struct str *value);
 void selector_format(const struct selector *s,
                      struct buf *out); /* appends the text, sorted by key */
 

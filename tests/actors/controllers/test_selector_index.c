@@ -46,10 +46,33 @@ static void selectors_are_found_by_the_labels_they_require(void **state)
     doc_unref(labels);
 }
 
+static void a_label_that_all_selectors_share_does_not_find_them_all(void **state)
+{
+    enum { COUNT = 200 };
+    (void)state;
+    struct selector_index index = {0};
+    struct finder f[COUNT] = {0};
+    for (unsigned i = 0; i < COUNT; i++) {
+        mem_auto char *text = mem_printf("component=server,instance=i%u", i);
+        assert_int_equal(selector_parse(str_of(text), &f[i].selector, NULL), 0);
+        selector_index_put(&index, istr_of("here"), f[i].selector, &f[i].entry);
+    }
+    struct doc *labels = fixture_doc("{'component':'server','instance':'i150'}");
+    selector_index_each(&index, istr_of("here"), doc_root(labels), found, NULL);
+    for (unsigned i = 0; i < COUNT; i++) {
+        assert_int_equal(f[i].found, i < SELECTOR_INDEX_GROUP_FULL || i == 150);
+        selector_index_remove(&index, &f[i].entry);
+        selector_free(f[i].selector);
+    }
+    assert_int_equal(index.groups.count, 0);
+    doc_unref(labels);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(selectors_are_found_by_the_labels_they_require),
+        cmocka_unit_test(a_label_that_all_selectors_share_does_not_find_them_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,7 @@
 
 struct selector_index_group { /* entries that require the same label in the same namespace */
     struct list entries;
-    uint32_t key_len;
+    uint32_t count, key_len;
     char key[]; /* the namespace's address; then nothing, or the label's key, NUL and its value */
 };
 
@@ -38,21 +38,37 @@ void selector_index_remove(struct selector_index *index, struct selector_index_e
     if (!g) return;
     entry->group = NULL;
     list_remove(&entry->link);
-    if (!list_empty(&g->entries)) return;
+    if (--g->count) return;
     map_del(&index->groups, g->key, g->key_len);
     mem_free(g);
     if (!index->groups.count) map_free(&index->groups);
 }
 
+/* Returns the key of the first required label whose group is not full, or else of the smallest group. */
+static struct str group_choose(const struct selector_index *index, istr ns,
+                               const struct selector *selector, struct buf *b)
+{
+    struct str key, value, best_key = {0}, best_value = {0};
+    uint32_t fewest = UINT32_MAX;
+    size_t at = 0;
+    while (fewest >= SELECTOR_INDEX_GROUP_FULL &&
+           selector_next_required_label(selector, &at, &key, &value)) {
+        struct str text = group_key(b, ns, key, value);
+        const struct selector_index_group *g = map_get(&index->groups, text.p, text.n);
+        uint32_t count = g ? g->count : 0;
+        if (count < fewest) fewest = count, best_key = key, best_value = value;
+    }
+    return group_key(b, ns, best_key, best_value);
+}
+
 void selector_index_put(struct selector_index *index, istr ns, const struct selector *selector,
                         struct selector_index_entry *entry)
 {
-    struct str key = {0}, value = {0};
     buf_auto struct buf b = BUF_INIT;
     selector_index_remove(index, entry);
     if (!selector) return;
-    if (!selector_required_label(selector, &key, &value)) key.n = 0;
-    entry->group = group_find_or_make(index, group_key(&b, ns, key, value));
+    entry->group = group_find_or_make(index, group_choose(index, ns, selector, &b));
+    entry->group->count++;
     list_init(&entry->link);
     list_push(&entry->group->entries, &entry->link);
 }

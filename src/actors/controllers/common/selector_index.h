@@ -12,6 +12,10 @@
 #include "proto/object/object.h"
 #include "proto/selector/selector.h"
 
+/* Many selectors may share a label such as tier=web. Once this many are filed under it, further ones are
+ * filed under another label that they require. */
+enum { SELECTOR_INDEX_GROUP_FULL = 32 };
+
 struct selector_index { /* zero: empty; removing the last entry frees its memory */
     struct map groups;
 };
