@@ -109,18 +109,32 @@ static void pod_changed(struct scheduler *s, const struct object *before, struct
     s->helped |= did;
 }
 
+static void pod_renew_guards(void *ctx, struct object *pod)
+{
+    struct scheduler *s = ctx;
+    if (!pod_counts(pod)) return;
+    struct resident like = pod_resident(s, pod);
+    preemption_guard(&s->preemption, pod->node, &like, pod->id->ns, object_labels(pod));
+}
+
+/* Renews the guards of the pods that this version of a budget selects. Returns true if that covered the
+ * whole namespace. */
+static bool budget_renew_guards(struct scheduler *s, const struct object *budget)
+{
+    struct selector *selector = NULL;
+    struct mp given = doc_path(budget->body, "spec.selector");
+    if (given.type != MP_MAP || selector_from_doc(given, &selector, NULL)) selector = NULL;
+    bool all = pod_finder_each(&s->finder, budget->id->ns, selector, pod_renew_guards, s);
+    selector_free(selector);
+    return all;
+}
+
 static void budget_changed(struct scheduler *s, const struct object *before,
                            const struct object *after)
 {
-    istr ns = (after ? after : before)->id->ns;
     if (!preemption_budget_changed(&s->preemption, before, after)) return;
-    for (struct actor *a = world_first(system_world(s->system), kind_pod, ns); a;
-         a = world_next(a, ns)) {
-        if (!pod_counts(a->object) || !world_has_told(system_world(s->system), &s->subscriber, a))
-            continue;
-        struct resident like = pod_resident(s, a->object);
-        preemption_guard(&s->preemption, a->object->node, &like, ns, object_labels(a->object));
-    }
+    bool all = before && budget_renew_guards(s, before);
+    if (after && !all) budget_renew_guards(s, after);
 }
 
 static void scheduler_changed(struct subscriber *sub, const struct change *c)
@@ -130,6 +144,7 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
     if (kind == kind_pod) {
         if (!c->before) pod_uids_add(&s->uids, system_world(s->system), c->after);
         if (!c->before) at_once_created(s, c->after);
+        pod_finder_changed(&s->finder, c->before, c->after);
         pod_changed(s, c->before, c->after);
         if (!c->after) pod_uids_remove(&s->uids, c->before);
     } else if (kind == kind_node) {
@@ -160,6 +175,7 @@ static void scheduler_forget(struct scheduler *s)
     at_once_forget(s);
     queue_clear(&s->queue);
     pod_uids_clear(&s->uids);
+    pod_finder_clear(&s->finder);
     preemption_clear(&s->preemption);
     placer_clear(&s->placer);
 }
@@ -202,6 +218,7 @@ struct scheduler *scheduler_start(struct system *system, enum scoring_strategy s
     s->placer.strategy = strategy;
     preemption_init(&s->preemption, &s->placer);
     queue_init(&s->queue);
+    pod_finder_init(&s->finder, system_world(system), &s->subscriber);
     at_once_start(s);
     s->subscriber = (struct subscriber){.name = "scheduler",
                                         .changed = scheduler_changed,

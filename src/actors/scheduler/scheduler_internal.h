@@ -4,6 +4,7 @@
 #ifndef LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_INTERNAL_H
 #define LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_INTERNAL_H
 
+#include "actors/controllers/common/pod_finder.h"
 #include "actors/controllers/common/recorder.h"
 #include "actors/scheduler/pods/pod_uids.h"
 #include "actors/scheduler/pods/queue.h"
@@ -43,6 +44,7 @@ struct scheduler {
     struct preemption preemption;
     struct queue queue;
     struct pod_uids uids;
+    struct pod_finder finder; /* finds the pods of a disruption budget */
     struct at_once at_once;
     bool helped;                /* something changed that may make room for blocked groups */
     uint64_t woken_ms;          /* when they were last tried again */

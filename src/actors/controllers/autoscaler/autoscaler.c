@@ -14,6 +14,7 @@ static void autoscaler_init(struct reconciler *r, const struct controller_times 
     struct autoscaler *c = autoscaler_of(r);
     c->kind = kind_by_key(STR("horizontalpodautoscalers.autoscaling"));
     c->recorder = recorder_new(r->system, "horizontal-pod-autoscaler", r->queue.user);
+    pod_finder_init(&c->finder, r->world, &r->subscriber);
     c->sync_ms = times->autoscaler_sync_ms;
 }
 

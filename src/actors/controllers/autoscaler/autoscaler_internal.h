@@ -19,6 +19,7 @@
 #include "actors/controllers/autoscaler/replica_count.h"
 #include "actors/controllers/autoscaler/scale_target.h"
 #include "actors/controllers/autoscaler/scaling_rules.h"
+#include "actors/controllers/common/pod_finder.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
 #include "actors/controllers/common/selector_index.h"
@@ -32,6 +33,7 @@ struct autoscaler {
     unsigned calls;                  /* of metrics APIs, under way */
     struct map scalers;              /* uid -> struct scaler */
     struct selector_index selectors; /* of the scalers' pods */
+    struct pod_finder finder;
 };
 
 /* What a metrics API has said of one metric of the spec. */

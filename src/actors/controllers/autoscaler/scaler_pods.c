@@ -48,6 +48,7 @@ void scaler_remove(struct autoscaler *c, const struct uid *uid)
 
 void scalers_clear(struct autoscaler *c)
 {
+    pod_finder_clear(&c->finder);
     struct scaler *s;
     for (size_t i = 0; (s = map_next(&c->scalers, &i));) scaler_free(c, s);
     map_free(&c->scalers);
@@ -75,12 +76,16 @@ static bool scaler_take_selector(struct autoscaler *c, struct scaler *s, struct 
     return true;
 }
 
+static void on_pod_found(void *ctx, struct object *pod)
+{
+    struct scaler *s = ctx;
+    if (selector_matches(s->selector, object_labels(pod))) scaler_put_pod(s, pod);
+}
+
 void scaler_select(struct autoscaler *c, struct scaler *s, struct selector *selector)
 {
-    struct world *w = c->reconciler.world;
-    if (!scaler_take_selector(c, s, selector) || !selector) return;
-    for (struct actor *a = world_first(w, kind_pod, s->id->ns); a; a = world_next(a, s->id->ns))
-        if (selector_matches(selector, object_labels(a->object))) scaler_put_pod(s, a->object);
+    if (scaler_take_selector(c, s, selector) && selector)
+        pod_finder_each(&c->finder, s->id->ns, selector, on_pod_found, s);
 }
 
 void scalers_rebuild(struct autoscaler *c)
@@ -123,6 +128,7 @@ static void on_pod_match(void *ctx, struct selector_index_entry *entry)
 
 void scalers_pod_changed(struct autoscaler *c, const struct object *before, struct object *after)
 {
+    pod_finder_changed(&c->finder, before, after);
     struct pod_change change = {before, after};
     selector_index_each_changed(&c->selectors, before, after, on_pod_match, &change);
 }

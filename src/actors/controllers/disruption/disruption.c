@@ -49,6 +49,7 @@ static void disruption_init(struct reconciler *r, const struct controller_times 
     struct disruption *c = disruption_of(r);
     r->queue.pause_ms = times->status_every_ms;
     c->kind_budget = kind_by_key(STR("poddisruptionbudgets.policy"));
+    pod_finder_init(&c->finder, r->world, &r->subscriber);
     c->recorder = recorder_new(r->system, "controllermanager", r->queue.user);
 }
 

@@ -82,6 +82,7 @@ void disruption_pod_changed(struct disruption *c, const struct object *before, s
                             uint64_t revision)
 {
     struct pod_change change = {&(after ? after : before)->id->uid, after, revision};
+    pod_finder_changed(&c->finder, before, after);
     selector_index_each_changed(&c->index, before, after, on_pod_match, &change);
 }
 
@@ -118,15 +119,24 @@ static void budget_read_selector(struct budget *b)
     selector_index_put(&c->index, b->ns, b->selector, &b->entry);
 }
 
+struct budget_change {
+    struct budget *budget;
+    uint64_t revision;
+};
+
+static void on_pod_found(void *ctx, struct object *pod)
+{
+    const struct budget_change *change = ctx;
+    if (selector_matches(change->budget->selector, object_labels(pod)))
+        budget_pod_changed(change->budget, &pod->id->uid, pod, change->revision);
+}
+
 static void budget_find_pods(struct budget *b, uint64_t revision)
 {
-    struct disruption *c = b->controller;
+    struct budget_change change = {b, revision};
     budget_clear_pods(b);
-    for (struct actor *a = world_first(c->reconciler.world, kind_pod, b->ns); a && b->selector;
-         a = world_next(a, b->ns))
-        if (world_has_told(c->reconciler.world, &c->reconciler.subscriber, a) &&
-            selector_matches(b->selector, object_labels(a->object)))
-            budget_pod_changed(b, &a->object->id->uid, a->object, revision);
+    if (b->selector)
+        pod_finder_each(&b->controller->finder, b->ns, b->selector, on_pod_found, &change);
 }
 
 struct budget *budget_add(struct disruption *c, struct object *o)
@@ -179,4 +189,5 @@ void disruption_clear(struct disruption *c)
     struct budget *b;
     for (size_t i = 0; (b = map_next(&c->budgets, &i));) budget_remove(b);
     map_free(&c->budgets);
+    pod_finder_clear(&c->finder);
 }

@@ -6,6 +6,7 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_DISRUPTION_DISRUPTION_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_DISRUPTION_DISRUPTION_INTERNAL_H
 
+#include "actors/controllers/common/pod_finder.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
 #include "actors/controllers/common/selector_index.h"
@@ -32,6 +33,7 @@ struct disruption {
     const struct kind *kind_budget;
     struct map budgets; /* uid -> struct budget */
     struct selector_index index;
+    struct pod_finder finder;
     struct recorder *recorder;
 };
 

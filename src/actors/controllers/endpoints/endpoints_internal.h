@@ -5,6 +5,7 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_ENDPOINTS_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_ENDPOINTS_INTERNAL_H
 
+#include "actors/controllers/common/pod_finder.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/selector_index.h"
 #include "actors/controllers/endpoints/slices.h"
@@ -39,6 +40,7 @@ struct endpoints_controller {
     istr slices_user;    /* Kubernetes has two controllers for this */
     struct map services; /* uid -> struct service */
     struct selector_index index;
+    struct pod_finder finder;
     struct list orphans;
     int64_t change_ms; /* the log's time of the change that is being handled, else 0 */
 };

@@ -70,6 +70,7 @@ void services_pod_changed(struct endpoints_controller *c, const struct object *b
                           struct object *after, uint64_t revision)
 {
     struct pod_change change = {before, after, revision};
+    pod_finder_changed(&c->finder, before, after);
     selector_index_each_changed(&c->index, before, after, on_match, &change);
 }
 
@@ -94,14 +95,16 @@ static void service_read_selector(struct service *s)
     selector_index_put(&c->index, s->ns, s->selector, &s->entry);
 }
 
+static void on_pod_found(void *ctx, struct object *pod)
+{
+    struct service *s = ctx;
+    if (pod_serves(pod) && selector_matches(s->selector, object_labels(pod)))
+        map_put(&s->pods, &pod->id->uid, sizeof pod->id->uid, pod);
+}
+
 static void service_find_pods(struct service *s)
 {
-    struct endpoints_controller *c = s->controller;
-    for (struct actor *a = world_first(c->reconciler.world, kind_pod, s->ns); a && s->selector;
-         a = world_next(a, s->ns))
-        if (world_has_told(c->reconciler.world, &c->reconciler.subscriber, a) &&
-            pod_serves(a->object) && selector_matches(s->selector, object_labels(a->object)))
-            map_put(&s->pods, &a->object->id->uid, sizeof(struct uid), a->object);
+    if (s->selector) pod_finder_each(&s->controller->finder, s->ns, s->selector, on_pod_found, s);
 }
 
 bool service_is_headless(const struct object *service)
@@ -164,11 +167,13 @@ void services_clear(struct endpoints_controller *c)
     struct service *s;
     for (size_t i = 0; (s = map_next(&c->services, &i));) service_remove(s);
     map_free(&c->services);
+    pod_finder_clear(&c->finder);
 }
 
 void services_restore(struct endpoints_controller *c)
 {
     services_clear(c);
+    pod_finder_init(&c->finder, c->reconciler.world, &c->reconciler.subscriber);
     for (struct actor *a = world_first(c->reconciler.world, kind_service, NULL); a;
          a = world_next(a, NULL))
         if (service_has_selector(a->object)) service_add(c, a->object);

@@ -372,6 +372,30 @@ static void budgets_are_kept_if_they_can_be(void **state)
     sched_close(&p);
 }
 
+/* With this many pods and budgets, the scheduler finds a budget's pods by an index of labels. The audit
+ * compares the guards of each pod with all budgets. */
+static void budgets_guard_their_pods_in_a_large_namespace(void **state)
+{
+    (void)state;
+    struct sched_fixture p = open_with_classes();
+    const struct kind *budgets = kind_by_key(STR("poddisruptionbudgets.policy"));
+    sched_create_node(&p, "n1", SMALL, NULL, NULL);
+    for (unsigned i = 0; i < POD_FINDER_MANY_PODS + 12; i++) {
+        mem_auto char *pod = mem_printf("{'metadata':{'name':'p%u','labels':{'app':'a%u'}},'spec':"
+                                        "{'nodeName':'n1','containers':[{'name':'c'}]}}",
+                                        i, i);
+        mem_auto char *budget = mem_printf("{'metadata':{'name':'b%u'},'spec':{'minAvailable':1,"
+                                           "'selector':{'matchLabels':{'app':'a%u'}}}}",
+                                           i, i);
+        fixture_create(p.fixture, kind_pod, pod);
+        fixture_create(p.fixture, budgets, budget);
+    }
+    fixture_edit(p.fixture, budgets, "b1", "spec.selector.matchLabels.app", "'a2'");
+    fixture_delete(p.fixture, budgets, "b3");
+    sched_advance(&p, 10);
+    sched_close(&p);
+}
+
 /* The second pod comes before the budget's status tells of the first victim. */
 static void a_budget_is_not_spent_twice(void **state)
 {
@@ -452,6 +476,7 @@ int main(void)
         cmocka_unit_test(a_deleted_preemptor_leaves_no_trace),
         cmocka_unit_test(pods_that_keep_others_away_go),
         cmocka_unit_test(budgets_are_kept_if_they_can_be),
+        cmocka_unit_test(budgets_guard_their_pods_in_a_large_namespace),
         cmocka_unit_test(a_budget_is_not_spent_twice),
         cmocka_unit_test(many_pods_preempt_at_once),
     };
