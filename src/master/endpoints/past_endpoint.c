@@ -23,6 +23,7 @@
 #include <stdatomic.h>
 
 enum {
+    STORED_MS = 1000, /* a master whose disk is stuck still answers, from what it has */
     QUESTION_MS = 8000,
     LATE_MS = 8000,     /* for what was found until then */
     SECRETS_MAX = 4096, /* bytes of names in an Event */
@@ -313,6 +314,7 @@ static int asking_find(struct asking *a, struct past_log *log)
 {
     enum { TRIES = 3 };
     int rc = 0;
+    past_log_await_stored(log, STORED_MS);
     for (int i = 0; i < TRIES; i++) {
         buf_clear(&a->question.json);
         rc = past_log_refresh(log, &a->question.err);

@@ -39,6 +39,10 @@ struct past_log {
     const atomic_bool *left;
 };
 
+/* Waits until the entries that this master knows to be committed are also on its own disk, but no longer than
+ * `limit_ms`. A quorum of the others can commit a write first, and its client may ask about it at once. */
+void past_log_await_stored(struct past_log *log, unsigned limit_ms);
+
 /* Finds where the log begins and ends now. */
 int past_log_refresh(struct past_log *log, struct error *err);
 
