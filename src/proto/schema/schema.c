@@ -6,6 +6,7 @@
 #include "proto/schema/schema_tables.h"
 
 #include <assert.h>
+#include <pthread.h>
 #include <stdlib.h>
 
 const struct kind *kind_pod, *kind_node, *kind_namespace, *kind_replicaset, *kind_rc, *kind_secret,
@@ -127,7 +128,7 @@ const struct field *type_field(const struct type *type, struct str name)
     return bsearch(&name, type->fields, type->field_count, sizeof *type->fields, order_field);
 }
 
-void schema_init(void)
+static void schema_init_once(void)
 {
     static const struct {
         const struct kind **slot;
@@ -179,4 +180,10 @@ void schema_init(void)
         *named[i].slot = kind_by_key(str_of(named[i].key));
         assert(*named[i].slot);
     }
+}
+
+void schema_init(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT; /* Other threads may already read the kinds. */
+    pthread_once(&once, schema_init_once);
 }
