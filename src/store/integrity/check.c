@@ -197,6 +197,7 @@ int store_probe_run(struct store *s, const char *name, probe_fn *fn, const void 
     int pipes[2], status = 0;
     if (s->no_fork) return fn(s, ctx, out, err);
     if (pipe2(pipes, O_CLOEXEC)) return error_set(err, E_IO, "cannot make a pipe");
+    fflush(stdout); /* ThreadSanitizer's _exit would print the child's copy of the buffer. */
     pid_t child = fork();
     if (child == 0) probe_child(s, fn, ctx, out, pipes[1]);
     close(pipes[1]);

@@ -12,9 +12,12 @@ static struct sigaction earlier_actions[COUNT_OF(guarded_signals)];
 
 static void guard_on_signal(int number, siginfo_t *info, void *context)
 {
-    (void)context;
     bool is_fault = info->si_code > 0; /* Otherwise a process has sent the signal. */
-    if (is_fault && guard_exit) siglongjmp(*guard_exit, 1);
+    if (is_fault && guard_exit) {
+        /* ThreadSanitizer blocks signals in a handler despite SA_NODEFER, and the jump would leave them blocked. */
+        pthread_sigmask(SIG_SETMASK, &((const ucontext_t *)context)->uc_sigmask, NULL);
+        siglongjmp(*guard_exit, 1);
+    }
     sigaction(number, &earlier_actions[number == SIGBUS], NULL);
     /* After a fault the instruction runs again, so the earlier handler gets the true address. */
     if (!is_fault) raise(number);
