@@ -10,6 +10,7 @@
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
 #include "proto/record/record.h"
+#include "skip_all.h"
 #include "source_tree.h"
 
 #include <arpa/inet.h>
@@ -276,7 +277,7 @@ static void assert_leftovers(const char *run, bool some)
 {
     static const char script[] =
         "grep -asl \"$0\" /proc/[0-9]*/cmdline; grep \"$0\" /proc/self/mountinfo; "
-        "iptables -t nat -S | grep -e " BRIDGE " -e HOSTPORT; ls -d /sys/class/net/" BRIDGE
+        "iptables -t nat -S | grep -e " BRIDGE " -e HOSTPORT; ip link show " BRIDGE
         " 2>/dev/null; find /sys/fs/cgroup -name '*" UID "*'; "
         "ls /var/lib/cni/results | grep " BRIDGE "; true";
     struct buf buf_auto out = BUF_INIT;
@@ -375,8 +376,9 @@ int main(void)
         cmocka_unit_test(images_are_pulled_with_secrets),
         cmocka_unit_test(pods_outlive_containerd_until_it_is_stopped),
     };
-    if (geteuid() != 0) return print_message("skipped: real containers need root\n"), 0;
+    if (geteuid() != 0) return skip_all(tests, COUNT_OF(tests), "real containers need root");
     if (shell("command -v containerd ctr umoci busybox iptables >/dev/null") < 0)
-        return print_message("skipped: containerd, umoci, busybox or iptables is missing\n"), 0;
+        return skip_all(tests, COUNT_OF(tests),
+                        "containerd, umoci, busybox or iptables is missing");
     return cmocka_run_group_tests(tests, node_open, node_close);
 }

@@ -4,6 +4,7 @@
 
 #include "proto/node/usage.h"
 #include "proto/object/condition.h"
+#include "skip_all.h"
 
 static bool first_pod_finished(struct scene *s)
 {
@@ -379,8 +380,6 @@ static void pod_whose_host_port_is_in_use_is_refused(void **state)
 
 int main(void)
 {
-    int rc = scene_environment_open();
-    if (rc) return rc == SCENE_SKIP ? 0 : 1;
     const struct CMUnitTest tests[] = {
         SCENE_TEST(two_containers_share_localhost_and_a_volume),
         SCENE_TEST(failed_container_is_restarted_and_then_backs_off),
@@ -396,6 +395,9 @@ int main(void)
         SCENE_TEST(heartbeats_say_what_containers_use),
         SCENE_TEST(wipe_removes_what_a_stopped_node_left),
     };
+    int opened = scene_environment_open();
+    if (opened == SCENE_SKIP) return skip_all(tests, COUNT_OF(tests), "real containers cannot run");
+    if (opened) return 1;
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     scene_environment_close();
     return failed;

@@ -196,12 +196,12 @@ __attribute__((unused)) static uint64_t scratch_size(const char *path)
     return (uint64_t)st.st_size;
 }
 
-/* A seed from LOGSHIP_SEED, or one that is printed so that the run can be repeated. */
+/* The seed that the variable SEED gives, or a fixed one. */
 __attribute__((unused)) static uint64_t scratch_seed(void)
 {
-    const char *given = getenv("LOGSHIP_SEED");
+    const char *given = getenv("SEED");
     uint64_t seed = given ? strtoull(given, NULL, 10) : 20260118;
-    print_message("seed %" PRIu64 " (LOGSHIP_SEED)\n", seed);
+    print_message("seed %" PRIu64 " (SEED)\n", seed);
     return seed ? seed : 1;
 }
 

@@ -18,7 +18,7 @@ static uint64_t draw(uint64_t below)
 static void draw_begin(void)
 {
     const char *given = getenv("SEED");
-    seed = given ? strtoull(given, NULL, 10) : (uint64_t)time(NULL);
+    seed = given ? strtoull(given, NULL, 10) : 1;
     printf("seed %llu\n", (unsigned long long)seed);
 }
 

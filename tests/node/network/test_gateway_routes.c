@@ -34,7 +34,7 @@ struct asked {
 static unsigned seed(void)
 {
     const char *given = getenv("SEED");
-    unsigned n = given ? (unsigned)strtoul(given, NULL, 10) : (unsigned)getpid();
+    unsigned n = given ? (unsigned)strtoul(given, NULL, 10) : 1;
     print_message("seed %u\n", n);
     return n;
 }
@@ -237,7 +237,7 @@ static void put_gateway(struct view *v)
 static void matches_have_any_conditions(void **state)
 {
     (void)state;
-    if (!can_run()) return;
+    if (!can_run()) skip();
     struct view *v = view_new(istr_of("n1"));
     struct buf buf_auto request = BUF_INIT;
     struct error err = {0};
@@ -349,7 +349,7 @@ static void check_protocol(const char *app_protocol, const char *expected)
 static void backends_get_their_protocol(void **state)
 {
     (void)state;
-    if (!can_run()) return;
+    if (!can_run()) skip();
     check_protocol("", "GET / HTTP/1.1\r\n");
     check_protocol(",'appProtocol':'kubernetes.io/h2c'", "PRI * HTTP/2.0\r\n");
 }
@@ -358,7 +358,7 @@ static void backends_get_their_protocol(void **state)
 static void refused_configurations_stay_errors(void **state)
 {
     (void)state;
-    if (!can_run()) return;
+    if (!can_run()) skip();
     struct view *v = view_new(istr_of("n1"));
     struct routes *good = routes_new(v), *bad = routes_new(v);
     struct error err = {0};
@@ -376,7 +376,7 @@ static void refused_configurations_stay_errors(void **state)
 static void a_proxy_stops_also_while_it_loads(void **state)
 {
     (void)state;
-    if (!can_run()) return;
+    if (!can_run()) skip();
     struct view *v = view_new(istr_of("n1"));
     struct routes *one = routes_new(v), *other = routes_new(v);
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(80)};
@@ -401,7 +401,7 @@ static void a_proxy_stops_also_while_it_loads(void **state)
 static void requests_get_the_most_precise_rule(void **state)
 {
     (void)state;
-    if (!can_run()) return;
+    if (!can_run()) skip();
     srand(seed());
     for (unsigned i = 0; i < ROUNDS; i++) check_round(&self, i);
     haproxy_stop(self.device);

@@ -178,7 +178,7 @@ static void haproxy_finds_the_service_of_a_request(void **state)
     mem_auto char *program = exec_find("haproxy");
     if (geteuid() || !program) {
         print_message("skipped: needs root and haproxy\n");
-        return;
+        skip();
     }
     static const struct network_self self = {.ips = {{4, {127, 0, 77, 1}}}, .device = "lstest"};
     struct backend a = {listen_on("127.0.77.2"), 'a'}, b = {listen_on("127.0.77.3"), 'b'};
@@ -262,7 +262,7 @@ static void all_is_looked_at_again_whatever_changes(void **state)
     mem_auto char *program = exec_find("haproxy");
     if (geteuid() || !program) {
         print_message("skipped: needs root and haproxy\n");
-        return;
+        skip();
     }
     enum { CHANGE_MS = 50, LIMIT_MS = 15 * 1000 };
     static const struct network_self self = {.ips = {{4, {127, 0, 77, 9}}},
@@ -309,7 +309,7 @@ static void the_network_does_not_wait_for_a_dead_haproxy(void **state)
     (void)state;
     if (geteuid()) {
         print_message("skipped: needs root\n");
-        return;
+        skip();
     }
     static const char dir[] = "/run/logship/lsteststop-ingress",
                       pid[] = "/run/logship/lsteststop-ingress/pid";

@@ -128,13 +128,20 @@ static void nft_hold(char **path)
     setenv("PATH", changed, 1);
 }
 
-static void nft_release(char *path)
+static void nft_release(void)
+{
+    mem_auto char *go = mem_printf("%s/go", dir);
+    assert_int_equal(files_replace(go, "", 0, 0644, false, NULL), 0);
+}
+
+/* The network must have stopped, because its threads read PATH. */
+static void nft_restore(char *path)
 {
     mem_auto char *program = mem_printf("%s/nft", dir), *go = mem_printf("%s/go", dir);
     setenv("PATH", path, 1);
     mem_free(path);
-    assert_int_equal(files_replace(go, "", 0, 0644, false, NULL), 0);
     unlink(program);
+    unlink(go);
 }
 
 /* The masters are away: there is only what an earlier agent had written down. Names are resolved while
@@ -167,7 +174,7 @@ static void a_node_serves_the_network_without_masters(void **state)
     char text[IP_TEXT];
     ip_text(resolve(&m, "10.244.1.1", "web.shop.svc.cluster.local"), text);
     assert_string_equal(text, "10.96.0.9");
-    nft_release(path);
+    nft_release();
     for (unsigned tries = 0; client < 0 && tries < 600; tries++) {
         client = client_open(&m, POD_B, SOCK_STREAM, text, 80);
         if (client < 0) poll(NULL, 0, 100); /* the rules are being written */
@@ -196,8 +203,7 @@ static void a_node_serves_the_network_without_masters(void **state)
     close(client);
     close(server);
     node_api_free(options.api);
-    mem_auto char *go = mem_printf("%s/go", dir);
-    unlink(go);
+    nft_restore(path);
     machine_close(&m);
 }
 

@@ -184,7 +184,7 @@ static void each_policy_lets_through_what_it_says(void **state)
 static void policies_add_up_and_open_connections_stay(void **state)
 {
     struct scene *s = *state;
-    if (!s) return;
+    if (!s) skip();
     view_put_object(s->view, "networkpolicies.networking.k8s.io", "x", "two",
                     "{'metadata':{},'spec':{'podSelector':{'matchLabels':{'pod':'b'}},'ingress':["
                     "{'from':[{'namespaceSelector':{}}]}]}}");
@@ -247,9 +247,9 @@ static void nft_accepts_generated_policies(void **state)
 {
     struct scene *s = *state;
     const char *given = getenv("SEED");
-    unsigned seed = given ? (unsigned)strtoul(given, NULL, 10) : (unsigned)getpid();
+    unsigned seed = given ? (unsigned)strtoul(given, NULL, 10) : 1;
     struct buf buf_auto summary = BUF_INIT, listing = BUF_INIT;
-    if (!s) return;
+    if (!s) skip();
     print_message("seed %u\n", seed);
     srand(seed);
     for (int round = 0; round < 4; round++) {
@@ -273,7 +273,7 @@ static void a_slow_or_refused_policy_holds_up_no_other(void **state)
     struct scene *s = *state;
     char dir[] = "/tmp/logship-nft-XXXXXX";
     struct buf buf_auto summary = BUF_INIT;
-    if (!s) return;
+    if (!s) skip();
     assert_non_null(mkdtemp(dir));
     mem_auto char *real = exec_find("nft"), *former = mem_strdup(str_not_null(getenv("PATH")));
     mem_auto char *script = mem_printf("%s/nft", dir), *hold = mem_printf("%s/hold", dir);

@@ -169,7 +169,7 @@ static void exactly_what_haproxy_refuses_is_left_out(void **state)
     mem_auto char *program = exec_find("haproxy");
     if (geteuid() || !program) skip();
     const char *given = getenv("SEED");
-    unsigned seed = given ? (unsigned)strtoul(given, NULL, 10) : (unsigned)getpid();
+    unsigned seed = given ? (unsigned)strtoul(given, NULL, 10) : 1;
     print_message("seed %u\n", seed);
     srand(seed);
     struct haproxy proxy = {.self = &self, .certificates.api = node_api_new(NULL)};

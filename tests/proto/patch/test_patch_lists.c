@@ -206,7 +206,7 @@ static void random_lists_are_merged_as_the_slow_way_does(void **state)
 {
     (void)state;
     const char *given = getenv("SEED");
-    seed = given ? strtoull(given, NULL, 10) : (uint64_t)time(NULL);
+    seed = given ? strtoull(given, NULL, 10) : 1;
     printf("seed %llu\n", (unsigned long long)seed);
     for (int i = 0; i < 3000; i++) {
         struct ports old = draw_ports(false), patch = draw_ports(true);

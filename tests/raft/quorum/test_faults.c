@@ -181,11 +181,11 @@ static void schedule_run(uint64_t seed, unsigned minutes)
     cluster_close(c);
 }
 
-/* FAULT_SEED and FAULT_SEEDS choose other seeds. */
+/* SEED chooses the first seed, and FAULT_SEEDS their number. */
 static void no_schedule_of_faults_breaks_the_guarantees(void **state)
 {
     (void)state;
-    unsigned long first = environment("FAULT_SEED", 1), count = environment("FAULT_SEEDS", 40);
+    unsigned long first = environment("SEED", 1), count = environment("FAULT_SEEDS", 40);
     for (unsigned long seed = first; seed < first + count; seed++) {
         fprintf(stderr, "seed %lu\r", seed);
         schedule_run(seed, seed % 4 ? 1 : 3);

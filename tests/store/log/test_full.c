@@ -2,6 +2,7 @@
 #include "store/scratch.h"
 
 #include "base/trace.h"
+#include "skip_all.h"
 #include "store/lifecycle/committer.h"
 
 #include <sched.h>
@@ -210,14 +211,6 @@ static void a_log_on_a_full_disk_can_be_truncated(void **state)
 
 int main(void)
 {
-    void *probe = NULL;
-    trace_level = TRACE_ERROR;
-    if (unshare(CLONE_NEWNS) || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
-        small_setup(&probe)) {
-        printf("SKIPPED: a full disk needs a small tmpfs, and this user may not mount one\n");
-        return 0;
-    }
-    small_teardown(&probe);
     const struct CMUnitTest tests[] = {
         small(a_full_disk_refuses_appends_and_keeps_what_it_has),
         small(term_and_vote_are_written_on_a_full_disk),
@@ -226,5 +219,11 @@ int main(void)
         small(the_committer_spends_the_ballast_and_then_waits),
         small(a_log_on_a_full_disk_can_be_truncated),
     };
+    void *probe = NULL;
+    trace_level = TRACE_ERROR;
+    if (unshare(CLONE_NEWNS) || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
+        small_setup(&probe))
+        return skip_all(tests, COUNT_OF(tests), "this user may not mount a small tmpfs");
+    small_teardown(&probe);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
