@@ -156,6 +156,15 @@ static const struct method *method_of(const char *headers)
     return NULL;
 }
 
+/* Nodes cut long errors, and what remains of one must not depend on the length of the root's path. */
+static char *without_root(char *line)
+{
+    size_t n = strlen(settings.root);
+    for (char *at = line; n && (at = strstr(at, settings.root));)
+        memmove(at, at + n, strlen(at + n) + 1);
+    return line;
+}
+
 static void answer(struct grpc_server *s)
 {
     enum { PREFIX = 5 };
@@ -171,7 +180,7 @@ static void answer(struct grpc_server *s)
         status = complete ? work(m, &c, &f) : INVALID_ARGUMENT;
         if (fault_is(&f, "lose")) s->dies_after = 1;
         if (fault_is(&f, "garbage")) buf_puts(&c.answer, "\xff\xff\xff");
-        s->text = fault_is(&f, "fail") ? to->line.data : status ? "refused" : "";
+        s->text = fault_is(&f, "fail") ? without_root(to->line.data) : status ? "refused" : "";
     }
     snprintf(to->status, sizeof to->status, "%d", (int)status);
     s->status = to->status;
