@@ -8,7 +8,7 @@ import shutil
 import subprocess
 import tempfile
 
-from cluster import HERE, LOGSHIP, kubectl_120, until
+from cluster import HERE, LOGSHIP, eventually, kubectl_current
 
 STRING = r'"(?:[^"\\]|\\.)*"'
 TEXTS = {name: "".join(map(json.loads, re.findall(STRING, strings))) for name, strings in re.findall(
@@ -17,7 +17,7 @@ TEXTS = {name: "".join(map(json.loads, re.findall(STRING, strings))) for name, s
 
 def run(place, words, check=True, prefix=()):
     """Runs `logship` or `kubectl` with the kubeconfig of that place."""
-    program = LOGSHIP if words[0] == "logship" else kubectl_120()
+    program = LOGSHIP if words[0] == "logship" else kubectl_current()
     done = subprocess.run([*prefix, program, *map(str, words[1:])], capture_output=True, text=True, timeout=120,
                           env={**os.environ, "KUBECONFIG": str(place.kubeconfig), "HOME": str(place.kubeconfig.parent)})
     assert not check or done.returncode == 0, f"{words}: {done.returncode}\n{done.stdout}{done.stderr}"
@@ -58,7 +58,7 @@ def advised(place, name, about="", args=(), **options):
             if found and re.search(about, line):
                 return Problem(place, line, found)
         raise AssertionError(f"no {name} about '{about}' in:\n{done.stdout}{done.stderr}")
-    return until(printed, every=0.2)
+    return eventually(printed, every=0.2)
 
 
 def until_well(place, args=(), **options):
@@ -72,4 +72,4 @@ def until_well(place, args=(), **options):
         excused = problems and not done.stderr and all(tolerated and tolerated in line for line in problems)
         assert excused or (done.returncode == 0 and "All is well." in done.stdout), done.stdout + done.stderr
         return done.stdout
-    return until(well, every=0.2)
+    return eventually(well, every=0.2)

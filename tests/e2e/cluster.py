@@ -1,4 +1,5 @@
 """A cluster of real processes for tests, with helpers for its API, kubectl and `logship`."""
+import contextlib
 import functools
 import http.client
 import json
@@ -14,26 +15,36 @@ import subprocess
 import tempfile
 import time
 import unittest
+import zlib
+
+from connections import Connections
 
 HERE = pathlib.Path(__file__).resolve().parent
 LOGSHIP = os.environ.get("LOGSHIP", str(HERE.parent.parent / "build" / "logship"))
 
 
-@functools.cache
-def kubectl_120():
-    return subprocess.run([HERE / "get-kubectl-1.20"], check=True, capture_output=True,
-                          text=True).stdout.strip()
+# Masters keep their leader through any pause that a busy machine causes. They still elect at once when it is killed.
+STEADY_ELECTION_MS = 15000
+# For tests that pause the leader, cut it off, or wait until a master notices that it has no quorum.
+QUICK_ELECTIONS = "--election-ms", "1000"
+
+
+def seed():
+    """The seed of all random choices. It is fixed, so that a failure concerns the change; the soak sets others."""
+    return int(os.environ.get("SEED", 1))
 
 
 @functools.cache
+def find_kubectl(version):
+    return subprocess.run([HERE / "get-kubectl", version], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
+
+
 def kubectl_current():
-    """The installed kubectl if it is newer than 1.20, else None."""
-    path = shutil.which("kubectl")
-    if not path:
-        return None
-    out = subprocess.run([path, "version", "--client", "-o", "json"], capture_output=True,
-                         text=True).stdout
-    return None if '"v1.20' in out or not out else path
+    return find_kubectl("current")
+
+
+def kubectl_120():
+    return find_kubectl("1.20")
 
 
 def reserve_ports():
@@ -58,36 +69,60 @@ def reserve_ports():
     raise RuntimeError("no free ports")
 
 
+def process_state(pid):
+    """The letter that ps shows, such as T for a paused process."""
+    return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
+
+
 def alive(pid):
     """Whether a process or one of its threads still runs. A zombie does not."""
     try:
-        state = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
-        return state not in "ZX" or len(os.listdir(f"/proc/{pid}/task")) > 1
+        return process_state(pid) not in "ZX" or len(os.listdir(f"/proc/{pid}/task")) > 1
     except OSError:
         return False
 
 
-def until(condition, seconds=60.0, every=0.05):
-    """Calls condition() until it returns a true value, and returns that value. Exceptions count as false. The
-    timeout is long, for busy machines: this does not test how fast something is. After a while it asks less often."""
+ANY_TRUE_VALUE = object()
+
+
+def eventually(read, seconds=60.0, every=0.05, *, equals=ANY_TRUE_VALUE):
+    """Calls read() until it returns a true value, or one that equals `equals`, and returns that value. Use it for
+    every state that comes later than the answer to a request. A failed assertion or request in read() means "not yet".
+    The timeout is long, for busy machines: this does not test how fast something is."""
     began = time.monotonic()
     while True:
         try:
-            result = condition()
-            if result:
-                return result
+            value = read()
+            if value if equals is ANY_TRUE_VALUE else value == equals:
+                return value
             error = None
         except (AssertionError, OSError, KeyError, IndexError, ValueError,
                 http.client.HTTPException, subprocess.SubprocessError) as e:
             error = e
         waited = time.monotonic() - began
         if waited > seconds:
-            raise AssertionError(f"did not come true within {seconds} s: {error or condition}")
+            last = repr(error) if error else f"the last value was {value!r}"
+            wanted = "" if equals is ANY_TRUE_VALUE else f", not {equals!r}"
+            raise AssertionError(f"did not come true within {seconds} s: {last}{wanted}") from error
         time.sleep(max(every, min(waited / 10, 0.2)))
+
+
+def exchange(connection, method, path, body=None, headers=None):
+    """Returns (status, decoded JSON or text)."""
+    if body is not None and not isinstance(body, (str, bytes)):
+        body = json.dumps(body)
+    connection.request(method, path, body, headers or {"Content-Type": "application/json"})
+    answer = connection.getresponse()
+    text = answer.read().decode()
+    try:
+        return answer.status, json.loads(text)
+    except ValueError:
+        return answer.status, text
 
 
 class Cluster:
     """`logship up` in a temporary directory. close() stops all processes and removes the directory."""
+    election_ms = STEADY_ELECTION_MS
 
     def __init__(self, *options, masters=3, dir=None, program=LOGSHIP):
         self.program = program
@@ -95,16 +130,72 @@ class Cluster:
         self.port, self.port_sockets = reserve_ports()
         self.masters = masters
         self.options = list(options)
+        self.connections = Connections()
+        self.entry = 1  # the master that gets the requests that name none
         self.kubeconfig = self.dir / "kubeconfig"
         try:
             self.up()
+            self.wait_for_service_account()
         except BaseException:
             self.close()
             raise
 
-    def up(self, *args):
-        return self.logship("up", "--dir", self.dir, "--masters", self.masters, "--api-port",
-                            self.port, "--detach", *self.options, *args)
+    def up(self, *args, settle=True):
+        """Starts the processes that do not run, and waits until the cluster has settled."""
+        options = [*self.options, *args]
+        if "--election-ms" not in options:
+            options += ["--election-ms", self.election_ms]
+        done = self.logship("up", "--dir", self.dir, "--masters", self.masters, "--api-port", self.port, "--detach",
+                            *options)
+        if settle:
+            self.settle()
+        return done
+
+    def wait_for_service_account(self):
+        """Pods of the default namespace need it."""
+        path = "/api/v1/namespaces/default/serviceaccounts/default"
+        eventually(lambda: self.get_at_port(self.port, path), every=0.02)
+
+    def get_at_port(self, port, path):
+        tls = self.tls()
+        connect = functools.partial(http.client.HTTPSConnection, "127.0.0.1", port, context=tls, timeout=5)
+        with self.connections.borrow((port, tls), connect) as connection:
+            status, body = exchange(connection, "GET", path)
+        assert status == 200, (port, path, status, body)
+        return body
+
+    def responsive_masters(self):
+        """The API port of each master that runs and is not paused, by its name."""
+        ports = {}
+        for name, pid in Cluster.pids(self).items():
+            with contextlib.suppress(OSError):
+                arguments = pathlib.Path(f"/proc/{pid}/cmdline").read_text().split("\0")
+                if "--api" in arguments and process_state(pid) != "T":
+                    ports[name] = int(arguments[arguments.index("--api") + 1].rpartition(":")[2])
+        return ports
+
+    def settle(self):
+        """Waits until the responsive masters follow one of them, and each has applied all that is committed.
+        Fewer than a quorum cannot do that, so there is nothing to wait for then."""
+        def settled():
+            ports = self.responsive_masters()
+            statuses = [self.get_at_port(port, "/logship/status") for port in ports.values()]
+            if not statuses or 2 * len(ports) <= len(statuses[0]["masters"]):
+                return True
+            leaders = {status["leader"] for status in statuses}
+            assert len(leaders) == 1 and leaders <= set(ports), f"{list(ports)} follow {leaders}"
+            return all(self.get_at_port(port, "/api/v1/namespaces/default") for port in ports.values())
+        eventually(settled, every=0.02)
+
+    def talk_to(self, master):
+        """Sends the requests that name no master to this one, also those of programs that read the kubeconfig."""
+        self.entry = master
+        text = self.kubeconfig.read_text()
+        changed = re.sub(r"(?m)^current-context: .*", f"current-context: m{master}", text)
+        if changed != text:  # replaced at once, since a program may be reading it
+            shutil.copy(self.kubeconfig, self.dir / "kubeconfig.new")
+            (self.dir / "kubeconfig.new").write_text(changed)
+            os.replace(self.dir / "kubeconfig.new", self.kubeconfig)
 
     def logship(self, *args, check=True, timeout=120):
         done = subprocess.run([self.program, *map(str, args)], capture_output=True, text=True,
@@ -117,17 +208,25 @@ class Cluster:
         lines = (self.dir / "pids").read_text().split("\n")
         return {l.split()[0]: int(l.split()[1]) for l in lines if l.strip()}
 
-    def kill(self, name, signal_number=signal.SIGKILL):
-        """Sends a signal to a process. SIGKILL also waits for its end, so that it can be started again at once."""
-        pid = self.pids()[name]
-        os.kill(pid, signal_number)
-        if signal_number == signal.SIGKILL:
-            until(lambda: not alive(pid))
+    def kill(self, names, signal_number=signal.SIGKILL, settle=True):
+        """Sends a signal to one process, or to several at once. Then it waits until the signal has had its effect and
+        the cluster has settled. With settle=False it only waits for the end of a process that got SIGKILL."""
+        pids = [self.pids()[name] for name in ([names] if isinstance(names, str) else names)]
+        self.connections.close()
+        for pid in pids:
+            os.kill(pid, signal_number)
+        if signal_number == signal.SIGKILL or (settle and signal_number == signal.SIGTERM):
+            eventually(lambda: not any(map(alive, pids)), every=0.01)
+        elif signal_number == signal.SIGSTOP:
+            eventually(lambda: all(process_state(pid) == "T" for pid in pids), every=0.01)
+        if settle:
+            self.settle()
 
     def running(self, name):
         return alive(self.pids()[name])
 
     def close(self):
+        self.connections.close()
         try:
             self.stop_processes()
         finally:
@@ -171,27 +270,18 @@ class Cluster:
         """A context without a certificate, which would count instead of a token."""
         return ssl.create_default_context(cafile=self.dir / "pki/ca.crt")
 
-    def connect(self, master=1, timeout=20, tls=None):
-        return http.client.HTTPSConnection("127.0.0.1", self.port + master - 1,
+    def connect(self, master=None, timeout=20, tls=None):
+        return http.client.HTTPSConnection("127.0.0.1", self.port + (master or self.entry) - 1,
                                            context=tls or self.tls(), timeout=timeout)
 
-    def call(self, method, path, body=None, master=1, headers=None, timeout=20):
+    def call(self, method, path, body=None, master=None, headers=None, timeout=20):
         """Returns (status, decoded JSON or text)."""
-        connection = self.connect(master, timeout)
-        try:
-            if body is not None and not isinstance(body, (str, bytes)):
-                body = json.dumps(body)
-            connection.request(method, path, body, headers or {"Content-Type": "application/json"})
-            answer = connection.getresponse()
-            text = answer.read().decode()
-            try:
-                return answer.status, json.loads(text)
-            except ValueError:
-                return answer.status, text
-        finally:
-            connection.close()
+        master = master or self.entry
+        key = master, timeout, self.tls()
+        with self.connections.borrow(key, lambda: self.connect(master, timeout)) as connection:
+            return exchange(connection, method, path, body, headers)
 
-    def get(self, path, master=1):
+    def get(self, path, master=None):
         status, body = self.call("GET", path, master=master)
         assert status == 200, (status, body)
         return body
@@ -214,7 +304,7 @@ class Cluster:
     def create_namespace(self, name):
         """Also waits for its service account, which pods need."""
         self.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}, namespace=None)
-        until(lambda: self.get(f"/api/v1/namespaces/{name}/serviceaccounts/default"))
+        eventually(lambda: self.get(f"/api/v1/namespaces/{name}/serviceaccounts/default"))
 
     def status(self, master=None):
         """The status of this master, or of the first one that answers; {} if none does."""
@@ -231,7 +321,7 @@ class Cluster:
             name = self.status()["leader"] or ""
             slot = (int(name[1:]) - 1) % self.masters + 1
             return name if self.get("/logship/status", master=slot)["leader"] == name else None
-        return until(confirmed)
+        return eventually(confirmed)
 
     def call_with_retry(self, method, path, body=None, **kwargs):
         """Sends a request to one master after the other until it is carried out or refused. Returns (status, body).
@@ -245,7 +335,7 @@ class Cluster:
                 if status < 500 and status != 429:
                     return status, got
             return None
-        return until(answer)
+        return eventually(answer)
 
     def wait_for_nodes(self, count):
         def ready():
@@ -253,16 +343,16 @@ class Cluster:
             good = [n for n in nodes for c in n["status"].get("conditions", [])
                     if c["type"] == "Ready" and c["status"] == "True"]
             return len(good) >= count
-        until(ready)
+        eventually(ready)
 
     # kubectl
 
     def kubectl(self, *args, kubectl=None, master=None, stdin=None, check=True, timeout=120):
         context = ["--context", f"m{master}"] if master else []
-        done = subprocess.run([kubectl or kubectl_120(), *context, *map(str, args)],
+        done = subprocess.run([kubectl or kubectl_current(), *context, *map(str, args)],
                               capture_output=True, text=True, timeout=timeout, input=stdin,
                               env={**os.environ, "KUBECONFIG": str(self.kubeconfig), "HOME": str(self.dir),
-                                   "GOMAXPROCS": "1"})  # saves a tenth of its processor time
+                                   "GOMAXPROCS": "1", "GOGC": "off"})  # each saves a tenth of its CPU time
         if check and done.returncode:
             raise AssertionError(f"kubectl {args}: {done.returncode}\n{done.stdout}{done.stderr}")
         return done
@@ -278,7 +368,7 @@ class Cluster:
         def same():
             digests = [self.digest(k) for k in range(1, self.masters + 1)]
             return digests[0] if all(d == digests[0] for d in digests) else None
-        return until(same, seconds)
+        return eventually(same, seconds)
 
     def wait_until_idle(self):
         """Waits until all masters agree and nothing changes any more. Returns the last revision and digest."""
@@ -286,7 +376,7 @@ class Cluster:
             before = self.wait_for_agreement()
             time.sleep(0.7)
             return before if self.wait_for_agreement() == before else None
-        return until(unchanged)
+        return eventually(unchanged)
 
     def serve_replay(self, test, revision=None):
         """Runs `logship replay --serve` until the test is over. Returns its host and port."""
@@ -312,25 +402,39 @@ class Cluster:
 
 
 class ClusterTest(unittest.TestCase):
-    """One cluster for all tests of a class, started with `options`."""
+    """One cluster for all tests of a class, started with `options`. The tests talk to the leader and to a follower in
+    turn; which one begins depends on the class and on the seed. A class with `alternates = False` talks to m1."""
     options = ["--nodes", "0", "--sim-nodes", "3", "--runtime", "sim"]
     nodes = 3
+    alternates = True
 
     @classmethod
     def setUpClass(cls):
         cls.cluster = Cluster(*cls.options)
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.wait_for_nodes(cls.nodes)
+        cls.take_turn(0)
+
+    @classmethod
+    def take_turn(cls, turn):
+        if not cls.alternates:
+            return
+        cls.cluster.settle()
+        leader = int(cls.cluster.leader()[1:])
+        is_leaders_turn = (turn + seed() + zlib.crc32(cls.__name__.encode())) % 2
+        cls.cluster.talk_to(leader if is_leaders_turn else leader % cls.cluster.masters + 1)
+
+    def _callSetUp(self):  # unittest's hook around setUp(), which subclasses need not call
+        self.take_turn(unittest.defaultTestLoader.getTestCaseNames(type(self)).index(self._testMethodName))
+        super()._callSetUp()
 
 
 class KubectlMixin:
-    """Tests that run with one version of kubectl. A subclass has find(), which returns its path or None, and k(), which
+    """Tests that run with one version of kubectl. A subclass has find(), which returns its path, and k(), which
     runs it. Each test gets its own namespace, named after the test."""
 
     def setUp(self):
         self.binary = self.find()
-        if not self.binary:
-            self.skipTest("no such kubectl on this machine")
         self.ns = re.sub("[^a-z0-9]+", "-", self.id().split(".")[-1].lower())[:40].strip("-")
         self.cluster.create_namespace(self.ns)
         self.addCleanup(self.cluster.call, "DELETE", f"/api/v1/namespaces/{self.ns}")
@@ -340,8 +444,8 @@ class KubectlMixin:
 
     def wait_for_pods(self, count):
         """Waits until so many pods run."""
-        until(lambda: len([pod for pod in self.pods() if pod["status"]["phase"] == "Running" and
-                           "deletionTimestamp" not in pod["metadata"]]) == count)
+        eventually(lambda: len([pod for pod in self.pods() if pod["status"]["phase"] == "Running" and
+                                "deletionTimestamp" not in pod["metadata"]]) == count)
 
 
 def config_map(name, **data):

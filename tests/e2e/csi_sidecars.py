@@ -4,7 +4,7 @@ import os
 import pathlib
 import subprocess
 
-from cluster import LOGSHIP, until
+from cluster import LOGSHIP, eventually
 from protobuf_client import Client, pack, unpack
 
 PROGRAM = pathlib.Path(os.environ.get("CSI_TEST_DRIVER", pathlib.Path(LOGSHIP).with_name("csi-test-driver")))
@@ -28,7 +28,7 @@ class Driver:
 
     def start(self):
         self.process = subprocess.Popen(self.command)
-        until(lambda: self.call("Identity/Probe")[0] == 0)
+        eventually(lambda: self.call("Identity/Probe")[0] == 0)
 
     def kill(self):
         self.process.kill()
@@ -52,6 +52,13 @@ class Driver:
     def fault(self, method, what):
         path = self.state / "faults" / method
         path.write_text(what) if what else path.unlink()
+
+    def repair(self):
+        """Removes all faults, and starts the driver if it was killed."""
+        for path in (self.state / "faults").iterdir():
+            path.unlink()
+        if self.process.poll() is not None:
+            self.start()
 
 
 def size(quantity):
@@ -319,7 +326,7 @@ class Snapshotter(Sidecar):
                 "spec": {"group": "snapshot.storage.k8s.io", "scope": scope, "names": {"kind": kind, "plural": plural},
                          "versions": [{"name": "v1", "served": True, "storage": True, "subresources": {"status": {}},
                                        "schema": {"openAPIV3Schema": schema}}]}}, None)
-            until(lambda: cluster.get(f"{SNAPSHOTS}/{plural}"))
+            eventually(lambda: cluster.get(f"{SNAPSHOTS}/{plural}"))
 
     def take(self, snapshot):
         metadata = snapshot["metadata"]

@@ -9,8 +9,9 @@ class FakeClock:
 
     def __init__(self, folder):
         self.file, self.ahead = folder / "fake-clock", 0
-        self.prefix = ["env", f"LD_PRELOAD={FAKETIME}", f"FAKETIME_TIMESTAMP_FILE={self.file}", "FAKETIME_NO_CACHE=1",
-                       "FAKETIME_DONT_FAKE_MONOTONIC=0"]
+        self.variables = {"LD_PRELOAD": FAKETIME, "FAKETIME_TIMESTAMP_FILE": str(self.file), "FAKETIME_NO_CACHE": "1",
+                          "FAKETIME_DONT_FAKE_MONOTONIC": "0"}
+        self.prefix = ["env", *(f"{name}={value}" for name, value in self.variables.items())]
         self.advance(0)
 
     def advance(self, seconds):

@@ -12,7 +12,7 @@ import signal
 import subprocess
 import sys
 
-from cluster import HERE, LOGSHIP, Cluster, alive, kubectl_120, until
+from cluster import HERE, LOGSHIP, Cluster, alive, eventually, kubectl_current
 
 sys.path.append(str(HERE.parent / "faults"))
 from system import die_with_parent, shell  # noqa: E402
@@ -70,7 +70,7 @@ class Hosts:
         self.sleepers.append(sleeper)
         self.pids[name] = sleeper.pid
         ours = os.readlink("/proc/self/ns/net")
-        until(lambda: os.readlink(f"/proc/{sleeper.pid}/ns/net") != ours, every=0.002)
+        eventually(lambda: os.readlink(f"/proc/{sleeper.pid}/ns/net") != ours, every=0.002)
         self.run(name, "ip", "link", "set", "lo", "up")
 
     def add(self, name, network="near"):
@@ -114,7 +114,7 @@ class HostCluster(Cluster):
         with open(f"/proc/{pid}/cmdline") as file:
             arguments = file.read().split("\0")[1:-1]
         os.kill(pid, signal.SIGKILL)
-        until(lambda: not alive(pid))
+        eventually(lambda: not alive(pid))
         (self.dir / "pids").write_text("")
         shutil.rmtree(self.dir / "m1")
         subprocess.run([HERE.parent.parent / "scripts/make-image", self.dir / "images", "busybox"], check=True,
@@ -122,7 +122,7 @@ class HostCluster(Cluster):
         self.certify()
         self.start("m1", self.home, [self.for_all_hosts(arguments, i) for i in range(len(arguments))]
                    + list(master_options))
-        until(lambda: self.status().get("leader"))
+        eventually(lambda: self.status().get("leader"))
         for host, options in nodes.items():
             self.start_node(host, *options)
         self.wait_for_nodes(len(nodes))
@@ -165,7 +165,7 @@ class HostCluster(Cluster):
         return connection
 
     def kubectl(self, *args, stdin=None, check=True, **_):
-        command = self.hosts.command(self.home, [kubectl_120(), "--kubeconfig", self.kubeconfig, *args])
+        command = self.hosts.command(self.home, [kubectl_current(), "--kubeconfig", self.kubeconfig, *args])
         done = subprocess.run(command, capture_output=True, text=True, timeout=120, input=stdin)
         if check and done.returncode:
             raise AssertionError(f"kubectl {args}: {done.returncode}\n{done.stdout}{done.stderr}")
@@ -186,7 +186,7 @@ class HostCluster(Cluster):
             status = self.get(f"/api/v1/namespaces/default/pods/{name}")["status"]
             good = [c for c in status["conditions"] if c["type"] == "Ready" and c["status"] == "True"]
             return good and [ip["ip"] for ip in status["podIPs"]]
-        return until(ready)
+        return eventually(ready)
 
     def wipe(self, host):
         """Ends the node and all its pods, and removes what it left on its host."""

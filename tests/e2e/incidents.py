@@ -9,7 +9,7 @@ import json
 import re
 import subprocess
 
-from cluster import until
+from cluster import eventually
 
 INNOCENT = ("ivan", "irene", "igor")
 GROUPS = {"Deployment": "apps", "CronJob": "batch", "Job": "batch", "HorizontalPodAutoscaler": "autoscaling",
@@ -83,18 +83,19 @@ class Stage:
         def has(pod):
             return phase in (None, pod["status"]["phase"]) and any(
                 c["type"] == condition and c["status"] == status for c in pod["status"].get("conditions", []))
-        until(lambda: sum(map(has, self.pods(app))) >= count, every=0.2)
+        eventually(lambda: sum(map(has, self.pods(app))) >= count, every=0.2)
 
     def wait_ready(self, app, count):
         self.wait_pods(app, count, "Ready", "True")
 
     def wait_endpoints(self, name, count):
         path = f"/api/v1/namespaces/{self.ns}/endpoints/{name}"
-        until(lambda: sum(len(s.get("addresses", [])) for s in self.cluster.get(path).get("subsets") or []) == count,
-              every=0.2)
+        eventually(lambda: sum(len(s.get("addresses", [])) for s in self.cluster.get(path).get("subsets") or [])
+                   == count,
+                   every=0.2)
 
     def wait_refused(self, app):
-        until(lambda: "ReplicaFailure" in json.dumps(self.cluster.get(self.path("Deployment", app))), every=0.3)
+        eventually(lambda: "ReplicaFailure" in json.dumps(self.cluster.get(self.path("Deployment", app))), every=0.3)
 
     def befall(self, app, count=None, **annotations):
         for pod in self.pods(app)[:count]:
@@ -167,7 +168,7 @@ def quota(s):
     s.innocents()
     if s.caused:
         s.patch("quentin", "ResourceQuota", "budget", spec={"hard": {"pods": "3"}})
-        until(lambda: s.cluster.get(s.path("ResourceQuota", "budget"))["status"]["hard"]["pods"] == "3")
+        eventually(lambda: s.cluster.get(s.path("ResourceQuota", "budget"))["status"]["hard"]["pods"] == "3")
     s.innocents()
     s.befall("web", memory="1Gi")
     s.wait_refused("web")
@@ -178,7 +179,7 @@ def fight(s):
     s.innocents()
     s.autoscale("web", 4, 4)
     for _ in range(3):
-        until(lambda: s.cluster.get(s.path("Deployment", "web"))["spec"]["replicas"] == 4, every=0.2)
+        eventually(lambda: s.cluster.get(s.path("Deployment", "web"))["spec"]["replicas"] == 4, every=0.2)
         if s.caused:
             s.patch("deployer", "Deployment", "web", spec={"replicas": 2})
     s.innocents()
@@ -198,7 +199,7 @@ def deleted_binding(s):
     s.innocents()
     if not s.caused:
         assert s.cluster.call("DELETE", s.path("ConfigMap", "notes"), headers={"Impersonate-User": account})[0] == 403
-        until(lambda: account in json.dumps(s.cluster.get("/api/v1/namespaces/kube-system/events")), every=0.3)
+        eventually(lambda: account in json.dumps(s.cluster.get("/api/v1/namespaces/kube-system/events")), every=0.3)
 
 
 def replaced_certificate(s):
@@ -225,7 +226,7 @@ def node_comes_and_goes(s):
         if s.caused:
             s.create("fate", "Pod", f"cable-{turn}", spec=s.template("cable", node=1)["spec"],
                      metadata={"name": f"cable-{turn}", "annotations": {"sim.logship/node-lost-ms": "9000"}})
-            until(lambda: returns() > turn, every=0.5)
+            eventually(lambda: returns() > turn, every=0.5)
         else:
             s.fail("web", 2)
             s.befall("web", ready="true")
@@ -247,8 +248,8 @@ def jobs_pile_up(s):
                  metadata={"name": name, "ownerReferences": [{**reference, "controller": True}]})
     s.create("setup", "CronJob", "web", spec={"schedule": "0 0 29 2 *", "jobTemplate": jobs("1")})
     run("web-0")
-    s.patch("fate", "Pod", until(lambda: s.pods("web"))[0]["metadata"]["name"], spec={"schedulingGates": None})
-    until(lambda: s.cluster.get(s.path("Job", "web-0"))["status"]["completionTime"], every=0.2)
+    s.patch("fate", "Pod", eventually(lambda: s.pods("web"))[0]["metadata"]["name"], spec={"schedulingGates": None})
+    eventually(lambda: s.cluster.get(s.path("Job", "web-0"))["status"]["completionTime"], every=0.2)
     s.innocents("CronJob")
     if s.caused:
         s.patch("carl", "CronJob", "web", spec={"jobTemplate": jobs("3600000", args=["--all"])})
@@ -260,7 +261,7 @@ def jobs_pile_up(s):
 def old_manifest(s):
     def apply(user, image):
         s.patch(user, "Deployment", "web", spec={"template": s.template("web", container={"image": image})})
-        until(lambda: [pod["spec"]["containers"][0]["image"] for pod in s.pods("web")] == [image] * 2, every=0.2)
+        eventually(lambda: [pod["spec"]["containers"][0]["image"] for pod in s.pods("web")] == [image] * 2, every=0.2)
         s.wait_ready("web", 2)
     s.serve("web")
     apply("ivan", "app:2")

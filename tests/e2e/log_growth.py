@@ -1,7 +1,7 @@
 """How many bytes the log of a master takes for what clusters do all day. Prints the figures of docs/install.md."""
 import itertools
 
-from cluster import until
+from cluster import eventually
 
 NAMESPACE = "namespaces/default"
 PODS, ROLLOUTS, JOBS, RENEWALS = 5, 4, 10, 500
@@ -38,12 +38,12 @@ def rollouts(master, image):
         for seconds in itertools.count(1000):
             command = ["sleep", str(seconds)]
             write(master, "PATCH", f"{path}/growth", {"spec": {"template": pod(image, command)}})
-            until(lambda: [(p["spec"]["containers"][0]["command"], p["status"]["phase"]) for p in pods(master)]
-                  == [(command, "Running")] * PODS, 300)
+            eventually(lambda: [(p["spec"]["containers"][0]["command"], p["status"]["phase"]) for p in pods(master)]
+                       == [(command, "Running")] * PODS, 300)
             yield
     finally:
         write(master, "DELETE", f"{path}/growth")
-        until(lambda: not pods(master))
+        eventually(lambda: not pods(master))
 
 
 def jobs(master, image):
@@ -51,7 +51,7 @@ def jobs(master, image):
     while True:
         write(master, "POST", path, {"metadata": {"generateName": "growth-"}, "spec": {
             "ttlSecondsAfterFinished": 0, "template": pod(image, ["true"], restartPolicy="Never")}})
-        until(lambda: not master.get(path)["items"] and not pods(master))
+        eventually(lambda: not master.get(path)["items"] and not pods(master))
         yield
 
 

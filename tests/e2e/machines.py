@@ -13,7 +13,7 @@ import ssl
 import subprocess
 import tempfile
 
-from cluster import LOGSHIP, alive, until
+from cluster import LOGSHIP, alive, eventually
 
 
 def join_lines(output):
@@ -111,7 +111,7 @@ class Machine:
     def kill(self, *verbs):
         for pid in filter(None, map(self.pid, verbs or ("node", "master"))):
             os.kill(pid, signal.SIGKILL)
-            until(lambda: not alive(pid))
+            eventually(lambda: not alive(pid))
 
     def start(self, verb, prefix=()):
         """As systemd would, from the file of options."""

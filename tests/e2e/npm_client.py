@@ -37,3 +37,7 @@ def install():
 
 def environment(cluster, **variables):
     return {**os.environ, "KUBECONFIG": str(cluster.kubeconfig), "HOME": str(cluster.dir), **variables}
+
+
+if __name__ == "__main__":  # scripts/test installs beforehand, because tests have no network
+    install()

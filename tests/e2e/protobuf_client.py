@@ -155,7 +155,7 @@ class Client:
         self.warnings += answer.headers.get_all("Warning", [])
         if answer.status in allow:
             return None
-        if answer.status == 409:  # `until` tries again, as the sidecars do
+        if answer.status == 409:  # `eventually` tries again, as the sidecars do
             raise ValueError(f"{method} {path}: {data!r}")
         if answer.status >= 300:
             raise RuntimeError(f"{method} {path}: {answer.status} {data!r}")

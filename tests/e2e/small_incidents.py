@@ -2,7 +2,7 @@
 to ask for one."""
 import time
 
-from cluster import until
+from cluster import eventually
 
 RBAC = "rbac.authorization.k8s.io"
 SMALL_INCIDENTS = {}
@@ -37,7 +37,7 @@ def for_pods_of(s):
 
 def wait_until_pods_are_refused(s):
     pod = {"metadata": {"name": "try"}, "spec": s.template("try")["spec"]}
-    until(lambda: s.cluster.call("POST", s.path("Pod") + "?dryRun=All", pod)[0] >= 400, every=0.2)
+    eventually(lambda: s.cluster.call("POST", s.path("Pod") + "?dryRun=All", pod)[0] >= 400, every=0.2)
 
 
 @incident("ServiceAccount runner was removed", "refused")
@@ -174,4 +174,4 @@ def rollout_that_was_undone(s):
     s.wait_pods("web", 1, "PodScheduled", "False")
     time.sleep(1.1)  # to wait less for a node is no trouble
     s.patch("ivan", "Deployment", "web", spec={"template": s.template("web", nodeSelector={"zone": None})})
-    until(lambda: len(s.pods("web")) == 1, every=0.2)
+    eventually(lambda: len(s.pods("web")) == 1, every=0.2)

@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 
 import hosts
-from cluster import HERE, until
+from cluster import HERE, eventually
 from machines import exchange, tls_of
 from system import die_with_parent, shell
 
@@ -99,9 +99,10 @@ class Host:
             self.init = subprocess.Popen(self.network.hosts.command(self.name, command), stdin=subprocess.DEVNULL,
                                          stdout=log, stderr=log, preexec_fn=prepare)
         children = pathlib.Path(f"/proc/{self.init.pid}/task/{self.init.pid}/children")
-        self.pid = until(lambda: int(children.read_text()), every=0.01)
-        until(lambda: os.path.exists(f"/proc/{self.pid}/root/run/systemd/private")
-              and self.run("systemctl", "is-system-running", check=False).stdout.strip() in ("running", "degraded"))
+        self.pid = eventually(lambda: int(children.read_text()), every=0.01)
+        eventually(lambda: os.path.exists(f"/proc/{self.pid}/root/run/systemd/private")
+                   and self.run("systemctl", "is-system-running", check=False).stdout.strip()
+                   in ("running", "degraded"))
 
     def install(self, package):
         """What `apt install` ends in. Triggers would write to /var/cache; dependencies may have other names."""
@@ -150,7 +151,7 @@ class Host:
                 for path, _, _ in os.walk(cgroup, topdown=False):
                     os.rmdir(path)
                 return True
-            until(removed)
+            eventually(removed)
 
 
 class Network:

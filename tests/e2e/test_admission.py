@@ -2,7 +2,7 @@
 import base64
 import json
 
-from cluster import ClusterTest, config_map, until
+from cluster import ClusterTest, config_map, eventually
 from workload import MERGE
 
 ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -25,7 +25,8 @@ class Admission(ClusterTest):
     def setUp(self):
         self.ns = self.id().rsplit(".", 1)[1].replace("_", "-")[-50:].strip("-")
         self.cluster.create_namespace(self.ns)
-        until(self.token_secret)
+        eventually(self.token_secret)
+        eventually(lambda: self.get("configmaps", "kube-root-ca.crt"))  # quotas count it
 
     def kubectl(self, *args, ns=True, **kwargs):
         return self.cluster.kubectl(*(["-n", self.ns] if ns else []), *args, **kwargs)
@@ -86,14 +87,14 @@ class Admission(ClusterTest):
         def counted():
             status = self.get("resourcequotas", "small")["status"]
             return status["used"] == {"pods": "2", "requests.cpu": "600m", "configmaps": "1"}
-        until(counted)
+        eventually(counted)
         shown = single_spaced(self.kubectl("describe", "quota", "small").stdout)
         self.assertIn("pods 2 2", shown)
         self.assertIn("requests.cpu 600m 1", shown)
         self.assertIn("requests.cpu 600m 1",
                       single_spaced(self.kubectl("describe", "namespace", self.ns, ns=False).stdout))
         self.kubectl("delete", "pod", "a", "--grace-period=0", "--force")
-        until(lambda: self.get("resourcequotas", "small")["status"]["used"]["pods"] == "1")
+        eventually(lambda: self.get("resourcequotas", "small")["status"]["used"]["pods"] == "1")
 
     def test_quotas_survive_a_change_of_leader(self):
         self.create(quota("few", configmaps="3"))
@@ -102,14 +103,14 @@ class Admission(ClusterTest):
         self.cluster.kill(leader)
         other = 1 + int(leader[1:]) % 3
         try:
-            until(lambda: self.cluster.status(other).get("leader") not in (None, "", leader))
+            eventually(lambda: self.cluster.status(other).get("leader") not in (None, "", leader))
             made = [self.cluster.call_with_retry("POST", f"/api/v1/namespaces/{self.ns}/configmaps",
                                                  config_map(f"m{i}", a="b"))[0] for i in range(4)]
             self.assertEqual(made[1:], [403, 403, 403])
             self.assertIn(made[0], (201, 409))
-            until(lambda: self.cluster.call(
+            eventually(lambda: self.cluster.call(
                 "GET", f"/api/v1/namespaces/{self.ns}/resourcequotas/few", master=other)[1]
-                  ["status"]["used"]["configmaps"] == "3")
+                       ["status"]["used"]["configmaps"] == "3")
         finally:
             self.cluster.up()
             self.cluster.wait_for_nodes(self.nodes)
@@ -131,11 +132,11 @@ class Admission(ClusterTest):
         self.assertEqual(sources, ["serviceAccountToken", "configMap", "downwardAPI"])
         self.assertIn({"name": name, "readOnly": True, "mountPath": ACCOUNT_DIR},
                       spec["containers"][0]["volumeMounts"])
-        until(lambda: self.get("pods", "p")["status"]["phase"] == "Running")
+        eventually(lambda: self.get("pods", "p")["status"]["phase"] == "Running")
 
     def accounts_as(self, token):
         """Runs `kubectl get serviceaccounts` with this token."""
-        url = f"https://127.0.0.1:{self.cluster.port}"
+        url = f"https://127.0.0.1:{self.cluster.port + self.cluster.entry - 1}"
         return self.kubectl("--kubeconfig=/dev/null", f"--server={url}", f"--token={token}",
                             f"--certificate-authority={self.cluster.dir}/pki/ca.crt",
                             "get", "serviceaccounts", "-o", "name", check=False)
@@ -150,13 +151,13 @@ class Admission(ClusterTest):
         self.assertEqual(shown.stdout.strip(), "serviceaccount/default", shown.stderr)
         self.delete("secrets", secret["metadata"]["name"])
         self.assertIn("You must be logged in", accounts().stderr)
-        until(lambda: self.token_secret()["metadata"]["name"] != secret["metadata"]["name"])
+        eventually(lambda: self.token_secret()["metadata"]["name"] != secret["metadata"]["name"])
 
     def review(self, token, **spec):
         code, answer = self.cluster.call(
             "POST", "/apis/authentication.k8s.io/v1/tokenreviews",
             {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview",
-             "spec": {"token": token, **spec}}, master=2)
+             "spec": {"token": token, **spec}}, master=self.cluster.entry % 3 + 1)
         self.assertEqual(code, 201, answer)
         return answer["status"]
 
@@ -194,7 +195,7 @@ class Admission(ClusterTest):
         uid = self.get("serviceaccounts", "default")["metadata"]["uid"]
         self.assertEqual(status["user"]["uid"], uid)
         self.delete("serviceaccounts", "default")
-        until(lambda: "authenticated" not in self.review(answer["status"]["token"]))
+        eventually(lambda: "authenticated" not in self.review(answer["status"]["token"]))
         self.assertIn("error", self.review("made-up"))
         code, answer = self.cluster.call("POST", path, {"spec": {"expirationSeconds": 9}})
         self.assertEqual(code, 422, answer)
@@ -212,7 +213,7 @@ class Admission(ClusterTest):
         self.create(json.dumps({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "user"},
                                 "spec": {"containers": [{"name": "c", "image": "busybox"}]}}))
         uid = self.get("pods", "user")["metadata"]["uid"]
-        node = self.cluster.get("/api/v1/nodes/" + until(lambda: self.get("pods", "user")["spec"]["nodeName"]))
+        node = self.cluster.get("/api/v1/nodes/" + eventually(lambda: self.get("pods", "user")["spec"]["nodeName"]))
         self.cluster.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "leaves"}}, namespace=None)
         of_node = request_token(kind="Node", name="leaves")[1]["status"]["token"]
         self.assertEqual(self.review(of_node)["user"]["extra"]["authentication.kubernetes.io/node-name"], ["leaves"])
@@ -234,7 +235,7 @@ class Admission(ClusterTest):
         self.delete("pods", "user?gracePeriodSeconds=0")
         self.cluster.call("DELETE", "/api/v1/nodes/leaves")
         for token in (of_secret, of_pod, of_node):
-            until(lambda: "authenticated" not in self.review(token))
+            eventually(lambda: "authenticated" not in self.review(token))
 
     def test_terminating_namespaces_refuse_new_objects(self):
         stays = config_map("stays")
@@ -262,12 +263,12 @@ class Admission(ClusterTest):
 
         def apply(manifest, **more):
             return c.kubectl("apply", "-f", "-", stdin=json.dumps(manifest), check=False, **more).stderr
-        c.kubectl("create", "namespace", "guarded")
+        c.create_namespace("guarded")
         self.assertEqual(apply(pod("early", privileged=True)), "")
         told = c.kubectl("label", "namespace", "guarded", "pod-security.kubernetes.io/enforce=baseline").stderr
         self.assertIn('Warning: existing pods in namespace "guarded" violate the new PodSecurity enforce level '
                       '"baseline:latest"\nWarning: early: privileged', told)
-        refused = until(lambda: apply(pod("late", privileged=True)))
+        refused = eventually(lambda: apply(pod("late", privileged=True)))
         self.assertIn('pods "late" is forbidden: violates PodSecurity "baseline:latest": privileged (container "c" '
                       'must not set securityContext.privileged=true)', refused)
         self.assertEqual(apply(pod("plain")), "")
@@ -276,8 +277,8 @@ class Admission(ClusterTest):
         deployment = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "d", "namespace": "guarded"},
                       "spec": {"selector": {"matchLabels": {"a": "b"}}, "template": template}}
         self.assertIn('Warning: would violate PodSecurity "restricted:latest": allowPrivilegeEscalation != false',
-                      until(lambda: apply(deployment)))
-        until(lambda: "violates PodSecurity" in c.kubectl("get", "events", "-n", "guarded").stdout)
+                      eventually(lambda: apply(deployment)))
+        eventually(lambda: "violates PodSecurity" in str(c.get("/api/v1/namespaces/guarded/events")))
         self.assertEqual(apply(pod("good", **secure)), "")
         wrong = c.kubectl("label", "namespace", "guarded", "pod-security.kubernetes.io/warn=strict", check=False).stderr
         self.assertIn("must be one of privileged, baseline, restricted", wrong)
@@ -299,8 +300,8 @@ class Admission(ClusterTest):
                                ("priorityclass", "system-node-critical", None),
                                ("configmap", "extension-apiserver-authentication", "kube-system")]:
             self.cluster.kubectl("get", what, name, *(["-n", ns] if ns else []))
-        until(lambda: f"Endpoints: 127.0.0.1:{self.cluster.port}," in
-              single_spaced(self.cluster.kubectl("describe", "service", "kubernetes").stdout))
+        eventually(lambda: f"Endpoints: 127.0.0.1:{self.cluster.port}," in
+                   single_spaced(self.cluster.kubectl("describe", "service", "kubernetes").stdout))
         done = self.cluster.kubectl("delete", "namespace", "default", check=False)
         self.assertIn('namespaces "default" is forbidden: this namespace may not be deleted',
                       done.stderr)
@@ -319,6 +320,6 @@ class Admission(ClusterTest):
         def failures():
             conditions = status().get("conditions", [])
             return [c for c in conditions if c["type"] == "ReplicaFailure"]
-        until(lambda: failures() and "exceeded quota: one" in failures()[0]["message"])
+        eventually(lambda: failures() and "exceeded quota: one" in failures()[0]["message"])
         self.change(f"/api/v1/namespaces/{self.ns}/resourcequotas/one", {"spec": {"hard": {"pods": "2"}}})
-        until(lambda: status()["readyReplicas"] == 2 and not failures())
+        eventually(lambda: status()["readyReplicas"] == 2 and not failures())

@@ -4,7 +4,7 @@ import tempfile
 import time
 
 from advice import advised, until_well
-from cluster import ClusterTest, kubectl_current, replica_set, until
+from cluster import ClusterTest, eventually, kubectl_120, kubectl_current, replica_set
 from extension_server import DEMO, GROUP, ExtensionServer, api_service, make_certificate
 
 SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
@@ -26,7 +26,7 @@ class Aggregation(ClusterTest):
         folder = tempfile.TemporaryDirectory()
         cls.addClassCleanup(folder.cleanup)
         files, cls.authority = make_certificate(folder.name, "demo.default.svc")
-        cls.trusted = until(lambda: cls.cluster.get(AUTHENTICATION)["data"])
+        cls.trusted = eventually(lambda: cls.cluster.get(AUTHENTICATION)["data"])
         cls.server = ExtensionServer(("127.0.0.1", 0), files, cls.trusted["requestheader-client-ca-file"])
         cls.addClassCleanup(cls.server.stop)
         cls.cluster.create({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "demo"},
@@ -40,7 +40,7 @@ class Aggregation(ClusterTest):
         status, answer = cls.cluster.call("PATCH", f"{SERVICES}/{version}.{group}?fieldManager=test&force=true", wanted,
                                           headers={"Content-Type": "application/apply-patch+yaml"})
         assert status < 300, answer
-        until(lambda: cls.condition(f"{version}.{group}")["reason"] == reason)
+        eventually(lambda: cls.condition(f"{version}.{group}")["reason"] == reason)
 
     @classmethod
     def condition(cls, name):
@@ -51,7 +51,7 @@ class Aggregation(ClusterTest):
 
     def merged(self, group):
         groups = self.cluster.call("GET", "/apis", headers=MERGED)[1]["items"]
-        return next(g for g in groups if g["metadata"]["name"] == group)["versions"]
+        return {g["metadata"]["name"]: g for g in groups}[group]["versions"]
 
     def test_every_master_speaks_for_its_client_and_for_nobody_else(self):
         self.assertNotEqual(self.trusted["requestheader-client-ca-file"], self.trusted["client-ca-file"])
@@ -80,15 +80,16 @@ class Aggregation(ClusterTest):
         self.cluster.create({"apiVersion": f"{rbac}/v1", "kind": "ClusterRoleBinding", "metadata": {"name": "ask"},
                              "roleRef": {"apiGroup": rbac, "kind": "ClusterRole", "name": "ask"},
                              "subjects": [{"kind": "User", "name": "ann"}]}, None)
-        headers = dict(until(lambda: self.cluster.call("GET", f"{DEMO}/whoami", headers=ann)[1]["headers"]))
+        headers = dict(eventually(lambda: self.cluster.call("GET", f"{DEMO}/whoami", headers=ann)[1]["headers"]))
         self.assertEqual((headers["x-remote-user"], headers["x-remote-extra-example.com%2fteam"]), ("ann", "blue"))
         self.assertNotIn("impersonate-user", headers)
         self.assertEqual(self.cluster.call("GET", f"{DEMO}/whoami/../namespaces/a/notes")[0], 404)
 
     def test_kubectl_finds_explains_and_checks_the_kind(self):
-        self.assertEqual([r["resource"] for r in self.merged(GROUP)[0]["resources"]], ["notes"])
+        eventually(lambda: [r["resource"] for r in self.merged(GROUP)[0]["resources"]], equals=["notes"])
+        eventually(lambda: "What the note says." in str(self.cluster.get("/openapi/v2")), every=0.5)
         self.assertEqual(self.cluster.get(f"/apis/{GROUP}")["preferredVersion"]["version"], "v1")
-        for number, kubectl in enumerate([None, *filter(None, [kubectl_current()])]):
+        for number, kubectl in enumerate([kubectl_120(), kubectl_current()]):
             self.cluster.kubectl("create", "-f", "-", stdin=json.dumps(note(f"n{number}")), kubectl=kubectl)
             self.assertIn(f"n{number}", self.cluster.kubectl("get", "nt", kubectl=kubectl).stdout)
             self.assertIn("What the note says.", self.cluster.kubectl("explain", "notes", kubectl=kubectl).stdout)
@@ -121,8 +122,8 @@ class Aggregation(ClusterTest):
         self.register(GROUP, "v2", service="missing", reason="ServiceNotFound", versionPriority=5)
         status, answer = self.cluster.call("GET", f"/apis/{GROUP}/v2/namespaces/default/notes")
         self.assertEqual(status, 503, answer)
-        self.assertEqual([(v["version"], v["freshness"]) for v in self.merged(GROUP)],
-                         [("v1", "Current"), ("v2", "Stale")])
+        eventually(lambda: [(v["version"], v["freshness"]) for v in self.merged(GROUP)],
+                   equals=[("v1", "Current"), ("v2", "Stale")])
         found = self.cluster.logship("preflight", "--kubeconfig", self.cluster.kubeconfig, check=False)
         self.assertIn(f"apiservices v2.{GROUP}: its Service has no ready pod", found.stdout)
         self.assertEqual(found.returncode, 1)
@@ -139,7 +140,7 @@ class Aggregation(ClusterTest):
         self.cluster.create_namespace("short")
         self.cluster.create(note("kept"), namespace="short")
         self.cluster.call("DELETE", "/api/v1/namespaces/short")
-        until(lambda: not self.server.notes["short"])
+        eventually(lambda: not self.server.notes["short"])
 
     def scale(self, name, metric, wanted):
         """Waits until an autoscaler with this metric has brought two pods to so many."""
@@ -149,8 +150,8 @@ class Aggregation(ClusterTest):
                                  "maxReplicas": 4, "metrics": [metric]}})
         self.addCleanup(self.cluster.call, "DELETE",
                         f"/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers/{name}")
-        until(lambda: self.cluster.get(f"/apis/apps/v1/namespaces/default/replicasets/{name}")["spec"]["replicas"]
-              == wanted)
+        eventually(lambda: self.cluster.get(f"/apis/apps/v1/namespaces/default/replicasets/{name}")["spec"]["replicas"]
+                   == wanted)
 
     def pods_of(self, name):
         self.cluster.create(replica_set(name, 2))
@@ -159,7 +160,7 @@ class Aggregation(ClusterTest):
             pods = self.cluster.get(f"/api/v1/namespaces/default/pods?labelSelector=app={name}")["items"]
             names = [p["metadata"]["name"] for p in pods if p["status"]["phase"] == "Running"]
             return names if len(names) == 2 else None
-        return until(running)
+        return eventually(running)
 
     def test_autoscalers_ask_adapters(self):
         for group, version in (("custom.metrics.k8s.io", "v1beta2"), ("external.metrics.k8s.io", "v1beta1")):
@@ -180,8 +181,8 @@ class Aggregation(ClusterTest):
         self.assertIn((user, hits, {"labelSelector": "app=front"}), self.server.seen)
         self.assertIn((user, jobs, {"labelSelector": "queue=a"}), self.server.seen)
         self.cluster.kubectl("auth", "can-i", "list", "jobs.external.metrics.k8s.io", "--as", user)
-        self.assertEqual(self.merged("custom.metrics.k8s.io")[0]["resources"][0]["subresources"][0]["subresource"],
-                         "hits")
+        eventually(lambda: self.merged("custom.metrics.k8s.io")[0]["resources"][0]["subresources"][0]["subresource"],
+                   equals="hits")
 
     def test_a_metrics_server_replaces_the_masters_figures_until_it_goes(self):
         now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
@@ -191,9 +192,9 @@ class Aggregation(ClusterTest):
             for pod in self.pods_of("large")]}
         self.remove_later("v1beta1.metrics.k8s.io")
         self.register("metrics.k8s.io", "v1beta1")
-        self.assertIn("1500Mi", self.cluster.kubectl("top", "pods").stdout)
+        eventually(lambda: "1500Mi" in self.cluster.kubectl("top", "pods").stdout)
         self.scale("large", {"type": "Resource", "resource": {
             "name": "memory", "target": {"type": "AverageValue", "averageValue": "1000Mi"}}}, 3)
         self.cluster.call("DELETE", f"{SERVICES}/v1beta1.metrics.k8s.io")
-        until(lambda: self.condition("v1beta1.metrics.k8s.io")["reason"] == "Local")
+        eventually(lambda: self.condition("v1beta1.metrics.k8s.io")["reason"] == "Local")
         self.assertNotIn("1500Mi", json.dumps(self.cluster.get(METRICS)))

@@ -2,7 +2,7 @@
 import json
 import re
 
-from cluster import ClusterTest, KubectlMixin, kubectl_120, kubectl_current, until
+from cluster import ClusterTest, KubectlMixin, eventually, kubectl_120, kubectl_current
 
 WEB = """
 apiVersion: apps/v1
@@ -85,7 +85,7 @@ class Apply(KubectlMixin):
                                  'k:{"containerPort":80,"protocol":"TCP"}': {
                                      ".": {}, "f:containerPort": {}}}}}}}}}},
             self.managers("replicasets/web"))
-        until(lambda: self.get("replicasets/web")["status"].get("readyReplicas") == 2)
+        eventually(lambda: self.get("replicasets/web")["status"].get("readyReplicas") == 2)
         self.cluster.wait_until_idle()
         before = self.get("replicasets/web")
         self.assertIn("serverside-applied", self.kubectl_apply(WEB).stdout)
@@ -174,7 +174,7 @@ class Apply(KubectlMixin):
     def test_pods_of_a_replica_set_have_no_managed_fields(self):
         """These pods share one stored body. The first apply adds an entry for the fields that existed before."""
         self.apply(WEB)
-        until(lambda: len(self.get("pods")["items"]) == 2)
+        eventually(lambda: len(self.get("pods")["items"]) == 2)
         pod = self.get("pods")["items"][0]
         self.assertNotIn("managedFields", pod["metadata"])
         name = pod["metadata"]["name"]

@@ -10,7 +10,7 @@ import tempfile
 import threading
 
 from advice import advised, status
-from cluster import LOGSHIP, ClusterTest, config_map, until
+from cluster import LOGSHIP, ClusterTest, config_map, eventually
 from webhook_server import WebhookServer, configuration, patch
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -80,7 +80,7 @@ class Audit(ClusterTest):
                        "--audit-webhook-config-file", cls.folder / "webhook"]
         super().setUpClass()
 
-    def request(self, method, path, body=None, master=1, **headers):
+    def request(self, method, path, body=None, master=None, **headers):
         """Returns the Audit-Id of the answer."""
         connection = self.cluster.connect(master)
         connection.request(method, path, body and json.dumps(body), {"Content-Type": "application/json", **headers})
@@ -90,14 +90,14 @@ class Audit(ClusterTest):
         self.assertLess(answer.status, 300)
         return answer.headers["Audit-Id"]
 
-    def events(self, audit_id, count, master=1):
+    def events(self, audit_id, count, master=None):
         """The events of a request, once there are so many."""
         def found():
-            lines = (self.cluster.dir / "logs" / f"m{master}-audit.log").read_text().splitlines()
+            lines = (self.cluster.dir / f"logs/m{master or self.cluster.entry}-audit.log").read_text().splitlines()
             events = [json.loads(line) for line in lines]
             mine = [event for event in events if event["auditID"] == audit_id]
             return mine if len(mine) >= count else None
-        return until(found)
+        return eventually(found)
 
     def test_the_file_and_the_past_name_the_same_caller(self):
         audit_id = self.request("POST", MAPS, config_map("a", key="value"), master=2,
@@ -111,8 +111,8 @@ class Audit(ClusterTest):
         self.assertEqual(complete["requestObject"]["data"], {"key": "value"})
         self.assertEqual(complete["responseObject"]["metadata"]["name"], "a")
         self.assertEqual(complete["impersonatedUser"]["username"], "alice")
-        log = until(lambda: self.cluster.logship("log", "--dir", self.cluster.dir, "-o", "json", "--request",
-                                                 audit_id).stdout)
+        log = eventually(lambda: self.cluster.logship("log", "--dir", self.cluster.dir, "-o", "json", "--request",
+                                                      audit_id).stdout)
         caller = json.loads(log)["caller"]
         self.assertEqual(complete["user"]["username"], caller["user"])
         self.assertEqual(complete["user"]["extra"],
@@ -146,41 +146,41 @@ class Audit(ClusterTest):
 
     def test_an_issued_token_is_named(self):
         account = "/api/v1/namespaces/default/serviceaccounts/default"
-        until(lambda: self.cluster.get(account))
+        eventually(lambda: self.cluster.get(account))
         audit_id = self.request("POST", f"{account}/token", {"spec": {}})
         notes = self.events(audit_id, 2)[-1]["annotations"]
         self.assertEqual(notes["authentication.kubernetes.io/issued-credential-id"], f"JTI={audit_id}")
 
-    def test_the_webhook_gets_all_events_although_it_fails_at_first(self):
+    def list_maps(self, times):
+        """Returns the Audit-Ids of the answers. Each request makes two events, and a full batch has 400."""
         connection, ids = self.cluster.connect(), []
-        for _ in range(300):  # a batch has 400 events, and each request two
+        for _ in range(times):
             connection.request("GET", MAPS)
             answer = connection.getresponse()
             answer.read()
             ids.append(answer.headers["Audit-Id"])
         connection.close()
-        until(lambda: self.webhook.refused)
+        return ids
+
+    def test_the_webhook_gets_all_events_although_it_fails_at_first(self):
+        ids = self.list_maps(400)  # two batches, since the first may be filled with earlier events
+        eventually(lambda: self.webhook.refused)
         self.webhook.works = True
-        until(lambda: len(self.webhook.ids() & set(ids)) >= 190)
-        self.cluster.kill("m1", signal.SIGTERM)  # the others do not wait for a full batch then
-        until(lambda: self.webhook.ids() >= set(ids))
-        until(lambda: not self.cluster.running("m1"))
-        self.cluster.up()
+        eventually(lambda: len(self.webhook.ids() & set(ids)) >= 190)
+        ids += self.list_maps(10)
+        self.addCleanup(self.cluster.up)
+        self.cluster.kill(f"m{self.cluster.entry}", signal.SIGTERM)  # the rest does not wait for a full batch then
+        eventually(lambda: self.webhook.ids() >= set(ids))
 
     def test_the_webhook_refuses_events_for_good(self):
-        def fill_a_batch():
-            connection = self.cluster.connect()
-            for _ in range(200):
-                connection.request("GET", MAPS)
-                connection.getresponse().read()
-            connection.close()
+        entry = f"m{self.cluster.entry}"
         self.webhook.works, self.webhook.refusal = False, 400
-        fill_a_batch()
-        advised(self.cluster, "REPAIR_AUDIT_WEBHOOK", r"m1.*: its audit webhook has lost \d+ events: .* with 400")
+        self.list_maps(200)
+        advised(self.cluster, "REPAIR_AUDIT_WEBHOOK", rf"{entry}.*: its audit webhook has lost \d+ events: .* with 400")
         self.webhook.works, self.webhook.refusal = True, 503
-        fill_a_batch()
-        until(lambda: "nodes are ready" in (shown := status(self.cluster).stdout)
-              and not re.search("(?m)^- m1.*audit webhook", shown))
+        self.list_maps(200)
+        eventually(lambda: "nodes are ready" in (shown := status(self.cluster).stdout)
+                   and not re.search(f"(?m)^- [^:]*{entry}.*audit webhook", shown), every=0.5)
 
     def test_a_changed_policy_is_used_without_a_restart(self):
         def level():
@@ -188,23 +188,22 @@ class Audit(ClusterTest):
             return self.events(audit_id, 2, master=3)[0]["level"]
         self.assertEqual(level(), "RequestResponse")
         self.policy.write_text(POLICY.replace("RequestResponse", "Request"))
-        until(lambda: level() == "Request")
+        eventually(lambda: level() == "Request")
         self.policy.write_text(POLICY.replace("Metadata", "Metdata"))
-        concerns = until(lambda: [text for text in self.cluster.status(3)["concerns"] if "audit policy" in text])
+        concerns = eventually(lambda: [text for text in self.cluster.status(3)["concerns"] if "audit policy" in text])
         self.assertIn("rules[2].level: 'Metdata' is no level", concerns[0])
         advised(self.cluster, "CORRECT_AUDIT_POLICY")
         self.assertEqual(level(), "Request")
         self.policy.write_text(POLICY)
-        until(lambda: level() == "RequestResponse")
-        until(lambda: not any("audit policy" in text for text in self.cluster.status(3)["concerns"]))
+        eventually(lambda: level() == "RequestResponse")
+        eventually(lambda: not any("audit policy" in text for text in self.cluster.status(3)["concerns"]))
 
     def restart_with_log(self, replacement):
         """Starts m2 again with another file as its audit log."""
         self.cluster.kill("m2", signal.SIGTERM)
-        until(lambda: not self.cluster.running("m2"))
         replacement.replace(self.cluster.dir / "logs" / "m2-audit.log")
         self.cluster.up()
-        until(lambda: self.request("GET", MAPS, master=2))
+        eventually(lambda: self.request("GET", MAPS, master=2))
 
     def test_a_full_disk_is_told_and_stops_nobody(self):
         kept, full = self.cluster.dir / "kept", self.cluster.dir / "full"
@@ -213,11 +212,11 @@ class Audit(ClusterTest):
         self.addCleanup(self.restart_with_log, kept)  # the next test would read /dev/full for ever
         self.restart_with_log(full)
         errors = 'apiserver_audit_error_total{plugin="log"} '
-        until(lambda: int(self.cluster.call("GET", "/metrics", master=2)[1].split(errors)[1].split()[0]) > 0)
-        until(lambda: any("No space left on device" in text for text in self.cluster.status(2)["concerns"]))
+        eventually(lambda: int(self.cluster.call("GET", "/metrics", master=2)[1].split(errors)[1].split()[0]) > 0)
+        eventually(lambda: any("No space left on device" in text for text in self.cluster.status(2)["concerns"]))
         advised(self.cluster, "REPAIR_AUDIT_FILE", "^- m2: ")
         self.doCleanups()  # gives it a file that can be written
-        until(lambda: "No space left on device" not in str(self.cluster.status(2)["concerns"]))
+        eventually(lambda: "No space left on device" not in str(self.cluster.status(2)["concerns"]))
 
     def test_wrong_options_are_refused_with_the_cure(self):
         wrong = self.folder / "wrong.yaml"

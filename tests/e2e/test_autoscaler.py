@@ -2,7 +2,7 @@
 import json
 import subprocess
 
-from cluster import ClusterTest, kubectl_120, kubectl_current, until
+from cluster import ClusterTest, eventually, kubectl_120, kubectl_current
 
 REPLICA_SETS = "/apis/apps/v1/namespaces/default/replicasets"
 WEB = {
@@ -42,20 +42,21 @@ class Autoscaler(ClusterTest):
     def test_pods_follow_their_load(self):
         c = self.cluster
         self.assertEqual(c.call("POST", REPLICA_SETS, WEB)[0], 201)
-        for path in filter(None, (kubectl_120(), kubectl_current())):
+        eventually(lambda: len(c.get("/apis/metrics.k8s.io/v1beta1/namespaces/default/pods")["items"]), equals=2)
+        for path in (kubectl_120(), kubectl_current()):
             for master in ("m1", "m2", "m3"):  # one leads, and the others ask it
                 with self.subTest(path=path, master=master):
-                    lines = until(lambda: self.two_pods(path, master))
+                    lines = eventually(lambda: self.two_pods(path, master))
                     self.assertEqual({line.split()[1] for line in lines}, {"200m"})
                     nodes = self.kubectl(path, "--context", master, "top", "nodes", "--no-headers")
                     self.assertEqual(sum(int(line.split()[1][:-1]) for line in nodes.splitlines()), 400)
         self.assertEqual(c.call("POST", "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers",
                                 AUTOSCALER)[0], 201)
-        until(lambda: self.replicas() == 5)
+        eventually(lambda: self.replicas() == 5)
         quiet = {"metadata": {"annotations": {"sim.logship/cpu": "10m"}}}
-        self.kubectl(kubectl_120(), "patch", "rs", "web", "-p", json.dumps({"spec": {"template": quiet}}))
-        self.kubectl(kubectl_120(), "annotate", "pods", "--all", "--overwrite", "sim.logship/cpu=10m")
-        until(lambda: self.replicas() == 1)
+        self.kubectl(kubectl_current(), "patch", "rs", "web", "-p", json.dumps({"spec": {"template": quiet}}))
+        self.kubectl(kubectl_current(), "annotate", "pods", "--all", "--overwrite", "sim.logship/cpu=10m")
+        eventually(lambda: self.replicas() == 1)
 
     def two_pods(self, path, master):
         lines = self.kubectl(path, "--context", master, "top", "pods", "--no-headers").splitlines()

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import Cluster, config_map, replica_set, until
+from cluster import Cluster, config_map, eventually, replica_set
 from writers import Writers
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -39,8 +39,7 @@ class Story(unittest.TestCase):
         self.assertRegex(done.stderr, words)
 
     def lose(self, cluster, *masters):
-        for name in masters:
-            cluster.kill(name)
+        cluster.kill(masters)
         for name in masters:
             shutil.rmtree(cluster.dir / name)
 
@@ -54,7 +53,7 @@ class LostCluster(Story):
         folder = self.folder()
         c.wait_for_nodes(2)
         c.call("POST", "/apis/apps/v1/namespaces/default/replicasets", replica_set("web", 3))
-        running = until(lambda: self.running_pods(c, 3))
+        running = eventually(lambda: self.running_pods(c, 3))
         writers = Writers(c)
         writers.wait_for_writes()
         before = set(writers.acknowledged)
@@ -64,8 +63,8 @@ class LostCluster(Story):
         read = self.backup(c, folder / "read")
         writers.wait_for_writes()
         writers.stop()
-        self.assertIn("kubernetes-admin read the past: /logship/backup",
-                      c.logship("log", "--dir", c.dir, "--kind", "events").stdout)
+        eventually(lambda: "kubernetes-admin read the past: /logship/backup" in
+                   c.logship("log", "--dir", c.dir, "--kind", "events").stdout)
         self.assertEqual(c.logship("replay", "--dir", c.dir, "--until", read["revision"], "--digest").stdout.strip(),
                          json.dumps({"revision": read["revision"], "digest": read["digest"]}, separators=(",", ":")))
         last = int(c.get(MAPS)["metadata"]["resourceVersion"])
@@ -90,7 +89,7 @@ class LostCluster(Story):
 
         # Nodes find their pods, and the past is still there.
         c.wait_for_nodes(2)
-        self.assertEqual(until(lambda: self.running_pods(c, 3)), running)
+        self.assertEqual(eventually(lambda: self.running_pods(c, 3)), running)
         log = c.logship("log", "--dir", c.dir, "--kind", "configmaps", "--name", min(kept)).stdout
         self.assertRegex(log, r"^\d+ \S+ kubernetes-admin Created configmaps default/" + min(kept))
         self.assertIn("Restored masters", c.logship("log", "--dir", c.dir, "--since", last).stdout)
@@ -155,7 +154,7 @@ class Forks(Story):
     def drain(self, fork, node):
         """How many pods each node has afterwards."""
         fork.kubectl("drain", node, "--force")
-        places = until(lambda: len(fork.places()) == 6 and fork.places())
+        places = eventually(lambda: len(fork.places()) == 6 and fork.places())
         return sorted(places.values())
 
     def test_an_earlier_moment_runs_in_a_sandbox(self):
@@ -165,14 +164,14 @@ class Forks(Story):
         self.patch(c, "/api/v1/nodes/sim-0", {"metadata": {"labels": {"zone": "a"}}})
         c.call("POST", SECRETS, {"metadata": {"name": "password"}, "stringData": {"key": "value"}})
         c.call("POST", "/apis/apps/v1/namespaces/default/replicasets", replica_set("web", 6))
-        before = until(lambda: len(Fork.places(c)) == 6 and Fork.places(c))
+        before = eventually(lambda: len(Fork.places(c)) == 6 and Fork.places(c))
         then = c.get(PODS)["metadata"]["resourceVersion"]
         self.patch(c, "/apis/apps/v1/namespaces/default/replicasets/web", {"spec": {"replicas": 1}})
         self.patch(c, "/api/v1/nodes/sim-2", {"spec": {"taints": None}})
-        after = until(lambda: len(Fork.places(c)) == 1 and Fork.places(c))
+        after = eventually(lambda: len(Fork.places(c)) == 1 and Fork.places(c))
 
         fork = self.fork("--from", c.dir, "--at", then)
-        self.assertEqual(until(fork.places), before)
+        self.assertEqual(eventually(fork.places), before)
         nodes = {n["metadata"]["name"]: n for n in fork.get("/api/v1/nodes")["items"]}
         self.assertEqual(sorted(nodes), ["sim-0", "sim-1", "sim-2"])
         self.assertEqual(nodes["sim-0"]["metadata"]["labels"]["zone"], "a")
@@ -203,7 +202,7 @@ class Forks(Story):
         c = self.cluster("--nodes", "0", "--sim-nodes", "3", masters=1)
         c.wait_for_nodes(3)
         c.kubectl("create", "deployment", "web", "--image=none", "--replicas=6")
-        before = until(lambda: len(Fork.places(c)) == 6 and Fork.places(c))
+        before = eventually(lambda: len(Fork.places(c)) == 6 and Fork.places(c))
         self.assertEqual(len(set(before.values())), 3)
         then = c.get(PODS)["metadata"]["resourceVersion"]
         c.kubectl("delete", "deployment", "web")
@@ -211,10 +210,10 @@ class Forks(Story):
         used = {}
         for name in "LeastAllocated", "MostAllocated":
             fork = self.fork("--from", c.dir, "--at", then, "--scoring-strategy", name)
-            self.assertEqual(until(fork.places), before)
+            self.assertEqual(eventually(fork.places), before)
             fork.kubectl("rollout", "restart", "deployment", "web")
             fork.kubectl("rollout", "status", "deployment", "web")
-            after = until(lambda: len(fork.places()) == 6 and fork.places())
+            after = eventually(lambda: len(fork.places()) == 6 and fork.places())
             self.assertFalse(set(before) & set(after))
             used[name] = len(set(after.values()))
         self.assertEqual(used, {"LeastAllocated": 3, "MostAllocated": 1})
@@ -239,7 +238,7 @@ class Forks(Story):
         self.cron_job(fork, "late")
         for name in "early", "late":
             self.patch(fork, f"{CRONJOBS}/{name}", {"spec": {"suspend": False}})
-        jobs = until(lambda: fork.get("/apis/batch/v1/namespaces/default/jobs")["items"])
+        jobs = eventually(lambda: fork.get("/apis/batch/v1/namespaces/default/jobs")["items"])
         self.assertEqual([j["metadata"]["name"].split("-")[0] for j in jobs], ["late"])
 
 

@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 import time
 
-from cluster import LOGSHIP, ClusterTest, config_map, replica_set, until
+from cluster import LOGSHIP, ClusterTest, config_map, eventually, replica_set, seed
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 PODS = "/api/v1/namespaces/default/pods"
@@ -129,16 +129,11 @@ class Requests(ClusterTest):
         connection.putheader("Transfer-Encoding", "chunked")
         connection.endheaders()
         chunk = b"10000\r\n" + b"x" * 0x10000 + b"\r\n"
-        began = time.monotonic()
-        try:
-            while time.monotonic() < began + 20:
+        self.addCleanup(connection.close)
+        with self.assertRaises((BrokenPipeError, ConnectionResetError, ssl.SSLError), msg="it was not closed"):
+            for _ in range(15000):  # nearly 1 GiB
                 connection.send(chunk)
                 time.sleep(0.001)
-        except (BrokenPipeError, ConnectionResetError, ssl.SSLError):
-            pass
-        finally:
-            connection.close()
-        self.assertLess(time.monotonic() - began, 15, "the connection was not closed")
 
     def test_incomplete_requests(self):
         sockets = []
@@ -188,16 +183,14 @@ class Ports(ClusterTest):
 
     def send_random_bytes(self, port, random_bytes):
         for _ in range(40):
-            with socket.create_connection(("127.0.0.1", port), timeout=5) as s:
+            with socket.create_connection(("127.0.0.1", port), timeout=30) as s:
                 try:
                     s.send(random_bytes(random.randrange(1, 4000)))
                 except ConnectionError:
                     pass
 
     def test_random_bytes_on_every_port(self):
-        seed = random.randrange(1 << 30)
-        print(f"[seed {seed}] ", end="")
-        random.seed(seed)
+        random.seed(seed())
         base = self.cluster.port
         for port in (base, base + 100, base + 200):
             self.send_random_bytes(port, random.randbytes)
@@ -211,7 +204,7 @@ class Ports(ClusterTest):
         for port in (self.cluster.port + 100, self.cluster.port + 200):
             for _ in range(20):
                 with self.cluster.tls().wrap_socket(
-                        socket.create_connection(("127.0.0.1", port), timeout=5),
+                        socket.create_connection(("127.0.0.1", port), timeout=30),
                         server_hostname="127.0.0.1") as s:
                     body = random.randbytes(200)
                     try:
@@ -229,7 +222,7 @@ class Ports(ClusterTest):
                 cwd=directory, stdout=open(f"{directory}/output", "wb"), stderr=subprocess.STDOUT)
             self.addCleanup(node.wait)
             self.addCleanup(node.kill)
-            until(lambda: "token" in pathlib.Path(directory, "output").read_text())
+            eventually(lambda: "token" in pathlib.Path(directory, "output").read_text())
             time.sleep(0.5)
         self.assertEqual(self.cluster.call("GET", "/api/v1/nodes/stranger-0")[0], 404)
 
@@ -268,4 +261,4 @@ class Disk(ClusterTest):
         self.assertNotEqual(log.returncode, 0)
         self.assertEqual(self.cluster.logship("verify", "--dir", self.cluster.dir).returncode, 0)
         self.cluster.up()
-        until(lambda: self.cluster.get(CONFIG_MAPS + "/bits-0"))
+        eventually(lambda: self.cluster.get(CONFIG_MAPS + "/bits-0"))

@@ -12,7 +12,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-from cluster import LOGSHIP, ClusterTest, until
+from cluster import LOGSHIP, ClusterTest, eventually
 
 CORE = "/api/v1/namespaces/default"
 
@@ -25,7 +25,7 @@ class Callers(ClusterTest):
         lines = self.cluster.logship("log", "--dir", self.cluster.dir, "-o", "json", *args).stdout.splitlines()
         return [json.loads(line) for line in lines]
 
-    def request(self, method, path, body=None, master=1, **headers):
+    def request(self, method, path, body=None, master=None, **headers):
         """Returns the status, the answer and its Audit-Id."""
         connection = self.cluster.connect(master, tls=self.cluster.anonymous() if "Authorization" in headers else None)
         connection.request(method, path, body and json.dumps(body), {"Content-Type": "application/json", **headers})
@@ -35,7 +35,7 @@ class Callers(ClusterTest):
         return answer.status, json.loads(text), answer.headers["Audit-Id"]
 
     def changes(self, audit_id):
-        return until(lambda: self.log("--request", audit_id))
+        return eventually(lambda: self.log("--request", audit_id))
 
     def token(self, account, **spec):
         status, answer, _ = self.request("POST", f"{CORE}/serviceaccounts/{account}/token", {"spec": spec})
@@ -67,8 +67,8 @@ class Callers(ClusterTest):
             self.request("POST", f"{CORE}/configmaps", body)
         status, _, audit_id = self.request("DELETE", f"{CORE}/configmaps?labelSelector=many%3Dyes")
         self.assertEqual(status, 200)
+        eventually(lambda: {c["name"] for c in self.changes(audit_id)}, equals={"many-a", "many-b", "many-c"})
         changes = self.changes(audit_id)
-        self.assertEqual({c["name"] for c in changes}, {"many-a", "many-b", "many-c"})
         self.assertEqual({c["caller"]["verb"] for c in changes}, {"deletecollection"})
         served = self.cluster.call("GET", f"/logship/log?request={audit_id}")[1]
         self.assertEqual([json.loads(line) for line in served.splitlines()], changes)
@@ -81,11 +81,11 @@ class Callers(ClusterTest):
         status, answer, audit_id = self.request("POST", f"{CORE}/serviceaccounts/robot/token", {"spec": {}})
         self.assertEqual(status, 201)
         bearer = {"Authorization": f"Bearer {answer['status']['token']}"}
-        _, _, write = until(lambda: self.created("by-robot", bearer))
+        _, _, write = eventually(lambda: self.created("by-robot", bearer))
         change, = self.changes(write)
         self.assertEqual(change["who"], "system:serviceaccount:default:robot")
         self.assertEqual(change["caller"]["credential"], f"JTI={audit_id}")
-        event = until(lambda: self.event("TokenIssued", "default/robot"))
+        event = eventually(lambda: self.event("TokenIssued", "default/robot"))
         self.assertIn(f"JTI={audit_id}", event["message"])
 
     def created(self, name, headers):
@@ -102,10 +102,10 @@ class Callers(ClusterTest):
             self.assertEqual(status, 403)
             status, _, _ = self.request("GET", f"{CORE}/pods", None, **{"Impersonate-User": "reader"})
             self.assertEqual(status, 403)
-        event = until(lambda: self.event("Forbidden", "mallory may not delete pods in default"))
+        event = eventually(lambda: self.event("Forbidden", "mallory may not delete pods in default"))
         self.assertEqual(event["involvedObject"]["name"], "mallory")
-        recorded = [e for e in self.log("--kind", "events") if e["who"] == "system:audit"
-                    and e["body"]["reason"] == "Forbidden"]
+        recorded = eventually(lambda: [e for e in self.log("--kind", "events") if e["who"] == "system:audit"
+                                       and e["body"]["reason"] == "Forbidden"])
         self.assertLessEqual(len(recorded), 1)  # 20 refusals, and none of the reads
         self.assertEqual(recorded[0]["caller"]["user"], "kubernetes-admin")
         self.assertEqual(recorded[0]["caller"]["verb"], "delete")
@@ -118,7 +118,7 @@ class Callers(ClusterTest):
         self.assertRegex(volume["name"], "^kube-api-access-.{5}$")
         source = volume["projected"]["sources"][0]["serviceAccountToken"]
         self.assertEqual(source, {"expirationSeconds": 3607, "path": "token"})
-        self.assertIn("BEGIN CERTIFICATE", until(
+        self.assertIn("BEGIN CERTIFICATE", eventually(
             lambda: self.cluster.get(f"{CORE}/configmaps/kube-root-ca.crt")["data"]["ca.crt"]))
         reference = {"apiVersion": "v1", "kind": "Pod", "name": "bound", "uid": pod["metadata"]["uid"]}
         token = self.token("default", expirationSeconds=3607, boundObjectRef=reference)
@@ -132,7 +132,7 @@ class Callers(ClusterTest):
             return self.request("POST", review, {"spec": {"token": token}})[1]["status"].get("authenticated", False)
         self.assertTrue(valid())
         self.request("DELETE", f"{CORE}/pods/bound?gracePeriodSeconds=0")
-        until(lambda: not valid())
+        eventually(lambda: not valid())
 
     def test_the_past_is_served_to_strangers_only_on_loopback(self):
         everybody = self.cluster.logship("replay", "--dir", self.cluster.dir, "--serve", "0.0.0.0:0", check=False,
@@ -144,11 +144,11 @@ class Callers(ClusterTest):
         tokens = self.cluster.dir / "past-tokens.csv"
         tokens.write_text("was-reader,ann,1\nis-reader,ben,2\n")
         self.cluster.kubectl("create", "rolebinding", "ann", "--clusterrole=view", "--user=ann")
-        until(lambda: [c for c in self.log("--name", "default/ann")])
+        eventually(lambda: [c for c in self.log("--name", "default/ann")])
         revision = self.log("--name", "default/ann")[-1]["revision"]
         self.cluster.kubectl("delete", "rolebinding", "ann")
         self.cluster.kubectl("create", "rolebinding", "ben", "--clusterrole=view", "--user=ben")
-        until(lambda: self.log("--name", "default/ben"))
+        eventually(lambda: self.log("--name", "default/ben"))
         pki = self.cluster.dir / "pki"
         server = subprocess.Popen(
             [LOGSHIP, "replay", "--dir", self.cluster.dir, "--until", str(revision), "--serve", "127.0.0.1:0",
@@ -164,7 +164,7 @@ class Callers(ClusterTest):
                 return urllib.request.urlopen(request, context=self.cluster.anonymous(), timeout=20).status
             except urllib.error.HTTPError as e:
                 return e.code
-        until(lambda: status("is-reader") == 200)
+        eventually(lambda: status("is-reader") == 200)
         self.assertEqual(status("was-reader"), 403)
         self.assertEqual(status("stranger"), 401)
         self.assertEqual(status(None), 401)
@@ -189,7 +189,7 @@ class Callers(ClusterTest):
     def whoami(self, tls, headers=(), session=None):
         """Returns the UserInfo or the status, and the TLS socket's session and whether that was resumed."""
         connection = self.cluster.connect(tls=tls)
-        plain = socket.create_connection(("127.0.0.1", self.cluster.port), timeout=20)
+        plain = socket.create_connection((connection.host, connection.port), timeout=20)
         connection.sock = secure = tls.wrap_socket(plain, server_hostname="127.0.0.1", session=session)
         with contextlib.closing(connection):
             body = b"{}"
@@ -216,7 +216,7 @@ class Callers(ClusterTest):
             self.assertEqual(self.whoami(self.certificate("subject", subject))[0], expected, subject)
 
     def test_a_valid_certificate_comes_before_a_token_and_an_invalid_one_does_not_count(self):
-        token = until(lambda: self.token("default"))
+        token = eventually(lambda: self.token("default"))
         good, wrong = [("Authorization", f"Bearer {token}")], [("Authorization", "Bearer wrong")]
         for headers in good, wrong:
             self.assertEqual(self.whoami(self.certificate("valid", "/CN=vera/O=cooks"), headers)[0],

@@ -5,7 +5,7 @@ import json
 import ssl
 import subprocess
 
-from cluster import ClusterTest, until
+from cluster import ClusterTest, eventually
 
 CLIENT = "kubernetes.io/kube-apiserver-client"
 
@@ -32,7 +32,7 @@ class Certificates(ClusterTest):
         self.assertEqual(asked.returncode, 0, asked.stderr)
         self.assertNotIn("certificate", self.status("jane"))
         self.cluster.kubectl("certificate", "approve", "jane")
-        pem = until(lambda: base64.b64decode(self.status("jane")["certificate"]))
+        pem = eventually(lambda: base64.b64decode(self.status("jane")["certificate"]))
         (self.cluster.dir / "jane.crt").write_bytes(pem)
         ends = subprocess.run(["openssl", "x509", "-checkend", "601", "-noout"], input=pem, check=False)
         self.assertEqual(ends.returncode, 1, "it is valid for longer than was asked")
@@ -53,5 +53,5 @@ class Certificates(ClusterTest):
     def test_a_request_that_its_signer_does_not_allow_fails(self):
         self.ask("fake-node", "/O=devs/CN=system:node:x", "kubernetes.io/kube-apiserver-client-kubelet")
         self.cluster.kubectl("certificate", "approve", "fake-node")
-        failed = until(lambda: [c for c in self.status("fake-node")["conditions"] if c["type"] == "Failed"])
+        failed = eventually(lambda: [c for c in self.status("fake-node")["conditions"] if c["type"] == "Failed"])
         self.assertEqual(failed[0]["message"], "subject organization is not system:nodes")

@@ -4,7 +4,7 @@ import pathlib
 import unittest
 
 import systemd_hosts
-from cluster import LOGSHIP, until
+from cluster import LOGSHIP, eventually
 from system import shell
 
 SOCKET = "/run/runtime/containerd.sock"
@@ -61,8 +61,8 @@ class SystemdDriver(unittest.TestCase):
         shell("umoci", "config", "--image", f"{images}:busybox", "--tag", "pause", "--config.cmd=sleep",
               "--config.cmd=1000")
         shell("tar", "-C", images, "-cf", self.dir / "images.tar", ".")
-        until(lambda: self.host.run("ctr", "--address", SOCKET, "--namespace", "k8s.io", "images", "import",
-                                    "--base-name", "localhost/local", self.dir / "images.tar"))
+        eventually(lambda: self.host.run("ctr", "--address", SOCKET, "--namespace", "k8s.io", "images", "import",
+                                         "--base-name", "localhost/local", self.dir / "images.tar"))
 
     def api(self, path, *options):
         pki = self.dir / "up/pki"
@@ -80,8 +80,8 @@ class SystemdDriver(unittest.TestCase):
         self.assertIn("it uses the cgroup driver systemd, but --cgroup-driver says cgroupfs", refused.stderr)
         self.start("agent", *self.agent)
         pods = "namespaces/default/pods"
-        pod = json.loads(until(lambda: self.api(pods, "--json", json.dumps(POD))))
-        self.assertEqual(until(lambda: self.api(f"{pods}/app/log")), "999\n")
+        pod = json.loads(eventually(lambda: self.api(pods, "--json", json.dumps(POD))))
+        self.assertEqual(eventually(lambda: self.api(f"{pods}/app/log")), "999\n")
         agent = self.host.run("systemctl", "show", "--value", "-p", "MainPID", "agent").stdout.strip()
         may_lower = not shell("choom", "-n", "-999", "true", check=False).returncode
         self.assertEqual(self.host.run("cat", f"/proc/{agent}/oom_score_adj").stdout, "-999\n" if may_lower else "0\n")
@@ -91,14 +91,15 @@ class SystemdDriver(unittest.TestCase):
         half, whole = ("20", "39") if systemd_hosts.UNIFIED else ("512", "1024")
         self.host.run("systemctl", "daemon-reload")  # which undoes what is written behind systemd's back
         self.assertEqual(self.limits(burstable / unit), [str(64 << 20), half])
-        self.assertEqual(self.limits(burstable)[1], half)
+        eventually(lambda: self.limits(burstable)[1], equals=half)
         self.assertEqual(self.limits("kubepods.slice"), [str(512 << 20), whole])
         self.assertEqual(self.host.run("systemctl", "show", "--value", "-p", "CPUQuotaPerSecUSec", unit).stdout, "1s\n")
-        until(lambda: 'container="main"' in self.api("nodes/n1/proxy/metrics/resource"))
+        eventually(lambda: 'container="main"' in self.api("nodes/n1/proxy/metrics/resource"))
 
         self.api(f"{pods}/app", "-X", "DELETE")
-        until(lambda: not json.loads(self.api(pods))["items"])
-        self.assertEqual(self.host.run("find", systemd_hosts.CGROUPS, "/run/systemd", "-name", f"*{unit}*").stdout, "")
+        eventually(lambda: not json.loads(self.api(pods))["items"])
+        eventually(lambda: self.host.run("find", systemd_hosts.CGROUPS, "/run/systemd", "-name", f"*{unit}*").stdout,
+                   equals="")
 
 
 if __name__ == "__main__":

@@ -8,12 +8,12 @@ import pathlib
 import shutil
 import signal
 import ssl
+import socket
 import subprocess
-import threading
 import time
 import unittest
 
-from cluster import HERE, LOGSHIP, Cluster, alive, until
+from cluster import HERE, LOGSHIP, Cluster, alive, eventually
 
 TOP = HERE.parent.parent
 NEEDED = ("containerd", "umoci", "busybox")
@@ -114,7 +114,7 @@ def create_pods():
            restartPolicy="OnFailure")
     create("unwell", box(POLITE, livenessProbe=execute("false", periodSeconds=1, failureThreshold=1)),
            restartPolicy="OnFailure")
-    create("slow", box(FOREVER, startupProbe=execute("test", "-e", "/up", periodSeconds=1, failureThreshold=99),
+    create("slow", box(FOREVER, startupProbe=execute("test", "-e", "/up", periodSeconds=1, failureThreshold=999),
                        livenessProbe=execute("test", "-e", "/up", periodSeconds=1, failureThreshold=1)))
     create("gated", box(FOREVER, readinessProbe=execute("true", periodSeconds=1)),
            readinessGates=[{"conditionType": "example.com/open"}])
@@ -151,7 +151,7 @@ def logs(name, of="main"):
 
 
 def wait_for_phase(name, wanted):
-    until(lambda: phase(name) == wanted)
+    eventually(lambda: phase(name) == wanted)
     return read(name)["status"]
 
 
@@ -171,41 +171,40 @@ class Containers(unittest.TestCase):
         self.assertEqual((status["restartCount"], status["lastState"]["terminated"]["exitCode"]), (1, 3))
 
     def test_container_that_fails_its_liveness_probe_runs_again_though_it_ends_well(self):
-        until(lambda: container("unwell")["restartCount"] >= 1)
+        eventually(lambda: container("unwell")["restartCount"] >= 1)
         self.assertNotEqual(phase("unwell"), "Succeeded")
 
     def test_other_probes_wait_for_the_startup_probe(self):
-        until(lambda: "running" in container("slow")["state"])
+        eventually(lambda: "running" in container("slow")["state"])
         time.sleep(1.5)
         self.assertEqual((container("slow")["started"], container("slow")["restartCount"]), (False, 0))
         cluster.kubectl("exec", "slow", "--", "touch", "/up")
-        until(lambda: container("slow")["started"] and container("slow")["ready"])
+        eventually(lambda: container("slow")["started"] and container("slow")["ready"])
 
     def test_readiness_gate_holds_the_pod_back(self):
-        until(lambda: condition("gated", "ContainersReady")["status"] == "True")
+        eventually(lambda: condition("gated", "ContainersReady")["status"] == "True")
         self.assertEqual(condition("gated", "Ready")["reason"], "ReadinessGatesNotReady")
         gate = {"type": "example.com/open", "status": "True"}
         conditions = [*read("gated")["status"]["conditions"], gate]
         status, body = cluster.call("PATCH", f"{PODS}/gated/status", {"status": {"conditions": conditions}},
                                     headers=MERGE)
         self.assertEqual(status, 200, body)
-        until(lambda: condition("gated", "Ready")["status"] == "True")
+        eventually(lambda: condition("gated", "Ready")["status"] == "True")
 
     def test_hooks_run_before_the_signal(self):
-        until(lambda: "post" in logs("hooked"))
-        lines = []
-        follower = threading.Thread(target=lambda: lines.extend(
-            cluster.call("GET", f"{PODS}/hooked/log?follow=true", timeout=60)[1].split()))
-        follower.start()
-        time.sleep(0.3)
-        delete("hooked")
-        follower.join()
-        self.assertEqual(lines, ["post", "pre", "term"])
+        eventually(lambda: "post" in logs("hooked"))
+        with contextlib.closing(cluster.connect(timeout=60)) as connection:
+            connection.request("GET", f"{PODS}/hooked/log?follow=true")
+            log = connection.getresponse()
+            first = log.readline()
+            delete("hooked")
+            self.assertEqual((first + log.read()).decode().split(), ["post", "pre", "term"])
 
     def test_failed_post_start_hook_ends_the_container(self):
-        until(lambda: container("unhooked")["restartCount"] >= 1)
-        events = cluster.get("/api/v1/namespaces/default/events")["items"]
-        self.assertIn(("unhooked", "FailedPostStartHook"), {(e["involvedObject"]["name"], e["reason"]) for e in events})
+        eventually(lambda: container("unhooked")["restartCount"] >= 1)
+        eventually(lambda: ("unhooked", "FailedPostStartHook") in {
+            (e["involvedObject"]["name"], e["reason"])
+            for e in cluster.get("/api/v1/namespaces/default/events")["items"]})
 
     def test_sidecar_ends_after_the_others(self):
         status = wait_for_phase("sidecar", "Succeeded")
@@ -214,12 +213,13 @@ class Containers(unittest.TestCase):
         self.assertEqual(logs("sidecar", "side").strip(), "last")
 
     def test_ephemeral_container_sees_the_processes_of_its_target(self):
-        until(lambda: phase("stays") == "Running")
+        eventually(lambda: phase("stays") == "Running")
         look = box("grep -q 'whil[e]' /proc/1/cmdline && echo seen", "look", targetContainerName="main")
         status, body = cluster.call("PATCH", f"{PODS}/stays/ephemeralcontainers",
                                     {"spec": {"ephemeralContainers": [look]}}, headers=STRATEGIC)
         self.assertEqual(status, 200, body)
-        until(lambda: read("stays")["status"]["ephemeralContainerStatuses"][0]["state"]["terminated"]["exitCode"] == 0)
+        eventually(lambda: read("stays")["status"]["ephemeralContainerStatuses"][0]["state"]["terminated"]["exitCode"]
+                   == 0)
         self.assertEqual((logs("stays", "look").strip(), container("stays")["restartCount"]), ("seen", 0))
 
     def test_termination_messages(self):
@@ -237,12 +237,12 @@ class Containers(unittest.TestCase):
         self.assertEqual(condition("full", "DisruptionTarget")["reason"], "TerminationByKubelet")
 
     def test_new_image_restarts_the_container_whatever_the_policy(self):
-        until(lambda: "running" in container("renewed")["state"])
+        eventually(lambda: "running" in container("renewed")["state"])
         image = {"spec": {"containers": [{"name": "main", "image": "docker.io/library/busybox"}]}}
         status, body = cluster.call("PATCH", f"{PODS}/renewed", image,
                                     headers=STRATEGIC)
         self.assertEqual(status, 200, body)
-        until(lambda: container("renewed")["restartCount"] == 1 and "running" in container("renewed")["state"])
+        eventually(lambda: container("renewed")["restartCount"] == 1 and "running" in container("renewed")["state"])
 
     def test_pods_that_do_not_fit_are_refused(self):
         create("port", box(FOREVER, ports=PORTS), nodeName="n1")
@@ -275,20 +275,21 @@ class Containers(unittest.TestCase):
                 answer = connection.getresponse()
                 return answer.status, answer.read().decode()
 
-        until(lambda: phase("stays") == "Running")
-        until(lambda: 'pod="stays"' in ask("/metrics/cadvisor")[1])
+        eventually(lambda: phase("stays") == "Running")
+        eventually(lambda: 'pod="stays"' in ask("/metrics/cadvisor")[1])
         self.assertIn("stays", [p["podRef"]["name"] for p in json.loads(ask("/stats/summary")[1])["pods"]])
         self.assertEqual([ask("/runningpods/")[0], ask("/metrics", "x")[0]], [403, 401])
 
     def test_static_pods_follow_their_files(self):
-        until(lambda: phase("static-n1") == "Running")
+        eventually(lambda: phase("static-n1") == "Running")
         before = read("static-n1")
         self.assertEqual(before["metadata"]["labels"]["version"], "1")
         delete("static-n1")
         (node.manifests / "static.yaml").write_text(STATIC % (2, FOREVER))
-        until(lambda: read("static-n1")["metadata"]["labels"]["version"] == "2" and phase("static-n1") == "Running")
+        eventually(lambda: read("static-n1")["metadata"]["labels"]["version"] == "2"
+                   and phase("static-n1") == "Running")
         (node.manifests / "static.yaml").unlink()
-        until(lambda: cluster.call("GET", f"{PODS}/static-n1")[0] == 404)
+        eventually(lambda: cluster.call("GET", f"{PODS}/static-n1")[0] == 404)
         self.assertEqual(node.log.read_text().count("broken.yaml is not run"), 1)
 
 
@@ -296,12 +297,12 @@ class Disturbances(unittest.TestCase):
     """Run after the tests above, by their names."""
 
     def test_1_containerd_is_started_again_and_its_containers_run_on(self):
-        until(lambda: phase("stays") == phase("ends") == "Running")
+        eventually(lambda: phase("stays") == phase("ends") == "Running")
         before = [container(n)["containerID"] for n in ("stays", "ends")]
         killed = node.containerd()
         os.kill(killed, signal.SIGKILL)
-        until(lambda: node.containerd() != killed and alive(node.containerd()))
-        until(lambda: cluster.kubectl("exec", "stays", "--", "echo", "here").stdout.strip() == "here")
+        eventually(lambda: node.containerd() != killed and alive(node.containerd()))
+        eventually(lambda: cluster.kubectl("exec", "stays", "--", "echo", "here").stdout.strip() == "here")
         self.assertEqual([container(n)["containerID"] for n in ("stays", "ends")], before)
 
     def test_2_pods_start_once_after_the_machine_restarts(self):
@@ -314,11 +315,11 @@ class Disturbances(unittest.TestCase):
         create("port-later", box(FOREVER, ports=PORTS), nodeName="n1")
         node.start()
         self.assertEqual(wait_for_phase("ends", "Failed")["containerStatuses"][0]["restartCount"], 0)
-        until(lambda: container("stays")["restartCount"] == 1 and "running" in container("stays")["state"])
+        eventually(lambda: container("stays")["restartCount"] == 1 and "running" in container("stays")["state"])
         self.assertEqual(read("stays")["status"]["initContainerStatuses"][0]["restartCount"], 1)
         leases = [f.name for f in node.dir.glob("cni/*/*") if f.name == address]
         self.assertEqual(leases, [], "the old address was not given back")
-        until(lambda: phase("port-later") == "Running" and not orphan.exists())
+        eventually(lambda: phase("port-later") == "Running" and not orphan.exists())
 
     @staticmethod
     def restart_machine():
@@ -345,9 +346,10 @@ class Disturbances(unittest.TestCase):
     def test_3_short_memory_evicts_a_pod_and_refuses_others(self):
         node.stop()
         node.start("--eviction-hard", "memory.available<1000Ti")
-        until(lambda: node.condition("MemoryPressure") == "True")
-        until(lambda: any(p["status"].get("reason") == "Evicted" and "low on resource: memory" in p["status"]["message"]
-                          for p in cluster.get(PODS)["items"]))
+        eventually(lambda: node.condition("MemoryPressure") == "True")
+        eventually(lambda: any(p["status"].get("reason") == "Evicted"
+                               and "low on resource: memory" in p["status"]["message"]
+                               for p in cluster.get(PODS)["items"]))
         create("unwanted", box(FOREVER), nodeName="n1")
         self.assertEqual(wait_for_phase("unwanted", "Failed")["reason"], "Evicted")
 
@@ -361,7 +363,7 @@ class Disturbances(unittest.TestCase):
         self.assertNotIn(str(node.dir), pathlib.Path("/proc/self/mountinfo").read_text())
         rules = subprocess.run(["iptables-save", "-t", "nat"], capture_output=True, text=True, check=True).stdout
         self.assertNotIn(conf["name"], rules)
-        self.assertFalse(pathlib.Path("/sys/class/net", conf["name"]).exists())
+        self.assertNotIn(conf["name"], [name for _, name in socket.if_nameindex()])
         for left in (["ip", "route", "show", "proto", "76"], ["nft", "list", "tables"]):
             self.assertNotIn(conf["name"], subprocess.run(left, capture_output=True, text=True, check=True).stdout)
         groups = subprocess.run(["find", "/sys/fs/cgroup", "-type", "d", "-name", "pod*"], capture_output=True,

@@ -3,7 +3,7 @@ import json
 import urllib.request
 
 from advice import advised, status as ask_status
-from cluster import ClusterTest, until
+from cluster import ClusterTest, eventually
 from webhook_server import WebhookServer, configuration, patch
 
 GROUP = "convert.example.com"
@@ -62,7 +62,7 @@ class Conversion(ClusterTest):
                              "spec": {"group": GROUP, "scope": "Namespaced", "versions": given or versions("v1"),
                                       "names": {"kind": self.kind, "plural": self.plural},
                                       "conversion": conversion or self.conversion}}, None)
-        until(lambda: self.cluster.get(self.path("v1")))
+        eventually(lambda: self.cluster.get(self.path("v1")))
 
     def path(self, of, rest=""):
         return f"/apis/{GROUP}/{of}/namespaces/default/{self.plural}{rest}"
@@ -96,7 +96,7 @@ class Conversion(ClusterTest):
         self.assertEqual(self.cluster.get(self.path("v2", "/s/scale"))["status"]["replicas"], 2)
         calls = self.calls()
         self.assertEqual(self.cluster.get(self.path("v2", "/s")), last)
-        stored = self.cluster.get(self.path("v1", "/s"), master=2)
+        stored = self.cluster.get(self.path("v1", "/s"), master=self.cluster.entry % 3 + 1)
         self.assertEqual((stored["spec"], stored["status"]), ({"address": "a:81", "size": 3}, {"up": 2}))
         self.assertEqual(self.calls(), calls)
         then = self.cluster.get(f"/logship/at/{made['metadata']['resourceVersion']}" + self.path("v2", "/s"), master=3)
@@ -115,7 +115,7 @@ class Conversion(ClusterTest):
         self.assertIn("clientConfig", problem.follow("kubectl get").stdout)
         self.server.answers["convert"] = convert
         self.cluster.get(self.path("v2", "/s"), master=2)
-        until(lambda: "nodes are ready" in (shown := ask_status(self.cluster).stdout) and self.plural not in shown)
+        eventually(lambda: "nodes are ready" in (shown := ask_status(self.cluster).stdout) and self.plural not in shown)
 
     def test_a_list_is_one_call_and_selectors_see_the_clients_version(self):
         self.define()
@@ -160,17 +160,18 @@ class Conversion(ClusterTest):
         self.define(versions("v1")[:1], {"strategy": "None"})
         self.old("s")
         self.change(self.definition, {"spec": {"versions": versions("v2"), "conversion": self.conversion}})
-        site = until(lambda: self.cluster.get(self.path("v2", "/s")))
+        site = eventually(lambda: self.cluster.get(self.path("v2", "/s")))
         self.assertEqual(site["spec"], {"host": "a", "port": "80", "replicas": 1})
         self.assertEqual(self.change(self.path("v2", "/s/status"), {"status": {"ready": 1}})["spec"], site["spec"])
         self.change(self.path("v2", "/s"), {})
         self.server.stop()
-        self.assertEqual(self.cluster.get(self.path("v2", "/s"), master=2)["status"], {"ready": 1})
-        status, answer = self.cluster.call("GET", self.path("v1"), master=2)
+        other = self.cluster.entry % 3 + 1  # The entry still has an open connection to the webhook.
+        self.assertEqual(self.cluster.get(self.path("v2", "/s"), master=other)["status"], {"ready": 1})
+        status, answer = self.cluster.call("GET", self.path("v1"), master=other)
         self.assertEqual(status, 500, answer)
         self.assertIn(f"conversion webhook for {GROUP}/v2, Kind={self.kind} failed: Post", answer["message"])
         replay = f"http://{self.cluster.serve_replay(self)}"
-        with until(lambda: urllib.request.urlopen(replay + self.path("v2", "/s"))) as got:
+        with eventually(lambda: urllib.request.urlopen(replay + self.path("v2", "/s"))) as got:
             self.assertEqual(json.load(got)["spec"], site["spec"])
         with self.assertRaises(urllib.error.HTTPError) as refused:
             urllib.request.urlopen(replay + self.path("v1", "/s"))
@@ -246,7 +247,7 @@ class Conversion(ClusterTest):
             {"allowed": True} if request["name"] == "left" else patch({"op": "add", "path": "/spec/size", "value": 7}))
         self.assertEqual(self.post("v1", "s", address="a")[0], 422)
         self.register("Mutating", "size", "v1")
-        self.assertEqual(until(lambda: self.post("v1", "s", address="a")[1]["spec"])["size"], 7)
+        self.assertEqual(eventually(lambda: self.post("v1", "s", address="a")[1]["spec"])["size"], 7)
         site = self.change(self.path("v1", "/s"), {"spec": {"size": None, "address": "b"}})
         self.assertEqual(site["spec"], {"address": "b", "size": 7})
         status, answer = self.post("v1", "left", address="a")

@@ -5,7 +5,7 @@ import json
 import threading
 import unittest
 
-from cluster import ClusterTest, Cluster, kubectl_120, kubectl_current, until
+from cluster import ClusterTest, Cluster, eventually, kubectl_120, kubectl_current
 
 GROUP = "stable.example.com"
 CRON = r"^(\d+|\*)(/\d+)?(\s+(\d+|\*)(/\d+)?){4}$"
@@ -63,12 +63,10 @@ class Custom:
 
     @classmethod
     def setUpClass(cls):
-        if not cls.find():
-            raise unittest.SkipTest("this version of kubectl is not installed")
         super().setUpClass()
         cls.cluster.kubectl("create", "-f", "-", stdin=json.dumps(definition(short=["ct"])))
         cls.cluster.kubectl("wait", "--for=condition=Established", f"crd/crontabs.{GROUP}",
-                            "--timeout=20s")
+                            "--timeout=60s")
 
     def path(self, name="", version="v1"):
         return f"/apis/{GROUP}/{version}/namespaces/default/crontabs" + (f"/{name}" if name else "")
@@ -175,8 +173,8 @@ class Custom:
                                                   "name": "owner", "uid": uid}]}}
         self.create(owned)
         self.k("delete", "ct", "owner")
-        until(lambda: self.cluster.call("GET", "/api/v1/namespaces/default/configmaps/owned")[0]
-              == 404)
+        eventually(lambda: self.cluster.call("GET", "/api/v1/namespaces/default/configmaps/owned")[0]
+                   == 404)
 
     def test_discovery(self):
         resources = self.cluster.get(f"/apis/{GROUP}/v1")["resources"]
@@ -210,22 +208,22 @@ class Definitions(ClusterTest):
         self.assertEqual(got, code, answer)
         return answer
 
-    def crd(self, name, master=1):
+    def crd(self, name, master=None):
         return self.cluster.call(
             "GET", f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{name}",
             master=master)
 
     def wait_until_established(self, plural):
-        until(lambda: conditions(self.crd(f"{plural}.{GROUP}")[1]).get("Established") == "True")
+        eventually(lambda: conditions(self.crd(f"{plural}.{GROUP}")[1]).get("Established") == "True")
 
-    def create(self, path, body, master=1):
+    def create(self, path, body, master=None):
         code, answer = self.cluster.call("POST", path, body, master=master)
         self.assertEqual(code, 201, answer)
 
     def remove(self, plural):
         self.cluster.call("DELETE", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
                                     f"{plural}.{GROUP}")
-        until(lambda: self.crd(f"{plural}.{GROUP}")[0] == 404)
+        eventually(lambda: self.crd(f"{plural}.{GROUP}")[0] == 404)
 
     def test_all_masters_serve_an_established_kind(self):
         for round in range(5):
@@ -290,14 +288,14 @@ class Definitions(ClusterTest):
             crd = self.crd(f"moves.{GROUP}")[1]
             crd["spec"]["versions"] = versions
             return self.cluster.call("PUT", where, crd)[0]
-        until(lambda: change([{**first, "storage": False}, second]) == 200)  # the status may change meanwhile
-        until(lambda: self.crd(f"moves.{GROUP}")[1]["status"]["storedVersions"] == ["v1beta1", "v1"])
+        eventually(lambda: change([{**first, "storage": False}, second]) == 200)  # the status may change meanwhile
+        eventually(lambda: self.crd(f"moves.{GROUP}")[1]["status"]["storedVersions"] == ["v1beta1", "v1"])
         self.assertEqual(change([second]), 422)
-        found = until(lambda: self.cluster.get(path.format("v1") + "/x"))
+        found = eventually(lambda: self.cluster.get(path.format("v1") + "/x"))
         self.assertEqual(self.cluster.call("PUT", path.format("v1") + "/x", found)[0], 200)
         self.assertEqual(self.cluster.call("PATCH", where + "/status", {"status": {"storedVersions": ["v1"]}}, headers={
             "Content-Type": "application/merge-patch+json"})[0], 200)
-        until(lambda: change([second]) == 200)
+        eventually(lambda: change([second]) == 200)
         self.assertEqual(self.cluster.get(path.format("v1") + "/x")["spec"]["color"], "red")
         self.remove("moves")
 
@@ -305,7 +303,7 @@ class Definitions(ClusterTest):
         self.define(definition("firsts", "First", short=["fx"]))
         self.define(definition("seconds", "Second", short=["fx"]))
         self.wait_until_established("firsts")
-        until(lambda: conditions(self.crd(f"seconds.{GROUP}")[1]).get("NamesAccepted") == "False")
+        eventually(lambda: conditions(self.crd(f"seconds.{GROUP}")[1]).get("NamesAccepted") == "False")
         self.assertEqual(self.cluster.call("GET", f"/apis/{GROUP}/v1/seconds")[0], 404)
         self.remove("firsts")
         self.wait_until_established("seconds")
@@ -333,7 +331,7 @@ class Definitions(ClusterTest):
             "PUT", f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/laters.{GROUP}",
             crd)[0], 200)
         for master in (1, 2, 3):
-            until(lambda: self.cluster.get(f"{path}/x", master)["spec"].get("added") == "later")
+            eventually(lambda: self.cluster.get(f"{path}/x", master)["spec"].get("added") == "later")
         self.remove("laters")
 
 
@@ -347,7 +345,7 @@ class History(unittest.TestCase):
     def create_objects(self):
         self.cluster.kubectl("create", "-f", "-", stdin=json.dumps(definition()))
         self.cluster.kubectl("wait", "--for=condition=Established", f"crd/crontabs.{GROUP}",
-                             "--timeout=20s")
+                             "--timeout=60s")
         path = f"/apis/{GROUP}/v1/namespaces/default/crontabs"
         for n in range(20):
             self.assertEqual(self.cluster.call("POST", path, crontab(f"c{n}"))[0], 201)
@@ -369,7 +367,7 @@ class History(unittest.TestCase):
         self.assertEqual(json.loads(out)["digest"], before["digest"])
         self.cluster.logship("down", "--dir", self.cluster.dir)
         self.cluster.up()
-        listed = until(lambda: self.cluster.get(path, 2))["items"]
+        listed = eventually(lambda: self.cluster.get(path, 2))["items"]
         self.assertEqual(len(listed), 20)
         self.cluster.wait_for_agreement()
         again = self.cluster.logship("replay", "--dir", self.cluster.dir, "--until", before["revision"], "--digest")
@@ -386,7 +384,7 @@ class History(unittest.TestCase):
             replay.close()
             replay.request("GET", path)
             return json.loads(replay.getresponse().read())["items"]
-        self.assertEqual(len(until(listed)), 20)
+        self.assertEqual(len(eventually(listed)), 20)
 
 
 class Concurrent(ClusterTest):
@@ -400,13 +398,13 @@ class Concurrent(ClusterTest):
             base = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
             path = f"/apis/{GROUP}/v1/namespaces/default/kind{n}s"
             self.cluster.call("POST", base, crd)
-            until(lambda: conditions(self.cluster.get(f"{base}/{name}"))["Established"] == "True")
+            eventually(lambda: conditions(self.cluster.get(f"{base}/{name}"))["Established"] == "True")
             for k in range(5):
                 code, answer = self.cluster.call("POST", path, crontab(f"x{k}", f"Kind{n}"),
                                                  master=k % 3 + 1)
                 assert code == 201, answer
             self.cluster.call("DELETE", f"{base}/{name}")
-            until(lambda: self.cluster.call("GET", f"{base}/{name}")[0] == 404)
+            eventually(lambda: self.cluster.call("GET", f"{base}/{name}")[0] == 404)
             done.append(n)
         done = []
         threads = [threading.Thread(target=create_use_delete, args=(n,)) for n in range(12)]

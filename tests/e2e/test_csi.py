@@ -6,7 +6,7 @@ import signal
 import subprocess
 import unittest
 
-from cluster import HERE, Cluster, until
+from cluster import HERE, Cluster, eventually
 from csi_sidecars import ATTACHMENTS, NAME, STORAGE, VOLUMES, Attacher, Driver, Provisioner, Resizer, Snapshotter
 
 PODS, CLAIMS = "/api/v1/namespaces/default/pods", "/api/v1/namespaces/default/persistentvolumeclaims"
@@ -50,7 +50,7 @@ class Storage(unittest.TestCase):
             root, = c.dir.glob(f"**/{node}/kubelet")
             cls.drivers[node] = Driver(c.dir, node, root, "zone=west", "limit=8")
             cls.addClassCleanup(cls.drivers[node].kill)
-            until(lambda: c.get(f"{STORAGE}/csinodes/{node}")["spec"]["drivers"])
+            eventually(lambda: c.get(f"{STORAGE}/csinodes/{node}")["spec"]["drivers"])
         storage = {"apiVersion": "storage.k8s.io/v1", "metadata": {"name": "disks"}}
         c.create({**storage, "kind": "CSIDriver", "metadata": {"name": NAME}, "spec": {
             "storageCapacity": True, "podInfoOnMount": True, "tokenRequests": [{"audience": "vault"}],
@@ -68,6 +68,11 @@ class Storage(unittest.TestCase):
 
     def tearDown(self):
         """Everything goes, in the right order, and the password was shown nowhere."""
+        for driver in self.drivers.values():
+            driver.repair()
+        for node in self.drivers:  # a test that failed may have left it paused, tainted or cordoned
+            self.cluster.kill(node, signal.SIGCONT)
+            self.patch(f"/api/v1/nodes/{node}", {"spec": {"taints": None, "unschedulable": None}})
         for path in ("/apis/apps/v1/namespaces/default/statefulsets", PODS, CLAIMS):
             self.assertEqual(self.cluster.call("DELETE", path)[0], 200)
         self.wait(lambda: not any(self.cluster.get(path)["items"] for path in (PODS, VOLUMES, ATTACHMENTS)))
@@ -88,7 +93,7 @@ class Storage(unittest.TestCase):
                 sidecar.step()
             return condition()
         try:
-            return until(worked, seconds=120, every=0.2)
+            return eventually(worked, seconds=120, every=0.2)
         except AssertionError as error:
             events = [f"{e['involvedObject']['name']}: {e['message']}"
                       for e in self.cluster.get("/api/v1/events")["items"]]
@@ -124,7 +129,7 @@ class Storage(unittest.TestCase):
 
         c.kill(old)  # an upgrade of the agent: the mount stays, and so does the attachment
         c.up()
-        until(lambda: self.drivers[old].calls().count("NotifyRegistrationStatus registered=1") >= 2)
+        eventually(lambda: self.drivers[old].calls().count("NotifyRegistrationStatus registered=1") >= 2)
         c.wait_for_nodes(2)
         self.assertEqual(c.kubectl("exec", "db-0", "--", "cat", "/data/nodes").stdout, f"{old}\n")
 
@@ -148,7 +153,6 @@ class Storage(unittest.TestCase):
         self.assertRegex(self.drivers[new].calls(), f"NodeExpandVolume .* size=2097152 .* secrets=key:{PASSWORD}\n")
         self.assertEqual(c.get(PODS + "/db-0")["status"]["containerStatuses"][0]["restartCount"], 0)
         self.wait(lambda: "volumesInUse" not in c.get(f"/api/v1/nodes/{old}")["status"])
-        self.patch(f"/api/v1/nodes/{old}", {"spec": {"taints": None}})
 
     def test_snapshots_clones_devices_and_inline_volumes(self):
         self.create("PersistentVolumeClaim", "first", claim_spec(accessModes=["ReadWriteOncePod"]))
@@ -198,7 +202,7 @@ class Storage(unittest.TestCase):
         joins = c.process_log("n2").count("joined through")
         c.kill("n2")
         c.up()
-        until(lambda: c.process_log("n2").count("joined through") > joins)
+        eventually(lambda: c.process_log("n2").count("joined through") > joins)
         c.wait_until_idle()
         for path in (PODS, CLAIMS):
             self.assertEqual([item["metadata"]["name"] for item in c.get(path)["items"]], ["app"])
@@ -208,7 +212,6 @@ class Storage(unittest.TestCase):
         c.kubectl("drain", "n2", "--force", "--timeout=100s")
         self.wait(lambda: not c.get(ATTACHMENTS)["items"])
         self.assertEqual(self.drivers["n1"].calls().count("FORCED"), forced)
-        self.patch("/api/v1/nodes/n2", {"spec": {"unschedulable": None}})
 
     def test_what_a_drivers_container_mounts_reaches_the_machine(self):
         """Real drivers run in pods, with the directory of pods as their manifests mount it."""

@@ -4,7 +4,7 @@ import gzip
 import json
 import subprocess
 
-from cluster import ClusterTest, until
+from cluster import ClusterTest, eventually
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 JSON = ("-H", "Content-Type: application/json")
@@ -17,11 +17,14 @@ def manifest(name):
 
 
 class Curl(ClusterTest):
-    def run_curl(self, path, *args, authenticated=True, stdin=None, port=0):
+    def server(self, master=None):
+        return f"https://127.0.0.1:{self.cluster.port + (master or self.cluster.entry) - 1}"
+
+    def run_curl(self, path, *args, authenticated=True, stdin=None, master=None):
         """Returns what curl prints."""
         pki = self.cluster.dir / "pki"
         identity = ["--cert", pki / "admin.crt", "--key", pki / "admin.key"] if authenticated else []
-        url = f"https://127.0.0.1:{self.cluster.port + port}{path}"
+        url = self.server(master) + path
         done = subprocess.run(
             ["curl", "-sS", "--http1.1", "--max-time", "20", "--path-as-is", "--cacert", pki / "ca.crt",
              *identity, *args, url], capture_output=True, timeout=30,
@@ -64,7 +67,7 @@ class Curl(ClusterTest):
             secrets = self.cluster.get("/api/v1/namespaces/default/secrets")["items"]
             return [s["data"]["token"] for s in secrets
                     if s["type"] == "kubernetes.io/service-account-token"]
-        token = base64.b64decode(until(find)[0]).decode()
+        token = base64.b64decode(eventually(find)[0]).decode()
         self.cluster.kubectl("create", "rolebinding", "reads", "--clusterrole=view", "--serviceaccount=default:default")
         status, body = self.curl(MAPS, "-H", f"Authorization: Bearer {token}", authenticated=False)
         self.assertEqual((status, json.loads(body)["kind"]), (200, "ConfigMapList"))
@@ -74,7 +77,7 @@ class Curl(ClusterTest):
 
     def test_public_key_of_the_token_issuer(self):
         config = json.loads(self.curl("/.well-known/openid-configuration")[1])
-        self.assertEqual(config["jwks_uri"], f"https://127.0.0.1:{self.cluster.port}/openid/v1/jwks")
+        self.assertEqual(config["jwks_uri"], f"{self.server()}/openid/v1/jwks")
         status, body = self.curl("/api/v1/namespaces/default/serviceaccounts/default/token", *JSON,
                                  "-d", "{}")
         self.assertEqual(status, 201, body)
@@ -101,7 +104,7 @@ class Curl(ClusterTest):
         self.assertIn("/apis/apps/v1", json.loads(body)["paths"])
 
     def test_one_connection_for_many_requests(self):
-        base = f"https://127.0.0.1:{self.cluster.port}"
+        base = self.server()
         args = ["-w", "%{http_code} %{num_connects}\n"]
         for path in ("/version", f"{MAPS}/none", "/nothing"):
             args += ["-o", "/dev/null", base + path]
@@ -181,6 +184,6 @@ class Curl(ClusterTest):
         for selector in ("labelSelector=%ff", "fieldSelector=%ff%3Dx"):
             self.refused(f"{MAPS}?{selector}", status=400, reason="BadRequest")
         self.cluster.wait_for_agreement()
-        for port in range(3):
-            read = json.loads(self.curl(f"{MAPS}/owned", port=port)[1])
+        for master in (1, 2, 3):
+            read = json.loads(self.curl(f"{MAPS}/owned", master=master)[1])
             self.assertIn("ä", [m["manager"] for m in read["metadata"]["managedFields"]])

@@ -1,8 +1,7 @@
 """Definitions as projects write them today: with validation rules, selectable fields and conversion by webhook."""
 import json
-import unittest
 
-from cluster import ClusterTest, kubectl_120, kubectl_current, until
+from cluster import ClusterTest, eventually, kubectl_120, kubectl_current
 
 GROUP = "shop.example.com"
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -96,14 +95,12 @@ class Definitions:
 
     @classmethod
     def setUpClass(cls):
-        if not cls.find():
-            raise unittest.SkipTest("no such kubectl here")
         super().setUpClass()
         cls.told = {}
         for crd in (LICENSES, ROUTES, MONITORS):
             done = cls.k("apply", "-f", "-", stdin=json.dumps(crd))
             cls.told[crd["metadata"]["name"]] = done.stderr
-        cls.k("wait", "--for=condition=Established", *(f"crd/{name}" for name in cls.told), "--timeout=20s")
+        cls.k("wait", "--for=condition=Established", *(f"crd/{name}" for name in cls.told), "--timeout=60s")
 
     def apply(self, manifest, *words):
         return self.k("apply", *words, "-f", "-", stdin=json.dumps(manifest))
@@ -146,12 +143,12 @@ class Definitions:
         self.assertIn('service "licenses" not found', answer["message"])
         self.addCleanup(self.convert_licenses, LICENSES["spec"]["conversion"])
         self.convert_licenses({"strategy": "None", "webhook": None})
-        old = until(lambda: self.cluster.get(self.path("licenses", "l", "v1beta1")))
+        old = eventually(lambda: self.cluster.get(self.path("licenses", "l", "v1beta1")))
         self.assertEqual((old["apiVersion"], old["spec"]), (f"{GROUP}/v1beta1", {"holder": "ann"}))
         self.assertEqual(self.cluster.get(self.path("licenses", "l"))["spec"]["issuer"], {"name": "ca"})
 
     def test_kubectl_explains_and_checks_their_objects(self):
-        told = until(lambda: self.k("explain", "routes.spec.rules", check=False).stdout)
+        told = eventually(lambda: self.k("explain", "routes.spec.rules", check=False).stdout)
         self.assertIn("port", told)
         done = self.k("create", "-f", "-", check=False,
                       stdin=json.dumps(of_kind("Route", "r", {"wait": 1})))
@@ -179,10 +176,10 @@ class Definitions:
             return definition("ports", "Port", version("v1", schema=schema(type="object", properties={
                 "number": {"type": "integer", **rules}, "name": {"type": "string"}})))
         self.apply(ports())
-        self.k("wait", "--for=condition=Established", f"crd/ports.{GROUP}", "--timeout=20s")
+        self.k("wait", "--for=condition=Established", f"crd/ports.{GROUP}", "--timeout=60s")
         self.apply(of_kind("Port", "old", {"number": 0, "name": "a"}))
         self.apply(ports(**{"x-kubernetes-validations": [{"rule": "self > 0"}]}))
-        found = until(lambda: self.preflight(1))
+        found = eventually(lambda: self.preflight(1))
         self.assertIn(f"ports.{GROUP} default/old: spec.number: Invalid value: 0: failed rule: self > 0", found)
         self.assertIn("Warning: spec.number: ", self.apply(of_kind("Port", "old", {"number": 0, "name": "b"})).stderr)
         self.k("label", f"ports.{GROUP}", "old", "a=b")

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import Cluster, alive, config_map, until
+from cluster import QUICK_ELECTIONS, Cluster, alive, config_map, eventually
 from workload import CONFIG_MAPS, MERGE, Workload
 
 OPTIONS = ["--nodes", "0", "--sim-nodes", "1", "--runtime", "sim", "--keyframe-entries", "100"]
@@ -36,7 +36,7 @@ class Damage(unittest.TestCase):
         for k in range(5):
             self.cluster.call_with_retry("POST", CONFIG_MAPS, config_map(f"last-{k}", text=f"needle-{k}-" * 9))
         self.m1 = self.cluster.dir / "m1"
-        until(lambda: len(self.keyframes()) > 1)
+        eventually(lambda: len(self.keyframes()) > 1)
 
     def keyframes(self):
         return sorted((self.m1 / "keyframes").glob("*.mdb"))
@@ -59,7 +59,7 @@ class Damage(unittest.TestCase):
 
     def check_all_masters_work(self):
         self.write_one()
-        until(lambda: self.cluster.get(CONFIG_MAPS + "/after", master=1))
+        eventually(lambda: self.cluster.get(CONFIG_MAPS + "/after", master=1))
         self.assertGreater(self.cluster.wait_for_agreement()["revision"], self.before["revision"])
 
     def test_start_skips_a_damaged_keyframe(self):
@@ -71,7 +71,7 @@ class Damage(unittest.TestCase):
         self.cluster.up()
         self.check_all_masters_work()
         self.assertIn(newest.name, self.cluster.process_log("m1"), "the damage is not in its log")
-        until(lambda: self.cluster.get("/logship/status", master=1)["scrub"]["rounds"])
+        eventually(lambda: self.cluster.get("/logship/status", master=1)["scrub"]["rounds"])
         findings = self.cluster.get("/logship/status", master=1)["scrub"]["findings"]
         if newest.read_bytes() == damaged:
             self.assertIn(newest.name, " ".join(findings), "the damage is not in its status")
@@ -100,19 +100,19 @@ class Damage(unittest.TestCase):
         self.check_verify_reports(segment.name)
         out = self.cluster.up().stdout
         self.assertRegex(out, rf"m1 +has ended: .*{segment.name}.*\n.*\n +logship master replace --dir \S+ m1\n")
-        until(lambda: not self.cluster.running("m1"))
+        eventually(lambda: not self.cluster.running("m1"))
         last = self.cluster.process_log("m1").strip().splitlines()[-1]
         self.assertRegex(last, rf"{segment.name}.*\b(entry|index) \d+")
         self.write_one()
         for master in (2, 3):
-            until(lambda m=master: self.cluster.get(CONFIG_MAPS + "/after", master=m))
+            eventually(lambda m=master: self.cluster.get(CONFIG_MAPS + "/after", master=m))
         read = self.cluster.logship("log", "--dir", self.cluster.dir).stdout
         self.assertIn("configmaps default/after", read, "`logship log` reads a damaged log instead of an intact one")
 
     def test_a_damaged_entry_costs_only_its_own_events(self):
         """Its file is damaged while the master runs."""
         needle = b"-needle-3-needle-3"
-        segment = [s for s in (self.m1 / "log").glob("*.mdb") if needle in s.read_bytes()][0]
+        segment = eventually(lambda: [s for s in (self.m1 / "log").glob("*.mdb") if needle in s.read_bytes()][0])
         with open(segment, "r+b") as file:  # in place: the master has the file open
             for found in re.finditer(needle, segment.read_bytes()):
                 file.seek(found.start())
@@ -133,14 +133,14 @@ class Damage(unittest.TestCase):
         shutil.move(m3, self.cluster.dir / "backup")
         shutil.copytree(self.cluster.dir / "m2", m3)
         self.cluster.up()
-        until(lambda: re.search(r"m3.*(server|master) 2|(server|master) 2.*m3",
-                                self.cluster.process_log("m3").splitlines()[-1]))
-        until(lambda: not self.cluster.running("m3"))
+        eventually(lambda: re.search(r"m3.*(server|master) 2|(server|master) 2.*m3",
+                                     self.cluster.process_log("m3").splitlines()[-1]))
+        eventually(lambda: not self.cluster.running("m3"))
         self.write_one()
         shutil.rmtree(m3)
         shutil.move(self.cluster.dir / "backup", m3)
         self.cluster.up()
-        until(lambda: self.cluster.get(CONFIG_MAPS + "/after", master=3))
+        eventually(lambda: self.cluster.get(CONFIG_MAPS + "/after", master=3))
         self.cluster.wait_for_agreement()
 
 
@@ -193,7 +193,9 @@ class FullDisk(unittest.TestCase):
         if done.returncode:
             self.skipTest(f"no mounts here: {done.stderr}")
         self.addCleanup(subprocess.run, ["umount", "-l", self.disk], check=True)
-        self.cluster = Cluster("--nodes", "0", "--runtime", "sim", "--keyframe-entries", "200",
+
+    def start(self, *options):
+        self.cluster = Cluster("--nodes", "0", "--runtime", "sim", "--keyframe-entries", "200", *options,
                                dir=self.disk / "cluster")
         self.addCleanup(self.cluster.close)
 
@@ -229,13 +231,14 @@ class FullDisk(unittest.TestCase):
         return self.names_in(self.cluster.get(CONFIG_MAPS, master))
 
     def test_full_disk_refuses_creates_and_loses_nothing(self):
+        self.start()
         wanted = set()
         for k in range(60):
             self.assertEqual(self.create(f"c{k}")[0], 201)
             wanted.add(f"c{k}")
         self.fill(leave=20 * MIB)
-        status, body = until(lambda: next(iter([a for a in [self.create("probe")] if a[0] == 507]),
-                                          self.delete("probe") and None))
+        status, body = eventually(lambda: next(iter([a for a in [self.create("probe")] if a[0] == 507]),
+                                               self.delete("probe") and None))
         self.assertEqual((status, body["kind"], body["reason"]), (507, "Status", "InsufficientStorage"))
         self.assertIn("nearly full", body["message"])
         patch = self.cluster.call("PATCH", f"{CONFIG_MAPS}/c0", {"data": {"b": "1"}}, headers=MERGE)
@@ -256,16 +259,16 @@ class FullDisk(unittest.TestCase):
 
     def free_and_check_recovery(self, wanted):
         self.free()
-        until(lambda: self.create("room")[0] in (201, 409))
+        eventually(lambda: self.create("room")[0] in (201, 409))
         wanted.add("room")
         for master in (1, 2, 3):
-            until(lambda m=master: self.names(m) == wanted)
+            eventually(lambda m=master: self.names(m) == wanted)
         self.cluster.wait_for_agreement()
         self.cluster.logship("down", "--dir", self.cluster.dir)
         verified = self.cluster.logship("verify", "--dir", self.cluster.dir).stdout
         self.assertEqual(verified.count("  good"), 3, verified)
         self.cluster.up()
-        self.assertEqual(until(self.names), wanted)
+        self.assertEqual(eventually(self.names), wanted)
         self.cluster.wait_for_agreement()
 
     def patch_status(self, text):
@@ -279,6 +282,7 @@ class FullDisk(unittest.TestCase):
             return 0
 
     def test_masters_survive_a_disk_without_any_free_byte(self):
+        self.start(*QUICK_ELECTIONS)  # A leader gives up when its disk has been stuck for an election timeout.
         wanted = {f"c{k}" for k in range(5)}
         for name in sorted(wanted):
             self.assertEqual(self.create(name)[0], 201)
@@ -299,10 +303,10 @@ class FullDisk(unittest.TestCase):
             self.assertTrue(alive(pid), "a master has exited")
         stale = self.cluster.call("GET", f"{CONFIG_MAPS}?resourceVersion=0")[1]
         self.assertEqual(self.names_in(stale), wanted)
-        self.cluster.kill(self.cluster.status().get("leader") or "m1")
+        self.cluster.kill(self.cluster.status().get("leader") or "m1", settle=False)  # No vote can be stored.
         self.free()
         self.cluster.up()
-        until(lambda: self.create("room")[0] in (201, 409))
+        eventually(lambda: self.create("room")[0] in (201, 409))
         pod = self.cluster.get("/api/v1/namespaces/default/pods/p")
         self.assertIn(pod["status"].get("message", ""), (acknowledged, requested), "an acknowledged write was lost")
         self.free_and_check_recovery(wanted)

@@ -4,7 +4,7 @@ import json
 import shutil
 import unittest
 
-from cluster import until
+from cluster import eventually
 from hosts import HostCluster, Hosts, missing, shell
 
 WEB = "hostname >/tmp/index.html; httpd -p 8080 -h /tmp; exec sleep 100000"
@@ -48,7 +48,7 @@ class Entrances(unittest.TestCase):
     def assert_both_answer(self, ask):
         """New connections spread over both pods."""
         seen = set()
-        until(lambda: seen.add(ask()) or {"web-1", "web-2"} <= seen)
+        eventually(lambda: seen.add(ask()) or {"web-1", "web-2"} <= seen)
 
     def in_pod(self, script):
         return self.cluster.kubectl("exec", "client", "--", "sh", "-c", script, check=False).stdout.strip()
@@ -56,7 +56,7 @@ class Entrances(unittest.TestCase):
     def test_pods_find_the_service_by_its_name(self):
         ip = self.service["spec"]["clusterIP"]
         for name in ("web", "web.default.svc.cluster.local"):
-            until(lambda name=name: ip in self.in_pod(f"nslookup {name}"))
+            eventually(lambda name=name: ip in self.in_pod(f"nslookup {name}"))
         self.assertIn("web.default.svc.cluster.local", self.in_pod(f"nslookup {ip}"))
         self.assert_both_answer(lambda: self.in_pod("wget -qO- http://web.default/"))
 
@@ -78,10 +78,11 @@ class Entrances(unittest.TestCase):
         def status():
             ingress = self.cluster.get("/apis/networking.k8s.io/v1/namespaces/default/ingresses/web")
             return ingress["status"]["loadBalancer"]["ingress"] == [{"ip": address}]
-        until(status)
+        eventually(status)
         for scheme, port in (("http", 80), ("https", 443)):
             here = ("--resolve", f"web.example:{port}:{address}")
-            until(lambda s=scheme, o=here: "404" in self.ask("outsider", f"{s}://web.example/shop/", *o))  # of a pod
+            # This 404 comes from a pod.
+            eventually(lambda s=scheme, o=here: "404" in self.ask("outsider", f"{s}://web.example/shop/", *o))
             self.assertIn("no Ingress", self.ask("outsider", f"{scheme}://web.example/", *here))
         seen = self.hosts.run("outsider", "sh", "-c", f"echo | openssl s_client -connect {address}:443 -servername "
                               "web.example 2>/dev/null | openssl x509 -noout -subject").stdout
@@ -97,11 +98,11 @@ class Entrances(unittest.TestCase):
         self.make("ingress", "cut", "--class=logship", "--rule=cut.example/*=web:80,tls=cut")
         self.cluster.kubectl("label", "node", "n2", "node-restriction.kubernetes.io/ingress=true", "--overwrite")
         url = f"http://{self.hosts.addresses['n2']}/"
-        until(lambda: self.ask("outsider", url, "-H", "Host: cut.example").startswith("web-"))
-        until(lambda: "HAProxy refuses it" in self.cluster.kubectl("describe", "ingress", "cut").stdout)
-        until(lambda: "Ingress default/cut" in json.dumps(self.cluster.status()))
+        eventually(lambda: self.ask("outsider", url, "-H", "Host: cut.example").startswith("web-"))
+        eventually(lambda: "HAProxy refuses it" in self.cluster.kubectl("describe", "ingress", "cut").stdout)
+        eventually(lambda: "Ingress default/cut" in json.dumps(self.cluster.status()))
         self.cluster.kubectl("delete", "ingress", "cut")
-        until(lambda: "default/cut" not in json.dumps(self.cluster.status()))
+        eventually(lambda: "default/cut" not in json.dumps(self.cluster.status()))
 
     def test_a_gateway_leads_requests_by_its_routes(self):
         self.cluster.kubectl("label", "node", "n2", "node-restriction.kubernetes.io/ingress=true", "--overwrite")
@@ -123,8 +124,9 @@ class Entrances(unittest.TestCase):
         def kubectl_shows(kind, path, value):
             shown = self.cluster.kubectl("get", kind, "web", "-o", f"jsonpath={path}", check=False).stdout
             return value in shown
-        until(lambda: kubectl_shows("gateway", "{.status.addresses[*].value}", address))
-        until(lambda: kubectl_shows("httproute", "{.status.parents[0].conditions[*].reason}", "Accepted ResolvedRefs"))
+        eventually(lambda: kubectl_shows("gateway", "{.status.addresses[*].value}", address))
+        eventually(lambda: kubectl_shows("httproute", "{.status.parents[0].conditions[*].reason}",
+                                         "Accepted ResolvedRefs"))
 
         def ask(path, *options):
             url = f"http://route.example:8000{path}"
@@ -144,7 +146,7 @@ class Entrances(unittest.TestCase):
             return next(n for n in ("n1", "n2") if entry in self.hosts.run(n, "ip", "link", "show", "eth0").stdout)
         first = owner()
         self.cluster.stop(first)
-        until(lambda: self.ask("outsider", f"http://{POOL}/") and owner() != first)
+        eventually(lambda: self.ask("outsider", f"http://{POOL}/") and owner() != first)
         self.cluster.start_node(first)
         self.cluster.wait_for_nodes(2)
 
@@ -152,9 +154,9 @@ class Entrances(unittest.TestCase):
         url = f"http://{self.service['spec']['clusterIP']}/"
         policy = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "web"}, "spec": {
             "podSelector": {"matchLabels": {"app": "web"}}, "ingress": []}}
-        until(lambda: self.in_pod(f"timeout 2 wget -qO- {url}"))
+        eventually(lambda: self.in_pod(f"timeout 2 wget -qO- {url}"))
         self.apply(policy)
-        until(lambda: not self.in_pod(f"timeout 2 wget -qO- {url}"))
+        eventually(lambda: not self.in_pod(f"timeout 2 wget -qO- {url}"))
         policy["spec"]["ingress"] = [{"from": [{"podSelector": {"matchLabels": {"app": "client"}}}]}]
         self.apply(policy)
         self.assert_both_answer(lambda: self.in_pod(f"timeout 2 wget -qO- {url}"))

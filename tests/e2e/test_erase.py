@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import Cluster, config_map, replica_set, until
+from cluster import Cluster, config_map, eventually, replica_set
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 SECRETS = "/api/v1/namespaces/default/secrets"
@@ -108,9 +108,10 @@ class Erasure(unittest.TestCase):
     def test_secrets_deleted_objects_and_a_master_that_was_away(self):
         c = self.cluster
         secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "db"}, "stringData": {"password": "first"}}
+        c.wait_until_idle()  # The tokens of the first service accounts are Secrets, too.
         before = self.sealed()
         self.write("POST", SECRETS, secret)
-        old = self.sealed() - before
+        old = eventually(lambda: self.sealed() - before)
         self.assertEqual(len(old), 1)
         revision = self.change(f"{SECRETS}/db", {"password": base64.b64encode(b"second").decode()}) - 1
         self.write("POST", MAPS, config_map("gone", text="a-deleted-value"))
@@ -128,7 +129,7 @@ class Erasure(unittest.TestCase):
         self.refuses("nothing is left", "erase", "cm/gone")
         self.refuses("there has never been", "erase", "cm/never")
         c.up()
-        until(lambda: not self.holders(*values))
+        eventually(lambda: not self.holders(*values))
         c.wait_until_idle()
         self.assertEqual(base64.b64decode(c.get(f"{SECRETS}/db")["data"]["password"]), b"second")
         at = c.get(f"/logship/at/{revision}{SECRETS}/db")
@@ -151,18 +152,17 @@ class Erasure(unittest.TestCase):
         c = self.cluster
         c.wait_for_nodes(2)
         c.call("POST", "/apis/apps/v1/namespaces/default/replicasets", replica_set("web", 3))
-        pods = until(lambda: [p for p in c.get("/api/v1/namespaces/default/pods")["items"]
-                              if p["status"].get("phase") == "Running"][:3])
+        pods = eventually(lambda: [p for p in c.get("/api/v1/namespaces/default/pods")["items"]
+                                   if p["status"].get("phase") == "Running"][:3])
         c.wait_until_idle()
         name = pods[0]["metadata"]["name"]
         self.past("erase", "pod", name)
         self.past("erase", "replicaset", "web")
         self.past("erase", "node", c.get("/api/v1/nodes")["items"][0]["metadata"]["name"])
         before = c.get(f"/api/v1/namespaces/default/pods/{name}")
-        for master in ("m1", "m2", "m3"):
-            c.kill(master)
+        c.kill(["m1", "m2", "m3"])
         c.up()
-        self.assertEqual(until(lambda: c.get(f"/api/v1/namespaces/default/pods/{name}"))["spec"], before["spec"])
+        self.assertEqual(eventually(lambda: c.get(f"/api/v1/namespaces/default/pods/{name}"))["spec"], before["spec"])
         c.wait_until_idle()
         self.verify()
         self.change_and_see()

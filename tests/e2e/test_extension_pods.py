@@ -9,7 +9,7 @@ import threading
 import time
 import unittest
 
-from cluster import HERE, Cluster, config_map, until
+from cluster import HERE, Cluster, config_map, eventually
 from extension_server import DEMO, GROUP, api_service, make_certificate
 from test_pods import NEEDED
 from webhook_server import configuration
@@ -72,7 +72,7 @@ class ExtensionPods(unittest.TestCase):
         return hook, who["release"] if status == 200 else json.dumps(who)
 
     def test_no_request_fails_while_both_are_replaced(self):
-        until(lambda: all(self.ask(master) == ("first", "first") for master in (1, 2, 3)), seconds=120)
+        eventually(lambda: all(self.ask(master) == ("first", "first") for master in (1, 2, 3)), seconds=120)
         answers, stop = [], threading.Event()
 
         def keep_asking():
@@ -90,7 +90,7 @@ class ExtensionPods(unittest.TestCase):
             status, answer = self.cluster.call("PUT", f"/apis/apps/v1/namespaces/{SYSTEM}/deployments/{name}",
                                                deployment(name, "second"))
             self.assertEqual(status, 200, answer)
-        until(lambda: [pod["spec"]["containers"][0]["command"][-1] for pod in self.cluster.get(
+        eventually(lambda: [pod["spec"]["containers"][0]["command"][-1] for pod in self.cluster.get(
             f"/api/v1/namespaces/{SYSTEM}/pods")["items"]] == ["second", "second"], seconds=120)
-        until(lambda: answers[-3:] == [("second", "second")] * 3)
+        eventually(lambda: answers[-3:] == [("second", "second")] * 3)
         self.assertEqual({release for pair in answers for release in pair}, {"first", "second"})

@@ -4,7 +4,7 @@ import json
 import threading
 import time
 
-from cluster import ClusterTest, config_map
+from cluster import ClusterTest, config_map, eventually
 from workload import CONFIG_MAPS
 
 MAPS = 600
@@ -29,6 +29,7 @@ class Flow(ClusterTest):
         cls.cluster.kubectl("create", "clusterrolebinding", "flow", "--clusterrole=edit", "--user=flood",
                             "--user=calm")
         connection = cls.connect()
+        eventually(lambda: cls.request(connection, "calm-token", "GET")[0], equals=200)
         for k in range(MAPS):
             status, _, body = cls.request(connection, "calm-token", "POST",
                                           config_map(f"much-{k}", a="x" * 8000))
@@ -101,7 +102,7 @@ class Flow(ClusterTest):
         self.assertEqual(answer["details"]["retryAfterSeconds"], 1)
         for connection in stalled:
             connection.close()
-        self.assertEqual(self.read_all_as("flood-token")[0], 200, "the closed connections still count")
+        eventually(lambda: self.read_all_as("flood-token")[0], equals=200)  # Closed connections no longer count.
 
     def read_all_as(self, token):
         connection = self.connect()

@@ -7,7 +7,7 @@ import http.client
 import json
 import unittest
 
-from cluster import ClusterTest, until
+from cluster import ClusterTest, eventually
 from test_kinds import KINDS, POD, SELECTOR, TEMPLATE
 
 MARK = {"sent-by": "test-followers"}
@@ -122,12 +122,12 @@ class Visitor:
                 found[part] = found.get(part, {}) | fields
             status, answer = self.send("PUT", path, found)
             return status != 409 and (status, answer)
-        self.answers[subresource, "update"], answer = until(attempt)
+        self.answers[subresource, "update"], answer = eventually(attempt)
         assert self.answers[subresource, "update"] < 300, (path, answer)
 
     def remove(self, path):
         self.send("DELETE", path)
-        until(lambda: self.send("GET", path)[0] == 404, every=0.005)
+        eventually(lambda: self.send("GET", path)[0] == 404, every=0.005)
 
     def sample(self, resource):
         version, body = SAMPLES.get(resource.kind, (resource.version, {}))
@@ -203,7 +203,7 @@ class Visitor:
         if "deletecollection" in resource.verbs:
             self.succeed("POST", collection, sample)
             self.record("", "deletecollection", "DELETE", f"{collection}?{MARKED}")
-            until(lambda: self.send("GET", path)[0] == 404, every=0.005)
+            eventually(lambda: self.send("GET", path)[0] == 404, every=0.005)
 
     def visit_computed(self, resource):
         items = self.record("", "list", "GET", resource.collection())["items"]
@@ -238,8 +238,8 @@ class EveryMaster(ClusterTest):
             status, answer = cls.cluster.call("POST", CRDS, definition(kind, scope))
             assert status == 201, answer
         for master in (1, 2, 3):
-            until(lambda: len(cls.cluster.get("/apis/sea.example/v2", master)["resources"]) == 6)
-        until(lambda: cls.cluster.get("/api/v1/namespaces/default/serviceaccounts/default"))
+            eventually(lambda: len(cls.cluster.get("/apis/sea.example/v2", master)["resources"]) == 6)
+        eventually(lambda: cls.cluster.get("/api/v1/namespaces/default/serviceaccounts/default"))
 
     def resources(self):
         groups = self.cluster.get("/apis")["groups"]
@@ -284,7 +284,7 @@ class EveryMaster(ClusterTest):
             self.cluster.call("PATCH", f"{harbours}/{name}", {"spec": {"code": "new"}}, master, {"Content-Type": MERGE})
             erase = f"/logship/past/erase?resource=harbours.sea.example&name={name}"
             # A master answers 503 until it has carried out the erasure before.
-            status, answer = until(lambda: (got := self.cluster.call("POST", erase, {}, master))[0] != 503 and got)
+            status, answer = eventually(lambda: (got := self.cluster.call("POST", erase, {}, master))[0] != 503 and got)
             self.assertEqual((status, answer.get("documents")), (200, 1), answer)
 
 

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import LOGSHIP, Cluster, config_map, until
+from cluster import LOGSHIP, Cluster, config_map, eventually
 from test_backup import Fork
 from webhook_server import WebhookServer, configuration
 
@@ -70,7 +70,7 @@ class Forks(unittest.TestCase):
         c.create(binding("ClusterRoleBinding", "capsule", "capsule", "carol"), None)
         c.create(binding("RoleBinding", "carol", "pods", "carol"), "shop")
         c.create(binding("RoleBinding", "writers", "all", ALICE, BOB), "shop")
-        until(lambda: c.call("GET", DEPLOYMENTS, headers={"Impersonate-User": BOB})[0] == 200)
+        eventually(lambda: c.call("GET", DEPLOYMENTS, headers={"Impersonate-User": BOB})[0] == 200)
 
     @classmethod
     def setUpClass(cls):
@@ -86,17 +86,17 @@ class Forks(unittest.TestCase):
         secret = {"metadata": {"name": "db-login"}, "stringData": {"password": "s3cr3t"}}
         cls.write(ALICE, "POST", f"{SHOP}/secrets", secret)
         cls.write(ALICE, "POST", DEPLOYMENTS, deployment("web", 3, "web:1"))
-        until(lambda: len(running(c)) == 3)
+        eventually(lambda: len(running(c)) == 3)
         cls.begin = int(c.get(f"{SHOP}/pods")["metadata"]["resourceVersion"]) + 1
 
         settings = config_map("settings", text="ask Alice at 203.0.113.9\npassword: hunter2\n", colour="red")
         settings["metadata"]["annotations"] = {"kubectl.kubernetes.io/last-applied-configuration": json.dumps(settings)}
         cls.write(ALICE, "POST", f"{SHOP}/configmaps", settings)
         cls.write(BOB, "POST", DEPLOYMENTS, deployment("cart", 2, "cart:latest"))
-        until(lambda: len(running(c)) == 5)
+        eventually(lambda: len(running(c)) == 5)
         cls.write(BOB, "PATCH", f"{SHOP}/configmaps/settings", {"data": {"colour": "blue"}})
         cls.write(ALICE, "PATCH", f"{DEPLOYMENTS}/web", {"spec": {"replicas": 4}})
-        cls.pods = until(lambda: len(running(c)) == 6 and running(c))
+        cls.pods = eventually(lambda: len(running(c)) == 6 and running(c))
 
     def replay(self, *manifests, options=(), check=True):
         path = self.folder / "rules.json"
@@ -129,9 +129,9 @@ class Forks(unittest.TestCase):
         with tempfile.TemporaryDirectory() as tmp:
             command = [LOGSHIP, "fork", "--replay", str(self.begin), "--kubeconfig", self.ship.kubeconfig, "-f", "-"]
             with subprocess.Popen(command, stdin=subprocess.PIPE, env={**os.environ, "TMPDIR": tmp}) as waiting:
-                until(lambda: list(pathlib.Path(tmp).rglob("*.mdb")))
+                eventually(lambda: list(pathlib.Path(tmp).rglob("*.mdb")))
                 waiting.kill()
-            until(lambda: not os.listdir(tmp))
+            eventually(lambda: not os.listdir(tmp))
 
     def test_rules_are_tried(self):
         self.assertEqual(self.findings(quota(pods="5")), [("refused", ALICE, "pods", "web")])
@@ -162,14 +162,14 @@ class Forks(unittest.TestCase):
         self.assertEqual(list(self.folder.glob("new*")), [])
 
         fork = self.fork(*carol, "-n", "shop")
-        until(lambda: running(fork) == self.pods)
+        eventually(lambda: running(fork) == self.pods)
         kept = b"".join(f.read_bytes() for f in (fork.dir / "m1").glob("*/*.mdb"))
         self.assertIn(b"cart:latest", kept)
         self.assertEqual([name for name in (b"colour", b"db-login", b"payroll", b"writers") if name in kept], [])
         fork.call("PATCH", f"{DEPLOYMENTS}/web", {"spec": {"replicas": 1}},
                   headers={"Content-Type": "application/merge-patch+json"})
-        until(lambda: "shop Deployment/web: 3 of 4 pods are missing\n3 pods are missing\n"
-              in fork.logship("fork", "compare", "--dir", fork.dir).stdout)
+        eventually(lambda: "shop Deployment/web: 3 of 4 pods are missing\n3 pods are missing\n"
+                   in fork.logship("fork", "compare", "--dir", fork.dir).stdout)
 
     def test_a_capsule(self):
         path = self.folder / "shop.capsule"
@@ -192,7 +192,7 @@ class Forks(unittest.TestCase):
         # Pods still belong to their sets, so the sandbox goes on with them.
         fork.call("PATCH", f"{DEPLOYMENTS}/cart", {"spec": {"replicas": 3}},
                   headers={"Content-Type": "application/merge-patch+json"})
-        until(lambda: len(running(fork)) == 7 and self.pods.items() <= running(fork).items())
+        eventually(lambda: len(running(fork)) == 7 and self.pods.items() <= running(fork).items())
 
         for name, bad, why in (("cut", content[:-9], "damaged or cut short"), ("other", b"kind: Pod\n", "no capsule")):
             (self.folder / name).write_bytes(bad)

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import time
 
-from cluster import LOGSHIP, SHORT_TOLERATIONS, ClusterTest, kubectl_current, kubectl_120, until
+from cluster import LOGSHIP, SHORT_TOLERATIONS, ClusterTest, eventually, kubectl_current
 
 SHOP = """
 apiVersion: v1
@@ -65,7 +65,7 @@ class Incident(ClusterTest):
         cls.kubectl_as("mallory", "delete", "namespace", "old", "--wait=false")
         cls.kubectl_as("dave", "apply", "-f", "-", stdin=SHOP)
         cls.wait_for_endpoints(2)
-        cls.calm = c.status()["revision"]
+        cls.calm = c.status(c.entry)["revision"]
         cls.patch_as("carol", "configmap/web-config", {"data": {"url": "http://bd:5432"}})
         cls.patch_as("dave", "secret/db", {"stringData": {"password": "second"}})
         cls.patch_as("erin", "deployment/web", {"spec": {"replicas": 0}})
@@ -90,7 +90,7 @@ class Incident(ClusterTest):
 
     @classmethod
     def wait_for_endpoints(cls, count):
-        until(lambda: cls.addresses() == count)
+        eventually(lambda: cls.addresses() == count)
 
     @classmethod
     def lose_a_node(cls):
@@ -102,21 +102,21 @@ class Incident(ClusterTest):
              c.dir / "pki/ca.crt", *masters], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         cls.addClassCleanup(process.wait)
         cls.addClassCleanup(process.kill)
-        until(lambda: c.call("GET", "/api/v1/nodes/lost-0")[0] == 200)
+        eventually(lambda: c.call("GET", "/api/v1/nodes/lost-0")[0] == 200)
         pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "tool"},
                "spec": {"nodeName": "lost-0", "tolerations": SHORT_TOLERATIONS,
                         "containers": [{"name": "main", "image": "busybox"}]}}
         path = "/api/v1/namespaces/payments/pods"
         assert c.call("POST", path, pod)[0] == 201
-        until(lambda: c.get(f"{path}/tool")["status"]["phase"] == "Running")
+        eventually(lambda: c.get(f"{path}/tool")["status"]["phase"] == "Running")
         process.kill()
-        until(lambda: c.call("GET", f"{path}/tool")[0] == 404 or
-              "deletionTimestamp" in c.get(f"{path}/tool")["metadata"])
+        eventually(lambda: c.call("GET", f"{path}/tool")[0] == 404 or
+                   "deletionTimestamp" in c.get(f"{path}/tool")["metadata"])
 
     def past(self, *args, code=0, kubeconfig=None, **env):
         """Runs `kubectl past` as a plugin that is found in PATH, with nothing but a kubeconfig."""
         done = subprocess.run(
-            [kubectl_current() or kubectl_120(), "past", *map(str, args)], text=True, capture_output=True, timeout=120,
+            [kubectl_current(), "past", *map(str, args)], text=True, capture_output=True, timeout=120,
             env={**os.environ, "PATH": f"{self.folder}:{os.environ['PATH']}", "TZ": "UTC", "HOME": str(self.folder),
                  "KUBECONFIG": str(kubeconfig or self.cluster.kubeconfig), **env})
         self.assertEqual(done.returncode, code, (args, done.stdout, done.stderr))
@@ -174,8 +174,8 @@ class Incident(ClusterTest):
         self.assertIn("http://db:5432", out)
 
     def test_get_the_namespace_back(self):
+        eventually(lambda: self.cluster.call("GET", "/api/v1/namespaces/old")[0] == 404)
         self.assertIn("configmaps/notes created (dry run)", self.past("restore", "ns/old", "--dry-run"))
-        until(lambda: self.cluster.call("GET", "/api/v1/namespaces/old")[0] == 404)
         for result in ("created", "is as it was"):  # it can be repeated
             self.assertIn(f"configmaps/notes {result}\n", self.past("restore", "ns/old"))
         self.assertEqual(self.cluster.get("/api/v1/namespaces/old/configmaps/notes")["data"], {"a": "1"})
@@ -191,11 +191,11 @@ class Incident(ClusterTest):
         claims = "/api/v1/namespaces/default/persistentvolumeclaims"
         for path, body in (("/api/v1/persistentvolumes", volume), (claims, claim)):
             self.assertEqual(self.cluster.call("POST", path, body)[0], 201)
-        until(lambda: self.cluster.get(f"{claims}/data")["status"]["phase"] == "Bound")
+        eventually(lambda: self.cluster.get(f"{claims}/data")["status"]["phase"] == "Bound")
         self.cluster.call("DELETE", f"{claims}/data")
-        until(lambda: self.cluster.get("/api/v1/persistentvolumes/disk")["status"]["phase"] == "Released")
+        eventually(lambda: self.cluster.get("/api/v1/persistentvolumes/disk")["status"]["phase"] == "Released")
         self.assertIn("with its volume and data", self.past("restore", "pvc/data"))
-        until(lambda: self.cluster.get(f"{claims}/data")["status"]["phase"] == "Bound")
+        eventually(lambda: self.cluster.get(f"{claims}/data")["status"]["phase"] == "Bound")
 
     def test_undo_the_bad_edit(self):
         self.addCleanup(self.patch_as, "carol", "configmap/web-config", {"data": {"url": "http://bd:5432"}})

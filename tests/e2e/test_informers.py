@@ -6,7 +6,7 @@ import unittest
 
 import npm_client
 from balancer import Balancer
-from cluster import ClusterTest, config_map, until
+from cluster import ClusterTest, config_map, eventually
 from watchers import expected_events
 
 try:
@@ -94,7 +94,7 @@ class InformerTests:
         self.ns = self.id().split(".test_")[-1].replace("_", "-")
         self.change("POST", "/api/v1/namespaces", {"metadata": {"name": self.ns}})
         self.maps = f"/api/v1/namespaces/{self.ns}/configmaps"
-        until(lambda: self.cluster.get(self.maps)["items"])  # kube-root-ca.crt, which every namespace gets
+        eventually(lambda: self.cluster.get(self.maps)["items"])  # kube-root-ca.crt, which every namespace gets
         self.change("POST", self.maps, config_map("before"))
 
     def start(self, master):
@@ -103,7 +103,7 @@ class InformerTests:
         self.addCleanup(self.balancer.close)
         self.informer = self.make(self.cluster, self.balancer, self.ns)
         self.addCleanup(self.informer.close)
-        until(lambda: len(self.informer.seen) == 2 and self.balancer.watches("configmaps"))
+        eventually(lambda: len(self.informer.seen) == 2 and self.balancer.watches("configmaps"))
 
     def change(self, method, path, body=None):
         """Sends a request until a master carries it out."""
@@ -115,6 +115,7 @@ class InformerTests:
             self.change("POST", self.maps, config_map(f"{name}-{k}"))
             self.change("PUT", f"{self.maps}/{name}-{k}", config_map(f"{name}-{k}", a="2"))
         self.change("DELETE", f"{self.maps}/{name}-0")
+        self.last_change = "DELETED", f"{name}-0"
 
     def leader_and_followers(self):
         leader = int(self.cluster.leader()[1:])
@@ -122,10 +123,12 @@ class InformerTests:
 
     def check(self, connections):
         """It saw every event once and in order, with one list and at least so many watches."""
-        events = expected_events(self.cluster, "cm", namespace=self.ns)
-        expected = self.informer.expected(events)
+        def logged():
+            events = expected_events(self.cluster, "cm", namespace=self.ns)
+            return events[-1][1:] == self.last_change and events
+        expected = self.informer.expected(eventually(logged))
         try:
-            until(lambda: len(self.informer.seen) >= len(expected))
+            eventually(lambda: len(self.informer.seen) >= len(expected))
         finally:
             if sorted(self.informer.seen[:2]) + self.informer.seen[2:] != expected:
                 print(self.informer.errors, self.balancer.requests)

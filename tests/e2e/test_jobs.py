@@ -1,7 +1,7 @@
 """Jobs and CronJobs under kubectl, on simulated nodes whose containers end."""
 import json
 
-from cluster import ClusterTest, KubectlMixin, kubectl_120, kubectl_current, until
+from cluster import ClusterTest, KubectlMixin, eventually, kubectl_120, kubectl_current
 from watchers import log_events
 
 
@@ -53,7 +53,7 @@ class Jobs(KubectlMixin):
         self.assertRegex(text, r"0 .*/ 150 Succeeded / 0 Failed")
         self.assertRegex(text, r"SuccessfulCreate .*job-controller +Created pod: many-")
         self.kn("delete", "job/many", "--wait=false")
-        until(lambda: not self.pods())
+        eventually(lambda: not self.pods())
 
     def test_failed_pods_fail_their_job(self):
         self.create(job("bad", pod_template(exit_code=7), backoffLimit=0))
@@ -76,11 +76,11 @@ class Jobs(KubectlMixin):
         self.assertEqual(sorted(hosts), ["i-0", "i-1", "i-2", "i-3"])
 
     def test_cron_job_starts_jobs(self):
-        self.create(cron_job("c", "@every 2s", timeZone="Europe/Berlin"))
-        until(lambda: self.cron_status("c")["lastScheduleTime"])
+        self.create(cron_job("c", "@every 2s", timeZone="Europe/Berlin", successfulJobsHistoryLimit=100))
+        eventually(lambda: self.cron_status("c")["lastScheduleTime"])
         started = self.kn("get", "jobs", "-o", "name").split()[0]
         self.wait(started, "complete")
-        until(lambda: self.cron_status("c")["lastSuccessfulTime"])
+        eventually(lambda: self.cron_status("c")["lastSuccessfulTime"])
         self.kn("create", "job", "by-hand", "--from=cronjob/c")
         self.wait("job/by-hand", "complete")
         events = {e["revision"]: e for e in log_events(self.cluster)}

@@ -8,7 +8,7 @@ import unittest
 
 import hosts
 from advice import advised, until_well
-from cluster import until
+from cluster import eventually
 from machines import Machines, join_lines, make_keys
 
 ROLE = "node-role.kubernetes.io/control-plane"
@@ -151,7 +151,7 @@ class Tokens(MachinesTest):
         self.assert_refused(self.first.admin("token", "revoke", name, check=False), "there is no token")
         machine = self.machines.add("late")
         self.assert_refused(machine.set_up("join", revoked, check=False), "was revoked")
-        until(lambda: re.search(brief.split(".")[1] + " +node +expired", self.first.admin("token", "list").stdout))
+        eventually(lambda: re.search(brief.split(".")[1] + " +node +expired", self.first.admin("token", "list").stdout))
         self.assert_refused(machine.set_up("join", brief, check=False), "has expired")
         self.assert_refused(self.first.admin("token", "create", "--master", "--ttl", "0", check=False), "an hour")
 
@@ -191,31 +191,31 @@ class Masters(MachinesTest):
         b.set_up("join", for_b)
         self.assertEqual(b.pid("master"), pid)
         c.set_up("join", for_c)
-        until(lambda: masters_of(c) == {f"m{i + 1}": f"{m.address}:7000" for i, m in enumerate((a, b, c))})
+        eventually(lambda: masters_of(c) == {f"m{i + 1}": f"{m.address}:7000" for i, m in enumerate((a, b, c))})
         for option in ("--cluster-cidr 10.50.0.0/16", "--keep-past 30d"):
             self.assertIn(option, (c.config / "master").read_text())
         self.assertIn(f"system:bootstrap:{for_b.split('.')[1]}", a.admin("log", "--kind", "secrets").stdout)
-        until(lambda: api_endpoints(a) == {a.address, b.address, c.address})
+        eventually(lambda: api_endpoints(a) == {a.address, b.address, c.address})
 
         # The node has joined when there was one master only.
-        until(lambda: c.address in (node.config / "masters").read_text())
+        eventually(lambda: c.address in (node.config / "masters").read_text())
         a.lose_disk()
         node.kill()
-        until(lambda: b.call("DELETE", "/api/v1/nodes/node")[0] in (200, 404))
+        eventually(lambda: b.call("DELETE", "/api/v1/nodes/node")[0] in (200, 404))
         node.start("node")
-        until(lambda: b.get("/api/v1/nodes/node"))
-        until(lambda: api_endpoints(b) == {b.address, c.address})
+        eventually(lambda: b.get("/api/v1/nodes/node"))
+        eventually(lambda: api_endpoints(b) == {b.address, c.address})
         token, = join_lines(advised(b, "JOIN_AGAIN", "m1 is down").follow("logship token create").stdout)
         self.assertIn("m4 takes the place of m1", a.set_up("join", token).stdout)
 
         c.address = self.machines.new_address()
         for _ in range(2):
             c.run("move", *c.dirs, "--address", c.address)
-        until(lambda: masters_of(b)["m3"] == f"{c.address}:7000" and c.address in api_endpoints(c))
+        eventually(lambda: masters_of(b)["m3"] == f"{c.address}:7000" and c.address in api_endpoints(c))
 
         self.assert_refused(b.admin("master", "remove", "c", check=False), "logship master remove m3")
         c.admin("master", "remove", "m3")
-        until(lambda: not c.pid("master"))
+        eventually(lambda: not c.pid("master"))
         b.admin("master", "remove", "m3")
         self.assertEqual([n["metadata"]["name"] for n in b.get(f"/api/v1/nodes?labelSelector={ROLE}")["items"]],
                          ["a", "b"])
@@ -223,8 +223,8 @@ class Masters(MachinesTest):
         self.assertEqual(c.run("master", *options, check=False).returncode, 78)  # which systemd does not restart
         self.assert_refused(c.set_up("join", for_c, check=False), "works once")
         c.set_up("join", b.token("--master"))
-        until(lambda: set(masters_of(a)) == {"m2", "m4", "m5"})
-        until(lambda: b.admin("status", check=False).returncode == 0)
+        eventually(lambda: set(masters_of(a)) == {"m2", "m4", "m5"})
+        eventually(lambda: b.admin("status", check=False).returncode == 0)
 
         # Two of three are lost, and there is no backup.
         self.assertEqual(b.call("POST", "/api/v1/namespaces", {"metadata": {"name": "kept"}})[0], 201)
@@ -243,7 +243,7 @@ class Masters(MachinesTest):
         self.assertIn(own["spec"]["taints"][0], after["spec"]["taints"])
         self.assertNotEqual(after["status"]["conditions"], before["status"]["conditions"])  # of the new agent
         c.set_up("join", for_c)
-        until(lambda: len(masters_of(c)) == 3)
+        eventually(lambda: len(masters_of(c)) == 3)
         a.get("/api/v1/namespaces/kept")
 
 
@@ -259,7 +259,7 @@ class Mistakes(MachinesTest):
         return masters
 
     def wait_until_known(self, masters):
-        until(lambda: all(f"//{one.address}:6443" in m.kubeconfig.read_text() for m in masters for one in masters))
+        eventually(lambda: all(f"//{one.address}:6443" in m.kubeconfig.read_text() for m in masters for one in masters))
 
     def test_a_single_master_whose_disk_is_not_mounted(self):
         a, = self.start("s")
@@ -312,14 +312,14 @@ class Mistakes(MachinesTest):
         b.address = self.machines.new_address()
         a.admin("master", "move", "m2", f"{b.address}:7000", check=False)
         b.run("move", *b.dirs, "--address", b.address)
-        until(lambda: masters_of(b) == {"m1": f"{a.address}:7000", "m2": f"{b.address}:7000"})
+        eventually(lambda: masters_of(b) == {"m1": f"{a.address}:7000", "m2": f"{b.address}:7000"})
 
     def test_masters_that_start_alone_or_with_old_data(self):
         a, b, c = self.start("cde")
         for m in (a, b, c):
             m.kill()
         c.start("master")
-        told = until(lambda: c.call("GET", "/logship/join", tls=c.anonymous())[1])
+        told = eventually(lambda: c.call("GET", "/logship/join", tls=c.anonymous())[1])
         self.assertEqual({m["api"] for m in told["masters"]}, {f"{m.address}:6443" for m in (a, b, c)})
         self.assertIn(a.address, c.kubeconfig.read_text())
 
@@ -329,14 +329,14 @@ class Mistakes(MachinesTest):
         b.start("master")
         for _ in range(2):
             c.start("master")
-            until(lambda: c.get(SECRETS) and len(masters_of(a)) == len(masters_of(b)) == 3)
+            eventually(lambda: c.get(SECRETS) and len(masters_of(a)) == len(masters_of(b)) == 3)
             c.kill()
-            until(lambda: len(masters_of(a)) == len(masters_of(b)) == 2)
+            eventually(lambda: len(masters_of(a)) == len(masters_of(b)) == 2)
         shutil.rmtree(c.data / "m3")
         (c.data / "copy").rename(c.data / "m3")
-        token = until(lambda: a.token("--master"))
+        token = eventually(lambda: a.token("--master"))
         self.assert_refused(c.set_up("join", token, "--no-node", check=False), "repeat this command")
-        until(lambda: len(masters_of(a)) == 2)
+        eventually(lambda: len(masters_of(a)) == 2)
         self.assertIn("takes the place of m3", c.set_up("join", token, "--no-node").stdout)
 
     def test_a_restore_needs_the_right_key_and_stopped_masters(self):
@@ -355,14 +355,14 @@ class Mistakes(MachinesTest):
         aside.rename(a.kubeconfig)
         b.kill()
         key = (a.config / "seal.key").read_bytes()
-        until(lambda: a.get(SECRETS))
+        eventually(lambda: a.get(SECRETS))
         (a.config / "seal.key").unlink()
         advised(a, "PUT_KEY_BACK", "seal.key is missing")
         (a.config / "seal.key").write_bytes(bytes(range(32)))
         self.assert_refused(a.set_up(*restore, check=False), "lacks the key")
         self.assertEqual(a.pid("master"), pid)
         (a.config / "seal.key").write_bytes(key)
-        until(lambda: "seal.key is missing" not in str(a.get("/logship/status")["concerns"]))
+        eventually(lambda: "seal.key is missing" not in str(a.get("/logship/status")["concerns"]))
         self.assertIn("keep earlier masters stopped", a.set_up(*restore).stdout)
         with socket.create_connection((a.address, 6443)) as plain:
             a.anonymous().wrap_socket(plain, server_hostname="balancer.example").close()
@@ -378,11 +378,11 @@ class Mistakes(MachinesTest):
         a.run("backup", "--dir", a.data / "m1", "--to", backup)
         shutil.copy(a.kubeconfig, copy)
         a.start("master")
-        until(lambda: a.get(SECRETS))
+        eventually(lambda: a.get(SECRETS))
         node.set_up("join", for_nodes)
         for m, token in ((b, for_b), (c, for_c)):
             m.set_up("join", token, "--no-node")
-        until(lambda: f"system:bootstrap:{for_c.split('.')[1]}" in c.run("log", "--dir", c.data / "m3").stdout)
+        eventually(lambda: f"system:bootstrap:{for_c.split('.')[1]}" in c.run("log", "--dir", c.data / "m3").stdout)
         for m in (a, b, c):
             m.kill()
         shutil.copy(copy, a.kubeconfig)
@@ -396,14 +396,14 @@ class Mistakes(MachinesTest):
         self.assertEqual({m["name"] for m in a.get("/logship/masters")["members"]}, {"m2", "m3"})
         for m, token in ((c, for_c), (b, for_b)):
             m.set_up("join", token, "--no-node")
-        until(lambda: set(masters_of(a).values()) == {f"{m.address}:7000" for m in (a, b, c)})
+        eventually(lambda: set(masters_of(a).values()) == {f"{m.address}:7000" for m in (a, b, c)})
 
-        until(lambda: a.get("/api/v1/nodes/l"))
+        eventually(lambda: a.get("/api/v1/nodes/l"))
         a.admin("keys", "rotate", "ca")  # so the node's certificate is due
-        until(lambda: "has joined since the backup" in a.admin("status", check=False).stdout)
+        eventually(lambda: "has joined since the backup" in a.admin("status", check=False).stdout)
         node.set_up("join", for_nodes)
         a.get(f"{SECRETS}/node-key-l")
-        until(lambda: "CertificateNotRenewed" not in str(a.get("/api/v1/nodes/l")["status"]))
+        eventually(lambda: "CertificateNotRenewed" not in str(a.get("/api/v1/nodes/l")["status"]))
 
 
 class MadeByHand(MachinesTest):
@@ -433,7 +433,7 @@ class MadeByHand(MachinesTest):
                    + " ".join(f"--master {m.address}:7100" for m in masters))
         old = a.anonymous()
         old.load_cert_chain(self.machines.dir / "m1.crt", self.machines.dir / "m1.key")
-        uid = until(lambda: a.call("GET", "/api/v1/nodes/node", tls=old)[1]["metadata"]["uid"])
+        uid = eventually(lambda: a.call("GET", "/api/v1/nodes/node", tls=old)[1]["metadata"]["uid"])
 
         self.assert_refused(a.run("init", "--adopt", *a.dirs, check=False), "ca.key is missing")
         for m in masters:
@@ -442,7 +442,7 @@ class MadeByHand(MachinesTest):
             self.assert_refused(elsewhere, "listens at")
             m.run("init", "--adopt", *m.dirs)
             if m is a:
-                until(lambda: len(masters_of(a)) == 3)
+                eventually(lambda: len(masters_of(a)) == 3)
                 self.assert_refused(a.admin("keys", "rotate", "seal", check=False), "logship init --adopt")
         self.assertTrue((a.config / "master").read_text().startswith("# by hand\n"))
         node.set_up("join", a.token())
@@ -451,10 +451,10 @@ class MadeByHand(MachinesTest):
         self.assertEqual(b.get("/api/v1/nodes/node")["metadata"]["uid"], uid)
 
         c.lose_disk()
-        until(lambda: len(masters_of(a)) == 2)
-        self.assertIn("m6 takes the place of m3", c.set_up("join", until(lambda: a.token("--master"))).stdout)
+        eventually(lambda: len(masters_of(a)) == 2)
+        self.assertIn("m6 takes the place of m3", c.set_up("join", eventually(lambda: a.token("--master"))).stdout)
         for verb in ("rotate", "retire"):
             a.admin("keys", verb, "ca")
         self.assertEqual(b.call("GET", "/api/v1/nodes", tls=old)[0], 401)
         self.machines.add("d").set_up("join", c.token("--master"), "--no-node")
-        until(lambda: len(masters_of(b)) == 4)
+        eventually(lambda: len(masters_of(b)) == 4)

@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from advice import advised, until_well
-from cluster import Cluster, config_map, until
+from cluster import QUICK_ELECTIONS, Cluster, config_map, eventually
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
@@ -27,8 +27,7 @@ class KeepPast(unittest.TestCase):
         return self.cluster
 
     def restart(self, policy, *masters):
-        for name in masters:
-            self.cluster.kill(name)
+        self.cluster.kill(masters)
         self.cluster.up("--keep-past", policy)
 
     def write(self, method, path, body=None, **headers):
@@ -92,9 +91,9 @@ class KeepPast(unittest.TestCase):
         self.restart(policy, "m1")
         self.assertEqual(c.call("GET", f"/logship/at/{first}{MAPS}/settings")[0], 200)
         self.restart(policy, "m2", "m3")
-        base = until(lambda: self.base("m1"))
+        base = eventually(lambda: self.base("m1"))
         for name in ("m1", "m2", "m3"):
-            until(lambda n=name: self.base(n) == self.base("m1") and self.log_bytes(n) < MIB)
+            eventually(lambda n=name: self.base(n) == self.base("m1") and self.log_bytes(n) < MIB)
         self.assertLess(base, last)
 
         # What is gone is said to be.
@@ -150,11 +149,11 @@ class KeepPast(unittest.TestCase):
             self.write("PATCH", LEASES + "/small", {"spec": {"leaseTransitions": i}})
         self.restart(policy, "m1", "m2", "m3")
         c.logship("master", "add", "--dir", c.dir)
-        until(lambda: self.values("settings", master=4)[:2] == story)
+        eventually(lambda: self.values("settings", master=4)[:2] == story)
         self.assertEqual(c.get(f"/logship/at/{last - 1}{MAPS}/settings", master=4)["data"]["v"], "second-value")
         done = self.past("erase", "cm/settings")
         self.assertEqual(done.returncode, 0, done.stderr)
-        until(lambda: not self.holders("first-value") + self.holders("second-value"))
+        eventually(lambda: not self.holders("first-value") + self.holders("second-value"))
         self.assertIn("kubernetes-admin as carol", self.past("changes", "cm/settings").stdout)
         c.logship("verify", "--dir", c.dir)
 
@@ -162,7 +161,7 @@ class KeepPast(unittest.TestCase):
         for name in names:
             self.write("POST", SECRETS, {"metadata": {"name": name}, "stringData": {"a": "b"}})
             self.cluster.get(f"{SECRETS}/{name}")
-            until(lambda: self.accesses(f"name={name}")["items"])
+            eventually(lambda: self.accesses(f"name={name}")["items"])
 
     def accesses(self, query):
         return self.cluster.get(f"/logship/past/access?resource=secrets&namespace=default&{query}")
@@ -172,7 +171,7 @@ class KeepPast(unittest.TestCase):
         self.read_secrets("one", "two")
         last = c.status()["revision"]
         self.restart("1s,events=1y", "m1")
-        until(lambda: (self.base("m1") or 0) >= last)
+        eventually(lambda: (self.base("m1") or 0) >= last)
         self.restart("", "m1")
         self.read_secrets("three")
         page, names = {"continue": ""}, []
@@ -184,7 +183,7 @@ class KeepPast(unittest.TestCase):
 
         self.write("DELETE", "/api/v1/namespaces/kube-system/events")
         self.restart("events=1s", "m1")
-        until(lambda: not self.accesses("name=three")["items"])
+        eventually(lambda: not self.accesses("name=three")["items"])
         for question in (("access", "secret/three"), ("trail", "kubernetes-admin"), ("search", "secrets/three", "-A")):
             self.assertIn("the content of Events or Leases up to", self.past(*question).stderr)
 
@@ -196,7 +195,7 @@ class KeepPast(unittest.TestCase):
                             "spec": {"group": "example.com", "scope": "Cluster", "versions": [version],
                                      "names": {"plural": "gadgets", "kind": "Gadget"}}})
         self.restart("1s,gadget.example.com=1y", "m1")
-        until(lambda: "Write gadgets.example.com there" in str(c.status()["concerns"]))
+        eventually(lambda: "Write gadgets.example.com there" in str(c.status()["concerns"]))
         c.get(f"/logship/at/{first - 1}{MAPS}")
         right = advised(c, "CORRECT_RESOURCE").subject
         self.restart("1y,gadgets.exmple.com=2y", "m1")
@@ -207,12 +206,12 @@ class KeepPast(unittest.TestCase):
 
     def test_keyframes_that_are_lost_after_a_drop(self):
         c = self.start("--keep-past", "1s,people=forever", masters=1)
-        until(lambda: self.base("m1") == c.status()["revision"] - 1)
+        eventually(lambda: self.base("m1") == c.status()["revision"] - 1)
         self.restart("", "m1")
         for i in range(120):
             self.write("POST", MAPS, config_map(f"map-{i}"))
         keyframes = c.dir / "m1" / "keyframes"
-        until(lambda: len(list(keyframes.glob("*.mdb"))) > 1)
+        eventually(lambda: len(list(keyframes.glob("*.mdb"))) > 1)
         c.kill("m1")
         base = min(keyframes.glob("*.mdb"))
         shutil.move(base, self.folder)
@@ -224,10 +223,11 @@ class KeepPast(unittest.TestCase):
         c.kill("m1")
         base.unlink()
         c.up("--keep-past", "")
-        until(lambda: "is missing, and with it the past" in str(c.status()["concerns"]))
+        eventually(lambda: "is missing, and with it the past" in str(c.status()["concerns"]))
         self.assertNotEqual(c.logship("verify", "--dir", c.dir, check=False).returncode, 0)
         self.restart("1s", "m1")
-        until(lambda: self.base("m1") == c.status()["revision"] - 1 and "is missing" not in str(c.status()["concerns"]))
+        eventually(lambda: self.base("m1") == c.status()["revision"] - 1
+                   and "is missing" not in str(c.status()["concerns"]))
         c.kill("m1")
         shutil.rmtree(keyframes)
         self.assertNotEqual(c.logship("up", "--dir", c.dir, "--detach", check=False).returncode, 0)
@@ -242,14 +242,14 @@ class KeepPast(unittest.TestCase):
             self.write("DELETE", path)
         self.leave_free(disk, 10)
         self.write("POST", "/logship/past/erase?resource=configmaps&namespace=default&name=settings", {})
-        until(lambda: "erased are still in its files" in str(c.status()["concerns"]))
+        eventually(lambda: "erased are still in its files" in str(c.status()["concerns"]))
         advised(c, "ROOM_FOR_ERASURE")
         advised(c, "FREE_DISK")
         for other in disk.glob("tmp*"):
             other.unlink()
-        until(lambda: "erased" not in str(c.status()["concerns"]))
-        until(lambda: not self.holders("first-value"))
-        until(lambda: not c.status()["lowSpace"])  # the concern about the disk stays for another minute
+        eventually(lambda: "erased" not in str(c.status()["concerns"]))
+        eventually(lambda: not self.holders("first-value"))
+        eventually(lambda: not c.status()["lowSpace"])  # the concern about the disk stays for another minute
 
     def small_disk(self):
         """Of 100 MiB, of which 20 are the reserve."""
@@ -271,7 +271,7 @@ class KeepPast(unittest.TestCase):
                 os.posix_fallocate(other.fileno(), 0, max(1, shutil.disk_usage(disk).free - mib * MIB))
             return (len(list(self.cluster.dir.glob("m1/keyframes/*"))) <= 2 and self.creating_gives(507)
                     and shutil.disk_usage(disk).free < (mib + 1) * MIB)
-        until(refuses)
+        eventually(refuses)
 
     def create_large(self, mib):
         for i in range(mib * 2):
@@ -286,12 +286,12 @@ class KeepPast(unittest.TestCase):
         large = self.create_large(14)
         self.leave_free(disk, 10)
         self.restart("size=1Mi", "m1")
-        until(lambda: any("cannot drop its old past" in text for text in c.status()["concerns"]))
+        eventually(lambda: any("cannot drop its old past" in text for text in c.status()["concerns"]))
         advised(c, "ROOM_FOR_DROP")
         for path in large:
             self.write("DELETE", path)
-        until(lambda: self.creating_gives(201))
-        until(lambda: not any("cannot drop" in text for text in c.status()["concerns"]))
+        eventually(lambda: self.creating_gives(201))
+        eventually(lambda: not any("cannot drop" in text for text in c.status()["concerns"]))
 
         # Without the option all of the past stays, but keyframes give their room back.
         for other in disk.glob("tmp*"):
@@ -300,14 +300,14 @@ class KeepPast(unittest.TestCase):
         large = self.create_large(4)
         c.options += ["--keyframe-entries", "1"]
         self.restart("", "m1")
-        until(lambda: self.creating_gives(201) and len(list(c.dir.glob("m1/keyframes/*.mdb"))) > 2)
+        eventually(lambda: self.creating_gives(201) and len(list(c.dir.glob("m1/keyframes/*.mdb"))) > 2)
         c.options += ["--keyframe-entries", "100000"]
         self.restart("", "m1")
         then = c.status()["revision"]
         self.leave_free(disk, 18)
         for path in large:
             self.write("DELETE", path)
-        until(lambda: self.creating_gives(201))
+        eventually(lambda: self.creating_gives(201))
         self.restart("", "m1")
         c.get(f"/logship/at/{then}{large[0]}")
         c.logship("verify", "--dir", c.dir)
@@ -320,13 +320,13 @@ class KeepPast(unittest.TestCase):
             self.write("PATCH", MAPS + "/large", {"data": {"v": os.urandom(MIB // 4).hex()}})
         self.leave_free(disk, 10)
         self.restart("1s,people=1y", "m1")
-        until(lambda: "and of the changes that it keeps longer" in str(c.status()["concerns"]))
+        eventually(lambda: "and of the changes that it keeps longer" in str(c.status()["concerns"]))
 
         # No write is needed for another policy to apply, and its size bounds them.
         self.restart("1s,size=3Mi,people=1y", "m1")
-        until(lambda: self.creating_gives(201))
-        until(lambda: "too small a size for the age of people" in str(c.status()["concerns"]))
-        until(lambda: len(self.values("large")) in (1, 2))
+        eventually(lambda: self.creating_gives(201))
+        eventually(lambda: "too small a size for the age of people" in str(c.status()["concerns"]))
+        eventually(lambda: len(self.values("large")) in (1, 2))
 
         # With a larger size the next drops keep all new changes, and those that are lost are no longer reported.
         advised(c, "RAISE_SIZE", "the age of people")
@@ -334,7 +334,7 @@ class KeepPast(unittest.TestCase):
             other.unlink()
         self.restart("1s,size=30Mi,people=1y", "m1")
         written = [self.write("PATCH", MAPS + "/large", {"data": {"v": os.urandom(MIB // 4).hex()}}) for _ in range(4)]
-        until(lambda: (self.base("m1") or 0) >= written[-1])
+        eventually(lambda: (self.base("m1") or 0) >= written[-1])
         page, kept = {"continue": ""}, []
         while not kept or page["continue"]:
             page = c.get(f"/logship/past/changes?resource=cm&namespace=default&name=large&continue={page['continue']}")
@@ -355,17 +355,22 @@ class KeepPast(unittest.TestCase):
             while True:
                 other.write(bytes(MIB))
         self.create_large(2)
-        until(lambda: "m3: it is behind the other masters and its disk is full" in str(c.status()["concerns"]))
+        eventually(lambda: "m3: it is behind the other masters and its disk is full" in str(c.status()["concerns"]))
         self.assertRegex(c.logship("status", "--dir", c.dir, check=False).stdout, r"\nm3 +NotReady .* of 100Mi ")
         advised(c, "ROOM_TO_CATCH_UP")
         self.assertEqual(c.call("GET", MAPS + "/without-m3", master=3)[0], 503)
         (disk / "other").unlink()
-        until(lambda: c.get(MAPS + "/large-3", master=3))
-        until(lambda: "it is behind" not in str(c.status()["concerns"]))
+        eventually(lambda: c.get(MAPS + "/large-3", master=3))
+        eventually(lambda: "it is behind" not in str(c.status()["concerns"]))
+
+    def create_between_elections(self, master):
+        """The status of the answer, or None if the master had no leader."""
+        status = self.cluster.call("POST", MAPS, {"metadata": {"generateName": "goes-on-"}}, master=master)[0]
+        return None if status in (503, 504) else status
 
     def test_a_leader_whose_disk_is_full_hands_over(self):
         disks = {name: self.small_disk() for name in ("m1", "m2", "m3")}
-        c = self.start(masters=3)
+        c = self.start(*QUICK_ELECTIONS, masters=3)  # After a leader has resigned, the others wait for their timeout.
         c.logship("down", "--dir", c.dir)
         for name, disk in disks.items():
             shutil.move(c.dir / name, disk)
@@ -376,9 +381,9 @@ class KeepPast(unittest.TestCase):
             with open(disks[full] / "other", "wb") as other:
                 os.posix_fallocate(other.fileno(), 0, shutil.disk_usage(disks[full]).free - free)
             roomy = int(full[1:]) % 3 + 1
-            until(lambda: c.status(roomy)["leader"] not in (full, None, ""))
+            eventually(lambda: c.status(roomy)["leader"] not in (full, None, ""))
             for _ in range(5):
-                self.assertEqual(c.call("POST", MAPS, {"metadata": {"generateName": "goes-on-"}}, master=roomy)[0], 201)
+                self.assertEqual(eventually(lambda: self.create_between_elections(roomy)), 201)
 
             advised(c, "FREE_DISK", about=full)
             (disks[full] / "other").unlink()
@@ -403,8 +408,7 @@ class KeepPast(unittest.TestCase):
         self.addCleanup(stop)
 
         # The option is new, and nobody knows which build m3 runs.
-        for name in ("m1", "m2", "m3"):
-            c.kill(name)
+        c.kill(["m1", "m2", "m3"])
         start_without_m3()
         self.assertEqual(advised(c, "START_UNHEARD").subject, "m3")
         stop()
@@ -414,13 +418,12 @@ class KeepPast(unittest.TestCase):
         self.write("POST", MAPS, config_map("settings"))
 
         # Once all masters have had the option, the log says so, and drops no longer wait for m3.
-        for name in ("m1", "m2", "m3"):
-            c.kill(name)
+        c.kill(["m1", "m2", "m3"])
         start_without_m3()
         self.write("POST", LEASES, {"metadata": {"name": "noise"}})
-        until(lambda: c.get(LEASES + "/noise"))
+        eventually(lambda: c.get(LEASES + "/noise"))
         self.fill(3)
-        until(lambda: self.base("m1"))
+        eventually(lambda: self.base("m1"))
 
     def test_ages(self):
         c = self.start("--keep-past", "leases=1s", masters=1)
@@ -429,8 +432,8 @@ class KeepPast(unittest.TestCase):
         self.write("POST", MAPS, config_map("settings", v="first-value"))
         self.write("PATCH", MAPS + "/settings", {"data": {"v": "second-value"}})
         self.fill(1)
-        until(lambda: 0 < self.log_bytes("m1") < MIB / 2)
-        until(lambda: not [f for f in self.holders("first-holder") if "log" in f.parts])
+        eventually(lambda: 0 < self.log_bytes("m1") < MIB / 2)
+        eventually(lambda: not [f for f in self.holders("first-holder") if "log" in f.parts])
         then = c.get(f"/logship/at/{old}{LEASES}/held")
         self.assertEqual(then["metadata"]["annotations"], {"past.logship/erased": "not kept"})
         self.assertIn("some leases of that time is not kept", self.past("get", "leases", "--as-of", old).stderr)
@@ -440,13 +443,13 @@ class KeepPast(unittest.TestCase):
 
         # All of the log grows old. What objects hold now stays, and then the cluster is idle again.
         self.restart("1s", "m1")
-        until(lambda: self.base("m1") == c.status()["revision"] - 1)
-        until(lambda: not self.holders("first-value"))
+        eventually(lambda: self.base("m1") == c.status()["revision"] - 1)
+        eventually(lambda: not self.holders("first-value"))
         self.assertEqual(c.get(f"/logship/at/now{MAPS}/settings")["data"], {"v": "second-value"})
         self.restart("", "m1")
         self.assertEqual(c.get(LEASES + "/held")["spec"]["holderIdentity"], "second-holder")
         self.write("PATCH", MAPS + "/settings", {"data": {"v": "third-value"}})
-        until(lambda: self.values("settings") == [("second-value", "third-value")])
+        eventually(lambda: self.values("settings") == [("second-value", "third-value")])
         c.logship("verify", "--dir", c.dir)
 
         done = c.logship("up", "--dir", c.dir, "--keep-past", "30d,pods=1d", check=False)

@@ -5,7 +5,7 @@ import subprocess
 import threading
 import unittest
 
-from cluster import LOGSHIP, until
+from cluster import LOGSHIP, STEADY_ELECTION_MS, eventually
 from fake_clock import FAKETIME
 from machines import Machines, join_lines, tls_of
 
@@ -32,7 +32,8 @@ class Changes(unittest.TestCase):
         cls.masters = [cls.machines.add(name) for name in ("one", "two", "three")]
         cls.one, cls.two, cls.three = cls.masters
         cls.node = cls.machines.add("node")
-        tokens = join_lines(cls.one.set_up("init", "--masters", 3, "--no-node").stdout)
+        steady = f"--master-arg=--election-ms={STEADY_ELECTION_MS}"
+        tokens = join_lines(cls.one.set_up("init", "--masters", 3, "--no-node", steady).stdout)
         cls.node.set_up("join", tokens[0])
         cls.two.set_up("join", tokens[1], "--no-node")
         cls.three.set_up("join", tokens[2], "--no-node")
@@ -77,16 +78,16 @@ class Changes(unittest.TestCase):
             self.assertEqual(master.call("GET", "/version", tls=old_ca)[0], 200)  # as pods that have not reloaded
         authority = self.one.config / "ca.crt"
         published = f"{DEFAULT}/configmaps/kube-root-ca.crt"
-        until(lambda: self.one.get(published)["data"]["ca.crt"] == authority.read_text())
-        until(lambda: is_signed(self.node.config / "node.pem", authority))
+        eventually(lambda: self.one.get(published)["data"]["ca.crt"] == authority.read_text())
+        eventually(lambda: is_signed(self.node.config / "node.pem", authority))
 
         self.assertFalse(is_signed(off.config / "node.pem", authority))
         off.start("node")
-        until(lambda: is_signed(off.config / "node.pem", authority))
+        eventually(lambda: is_signed(off.config / "node.pem", authority))
         self.assertEqual((off.config / "node-ca.crt").read_text(), authority.read_text())
         pod = {"metadata": {"name": "back"}, "spec": {"nodeName": "off", "containers": [{"name": "c", "image": "i"}]}}
         self.assertEqual(self.one.call("POST", f"{DEFAULT}/pods", pod)[0], 201)
-        until(lambda: self.one.get(f"{DEFAULT}/pods/back")["status"]["phase"] == "Running")
+        eventually(lambda: self.one.get(f"{DEFAULT}/pods/back")["status"]["phase"] == "Running")
 
     def test_account_key(self):
         def stored():
@@ -95,9 +96,9 @@ class Changes(unittest.TestCase):
 
         def statuses(token):
             return {m.call("GET", "/api", tls=m.anonymous(), token=token)[0] for m in self.masters}
-        old = until(stored)
+        old = eventually(stored)
         self.keys("rotate", "account")
-        new = until(lambda: stored() != old and stored())
+        new = eventually(lambda: stored() != old and stored())
         self.assertEqual((statuses(old), statuses(new)), ({200}, {200}))
         self.assertEqual(len(self.three.get("/openid/v1/jwks")["keys"]), 2)
         self.keys("retire", "account")
@@ -112,12 +113,12 @@ class Changes(unittest.TestCase):
         def front_proxy():
             path = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
             return self.one.get(path)["data"]["requestheader-client-ca-file"]
-        derived = until(lambda: front_proxy().count("BEGIN") == 1 and front_proxy())
+        derived = eventually(lambda: front_proxy().count("BEGIN") == 1 and front_proxy())
         self.keys("rotate", "seal")
-        until(lambda: front_proxy().count("BEGIN") == 2 and derived in front_proxy())
+        eventually(lambda: front_proxy().count("BEGIN") == 2 and derived in front_proxy())
         self.assertRegex(self.three.admin("keys", "list").stdout, r"m3 +seal +\w{8} +\w{8} *\n")
         self.keys("retire", "seal")
-        until(lambda: derived not in front_proxy())
+        eventually(lambda: derived not in front_proxy())
         for master in self.masters:
             self.assertNotIn(base64.b64encode(old), (master.config / "seal.key").read_bytes())
             master.kill()
@@ -125,8 +126,8 @@ class Changes(unittest.TestCase):
         for master in self.masters:
             master.start("master")
         for master in self.masters:
-            self.assertEqual(until(lambda: master.get(f"{DEFAULT}/secrets/fixed"))["data"], secret["data"])
-        until(lambda: self.one.admin("keys", "list").stdout.count("down") == 0)
+            self.assertEqual(eventually(lambda: master.get(f"{DEFAULT}/secrets/fixed"))["data"], secret["data"])
+        eventually(lambda: self.one.admin("keys", "list").stdout.count("down") == 0)
 
     def test_a_step_waits_for_all_masters(self):
         key = "logship seal keys\nkey " + base64.b64encode(bytes(range(32))).decode()
@@ -134,13 +135,13 @@ class Changes(unittest.TestCase):
         self.assertEqual(status, 200)
         self.assertEqual(self.one.call("POST", f"/logship/keys?use=seal&key={added['key']}")[0], 409)
         self.three.kill()
-        until(lambda: "down" in self.one.admin("keys", "list").stdout)
+        eventually(lambda: "down" in self.one.admin("keys", "list").stdout)
         self.assertIn("m3 is down", self.one.admin("keys", "rotate", "seal", check=False).stderr)
-        until(lambda: self.one.call("POST", "/logship/keys?retire=seal")[0] == 409)
+        eventually(lambda: self.one.call("POST", "/logship/keys?retire=seal")[0] == 409)
         self.three.start("master")
-        until(lambda: self.one.admin("keys", "retire", "seal"))
-        until(lambda: added["key"][:8] not in self.two.admin("keys", "list").stdout)
-        until(lambda: self.three.get(DEFAULT))
+        eventually(lambda: self.one.admin("keys", "retire", "seal"))
+        eventually(lambda: added["key"][:8] not in self.two.admin("keys", "list").stdout)
+        eventually(lambda: self.three.get(DEFAULT))
 
 
 @unittest.skipUnless(FAKETIME, "libfaketime is not installed")
@@ -158,15 +159,15 @@ class Years(unittest.TestCase):
             node.kill()
             master.start("master", later)
             node.start("node", later)
-            until(lambda: all(lasts(f, days + 300) for f in files))
+            eventually(lambda: all(lasts(f, days + 300) for f in files))
         self.assertTrue(lasts(master.config / "ca.crt", 6000) and lasts(node.config / "node-ca.crt", 6000))
-        until(lambda: subprocess.run([*later, LOGSHIP, "status", "--kubeconfig", master.kubeconfig],
-                                     capture_output=True).returncode == 0)
+        eventually(lambda: subprocess.run([*later, LOGSHIP, "status", "--kubeconfig", master.kubeconfig],
+                                          capture_output=True).returncode == 0)
 
         # The clocks were wrong, and are set right.
         master.kill()
         node.kill()
         master.start("master")
         node.start("node")
-        until(lambda: all(is_signed(f, master.config / "ca.crt") for f in files))
-        until(lambda: master.get(DEFAULT))
+        eventually(lambda: all(is_signed(f, master.config / "ca.crt") for f in files))
+        eventually(lambda: master.get(DEFAULT))

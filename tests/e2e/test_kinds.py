@@ -163,8 +163,6 @@ DESCRIBED_IN_BETA = ("IPAddress", "ServiceCIDR", "VolumeAttributesClass")
 class Stored:
     def setUp(self):
         self.binary = self.find()
-        if not self.binary:
-            self.skipTest("this version of kubectl is not installed")
 
     def k(self, *args, **kwargs):
         return self.cluster.kubectl(*args, kubectl=self.binary, **kwargs).stdout
@@ -243,8 +241,7 @@ class Stored:
         for name in ("Deployment", "Role", "Ingress", "ResourceQuota"):
             version, kind, _, body, _ = next(k for k in KINDS if k[1] == name)
             self.cluster.create({"apiVersion": version, "kind": kind, "metadata": {"name": "x"}, **body}, "brief")
-        self.k("delete", "namespace", "brief", "--wait=false")
-        self.k("wait", "--for=delete", "namespace/brief", "--timeout=60s")  # fails if it finds nothing
+        self.k("delete", "namespace", "brief", "--timeout=60s")  # kubectl waits until it is gone
         self.assertEqual(self.cluster.call("GET", "/api/v1/namespaces/brief")[0], 404)
         deployments = self.cluster.get("/apis/apps/v1/deployments")["items"]
         self.assertNotIn("brief", [d["metadata"]["namespace"] for d in deployments])

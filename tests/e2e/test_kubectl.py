@@ -6,7 +6,7 @@ import subprocess
 import time
 import urllib.parse
 
-from cluster import ClusterTest, KubectlMixin, kubectl_120, kubectl_current, until
+from cluster import ClusterTest, KubectlMixin, eventually, kubectl_120, kubectl_current
 
 WEB = """
 apiVersion: apps/v1
@@ -47,7 +47,7 @@ class Verbs(KubectlMixin):
         def described():
             text = self.kn("describe", *args)
             return event in text and text
-        return until(described)
+        return eventually(described)
 
     def test_apply_creates_then_configures_then_changes_nothing(self):
         self.assertIn("created", self.kn("apply", "-f", "-", stdin=WEB))
@@ -75,7 +75,7 @@ class Verbs(KubectlMixin):
         self.assertIn({"type": "InternalIP", "address": pod["status"]["hostIP"]}, node["status"]["addresses"])
         self.assertEqual(self.kn("get", "rs", "web", "-o", "jsonpath={.spec.replicas}"), "3")
         self.assertEqual(len(self.kn("get", "pods", "-o", "name").split()), 3)
-        until(lambda: self.replica_set()["status"]["readyReplicas"] == 3)
+        eventually(lambda: self.replica_set()["status"]["readyReplicas"] == 3)
         self.assertRegex(self.kn("get", "rs"), r"web +3 +3 +3 ")
         self.assertIn(self.ns, self.k("get", "pods", "--all-namespaces"))
         self.assertIn("web", self.kn("get", "all"))
@@ -112,10 +112,10 @@ class Verbs(KubectlMixin):
         self.addCleanup(watch.kill)
         lines = lambda: (self.cluster.dir / self.ns).read_text().split()
         self.web(replicas=1)
-        until(lines)
+        eventually(lines)
         before = len(lines())
         self.kn("delete", "rs", "web")
-        until(lambda: len(lines()) >= max(3, before + 1))
+        eventually(lambda: len(lines()) >= max(3, before + 1))
 
     def test_describe_shows_events_and_owner(self):
         self.web()
@@ -132,7 +132,7 @@ class Verbs(KubectlMixin):
         self.assertNotIn(victim, self.names())
         self.wait_for_pods(3)
         self.kn("delete", "rs", "web")
-        until(lambda: not self.pods())
+        eventually(lambda: not self.pods())
 
     def test_delete_can_orphan_pods(self):
         self.web()
@@ -143,7 +143,7 @@ class Verbs(KubectlMixin):
         self.assertEqual([pod["status"]["phase"] for pod in pods], 3 * ["Running"])
         self.assertFalse([pod for pod in pods if pod["metadata"].get("ownerReferences")])
         self.cluster.create(WEB, self.ns)
-        until(lambda: all(pod["metadata"]["ownerReferences"][0]["kind"] == "ReplicaSet" for pod in self.pods()))
+        eventually(lambda: all(pod["metadata"]["ownerReferences"][0]["kind"] == "ReplicaSet" for pod in self.pods()))
         self.assertEqual(sorted(pod["metadata"]["name"] for pod in self.pods()),
                          sorted(pod["metadata"]["name"] for pod in pods), "the new replica set did not adopt the pods")
 
@@ -166,7 +166,7 @@ class Verbs(KubectlMixin):
         self.assertEqual(rs["metadata"]["labels"], {"app": "web", "p": "json", "m": "1"})
         self.assertEqual(rs["metadata"]["annotations"]["note"], "hello there")
         self.kn("scale", "rs", "web", "--replicas=1", "--current-replicas=4")
-        until(lambda: len(self.pods()) == 1)
+        eventually(lambda: len(self.pods()) == 1)
 
     def test_create_commands(self):
         self.kn("create", "configmap", "cm", "--from-literal=a=b")

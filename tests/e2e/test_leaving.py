@@ -5,14 +5,13 @@ It runs until each route was asked. LEAVE_SECONDS=3600 makes it run longer, and 
 LEAVE_CLIENTS=3 lets fewer clients ask at a time. SEED=N repeats the requests."""
 import os
 import pathlib
-import random
 import re
 import shutil
 import subprocess
 import time
 import unittest
 
-from cluster import HERE, Cluster, config_map, until
+from cluster import HERE, Cluster, config_map, eventually, seed
 from leavers import NAMESPACE, Leavers, Ordinary
 
 TOP = HERE.parent.parent
@@ -58,7 +57,7 @@ class Leaving(unittest.TestCase):
                              "subjects": [{"apiGroup": "rbac.authorization.k8s.io", "kind": "Group",
                                            "name": "leavers"}]}, None)
         pod = f"/api/v1/namespaces/{NAMESPACE}/pods/leaving"
-        until(lambda: self.cluster.get(pod)["status"]["phase"] == "Running")
+        eventually(lambda: self.cluster.get(pod)["status"]["phase"] == "Running")
 
     def findings(self):
         return [f"{log.name}: {line}" for log in sorted((self.cluster.dir / "logs").glob("*.log"))
@@ -79,10 +78,8 @@ class Leaving(unittest.TestCase):
         return held + [f"socket {row[1]}" for row in sockets if row[1][-5:] in ports and row[3] == CLOSE_WAIT]
 
     def test_clients_that_leave_harm_nobody(self):
-        seed = int(os.environ.get("SEED", random.randrange(1 << 30)))
-        print(f"[seed {seed}] ", end="", flush=True)
         end = time.monotonic() + SECONDS
-        leavers, ordinary = Leavers(self.cluster, seed, CLIENTS), Ordinary(self.cluster)
+        leavers, ordinary = Leavers(self.cluster, seed(), CLIENTS), Ordinary(self.cluster)
         try:
             while time.monotonic() < end or len(leavers.counts) < len(leavers.routes):
                 time.sleep(min(2, SECONDS / 5))
@@ -95,7 +92,7 @@ class Leaving(unittest.TestCase):
                 for (method, path), count in sorted(leavers.counts.items(), key=lambda route: route[0][1]):
                     print(f"{count:8,} {method:6} {path}")
         self.assertEqual(set(leavers.spoken), {"http/1.1", "h2"})
-        until(lambda: self.assertEqual(self.still_held(), []) or True)
+        eventually(lambda: self.assertEqual(self.still_held(), []) or True)
         ordinary.round(1)
         self.check(ordinary)
         self.cluster.stop_processes()

@@ -5,7 +5,7 @@ import re
 import subprocess
 import urllib.parse
 
-from cluster import LOGSHIP, ClusterTest, config_map, replica_set, until
+from cluster import LOGSHIP, ClusterTest, config_map, eventually, replica_set
 from workload import CONFIG_MAPS, MERGE, REPLICA_SETS
 from watchers import log_events
 
@@ -26,7 +26,7 @@ class Log(ClusterTest):
         cls.running()
         cls.victim = c.get(PODS)["items"][0]["metadata"]["name"]
         c.call("DELETE", f"{PODS}/{cls.victim}?gracePeriodSeconds=0")
-        until(lambda: c.call("GET", f"{PODS}/{cls.victim}")[0] == 404)
+        eventually(lambda: c.call("GET", f"{PODS}/{cls.victim}")[0] == 404)
         cls.running()
         c.call("PATCH", f"{CONFIG_MAPS}/a", {"data": {"k": "2"}}, headers=MERGE)
         c.call("DELETE", f"{CONFIG_MAPS}/a")
@@ -45,7 +45,7 @@ class Log(ClusterTest):
         def three():
             phases = [p["status"]["phase"] for p in cls.cluster.get(PODS)["items"]]
             return phases == ["Running"] * 3
-        until(three)
+        eventually(three)
 
     def test_every_revision_appears_once_with_user_time_and_object(self):
         revisions = [e["revision"] for e in self.events]
@@ -189,14 +189,14 @@ class Log(ClusterTest):
             path = "/logship/past/changes?resource=secrets&namespace=default&name=pw&limit=1"
             done = c.kubectl("--as", "ann", "get", "--raw", path, check=False)
             return done.returncode == 0 and json.loads(done.stdout)["items"][0]["fields"]
-        until(changed)
+        eventually(changed)
         self.assertEqual(changed(), [{"path": "data.p", "old": "(hidden)", "new": "(hidden)"}])
-        old = ["--as", "ann", "--server", f"https://127.0.0.1:{c.port}/logship/at/now", "get", "secrets"]
+        old = ["--as", "ann", "--server", f"https://127.0.0.1:{c.port + c.entry - 1}/logship/at/now", "get", "secrets"]
         self.assertIn("secrets/past", c.kubectl(*old, check=False).stderr)
         c.kubectl("create", "clusterrolebinding", "ann-old", "--clusterrole=old-secrets", "--user=ann")
-        until(lambda: changed() == [{"path": "data.p", "old": "b25l", "new": "dHdv"}])
+        eventually(lambda: changed() == [{"path": "data.p", "old": "b25l", "new": "dHdv"}])
         c.kubectl(*old)
-        until(lambda: "ann read the past: secrets" in c.kubectl("get", "events", "-n", "kube-system").stdout)
+        eventually(lambda: "ann read the past: secrets" in str(c.get("/api/v1/namespaces/kube-system/events")))
 
     def test_filters(self):
         for word in ("pod", "pods", "po", "Pod"):

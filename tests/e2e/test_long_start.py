@@ -2,7 +2,7 @@
 import shutil
 import unittest
 
-from cluster import Cluster, until
+from cluster import Cluster, eventually
 
 PODS = 30000  # each comes and goes: more events than CATCH_UP_EVENTS
 
@@ -13,9 +13,9 @@ class LongStart(unittest.TestCase):
         self.addCleanup(c.close)
         c.kubectl("create", "deployment", "web", "--image=app:1", f"--replicas={PODS}")
         web = "/apis/apps/v1/namespaces/default/deployments/web"
-        until(lambda: c.get(web).get("status", {}).get("replicas") == PODS, seconds=120)
+        eventually(lambda: c.get(web).get("status", {}).get("replicas") == PODS, seconds=120)
         c.kubectl("scale", "deployment", "web", "--replicas=3")
-        until(lambda: len(c.get("/api/v1/namespaces/default/pods?limit=4")["items"]) == 3, seconds=120)
+        eventually(lambda: len(c.get("/api/v1/namespaces/default/pods?limit=4")["items"]) == 3, seconds=120)
         c.wait_until_idle()
         before = c.wait_for_agreement()
         c.stop_processes()
@@ -23,10 +23,10 @@ class LongStart(unittest.TestCase):
             shutil.rmtree(c.dir / f"m{k}/keyframes")
         c.up()
         for k in (1, 2, 3):
-            until(lambda: "written at the start, from the log after revision 0" in c.process_log(f"m{k}"))
+            eventually(lambda: "written at the start, from the log after revision 0" in c.process_log(f"m{k}"))
         self.assertGreaterEqual(c.wait_for_agreement()["revision"], before["revision"])
         c.kubectl("delete", "deployment", "web")  # the garbage collector finds owners by their uids
-        until(lambda: not c.get("/api/v1/namespaces/default/pods")["items"], seconds=60)
+        eventually(lambda: not c.get("/api/v1/namespaces/default/pods")["items"], seconds=60)
         digest = c.wait_for_agreement()
         c.stop_processes()
         shutil.copytree(c.dir / "m1", c.dir / "plain", ignore=shutil.ignore_patterns("keyframes", "ballast"))

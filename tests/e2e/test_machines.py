@@ -15,7 +15,7 @@ import unittest
 import log_growth
 import packages
 import systemd_hosts
-from cluster import until
+from cluster import eventually
 from machines import join_lines, make_keys
 
 HOSTS = int(os.environ.get("HOSTS", 3))
@@ -100,7 +100,7 @@ class HostsTest(unittest.TestCase):
 
     def reaches_all(self, host, expected):
         seen = set()
-        until(lambda: seen.add(self.fetch(host, "node")) or seen == {h.name for h in expected}, 120)
+        eventually(lambda: seen.add(self.fetch(host, "node")) or seen == {h.name for h in expected}, 120)
 
     def deploy(self, at):
         self.assertEqual(at.call("POST", DEPLOYMENTS, DEPLOYMENT)[0], 201)
@@ -118,7 +118,7 @@ class HostsTest(unittest.TestCase):
         """But for the disk of the machine that runs the tests."""
         def concerns():
             return json.loads(self.admin(at, "status", "-o", "json", check=False))["concerns"]
-        until(lambda: all("of the disk with its data is free" in text for text in concerns()))
+        eventually(lambda: all("of the disk with its data is free" in text for text in concerns()))
 
     def assert_nothing_lost(self, at):
         kept = {c["metadata"]["name"] for c in at.get(f"{DEFAULT}/configmaps")["items"]}
@@ -158,15 +158,15 @@ class Upgrade(HostsTest):
                        f"--name {host.name} --address {host.address} --token-file /etc/logship/join-tokens "
                        f"--images {self.network.images} " + " ".join(f"--master {m.address}:7100" for m in masters))
         for m in masters:
-            until(lambda: m.get(f"{DEFAULT}/serviceaccounts/default"))
+            eventually(lambda: m.get(f"{DEFAULT}/serviceaccounts/default"))
 
     def find_servers(self, at):
         """The pods, and the Service unless the kernel is too new for the packet rules of that release."""
-        until(lambda: at.get(f"{DEPLOYMENTS}/web")["status"]["readyReplicas"] == HOSTS, 120)
+        eventually(lambda: at.get(f"{DEPLOYMENTS}/web")["status"]["readyReplicas"] == HOSTS, 120)
         pods = [f"{pod['status']['podIP']}:8080" for pod in at.get(f"{DEFAULT}/pods")["items"]]
         for host, pod in itertools.product(self.network.all, pods):
-            until(lambda: self.fetch(host, "node", pod))
-        until(lambda: self.rules_are_refused(at) or self.fetch(at, "node"))
+            eventually(lambda: self.fetch(host, "node", pod))
+        eventually(lambda: self.rules_are_refused(at) or self.fetch(at, "node"))
         if self.rules_are_refused(at):
             print("Services of the last release do not work on this kernel: the load goes to its pods")
             self.servers = []
@@ -187,14 +187,14 @@ class Upgrade(HostsTest):
 
     def wait_for_requests(self):
         enough = len(self.written) + HOSTS
-        until(lambda: len(self.written) > enough)
+        eventually(lambda: len(self.written) > enough)
 
     def restart_master(self, host, name, balanced, commit):
         with self.balancer:
             balanced.remove(host)
         host.run("systemctl", "restart", "logship-master")
-        until(lambda: any(line.split()[:2] == [name, "Ready"] and commit in line
-                          for line in self.admin(host, "status", check=False).splitlines()))
+        eventually(lambda: any(line.split()[:2] == [name, "Ready"] and commit in line
+                               for line in self.admin(host, "status", check=False).splitlines()))
         balanced.append(host)
         self.wait_for_requests()
 
@@ -203,7 +203,7 @@ class Upgrade(HostsTest):
             return (host.data / "node.log").read_text().count("joined through")
         before = has_joined()
         host.run("systemctl", "restart", "logship-node")
-        until(lambda: has_joined() > before)
+        eventually(lambda: has_joined() > before)
         self.wait_for_requests()
 
     def test_from_the_last_release(self):
@@ -277,16 +277,17 @@ class Life(HostsTest):
             at.run("logship", "keys", "rotate", kind)
             at.run("logship", "keys", "retire", kind)
         signers = {token.split(".")[0] for token in old}
-        until(lambda: all(self.fetch(at, "token").split(".")[0] not in signers for _ in range(5 * HOSTS)))
+        eventually(lambda: all(self.fetch(at, "token").split(".")[0] not in signers for _ in range(5 * HOSTS)))
         for pod in at.get(f"{DEFAULT}/pods")["items"]:  # masters and nodes still trust each other
-            until(lambda: at.run("kubectl", "exec", pod["metadata"]["name"], "--", "true"))
+            eventually(lambda: at.run("kubectl", "exec", pod["metadata"]["name"], "--", "true"))
 
     def lose_and_restore(self, first, others):
         lost = others[:HOSTS // 2 + 1]
         with self.step(f"{len(lost) - 1} of the masters lose power, and come back"):
             for host in lost[1:]:
                 host.power_off()
-            until(lambda: first.call("POST", f"{DEFAULT}/configmaps", {"metadata": {"generateName": "x"}})[0] == 201)
+            eventually(lambda: first.call("POST", f"{DEFAULT}/configmaps", {"metadata": {"generateName": "x"}})[0]
+                       == 201)
             for host in lost[1:]:
                 host.boot()
             self.wait_until_well(first)

@@ -1,14 +1,15 @@
 """Masters are added, removed and moved while clients write."""
 import unittest
 
-from cluster import Cluster, until
+from cluster import QUICK_ELECTIONS, Cluster, eventually
 from writers import Writers
 
 
 class Members(unittest.TestCase):
-    def start(self, masters):
+    def start(self, masters, *options):
+        """Removing the leader needs QUICK_ELECTIONS: it resigns, and the others wait for their election timeout."""
         self.cluster = Cluster("--nodes", "0", "--sim-nodes", "2", "--runtime", "sim",
-                               "--keyframe-entries", "100", masters=masters)
+                               "--keyframe-entries", "100", *options, masters=masters)
         self.addCleanup(self.cluster.close)
         self.writers = Writers(self.cluster, 4)
         self.addCleanup(self.writers.stop)
@@ -26,23 +27,23 @@ class Members(unittest.TestCase):
         return sorted(name for name, m in self.members(master).items() if m["votes"])
 
     def test_one_master_becomes_three_and_one_again(self):
-        self.start(1)
+        self.start(1, *QUICK_ELECTIONS)
         self.assertIn("m2 has caught up and votes", self.change("add").stdout)
         self.assertIn("m3 has caught up and votes", self.change("add").stdout)
         self.cluster.masters = 3
         self.assertEqual(self.voters(), ["m1", "m2", "m3"])
-        until(lambda: self.voters(3) == ["m1", "m2", "m3"])
-        until(lambda: self.cluster.logship("master", "list", "--dir", self.cluster.dir).stdout.count("follower") == 2)
+        eventually(lambda: self.voters(3) == ["m1", "m2", "m3"])
+        eventually(lambda: self.cluster.logship("master", "list", "--dir", self.cluster.dir).stdout.count("follower")
+                   == 2)
 
         # Any one of them may fail now, the first one too.
         self.cluster.kill("m1")
         self.writers.wait_for_writes()
         self.cluster.up()
-        until(lambda: self.members(2)["m1"]["up"])
+        eventually(lambda: self.members(2)["m1"]["up"])
 
         # All start again, the first one with the list of before.
-        for name in ("m1", "m2", "m3"):
-            self.cluster.kill(name)
+        self.cluster.kill(["m1", "m2", "m3"])
         self.cluster.up()
         self.writers.wait_for_writes()
 
@@ -54,12 +55,12 @@ class Members(unittest.TestCase):
         self.cluster.logship("verify", "--dir", self.cluster.dir / "m3")
 
     def test_removed_master_that_still_runs_ends(self):
-        self.start(3)
+        self.start(3, *QUICK_ELECTIONS)
         leader = self.cluster.leader()
         other = next(m for m in ("m1", "m2", "m3") if m != leader)
         remove = f"/logship/masters?remove={other}"
-        until(lambda: self.cluster.call("POST", remove, master=int(leader[1]))[0] == 200)
-        until(lambda: not self.cluster.running(other))
+        eventually(lambda: self.cluster.call("POST", remove, master=int(leader[1]))[0] == 200)
+        eventually(lambda: not self.cluster.running(other))
         self.assertIn("was removed from the cluster", self.cluster.process_log(other))
         # The leader can be removed, too: another one leads first.
         self.change("add")
@@ -74,11 +75,11 @@ class Members(unittest.TestCase):
         self.writers.stop()
         self.cluster.masters = 4
         self.cluster.up()
-        until(lambda: self.voters(1) == ["m1", "m2", "m3", "m4"])
+        eventually(lambda: self.voters(1) == ["m1", "m2", "m3", "m4"])
         self.writers.check(self, 1)
 
     def test_cluster_whose_masters_have_changed_is_restored(self):
-        self.start(1)
+        self.start(1, *QUICK_ELECTIONS)
         self.change("add")
         self.change("add")
         self.cluster.masters = 3
@@ -87,11 +88,10 @@ class Members(unittest.TestCase):
         self.writers.stop()
         backup = self.cluster.dir / "backup"
         self.cluster.logship("backup", "--dir", self.cluster.dir, "--to", backup)
-        for name in ("m2", "m3", "m4"):
-            self.cluster.kill(name)
+        self.cluster.kill(["m2", "m3", "m4"])
         self.cluster.logship("restore", "--from", backup, "--dir", self.cluster.dir)
         self.cluster.up()
-        until(lambda: len(self.voters()) == 3)
+        eventually(lambda: len(self.voters()) == 3)
         self.assertFalse({"m1", "m2", "m3", "m4"} & set(self.voters()))
         self.writers.check(self, 2)
 

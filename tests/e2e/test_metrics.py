@@ -1,11 +1,10 @@
 """What Prometheus reads: the masters' metrics, and the rules and the dashboard in examples/prometheus."""
-import itertools
 import json
 import pathlib
 import re
 import subprocess
 
-from cluster import ClusterTest, replica_set, until
+from cluster import ClusterTest, eventually, replica_set
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples" / "prometheus"
 NODES = re.compile("^(container|kubelet)_")  # their metrics; test_containers.py reads these
@@ -27,19 +26,15 @@ class Metrics(ClusterTest):
         self.promtool("check", "config", "--syntax-only", EXAMPLES / "prometheus.yaml")
 
     def test_masters_have_the_metrics_that_the_examples_read(self):
-        sets = itertools.count()
-
         def count(text):
             return int(re.findall(r"\nscheduler_pod_scheduling_duration_seconds_count (\d+)\n", text)[0])
 
-        def after_three_pods():
-            """The scheduler counts anew after each election."""
-            leader = int(self.cluster.leader()[1:])
-            until(lambda: "\netcd_mvcc_db_total_size_in_bytes " in self.text(leader))
-            before = count(self.text(leader))
-            self.cluster.create(replica_set(f"web-{next(sets)}", 3))
-            return until(lambda: count(text := self.text(leader)) == before + 3 and text, seconds=20)
-        text = until(after_three_pods)
+        leader = int(self.cluster.leader()[1:])
+        eventually(lambda: "\netcd_mvcc_db_total_size_in_bytes " in self.text(leader))
+        before = count(self.text(leader))
+        self.cluster.create(replica_set("web", 3))
+        eventually(lambda: count(self.text(leader)), equals=before + 3)
+        text = self.text(leader)
         self.promtool("check", "metrics", input=text)
         known = set(re.findall("^(?:# TYPE )?([a-z_]+)[ {]", text, re.M))
         board = json.loads((EXAMPLES / "dashboard.json").read_text())

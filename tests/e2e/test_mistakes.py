@@ -10,7 +10,7 @@ import time
 import unittest
 
 from advice import advised, until_well
-from cluster import HERE, LOGSHIP, Cluster, alive, config_map, reserve_ports, until
+from cluster import HERE, LOGSHIP, Cluster, alive, config_map, eventually, reserve_ports
 
 ROOT = os.geteuid() == 0
 
@@ -51,7 +51,7 @@ class Story(unittest.TestCase):
         self.addCleanup(lambda: [s.close() for s in held])
         return base
 
-    def said_by(self, program, *parts, seconds=20):
+    def said_by(self, program, *parts):
         """Starts `logship program...` and waits until it has said all parts; then ends it."""
         with tempfile.TemporaryFile("w+") as out:
             process = subprocess.Popen([LOGSHIP, *map(str, program)], stdout=out, stderr=out)
@@ -60,7 +60,7 @@ class Story(unittest.TestCase):
                     text = os.pread(out.fileno(), 1 << 20, 0).decode()
                     assert all(p in text for p in parts), text
                     return text
-                return until(said, seconds)
+                return eventually(said)
             finally:
                 process.kill()
                 process.wait()
@@ -176,7 +176,7 @@ class Down(Story):
             mounts = pathlib.Path("/proc/mounts").read_text()
             return [line for line in rules.splitlines() if bridge in line] + \
                    [line for line in mounts.splitlines() if str(c.dir) in line] + \
-                   [name for name in os.listdir("/sys/class/net") if name == bridge]
+                   [name for _, name in socket.if_nameindex() if name == bridge]
         c = self.cluster("--nodes", "1", "--runtime", "oci")
         subprocess.run([HERE.parent.parent / "scripts/make-image", c.dir / "images", "busybox"], check=True,
                        capture_output=True)
@@ -199,7 +199,7 @@ class Nodes(Story):
         c = self.cluster()
         token = ("--token-file", c.dir / "join-token")
         for wrong in (("--cpu", "lots"), ("--memory", "4 GB"), ("--label", "a b=c"), ("--address", "here")):
-            status, said = run(*self.node(c, *token, *wrong), timeout=5)
+            status, said = run(*self.node(c, *token, *wrong))
             self.assertEqual(status, 1, said)
             self.assertIn(f'{wrong[0]} "{wrong[1]}"', said)
         self.said_by(self.node(c, *token, "--cpu", "1.5"), "connecting")
@@ -227,9 +227,12 @@ class Nodes(Story):
             deaf.bind(("127.0.0.1", 0))  # it does not listen, so connections are refused
             words = map(str, self.node(c, "--token", "x", master="127.0.0.1:%d" % deaf.getsockname()[1]))
             node = subprocess.Popen([LOGSHIP, *words], stdout=out, stderr=out)
-            time.sleep(4)
-            node.kill()
-            node.wait()
+            try:
+                time.sleep(4)  # in which it tries again and again
+                eventually(lambda: b"cannot join" in os.pread(out.fileno(), 1 << 20, 0))
+            finally:
+                node.kill()
+                node.wait()
             out.seek(0)
             self.assertEqual(out.read().count("cannot join"), 1)
 
@@ -244,7 +247,7 @@ class Masters(Story):
     def test_a_hangup_does_not_end_one(self):
         c = self.cluster()
         c.kill("m1", signal.SIGHUP)
-        until(lambda: "SIGHUP has no effect" in c.process_log("m1"))
+        eventually(lambda: "SIGHUP has no effect" in c.process_log("m1"))
         self.assertTrue(c.running("m1"))
         c.get("/readyz")
 
@@ -259,12 +262,12 @@ class Masters(Story):
         words[places[0]], words[places[1]] = first, second
         more = [w for k in (3, 4) for w in ("--peer", f"127.0.0.1:{c.port + 100 + k}",
                                             "--node-port-of", f"127.0.0.1:{c.port + 200 + k}")]
-        status, said = run(*words, *more, timeout=20)
+        status, said = run(*words, *more)
         self.assertEqual(status, 1, said)
         self.assertIn("the data is of a cluster with 3 masters, but --peer is given 5 times", said)
         c.up()
-        until(lambda: c.status(3)["leader"])
-        until(lambda: all(m["revision"] > 0 for m in c.get("/logship/masters", master=3)["members"]))
+        eventually(lambda: c.status(3)["leader"])
+        eventually(lambda: all(m["revision"] > 0 for m in c.get("/logship/masters", master=3)["members"]))
 
     def test_missing_files_are_named(self):
         c = self.cluster()
@@ -272,7 +275,7 @@ class Masters(Story):
         for option in ("--ca", "--cert", "--key", "--tokens", "--join-tokens", "--seal-key", "--account-key"):
             wrong = list(words)
             wrong[words.index(option) + 1] = "/nowhere/file"
-            status, said = run(*wrong, timeout=20)
+            status, said = run(*wrong)
             self.assertEqual(status, 1, said)
             self.assertIn("/nowhere/file: No such file", said, option)
 
@@ -329,7 +332,7 @@ class Keys(Story):
 
     def assert_withheld(self, c, master, option):
         """It serves no objects and does not lead, and says why wherever one would look."""
-        until(lambda: f"does not serve clients: {option}" in c.process_log(f"m{master}"))
+        eventually(lambda: f"does not serve clients: {option}" in c.process_log(f"m{master}"))
         self.assertIn(option, c.call("GET", "/readyz", master=master)[1])
         for method, path in (("GET", self.SECRETS), ("GET", self.SECRETS + "/s"), ("GET", "/api/v1/pods?watch=1"),
                              ("PUT", self.SECRETS + "/s")):
@@ -338,7 +341,7 @@ class Keys(Story):
         said = c.get("/logship/status", master=master)
         self.assertFalse(said["serves"])
         self.assertIn(option, said["concerns"][0])
-        until(lambda: c.status(master)["leader"] not in ("", f"m{master}"))
+        eventually(lambda: c.status(master)["leader"] not in ("", f"m{master}"))
 
     def test_another_seal_key_neither_hides_nor_empties_secrets(self):
         c = self.cluster(masters=3)
@@ -353,7 +356,7 @@ class Keys(Story):
         c.up()
         until_well(c)
         for master in (1, 2, 3):
-            until(lambda m=master: c.call("GET", "/readyz", master=m)[0] == 200)
+            eventually(lambda m=master: c.call("GET", "/readyz", master=m)[0] == 200)
             self.assertEqual(c.get(self.SECRETS + "/s", master=master)["data"], {"word": "aHVudGVy"})
 
     def test_another_account_key(self):
@@ -366,14 +369,14 @@ class Keys(Story):
         stop()
         c.up()
         until_well(c)
-        until(lambda: c.call("GET", "/readyz", master=leader)[0] == 200)
+        eventually(lambda: c.call("GET", "/readyz", master=leader)[0] == 200)
 
     def test_a_single_master(self):
         c = self.cluster()
         c.call("POST", self.SECRETS, {**config_map("s", word="aHVudGVy"), "kind": "Secret"})
         (c.dir / "other.key").write_bytes(os.urandom(32))
         stop = self.restart(c, "m1", "--seal-key", c.dir / "other.key")
-        until(lambda: "--seal-key" in c.call("GET", "/readyz")[1])
+        eventually(lambda: "--seal-key" in c.call("GET", "/readyz")[1])
         self.assertEqual(c.call("GET", self.SECRETS)[0], 503)
         advised(c, "AWAIT_ELECTION")
         stop()

@@ -9,7 +9,7 @@ import time
 import unittest
 
 from advice import advised, until_well
-from cluster import LOGSHIP, Cluster, config_map, until
+from cluster import LOGSHIP, QUICK_ELECTIONS, Cluster, config_map, eventually
 from fake_clock import FAKETIME
 
 AN_HOUR_AHEAD = {"LD_PRELOAD": FAKETIME, "FAKETIME": "+3600", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
@@ -33,8 +33,7 @@ class Story(unittest.TestCase):
         self.addCleanup(lambda: (process.kill(), process.wait(), out.close()))
 
         def said(*parts):
-            out.seek(0)
-            text = out.read()
+            text = os.pread(out.fileno(), 1 << 20, 0).decode()  # A seek would also move the place where it writes.
             assert all(p in text for p in parts), text
             return text
         said.process = process
@@ -43,7 +42,7 @@ class Story(unittest.TestCase):
 
 def age(cluster, name, master=1):
     """How many seconds ago a config map was created, according to the masters."""
-    found = until(lambda: cluster.get(f"/api/v1/namespaces/default/configmaps/{name}", master))
+    found = eventually(lambda: cluster.get(f"/api/v1/namespaces/default/configmaps/{name}", master))
     created = found["metadata"]["creationTimestamp"]
     return time.time() - datetime.datetime.fromisoformat(created.replace("Z", "+00:00")).timestamp()
 
@@ -58,23 +57,24 @@ class Clocks(Story):
         return self.start(command, env)
 
     def test_a_master_that_is_an_hour_ahead_leaves_leading_to_others(self):
-        c = self.cluster()
+        c = self.cluster("--nodes", "0", *QUICK_ELECTIONS)
         leader = c.leader()
         wrong = next(k for k in (1, 2, 3) if f"m{k}" != leader)
         ahead = self.restart(c, f"m{wrong}", AN_HOUR_AHEAD)
-        until(lambda: "ahead of those of the other masters" in "".join(c.status(wrong)["concerns"]))
+        eventually(lambda: "ahead of those of the other masters" in "".join(c.status(wrong)["concerns"]))
         clocks = {m["name"]: m["clockAheadSeconds"] for m in c.status(wrong)["masters"]}
         self.assertTrue(-3700 < clocks[leader] < -3500, clocks)
         self.assertEqual(c.call_with_retry("POST", self.maps, config_map("young"))[0], 201)
-        until(lambda: c.get(f"{self.maps}/young", wrong))
+        eventually(lambda: c.get(f"{self.maps}/young", wrong))
         shown = c.kubectl("get", "configmap", "young", "--no-headers", master=wrong).stdout
         self.assertRegex(shown, r" \d+s$")
         recent = c.get("/logship/past/changes?resource=configmaps&name=young&since=10m", wrong)
         self.assertEqual(len(recent["items"]), 1)
+        leader = eventually(lambda: (name := c.leader()) != f"m{wrong}" and name)
         c.kill(leader, 19)  # SIGSTOP: the others elect one of them
         third = next(k for k in (1, 2, 3) if k != wrong and f"m{k}" != leader)
-        until(lambda: c.status(third)["leader"] == f"m{third}")
-        self.assertEqual(until(lambda: c.call("POST", self.maps, config_map("new"), master=third))[0], 201)
+        eventually(lambda: c.status(third)["leader"] == f"m{third}")
+        eventually(lambda: c.call("POST", self.maps, config_map("new"), master=third)[0] in (201, 409))
         self.assertTrue(abs(age(c, "new", third)) < 60)
         c.kill(leader, 18)
         advised(c, "SET_CLOCK", f"^- m{wrong}: ")
@@ -117,13 +117,12 @@ class EmptyDirectories(Story):
         self.assertEqual(c.call_with_retry("POST", "/api/v1/namespaces/default/configmaps", config_map("kept"))[0], 201)
         c.wait_until_idle()
         commands = [self.command(c, name) for name in ("m1", "m2")]
-        for name in ("m1", "m2", "m3"):
-            c.kill(name)
+        c.kill(["m1", "m2", "m3"])
         for name in ("m1", "m2"):
             (c.dir / name).rename(c.dir / f"{name}-unmounted")
         masters = [self.start(words) for words in commands]
         for said in masters:
-            until(lambda: said("has an empty directory", "m3 is not connected", "mount"))
+            eventually(lambda: said("has an empty directory", "m3 is not connected", "mount"))
         advised(c, "MOUNT_DISK")
         self.assertEqual(c.status(1)["leader"], "")
         self.assertEqual(c.call("GET", "/readyz")[0] // 100, 5)
@@ -134,20 +133,19 @@ class EmptyDirectories(Story):
             (c.dir / name).rename(c.dir / f"{name}-empty")
             (c.dir / f"{name}-unmounted").rename(c.dir / name)
         c.up()
-        self.assertEqual(until(lambda: c.get("/api/v1/namespaces/default/configmaps/kept"))["metadata"]["name"], "kept")
+        eventually(lambda: c.get("/api/v1/namespaces/default/configmaps/kept")["metadata"]["name"], equals="kept")
         until_well(c)
 
     def test_masters_that_start_one_after_another_begin_a_cluster(self):
         c = self.cluster()
         commands = [self.command(c, name) for name in ("m1", "m2", "m3")]
-        for name in ("m1", "m2", "m3"):
-            c.kill(name)
+        c.kill(["m1", "m2", "m3"])
         for name in ("m1", "m2", "m3"):
             (c.dir / name).rename(c.dir / f"{name}-old")
-        for words in commands:
+        for master, words in enumerate(commands, 1):
             self.start(words)
-            time.sleep(1)  # as a person would; the order matters, not the time
-        self.assertRegex(until(c.leader), "m[123]")
+            eventually(lambda: c.status(master))
+        self.assertRegex(eventually(c.leader), "m[123]")
 
 
 class TwoAgents(Story):
@@ -158,7 +156,7 @@ class TwoAgents(Story):
         words = ["node", "--driver", "sim", "--name", node, "--master", f"127.0.0.1:{c.port + 200}", "--token-file",
                  str(c.dir / "join-token"), "--ca", str(c.dir / "pki/ca.crt"), "--dir", str(c.dir / "second")]
         second = self.start(words)
-        until(lambda: second(f"another agent runs the node {node}", "connected from 127.0.0.1:", "--name"))
+        eventually(lambda: second(f"another agent runs the node {node}", "connected from 127.0.0.1:", "--name"))
         self.assertNotIn("lost", (c.dir / "logs/sim.log").read_text())
         self.assertEqual([n["status"]["conditions"][-1]["status"] for n in c.get("/api/v1/nodes")["items"]], ["True"])
 

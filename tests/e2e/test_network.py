@@ -3,7 +3,7 @@ import json
 import re
 import unittest
 
-from cluster import until
+from cluster import eventually
 from hosts import HostCluster, Hosts, missing
 
 WEB = "hostname >/tmp/index.html; httpd -p 8080 -h /tmp; exec sleep 100000"
@@ -38,8 +38,8 @@ class Network(unittest.TestCase):
         for client in self.pods:
             script = "; ".join(f"wget -qO- http://{f'[{ip}]' if ':' in ip else ip}:8080/"
                                for name in self.pods for ip in self.addresses[name])
-            got = until(lambda: self.cluster.kubectl("exec", client, "--", "sh", "-c", script).stdout.split())
-            self.assertEqual(got, [name for name in self.pods for _ in self.addresses[name]], client)
+            eventually(lambda: self.cluster.kubectl("exec", client, "--", "sh", "-c", script).stdout.split(),
+                       equals=[name for name in self.pods for _ in self.addresses[name]])
 
     def test_a_service_has_an_address_and_a_name_of_each_family(self):
         ports = [{"port": 8080}]
@@ -50,8 +50,8 @@ class Network(unittest.TestCase):
         four, six = made["spec"]["clusterIPs"]
         self.assertEqual(made["spec"]["ipFamilies"], ["IPv4", "IPv6"])
         for address in four, six:
-            until(lambda: self.read("n3-a", address) == "n2-a")
-            self.assertEqual(self.read("n1", address), "n2-a", "from a node")
+            eventually(lambda: self.read("n3-a", address) == "n2-a")
+            eventually(lambda: self.read("n1", address), equals="n2-a")  # from a node
         dns = self.cluster.get("/api/v1/namespaces/kube-system/services/kube-dns")["spec"]["clusterIPs"]
         self.assertEqual(dns, ["10.96.0.10", "fd00:10:96::a"])
         for server in dns:
@@ -65,7 +65,7 @@ class Network(unittest.TestCase):
 
     def test_hosts_reach_all_pods_and_the_masters_their_logs(self):
         for name, host in self.pods.items():
-            self.assertEqual(self.read("n1", self.addresses[name][0]), name)
+            eventually(lambda: self.read("n1", self.addresses[name][0]), equals=name)
             self.assertEqual(self.cluster.kubectl("exec", name, "--", "hostname").stdout.strip(), name)
 
     def test_nodes_say_their_own_addresses(self):
@@ -79,8 +79,8 @@ class Network(unittest.TestCase):
         def device(host, pod):
             route = json.loads(self.hosts.run(host, "ip", "-j", "route", "get", self.addresses[pod][0]).stdout)[0]
             return route["dev"][:2]
-        self.assertEqual((device("n1", "n2-a"), device("n2", "n1-a")), ("et", "et"))
-        self.assertEqual((device("n1", "n3-a"), device("n3", "n2-a")), ("lv", "lv"))
+        eventually(lambda: (device("n1", "n2-a"), device("n2", "n1-a")), equals=("et", "et"))
+        eventually(lambda: (device("n1", "n3-a"), device("n3", "n2-a")), equals=("lv", "lv"))
 
     def test_large_answers_arrive_through_vxlan(self):
         get = "wget -qO- http://{}:8081/big | wc -c"
@@ -111,25 +111,28 @@ class Network(unittest.TestCase):
         before = received()
         send()
         self.assertEqual(received(), before)
-        self.hosts.run("n1", "nft", "delete", "table", "inet", name)  # the node's agent makes it again
-        send()
-        self.assertNotEqual(received(), before)
+
+        def arrives_without_the_rules():  # the node's agent may make them again at any moment
+            self.hosts.run("n1", "nft", "delete", "table", "inet", name)
+            send()
+            return received() != before
+        eventually(arrives_without_the_rules)
 
     def test_routes_follow_nodes_and_come_back_when_removed(self):
         def routes():
             return self.hosts.run("n1", "ip", "route", "show", "proto", "76").stdout
-        lost = until(lambda: re.search(r"(10\.244\.\d+\.0/24) via 192\S+ .*(metric \d+)", routes()))
+        lost = eventually(lambda: re.search(r"(10\.244\.\d+\.0/24) via 192\S+ .*(metric \d+)", routes()))
         self.hosts.run("n1", "ip", "route", "del", lost[1], *lost[2].split())
-        until(lambda: lost[1] in routes())
+        eventually(lambda: lost[1] in routes())
         self.cluster.call("POST", "/api/v1/nodes", {
             "apiVersion": "v1", "kind": "Node", "metadata": {"name": "by-hand"},
             "spec": {"podCIDR": "10.244.99.0/24", "podCIDRs": ["10.244.99.0/24"]}})
         self.cluster.call("PUT", "/api/v1/nodes/by-hand/status", {
             "apiVersion": "v1", "kind": "Node", "metadata": {"name": "by-hand"},
             "status": {"addresses": [{"type": "InternalIP", "address": "192.0.2.99"}]}})
-        until(lambda: "10.244.99.0/24 via 192.0.2.99 " in routes())
+        eventually(lambda: "10.244.99.0/24 via 192.0.2.99 " in routes())
         self.cluster.call("DELETE", "/api/v1/nodes/by-hand")
-        until(lambda: "10.244.99.0/24" not in routes())
+        eventually(lambda: "10.244.99.0/24" not in routes())
 
 
 if __name__ == "__main__":

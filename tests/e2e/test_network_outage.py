@@ -2,7 +2,7 @@
 import signal
 import unittest
 
-from cluster import LOGSHIP, until
+from cluster import LOGSHIP, eventually
 from hosts import HostCluster, Hosts, missing
 
 WEB = "hostname >/tmp/index.html; httpd -p 8080 -h /tmp; exec sleep 100000"
@@ -41,33 +41,34 @@ class Outage(unittest.TestCase):
 
     def test_a_restarted_agent_serves_what_it_knew(self):
         address = self.make_service("known")
-        until(lambda: "in force" in self.explain("known")[1])
+        eventually(lambda: "in force" in self.explain("known")[1])
         master = self.cluster.children["m1"]
         master.send_signal(signal.SIGSTOP)
         try:
             self.cluster.stop("n2")
             self.cluster.start_node("n2")
-            until(lambda: "in force" in self.explain("known")[1] and "does not run" not in self.explain("known")[1])
+            eventually(lambda: "in force" in self.explain("known")[1]
+                       and "does not run" not in self.explain("known")[1])
             got = self.hosts.run("n2", "busybox", "wget", "-qO-", f"http://{address}/").stdout
             self.assertEqual(got.strip(), "web")
         finally:
             master.send_signal(signal.SIGCONT)
-        until(lambda: self.cluster.call("DELETE", f"{SERVICES}/known")[0] in (200, 404))
-        until(lambda: "knows no Service" in self.explain("known")[1])
+        eventually(lambda: self.cluster.call("DELETE", f"{SERVICES}/known")[0] in (200, 404))
+        eventually(lambda: "knows no Service" in self.explain("known")[1])
 
     def test_the_policy_that_drops_a_connection_is_named(self):
-        until(lambda: self.explain("web.default:80", "--from", self.client)[0] == 0)
+        eventually(lambda: self.explain("web.default:80", "--from", self.client)[0] == 0)
         self.cluster.call("POST", POLICIES, {
             "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "closed"},
             "spec": {"podSelector": {"matchLabels": {"app": "web"}}, "policyTypes": ["Ingress"]}})
         self.addCleanup(self.cluster.call, "DELETE", f"{POLICIES}/closed")
         why = "network policy default/closed isolates pod default/web"
-        status, text = until(lambda: why in self.explain("web", "--from", "default/client")[1]
-                             and self.explain("web", "--from", "default/client"))
+        status, text = eventually(lambda: why in self.explain("web", "--from", "default/client")[1]
+                                  and self.explain("web", "--from", "default/client"))
         self.assertEqual(status, 1, text)
         url = f"http://{self.web}:8080/"
-        done = self.cluster.kubectl("exec", "client", "--", "timeout", "2", "wget", "-qO-", url, check=False)
-        self.assertNotEqual(done.returncode, 0, done.stdout)
+        ask = "exec", "client", "--", "timeout", "2", "wget", "-qO-", url
+        eventually(lambda: self.cluster.kubectl(*ask, check=False).returncode != 0)  # the other node enforces it
 
 
 if __name__ == "__main__":

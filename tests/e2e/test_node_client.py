@@ -2,7 +2,7 @@
 import subprocess
 
 import npm_client
-from cluster import ClusterTest, until
+from cluster import ClusterTest, eventually
 from test_crd import GROUP, definition
 
 
@@ -14,7 +14,7 @@ class NodeClient(ClusterTest):
         path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
         status, made = cls.cluster.call("POST", path, definition())
         assert status == 201, made
-        until(lambda: cls.cluster.call("GET", f"/apis/{GROUP}/v1/crontabs")[0] == 200)
+        eventually(lambda: cls.cluster.call("GET", f"/apis/{GROUP}/v1/crontabs")[0] == 200)
 
     def run_file(self, name, tests):
         done = subprocess.run(["node", "--test", "--test-reporter=tap", name], cwd=self.home, capture_output=True,

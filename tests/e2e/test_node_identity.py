@@ -1,5 +1,5 @@
 """What a node may do as a client of the API, with the token that the masters give it."""
-from cluster import ClusterTest, until
+from cluster import ClusterTest, eventually
 from fake_node import FakeNode
 
 REVIEWS = "/apis/authentication.k8s.io/v1"
@@ -22,15 +22,15 @@ class NodeIdentity(ClusterTest):
         node = self.join("worker")
         self.assertEqual(len(node.addresses), 3)
         for address in node.addresses:
-            user = until(lambda: self.who(node, address))
+            user = eventually(lambda: self.who(node, address))
             self.assertEqual(user["username"], "system:node:worker")
             self.assertEqual(user["groups"], ["system:nodes", "system:authenticated"])
 
     def test_the_token_of_a_deleted_node_is_refused(self):
         node = self.join("short-lived")
-        until(lambda: self.who(node, node.addresses[0]))
+        eventually(lambda: self.who(node, node.addresses[0]))
         self.assertEqual(self.cluster.call("DELETE", "/api/v1/nodes/short-lived")[0], 200)
-        until(lambda: node.call("GET", "/api/v1/services")[0] == 401)
+        eventually(lambda: node.call("GET", "/api/v1/services")[0] == 401)
 
     def pod(self, name, node, **spec):
         """A pod that is bound to the node from the start."""
@@ -43,7 +43,10 @@ class NodeIdentity(ClusterTest):
     def test_a_node_reads_what_its_pods_use_and_writes_what_it_reports(self):
         node = self.join("reader")
         for name in "used", "unused":
-            self.cluster.kubectl("create", "secret", "generic", name, "--from-literal=a=b")
+            self.cluster.create({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name},
+                                 "stringData": {"a": "b"}})
+        for address in node.addresses:
+            eventually(lambda: self.who(node, address))
         secrets = "/api/v1/namespaces/default/secrets"
         volumes = [{"name": "v", "secret": {"secretName": "used"}}]
         pod = self.pod("mine", "reader", volumes=volumes)
@@ -91,7 +94,7 @@ class NodeIdentity(ClusterTest):
     def test_a_node_cannot_make_itself_trusted(self):
         node = self.join("climber")
         own = "/api/v1/nodes/climber"
-        until(lambda: node.call("GET", own)[0] == 200)
+        eventually(lambda: node.call("GET", own)[0] == 200)
 
         def label(key, name="climber"):
             return node.call("PATCH", f"/api/v1/nodes/{name}", {"metadata": {"labels": {key: "yes"}}})[0]

@@ -5,7 +5,7 @@ import subprocess
 import threading
 import time
 
-from cluster import SHORT_TOLERATIONS, LOGSHIP, ClusterTest, replica_set, until
+from cluster import SHORT_TOLERATIONS, LOGSHIP, ClusterTest, eventually, replica_set
 from workload import MERGE, REPLICA_SETS
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -35,7 +35,7 @@ class NodesTest(ClusterTest):
             self.cluster.call("DELETE", f"{REPLICA_SETS}/{rs['metadata']['name']}")
         self.cluster.call("DELETE", f"{PODS}?gracePeriodSeconds=0",
                           {"kind": "DeleteOptions", "apiVersion": "v1", "gracePeriodSeconds": 0})
-        until(lambda: not self.cluster.get(PODS)["items"])
+        eventually(lambda: not self.cluster.get(PODS)["items"])
 
     def start_nodes(self, prefix, count=2):
         """Starts another process with simulated nodes, which the test may kill."""
@@ -48,7 +48,7 @@ class NodesTest(ClusterTest):
         log.close()
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
-        until(lambda: all(ready(self.node(f"{prefix}{k}")) == "True" for k in range(count)))
+        eventually(lambda: all(ready(self.node(f"{prefix}{k}")) == "True" for k in range(count)))
         return process
 
     def node(self, name):
@@ -117,16 +117,16 @@ class Silence(NodesTest):
         process = self.start_nodes("lost-")
         rs = replica_set("moving", 12, tolerations=SHORT_TOLERATIONS)
         self.assertEqual(self.cluster.call("POST", REPLICA_SETS, rs)[0], 201)
-        until(lambda: len(self.running_pods("moving")) == 12)
+        eventually(lambda: len(self.running_pods("moving")) == 12)
         lost = {p["metadata"]["name"] for p in self.running_pods("moving")
                 if p["spec"]["nodeName"].startswith("lost-")}
         self.assertGreater(len(lost), 2, "the pods were not spread over all nodes")
         killed = time.time()
         process.kill()
-        until(lambda: ready(self.node("lost-0")) == ready(self.node("lost-1")) == "Unknown")
+        eventually(lambda: ready(self.node("lost-0")) == ready(self.node("lost-1")) == "Unknown")
         self.assertGreater(time.time() - killed, self.grace * 0.7, "the grace period was cut short")
-        until(lambda: {t["effect"] for t in self.node("lost-0")["spec"]["taints"]
-                       if t["key"] == "node.kubernetes.io/unreachable"} == {"NoSchedule", "NoExecute"})
+        eventually(lambda: {t["effect"] for t in self.node("lost-0")["spec"]["taints"]
+                            if t["key"] == "node.kubernetes.io/unreachable"} == {"NoSchedule", "NoExecute"})
         shown = self.cluster.kubectl("get", "node", "lost-0").stdout
         self.assertIn("NotReady", shown)
 
@@ -134,30 +134,30 @@ class Silence(NodesTest):
             running = self.running_pods("moving")
             return len(running) == 12 and all(p["spec"]["nodeName"].startswith("sim-")
                                               for p in running)
-        until(moved)
+        eventually(moved)
         evicted = {p["metadata"]["name"] for p in self.pods("moving")
                    if "deletionTimestamp" in p["metadata"]}
         self.assertLessEqual(evicted, lost, "pods of healthy nodes were evicted")
-        until(lambda: "NodeNotReady" in self.cluster.kubectl("get", "events").stdout)
+        eventually(lambda: "NodeNotReady" in self.cluster.kubectl("get", "events").stdout)
         self.start_nodes("lost-")  # the nodes return: evicted pods end, all others stay
-        until(lambda: {p["metadata"]["name"] for p in self.pods("moving")} ==
-              {p["metadata"]["name"] for p in self.running_pods("moving")})
+        eventually(lambda: {p["metadata"]["name"] for p in self.pods("moving")} ==
+                   {p["metadata"]["name"] for p in self.running_pods("moving")})
         self.assertEqual(len(self.running_pods("moving")), 12)
-        until(lambda: "unreachable" not in json.dumps(self.node("lost-0")["spec"]))
+        eventually(lambda: "unreachable" not in json.dumps(self.node("lost-0")["spec"]))
 
     def test_pods_that_tolerate_a_silent_node_stay(self):
         process = self.start_nodes("patient-", 1)
         pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "patient"},
                "spec": {"nodeName": "patient-0", "containers": [{"name": "c", "image": "i"}]}}
         self.assertEqual(self.cluster.call("POST", PODS, pod)[0], 201)
-        until(lambda: self.cluster.get(f"{PODS}/patient")["status"]["phase"] == "Running")
+        eventually(lambda: self.cluster.get(f"{PODS}/patient")["status"]["phase"] == "Running")
         process.kill()
-        until(lambda: ready(self.node("patient-0")) == "Unknown")
+        eventually(lambda: ready(self.node("patient-0")) == "Unknown")
 
         def not_ready():
             conditions = self.cluster.get(f"{PODS}/patient")["status"]["conditions"]
             return any(c["type"] == "Ready" and c["status"] == "False" for c in conditions)
-        until(not_ready)
+        eventually(not_ready)
         time.sleep(1.5)  # it tolerates 300 s
         self.assertNotIn("deletionTimestamp", self.cluster.get(f"{PODS}/patient")["metadata"])
 
@@ -172,8 +172,8 @@ class Silence(NodesTest):
         self.create_node("api-leased")
         renewed = self.renew_lease("api-leased")
         for name in ("api-silent", "api-leased"):
-            until(lambda n=name: self.cluster.get(f"{PODS}/on-{n}")["spec"].get("nodeName") == n)
-        until(lambda: ready(self.node("api-silent")) == "Unknown")
+            eventually(lambda n=name: self.cluster.get(f"{PODS}/on-{n}")["spec"].get("nodeName") == n)
+        eventually(lambda: ready(self.node("api-silent")) == "Unknown")
         self.assertGreater(time.time() - began, self.grace * 0.9)
         time.sleep(self.grace)
         if self.renewed_in_time(renewed):
@@ -184,15 +184,16 @@ class Silence(NodesTest):
         self.cluster.call("PATCH", "/api/v1/nodes/api-silent/status", {"status": {"conditions": [
             {"type": "Ready", "status": "True", "reason": "back"}]}},
                           headers={"Content-Type": "application/strategic-merge-patch+json"})
-        until(lambda: ready(self.node("api-silent")) == "True" and
-              "unreachable" not in json.dumps(self.node("api-silent")["spec"]))
+        eventually(lambda: ready(self.node("api-silent")) == "True" and
+                   "unreachable" not in json.dumps(self.node("api-silent")["spec"]))
 
     def test_reading_a_lease_shows_the_last_heartbeat(self):
         lease = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/sim-0"
-        first = until(lambda: self.cluster.get(lease))
+        first = eventually(lambda: self.cluster.get(lease))
         revision = first["metadata"]["resourceVersion"]
-        until(lambda: parse_time(self.cluster.get(lease, master=2)["spec"]["renewTime"]) >
-              parse_time(first["spec"]["renewTime"]) + self.grace)
+        other = self.cluster.entry % 3 + 1
+        eventually(lambda: parse_time(self.cluster.get(lease, master=other)["spec"]["renewTime"]) >
+                   parse_time(first["spec"]["renewTime"]) + self.grace)
         self.assertEqual(self.cluster.get(lease)["metadata"]["resourceVersion"], revision, "heartbeats were logged")
         self.assertRegex(self.cluster.kubectl("describe", "node", "sim-0").stdout, r"RenewTime: +\w")
 
@@ -208,11 +209,11 @@ class NewLeader(NodesTest):
         leader = self.cluster.leader()
         process.kill()
         time.sleep(self.grace * 0.3)  # before the old leader gives the node up
-        self.cluster.kill(leader)
         killed = time.time()
+        self.cluster.kill(leader)
         self.cluster.up()
-        until(lambda: ready(self.node("late-0")) == "Unknown")
-        unknown = list(self.unknown_events("late-0"))
+        eventually(lambda: ready(self.node("late-0")) == "Unknown")
+        unknown = eventually(lambda: list(self.unknown_events("late-0")))
         self.assertEqual(len(unknown), 1)
         self.assertGreater(parse_time(unknown[0]["time"]) - killed, self.grace * 0.9,
                            "the new leader did not wait a whole grace period")

@@ -1,7 +1,7 @@
 """OpenAPI as clients use it: `kubectl explain`, validation, diff, dry runs, caching and custom kinds."""
 import json
 
-from cluster import ClusterTest, config_map, kubectl_120, kubectl_current, replica_set, until
+from cluster import ClusterTest, config_map, eventually, kubectl_120, kubectl_current, replica_set
 
 CRONTABS = {
     "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
@@ -29,8 +29,6 @@ class KubectlOpenapi:
 
     def setUp(self):
         self.binary = self.find()
-        if not self.binary:
-            self.skipTest("this version of kubectl is not installed")
         for plural in ("api/v1/namespaces/default/configmaps", "apis/apps/v1/namespaces/default/replicasets"):
             self.assertEqual(self.cluster.call("DELETE", f"/{plural}")[0], 200)
 
@@ -103,8 +101,8 @@ class KubectlOpenapi:
     def test_custom_kinds_are_explained_and_validated(self):
         self.k("apply", "-f", "-", stdin=json.dumps(CRONTABS))
         self.addCleanup(lambda: self.k("delete", "crd", "crontabs.stable.example.com"))
-        until(lambda: DEFINITION in self.cluster.get("/openapi/v2")["definitions"])
-        until(lambda: "What, and when." in self.k("explain", "crontab.spec"))
+        eventually(lambda: DEFINITION in self.cluster.get("/openapi/v2")["definitions"])
+        eventually(lambda: "What, and when." in self.k("explain", "crontab.spec"))
         self.assertRegex(self.k("explain", "crontab.spec.when"), r"As cron has it\.")
         misspelt = {**CRONTAB, "spec": {"whenn": "*"}}
         self.assertRegex(self.refused("create", "-f", "-", stdin=json.dumps(misspelt)),
@@ -128,7 +126,7 @@ class Documents(ClusterTest):
     options = ["--nodes", "0", "--runtime", "sim"]
     nodes = 0
 
-    def fetch(self, path, method="GET", master=1, **headers):
+    def fetch(self, path, method="GET", master=None, **headers):
         """Returns (status, headers, body as bytes)."""
         connection = self.cluster.connect(master)
         try:
@@ -165,7 +163,7 @@ class Documents(ClusterTest):
                 status, headers, body = self.fetch(path, If_None_Match=condition)
                 self.assertEqual((status, headers["ETag"], body), (304, tag, b""))
             self.assertEqual(self.fetch(path, If_None_Match='"other"')[0], 200)
-            until(lambda p=path, t=tag: self.fetch(p, master=2)[1]["ETag"] == t)
+            eventually(lambda p=path, t=tag: self.fetch(p, master=self.cluster.entry % 3 + 1)[1]["ETag"] == t)
 
     def test_head(self):
         status, headers, body = self.fetch("/openapi/v2", "HEAD")
@@ -195,7 +193,7 @@ class Documents(ClusterTest):
         crds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
         self.assertEqual(self.cluster.call("POST", crds, CRONTABS)[0], 201)
         shown = lambda: self.document("/openapi/v2")["definitions"].get(DEFINITION)
-        spec = until(shown)["properties"]["spec"]
+        spec = eventually(shown)["properties"]["spec"]
         given = CRONTABS["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]
         self.assertEqual(spec["properties"]["when"], given["properties"]["when"])
         self.assertEqual(spec["properties"]["maybe"], {})
@@ -217,11 +215,11 @@ class Documents(ClusterTest):
         status, body = self.cluster.call("PATCH", f"{crds}/crontabs.stable.example.com", change,
                                          headers={"Content-Type": "application/json-patch+json"})
         self.assertEqual(status, 200, body)
-        until(lambda: shown()["properties"]["spec"]["properties"]["copies"]["minimum"] == 1)
-        until(lambda: index()[path]["serverRelativeURL"] != url)
+        eventually(lambda: shown()["properties"]["spec"]["properties"]["copies"]["minimum"] == 1)
+        eventually(lambda: index()[path]["serverRelativeURL"] != url)
 
         self.cluster.call("DELETE", f"{crds}/crontabs.stable.example.com")
-        until(lambda: not shown())
+        eventually(lambda: not shown())
         self.assertEqual(self.fetch("/openapi/v2")[1]["ETag"], before)
         self.assertNotIn(path, index())
         self.assertEqual(self.fetch(f"/openapi/v3/{path}")[0], 404)

@@ -11,7 +11,7 @@ import subprocess
 import unittest
 import urllib.request
 
-from cluster import HERE, ClusterTest, config_map, until
+from cluster import HERE, ClusterTest, config_map, eventually
 
 UI = HERE.parent.parent / "ui"
 MARKUP = "<img src=x onerror=alert(1)><script>alert(2)</script>"
@@ -61,8 +61,8 @@ class Page(ClusterTest):
             return json.load(answer)
 
     def ready(self, count):
-        return until(lambda: count == sum(d["status"].get("readyReplicas", 0) for d in
-                                          self.cluster.get("/apis/apps/v1/deployments")["items"]))
+        return eventually(lambda: count == sum(d["status"].get("readyReplicas", 0) for d in
+                                               self.cluster.get("/apis/apps/v1/deployments")["items"]))
 
     def make_history(self):
         """An incident: a job has failed, dave has scaled a Service's pods away, and after a change by carol a workload
@@ -94,13 +94,14 @@ class Page(ClusterTest):
             self.put("PATCH", f"{notes}/renewed", {"data": {"round": str(n + 1)}}, OPERATOR)
         self.put("PATCH", "/apis/apps/v1/namespaces/payments/deployments/ledger", {"spec": {"minReadySeconds": 1}},
                  "alice")
-        until(lambda: len(self.cluster.get("/api/v1/namespaces/shop/endpoints/mail")["subsets"][0]["addresses"]) == 3)
+        eventually(lambda: len(self.cluster.get("/api/v1/namespaces/shop/endpoints/mail")["subsets"][0]["addresses"])
+                   == 3)
         self.put("PATCH", "/apis/apps/v1/namespaces/shop/deployments/mail", {"spec": {"replicas": 0}}, "dave")
-        until(lambda: not self.cluster.get("/api/v1/namespaces/shop/pods?labelSelector=app%3Dmail")["items"])
+        eventually(lambda: not self.cluster.get("/api/v1/namespaces/shop/pods?labelSelector=app%3Dmail")["items"])
         change = deployment("web", 8, 2, **{"sim.logship/ready": "false"})
         self.put("PATCH", "/apis/apps/v1/namespaces/shop/deployments/web", {"spec": change["spec"]}, "carol")
-        until(lambda: self.cluster.get("/apis/apps/v1/namespaces/shop/deployments/web")["status"]
-              .get("updatedReplicas", 0) >= 2)
+        eventually(lambda: self.cluster.get("/apis/apps/v1/namespaces/shop/deployments/web")["status"]
+                   .get("updatedReplicas", 0) >= 2)
         self.cluster.wait_until_idle()
         return pods + 1 - WORKLOADS["shop"]["mail"]
 
@@ -130,8 +131,9 @@ class Page(ClusterTest):
     def test_page(self):
         token, pods = self.make_token(), self.make_history()
         pictures = os.environ.get("PICTURES")
+        port = self.cluster.port + self.cluster.entry - 1  # links name the master of the kubeconfig
         facts = {"chromium": shutil.which("chromium"), "page": self.cluster.serve_page(self),
-                 "master": f"https://127.0.0.1:{self.cluster.port}/logship/ui/", "token": token,
+                 "master": f"https://127.0.0.1:{port}/logship/ui/", "token": token,
                  "viewer": self.viewer, "markup": MARKUP,
                  "now": "2 problems", "before": f"· {pods} pods",
                  "pictures": pictures and str(UI.parent / pictures)}

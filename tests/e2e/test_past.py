@@ -2,9 +2,9 @@
 import json
 import subprocess
 import tempfile
-import time
 
-from cluster import LOGSHIP, ClusterTest, config_map, until
+from cluster import LOGSHIP, ClusterTest, config_map, eventually
+from watchers import current_revision, wait_until_stored
 
 CRD = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
        "spec": {"group": "ops.example.com", "versions": [
@@ -31,7 +31,7 @@ class Past(ClusterTest):
         cls.write("POST", CRDS, definition("Cluster", "regions", "region", "rg"))
         for place, kind in (("namespaces/default/backups", "Backup"), ("regions", "Region")):
             path = f"/apis/ops.example.com/v1/{place}"
-            until(lambda path=path: cls.cluster.call("GET", path)[0] == 200)
+            eventually(lambda path=path: cls.cluster.call("GET", path)[0] == 200)
             cls.write("POST", path, {"apiVersion": "ops.example.com/v1", "kind": kind, "metadata": {"name": "a"}})
         cls.write("POST", "/apis/apps/v1/namespaces/default/deployments",
                   {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"},
@@ -53,11 +53,12 @@ class Past(ClusterTest):
         self.write("POST", rights + "clusterrolebindings", {
             "metadata": {"name": user}, "subjects": [{"kind": "User", "name": user}],
             "roleRef": {"kind": "ClusterRole", "name": user, "apiGroup": "rbac.authorization.k8s.io"}})
-        until(lambda: "forbidden" not in self.cluster.logship(
+        eventually(lambda: "forbidden" not in self.cluster.logship(
             "past", "changes", "--as", user, "--kubeconfig", self.cluster.kubeconfig, check=False).stderr)
 
     def past(self, *args, code=0):
         """What was printed, also on stderr."""
+        wait_until_stored(self.cluster)
         done = self.cluster.logship("past", *args, "--kubeconfig", self.cluster.kubeconfig, check=False)
         self.assertEqual(done.returncode, code, (args, done.stdout, done.stderr))
         return done.stdout + done.stderr
@@ -100,12 +101,12 @@ class Past(ClusterTest):
         self.assertRegex(out, r"configmaps/again +recreated +\S+ +data\.a +1 +2\n")
 
     def test_changes_of_controllers_and_in_the_name_of_others(self):
-        self.assertIn("deployment-controller", self.past("audit", "--user", "deployment-controller"))
+        eventually(lambda: "deployment-controller" in self.past("audit", "--user", "deployment-controller"))
         self.assertIn("No changes by carl found", self.past("audit", "--user", "carl"))
         self.cluster.kubectl("--as=carol", "--as-group=system:masters", "create", "configmap", "hers")
         out = self.past("audit", "--user", "carol")
         self.assertRegex(out, r"kubernetes-admin as carol +default +configmaps/hers +\(created\)")
-        until(lambda: "system:audit" in self.past("changes", "-A"))  # Events about who read the past
+        eventually(lambda: "system:audit" in self.past("changes", "-A"))  # Events about who read the past
         out = self.past("audit", "--user", "kubernetes-admin")
         self.assertIn(" configmaps/hers ", out)
         self.assertNotIn("system:audit", out)
@@ -114,7 +115,7 @@ class Past(ClusterTest):
 
     def test_changes_by_people_alone(self):
         self.cluster.kubectl("create", "deployment", "by-hand", "--image=web:1")
-        until(lambda: "replicasets.apps/by-hand" in self.past("changes", "-A"))
+        eventually(lambda: "replicasets.apps/by-hand" in self.past("changes", "-A"))
         out = self.past("changes", "-A", "--people")
         self.assertIn("deployments.apps/by-hand", out)
         self.assertNotRegex(out, "controller|scheduler|apiserver|system:audit|replicasets")
@@ -186,7 +187,7 @@ class Past(ClusterTest):
         self.write("POST", "/api/v1/namespaces/tight/resourcequotas",
                    {"metadata": {"name": "few"}, "spec": {"hard": {"pods": "0"}}})
         self.cluster.kubectl("create", "deployment", "web", "--image=i", "-n", "tight")
-        until(lambda: "Deployment web lacks pods: pods " in self.past("why", "deploy/web", "-n", "tight"))
+        eventually(lambda: "Deployment web lacks pods: pods " in self.past("why", "deploy/web", "-n", "tight"))
         self.assertIn("exceeded quota: few", self.past("why", "deploy/web", "-n", "tight"))
 
     def test_why_a_secret_is_as_it_is(self):
@@ -199,16 +200,17 @@ class Past(ClusterTest):
         self.write("POST", "/apis/batch/v1/namespaces/default/jobs", {
             "metadata": {"name": "late"}, "spec": {"activeDeadlineSeconds": 1, "template": {"spec": {
                 "restartPolicy": "Never", "containers": [{"name": "c", "image": "i"}]}}}})
-        until(lambda: "Job late failed: Job was active longer than" in self.past("why", "job/late"))
-        time.sleep(0.5)  # until its Event is written
+        eventually(lambda: "Job late failed: Job was active longer than" in self.past("why", "job/late"))
+        events = "/api/v1/namespaces/default/events?fieldSelector=involvedObject.name%3Dlate"
+        eventually(lambda: "active longer" in str(self.cluster.get(events)["items"]))
         self.assertEqual(self.past("why", "job/late").count("active longer"), 1, "said twice")
 
     def test_why_a_claim_has_no_volume(self):
         self.write("POST", "/api/v1/namespaces/default/persistentvolumeclaims", {
             "metadata": {"name": "data"}, "spec": {"storageClassName": "gold", "accessModes": ["ReadWriteOnce"],
                                                    "resources": {"requests": {"storage": "1Gi"}}}})
-        until(lambda: 'PersistentVolumeClaim data has a problem: storageclass.storage.k8s.io "gold" not found '
-              "(ProvisioningFailed)" in self.past("why", "pvc/data"))
+        eventually(lambda: 'PersistentVolumeClaim data has a problem: storageclass.storage.k8s.io "gold" not found '
+                   "(ProvisioningFailed)" in self.past("why", "pvc/data"))
 
     def test_what_was_added_to_a_namespace(self):
         """It is listed and stays, and goes if that is wanted; but not what has data or is made by the cluster."""
@@ -259,17 +261,17 @@ class Past(ClusterTest):
                     "spec": {"containers": [{"name": "c", "image": "i"}]}})
         service = {"metadata": {"name": "shop"}, "spec": {"selector": {"app": "shop"}, "ports": [{"port": 80}]}}
         self.write("POST", services, service)
-        until(lambda: self.cluster.get("/api/v1/namespaces/default/endpoints/shop").get("subsets"))
-        up = self.cluster.status()["revision"] + 1
+        eventually(lambda: self.cluster.get("/api/v1/namespaces/default/endpoints/shop").get("subsets"))
+        up = current_revision(self.cluster) + 1
         self.assertIn("It had endpoints all the time", self.past("outages", "shop", "--since", up))
         self.cluster.kubectl("--as=erin", "--as-group=system:masters", "delete", "service", "shop")
-        until(lambda: self.cluster.call("GET", "/api/v1/namespaces/default/endpoints/shop")[0] == 404)
-        down = self.cluster.status()["revision"] + 1
+        eventually(lambda: self.cluster.call("GET", "/api/v1/namespaces/default/endpoints/shop")[0] == 404)
+        down = current_revision(self.cluster) + 1
         for since in (up, down):
             self.assertRegex(self.past("outages", "shop", "--since", since),
                              r"\(still\) +\S+ +Service shop was removed by kubernetes-admin as erin\n")
         self.write("POST", services, service)
-        until(lambda: self.cluster.get("/api/v1/namespaces/default/endpoints/shop").get("subsets"))
+        eventually(lambda: self.cluster.get("/api/v1/namespaces/default/endpoints/shop").get("subsets"))
         out = self.past("outages", "shop", "--since", up)
         self.assertNotIn("(still)", out)
         self.assertEqual(out.count("Service shop was removed"), 1, out)

@@ -1,7 +1,7 @@
 """Fields of pods that Kubernetes got after 1.20, as kubectl writes and explains them."""
 import json
 
-from cluster import ClusterTest, KubectlMixin, kubectl_120, kubectl_current, until
+from cluster import ClusterTest, KubectlMixin, eventually, kubectl_120, kubectl_current
 
 SIDECAR = {"name": "proxy", "image": "proxy:1", "restartPolicy": "Always",
            "startupProbe": {"grpc": {"port": 9000}},
@@ -51,8 +51,8 @@ class Fields(KubectlMixin):
         self.assertNotIn("Warning", self.apply(deployment({})).stderr)
         told = self.apply(deployment({"hostUsers": False})).stderr
         self.assertIn("Warning: its pods will be refused: spec.template.spec.hostUsers: Forbidden: pods have no", told)
-        until(lambda: [event for event in self.cluster.get(f"/api/v1/namespaces/{self.ns}/events")["items"]
-                       if "pods have no user namespaces here" in event["message"]])
+        eventually(lambda: [event for event in self.cluster.get(f"/api/v1/namespaces/{self.ns}/events")["items"]
+                            if "pods have no user namespaces here" in event["message"]])
 
 
 class Kubectl120(Fields, ClusterTest):

@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import unittest
 
-from cluster import HERE, Cluster, until
+from cluster import HERE, Cluster, eventually
 from doc_examples import manifests
 
 TOP = HERE.parent.parent
@@ -48,7 +48,7 @@ class PodVolumes(unittest.TestCase):
             status, log = self.cluster.call("GET", f"/api/v1/namespaces/default/pods/{name}/log")
             lines = log.splitlines() if status == 200 else []
             return len(lines) >= count and lines
-        return until(printed)
+        return eventually(printed)
 
     def test_files_of_the_cluster(self):
         self.k("create", "configmap", "conf", "--from-literal=key=old")
@@ -93,7 +93,7 @@ class PodVolumes(unittest.TestCase):
         self.assertTrue((found[0] / "pods/first/file").exists())
         self.k("delete", "pvc", "data")
         # Nodes look for such volumes once a minute; the other tests run meanwhile.
-        self.addClassCleanup(lambda: until(lambda: not found[0].exists() and volume not in self.k("get", "pv"), 120))
+        self.addClassCleanup(eventually, lambda: not found[0].exists() and volume not in self.k("get", "pv"), 120)
 
     def test_the_first_example_of_the_manual_keeps_its_database(self):
         """Like the real image, this one declares a volume for its data, and ends without a password."""
@@ -106,7 +106,7 @@ class PodVolumes(unittest.TestCase):
         self.cluster.create_namespace("manual")
         for starts in (1, 2):
             self.k("-n", "manual", "apply", "-f", "-", stdin=manifests(TOP / "docs/volumes.md")[0])
-            self.assertEqual(until(lambda: self.cluster.get("/api/v1/namespaces/manual/pods/db/log")), starts)
+            self.assertEqual(eventually(lambda: self.cluster.get("/api/v1/namespaces/manual/pods/db/log")), starts)
             self.k("-n", "manual", "delete", "pod", "db")
 
     def claim_of(self, name, **spec):
@@ -142,10 +142,11 @@ class PodVolumes(unittest.TestCase):
     def test_what_cannot_be_mounted_is_an_event(self):
         self.apply(pod("waits", "sleep 1000", [mount("conf", "/conf")],
                        [{"name": "conf", "configMap": {"name": "later"}}]))
-        until(lambda: 'MountVolume.SetUp failed for volume "conf" : configmap "later" not found' in
-              self.k("get", "events", "--field-selector", "involvedObject.name=waits"))
+        events = "/api/v1/namespaces/default/events?fieldSelector=involvedObject.name%3Dwaits"
+        eventually(lambda: any('MountVolume.SetUp failed for volume "conf" : configmap "later" not found' in
+                               event["message"] for event in self.cluster.get(events)["items"]))
         self.k("create", "configmap", "later")
-        until(lambda: "Running" in self.k("get", "pod", "waits"))
+        eventually(lambda: self.cluster.get("/api/v1/namespaces/default/pods/waits")["status"]["phase"] == "Running")
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@ import threading
 import time
 import unittest
 
-from cluster import HERE, Cluster, kubectl_120, until
+from cluster import HERE, Cluster, eventually, kubectl_current
 
 TOP = HERE.parent.parent
 NEEDED = ("containerd", "umoci", "busybox")
@@ -45,7 +45,7 @@ class Pods(unittest.TestCase):
         return self.cluster.get(f"/api/v1/namespaces/default/pods/{name}")
 
     def wait_for_phase(self, name, phase):
-        return until(lambda: self.read(name)["status"].get("phase") == phase and self.read(name))
+        return eventually(lambda: self.read(name)["status"].get("phase") == phase and self.read(name))
 
     def logs(self, name, *args):
         return self.cluster.kubectl("logs", name, *args).stdout
@@ -72,7 +72,7 @@ class Pods(unittest.TestCase):
             volumes=[{"name": "disk", "emptyDir": {}},
                      {"name": "memory", "emptyDir": {"medium": "Memory"}}]))
         self.wait_for_phase("shares", "Running")
-        output = until(lambda: (t := self.logs("shares", "-c", "client")).count("\n") >= 4 and t)
+        output = eventually(lambda: (t := self.logs("shares", "-c", "client")).count("\n") >= 4 and t)
         self.assertEqual(output.split("\n")[:4], ["served", "served", "tmpfs /fast", "shares"])
 
     def test_pods_have_their_own_addresses(self):
@@ -81,7 +81,7 @@ class Pods(unittest.TestCase):
         addresses = [self.wait_for_phase(n, "Running")["status"]["podIP"] for n in ("one", "two")]
         self.assertNotEqual(*addresses)
         for name, address in zip(("one", "two"), addresses):
-            out = until(lambda a=address: subprocess.run(
+            out = eventually(lambda a=address: subprocess.run(
                 ["curl", "-sf", "--max-time", "2", f"http://{a}/"], capture_output=True,
                 text=True).stdout)
             self.assertEqual(out.strip(), name)
@@ -103,7 +103,7 @@ class Pods(unittest.TestCase):
             volumes=[{"name": "s", "secret": {"secretName": "pass"}},
                      {"name": "c", "configMap": {"name": "conf"}}]))
         self.wait_for_phase("reads", "Running")
-        output = until(lambda: (t := self.logs("reads")).count("\n") >= 4 and t)
+        output = eventually(lambda: (t := self.logs("reads")).count("\n") >= 4 and t)
         self.assertEqual(output.split("\n")[:4],
                          ["hunter2 blue reads blue-x", "hunter2blue", "tmpfs", "/tmp"])
 
@@ -113,18 +113,18 @@ class Pods(unittest.TestCase):
             state = self.read("crashes")["status"]["containerStatuses"][0]
             return state["restartCount"] >= 1 and \
                 state["state"].get("waiting", {}).get("reason") == "CrashLoopBackOff"
-        until(backing_off)
-        self.assertEqual(self.logs("crashes", "--previous").strip(), "try")
-        until(lambda: "CrashLoopBackOff" in self.cluster.kubectl("get", "pod", "crashes").stdout)
+        eventually(backing_off)
+        eventually(lambda: self.logs("crashes", "--previous").strip(), equals="try")
+        eventually(lambda: "CrashLoopBackOff" in self.cluster.kubectl("get", "pod", "crashes").stdout)
 
     def test_logs_tail_and_follow(self):
         self.create(pod("talks", box("for i in 1 2 3 4 5; do echo line $i; done; sleep 2; "
                                      "echo late; sleep 1000")))
         self.wait_for_phase("talks", "Running")
-        until(lambda: "line 5" in self.logs("talks"))
+        eventually(lambda: "line 5" in self.logs("talks"))
         self.assertIn(self.logs("talks", "--tail=2").splitlines(),
                       (["line 4", "line 5"], ["line 5", "late"]))
-        follow = subprocess.Popen([kubectl_120(), "logs", "-f", "talks"], stdout=subprocess.PIPE,
+        follow = subprocess.Popen([kubectl_current(), "logs", "-f", "talks"], stdout=subprocess.PIPE,
                                   env={**os.environ, "KUBECONFIG": str(self.cluster.kubeconfig)}, text=True)
         deadline = threading.Timer(60, follow.kill)
         deadline.start()
@@ -138,7 +138,7 @@ class Pods(unittest.TestCase):
         self.create(pod("polite", box("trap 'echo bye; exit 0' TERM; echo up; "
                                       "while true; do sleep 0.1; done"), terminationGracePeriodSeconds=60))
         self.wait_for_phase("polite", "Running")
-        until(lambda: "up" in self.logs("polite"))
+        eventually(lambda: "up" in self.logs("polite"))
         began = time.monotonic()
         self.cluster.kubectl("delete", "pod", "polite")
         self.assertLess(time.monotonic() - began, 30)
@@ -162,7 +162,7 @@ class Pods(unittest.TestCase):
         def reason():
             statuses = self.read("lost")["status"].get("containerStatuses") or [{}]
             return statuses[0].get("state", {}).get("waiting", {}).get("reason")
-        until(lambda: reason() == "ErrImageNeverPull")
+        eventually(lambda: reason() == "ErrImageNeverPull")
 
     def test_containers_survive_a_restart_of_the_node_agent(self):
         self.create(pod("survives", box("i=0; while true; do echo $i; i=$((i+1)); sleep 0.2; done")))
@@ -171,14 +171,14 @@ class Pods(unittest.TestCase):
         self.cluster.kill(node)
         time.sleep(0.5)
         self.cluster.up()
-        lines = until(lambda: self.logs("survives").split())
+        lines = eventually(lambda: self.logs("survives").split())
         after = self.read("survives")
         self.assertEqual(after["status"]["phase"], "Running")
         first, second = (p["status"]["containerStatuses"][0] for p in (before, after))
         self.assertEqual(first["containerID"], second["containerID"])
         self.assertEqual(second["restartCount"], 0)
         self.assertEqual(lines, [str(i) for i in range(len(lines))], "lines of the log were lost")
-        until(lambda: len(self.logs("survives").split()) > len(lines))
+        eventually(lambda: len(self.logs("survives").split()) > len(lines))
 
     def test_init_containers_run_first_and_in_order(self):
         self.create(pod("ordered", box("cat /w/order; sleep 1000",
@@ -188,7 +188,7 @@ class Pods(unittest.TestCase):
                                         for n in ("first", "second")],
                         volumes=[{"name": "w", "emptyDir": {}}]))
         self.wait_for_phase("ordered", "Running")
-        self.assertEqual(until(lambda: self.logs("ordered").split()), ["first", "second"])
+        self.assertEqual(eventually(lambda: self.logs("ordered").split()), ["first", "second"])
 
     def test_example_of_the_readme(self):
         self.cluster.kubectl("apply", "-f", TOP / "examples/web.yaml")
@@ -198,10 +198,10 @@ class Pods(unittest.TestCase):
             pods = self.cluster.get("/api/v1/namespaces/default/pods?labelSelector=app%3Dweb")
             good = [p for p in pods["items"] if p["status"]["phase"] == "Running"]
             return len(good) == 3 and good
-        pods = until(all_running)
+        pods = eventually(all_running)
         self.assertEqual({p["spec"]["nodeName"] for p in pods}, {"n1", "n2"}, "the pods are not spread over both nodes")
         for p in pods:
             url = f"http://{p['status']['podIP']}:8080/"
-            out = until(lambda u=url: subprocess.run(["curl", "-sf", "--max-time", "2", u],
-                                                     capture_output=True, text=True).stdout)
+            out = eventually(lambda u=url: subprocess.run(["curl", "-sf", "--max-time", "2", u],
+                                                          capture_output=True, text=True).stdout)
             self.assertIn(f"hello from {p['metadata']['name']}", out)

@@ -1,5 +1,5 @@
 """Admission policies: what they refuse, warn of and change, with parameters and bindings."""
-from cluster import ClusterTest, config_map, until
+from cluster import ClusterTest, config_map, eventually
 
 ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 MAPS = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"], "resources": ["configmaps"]}
@@ -83,8 +83,9 @@ class Policies(ClusterTest):
                           binding("no-debug", "no-debug", validationActions=["Deny"]))
         self.assertEqual(self.write("m", a="1")[0], 201)
         path = f"/api/v1/namespaces/{self.ns}/configmaps/m"
-        self.assertEqual(self.cluster.call("PUT", path, config_map("m", debug="1"), master=2)[0], 422)
-        until(lambda: "update configmaps" in self.past("why", "cm/m"))
+        other = self.cluster.entry % 3 + 1
+        self.assertEqual(self.cluster.call("PUT", path, config_map("m", debug="1"), master=other)[0], 422)
+        eventually(lambda: "update configmaps" in self.past("why", "cm/m"))
         refusal, creation = self.past("why", "cm/m").splitlines()
         self.assertTrue(refusal.endswith("by kubernetes-admin was refused by policy no-debug"), refusal)
         self.assertTrue(creation.endswith("changed on its way by policy team"), creation)
@@ -120,7 +121,7 @@ class Policies(ClusterTest):
                          "type": "object", "properties": {"max": {"type": "integer"}}}}}]}}, namespace=None)
         path = f"/apis/{group}/v1/namespaces/{self.ns}/limits"
         for name, most in ("a", 5), ("b", 3):
-            until(lambda: self.cluster.call("POST", path, {
+            eventually(lambda: self.cluster.call("POST", path, {
                 "apiVersion": f"{group}/v1", "kind": "Limit", "metadata": {"name": name, "labels": {"on": "yes"}},
                 "max": most})[0] in (201, 409))
         self.put_in_force(
@@ -136,7 +137,7 @@ class Policies(ClusterTest):
         found = self.cluster.logship("preflight", "--kubeconfig", self.cluster.kubeconfig, check=False)
         self.assertIn('validatingadmissionpolicybindings selected: the policy "selected" is evaluated', found.stdout)
         self.cluster.call("DELETE", path)
-        until(lambda: self.write("long", text="abcd")[0] == 201)
+        eventually(lambda: self.write("long", text="abcd")[0] == 201)
 
     def test_policies_see_the_rights_of_the_user(self):
         self.put_in_force(
@@ -167,7 +168,7 @@ class Policies(ClusterTest):
             return len(found) == 2 and all(
                 pod["metadata"]["labels"].get("team") == "a" and pod["metadata"]["labels"].get("x.io/seen") == "ab"
                 for pod in found)
-        until(changed)
+        eventually(changed)
 
     def test_types_are_checked_in_the_status(self):
         deployments = {"apiGroups": ["apps"], "apiVersions": ["v1"], "operations": ["CREATE"],

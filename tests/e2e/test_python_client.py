@@ -1,11 +1,11 @@
-"""The Python client (Debian's python3-kubernetes). tests/e2e/run looks for a Python that has it."""
+"""The Python client (Debian's python3-kubernetes)."""
 import base64
 import datetime
 import json
 import threading
 import unittest
 
-from cluster import ClusterTest, until
+from cluster import ClusterTest, eventually
 from test_crd import GROUP, crontab, definition
 
 try:
@@ -43,14 +43,14 @@ class PythonTest(ClusterTest):
     """Each test has its own namespace."""
 
     def setUp(self):
-        self.api = kubernetes.config.new_client_from_config(str(self.cluster.kubeconfig), "m1")
+        self.api = kubernetes.config.new_client_from_config(str(self.cluster.kubeconfig))
         self.addCleanup(self.api.rest_client.pool_manager.clear)
         self.core, self.apps = client.CoreV1Api(self.api), client.AppsV1Api(self.api)
         self.ns = "py-" + self.id().split(".test_")[-1].replace("_", "-")[:50].strip("-")
         self.core.create_namespace({"metadata": {"name": self.ns}})
         self.addCleanup(lambda: self.core.delete_namespace(self.ns))
-        until(lambda: [a.secrets for a in self.core.list_namespaced_service_account(self.ns).items
-                       if a.secrets])
+        eventually(lambda: [a.secrets for a in self.core.list_namespaced_service_account(self.ns).items
+                            if a.secrets])
 
     def dynamic(self, version, kind):
         return dynamic.DynamicClient(self.api).resources.get(api_version=version, kind=kind)
@@ -93,14 +93,14 @@ class Objects(PythonTest):
 
     def test_pod_runs_and_is_deleted(self):
         self.core.create_namespaced_pod(self.ns, pod_of("p"))
-        pod = until(lambda: (p := self.core.read_namespaced_pod("p", self.ns)).status.phase ==
-                    "Running" and p)
+        pod = eventually(lambda: (p := self.core.read_namespaced_pod("p", self.ns)).status.phase ==
+                         "Running" and p)
         self.assertEqual((pod.spec.restart_policy, pod.status.qos_class), ("Always", "BestEffort"))
         self.assertTrue(pod.status.container_statuses[0].ready)
         self.assertIsNotNone(pod.status.container_statuses[0].state.running.started_at.tzinfo)
         going = self.core.delete_namespaced_pod("p", self.ns, grace_period_seconds=1)
         self.assertIsNotNone(going.metadata.deletion_timestamp)
-        until(lambda: not self.core.list_namespaced_pod(self.ns).items)
+        eventually(lambda: not self.core.list_namespaced_pod(self.ns).items)
 
     def test_deployment_is_stored_with_defaults(self):
         made = self.apps.create_namespaced_deployment(self.ns, deployment_of("web"))
@@ -161,7 +161,7 @@ class Objects(PythonTest):
             owned("child", owner)
             self.core.delete_namespaced_config_map("owner", self.ns, propagation_policy=policy)
             left = {"child"} if policy == "Orphan" else set()
-            until(lambda: names() - {"kube-root-ca.crt"} == left)
+            eventually(lambda: names() - {"kube-root-ca.crt"} == left)
         orphan = self.core.read_namespaced_config_map("child", self.ns)
         self.assertFalse(orphan.metadata.owner_references)
         wrong = client.V1DeleteOptions(preconditions=client.V1Preconditions(uid="another"))
@@ -275,7 +275,7 @@ class Custom(PythonTest):
         path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
         status, made = cls.cluster.call("POST", path, definition())
         assert status == 201, made
-        until(lambda: cls.cluster.call("GET", f"/apis/{GROUP}/v1/crontabs")[0] == 200)
+        eventually(lambda: cls.cluster.call("GET", f"/apis/{GROUP}/v1/crontabs")[0] == 200)
 
     def apply(self, resource, body, manager, **kwargs):
         return resource.server_side_apply(body=yaml.safe_dump(body), name=body["metadata"]["name"],

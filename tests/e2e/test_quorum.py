@@ -3,16 +3,18 @@ import signal
 import time
 import unittest
 
-from cluster import Cluster, until
+from cluster import QUICK_ELECTIONS, STEADY_ELECTION_MS, Cluster, eventually
 from writers import Writers
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
+# This is far more than a failover takes, and too little to wait for the election timeout of a steady cluster.
+LONGEST_OUTAGE_SECONDS = STEADY_ELECTION_MS / 1000 / 2
 
 
 class Failover(unittest.TestCase):
-    def setUp(self):
+    def start(self, *options):
         self.cluster = Cluster("--nodes", "0", "--sim-nodes", "1", "--runtime", "sim",
-                               "--keyframe-entries", "300")
+                               "--keyframe-entries", "300", *options)
         self.addCleanup(self.cluster.close)
 
     def check_masters_agree(self):
@@ -23,75 +25,71 @@ class Failover(unittest.TestCase):
                                        digest["revision"], "--digest").stdout
             self.assertIn(digest["digest"], out)
 
-    def check_outage(self, fault, max_seconds):
-        """`fault(leader)` injects a fault and returns a function that repairs it. The time without an acknowledged
-        write must be below `max_seconds` in one of three attempts: a busy machine causes delays of its own."""
-        gaps = []
-        while not gaps or gaps[-1] >= max_seconds and len(gaps) < 3:
-            writers = Writers(self.cluster)
-            writers.wait_for_writes()
-            began = time.monotonic()
-            repair = fault(self.cluster.leader())
-            time.sleep(1.0)
-            writers.wait_for_writes()
-            writers.stop()
-            gaps.append(writers.longest_gap(began))
-            repair()
-            self.check_nothing_is_lost(writers)
-            self.cluster.call_with_retry("DELETE", CONFIG_MAPS)
-        print(f"[{gaps} s without writes] ", end="", flush=True)
-        self.assertLess(gaps[-1], max_seconds)
+    def check_outage(self, victim, signal_number, repair):
+        """Writes go on while the victim is away, and none is lost."""
+        writers = Writers(self.cluster)
+        writers.wait_for_writes()
+        began = time.monotonic()
+        self.cluster.kill(victim, signal_number)
+        writers.wait_for_writes()
+        writers.stop()
+        gap = writers.longest_gap(began)
+        print(f"{gap:.2f} s without an acknowledged write")
+        repair()
+        self.check_nothing_is_lost(writers)
+        self.assertLess(gap, LONGEST_OUTAGE_SECONDS)
 
     def check_nothing_is_lost(self, writers):
         for master in (1, 2, 3):
-            until(lambda m=master: self.cluster.status(m).get("leader"))
+            eventually(lambda m=master: self.cluster.status(m).get("leader"))
             writers.check(self, master)
         self.check_masters_agree()
 
-    def kill(self, name):
-        self.cluster.kill(name)
-        return self.cluster.up
-
-    def pause(self, name):
-        self.cluster.kill(name, signal.SIGSTOP)
-        return lambda: self.cluster.kill(name, signal.SIGCONT)
-
     def test_leader_is_killed_while_clients_write(self):
-        self.check_outage(self.kill, 2.0)
+        """The followers see the connection close, and do not wait for the election timeout."""
+        self.start()
+        self.check_outage(self.cluster.leader(), signal.SIGKILL, self.cluster.up)
 
     def test_follower_is_killed_while_clients_write(self):
-        self.check_outage(lambda leader: self.kill(self.others(leader)[0]), 1.0)
+        """No master waits for the follower, and there is no election."""
+        self.start()
+        leader, term = self.cluster.leader(), self.cluster.status()["term"]
+        self.check_outage(self.others(leader)[0], signal.SIGKILL, self.cluster.up)
+        self.assertEqual((self.cluster.leader(), self.cluster.status()["term"]), (leader, term))
 
     def test_leader_is_paused_and_resumed(self):
-        self.check_outage(self.pause, 4.0)
+        self.start(*QUICK_ELECTIONS)
+        leader = self.cluster.leader()
+        self.check_outage(leader, signal.SIGSTOP, lambda: self.cluster.kill(leader, signal.SIGCONT))
 
     @staticmethod
     def others(name):
         return [m for m in ("m1", "m2", "m3") if m != name]
 
     def test_all_masters_are_killed_at_once(self):
+        self.start()
         writers = Writers(self.cluster)
         writers.wait_for_writes()
-        for name in ("m1", "m2", "m3"):
-            self.cluster.kill(name)
+        self.cluster.kill(["m1", "m2", "m3"])
         writers.stop()
         self.cluster.up()
         self.check_nothing_is_lost(writers)
 
     def test_masters_are_killed_one_after_the_other(self):
+        self.start(*QUICK_ELECTIONS)
         writers = Writers(self.cluster)
         for round_ in range(6):
-            self.cluster.kill(f"m{round_ % 3 + 1}")
+            self.cluster.kill(f"m{round_ % 3 + 1}", settle=False)
             time.sleep(0.4)
-            self.cluster.up()
+            self.cluster.up(settle=False)
         writers.wait_for_writes()
         writers.stop()
         self.check_nothing_is_lost(writers)
 
     def test_without_a_quorum_writes_wait_and_reads_are_refused(self):
+        self.start(*QUICK_ELECTIONS)
         leader = self.cluster.leader()
-        for name in self.others(leader):
-            self.cluster.kill(name)
+        self.cluster.kill(self.others(leader))
         survivor = int(leader[1:])
         status, body = self.cluster.call("GET", "/api/v1/namespaces", master=survivor, timeout=60)
         self.assertIn(status, (503, 504), body)
@@ -99,4 +97,4 @@ class Failover(unittest.TestCase):
                                       master=survivor)
         self.assertEqual(status, 200, "a client that accepts any state is refused")
         self.cluster.up()
-        until(lambda: self.cluster.get("/api/v1/namespaces", master=survivor))
+        eventually(lambda: self.cluster.get("/api/v1/namespaces", master=survivor))

@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import Cluster, until
+from cluster import Cluster, eventually
 from doc_examples import PAGES, TOP, manifests
 
 FOLDERS = ("/tmp/ship", "/tmp/logship-demo")  # of the clusters that these commands start
@@ -14,6 +14,9 @@ FOLDERS = ("/tmp/ship", "/tmp/logship-demo")  # of the clusters that these comma
 SANDBOX = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 PREPARE = "; ".join(["set -euo pipefail", "ip link set lo up",
                      *(f"mkdir -p {folder}; mount -t tmpfs none {folder}" for folder in FOLDERS)])
+# The commands build again. Other tests use the same build folder meanwhile, so they must not see that.
+PRIVATE_BUILD = ('layer=$(mktemp -d); mount -t tmpfs none "$layer"; mkdir "$layer/upper" "$layer/work"; '
+                 'mount -t overlay -o "lowerdir=build,upperdir=$layer/upper,workdir=$layer/work" none build')
 
 
 def commands(page, heading):
@@ -48,7 +51,8 @@ class Commands(unittest.TestCase):
         self.addCleanup(remove_empty, FOLDERS)
         script = [*script_of(commands("README.md", "# Logship"))]
         self.assertEqual(script.count("scripts/demo"), 2)
-        done = subprocess.run([*SANDBOX, "bash", "-xc", "\n".join([PREPARE, *script])], cwd=TOP, text=True, timeout=600,
+        text = "\n".join([PREPARE, PRIVATE_BUILD, *script])
+        done = subprocess.run([*SANDBOX, "bash", "-xc", text], cwd=TOP, text=True, timeout=600,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
         self.assertEqual(done.returncode, 0, done.stdout)
         self.assertEqual(len(re.findall(r"^from outside .*->  hello from web-", done.stdout, re.M)), 2, done.stdout)
@@ -69,7 +73,7 @@ class Manifests(unittest.TestCase):
     def test_a_cluster_accepts_every_manifest_without_a_warning(self):
         cluster = Cluster("--nodes", "0", masters=1)
         self.addCleanup(cluster.close)
-        until(lambda: cluster.get("/api/v1/namespaces/default/serviceaccounts/default"))
+        eventually(lambda: cluster.get("/api/v1/namespaces/default/serviceaccounts/default"))
         for page in PAGES:
             examples = manifests(page)
             self.assertEqual("".join(examples).count("apiVersion: "), page.read_text().count("apiVersion: "), page)

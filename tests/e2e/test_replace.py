@@ -4,7 +4,7 @@ import json
 import shutil
 import unittest
 
-from cluster import Cluster, config_map, until
+from cluster import Cluster, config_map, eventually
 
 
 class Replace(unittest.TestCase):
@@ -19,7 +19,7 @@ class Replace(unittest.TestCase):
         def created():
             seen.append(self.cluster.call("POST", maps, config_map(name), master=master)[0])
             return seen[-1] in (201, 409)
-        until(created)
+        eventually(created)
         self.assertTrue(seen[-1] == 201 or len(seen) > 1, "the config map existed before")
 
     def replace(self, name, **kwargs):
@@ -58,7 +58,7 @@ class Replace(unittest.TestCase):
         done = self.replace(lost)
         successor = f"m{slot + 3}"
         self.assertIn(f"{successor} has caught up and votes", done.stdout)
-        until(lambda: self.masters(slot)["masters"][slot - 1] == successor)
+        eventually(lambda: self.masters(slot)["masters"][slot - 1] == successor)
         self.assertEqual(self.cluster.get("/logship/status", master=slot)["self"], successor)
         self.cluster.wait_for_agreement()
         self.assertIn("is running", self.replace(lost).stdout)  # repeating the command is harmless
@@ -69,7 +69,7 @@ class Replace(unittest.TestCase):
         self.assertEqual(self.cluster.up().returncode, 0)
         self.cluster.wait_for_agreement()
         self.cluster.kill(leader)
-        until(lambda: self.cluster.status(slot).get("leader") not in (None, "", leader))
+        eventually(lambda: self.cluster.status(slot).get("leader") not in (None, "", leader))
         self.write("without-the-leader", slot)
         self.assertEqual(self.cluster.up().returncode, 0)
         self.cluster.wait_for_agreement()
@@ -91,16 +91,16 @@ class Replace(unittest.TestCase):
         self.cluster.up()
         for n in range(20):
             self.write(f"since-{n}", int(leader[1]))
-        until(lambda: self.cluster.status(slot).get("leader"))
+        eventually(lambda: self.cluster.status(slot).get("leader"))
         self.cluster.kill(lost)
         shutil.rmtree(self.cluster.dir / lost)
         shutil.copytree(copy, self.cluster.dir / lost)
         self.cluster.up()
-        until(lambda: "'logship master replace'" in self.cluster.process_log(lost))
-        until(lambda: not self.cluster.running(lost))
+        eventually(lambda: "'logship master replace'" in self.cluster.process_log(lost))
+        eventually(lambda: not self.cluster.running(lost))
         self.replace(lost)
         # A follower learns of the change with the next message from the leader.
-        until(lambda: self.masters()["masters"][slot - 1] == f"m{slot + 3}")
+        eventually(lambda: self.masters()["masters"][slot - 1] == f"m{slot + 3}")
         self.cluster.wait_for_agreement()
 
 

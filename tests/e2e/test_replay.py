@@ -6,7 +6,7 @@ import re
 import subprocess
 import urllib.request
 
-from cluster import ClusterTest, kubectl_120, kubectl_current, until
+from cluster import ClusterTest, eventually, kubectl_120, kubectl_current
 from workload import CONFIG_MAPS, DigestSampler, Workload
 from watchers import Watcher, log_events, expected_events, watch_events
 
@@ -91,7 +91,7 @@ class Replay(ClusterTest):
         with urllib.request.urlopen(f"http://{address}{PODS}") as answer:
             self.assertEqual(json.loads(answer.read())["items"], items)
         names = sorted(p["metadata"]["name"] for p in items)
-        for kubectl in filter(None, (kubectl_120(), kubectl_current())):
+        for kubectl in (kubectl_120(), kubectl_current()):
             out = self.run_kubectl(kubectl, address, "get", "pods", "-o", "name").stdout.split()
             self.assertEqual(sorted(out), [f"pod/{n}" for n in names])
             wide = self.run_kubectl(kubectl, address, "get", "pods", "-A", "-o", "wide").stdout
@@ -201,7 +201,7 @@ class Replay(ClusterTest):
         cure = re.search(r"kubectl (create clusterrole log-head .*)\n +kubectl (create .*)=NAME", refused.stderr)
         c.kubectl(*cure[1].split())
         c.kubectl(*f"{cure[2]}=jane".split())
-        heads.write_text(until(lambda: c.logship("verify", *access, "--sign", key).stdout))
+        heads.write_text(eventually(lambda: c.logship("verify", *access, "--sign", key).stdout))
         out = c.logship("verify", *access, "--anchor", heads, "--public-key", pub).stdout
         self.assertIn("has the signed past up to", out)
 
@@ -249,7 +249,7 @@ class Secrets(ClusterTest):
         Workload(self.cluster, name="filler").steps(250)  # until a keyframe contains it too
         back = self.cluster.get("/api/v1/namespaces/default/secrets/needle")
         self.assertEqual(back["data"], {"password": base64}, "the API does not return it")
-        until(lambda: list((self.cluster.dir / "m1/keyframes").glob("*.mdb")))
+        eventually(lambda: list((self.cluster.dir / "m1/keyframes").glob("*.mdb")))
         self.cluster.logship("down", "--dir", self.cluster.dir)
         needles = [clear.encode(), base64.encode(), base64[:-4].encode()]
         files = [f for k in (1, 2, 3) for f in (self.cluster.dir / f"m{k}").rglob("*")
@@ -261,7 +261,7 @@ class Secrets(ClusterTest):
             for needle in needles:
                 self.assertNotIn(needle, data, str(file))
         self.cluster.up()
-        until(lambda: self.cluster.leader())
+        eventually(lambda: self.cluster.leader())
         dumped = self.cluster.logship("log", "--dir", self.cluster.dir, "-o", "json").stdout
         dumped += self.cluster.logship("log", "--dir", self.cluster.dir).stdout
         dumped += self.cluster.call("GET", "/logship/log?output=json")[1]
@@ -270,7 +270,7 @@ class Secrets(ClusterTest):
             self.assertNotIn(needle.decode(), dumped)
         self.check_replay(needles)
         secrets = "/api/v1/namespaces/default/secrets"
-        again = until(lambda: self.cluster.get(f"{secrets}/needle", master=2))
+        again = eventually(lambda: self.cluster.get(f"{secrets}/needle", master=2))
         self.assertEqual(again["data"], {"password": base64}, "the API does not return it after a restart")
         exact = f"{secrets}?resourceVersionMatch=Exact&resourceVersion="
         then = self.cluster.get(exact + again["metadata"]["resourceVersion"])

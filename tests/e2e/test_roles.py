@@ -2,7 +2,8 @@
 import json
 import re
 
-from cluster import ClusterTest, until
+from cluster import ClusterTest, eventually
+from watchers import wait_until_stored
 
 # `kubectl auth can-i --list` of Kubernetes 1.20 for a new service account: (resources, paths, verbs). The review
 # of one's own identity came later.
@@ -19,9 +20,9 @@ FRESH_ACCOUNT = {
 class Roles(ClusterTest):
     def setUp(self):
         self.ns = self.id().rsplit(".", 1)[1].replace("_", "-")[-50:].strip("-")
-        self.cluster.kubectl("create", "namespace", self.ns)
+        self.cluster.create_namespace(self.ns)
         self.account = f"system:serviceaccount:{self.ns}:default"
-        self.token = until(self.ask_token)
+        self.token = eventually(self.ask_token)
 
     def ask_token(self):
         code, answer = self.cluster.call(
@@ -30,7 +31,8 @@ class Roles(ClusterTest):
 
     def kubectl(self, *words, **more):
         """As the service account."""
-        return self.cluster.kubectl("--kubeconfig=/dev/null", f"--server=https://127.0.0.1:{self.cluster.port}",
+        port = self.cluster.port + self.cluster.entry - 1
+        return self.cluster.kubectl("--kubeconfig=/dev/null", f"--server=https://127.0.0.1:{port}",
                                     f"--token={self.token}", f"--certificate-authority={self.cluster.dir}/pki/ca.crt",
                                     "-n", self.ns, *words, check=False, **more)
 
@@ -65,7 +67,7 @@ class Roles(ClusterTest):
         admin = self.cluster.kubectl
         admin("-n", self.ns, "create", "rolebinding", "edits", "--clusterrole=edit",
               f"--serviceaccount={self.ns}:default")
-        until(lambda: self.can("create", "configmaps") == "yes")
+        eventually(lambda: self.can("create", "configmaps") == "yes")
         made = self.kubectl("create", "configmap", "mine")
         self.assertEqual(made.returncode, 0, made.stderr)
         self.assertEqual(self.can("create", "configmaps", "--all-namespaces"), "no")
@@ -74,7 +76,7 @@ class Roles(ClusterTest):
         self.assertEqual(admin("auth", "can-i", "delete", "pods", "-n", "default", "--as", self.account,
                                check=False).stdout, "no\n")
         admin("-n", self.ns, "delete", "rolebinding", "edits")
-        until(lambda: self.can("create", "configmaps") == "no")
+        eventually(lambda: self.can("create", "configmaps") == "no")
 
     def test_reconcile_brings_roles_to_what_a_file_says(self):
         role = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role",
@@ -97,11 +99,12 @@ class Roles(ClusterTest):
               f"--serviceaccount={self.ns}:default")
         admin("-n", self.ns, "create", "configmap", "seen")
         admin("-n", self.ns, "create", "secret", "generic", "unseen")
+        wait_until_stored(self.cluster)
 
         def read():
             lines = self.kubectl("get", "--raw", "/logship/log?output=json").stdout.splitlines()
             return [json.loads(line) for line in lines]
-        events = until(read)
+        events = eventually(read)
         self.assertIn("seen", [e["name"] for e in events])
         self.assertNotIn("unseen", [e["name"] for e in events])
         self.assertEqual({e.get("namespace", e["name"]) for e in events}, {self.ns})

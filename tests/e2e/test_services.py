@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import unittest
 
-from cluster import HERE, Cluster, until
+from cluster import HERE, Cluster, eventually
 from test_pods import NEEDED, box, pod
 
 LOST = "lost"
@@ -38,7 +38,7 @@ class Services(unittest.TestCase):
         self.cluster.apply(json.dumps(manifest))
 
     def logs(self, name):
-        return self.cluster.kubectl("logs", name).stdout
+        return self.cluster.get(f"/api/v1/namespaces/default/pods/{name}/log")
 
     def test_nothing_is_lost_while_pods_are_replaced_and_agents_restart(self):
         self.apply(web("first"))
@@ -48,19 +48,18 @@ class Services(unittest.TestCase):
         self.apply(pod("client", box(
             f"until {ask}; do sleep 0.1; done; while [ ! -e /stop ]; do {ask} >/last || echo {LOST}; "
             "sleep 0.02; done; cat /last; nslookup web | grep -o $WEB_SERVICE_HOST; echo end; sleep 1000")))
-        until(lambda: "first" in self.logs("client"))
+        eventually(lambda: "first" in self.logs("client"))
 
         self.apply(web("second"))
         self.cluster.kubectl("rollout", "status", "deployment/web")
-        for node in ("n1", "n2"):
-            self.cluster.kill(node)
+        self.cluster.kill(["n1", "n2"])
         self.cluster.up()
         self.cluster.wait_for_nodes(2)
         self.cluster.kubectl("scale", "deployment/web", "--replicas=1")
-        until(lambda: len(self.cluster.get("/api/v1/namespaces/default/pods?labelSelector=app=web")["items"]) == 1)
+        eventually(lambda: len(self.cluster.get("/api/v1/namespaces/default/pods?labelSelector=app=web")["items"]) == 1)
 
         self.cluster.kubectl("exec", "client", "--", "touch", "/stop")
-        until(lambda: "end" in self.logs("client"))
+        eventually(lambda: "end" in self.logs("client"))
         address = self.cluster.get("/api/v1/namespaces/default/services/web")["spec"]["clusterIP"]
         self.assertEqual(self.logs("client").split(), ["first", "second", address, "end"])
 

@@ -3,7 +3,7 @@ import ipaddress
 import json
 import threading
 
-from cluster import ClusterTest, KubectlMixin, kubectl_120, kubectl_current, until
+from cluster import ClusterTest, KubectlMixin, eventually, kubectl_120, kubectl_current
 
 # Tests request numbers from the beginning of a range, which is not used for automatic allocation.
 RANGE = ipaddress.ip_network("10.96.0.0/12")
@@ -69,7 +69,7 @@ class ServicesApi(KubectlMixin):
 
     def test_kubernetes_service_has_the_first_address(self):
         path = "/api/v1/namespaces/default/services/kubernetes"
-        found = until(lambda: self.cluster.call("GET", path)[1].get("spec"))
+        found = eventually(lambda: self.cluster.call("GET", path)[1].get("spec"))
         self.assertEqual((found["clusterIP"], found["clusterIPs"]), ("10.96.0.1", ["10.96.0.1"]))
 
     def test_addresses_are_allocated_and_kept(self):
@@ -220,7 +220,7 @@ class ServicesApi120(ServicesApi, ClusterTest):
                 body = service(f"s{worker}-{i}", type="NodePort")
                 if i % 4 == 0:  # all workers request the same address
                     body["spec"]["clusterIP"] = f"10.96.0.{i + 100}"
-                status, got = until(lambda: answer(body, worker % 3 + 1))
+                status, got = eventually(lambda: answer(body, worker % 3 + 1))
                 if status not in (201, 409):  # 409: created by an attempt whose answer was lost
                     refused.append((status, got["message"]))
         workers = [threading.Thread(target=make, args=(w,)) for w in range(6)]

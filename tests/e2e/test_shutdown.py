@@ -6,7 +6,7 @@ import signal
 import socket
 import threading
 
-from cluster import ClusterTest, config_map, until
+from cluster import ClusterTest, config_map, eventually
 from webhook_server import WebhookServer, configuration
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -53,18 +53,18 @@ class Shutdown(ClusterTest):
         complete_probe = self.begin_readiness_probe(master)
         plain = self.pool.submit(self.create_over_http1, names[0], master)
         multiplexed = self.pool.submit(c.kubectl, "create", "configmap", names[1], master=master)
-        until(lambda: {r["name"] for r in self.webhook.requests("hold")} >= set(names))
+        eventually(lambda: {r["name"] for r in self.webhook.requests("hold")} >= set(names))
         for _ in range(2):
-            c.kill(f"m{master}", signal.SIGTERM)
+            c.kill(f"m{master}", signal.SIGTERM, settle=False)
         watch.read()  # This fails unless the stream has its proper end.
-        until(lambda: self.refuses_connections(master))
+        eventually(lambda: self.refuses_connections(master))
         self.release.set()
         status, text = complete_probe()
         self.assertEqual(status, 500)
         self.assertIn("[-]shutdown failed", text)
         self.assertEqual(plain.result(), (201, "close"))
         multiplexed.result()
-        until(lambda: not c.running(f"m{master}"))
+        eventually(lambda: not c.running(f"m{master}"))
         self.assertNotIn("requests are still running", c.process_log(f"m{master}"))
 
     def test_requests_that_wait_for_a_webhook_get_their_answers(self):
@@ -75,7 +75,7 @@ class Shutdown(ClusterTest):
         self.webhook = WebhookServer(self, hold=lambda request: {
             "allowed": request["name"].startswith("probe") or self.release.wait(60)})
         c.create(configuration("Validating", "hold", self.webhook.webhook("hold", timeoutSeconds=30)), namespace=None)
-        until(lambda: c.call("POST", MAPS, {"metadata": {"generateName": "probe"}}) and self.webhook.seen)
+        eventually(lambda: c.call("POST", MAPS, {"metadata": {"generateName": "probe"}}) and self.webhook.seen)
 
         self.stop_with_requests(int(c.leader()[1:]) % 3 + 1)
         c.up()
@@ -84,5 +84,5 @@ class Shutdown(ClusterTest):
         # `down` stops the masters that such a request needs, so it does not wait for it, and need not kill them.
         self.release.clear()
         self.pool.submit(self.create_over_http1, "last", int(c.leader()[1:]))
-        until(lambda: "last" in {r["name"] for r in self.webhook.requests("hold")})
+        eventually(lambda: "last" in {r["name"] for r in self.webhook.requests("hold")})
         self.assertNotIn("killed", c.logship("down", "--dir", c.dir).stdout)

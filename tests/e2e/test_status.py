@@ -9,9 +9,10 @@ import socket
 import subprocess
 import tempfile
 import unittest
+import unittest.mock
 
 from advice import advised, status, until_well
-from cluster import LOGSHIP, Cluster, config_map, until
+from cluster import LOGSHIP, QUICK_ELECTIONS, Cluster, config_map, eventually
 from fake_clock import FAKETIME, FakeClock
 from machines import Machines
 from test_disk_faults import flip_bit
@@ -19,6 +20,7 @@ from test_disk_faults import flip_bit
 MAPS = "/api/v1/namespaces/default/configmaps"
 MIB = 1 << 20
 HOUR = 3600
+CERTIFICATE_LOOK_SECONDS = 5  # A master looks at its certificate files this often.
 # With this prefix the permissions of files also bind a process of root.
 UNPRIVILEGED = ["setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override"] if os.geteuid() == 0 else []
 
@@ -29,6 +31,12 @@ class Story(unittest.TestCase):
         self.addCleanup(cluster.close)
         cluster.wait_for_nodes(nodes)
         return cluster
+
+    def fake_all_clocks(self):
+        """Returns the clock of every process that the test starts from now on."""
+        clock = FakeClock(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())))
+        self.enterContext(unittest.mock.patch.dict(os.environ, clock.variables))
+        return clock
 
     def restart(self, cluster, name, *options, prefix=(), program=LOGSHIP, **popen):
         """Starts a master again as a child of the test, and returns that process."""
@@ -50,7 +58,7 @@ class Story(unittest.TestCase):
 
 class Masters(Story):
     def test_masters_that_are_down(self):
-        cluster = self.start(nodes=2)
+        cluster = self.start(*QUICK_ELECTIONS, nodes=2)
         healthy = until_well(cluster)
         self.assertRegex(healthy, r"(?m)^m1 +Ready +(leader|follower) +\d+ ")
         self.assertIn("\n2 of 2 nodes are ready.\n", healthy)
@@ -66,7 +74,7 @@ class Masters(Story):
         until_well(cluster)
 
         cluster.call_with_retry("POST", MAPS, config_map("kept"))
-        until(lambda: cluster.get(f"{MAPS}/kept"))
+        eventually(lambda: cluster.get(f"{MAPS}/kept"))
         for lost in ("m2", "m3"):
             cluster.kill(lost)
             shutil.rmtree(cluster.dir / lost)
@@ -76,10 +84,10 @@ class Masters(Story):
         problem.follow("logship restore", DIR=cluster.dir)
         cluster.up()
         until_well(cluster)
-        cluster.get(f"{MAPS}/kept")
+        eventually(lambda: cluster.get(f"{MAPS}/kept"))
 
     def test_a_master_that_hangs_and_one_that_has_lost_its_data(self):
-        cluster = self.start()
+        cluster = self.start(*QUICK_ELECTIONS)
         cluster.kill("m1", signal.SIGSTOP)
         advised(cluster, "RESTART_MASTER", "m1 is down", args=["--request-timeout", "500ms"])
         cluster.kill("m1")
@@ -90,10 +98,17 @@ class Masters(Story):
         advised(cluster, "REPLACE_MASTER", "m3 is down").follow("logship master replace", DIR=cluster.dir)
         until_well(cluster)
 
+    @unittest.skipUnless(FAKETIME, "libfaketime is not installed")
     def test_masters_that_differ_in_what_they_keep(self):
+        clock = self.fake_all_clocks()
         cluster = self.start()
         cluster.kill("m1")
         cluster.up("--keep-past", "30d")
+
+        def is_reported():  # after half a minute; a step is too short for a master to count as silent
+            clock.advance(3)
+            return "--keep-past" in str(cluster.status(1)["concerns"])
+        eventually(is_reported, every=0.25)
         advised(cluster, "SAME_KEEP_PAST")
         cluster.kill("m2")
         cluster.kill("m3")
@@ -117,11 +132,11 @@ class Masters(Story):
         def is_behind():
             clock.advance(31)
             return "half a minute behind" in str(cluster.status(follower)["concerns"])
-        until(is_behind, every=1)
+        eventually(is_behind, every=1)
         advised(cluster, "CHECK_SLOW_MASTER", f"^- m{follower}: ")
         resource.prlimit(master.pid, resource.RLIMIT_FSIZE, limits)
-        until(lambda: cluster.get(f"{MAPS}/large-5", master=follower))
-        until(lambda: "half a minute behind" not in str(cluster.status(follower)["concerns"]))
+        eventually(lambda: cluster.get(f"{MAPS}/large-5", master=follower))
+        eventually(lambda: "half a minute behind" not in str(cluster.status(follower)["concerns"]))
 
     def test_a_master_whose_build_computes_another_state(self):
         cluster = self.start()
@@ -132,9 +147,9 @@ class Masters(Story):
         other.chmod(0o755)
         pod = {"metadata": {"name": "waits"}, "spec": {"containers": [{"name": "main", "image": "busybox"}]}}
         pods = "/api/v1/namespaces/default/pods"
-        until(lambda: cluster.get("/api/v1/namespaces/default/serviceaccounts/default"))
+        eventually(lambda: cluster.get("/api/v1/namespaces/default/serviceaccounts/default"))
         cluster.call_with_retry("POST", pods, pod)
-        until(lambda: cluster.get(f"{pods}/waits", master=follower)["status"]["conditions"])
+        eventually(lambda: cluster.get(f"{pods}/waits", master=follower)["status"]["conditions"])
         master = self.restart(cluster, f"m{follower}", program=other)
         advised(cluster, "USE_SAME_BUILD", f"^- m{follower}: ")
         master.kill()
@@ -164,7 +179,7 @@ class SingleMaster(Story):
         cluster = self.start_with_backup("--keyframe-entries", "20")
         for i in range(60):
             cluster.create(config_map(f"map-{i}"))
-        until(lambda: len(list(cluster.dir.glob("m1/keyframes/*.mdb"))) > 1)
+        eventually(lambda: len(list(cluster.dir.glob("m1/keyframes/*.mdb"))) > 1)
         cluster.kill("m1")
         flip_bit(min(cluster.dir.glob("m1/keyframes/*.mdb")))
         cluster.up("--keyframe-entries", "100000")
@@ -180,7 +195,7 @@ class SingleMaster(Story):
         advised(cluster, "REPAIR_FILES", "cannot drop its old past: .*keyframes.*Permission denied")
         keyframes.chmod(0o700)
         until_well(cluster)
-        until(lambda: cluster.call("GET", f"/logship/at/{first}{MAPS}/kept")[0] == 410)
+        eventually(lambda: cluster.call("GET", f"/logship/at/{first}{MAPS}/kept")[0] == 410)
 
     @unittest.skipUnless(FAKETIME, "libfaketime is not installed")
     def test_its_disk_will_be_full_soon(self):
@@ -195,7 +210,7 @@ class SingleMaster(Story):
         other.write_bytes(bytes(20 * MIB))
         self.restart(cluster, "m1", prefix=clock.prefix)
         # The master measures the size of its data and the free space together.
-        until(lambda: "etcd_mvcc_db_total_size_in_bytes" in cluster.call("GET", "/metrics")[1])
+        eventually(lambda: "etcd_mvcc_db_total_size_in_bytes" in cluster.call("GET", "/metrics")[1])
         other.write_bytes(bytes(50 * MIB))
         clock.advance(2 * HOUR)
         advised(cluster, "SLOW_GROWTH", "will be full in less than 1 day")
@@ -252,16 +267,21 @@ class Certificates(Story):
                         "-keyout", pki / f"{name}.key"], check=True, capture_output=True)
         return (pki / f"{name}.crt").read_text()
 
+    @unittest.skipUnless(FAKETIME, "libfaketime is not installed")
     def test_a_certificate_that_expires_and_is_renewed(self):
+        clock = self.fake_all_clocks()
         cluster = self.start()
         self.issue(cluster, "m2", 10)
+        clock.advance(CERTIFICATE_LOOK_SECONDS)
         advised(cluster, "RENEW_CERTIFICATE", "^- m2: its certificate expires at ")
         self.assertRegex(status(cluster).stdout, r"(?m)^m2 .* (10d|9d) ")
         self.assertRegex(cluster.call("GET", "/metrics")[1],
                          r'\nlogship_certificate_expiration_timestamp_seconds\{master="m2",file="cert"\} \d+\n')
         (cluster.dir / "pki/m2.crt").write_text("no certificate")
+        clock.advance(CERTIFICATE_LOOK_SECONDS)
         advised(cluster, "CORRECT_CERTIFICATE", "^- m2: ")
         self.issue(cluster, "m2", 400)
+        clock.advance(CERTIFICATE_LOOK_SECONDS)
         until_well(cluster)
 
     @unittest.skipUnless(FAKETIME, "libfaketime is not installed")
@@ -295,7 +315,9 @@ class Certificates(Story):
         self.issue(cluster, "m3", 400)
         until_well(cluster)
 
+    @unittest.skipUnless(FAKETIME, "libfaketime is not installed")
     def test_an_authority_that_expires_and_is_replaced(self):
+        clock = self.fake_all_clocks()
         cluster = self.start(masters=1)
         trusted, bundle = cluster.dir / "pki/ca.crt", cluster.dir / "client-ca.crt"
         args = ["--certificate-authority", bundle]
@@ -304,6 +326,7 @@ class Certificates(Story):
             trusted.write_text(trusted.read_text() + self.make_authority(cluster, name, days))
             shutil.copy(trusted, bundle)
             self.issue(cluster, "m1", 400, authority=name)
+            clock.advance(CERTIFICATE_LOOK_SECONDS)
         change_to("ending", 10)
         advised(cluster, "RENEW_AUTHORITY", args=args)
         change_to("lasting", 400)
@@ -316,7 +339,7 @@ class Nodes(Story):
         cluster.kill("sim")
         problem = advised(cluster, "START_AGENT", "is not ready since")
         problem.follow("kubectl delete node")
-        until(lambda: f"node {problem.subject} " not in status(cluster).stdout)
+        eventually(lambda: f"node {problem.subject} " not in status(cluster).stdout)
         cluster.up()
         until_well(cluster)
 

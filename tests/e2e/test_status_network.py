@@ -3,7 +3,7 @@ import subprocess
 import unittest
 
 from advice import advised, status, until_well
-from cluster import Cluster, until
+from cluster import Cluster, eventually
 from hosts import HostCluster, Hosts, inside, missing
 from machines import Machines, join_lines
 
@@ -43,7 +43,7 @@ class Network(unittest.TestCase):
         block(f"tcp dport {port}")
         advised(cluster, "OPEN_NODE_PORT", f"node n1 at .*:{port} ")
         unblock()
-        until(lambda: "nodes are ready" in (shown := status(cluster).stdout) and "node n1" not in shown)
+        eventually(lambda: "nodes are ready" in (shown := status(cluster).stdout) and "node n1" not in shown)
 
     def test_a_master_that_is_cut_off(self):
         machines = Machines()
@@ -52,7 +52,8 @@ class Network(unittest.TestCase):
         _, *tokens = join_lines(a.set_up("init", "--no-node", "--masters", 3).stdout)
         for machine, token in zip((b, c), tokens):
             machine.set_up("join", token, "--no-node")
-        until(lambda: all(f"//{one.address}:6443" in m.kubeconfig.read_text() for m in (a, b) for one in (a, b, c)))
+        eventually(lambda: all(f"//{one.address}:6443" in m.kubeconfig.read_text()
+                               for m in (a, b) for one in (a, b, c)))
         a.kill()
         a.start("master", prefix=["setpriv", "--regid", "4242", "--clear-groups"])  # the rules find it by its group
         until_well(a)

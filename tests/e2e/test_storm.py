@@ -7,7 +7,7 @@ import threading
 import time
 import unittest
 
-from cluster import Cluster, replica_set, until
+from cluster import QUICK_ELECTIONS, Cluster, eventually, replica_set, seed
 from writers import Writers
 from workload import REPLICA_SETS
 
@@ -62,11 +62,9 @@ class Scaler(threading.Thread):
 
 class Storm(unittest.TestCase):
     def setUp(self):
-        seed = int(os.environ.get("SEED", random.randrange(1 << 30)))
-        print(f"[seed {seed}] ", end="", flush=True)
-        self.random = random.Random(seed)
+        self.random = random.Random(seed())
         self.cluster = Cluster("--nodes", "0", "--sim-nodes", "4", "--runtime", "sim",
-                               "--keyframe-entries", "200")
+                               "--keyframe-entries", "200", *QUICK_ELECTIONS)
         self.addCleanup(self.cluster.close)
         self.cluster.wait_for_nodes(4)
         self.names = ["one", "two", "three"]
@@ -80,11 +78,11 @@ class Storm(unittest.TestCase):
         victims = self.random.sample(["m1", "m2", "m3", "sim"], self.random.choice([1, 1, 1, 2]))
         for name in victims:
             try:
-                self.cluster.kill(name)
+                self.cluster.kill(name, settle=False)
             except (KeyError, ProcessLookupError):
                 pass
         time.sleep(self.random.uniform(0, 1.2))
-        self.cluster.up()
+        self.cluster.up(settle=False)
         return len(victims)
 
     def test_random_kills(self):
@@ -107,11 +105,11 @@ class Storm(unittest.TestCase):
         self.assertGreater(scaler.acknowledged, 10)
         self.assertEqual(writers.refused, [])
         for name in self.names:
-            until(lambda n=name: self.converged(n))
-            wanted = self.cluster.get(f"{REPLICA_SETS}/{name}")["spec"]["replicas"]
+            eventually(lambda n=name: self.converged(n))
+            wanted = eventually(lambda: self.cluster.get(f"{REPLICA_SETS}/{name}"))["spec"]["replicas"]
             self.assertIn(wanted, scaler.possible[name], "an acknowledged scaling was lost")
         for master in (1, 2, 3):
-            until(lambda m=master: self.cluster.status(m).get("leader"))
+            eventually(lambda m=master: self.cluster.status(m).get("leader"))
             writers.check(self, master)
         self.check_masters_agree()
 

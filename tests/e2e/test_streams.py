@@ -11,7 +11,7 @@ import subprocess
 import time
 import unittest
 
-from cluster import HERE, Cluster, kubectl_120, kubectl_current, until
+from cluster import HERE, Cluster, alive, eventually, kubectl_120, kubectl_current
 from test_pods import box, pod
 
 NEEDED = ("containerd", "runc", "umoci", "busybox")
@@ -54,14 +54,11 @@ class Terminal:
         with contextlib.suppress(OSError):
             while select.select([self.fd], [], [], 60)[0]:
                 self.seen += os.read(self.fd, 4096).decode(errors="replace")
-        with contextlib.suppress(ProcessLookupError):
-            done, status = os.waitpid(self.pid, os.WNOHANG)
-            if not done:
-                time.sleep(1)
-                done, status = os.waitpid(self.pid, os.WNOHANG)
-            if not done:
-                os.kill(self.pid, signal.SIGKILL)
-                status = os.waitpid(self.pid, 0)[1]
+        try:
+            eventually(lambda: not alive(self.pid))
+        finally:
+            os.kill(self.pid, signal.SIGKILL)
+            status = os.waitpid(self.pid, 0)[1]
         os.close(self.fd)
         return os.waitstatus_to_exitcode(status)
 
@@ -72,8 +69,6 @@ class Streams:
     @classmethod
     def setUpClass(cls):
         cls.binary = cls.find()
-        if not cls.binary:
-            raise unittest.SkipTest("no such kubectl on this machine")
         cls.cluster = Cluster("--nodes", "1", "--runtime", "oci", "--audit", "all")
         cls.addClassCleanup(cls.cluster.close)
         subprocess.run([HERE.parent.parent / "scripts/make-image", cls.cluster.dir / "images", "busybox"],
@@ -89,7 +84,7 @@ class Streams:
         status, body = cls.cluster.call("POST", PODS, manifest)
         assert status == 201, body
         name = manifest["metadata"]["name"]
-        until(lambda: cls.cluster.get(f"{PODS}/{name}")["status"].get("phase") == "Running")
+        eventually(lambda: cls.cluster.get(f"{PODS}/{name}")["status"].get("phase") in ("Running", "Succeeded"))
         return name
 
     def k(self, *args, **kwargs):
@@ -116,7 +111,8 @@ class Streams:
         """kubectl may try one protocol after the other."""
         self.k("exec", "web", "--", "echo", "recorded")
         question = "/logship/past/access?resource=pods&namespace=default&name=web"
-        found = until(lambda: [i for i in self.cluster.get(question)["items"] if i.get("detail") == "echo recorded"])
+        found = eventually(lambda: [i for i in self.cluster.get(question)["items"]
+                                    if i.get("detail") == "echo recorded"])
         self.assertEqual([(i["who"], i["verb"]) for i in found], [("kubernetes-admin", "exec")])
 
     def test_exec_on_a_terminal(self):
@@ -182,7 +178,7 @@ class Streams:
         self.addCleanup(lambda: self.cluster.call("DELETE", f"{SERVICES}/web"))
         for path in (f"{PODS}/web/proxy/", f"{PODS}/web:8080/proxy/index.html", f"{SERVICES}/web:80/proxy/"):
             for master in (1, 2, 3):
-                until(lambda p=path, m=master: self.cluster.call("GET", p, master=m) == (200, "hello from web\n"))
+                eventually(lambda p=path, m=master: self.cluster.call("GET", p, master=m) == (200, "hello from web\n"))
         self.assertEqual(self.cluster.call("GET", f"{PODS}/web/proxy/none")[0], 404)
         status, body = self.cluster.call("GET", f"{PODS}/web:81/proxy/")
         self.assertEqual((status, body["reason"]), (503, "ServiceUnavailable"))
@@ -210,7 +206,7 @@ class Streams:
         self.cluster.kill("n1")
         _, err = follow.communicate(timeout=60)
         self.cluster.up()
-        until(lambda: self.cluster.call("GET", "/api/v1/nodes/n1/proxy/healthz") == (200, "ok"))
+        eventually(lambda: self.cluster.call("GET", "/api/v1/nodes/n1/proxy/healthz") == (200, "ok"))
         self.assertRegex(err, "unexpected EOF|stream error")  # the second one with HTTP/2
         self.assertNotEqual(follow.returncode, 0)
 

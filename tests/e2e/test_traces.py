@@ -3,6 +3,7 @@ import json
 import unittest
 
 from cluster import Cluster, config_map
+from watchers import wait_until_stored
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 SECRETS = "/api/v1/namespaces/default/secrets"
@@ -32,11 +33,11 @@ class Traces(unittest.TestCase):
     def test_each_read_is_in_the_log_when_it_is_answered(self):
         c = self.cluster
         old = {name: self.rotate(name) for name in ("a", "b", "c")}
+        wait_until_stored(c)
         answers = [c.call("GET", QUESTION + "a")[1], c.call("GET", f"/logship/at/{old['b']}{SECRETS}/b")[1],
                    c.call("GET", f"{SECRETS}?resourceVersion={old['c']}&resourceVersionMatch=Exact")[1],
                    c.call("GET", f"/logship/past/diff?since={old['a'] + 1}&resource=secrets")[1]]
-        for name in ("m1", "m2", "m3"):
-            c.kill(name)
+        c.kill(["m1", "m2", "m3"])
         for answer in answers:
             self.assertIn(OLD, json.dumps(answer))
         traces = self.traces()
@@ -50,8 +51,7 @@ class Traces(unittest.TestCase):
         old = self.rotate("a")
         leader = c.leader()
         survivor = int(leader[1:])
-        for name in {"m1", "m2", "m3"} - {leader}:
-            c.kill(name)
+        c.kill({"m1", "m2", "m3"} - {leader})
         with self.assertRaises(OSError):  # this write stays in the leader's log, and never counts
             c.call("POST", MAPS, config_map("never"), master=survivor, timeout=1.5)
         for recent in (f"/logship/at/1s{MAPS}", "/logship/past/changes?since=1s"):

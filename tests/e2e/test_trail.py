@@ -1,6 +1,5 @@
 """Who really did it: `kubectl past trail`, `access` and `search`, on one cluster that records everything."""
 import base64
-import http.client
 import json
 import shlex
 import select
@@ -9,7 +8,8 @@ import ssl
 import subprocess
 
 import process_memory
-from cluster import ClusterTest, config_map, replica_set, until
+from cluster import ClusterTest, config_map, eventually, replica_set
+from watchers import wait_until_stored
 
 CSRS = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
@@ -35,7 +35,7 @@ class Client:
         self.headers = {"Content-Type": "application/json", **({"Authorization": f"Bearer {token}"} if token else {})}
 
     def call(self, method, path, body=None, acting=None):
-        connection = http.client.HTTPSConnection("127.0.0.1", self.cluster.port, context=self.context, timeout=30)
+        connection = self.cluster.connect(timeout=30, tls=self.context)
         try:
             acts = {"Impersonate-User": acting} if acting else {}
             connection.request(method, path, body and json.dumps(body), self.headers | acts)
@@ -64,7 +64,7 @@ class Client:
         made["status"] = {"conditions": [{"type": "Approved", "status": "True"}]}
         approver.call("PUT", f"{CSRS}/{name}/approval", made)
         certificate.write_bytes(
-            base64.b64decode(until(lambda: self.cluster.get(f"{CSRS}/{name}")["status"]["certificate"])))
+            base64.b64decode(eventually(lambda: self.cluster.get(f"{CSRS}/{name}")["status"]["certificate"])))
         return Client(self.cluster, (certificate, key))
 
 
@@ -91,13 +91,10 @@ class Trail(ClusterTest):
             "subjects": [{"kind": k, "name": name} for k, name in subjects]})
 
     def past(self, *args, check=True):
-        return self.cluster.logship("past", *args, "--kubeconfig", self.cluster.kubeconfig, "--context", "m1", "--utc",
-                                    check=check)
+        wait_until_stored(self.cluster)
+        return self.cluster.logship("past", *args, "--kubeconfig", self.cluster.kubeconfig, "--utc", check=check)
 
     def ask(self, *args):
-        """A master shows what it has stored, which may be a moment behind the quorum."""
-        revision = int(self.cluster.get("/api/v1/namespaces")["metadata"]["resourceVersion"])
-        until(lambda: self.cluster.get("/logship/past/changes?limit=1")["to"]["revision"] >= revision)
         return json.loads(self.past(*args, "-o", "json").stdout)
 
     def patch(self, path, change):
@@ -130,7 +127,8 @@ class Trail(ClusterTest):
             "metadata": {"name": "long", "annotations": {"kubernetes.io/service-account.name": "ci"}},
             "type": "kubernetes.io/service-account-token"})
         long = "/api/v1/namespaces/trail/secrets/long"
-        lasting = Client(c, token=base64.b64decode(until(lambda: forged.call("GET", long)["data"]["token"])).decode())
+        encoded = eventually(lambda: forged.call("GET", long)["data"]["token"])
+        lasting = Client(c, token=base64.b64decode(encoded).decode())
         lasting.write("secret-token")
         bob.call("GET", long)
         lasting.write("shared-token")
@@ -171,7 +169,8 @@ class Trail(ClusterTest):
             "template": {"metadata": {"labels": {"app": "db"}},
                          "spec": {"containers": [{"name": "pg", "image": "i"}]}}}}, "shop")
         pods = "/api/v1/namespaces/shop/pods"
-        pod, = until(lambda: [p["metadata"]["name"] for p in c.get(pods)["items"] if p["status"]["phase"] == "Running"])
+        pod, = eventually(lambda: [p["metadata"]["name"] for p in c.get(pods)["items"]
+                                   if p["status"]["phase"] == "Running"])
         carol = {"Impersonate-User": "carol"}
         # A simulated node has no server, so these end behind their records.
         for master, what in enumerate(("exec?command=psql&command=-l", "attach", "portforward?ports=5432"), 1):
@@ -253,7 +252,7 @@ class Trail(ClusterTest):
         value, space = f"{mark}, " * 3, "/api/v1/namespaces/memory"
         texts = mark.encode(), encoded(value)[:20].encode()
         c.create_namespace("memory")
-        away = 2 if c.leader() == "m3" else 3
+        away = max({1, 2, 3} - {int(c.leader()[1:]), c.entry})
         c.kill(f"m{away}")
         c.create(config_map("small", text=value), "memory")
         c.create(config_map("large", text=value * 4000), "memory")
@@ -262,7 +261,7 @@ class Trail(ClusterTest):
         c.create(replica_set("web", 2, containers=[{"name": "c", "image": "i", "env": [
             {"name": "A", "value": value}, {"name": "B", "valueFrom": {"secretKeyRef": {"name": "key", "key": "text"}}},
         ]}]), "memory")
-        until(lambda: [p["status"]["phase"] for p in c.get(f"{space}/pods")["items"]] == ["Running"] * 2)
+        eventually(lambda: [p["status"]["phase"] for p in c.get(f"{space}/pods")["items"]] == ["Running"] * 2)
         for master in 1, 2, 3:
             self.watch_over_http2(f"{space}/configmaps?watch=1&fieldSelector=metadata.name%3Dsmall", master)
             idle = c.connect(master)
@@ -278,7 +277,7 @@ class Trail(ClusterTest):
         for path in "configmaps/small", "configmaps/large", "secrets/key":
             self.patch(f"{space}/{path}", {"data": {"text": "bmV3"}})
         c.call("DELETE", "/apis/apps/v1/namespaces/memory/replicasets/web")
-        until(lambda: not any(i["present"] for i in self.ask("search", mark, "-n", "memory")["items"]))
+        eventually(lambda: not any(i["present"] for i in self.ask("search", mark, "-n", "memory")["items"]))
         for command in self.past("search", mark, "-n", "memory").stdout.splitlines():
             if " past erase " in command:
                 self.past(*shlex.split(command)[2:])
@@ -287,20 +286,20 @@ class Trail(ClusterTest):
             self.assertEqual(process_memory.places(c.pids()[master], texts), [], master)
             return True
         for master in "m1", "m2", "m3":
-            until(lambda: is_gone(master), every=1)
+            eventually(lambda: is_gone(master), every=1)
 
     def test_without_a_quorum_secrets_are_served_and_recorded_later(self):
         c = self.cluster
         c.create(secret("needed", key="k"))
-        c.get("/api/v1/namespaces/default/configmaps")  # m1 has the Secret
-        for name in "m2", "m3":
-            c.kill(name, signal.SIGSTOP)
-            self.addCleanup(c.kill, name, signal.SIGCONT)
+        c.get("/api/v1/namespaces/default/configmaps")  # the entry has the Secret
+        others = [f"m{k}" for k in (1, 2, 3) if k != c.entry]
+        c.kill(others, signal.SIGSTOP)
+        self.addCleanup(c.kill, others, signal.SIGCONT)
         status, _ = c.call("GET", "/api/v1/namespaces/default/secrets/needed?resourceVersion=0", timeout=60)
         self.assertEqual(status, 200)
         self.assertIn("not in the cluster's log yet: kubernetes-admin read the Secret default/needed",
-                      c.process_log("m1"))
+                      c.process_log(f"m{c.entry}"))
         self.doCleanups()
         question = "/logship/past/access?resource=secrets&namespace=default&name=needed"
-        reads = until(lambda: [i for i in c.get(question)["items"] if i["verb"] == "get"])
+        reads = eventually(lambda: [i for i in c.get(question)["items"] if i["verb"] == "get"])
         self.assertEqual(len(reads), 1)

@@ -6,7 +6,7 @@ import re
 import shlex
 import subprocess
 
-from cluster import LOGSHIP, Cluster, ClusterTest, config_map, until
+from cluster import LOGSHIP, Cluster, ClusterTest, config_map, eventually
 
 RIGHTS = "/apis/rbac.authorization.k8s.io/v1"
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -61,7 +61,7 @@ class Undo(ClusterTest):
     def define(self, user, plural):
         self.write(user, "POST", CRDS, definition(plural))
         path = f"/apis/ops.example.com/v1/namespaces/{self.ns}/{plural}"
-        until(lambda: self.exists(path))
+        eventually(lambda: self.exists(path))
         return path
 
     def exists(self, path):
@@ -75,8 +75,8 @@ class Undo(ClusterTest):
         self.write("root", "POST", f"{RIGHTS}/clusterrolebindings", {
             "metadata": {"name": self.ns}, "subjects": [{"kind": "User", "name": self.ns}],
             "roleRef": {"kind": "ClusterRole", "name": self.ns, "apiGroup": "rbac.authorization.k8s.io"}})
-        until(lambda: self.cluster.call("GET", "/logship/past/changes?limit=1",
-                                        headers={"Impersonate-User": self.ns})[0] == 200)
+        eventually(lambda: self.cluster.call("GET", "/logship/past/changes?limit=1",
+                                             headers={"Impersonate-User": self.ns})[0] == 200)
         return "--as", self.ns
 
     def past(self, verb, *args, code=0):
@@ -105,7 +105,7 @@ class Undo(ClusterTest):
         return self.past("undo", *words, "--yes")
 
     def wait_for_ready(self, count):
-        until(lambda: self.cluster.get(self.web).get("status", {}).get("readyReplicas", 0) == count)
+        eventually(lambda: self.cluster.get(self.web).get("status", {}).get("readyReplicas", 0) == count)
 
     # blame
 
@@ -114,7 +114,7 @@ class Undo(ClusterTest):
         image = self.set_container("carol", image="web:2")
         scaled = self.write("erin", "PATCH", f"{self.web}/scale", {"spec": {"replicas": 2}})
         self.wait_for_ready(2)
-        until(lambda: self.cluster.get(self.web)["metadata"].get("annotations"))
+        eventually(lambda: self.cluster.get(self.web)["metadata"].get("annotations"))
         out = self.past("blame", "deploy/web")
         self.assertRegex(out, rf"\n{scaled} +\S+ +kubernetes-admin as erin +patch scale \w+ +replicas: 2\n")
         self.assertRegex(out, rf"\n{image} .* as carol +patch \w+ +image: web:2\n")
@@ -125,13 +125,14 @@ class Undo(ClusterTest):
         request = re.search(r"as carol +patch (\S+)", self.past("blame", "deploy/web", "-o", "wide"))[1]
         self.assertRegex(self.past("changes", "--request", request), "image +web:1 +web:2")
         self.assertEqual(self.authors("deploy/web", "--as-of", image - 1)["image: web:1"], "dave")
-        pod = until(lambda: [p for p in self.cluster.get(f"{self.core}/pods")["items"] if "nodeName" in p["spec"]])[0]
+        pod = eventually(lambda: [p for p in self.cluster.get(f"{self.core}/pods")["items"]
+                                  if "nodeName" in p["spec"]])[0]
         authors = self.authors("pod", pod["metadata"]["name"])
         self.assertIn("scheduler", authors[f"nodeName: {pod['spec']['nodeName']}"])
         self.assertIn("replicaset", authors["kind: Pod"])
 
     def test_a_pod_that_is_placed_at_once_names_its_creator_and_the_scheduler(self):
-        until(lambda: self.exists(f"{self.core}/serviceaccounts/default"))
+        eventually(lambda: self.exists(f"{self.core}/serviceaccounts/default"))
         names = (f"p{i}" for i in itertools.count())
 
         def placed_at_once():  # not while pods of other tests wait for the scheduler
@@ -140,7 +141,7 @@ class Undo(ClusterTest):
             lines = self.cluster.logship("log", "--dir", self.cluster.dir, "-o", "json").stdout.splitlines()
             return next((e for e in map(json.loads, lines) if e["revision"] == revision and "node" in e), None)
 
-        event = until(placed_at_once)
+        event = eventually(placed_at_once)
         self.assertEqual([event[key] for key in ("event", "who", "placedBy")],
                          ["Created", "dave", "system:kube-scheduler"])
         authors = self.authors("pod", event["name"])
@@ -189,7 +190,7 @@ class Undo(ClusterTest):
         for name in ("deleted", "replaced", "taken"):
             self.write("bob", "DELETE", f"{self.maps}/{name}")
         self.write("bob", "POST", self.maps, {**config_map("replaced", a="2"), "immutable": True})
-        until(lambda: self.cluster.get(f"{self.core}/pods")["items"])
+        eventually(lambda: self.cluster.get(f"{self.core}/pods")["items"])
         self.write("bob", "DELETE", f"{self.core}/pods")
         self.write("bob", "POST", "/apis/scheduling.k8s.io/v1/priorityclasses", {"metadata": {"name": "p"}, "value": 1})
         self.set_container("alice", env=[{"name": "ZONE", "value": "b"}])
@@ -280,15 +281,15 @@ class Undo(ClusterTest):
         self.write("mallory", "PATCH", f"{shelves}/s", {"spec": {"parts": [{"id": "a", "size": 2}]}})
         self.write("alice", "PATCH", f"{shelves}/s", {"spec": {"parts": [{"id": "a", "size": 2}, {"id": "b"}]}})
         self.write("mallory", "DELETE", f"{CRDS}/shelfs.ops.example.com")
-        until(lambda: not self.exists(f"{CRDS}/shelfs.ops.example.com"))
+        eventually(lambda: not self.exists(f"{CRDS}/shelfs.ops.example.com"))
         self.write("mallory", "DELETE", self.core)
-        until(lambda: not self.exists(self.core))
+        eventually(lambda: not self.exists(self.core))
         report = json.loads(self.past("undo", "-A", "--since", since, "--user", "mallory", "--yes", "-o", "json"))
         self.assertNotIn(secret("first")["data"]["password"], str(report))
         self.assertEqual([item for item in report["items"] if item["resource"] in ("pods", "replicasets.apps")], [])
         self.assertEqual(self.cluster.get(f"{shelves}/s")["spec"]["parts"], [{"id": "a", "size": 1}, {"id": "b"}])
         self.assertEqual(self.cluster.get(f"{self.core}/secrets/db")["data"], secret("first")["data"])
-        until(lambda: self.cluster.call("GET", f"{self.core}/endpoints/web")[1].get("subsets"))
+        eventually(lambda: self.cluster.call("GET", f"{self.core}/endpoints/web")[1].get("subsets"))
         self.past("undo", *report["takeBack"], "--yes")
         self.assertNotEqual(self.cluster.call("GET", self.core)[1]["status"], {"phase": "Active"})
 
@@ -341,8 +342,9 @@ class Undo(ClusterTest):
         def scale(user, count):
             revision = self.write(user, "PATCH", self.web, {"spec": {"replicas": count}})
             self.wait_for_ready(count)
-            until(lambda: count == sum(len(subset.get("addresses", [])) for subset in
-                                       self.cluster.call("GET", f"{self.core}/endpoints/web")[1].get("subsets", [])))
+            eventually(lambda: count == sum(len(subset.get("addresses", [])) for subset in
+                                            self.cluster.call("GET", f"{self.core}/endpoints/web")[1]
+                                            .get("subsets", [])))
             return revision
         scale("dave", 2)
         good = self.next_revision() - 1

@@ -6,7 +6,7 @@ import unittest
 
 import cluster
 import packages
-from cluster import Cluster, config_map, replica_set, until
+from cluster import Cluster, config_map, eventually, replica_set
 from writers import Writers
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -30,7 +30,7 @@ class Upgrade(unittest.TestCase):
 
     def stop(self, master):
         self.cluster.kill(f"m{master}", signal.SIGTERM)
-        until(lambda: not self.cluster.running(f"m{master}"))
+        eventually(lambda: not self.cluster.running(f"m{master}"))
 
     def start_with(self, program, master):
         """As `systemctl restart` does after another package was installed."""
@@ -41,7 +41,7 @@ class Upgrade(unittest.TestCase):
             c.up()
         finally:
             c.program = cluster.LOGSHIP
-        until(lambda: c.call("GET", "/readyz", master=master)[0] == 200)
+        eventually(lambda: c.call("GET", "/readyz", master=master)[0] == 200)
 
     def create(self, path, body):
         status, said = self.cluster.call_with_retry("POST", path, body)
@@ -83,17 +83,17 @@ class Upgrade(unittest.TestCase):
             self.stop(master)
             writers.wait_for_writes(400)  # more than a keyframe
             c.up()
-            until(lambda m=master: c.call("GET", "/readyz", master=m)[0] == 200)
+            eventually(lambda m=master: c.call("GET", "/readyz", master=m)[0] == 200)
             self.check(writers, master)
             self.assertEqual([k for k in (1, 2, 3) if not c.running(f"m{k}")], [])
-            until(lambda n=done: list(self.builds().values()).count(old) == 3 - n)
+            eventually(lambda n=done: list(self.builds().values()).count(old) == 3 - n)
             if done == 2:  # the way back is still open, whatever the new masters have written
                 self.start_with(self.old, 2)
                 self.check(writers, 4)
-                until(lambda: self.builds()["m2"] == old)
+                eventually(lambda: self.builds()["m2"] == old)
                 self.start_with(cluster.LOGSHIP, 2)
         writers.stop()
-        until(lambda: c.get(PODS + "/urgent0")["spec"].get("nodeName"))
+        eventually(lambda: c.get(PODS + "/urgent0")["spec"].get("nodeName"))
 
         def healthy(master):
             said = c.get("/logship/status", master=master)
@@ -102,9 +102,9 @@ class Upgrade(unittest.TestCase):
             return said
         for master in (1, 2, 3):
             writers.check(self, master)
-            said = until(lambda: healthy(master))
+            said = eventually(lambda: healthy(master))
             self.assertEqual(len({(m["build"], m["format"]) for m in said["masters"]}), 1)
-        until(lambda: c.logship("past", "erase", "pod/urgent0", "--kubeconfig", c.kubeconfig))
+        eventually(lambda: c.logship("past", "erase", "pod/urgent0", "--kubeconfig", c.kubeconfig))
         last = c.wait_until_idle()
         for master in (1, 2, 3):
             out = c.logship("replay", "--dir", c.dir / f"m{master}", "--until", last["revision"], "--digest").stdout

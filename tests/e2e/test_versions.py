@@ -2,7 +2,7 @@
 import json
 import urllib.parse
 
-from cluster import ClusterTest, kubectl_120, kubectl_current, until
+from cluster import ClusterTest, eventually, kubectl_120, kubectl_current
 
 INGRESS = {"apiVersion": "networking.k8s.io/v1beta1", "kind": "Ingress", "metadata": {"name": "two"},
            "spec": {"backend": {"serviceName": "web", "servicePort": 80},
@@ -24,8 +24,6 @@ BUDGET = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": 
 class Versions:
     def setUp(self):
         self.binary = self.find()
-        if not self.binary:
-            self.skipTest("this version of kubectl is not installed")
         self.ns = self.id().rsplit(".test_", 1)[1].replace("_", "-")
         self.cluster.create_namespace(self.ns)
 
@@ -107,6 +105,7 @@ class Versions:
                '{"spec":{"behavior":{"scaleUp":{"stabilizationWindowSeconds":7}}}}')
         first = self.cluster.get(self.path("autoscaling/v1", "horizontalpodautoscalers", "h"))
         first["spec"]["targetCPUUtilizationPercentage"] = 66
+        del first["metadata"]["resourceVersion"]  # the controller writes the status meanwhile
         self.assertEqual(self.cluster.call("PUT", self.path("autoscaling/v1", "horizontalpodautoscalers", "h"),
                                            first)[0], 200)
         rich = self.cluster.get(self.path("autoscaling/v2", "horizontalpodautoscalers", "h"))
@@ -117,7 +116,7 @@ class Versions:
     def test_events_in_both_groups(self):
         self.create(RS)
         field = urllib.parse.quote("regarding.kind=ReplicaSet,reason=SuccessfulCreate")
-        news = until(lambda: self.cluster.get(
+        news = eventually(lambda: self.cluster.get(
             self.path("events.k8s.io/v1", "events") + "?fieldSelector=" + field)["items"])
         core = self.cluster.get(f"/api/v1/namespaces/{self.ns}/events/{news[0]['metadata']['name']}")
         self.assertEqual(core["message"], news[0]["note"])
@@ -133,7 +132,7 @@ class Versions:
             found = [e for s in items for e in s["endpoints"]]
             return found if len(found) == 2 else None
 
-        stable, beta = until(lambda: endpoints("v1")), until(lambda: endpoints("v1beta1"))
+        stable, beta = eventually(lambda: endpoints("v1")), eventually(lambda: endpoints("v1beta1"))
         self.assertEqual(beta[0]["topology"]["kubernetes.io/hostname"], stable[0]["nodeName"])
         self.assertNotIn("topology", stable[0])
 
@@ -151,17 +150,17 @@ class Versions:
             return self.cluster.call("POST", f"{pods}/{name}/eviction",
                                      {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}})
 
-        until(lambda: budget_status(2, 3))
+        eventually(lambda: budget_status(2, 3))
         names = [p["metadata"]["name"] for p in self.cluster.get(pods)["items"]]
         self.k("patch", "pdb", "b", "--type=merge", "-p", '{"spec":{"minAvailable":3}}')
         code, refusal = evict(names[0])
         self.assertEqual((code, refusal["details"]["causes"][0]["reason"]), (429, "DisruptionBudget"))
-        until(lambda: budget_status(0, 3))
+        eventually(lambda: budget_status(0, 3))
         self.assertEqual(evict(names[0])[0], 429)
         self.k("patch", "pdb", "b", "--type=merge", "-p", '{"spec":{"minAvailable":null,"maxUnavailable":"34%"}}')
-        until(lambda: budget_status(2, 3))
+        eventually(lambda: budget_status(2, 3))
         self.assertEqual(evict(names[0])[0], 201)
-        until(lambda: budget_status(2, 3))  # the replacement runs
+        eventually(lambda: budget_status(2, 3))  # the replacement runs
         self.assertNotIn(names[0], [p["metadata"]["name"] for p in self.cluster.get(pods)["items"]
                                     if "deletionTimestamp" not in p["metadata"]])
 

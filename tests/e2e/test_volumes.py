@@ -1,7 +1,7 @@
 """Volumes on demand: a StatefulSet with claims on simulated nodes, without any preparation."""
 import json
 
-from cluster import ClusterTest, until
+from cluster import ClusterTest, eventually
 
 SET = {
     "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"},
@@ -33,12 +33,13 @@ class Volumes(ClusterTest):
 
     def scale(self, replicas):
         self.k("scale", "statefulset/db", f"--replicas={replicas}")
-        return until(lambda: len(self.items("pods")) == replicas and len(self.places()) == replicas and self.places())
+        return eventually(lambda: len(self.items("pods")) == replicas and len(self.places()) == replicas
+                          and self.places())
 
     def test_a_stateful_set_finds_its_data_again(self):
         self.cluster.create_namespace("shop")
         self.k("apply", "-f", "-", stdin=json.dumps(SET))
-        first = until(lambda: len(self.places()) == 3 and self.places())
+        first = eventually(lambda: len(self.places()) == 3 and self.places())
         self.assertRegex(self.k("get", "storageclass"), r"local-path \(default\) +logship.io/local-path +Delete")
         self.assertRegex(self.k("get", "pvc", "data-db-0"), r"data-db-0 +Bound +pvc-\S+ +1Gi +RWO +local-path")
         for volume, node in first.values():
@@ -49,4 +50,4 @@ class Volumes(ClusterTest):
         self.assertEqual(len(self.items("persistentvolumeclaims")), 3)
         self.assertEqual(self.scale(3), first)
         self.cluster.kubectl("delete", "namespace", "shop")
-        until(lambda: self.items("persistentvolumes", "") == {})
+        eventually(lambda: self.items("persistentvolumes", "") == {})

@@ -2,9 +2,9 @@
 import socket
 import time
 
-from cluster import ClusterTest, config_map, until
+from cluster import ClusterTest, config_map, eventually
 from workload import CONFIG_MAPS, Workload
-from watchers import Watcher, expected_events, watch_events
+from watchers import Watcher, expected_events, wait_until_stored, watch_events
 
 WATCHERS = 200
 
@@ -20,7 +20,8 @@ class Watchers(ClusterTest):
 
     def stop(self, watchers):
         """Stops the watchers after the last event. Returns what each has seen."""
-        last = until(lambda: expected_events(self.cluster, "cm")[-1][0])
+        wait_until_stored(self.cluster)
+        last = eventually(lambda: expected_events(self.cluster, "cm")[-1][0])
         return [w.stop_at(last) for w in watchers]
 
     def create_config_maps(self, count, name):
@@ -48,7 +49,7 @@ class Watchers(ClusterTest):
     def test_watcher_that_never_reads_does_not_slow_others(self):
         raw = socket.socket()
         raw.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-        raw.connect(("127.0.0.1", self.cluster.port))
+        raw.connect(("127.0.0.1", self.cluster.port + self.cluster.entry - 1))
         stalled = self.cluster.tls().wrap_socket(raw, server_hostname="127.0.0.1")
         stalled.send(f"GET {CONFIG_MAPS}?watch=1 HTTP/1.1\r\nHost: x\r\n\r\n".encode())
         self.addCleanup(stalled.close)
@@ -77,11 +78,12 @@ class Watchers(ClusterTest):
         for k in range(60):
             status, _ = self.cluster.call_with_retry("POST", CONFIG_MAPS, config_map(f"past-{k}", a="x" * 300_000))
             self.assertEqual(status, 201)
-        self.cluster.kill("m1")
+        self.cluster.kill(f"m{self.cluster.entry}")
         self.cluster.up()  # now only the log has the old events
+        wait_until_stored(self.cluster)
         expected = expected_events(self.cluster, "cm", since=start + 1)
         seen = []
-        for event in watch_events(self.cluster, CONFIG_MAPS, start):
+        for event in watch_events(self.cluster, CONFIG_MAPS, start, self.cluster.entry):
             meta = event["object"]["metadata"]
             seen.append((int(meta["resourceVersion"]), event["type"], meta["name"]))
             time.sleep(0.02)
@@ -91,6 +93,7 @@ class Watchers(ClusterTest):
         self.assertGreaterEqual(len(expected), 60)
 
     def resident_kib(self):
-        """The memory of the first master."""
-        with open(f"/proc/{self.cluster.pids()['m1']}/status") as f:
+        """The memory of the master that the stalled watcher talks to."""
+        pid = self.cluster.pids()[f"m{self.cluster.entry}"]
+        with open(f"/proc/{pid}/status") as f:
             return next(int(line.split()[1]) for line in f if line.startswith("VmRSS"))

@@ -4,7 +4,7 @@ import socket
 import time
 
 from advice import advised, until_well
-from cluster import ClusterTest, config_map, kubectl_current, replica_set, until
+from cluster import ClusterTest, config_map, eventually, kubectl_120, kubectl_current, replica_set
 from webhook_server import WebhookServer, configuration, patch
 
 CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1"
@@ -90,7 +90,7 @@ class Webhooks(ClusterTest):
             refusal = self.post(config_map("causes"), master=master)[1]
             self.assertEqual((refusal["details"], refusal["message"].count("é")), (details, 3000))
             self.assertEqual(self.post(config_map("later"), master=master)[1]["details"], {"retryAfterSeconds": 7})
-        for name, kubectl in ("causes", None), ("plain", None), ("bare", kubectl_current()):
+        for name, kubectl in ("causes", kubectl_120()), ("plain", kubectl_120()), ("bare", kubectl_current()):
             said = self.cluster.kubectl("-n", self.ns, "create", "-f", "-", "--validate=false", kubectl=kubectl,
                                         stdin=json.dumps(config_map(name)), check=False).stderr
             self.assertIn("too large", said)
@@ -121,7 +121,7 @@ class Webhooks(ClusterTest):
         def pods():
             found = self.cluster.get(f"/api/v1/namespaces/{self.ns}/pods")["items"]
             return found if len(found) == 3 and all(p["status"]["phase"] == "Running" for p in found) else None
-        for pod in until(pods):
+        for pod in eventually(pods):
             self.assertEqual([c["name"] for c in pod["spec"]["containers"]], ["main", "sidecar"])
             self.assertEqual(pod["spec"]["containers"][1]["imagePullPolicy"], "Always")  # defaults come again
         seen = server.requests("inject")[0]
@@ -143,14 +143,14 @@ class Webhooks(ClusterTest):
         self.assertEqual(self.post(config_map("never", no="1"), master=2)[0], 400)
         path = f"/api/v1/namespaces/{self.ns}/configmaps/m"
         self.assertEqual(self.cluster.call("PUT", path, config_map("m", no="1"), master=3)[0], 400)
-        until(lambda: "update configmaps" in self.past("why", "cm/m"))
+        eventually(lambda: "update configmaps" in self.past("why", "cm/m"))
         refusal, creation = self.past("why", "cm/m").splitlines()
         self.assertTrue(refusal.endswith("by kubernetes-admin was refused by webhook no.example.com"), refusal)
         self.assertTrue(creation.endswith("changed on its way by webhook label.example.com"), creation)
         self.assertIn("(changed by webhook label.example.com)", self.past("changes", "cm/m"))
-        until(lambda: "refused by webhook no.example.com" in self.past("why", "cm/never"))
+        eventually(lambda: "refused by webhook no.example.com" in self.past("why", "cm/never"))
         self.post(replica_set("web", 1))
-        until(lambda: "(changed by webhook label.example.com)" in self.past("changes", "pods"))
+        eventually(lambda: "(changed by webhook label.example.com)" in self.past("changes", "pods"))
 
     def test_wrong_answers_count_by_the_failure_policy(self):
         server = WebhookServer(self, bad=lambda request: b"{", huge=lambda request: b"x" * 4_000_000,
@@ -192,7 +192,7 @@ class Webhooks(ClusterTest):
         self.assertEqual(status, 500, answer)
         self.assertIn("?timeout=1s\": context deadline exceeded", answer["message"])
         self.assertEqual(self.post(config_map("other"))[0], 201)
-        self.assertEqual(len(server.requests("slow")), 1)
+        eventually(lambda: len(server.requests("slow")), equals=1)
 
     def test_dry_runs_ask_only_webhooks_without_effects(self):
         server = WebhookServer(self, look=lambda request: {"allowed": True})
@@ -201,7 +201,7 @@ class Webhooks(ClusterTest):
         def asked():  # each master decides on dry runs by what it knows
             self.assertEqual(self.post(config_map("m"), query="?dryRun=All", master=2)[0], 201)
             return server.requests("look")
-        self.assertTrue(until(asked)[0]["dryRun"])
+        self.assertTrue(eventually(asked)[0]["dryRun"])
 
     def test_secrets_are_shown_and_kept_sealed(self):
         server = WebhookServer(self, more=lambda request: patch(
@@ -218,19 +218,17 @@ class DeadWebhook(ClusterTest):
         cluster = self.cluster
         cluster.create(replica_set("web", 2))
         web = "/api/v1/namespaces/default/pods?labelSelector=app=web"
-        until(lambda: len(cluster.get(web)["items"]) == 2)
+        eventually(lambda: len(cluster.get(web)["items"]) == 2)
         server = WebhookServer(self)
         everything = server.webhook("gone", resources=["*/*"], operations=["*"], timeoutSeconds=1)
         server.stop()
         cluster.create(configuration("Validating", "all", everything), namespace=None)
         cluster.create(configuration("Mutating", "all", everything), namespace=None)
-        until(lambda: cluster.call("POST", "/api/v1/namespaces/default/configmaps", config_map("m"))[0] == 500)
-        for name in ("m1", "m2", "m3"):
-            cluster.kill(name)
+        eventually(lambda: cluster.call("POST", "/api/v1/namespaces/default/configmaps", config_map("m"))[0] == 500)
+        cluster.kill(["m1", "m2", "m3"])
         cluster.up()
         cluster.wait_for_nodes(3)
-        pods = until(lambda: [p for p in cluster.get(web)["items"] if p["status"]["phase"] == "Running"])
-        self.assertEqual(len(pods), 2)
+        eventually(lambda: [pod["status"]["phase"] for pod in cluster.get(web)["items"]].count("Running"), equals=2)
         for kind in ("validating", "mutating"):
             status, answer = cluster.call_with_retry("DELETE", f"{CONFIGURATIONS}/{kind}webhookconfigurations/all")
             self.assertEqual(status, 200, answer)
@@ -253,5 +251,5 @@ class DeadWebhook(ClusterTest):
         self.assertIn('no endpoints available for service "hook"', answer["message"])
         made = cluster.kubectl("create", "-f", "-", stdin=json.dumps(replica_set("hook", 2)))
         self.assertIn("was not asked about its own pods", made.stderr)
-        until(lambda: len([pod for pod in cluster.get("/api/v1/namespaces/default/pods?labelSelector=app=hook")["items"]
-                           if pod["status"]["phase"] == "Running"]) == 2)
+        hooks = "/api/v1/namespaces/default/pods?labelSelector=app=hook"
+        eventually(lambda: [pod["status"]["phase"] for pod in cluster.get(hooks)["items"]].count("Running"), equals=2)

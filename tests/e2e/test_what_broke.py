@@ -3,7 +3,7 @@ import concurrent.futures
 import json
 import unittest
 
-from cluster import Cluster, until
+from cluster import Cluster, eventually
 from incidents import BY, INCIDENTS, INNOCENT, NODES, Stage, full_node, stage
 from small_incidents import SMALL_INCIDENTS
 
@@ -128,7 +128,7 @@ class WhatBroke(unittest.TestCase):
             s.create("setup", kind, "dev", rules=[rule])
             s.create("setup", f"{kind}Binding", "dev", subjects=[{"kind": "User", "name": "dev"}],
                      roleRef={"apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": "dev"})
-        out = until(lambda: self.past("what-broke", "deploy/web", "-n", s.ns, "--as", "dev").stdout)
+        out = eventually(lambda: self.past("what-broke", "deploy/web", "-n", s.ns, "--as", "dev").stdout)
         self.assertRegex(out, r"^Likely cause: a change that you may not see\nTrouble: Deployment web: 1 pod without")
         self.assertRegex(out, r"Not shown: \d+ changes that you may not see")
         everything = self.ask("what-broke", "dev")

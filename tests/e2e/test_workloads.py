@@ -3,8 +3,8 @@ import json
 import re
 import unittest
 
-from cluster import Cluster, ClusterTest, KubectlMixin, kubectl_120, kubectl_current, replica_set, until
-from watchers import log_events
+from cluster import Cluster, ClusterTest, KubectlMixin, eventually, kubectl_120, kubectl_current, replica_set
+from watchers import log_events, wait_until_stored
 
 DEPLOYMENT = """
 apiVersion: apps/v1
@@ -75,13 +75,13 @@ class Workloads(KubectlMixin):
         self.kn("set", "image", "deployment/web", "web=busybox:2")
         self.kn("annotate", "deployment/web", "--overwrite", "kubernetes.io/change-cause=second")
         self.rolled_out("deployment/web")
-        until(lambda: self.images() == {"busybox:2"})
+        eventually(lambda: self.images() == {"busybox:2"})
         history = self.kn("rollout", "history", "deployment/web")
         self.assertRegex(history, r"1 +first\n2 +second")
         self.assertIn("busybox:1", self.kn("rollout", "history", "deployment/web", "--revision=1"))
         self.assertIn("rolled back", self.kn("rollout", "undo", "deployment/web"))
         self.rolled_out("deployment/web")
-        until(lambda: self.images() == {"busybox:1"})
+        eventually(lambda: self.images() == {"busybox:1"})
         self.assertEqual(len(self.cluster.get(f"/apis/apps/v1/namespaces/{self.ns}/replicasets")["items"]), 2)
         self.assertRegex(self.kn("rollout", "history", "deployment/web"), r"2 +second\n3 +first")
 
@@ -91,11 +91,11 @@ class Workloads(KubectlMixin):
         self.kn("set", "image", "deployment/web", "busybox=busybox:2")
         self.kn("scale", "deployment/web", "--replicas=3")
         self.wait_for_pods(3)
-        until(lambda: re.search(r"web +3/3 +0 +3 ", self.kn("get", "deployment")))
+        eventually(lambda: re.search(r"web +3/3 +0 +3 ", self.kn("get", "deployment")))
         self.assertEqual(self.images(), {"busybox:1"})
         self.kn("rollout", "resume", "deployment/web")
         self.rolled_out("deployment/web")
-        until(lambda: self.images() == {"busybox:2"})
+        eventually(lambda: self.images() == {"busybox:2"})
         self.kn("rollout", "restart", "deployment/web")
         self.rolled_out("deployment/web")
         text = self.kn("describe", "deployment/web")
@@ -127,7 +127,7 @@ class Workloads(KubectlMixin):
         self.update_and_undo("statefulset/db", "roll out complete")
         self.assertRegex(self.kn("get", "statefulset"), r"db +3/3 ")
         self.kn("scale", "statefulset/db", "--replicas=1")
-        until(lambda: [pod["metadata"]["name"] for pod in self.pods()] == ["db-0"])
+        eventually(lambda: [pod["metadata"]["name"] for pod in self.pods()] == ["db-0"])
         claims = self.cluster.get(f"/api/v1/namespaces/{self.ns}/persistentvolumeclaims")["items"]
         self.assertEqual([claim["metadata"]["name"] for claim in claims], [f"data-db-{i}" for i in range(3)])
         text = self.kn("describe", "statefulset/db")
@@ -144,7 +144,7 @@ class Workloads(KubectlMixin):
         self.addCleanup(lambda: self.k("uncordon", nodes[0]))
         self.kn("delete", "pods", "--all")
         self.wait_for_pods(3)
-        until(lambda: re.search(r"log +3 +3 +3 +3 +3 ", self.kn("get", "daemonset")))
+        eventually(lambda: re.search(r"log +3 +3 +3 +3 +3 ", self.kn("get", "daemonset")))
         text = self.kn("describe", "daemonset/log")
         self.assertRegex(text, r"Desired Number of Nodes Scheduled: 3")
         self.assertRegex(text, r"SuccessfulCreate .*daemonset-controller +Created pod: log-")
@@ -153,6 +153,7 @@ class Workloads(KubectlMixin):
         self.cluster.create(DEPLOYMENT, self.ns)
         self.cluster.create(STATEFUL, self.ns)
         self.wait_for_pods(7)
+        wait_until_stored(self.cluster)
         events = {e["revision"]: e for e in log_events(self.cluster)}
         for pod, owners in ("web-", ["replicasets.apps", "deployments.apps"]), ("db-2", ["statefulsets.apps"]):
             event = next(e for e in events.values() if e["kind"] == "pods" and e["name"].startswith(pod) and
@@ -174,17 +175,17 @@ class Selection(unittest.TestCase):
             cluster.logship("down", "--dir", cluster.dir)
             cluster.logship("up", "--dir", cluster.dir, "--detach", *options)
 
-        def names(kind):
-            return cluster.kubectl("get", kind, "-o", "name").stdout.split()
+        def pods():
+            return cluster.get("/api/v1/namespaces/default/pods")["items"]
         restart()
         cluster.apply(DEPLOYMENT)
         cluster.apply(json.dumps(replica_set("other", 1)))
-        until(lambda: len(names("pods")) == 1)
-        self.assertEqual(names("replicasets"), ["replicaset.apps/other"])
-        self.assertNotIn("PodScheduled", cluster.kubectl("get", "pods", "-o", "yaml").stdout)
+        eventually(lambda: len(pods()) == 1)
+        self.assertEqual(cluster.kubectl("get", "replicasets", "-o", "name").stdout.split(), ["replicaset.apps/other"])
+        self.assertNotIn("PodScheduled", json.dumps(pods()))
         restart("--controllers", "*")
-        until(lambda: len(names("pods")) == 5)
-        until(lambda: "Unschedulable" in cluster.kubectl("get", "pods", "-o", "yaml").stdout)
+        eventually(lambda: len(pods()) == 5)
+        eventually(lambda: "Unschedulable" in json.dumps(pods()))
 
 
 class Kubectl120(Workloads, ClusterTest):

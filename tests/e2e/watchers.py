@@ -4,6 +4,8 @@ import json
 import threading
 import time
 
+from cluster import eventually
+
 
 def watch_events(cluster, path, revision, master=1, timeout=20):
     """Yields the events of one watch request until the connection ends."""
@@ -62,6 +64,17 @@ class Watcher(threading.Thread):
             time.sleep(0.02)
         self.stopping = True
         return [s for s in self.seen if s[0] <= revision]
+
+
+def current_revision(cluster):
+    return int(cluster.get("/api/v1/namespaces?limit=1")["metadata"]["resourceVersion"])
+
+
+def wait_until_stored(cluster):
+    """Waits until the entry has all acknowledged writes in its log. A master answers questions about the past from
+    its own files, which may be a moment behind the quorum."""
+    revision = current_revision(cluster)
+    eventually(lambda: cluster.get("/logship/past/changes?resource=namespaces&limit=1")["to"]["revision"] >= revision)
 
 
 def log_events(cluster, *args):

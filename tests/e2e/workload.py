@@ -1,12 +1,11 @@
 """A reproducible random mixture of API requests, for tests that need a history."""
 import http.client
 import json
-import os
 import random
 import threading
 import time
 
-from cluster import config_map, replica_set
+from cluster import config_map, replica_set, seed
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 REPLICA_SETS = "/apis/apps/v1/namespaces/default/replicasets"
@@ -19,8 +18,7 @@ class Workload:
 
     def __init__(self, cluster, name="workload"):
         self.cluster, self.name = cluster, name
-        self.seed = int(os.environ.get("SEED", random.randrange(1 << 30)))
-        print(f"[seed {self.seed}] ", end="", flush=True)
+        self.seed = seed()
         self.random = random.Random(self.seed)
         self.connection = None
         self.counts = {}

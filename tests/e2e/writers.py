@@ -3,7 +3,9 @@ import http.client
 import threading
 import time
 
-from cluster import config_map, until
+from cluster import config_map, eventually
+
+PAUSE_SECONDS = 0.02  # without it the writers would take all CPU time that they can get
 
 
 class Writers:
@@ -39,6 +41,7 @@ class Writers:
                         self.unknown.append(name)
                     else:
                         self.refused.append((name, status, body))
+                time.sleep(PAUSE_SECONDS)
             except (OSError, http.client.HTTPException):
                 with self.lock:
                     self.unknown.append(name)
@@ -54,7 +57,7 @@ class Writers:
     def wait_for_writes(self, count=60):
         """Waits for this many more acknowledged writes."""
         wanted = len(self.acknowledged) + count
-        until(lambda: len(self.acknowledged) >= wanted)
+        eventually(lambda: len(self.acknowledged) >= wanted)
 
     def longest_gap(self, after=0.0):
         """The longest time without an acknowledged write from `after` on, in seconds."""
@@ -63,7 +66,7 @@ class Writers:
 
     def check(self, test, master):
         """Every acknowledged config map exists at its revision, and revisions are unique."""
-        maps = until(lambda: self.cluster.get("/api/v1/namespaces/default/configmaps", master=master))
+        maps = eventually(lambda: self.cluster.get("/api/v1/namespaces/default/configmaps", master=master))
         items = maps["items"]
         found = {i["metadata"]["name"]: int(i["metadata"]["resourceVersion"]) for i in items}
         lost = [n for n in self.acknowledged if n not in found]

@@ -5,7 +5,7 @@ import shutil
 import signal
 import subprocess
 
-from cluster import LOGSHIP, Cluster, alive, until
+from cluster import LOGSHIP, Cluster, alive, eventually
 from system import die_with_parent
 
 
@@ -39,13 +39,14 @@ class AdoptedProcess:
         return None if alive(self.pid) else 0
 
     def wait(self, seconds=60):
-        until(lambda: not alive(self.pid), seconds, 0.01)
+        eventually(lambda: not alive(self.pid), seconds, 0.01)
         return 0
 
 
 class FaultCluster(Cluster):
     """`logship up` makes the directory and shows the command line of each process. Then the processes are started
     again with the addresses of their own hosts, as children of this one, which can kill, pause and restart them."""
+    election_ms = 1000  # the product's default, because faults are there to cause elections
 
     def __init__(self, network, dir, nodes=3, options=(), disks=None):
         self.network, self.processes = network, {}
@@ -61,17 +62,17 @@ class FaultCluster(Cluster):
             disks(self)
         for name in self.argv:
             self.start(name)
-        until(lambda: self.status().get("leader"))
+        eventually(lambda: self.status().get("leader"))
         self.wait_for_nodes(nodes)
 
     def stop_and_take_command_lines(self):
         """Kills the processes of `logship up` and removes what they wrote. Returns their command lines."""
         pids = super().pids()
-        argv = {name: until(lambda p=pid: command_line(p)) for name, pid in pids.items()}
+        argv = {name: eventually(lambda p=pid: command_line(p)) for name, pid in pids.items()}
         for pid in pids.values():
             os.kill(pid, signal.SIGKILL)
         for name, pid in pids.items():
-            until(lambda p=pid: not command_line(p))
+            eventually(lambda p=pid: not command_line(p))
             shutil.rmtree(self.dir / name, ignore_errors=True)
             (self.dir / "logs" / f"{name}.log").unlink()
         return argv
@@ -104,7 +105,7 @@ class FaultCluster(Cluster):
         self.argv.pop(name)
         (new, pid), = [(n, p) for n, p in super().pids().items() if n not in self.processes]
         self.slots[self.slot(name) - 1] = new
-        self.processes[new], self.argv[new] = AdoptedProcess(pid), until(lambda: command_line(pid))
+        self.processes[new], self.argv[new] = AdoptedProcess(pid), eventually(lambda: command_line(pid))
         return new
 
     def slot(self, name):
@@ -151,4 +152,4 @@ class FaultCluster(Cluster):
         def caught_up():
             status = self.get("/logship/status", master=master)
             return status.get("leader") and status["revision"] >= revision
-        until(caught_up, seconds, 0.02)
+        eventually(caught_up, seconds, 0.02)

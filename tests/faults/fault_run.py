@@ -6,7 +6,7 @@ import signal
 import time
 
 import checker
-from cluster import until
+from cluster import eventually
 from fault_cluster import FaultCluster
 from load import PATHS, REPLICA_SET, Load
 from network import Loopback, Network
@@ -92,7 +92,7 @@ class FaultRun:
         """Waits until these masters (all, without names) have every change that any master has now, and
         measures how long that takes."""
         began = time.monotonic()
-        newest = until(lambda: max(self.revision_of(m) for m in self.cluster.names()), seconds, 0.02)
+        newest = eventually(lambda: max(self.revision_of(m) for m in self.cluster.names()), seconds, 0.02)
         for name in names or self.cluster.names():
             self.cluster.wait_for_revision(self.cluster.slot(name), newest, seconds)
         self.rejoin_seconds = time.monotonic() - began
@@ -106,7 +106,7 @@ class FaultRun:
     def wait_for_writes(self, count=20, seconds=60):
         """Waits for this many more acknowledged writes."""
         now = time.monotonic()
-        until(lambda: len(self.load.acknowledged(now)) >= count, seconds)
+        eventually(lambda: len(self.load.acknowledged(now)) >= count, seconds)
 
     def note(self, text):
         self.notes.append(text)
@@ -114,7 +114,7 @@ class FaultRun:
     # The run.
 
     def execute(self, function):
-        until(lambda: len(self.converged_pods()) == 4)
+        eventually(lambda: len(self.converged_pods()) == 4)
         self.load.start()
         self.wait_for_writes(60)
         function(self)
@@ -133,13 +133,13 @@ class FaultRun:
 
     def wait_until_idle(self):
         """Waits until all masters stay at one revision with one digest. Returns both."""
-        until(self.converged_pods)
+        eventually(self.converged_pods)
 
         def unchanged():
             before = self.cluster.wait_for_agreement()
             time.sleep(0.4)
             return before if self.cluster.wait_for_agreement() == before else None
-        return until(unchanged)
+        return eventually(unchanged)
 
     def check(self):
         """The figures of the run, with what was violated."""

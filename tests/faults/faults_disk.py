@@ -3,7 +3,7 @@ import os
 import pathlib
 import shutil
 
-from cluster import config_map, until
+from cluster import config_map, eventually
 from load import PATHS
 from registry import fault
 from system import shell
@@ -66,8 +66,8 @@ def fill_and_free(run, *names):
     run.begin_fault()
     for name in names:
         fill(run, name)
-    until(lambda: create(run, f"probe-{run.random.random()}".replace(".", "-")) ==
-          (507, "InsufficientStorage"))
+    eventually(lambda: create(run, f"probe-{run.random.random()}".replace(".", "-")) ==
+               (507, "InsufficientStorage"))
     status, _ = run.cluster.call_with_retry("DELETE", f"{CONFIG_MAPS}/before")
     assert status in (200, 404), status
     run.wait(1.0)
@@ -83,7 +83,7 @@ def disk_full_leader(run):
     run.note(run.cluster.filesystem)
     run.begin_fault()
     fill(run, victim)
-    until(lambda: run.leader() != victim)
+    eventually(lambda: run.leader() != victim)
     run.wait_for_writes(30)
     free(run, victim)
     run.wait_for_rejoin(victim)
@@ -126,7 +126,7 @@ def damage_and_expect_refusal(run, victim, damage, *expected):
     shutil.copytree(run.dir / victim, backup)
     expected = damage(run.dir / victim) or expected
     run.start(victim)
-    until(lambda: run.cluster.has_exited(victim))
+    eventually(lambda: run.cluster.has_exited(victim))
     last = run.cluster.process_log(victim).strip().splitlines()[-1]
     assert all(text in last for text in expected), f"{expected} not in: {last}"
     run.note(last.partition(" ")[2][:160])
@@ -168,7 +168,7 @@ def flip_slots(run):
 @fault("flip-keyframes", "a bit flips in every keyframe of a stopped master: it recovers from its log")
 def flip_keyframes(run):
     victim = run.random.choice(run.cluster.names())
-    until(lambda: list((run.dir / victim / "keyframes").glob("*.mdb")))
+    eventually(lambda: list((run.dir / victim / "keyframes").glob("*.mdb")))
     run.begin_fault()
     run.kill(victim)
     files = sorted((run.dir / victim / "keyframes").glob("*.mdb"))

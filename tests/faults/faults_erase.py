@@ -1,6 +1,6 @@
 """Old values are erased while clients write and masters fail. They must be gone from all files in the end, and nothing
 else may be."""
-from cluster import config_map, until
+from cluster import config_map, eventually
 from registry import fault
 
 PATH = "/api/v1/namespaces/default/configmaps"
@@ -30,7 +30,7 @@ def erase(run):
             "POST", "/logship/past/erase?resource=configmaps&namespace=default&name=erased")
         assert status in (200, 409), answer
         return status == 200 or "old values" in answer["message"]
-    until(recorded)
+    eventually(recorded)
 
 
 @fault("kill-erasing", "masters are killed while they erase old values from their files")
@@ -44,7 +44,7 @@ def kill_erasing(run):
         run.kill(name)
         run.start(name)
     run.wait_for_rejoin()
-    until(lambda: not holders(run, values))
+    eventually(lambda: not holders(run, values))
 
 
 @fault("away-erasing", "old values are erased while a master is down")
@@ -58,4 +58,4 @@ def away_erasing(run):
     assert any(away in path.parts for path in holders(run, values)), "the files of the killed master have changed"
     run.start(away)
     run.wait_for_rejoin(away)
-    until(lambda: not holders(run, values))
+    eventually(lambda: not holders(run, values))

@@ -1,5 +1,5 @@
 """Links that are broken in one or both directions, and links that are slow and lossy."""
-from cluster import until
+from cluster import eventually
 from fault_run import WATCHED, confirms_reads
 from network import CLIENTS
 from registry import fault
@@ -95,10 +95,10 @@ def node_old_master(run):
     rest = {p["metadata"]["uid"] for p in before} - uids_on(before, node)
     run.evictions_expected = True
     leader = isolate_leader_with_node(run, node)
-    until(lambda: not uids_on(running_pods(run), node) and len(running_pods(run)) == len(before))
+    eventually(lambda: not uids_on(running_pods(run), node) and len(running_pods(run)) == len(before))
     run.network.heal()
     run.wait_for_rejoin(leader)
-    after = until(run.converged_pods)
+    after = eventually(run.converged_pods)
     assert rest <= {p["metadata"]["uid"] for p in after}, "pods of healthy nodes were replaced too"
 
 
@@ -110,7 +110,7 @@ def node_old_master_briefly(run):
     run.wait(3.0)
     run.network.heal()
     run.wait_for_rejoin(leader)
-    uids = [{p["metadata"]["uid"] for p in pods} for pods in (before, until(run.converged_pods))]
+    uids = [{p["metadata"]["uid"] for p in pods} for pods in (before, eventually(run.converged_pods))]
     assert uids[0] == uids[1], "a pod was replaced, although its node was away for less than its grace period"
 
 

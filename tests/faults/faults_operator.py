@@ -1,7 +1,7 @@
 """What operators do: stop masters, restart them one after the other, replace them; stop and restart node agents."""
 import shutil
 
-from cluster import until
+from cluster import eventually
 from registry import fault
 
 NO_SCALING = {"scalers": 0}  # so that a replaced pod can only be due to the fault
@@ -28,7 +28,7 @@ def rolling_restart(run):
 
 
 def pod_uids(run):
-    return {p["metadata"]["uid"] for p in until(run.converged_pods)}
+    return {p["metadata"]["uid"] for p in eventually(run.converged_pods)}
 
 
 @fault("stop-nodes", "SIGTERM of all node agents while their pods run, then a restart", load=NO_SCALING)

@@ -9,7 +9,7 @@ import ssl
 import threading
 import time
 
-from cluster import config_map, until
+from cluster import config_map, eventually
 from registry import fault
 from load import PATHS
 from watchers import WATCH_TYPE, log_events
@@ -124,7 +124,7 @@ def connections(pid, port):
 def create(cluster, path, name, text):
     status, made = cluster.call_with_retry("POST", path, config_map(name, text=text), timeout=10)
     if status == 409:  # an earlier attempt was carried out, but its answer was lost
-        made = until(lambda: cluster.get(f"{path}/{name}"))
+        made = eventually(lambda: cluster.get(f"{path}/{name}"))
     return int(made["metadata"]["resourceVersion"])
 
 
@@ -175,7 +175,7 @@ def many_watchers(run):
     grown = max(resident_mib(cluster.pids()[name]) - before[name] for name in cluster.names())
     run.note(f"masters grew by at most {grown:.0f} MiB")
     assert grown < GROWTH_MAX_MIB, "memory for slow watchers is not bounded"
-    until(lambda: not its_sockets & connections(cluster.pids()["m1"], stalled.port))
+    eventually(lambda: not its_sockets & connections(cluster.pids()["m1"], stalled.port))
     run.note(f"the one that never reads was disconnected after {time.monotonic() - run.fault_began:.0f} s")
     for w in (*watchers, stalled):
         w.socket.close()
