@@ -1,0 +1,192 @@
+# Every accepted difference between Logship and Kubernetes. README.md explains the keys.
+# After a change, `tests/differential/run docs` renews the tables in docs/api.md.
+
+- what: group versions and kinds that were removed since 1.20
+  group: kept from 1.20
+  kubernetes: gone
+  logship: served; what was deprecated later, such as Endpoints, gets no `Warning`
+
+- what: discovery in its older form
+  group: kept from 1.20
+  kubernetes: prefers `autoscaling/v2` and the `v1` of `batch`, `discovery.k8s.io` and `policy`; has singular names
+  logship: as in 1.20; newer clients ask for the aggregated form
+
+- what: DELETE of a Service
+  group: kept from 1.20
+  kubernetes: answers with the Service
+  logship: answers with a Status
+  seen:
+    - {scenario: services, step: delete Service outside, path: body.kind, recorded: Service, actual: Status}
+
+- what: service accounts
+  group: kept from 1.20
+  kubernetes: have no token Secret
+  logship: have one, and a column for it
+
+- what: defaults
+  group: kept from 1.20
+  kubernetes: "`externalTrafficPolicy` also with `externalIPs`; `hostPort` with `hostNetwork` only in pods"
+  logship: missing, which means `Cluster`; also in templates
+
+- what: "`metadata.creationTimestamp` of templates and bookmarks"
+  group: kept from 1.20
+  kubernetes: left out
+  logship: may be `null`
+
+- what: >-
+    server-side apply: selectors of Services and ReplicationControllers, `nodeSelector`, references to other objects
+  group: kept from 1.20
+  kubernetes: each is one value
+  logship: merged field by field, as the owners that are stored have it
+  seen:
+    - {scenario: services, path: "*.fieldsV1.f:spec.f:selector*", recorded: <absent>}
+    - {scenario: roles, path: "*.fieldsV1.f:roleRef.*", recorded: <absent>}
+    - {scenario: pod-defaults, path: "*.f:valueFrom.f:fieldRef*", recorded: <absent>}
+    - {scenario: garbage-collection, path: "*.f:ownerReferences[*]*", recorded: <absent>, actual: {}}
+
+- what: a wrong `kind` in a custom object's body
+  group: kept from 1.20
+  kubernetes: "422"
+  logship: "400"
+
+- what: >-
+    what 1.20 accepted and 1.36 refuses, such as an incomplete claim template of a StatefulSet, or a value in a
+    selector's expression that no label can have
+  group: kept from 1.20
+  kubernetes: refused
+  logship: accepted
+
+- what: errors in a definition's schema
+  group: kept from 1.20
+  kubernetes: name `spec.validation` if all versions have the same schema, and show a whole rule
+  logship: name the version, and show the expression
+
+- what: beta versions that are off by default, fields of alpha features, CBOR
+  group: deliberate
+  logship: unknown
+  reason: as in a cluster without them; StorageVersionMigration is one
+
+- what: "`pods/resize`"
+  group: deliberate
+  logship: can be read; writes are refused, as by a node that cannot resize
+  reason: clients then replace the pod
+
+- what: a deleted namespace
+  group: deliberate
+  logship: >-
+    is emptied at once; [pods go first](scheduling.md#controllers), but one that only waits for a finalizer holds the
+    rest back for a minute
+  reason: its owner may wait for the deletion of another object
+
+- what: an object that breaks a newer rule
+  group: deliberate
+  logship: its metadata can be changed even if the rule is at the root, or cannot be evaluated
+  reason: earlier releases stored such objects, which must be able to lose their finalizers
+
+- what: the Lease of a node in `kube-node-lease`
+  group: deliberate
+  logship: a read shows the last heartbeat; a watch does not
+  reason: heartbeats are not in the log
+
+- what: a missing service account or priority class
+  group: deliberate
+  logship: is reported after validation
+  reason: only the leader knows; the request is refused either way
+
+- what: errors that show a Go structure, a diff of two, or a Go parser's complaint
+  group: deliberate
+  logship: show the JSON that was sent, or name the field
+  reason: that is what the user wrote
+
+- what: an object with several mistakes in one place
+  group: deliberate
+  logship: may get more or fewer causes; a node's taints are at `spec.taints`, not `metadata.taints`
+  reason: each part is checked by itself
+  seen:  # Kubernetes lists the same cause twice.
+    - scenario: garbage-collection
+      step: add a finalizer during the deletion
+      path: body.details.causes[1]
+      actual: <absent>
+
+- what: "`Warning`s of advice, such as on a repeated variable or `memory: 100m`"
+  group: deliberate
+  logship: none
+  reason: a `Warning` here says that something has no effect, or is deprecated
+
+- what: "admission policies: expressions whose type is only known when they run"
+  group: deliberate
+  logship: are accepted
+  reason: a wrong type is then a failure under `failurePolicy`
+
+- what: ResourceSlices and ResourceClaims
+  group: deliberate
+  logship: the amounts in `requestPolicy` are not compared
+  reason: "[no device is allocated](unsupported.md#kinds-on-which-nothing-acts)"
+
+- what: protobuf
+  group: deliberate
+  logship: only for clients that accept nothing else; their lists need `limit` beyond 16 MiB of JSON
+  reason: it is made from JSON, which costs the master less and which the Go client accepts, too
+
+- what: a watch of tables with `sendInitialEvents`
+  group: deliberate
+  logship: its bookmarks have no row that marks the end of the initial events
+  reason: informers watch objects or their metadata
+
+- what: OpenAPI
+  group: deliberate
+  logship: has no paths of discovery, `exec`, `attach`, `portforward` and `proxy`; descriptions are our own
+  reason: clients have these built in
+
+- what: descriptions of table columns
+  group: deliberate
+  logship: are our own
+  reason: they are help texts, which `kubectl get` does not print
+  seen:
+    - {scenario: "*", path: "body.columnDefinitions[*].description"}
+
+- what: "`/statusz`, `/flagz`, `/metrics/slis`, `/logs`"
+  group: deliberate
+  logship: not served
+  reason: "they show the insides of kube-apiserver: see [`logship status`](operations.md)"
+
+- what: WebSockets with `v5.channel.k8s.io` or `SPDY/3.1+portforward.k8s.io`
+  group: deliberate
+  logship: refused
+  reason: >-
+    the connection goes on to the container runtime, and containerd 1.6 knows neither; `kubectl` then takes SPDY by
+    itself
+
+- what: requests through the proxies to pods and services
+  group: deliberate
+  logship: bodies up to 3 MiB; links in compressed HTML pages stay as they are
+  reason: memory for requests is bounded
+
+- what: the proxy to nodes
+  group: deliberate
+  logship: shows the node's own pages, not other ports, and cannot run commands
+  reason: the right to it would be one to every pod of the node
+
+- what: server-side apply that removes the last owned field of an object within the document
+  group: deliberate
+  logship: keeps that inner object if it has fields without an owner
+  reason: controllers write such fields
+
+- what: "`status.terminatingReplicas` of Deployments and ReplicaSets"
+  group: newer than the recordings
+  reason: the feature DeploymentReplicaSetTerminatingReplicas is on by default since 1.35
+  seen:
+    - {scenario: "*", path: "*.status.terminatingReplicas", recorded: <absent>, actual: 0}
+
+- what: the message when an object or a list breaks a validation rule
+  group: newer than the recordings
+  reason: since 1.35 it no longer shows the name of the type in place of the value
+  seen:
+    - scenario: custom-resources
+      step: break the rule
+      path: body.details.causes[field=spec].message
+      actual: "Invalid value: at most five replicas"
+    - scenario: custom-resources
+      step: break the rule
+      path: body.message
+      actual: 'Widget.differential.example.com "small" is invalid: spec: Invalid value: at most five replicas'

@@ -1,0 +1,63 @@
+"""Logship answers as real Kubernetes did: one test for each scenario in tests/differential."""
+import functools
+import sys
+import unittest
+
+from cluster import HERE, Cluster
+
+sys.path.append(str(HERE.parent / "differential"))
+import accepted  # noqa: E402
+import api_client  # noqa: E402
+import compare  # noqa: E402
+import player  # noqa: E402
+import recordings  # noqa: E402
+import scenarios  # noqa: E402
+
+NAMES = scenarios.names()
+
+
+class Differential(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.accepted = accepted.load()
+        cls.cluster = Cluster("--nodes", "0")
+        cls.addClassCleanup(cls.cluster.close)
+
+    @classmethod
+    def server(cls, master):
+        return api_client.read_kubeconfig(cls.cluster.kubeconfig, master)
+
+    @classmethod
+    @functools.cache
+    def play(cls, name):
+        """Plays a scenario once; every second one goes through a follower. Returns its differences and problems, and
+        a line that says which master answered."""
+        scenario = scenarios.load(name)
+        recorded = recordings.load(scenario)
+        leader, number = cls.cluster.leader(), NAMES.index(name)
+        followers = [master for master in ("m1", "m2", "m3") if master != leader]
+        master = followers[number // 2 % 2] if number % 2 else leader
+        outcome = player.play(cls.server(master), scenario)
+        return compare.answers(name, recorded, outcome.answers), outcome.problems, f"{master}; the leader was {leader}"
+
+    def check(self, name):
+        differences, problems, master = self.play(name)
+        lines = compare.report(self.accepted.unexplained(differences)) + problems
+        if lines:
+            self.fail("\n".join([f"through {master}", *lines]))
+
+    def test_the_accepted_differences_are_all_still_seen(self):
+        differences = [difference for name in NAMES for difference in self.play(name)[0]]
+        stale = self.accepted.stale(differences, not_played=[name for name in NAMES if self.play(name)[1]])
+        if stale:
+            self.fail("\n".join(stale))
+
+    def test_the_namespaces_of_the_scenarios_are_deleted(self):
+        server = self.server("m1")
+        for name in NAMES:
+            self.play(name)
+            player.wait_for_cleanup(server, scenarios.load(name))
+
+
+for each in NAMES:
+    setattr(Differential, "test_" + each.replace("-", "_"), lambda self, name=each: self.check(name))
