@@ -11,8 +11,9 @@ endif()
 
 option(BUILD_TESTING "Build tests, fuzzers, the simulation and benchmarks" ON)
 option(LOGSHIP_SANITIZE "Build with AddressSanitizer and UBSan" OFF)
+option(LOGSHIP_SANITIZE_THREADS "Build with ThreadSanitizer" OFF)
 option(LOGSHIP_FUZZ "Build the libFuzzer harnesses (needs clang)" OFF)
-option(LOGSHIP_GROUP_SOURCES "Compile many sources as one: faster from scratch, slower after a change" OFF)
+option(LOGSHIP_GROUP_SOURCES "Compile the sources of a folder as one, which halves the time; scripts/build sets it" OFF)
 option(LOGSHIP_COVERAGE "Count which lines and branches run (gcc; tests/sim/coverage)" OFF)
 
 # Contracts (assert) stay on in every build: a broken invariant in the log, the store or an actor
@@ -24,6 +25,10 @@ add_compile_options($<$<COMPILE_LANGUAGE:C>:-Wall> $<$<COMPILE_LANGUAGE:C>:-Wext
 if(LOGSHIP_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=undefined)
   add_link_options(-fsanitize=address,undefined)
+endif()
+if(LOGSHIP_SANITIZE_THREADS)
+  add_compile_options(-fsanitize=thread)
+  add_link_options(-fsanitize=thread)
 endif()
 if(LOGSHIP_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
@@ -62,10 +67,11 @@ if(LOGSHIP_GROUP_SOURCES)
        ${CMAKE_SOURCE_DIR}/src/node/api/node_api.c) # tests have functions in place of its own
   execute_process(COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/group_sources.py ${grouped}
                   OUTPUT_VARIABLE lines OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  file(WRITE ${CMAKE_BINARY_DIR}/groups.txt "${lines}") # scripts/build and tests/layers.py read it
   string(REPLACE "\n" ";" lines "${lines}")
   foreach(line IN LISTS lines)
-    string(REGEX MATCH "^([0-9]+) (.*)$" line "${line}")
-    set_source_files_properties("${CMAKE_MATCH_2}" PROPERTIES UNITY_GROUP group${CMAKE_MATCH_1})
+    string(REGEX MATCH "^([^ ]+) (.*)$" line "${line}")
+    set_source_files_properties("${CMAKE_MATCH_2}" PROPERTIES UNITY_GROUP ${CMAKE_MATCH_1})
   endforeach()
 endif()
 
@@ -90,6 +96,13 @@ add_module(api module_actors module_net PkgConfig::ZLIB)
 add_module(node module_net module_actors PkgConfig::PROTOBUF_C PkgConfig::ZLIB PkgConfig::MNL)
 add_module(master module_api module_node module_actors module_raft module_store module_net)
 add_module(cli module_master module_node)
+
+# With sanitizers, optimizing takes three times as long as compiling. It pays only where tests spend most of their time.
+if(LOGSHIP_SANITIZE OR LOGSHIP_SANITIZE_THREADS)
+  foreach(module base proto store)
+    target_compile_options(module_${module} PRIVATE -O1)
+  endforeach()
+endif()
 
 # Version and commit, for `logship --version` and GET /version. Written when the build is configured, for tools that only
 # read the code, and again at each build.
@@ -143,7 +156,7 @@ target_sources(module_api PRIVATE ${CMAKE_BINARY_DIR}/gen/page_files.c)
 
 add_executable(logship src/cli/main.c)
 # Not in its module, or it would take the place of free() in every test too.
-if(NOT LOGSHIP_SANITIZE AND NOT CMAKE_C_FLAGS MATCHES "-fsanitize")
+if(NOT LOGSHIP_SANITIZE AND NOT LOGSHIP_SANITIZE_THREADS AND NOT CMAKE_C_FLAGS MATCHES "-fsanitize")
   target_sources(logship PRIVATE src/base/wiping_free.c)
 endif()
 target_link_libraries(logship PRIVATE module_cli)
@@ -152,7 +165,6 @@ add_dependencies(logship version_header)
 add_subdirectory(packaging)
 
 if(BUILD_TESTING)
-  enable_testing()
   add_subdirectory(tests)
   add_subdirectory(bench)
 endif()

@@ -260,11 +260,23 @@ def includes() -> list[Use]:
     return uses
 
 
-def calls(build: pathlib.Path) -> list[Use]:
-    """Each function or variable that an object file takes from another. Exits if proto does I/O."""
+def object_files(build: pathlib.Path) -> dict[str, str]:
+    """The source of each object file, from src/ on. For sources that were compiled as one, it is their folder."""
     paths = map(str, build.glob("CMakeFiles/*.dir/src/**/*.o"))
     objects = {path: path.split(".dir/src/", 1)[1][: -len(".o")] for path in paths}
     objects = {path: user for path, user in objects.items() if (SRC / user).exists()}  # others were removed since
+    groups = build / "groups.txt"
+    for line in groups.read_text().splitlines() if groups.exists() else []:
+        group, source = line.split(" ", 1)
+        folder = pathlib.Path(source).resolve().relative_to(SRC).parent
+        for path in build.glob(f"CMakeFiles/module_{folder.parts[0]}.dir/Unity/unity_{group}_*.o"):
+            objects[str(path)] = f"{folder}/*.c"
+    return objects
+
+
+def calls(build: pathlib.Path) -> list[Use]:
+    """Each function or variable that an object file takes from another. Exits if proto does I/O."""
+    objects = object_files(build)
     if not objects:
         sys.exit(f"{build} holds no object files")
     listing = subprocess.run(["nm", "-A", "-g", *objects], capture_output=True, text=True, check=True).stdout

@@ -1,5 +1,5 @@
-/* The tests of a module in one program: build/sanitized/tests/base_tests TOPIC. See LOGSHIP_JOINED_TESTS in
- * tests/CMakeLists.txt, which makes the table. */
+/* The tests of a module in one program: build/sanitized/tests/base_tests TOPIC.
+ * tests/CMakeLists.txt generates the table. */
 #ifndef LOGSHIP_TESTS_RUN_JOINED_H
 #define LOGSHIP_TESTS_RUN_JOINED_H
 

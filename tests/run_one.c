@@ -1,21 +1,14 @@
-/* Runs one unit test of a test program by its name: build/asan/tests/base_map test_name. Names may hold * and ?.
- * Linked into every test program, in front of cmocka's own runner. */
+/* Runs only the test cases that the variable TEST_CASE names, in which * and ? match as in a shell.
+ * This file is linked into every test program, in front of cmocka's own runner. */
 #include <fnmatch.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
-
-static const char *wanted;
-
-/* glibc hands main's arguments to constructors, so the programs' own main functions need not pass them on. */
-__attribute__((constructor)) static void run_one_read_name(int argc, char **argv)
-{
-    if (argc == 2) wanted = argv[1];
-}
 
 int __real__cmocka_run_group_tests(const char *group, const struct CMUnitTest *tests, size_t count,
                                    CMFixtureFunction setup, CMFixtureFunction teardown);
@@ -25,6 +18,7 @@ int __wrap__cmocka_run_group_tests(const char *group, const struct CMUnitTest *t
 int __wrap__cmocka_run_group_tests(const char *group, const struct CMUnitTest *tests, size_t count,
                                    CMFixtureFunction setup, CMFixtureFunction teardown)
 {
+    const char *wanted = getenv("TEST_CASE");
     size_t found = 0;
     for (size_t i = 0; wanted && i < count; i++) found += fnmatch(wanted, tests[i].name, 0) == 0;
     if (wanted && !found) {

@@ -1,9 +1,10 @@
 """Groups C sources whose names do not clash, so that each group compiles as one: group_sources.py FILE...
 
-Half of the time of a small file goes into starting the compiler and reading headers. Prints "GROUP FILE" lines;
-each module numbers its own groups.
+Half of the time of a small file goes into starting the compiler and reading headers. Prints "GROUP FILE" lines.
+A group holds files of one folder, so that a change regroups no other folder, and so that tests/layers.py can tell from
+the object files which folder calls which.
 Files are kept apart if two of them, or of the headers that they include, define the same name, or if one has a macro
-that another uses as a word. A file that defines a name of any header, also of the system's, is a group of its own."""
+that another uses as a word. A file that defines the name of a system function is a group of its own."""
 import collections
 import functools
 import pathlib
@@ -69,9 +70,16 @@ def split(text: str) -> tuple[str, set[str]]:
 class Headers:
     def __init__(self) -> None:
         self.all = {str(path.relative_to(TOP)): Source(path) for path in TOP.rglob("*.h")}
-        self.names = set().union(*(header.names | header.functions for header in self.all.values()))
         count = collections.Counter(name for header in self.all.values() for name in header.names)
         self.ambiguous = {name for name, headers in count.items() if headers > 1}
+
+    @functools.cache
+    def declared(self, header: str) -> frozenset[str]:
+        """The names that this header and those that it includes declare."""
+        if header not in self.all:
+            return frozenset()
+        own = self.all[header]
+        return frozenset(own.names | own.functions).union(*(self.declared(other) for other in own.includes))
 
     @functools.cache
     def clashing(self, header: str) -> frozenset[tuple[str, str]]:
@@ -98,15 +106,18 @@ class Group:
         self.macros: set[str] = set()
         self.words: set[str] = set()
         self.included: dict[str, str] = {}
+        self.declared: set[str] = set()
         self.closed = False
 
-    def takes(self, s: Source, included: dict[str, str]) -> bool:
+    def takes(self, s: Source, included: dict[str, str], declared: set[str]) -> bool:
         return (len(self.files) < GROUP_MAX and not self.closed and not self.names & s.names
+                and not self.names & declared and not self.declared & s.names
                 and not self.macros & s.words and not self.words & s.macros
                 and all(self.included.get(name, header) == header for name, header in included.items()))
 
-    def add(self, path: pathlib.Path, s: Source, included: dict[str, str]) -> None:
+    def add(self, path: pathlib.Path, s: Source, included: dict[str, str], declared: set[str]) -> None:
         self.files.append(path)
+        self.declared |= declared
         self.names |= s.names
         self.macros |= s.macros
         self.words |= s.words
@@ -114,25 +125,26 @@ class Group:
 
 
 def main() -> None:
-    modules: dict[str, list[Group]] = collections.defaultdict(list)
+    folders: dict[pathlib.Path, list[Group]] = collections.defaultdict(list)
     headers = Headers()
     sources = {path: Source(path) for path in map(pathlib.Path, sys.argv[1:])}
-    taken = headers.names | system_functions([*sources.values(), *headers.all.values()])
+    taken = system_functions([*sources.values(), *headers.all.values()])
     for path, source in sources.items():
         # Sorted: a set has another order each time, and other groups would be compiled again.
         included = dict(sorted({pair for header in source.includes for pair in headers.clashing(header)}))
+        declared = set().union(*(headers.declared(header) for header in source.includes))
         alone = bool(source.names & taken)
-        groups = modules[path.resolve().relative_to(TOP).parts[0]]
-        group = None if alone else next((g for g in groups if g.takes(source, included)), None)
+        groups = folders[path.resolve().relative_to(TOP).parent]
+        group = None if alone else next((g for g in groups if g.takes(source, included, declared)), None)
         if group is None:
             group = Group()
             groups.append(group)
-        group.add(path, source, included)
+        group.add(path, source, included, declared)
         group.closed = alone
-    for groups in modules.values():
+    for folder, groups in folders.items():
         for number, group in enumerate(groups):
             for path in group.files:
-                print(number, path)
+                print("-".join([*folder.parts, str(number)]), path)
 
 
 if __name__ == "__main__":

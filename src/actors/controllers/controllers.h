@@ -51,7 +51,7 @@
  * How it is tested
  *   Each controller has a test in tests/actors/controllers, which runs all controllers in virtual
  *   time (tests/actors/fixture.h): it creates objects, lets time pass and checks the result;
- *   fixture_close replays the log and compares. The build finds new tests; `ctest -R actors/replicaset`
+ *   fixture_close replays the log and compares. The build finds new tests; `scripts/test actors/replicaset`
  *   runs one. The simulation (tests/sim) runs the controllers under faults.
  *
  * Core thread only. */

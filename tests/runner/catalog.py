@@ -1,0 +1,145 @@
+"""Lists every test: from the files in the tree, with what tests/traits.tsv and tests/times.tsv say about each."""
+import dataclasses
+import functools
+import pathlib
+import subprocess
+import sys
+from collections.abc import Iterator
+
+from job import TOP, Job, Kind, read_table
+from steps import RELEASE_FOLDER_IDLE
+
+MODULES = "base", "proto", "store", "raft", "net", "actors", "api", "node", "master", "cli"
+BUILD_FOLDERS = {"release": "build", "sanitized": "build/sanitized", "threads": "build/threads"}
+PYTHON_TESTS = sys.executable, "tests/runner/python_tests.py"
+FIXED_SEED = "1"
+NEEDS = {  # by the trait that asks for them
+    "needs-package": ("release:manual", RELEASE_FOLDER_IDLE),
+    "needs-earlier": ("earlier:logship",),
+    "needs-sanitized": ("sanitized:logship",),
+    "needs-csi-driver": ("release:csi-test-driver",),
+    "needs-npm": ("setup/ui", "setup/node-client"),
+    "needs-extras": ("setup/e2e",),
+}
+
+
+@functools.cache
+def all_traits() -> dict[str, frozenset[str]]:
+    return {name: frozenset(words.split()) for name, words in read_table("tests/traits.tsv")}
+
+
+def traits(name: str) -> frozenset[str]:
+    return all_traits().get(name, frozenset())
+
+
+def needs_of(name: str) -> tuple[str, ...]:
+    return tuple(need for trait in sorted(traits(name)) for need in NEEDS.get(trait, ()))
+
+
+def topic_of(path: pathlib.Path) -> str:
+    return path.stem.partition("_")[2]
+
+
+def style_jobs() -> Iterator[Job]:
+    packages, ui = ("setup/packages",), ("setup/ui",)
+    yield Job("style/c-format", ("scripts/lint-c",), needs=packages, quick=True)
+    yield Job("style/python", ("scripts/lint-python",), needs=packages, quick=True)
+    yield Job("style/source", (sys.executable, "tests/tidy.py"), quick=True)
+    yield Job("style/layers", (sys.executable, "tests/layers.py", "build"), needs=("release:logship",), quick=True)
+    yield Job("style/ui", ("npm", "--prefix", "ui", "run", "--silent", "check"), needs=ui, quick=True)
+
+
+def c_unit_jobs(build: str) -> Iterator[Job]:
+    """The unit tests in one of the builds. Those of the release build are named unit/MODULE/TOPIC, and belong to the
+    quick suite. The full suite runs the same tests under the sanitizers instead."""
+    quick = build == "release"
+    group, folder = "unit" if build == "release" else build, BUILD_FOLDERS[build]
+    for module in MODULES:
+        for topic in sorted(map(topic_of, (TOP / "tests" / module).rglob("test_*.c"))):
+            has = traits(f"unit/{module}/{topic}")
+            if "root" in has and quick:  # these are slow, so they run once, with sanitizers
+                continue
+            target, arguments = (f"{module}_{topic}", ()) if "own-program" in has else (f"{module}_tests", (topic,))
+            yield Job(f"{group}/{module}/{topic}", (f"{TOP}/{folder}/tests/{target}", *arguments),
+                      Kind.REAL_TIME if has & {"root", "real-time"} else Kind.COMPUTE,
+                      (f"{build}:{target}", *needs_of(f"unit/{module}/{topic}")), quick=quick, full=not quick)
+    yield Job(f"{group}/proto/cel_table", (f"{folder}/tests/cel_table", "tests/proto/cel/cases.tsv"),
+              needs=(f"{build}:cel_table",), quick=quick, full=not quick)
+
+
+def other_unit_jobs() -> Iterator[Job]:
+    yield Job("unit/ui", ("npm", "--prefix", "ui", "test", "--silent"), needs=("setup/ui",), quick=True)
+    for folder in "differential", "faults", "runner":
+        for file in sorted((TOP / "tests" / folder).glob("test_*.py")):
+            yield Job(f"unit/{folder}/{topic_of(file)}", (*PYTHON_TESTS, f"tests/{folder}", file.stem),
+                      needs=("setup/packages",), quick=True)
+
+
+def seed_job(profile: str, seed: int, build: str = "release") -> Job:
+    command = f"{BUILD_FOLDERS[build]}/logship-sim", "--profile", profile, "--seed", str(seed)
+    return Job(f"{'' if build == 'release' else build + '/'}sim/{profile}/{seed}", command,
+               needs=(f"{build}:logship-sim",), seconds=2, cpu_seconds=2)
+
+
+def sim_profiles() -> list[str]:
+    return [row[0] for row in read_table("tests/sim/seeds.tsv")]
+
+
+def sim_jobs() -> Iterator[Job]:
+    seeds = {(profile, int(seed)): False for seed, profile, _ in read_table("tests/sim/regressions.tsv")}
+    for profile, first, last in read_table("tests/sim/seeds.tsv"):
+        seeds |= {(profile, seed): seed == int(first) for seed in range(int(first), int(last) + 1)}
+    for (profile, seed), quick in seeds.items():
+        yield dataclasses.replace(seed_job(profile, seed), quick=quick)
+    for script in "replay", "guards", "checkers", "marks":
+        yield Job(f"sim/{script}", (f"tests/sim/{script}", "build/logship-sim"), needs=("release:logship-sim",))
+    for profile in "mixed", "workloads":
+        yield seed_job(profile, 1, "sanitized")
+
+
+def fuzz_job(name: str, seconds: int, seed: str) -> Job:
+    return Job(f"fuzz/{name}", ("scripts/fuzz", "--no-build", "--seconds", str(seconds), "--seed", seed, name),
+               needs=(f"sanitized:fuzz_{name}",), seconds=seconds, cpu_seconds=seconds)
+
+
+def fuzzers() -> list[str]:
+    return sorted(map(topic_of, (TOP / "tests/fuzz").glob("fuzz_*.c")))
+
+
+def e2e_jobs() -> Iterator[Job]:
+    for file in sorted((TOP / "tests/e2e").glob("test_*.py")):
+        name = f"e2e/{file.stem}"
+        old_kubectl = ["setup/kubectl-1.20"] if "kubectl_120" in file.read_text() else []
+        yield Job(name, (*PYTHON_TESTS, "tests/e2e", file.stem), Kind.REAL_TIME,
+                  ("release:logship", "setup/kubectl", *old_kubectl, *needs_of(name)),
+                  quick="quick" in traits(name), seconds=30, cpu_seconds=15)
+
+
+def fault_job(name: str, seed: str) -> Job:
+    return Job(f"faults/{name}", (sys.executable, "tests/faults/run", "--seed", seed, "--verdicts", name),
+               Kind.REAL_TIME, ("release:logship",), seconds=20, cpu_seconds=8)
+
+
+def faults() -> list[str]:
+    listing = subprocess.run([sys.executable, TOP / "tests/faults/run", "--list"], stdout=subprocess.PIPE, text=True,
+                             check=True)
+    return [line.split()[0] for line in listing.stdout.splitlines()]
+
+
+def tidy_jobs(*options: str) -> Iterator[Job]:
+    """One job for each folder of sources."""
+    files: dict[pathlib.Path, list[str]] = {}
+    for file in sorted((TOP / "src").rglob("*.c")):
+        files.setdefault(file.parent.relative_to(TOP / "src"), []).append(str(file.relative_to(TOP)))
+    for folder, names in files.items():
+        yield Job(f"tidy/{folder}", ("scripts/tidy", *options, *names), needs=("setup/tidy",),
+                  seconds=len(names) / 4, cpu_seconds=len(names) / 4)
+
+
+def all_jobs() -> list[Job]:
+    jobs = [*style_jobs(), *c_unit_jobs("release"), *other_unit_jobs(), *c_unit_jobs("sanitized"), *sim_jobs(),
+            *(fuzz_job(name, 1, FIXED_SEED) for name in fuzzers()), *e2e_jobs(),
+            *(fault_job(name, FIXED_SEED) for name in faults()), *tidy_jobs()]
+    times = {name: (float(wall), float(cpu)) for name, wall, cpu in read_table("tests/times.tsv")}
+    return [dataclasses.replace(job, seconds=times[job.name][0], cpu_seconds=times[job.name][1])
+            if job.name in times else job for job in jobs]

@@ -1,0 +1,128 @@
+"""Builds and runs tests. Without a name or an option, it runs the quick suite: style, unit tests, a seed of each
+profile of the simulation, and some end-to-end tests. tests/README.md has the details."""
+import argparse
+import os
+import random
+import signal
+import sys
+import time
+
+import catalog
+import execute
+import names
+import report
+import sandbox
+import schedule
+import soak
+import steps
+from job import TOP, Job, Result, read_table
+
+LOGS = "build/test-logs"
+NAME_EXAMPLES = """examples of names:
+  base/map                 the unit tests in tests/base/test_map.c; that path works, too
+  base/map:CASE            one of their cases
+  sanitized/base/map       the same tests under AddressSanitizer and UndefinedBehaviorSanitizer
+  test_log                 an end-to-end file; test_log.Log.test_filters is one of its tests
+  sim/swarm/42             any seed of any profile
+  fuzz/json                a fuzzer
+  faults/leader-alone      a fault on a real cluster
+  unit, e2e, tidy/base     all tests whose names begin so
+"""
+SOAK_PLAN_FACTOR = 4  # the expected times are rough, so more is planned than can run
+PROGRESS_SECONDS = 30
+
+
+def arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="scripts/test", description=__doc__, epilog=NAME_EXAMPLES,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("names", nargs="*", metavar="NAME", help="build and run only these tests")
+    suite = parser.add_mutually_exclusive_group()
+    suite.add_argument("--full", action="store_true", help="run every test, with fixed seeds; some need root")
+    suite.add_argument("--soak", type=float, metavar="HOURS",
+                       help="run what needs time or chance for so long after the builds. A NAME is then one of the "
+                            "parts sim, fuzz, faults, random, tidy, threads and changed, or a test to repeat")
+    parser.add_argument("--skip-quick", action="store_true",
+                        help="with --full, leave out the tests of the quick suite, because they have just run")
+    parser.add_argument("--list", action="store_true", help="print the names of the tests instead of running them")
+    parser.add_argument("--verbose", action="store_true", help="also print the output of tests that pass")
+    parser.add_argument("--jobs", type=int, metavar="N", default=len(os.sched_getaffinity(0)),
+                        help="the number of cores to keep busy (default: all)")
+    parser.add_argument("--no-build", action="store_true", help="test the programs that are there")
+    parser.add_argument("--record-times", action="store_true", help="write the times of this run to tests/times.tsv")
+    args = parser.parse_intermixed_args()
+    if args.jobs < 1 or (args.soak is not None and not 0 < args.soak <= 1000):
+        parser.error("--jobs must be at least 1, and --soak between 0 and 1000 hours")
+    return args
+
+
+def soak_tests(args: argparse.Namespace, jobs: list[Job]) -> list[Job]:
+    chance = random.Random()
+    parts = soak.parts(jobs, chance)
+    streams = [parts.get(name) or soak.repetitions(names.find(name, jobs), chance) for name in args.names or parts]
+    return soak.interleave(streams, SOAK_PLAN_FACTOR * args.soak * 3600 * args.jobs)
+
+
+def chosen_tests(args: argparse.Namespace) -> list[Job]:
+    jobs = catalog.all_jobs()
+    if args.soak:
+        return soak_tests(args, jobs)
+    if args.names:
+        return schedule.longest_first({job.name: job for name in args.names for job in names.find(name, jobs)}.values())
+    if args.full:
+        return schedule.longest_first(job for job in jobs if job.full and not (args.skip_quick and job.quick))
+    return schedule.longest_first(job for job in jobs if job.quick)
+
+
+def run(args: argparse.Namespace, tests: list[Job], results: list[Result]) -> None:
+    jobs = steps.with_steps(tests, build=not args.no_build)
+    allowed_skips = [row[0] for row in read_table("tests/skips.tsv")]
+    began = last_line = last_step = time.monotonic()
+
+    def may_start(job: Job) -> bool:
+        return not args.soak or not job.is_test or time.monotonic() - last_step < args.soak * 3600
+
+    for result in execute.run(jobs, args.jobs, TOP / LOGS, may_start, soak.LOOKAHEAD if args.soak else None):
+        if os.environ.get("CI"):
+            result = report.with_skips_failed(result, allowed_skips)
+        results.append(result)
+        now, failed = time.monotonic(), bool(result.counts.failed)
+        if not result.job.is_test:
+            last_step = now
+        is_notable = result.seconds > 1 if not result.job.is_test else len(tests) <= report.SLOWEST
+        if result.seconds and (failed or is_notable or args.verbose or now - last_line > PROGRESS_SECONDS):
+            print(f"[{now - began:4.0f} s, {len(results):4}/{len(jobs)}] {report.line(result)}", flush=True)
+            last_line = now
+        if result.output and result.job.is_test and (args.verbose or len(tests) == 1):
+            print(result.output, end="", flush=True)
+        elif result.output and failed:
+            print(report.failure(result, f"{LOGS}/{result.job.name}.log"), flush=True)
+
+
+def main() -> int:
+    args = arguments()
+    try:
+        tests = chosen_tests(args)
+    except names.UnknownName as error:
+        print(f"scripts/test: {error}", file=sys.stderr)
+        return 2
+    if args.list:
+        signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+        print("\n".join(sorted(test.name for test in tests)))
+        return 0
+    if not sandbox.has_namespaces():
+        print("This user may not create namespaces, so the tests share the machine's network.")
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    results: list[Result] = []
+    began, interrupted = time.monotonic(), False
+    try:
+        run(args, tests, results)
+    except KeyboardInterrupt:
+        interrupted = True
+    if args.record_times:
+        (TOP / "tests/times.tsv").write_text(report.times_table(results, read_table("tests/times.tsv")))
+    print(report.summary(results, time.monotonic() - began) + ("; interrupted" if interrupted else ""))
+    return 130 if interrupted else int(any(result.counts.failed for result in results))
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,79 @@
+"""Puts results into words: one test as it ends, and the summary of a run."""
+import collections
+import dataclasses
+import fnmatch
+
+from job import Counts, Kind, Result
+
+SLOWEST = 20
+OUTPUT_LINES = 150
+RECORDED_FROM_SECONDS = 3.0
+
+
+def with_skips_failed(result: Result, allowed: list[str]) -> Result:
+    """Turns each skipped case into a failure, unless a pattern matches its name, TEST:CASE."""
+    counts = Counts(result.counts.passed, list(result.counts.failed))
+    for case, reason in result.counts.skipped.items():
+        if any(fnmatch.fnmatchcase(f"{result.job.name}:{case}", pattern) for pattern in allowed):
+            counts.skipped[case] = reason
+        else:
+            counts.failed.append(f"{case} was skipped ({reason}), which tests/skips.tsv does not allow")
+    return dataclasses.replace(result, counts=counts)
+
+
+def line(result: Result) -> str:
+    counts = result.counts
+    verdict = "FAIL" if counts.failed else "skip" if counts.skipped and not counts.passed else "ok"
+    return f"{verdict:<4} {result.job.name:<48} {result.seconds:6.1f} s"
+
+
+def failure(result: Result, log: str) -> str:
+    """The end of the output, without the lines that only show progress."""
+    progress = "[   RUN    ]", "[ RUN      ]", "[    OK    ]", "[       OK ]"
+    lines = result.output.splitlines()
+    lines = [text for text, following in zip(lines, [*lines[1:], ""])
+             if not (text.startswith(progress) and (following.startswith(progress) or "OK" in text[:12]))]
+    shown = [f"    {text}" for text in lines[-OUTPUT_LINES:]]
+    return "\n".join([*shown, f"    The whole output is in {log}."])
+
+
+def times(results: list[Result]) -> list[str]:
+    tests = sorted((result for result in results if result.job.is_test), key=lambda result: -result.seconds)
+    lines = [f"{f'The {SLOWEST} slowest tests':<50} wall s   CPU s"]
+    lines += [f"  {r.job.name:<48} {r.seconds:6.1f}  {r.cpu_seconds:6.1f}" for r in tests[:SLOWEST]]
+    parts = collections.defaultdict(list)
+    for result in results:
+        name = result.job.name
+        parts[name if name.startswith("build/") else name.partition("/")[0]].append(result)
+    lines += ["", f"{'Where the time went':<42}    jobs wall s   CPU s"]
+    for part, of_part in sorted(parts.items(), key=lambda item: -sum(r.cpu_seconds for r in item[1])):
+        wall, cpu = sum(r.seconds for r in of_part), sum(r.cpu_seconds for r in of_part)
+        lines.append(f"  {part:<40} {len(of_part):7} {wall:6.0f}  {cpu:6.0f}")
+    return [*lines, ""]
+
+
+def summary(results: list[Result], seconds: float) -> str:
+    lines = ["", *times(results)] if sum(result.job.is_test for result in results) > SLOWEST else []
+    lines += [f"skipped {r.job.name}:{case}: {why}" for r in results for case, why in r.counts.skipped.items()]
+    not_run = collections.Counter(r.counts.failed[0] for r in results if r.counts.failed and not r.seconds)
+    lines += [f"FAILED {r.job.name}: {case}" for r in results if r.seconds for case in r.counts.failed]
+    lines += [f"FAILED {number} jobs: {reason}" for reason, number in not_run.items()]
+    passed = sum(result.counts.passed for result in results)
+    failed = sum(len(result.counts.failed) for result in results)
+    skipped = sum(len(result.counts.skipped) for result in results)
+    return "\n".join([*lines, f"{passed} passed, {failed} failed, {skipped} skipped in {seconds:.0f} s"])
+
+
+def times_table(results: list[Result], earlier: list[list[str]]) -> str:
+    """The contents of tests/times.tsv. Tests that did not run or pass keep their earlier rows."""
+    rows = {name: (wall, cpu) for name, wall, cpu in earlier}
+    for result in results:
+        if result.job.is_test and not result.counts.failed:
+            rows.pop(result.job.name, None)
+            # A computing job waits only for a core, which says nothing about the job.
+            wall = result.seconds if result.job.kind is Kind.REAL_TIME else result.cpu_seconds
+            if wall >= RECORDED_FROM_SECONDS:
+                rows[result.job.name] = f"{wall:.0f}", f"{max(result.cpu_seconds, 1):.0f}"
+    head = ("# Seconds of wall time and of CPU time of the longer tests, so that the longest start first and the\n"
+            "# cores are not overloaded. They need not be exact. scripts/test --full --record-times writes them.\n")
+    return head + "".join(f"{name}\t{wall}\t{cpu}\n" for name, (wall, cpu) in sorted(rows.items()))

@@ -1,0 +1,116 @@
+"""Plans scripts/test --soak: the checks that need much time or chance.
+
+Each part is a stream of jobs, and the streams take turns so that each gets about the same CPU time. Some streams end,
+and then the others get their share."""
+import dataclasses
+import heapq
+import itertools
+import random
+import subprocess
+from collections.abc import Iterable, Iterator
+
+import catalog
+from job import TOP, Job
+
+FUZZ_SECONDS = 60
+REPETITIONS = 20
+RECENT_COMMITS = 20
+DEEP_ANALYSIS_FACTOR = 5
+LOOKAHEAD = 20  # No job overtakes more than so many others, or else the parts with servers would take most of the time.
+
+
+def shuffled(items: Iterable[Job], chance: random.Random) -> list[Job]:
+    """A soak that is too short for all jobs of a part runs others each time."""
+    jobs = list(items)
+    return chance.sample(jobs, len(jobs))
+
+
+def new_seed(chance: random.Random) -> str:
+    return str(chance.randrange(1, 1 << 30))
+
+
+def with_seed(job: Job, seed: str) -> Job:
+    return dataclasses.replace(job, name=f"{job.name}@{seed}", env=(*job.env, ("SEED", seed)))
+
+
+def simulation(chance: random.Random) -> Iterator[Job]:
+    for profile in itertools.cycle(catalog.sim_profiles()):
+        yield catalog.seed_job(profile, int(new_seed(chance)))
+
+
+def fuzzing(chance: random.Random) -> Iterator[Job]:
+    """Without a seed, each run continues from the inputs that earlier ones have found."""
+    jobs = shuffled((catalog.fuzz_job(name, FUZZ_SECONDS, "0") for name in catalog.fuzzers()), chance)
+    for turn in itertools.count(1):
+        yield from (dataclasses.replace(job, name=f"{job.name}@{turn}") for job in jobs)
+
+
+def faults(chance: random.Random) -> Iterator[Job]:
+    names = catalog.faults()
+    for name in itertools.cycle(chance.sample(names, len(names))):
+        seed = new_seed(chance)
+        yield with_seed(catalog.fault_job(name, seed), seed)
+
+
+def random_tests(jobs: list[Job], chance: random.Random) -> Iterator[Job]:
+    """The unit and end-to-end tests that draw their inputs from SEED."""
+    def is_seeded(job: Job) -> bool:
+        return not job.name.startswith("unit/") and "seeded" in catalog.traits(job.name.replace("sanitized/", "unit/"))
+    for job in itertools.cycle(shuffled(filter(is_seeded, jobs), chance)):
+        yield with_seed(job, new_seed(chance))
+
+
+def deep_analysis(chance: random.Random) -> Iterator[Job]:
+    for job in shuffled(catalog.tidy_jobs("--deep"), chance):
+        seconds = DEEP_ANALYSIS_FACTOR * job.seconds
+        yield dataclasses.replace(job, seconds=seconds, cpu_seconds=seconds)
+
+
+def thread_sanitizer(jobs: list[Job], chance: random.Random) -> Iterator[Job]:
+    e2e = [dataclasses.replace(job, name=f"threads/{job.name}", needs=(*job.needs, "threads:logship"),
+                               env=(("LOGSHIP", f"{TOP}/build/threads/logship"),),
+                               seconds=3 * job.seconds, cpu_seconds=3 * job.cpu_seconds)
+           for job in jobs if "threads" in catalog.traits(job.name) and job.name.startswith("e2e/")]
+    for job in shuffled([*catalog.c_unit_jobs("threads"), *e2e], chance):
+        yield dataclasses.replace(job, command=("tests/runner/report-races", *job.command))
+
+
+def changed_files() -> set[str]:
+    """The files that differ from the state some commits ago, also by changes that are not committed."""
+    def git(*arguments: str) -> list[str]:
+        return subprocess.check_output(["git", *arguments], cwd=TOP, text=True).split()
+    oldest = git("rev-list", "--first-parent", f"--max-count={RECENT_COMMITS + 1}", "HEAD")[-1]
+    return {*git("diff", "--name-only", oldest), *git("ls-files", "--others", "--exclude-standard")}
+
+
+def repetitions(jobs: list[Job], chance: random.Random) -> Iterator[Job]:
+    """The other parts keep the cores busy meanwhile. The seed also decides which master a test talks to."""
+    jobs = shuffled(jobs, chance)
+    for _ in range(REPETITIONS):
+        yield from (with_seed(job, new_seed(chance)) for job in jobs)
+
+
+def interleave(streams: list[Iterator[Job]], cpu_seconds: float) -> list[Job]:
+    """Takes jobs from the stream that has had the least CPU time, until they add up to `cpu_seconds`."""
+    turns = [(0.0, index) for index in range(len(streams))]
+    planned: list[Job] = []
+    while turns and cpu_seconds > 0:
+        had, index = heapq.heappop(turns)
+        if job := next(streams[index], None):
+            planned.append(job)
+            cpu_seconds -= job.cpu_seconds
+            heapq.heappush(turns, (had + job.cpu_seconds, index))
+    return planned
+
+
+def parts(jobs: list[Job], chance: random.Random) -> dict[str, Iterator[Job]]:
+    changed = changed_files()
+    return {
+        "sim": simulation(chance),
+        "fuzz": fuzzing(chance),
+        "faults": faults(chance),
+        "random": random_tests(jobs, chance),
+        "tidy": deep_analysis(chance),
+        "threads": thread_sanitizer(jobs, chance),
+        "changed": repetitions([job for job in jobs if f"tests/{job.name}.py" in changed], chance),
+    }

@@ -1,0 +1,80 @@
+"""The steps that prepare for tests: installations and builds. Only what the chosen tests need is done."""
+import dataclasses
+import sys
+
+from job import Job, Kind
+
+SETUPS = [
+    Job("setup/packages", ("scripts/setup", "scripts/packages", "scripts/packages-test")),
+    Job("setup/clang", ("scripts/setup", "scripts/packages-clang"), needs=("setup/packages",)),
+    # The package manager runs one installation at a time. A browser takes long, and is needed last.
+    Job("setup/e2e", ("scripts/setup", "scripts/packages-e2e"), needs=("setup/clang",)),
+    Job("setup/kubectl", ("tests/e2e/get-kubectl", "current"), needs=("setup/packages",)),
+    Job("setup/kubectl-1.20", ("tests/e2e/get-kubectl", "1.20"), needs=("setup/packages",)),
+    Job("setup/ui", ("ui/install-packages",), needs=("setup/packages",)),
+    Job("setup/node-client", (sys.executable, "tests/e2e/npm_client.py"), needs=("setup/packages",)),
+    Job("setup/tidy", ("scripts/tidy", "--configure"), needs=("setup/clang",)),
+]
+
+
+@dataclasses.dataclass(frozen=True)
+class Stage:
+    """Targets of one build folder that are built together. The tests of a stage run while the next one is built."""
+    name: str
+    folder: str
+    targets: tuple[str, ...] = ()  # if none are named, all that no earlier stage has
+
+
+FOLDERS = {  # the command that builds into each, and the steps that it needs
+    "release": (("scripts/build", "build", "-DCMAKE_BUILD_TYPE=Release"), ("setup/packages", "setup/ui")),
+    "sanitized": (("scripts/build-sanitized",), ("setup/clang", "setup/ui")),
+    "threads": (("scripts/build-sanitized", "--threads"), ("setup/clang", "setup/ui")),
+    "earlier": (("scripts/build-earlier",), ("setup/packages",)),
+}
+STAGES = [
+    Stage("build/release", "release", ("logship", "logship-sim", "csi-test-driver", "manual")),
+    Stage("build/unit-tests", "release"),
+    Stage("build/earlier", "earlier"),
+    Stage("build/sanitized", "sanitized"),
+    Stage("build/threads", "threads"),
+]
+# A test that builds in the release folder itself needs this, so that it does not run beside another build there.
+RELEASE_FOLDER_IDLE = "release-folder-idle"
+
+
+def stage_of(need: str) -> Stage | None:
+    folder, _, target = need.partition(":")
+    return next((s for s in STAGES if s.folder == folder and (target in s.targets or not s.targets)), None)
+
+
+def builds_for(needs: set[str]) -> list[Job]:
+    builds = []
+    for stage in STAGES:
+        if targets := sorted(need.partition(":")[2] for need in needs if stage_of(need) == stage):
+            command, steps = FOLDERS[stage.folder]
+            env = ("TARGET", " ".join(targets)),
+            builds.append(Job(stage.name, command, Kind.BUILD, steps, env, seconds=200))
+    return builds
+
+
+def with_steps(tests: list[Job], build: bool = True) -> list[Job]:
+    """The steps and then the tests, whose needs now name steps instead of build targets."""
+    needs = {need for test in tests for need in test.needs}
+    steps = builds_for(needs) if build else []
+    needs |= {need for step in steps for need in step.needs}
+    for setup in reversed(SETUPS):  # each needs only earlier ones
+        if setup.name in needs:
+            needs |= set(setup.needs)
+            steps.insert(0, setup)
+    names = {step.name for step in steps}
+
+    def steps_of(need: str) -> list[str]:
+        if need == RELEASE_FOLDER_IDLE:
+            return [stage.name for stage in STAGES if stage.folder == "release"]
+        stage = stage_of(need)
+        return [stage.name if stage else need]
+
+    def resolved(test: Job) -> Job:
+        wanted = {step for need in test.needs for step in steps_of(need)}
+        return dataclasses.replace(test, needs=tuple(sorted(wanted & names)))
+    return [dataclasses.replace(step, is_test=False, isolated=False) for step in steps] + [*map(resolved, tests)]

@@ -1,0 +1,66 @@
+"""Names find their tests, and the tables name only tests that exist."""
+import random
+import unittest
+
+import catalog
+import names
+import soak
+import steps
+from job import TOP, read_table
+
+JOBS = catalog.all_jobs()
+
+
+def found(name):
+    return [job.name for job in names.find(name, JOBS)]
+
+
+class Names(unittest.TestCase):
+    def test_each_form_of_a_name(self):
+        for name, wanted in (("base/map", "unit/base/map"), (str(TOP / "tests/base/test_map.c"), "unit/base/map"),
+                             ("base/map:case", "unit/base/map:case"), ("node/cgroup", "sanitized/node/cgroup"),
+                             ("test_log", "e2e/test_log"), ("test_log.Log.test_a", "e2e/test_log:Log.test_a"),
+                             ("sim/swarm/123456", "sim/swarm/123456"), ("fuzz/json", "fuzz/json")):
+            self.assertEqual(found(name), [wanted])
+
+    def test_an_unknown_name_is_refused_with_similar_ones(self):
+        with self.assertRaisesRegex(names.UnknownName, "Similar names: e2e/test_log"):
+            found("test_lgo")
+
+    def test_one_test_builds_only_its_own_program(self):
+        builds = [job for job in steps.with_steps(names.find("base/map", JOBS)) if job.name.startswith("build/")]
+        self.assertEqual([dict(job.env)["TARGET"] for job in builds], ["base_tests"])
+
+
+class Tables(unittest.TestCase):
+    def test_names_are_unique_and_every_row_names_a_test(self):
+        known = {job.name for job in JOBS}
+        self.assertEqual(len(known), len(JOBS))
+        known |= {name.replace("sanitized/", "unit/") for name in known}
+        rows = [row for table in ("traits", "times", "skips") for row in read_table(f"tests/{table}.tsv")]
+        self.assertEqual({row[0].partition(":")[0] for row in rows} - known, set())
+
+    def test_every_trait_has_a_meaning(self):
+        meanings = {"own-program", "root", "real-time", "seeded", "quick", "threads", *catalog.NEEDS}
+        self.assertEqual(set().union(*catalog.all_traits().values()) - meanings, set())
+
+    def test_every_c_test_runs_under_the_sanitizers(self):
+        files = [file for file in (TOP / "tests").rglob("test_*.c")]
+        wanted = {f"sanitized/{file.relative_to(TOP / 'tests').parts[0]}/{catalog.topic_of(file)}" for file in files}
+        self.assertEqual(len(wanted), len(files))
+        self.assertEqual(wanted - {job.name for job in JOBS}, set())
+
+    def test_every_need_is_met_by_a_step(self):
+        for job in JOBS:
+            for need in job.needs:
+                self.assertTrue(steps.stage_of(need) or need == steps.RELEASE_FOLDER_IDLE
+                                or need in [setup.name for setup in steps.SETUPS], (job.name, need))
+
+
+class Soak(unittest.TestCase):
+    def test_parts_get_the_same_cpu_time(self):
+        chance = random.Random(1)
+        planned = soak.interleave([soak.simulation(chance), soak.fuzzing(chance)], 10000)
+        for part in "sim/", "fuzz/":
+            self.assertAlmostEqual(sum(job.cpu_seconds for job in planned if job.name.startswith(part)), 5000,
+                                   delta=2 * soak.FUZZ_SECONDS)
