@@ -156,7 +156,8 @@ static const struct method *method_of(const char *headers)
     return NULL;
 }
 
-/* Nodes cut long errors, and what remains of one must not depend on the length of the root's path. */
+/* Removes the driver's root directory from an error message. Nodes truncate long messages, so a long path
+ * would push out the text that tests look for. */
 static char *without_root(char *line)
 {
     size_t n = strlen(settings.root);

@@ -46,7 +46,8 @@ static struct lookup name_keys(struct arena *memory, const struct object *crd, b
     return keys;
 }
 
-/* Adds or removes the keys that are not among `others`. */
+/* Adds (sign 1) or removes (sign -1) the names in `keys` for this definition. Names that are also in
+ * `others`, its other version, have not changed and are skipped. */
 static void update_keys(struct crd_names *index, bool accepted, struct actor *a,
                         const struct lookup *keys, const struct lookup *others, int sign,
                         struct actor_list *affected)

@@ -4,7 +4,7 @@
 
 #include "actors/controllers/common/actor_index.h"
 
-/* The definitions by group and name. A zeroed index is empty. */
+/* Finds the CustomResourceDefinitions that request or hold a name in an API group. A zeroed index is empty. */
 struct crd_names {
     struct actor_index wanted;   /* by spec.names */
     struct actor_index accepted; /* by status.acceptedNames */

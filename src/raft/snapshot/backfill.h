@@ -11,7 +11,8 @@
  * The chain of each question proves every record that was taken before. After DIFFER the follower
  * searches, by halves and above what is committed, for the last entry that both logs have. What
  * lies behind it in its own log was never committed, since the leader has committed other entries
- * up to `last`. A question of this search about an entry that the leader has dropped gets FOLLOW.
+ * up to `last`. If this search asks about an entry that the leader has already dropped, the leader
+ * answers FOLLOW, so that the search continues among later entries.
  * After GONE the keyframe replaces the follower's log, without a backfill. A leader that has
  * dropped its oldest entries first sends its base keyframe in this way, and the backfill begins there.
  *

@@ -44,7 +44,8 @@ void selector_index_remove(struct selector_index *index, struct selector_index_e
     if (!index->groups.count) map_free(&index->groups);
 }
 
-/* Returns the key of the first required label whose group is not full, or else of the smallest group. */
+/* A selector is stored in the group of one label that it requires. Returns the key of the first such group
+ * that is not full, or of the smallest one if all are full, so that lookups scan few selectors. */
 static struct str group_choose(const struct selector_index *index, istr ns,
                                const struct selector *selector, struct buf *b)
 {

@@ -1,5 +1,6 @@
 /* Keeps the protocol of each port of the proxies, which the oldest Gateway on that port decides. While all
- * listeners on a port ask for the same, their age does not matter, and a changed Gateway affects no other. */
+ * listeners on a port use the same protocol, their age does not matter, and a change to one Gateway does
+ * not affect the others. */
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "base/mem.h"
 
@@ -33,7 +34,8 @@ static unsigned count_claim_kinds(const struct gateway_controller *c, int64_t po
 }
 
 /* Adds the Gateway's listeners (sign 1) or removes them (-1). Returns true if one of them shares its port
- * with a claim of another kind. Then the table is right only if Gateways are added in the order of age. */
+ * with a listener of another protocol, or with one that cannot be used. The oldest Gateway wins such a
+ * conflict, so the table is then right only if the Gateways are added from oldest to newest. */
 static bool claim_ports(struct gateway_controller *c, const struct object *gateway, int sign)
 {
     int64_t key[2];
