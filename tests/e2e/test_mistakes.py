@@ -145,6 +145,19 @@ class Up(Story):
             self.assertFalse(folder.exists())
         self.assertIn("+ 200", run("up", "--help")[1])
 
+    @unittest.skipUnless(ROOT, "a network namespace needs root")
+    def test_a_master_in_another_network_namespace_is_not_named_as_the_owner_of_a_port(self):
+        folder, port = self.folder(), self.ports()
+        elsewhere = "unshare", "--net", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh"
+        options = "--masters", "1", "--nodes", "0", "--api-port", str(port), "--detach"
+        self.addCleanup(run, "down", "--dir", folder / "elsewhere")
+        subprocess.run([*elsewhere, LOGSHIP, "up", "--dir", folder / "elsewhere", *options], check=True,
+                       capture_output=True, timeout=60)
+        with socket.create_server(("127.0.0.1", port)):
+            status, said = run("up", "--dir", folder / "here", *options)
+        self.assertEqual(status, 1, said)
+        self.assertIn(f"port {port} (the API) is in use by another program", said)
+
     def test_without_a_runtime_the_nodes_are_named_and_simulated_ones_offered(self):
         folder, port = self.folder(), self.ports()
         tools = folder / "tools"

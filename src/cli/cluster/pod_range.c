@@ -53,8 +53,9 @@ static void take_addresses(bool taken[POD_RANGES])
 }
 
 /* Nodes that have just been started have no address yet. */
-static bool take_argument(void *ctx, struct str command_line)
+static bool take_argument(void *ctx, pid_t pid, struct str command_line)
 {
+    (void)pid;
     struct str word;
     bool next = false;
     while (str_split(&command_line, '\0', &word)) {

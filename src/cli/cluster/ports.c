@@ -46,7 +46,7 @@ struct port_owner {
 };
 
 /* Finds the directory of the master that was started with this address on its command line. */
-static bool find_owner(void *ctx, struct str command_line)
+static bool find_owner(void *ctx, pid_t pid, struct str command_line)
 {
     struct port_owner *o = ctx;
     struct str word, dir = {0};
@@ -57,7 +57,8 @@ static bool find_owner(void *ctx, struct str command_line)
         master |= str_is(word, "master");
         has |= str_is(word, o->address);
     }
-    if (master && has && dir.n) o->dir = mem_strndup(dir.p, dir.n);
+    if (master && has && dir.n && !process_is_in_other_network(pid))
+        o->dir = mem_strndup(dir.p, dir.n);
     return !o->dir;
 }
 

@@ -9,6 +9,8 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -42,7 +44,15 @@ static void process_command(pid_t pid, struct buf *line)
     }
 }
 
-void processes_each_command(bool (*fn)(void *ctx, struct str command_line), void *ctx)
+bool process_is_in_other_network(pid_t pid)
+{
+    mem_auto char *path = mem_printf("/proc/%d/ns/net", (int)pid);
+    struct stat own, other;
+    return stat("/proc/self/ns/net", &own) == 0 && stat(path, &other) == 0 &&
+           own.st_ino != other.st_ino;
+}
+
+void processes_each_command(bool (*fn)(void *ctx, pid_t pid, struct str command_line), void *ctx)
 {
     DIR *all = opendir("/proc");
     struct dirent *entry;
@@ -51,7 +61,8 @@ void processes_each_command(bool (*fn)(void *ctx, struct str command_line), void
         buf_auto struct buf line = BUF_INIT;
         mem_auto char *path = mem_printf("/proc/%s/cmdline", entry->d_name);
         if (entry->d_name[0] < '1' || entry->d_name[0] > '9') continue;
-        if (!files_read_all(path, &line, NULL) && line.len) more = fn(ctx, buf_str(&line));
+        if (!files_read_all(path, &line, NULL) && line.len)
+            more = fn(ctx, (pid_t)atoi(entry->d_name), buf_str(&line));
     }
     if (all) closedir(all);
 }

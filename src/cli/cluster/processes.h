@@ -28,7 +28,9 @@ void processes_free(struct processes *p);
 int process_start(const struct cluster_dir *d, struct processes *p, const char *name,
                   const char *const *argv, struct error *err);
 bool process_alive(pid_t pid);
+/* Whether the process is known to be in another network namespace, where the same addresses mean other sockets. */
+bool process_is_in_other_network(pid_t pid);
 /* Calls fn with the command line of each process on this machine, whose words end with NULs, until it returns false. */
-void processes_each_command(bool (*fn)(void *ctx, struct str command_line), void *ctx);
+void processes_each_command(bool (*fn)(void *ctx, pid_t pid, struct str command_line), void *ctx);
 
 #endif
