@@ -2,11 +2,15 @@
 import collections
 import dataclasses
 import fnmatch
+import re
 
 from job import Counts, Kind, Result
 
 SLOWEST = 20
 OUTPUT_LINES = 150
+CAUSE = re.compile(r"^(?:[\w.]*(?:Error|Exception|Expired)\b|\[ +(?:ERROR|LINE) +\]"
+                   r"|SUMMARY: |\S+ (?:runtime )?error: ).*", re.MULTILINE)
+CAUSE_LINES, CAUSE_WIDTH = 3, 500
 RECORDED_FROM_SECONDS = 3.0
 
 
@@ -37,6 +41,13 @@ def failure(result: Result, log: str) -> str:
     return "\n".join([*shown, f"    The whole output is in {log}."])
 
 
+def verdicts(result: Result) -> list[str]:
+    """The failed cases and their error messages, which are repeated because CI may show only the last lines."""
+    causes = CAUSE.findall(result.output)[-CAUSE_LINES:] if result.counts.failed else []
+    return [*(f"FAILED {result.job.name}: {case}" for case in result.counts.failed),
+            *(f"    {cause[:CAUSE_WIDTH]}" for cause in causes)]
+
+
 def times(results: list[Result]) -> list[str]:
     tests = sorted((result for result in results if result.job.is_test), key=lambda result: -result.seconds)
     lines = [f"{f'The {SLOWEST} slowest tests':<50} wall s   CPU s"]
@@ -56,7 +67,7 @@ def summary(results: list[Result], seconds: float) -> str:
     lines = ["", *times(results)] if sum(result.job.is_test for result in results) > SLOWEST else []
     lines += [f"skipped {r.job.name}:{case}: {why}" for r in results for case, why in r.counts.skipped.items()]
     not_run = collections.Counter(r.counts.failed[0] for r in results if r.counts.failed and not r.seconds)
-    lines += [f"FAILED {r.job.name}: {case}" for r in results if r.seconds for case in r.counts.failed]
+    lines += [text for r in results if r.seconds for text in verdicts(r)]
     lines += [f"FAILED {number} jobs: {reason}" for reason, number in not_run.items()]
     passed = sum(result.counts.passed for result in results)
     failed = sum(len(result.counts.failed) for result in results)

@@ -53,6 +53,12 @@ class Output(unittest.TestCase):
         results = [Result(Job(name, ()), Counts(2, ["bad"], {"x": "why"}), seconds=1) for name in "abc"]
         self.assertEqual(report.summary(results, 7).splitlines()[-1], "6 passed, 3 failed, 3 skipped in 7 s")
 
+    def test_the_summary_repeats_why_a_test_failed(self):
+        output = "Traceback (most recent call last):\n  File x\nAssertionError: 1 != 2\n[  FAILED  ] bad\n"
+        results = [Result(Job("a", ()), Counts(failed=["bad"]), seconds=1, output=output),
+                   Result(Job("b", ()), Counts(1), seconds=1, output="OSError: intended\n")]
+        self.assertEqual(report.summary(results, 7).splitlines()[:-1], ["FAILED a: bad", "    AssertionError: 1 != 2"])
+
 
 class PythonTests(unittest.TestCase):
     def counts_of(self, source):
