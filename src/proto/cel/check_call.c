@@ -3,6 +3,8 @@
 #include "proto/cel/function.h"
 #include "proto/cel/macro.h"
 
+#include <assert.h>
+
 /* `sets.contains(a, b)` is parsed as a method of `sets`. */
 static void join_namespace(struct checker *c, struct cel_node *n)
 {
@@ -164,6 +166,7 @@ const struct cel_type *checker_macro(struct checker *c, struct cel_node *n)
     const struct cel_type *of = cel_unify_resolve(&c->unifier, checker_node(c, n->args[0])),
                           *types[2];
     range_types(c, n, of, types);
+    assert(n->macro->variables <= 2);
     n->slot = (uint16_t)c->local_count;
     for (unsigned i = 0; i < n->macro->variables; i++) push_local(c, n->variables[i], types[i]);
     if (n->macro->bodies == 2) (void)expect(c, n->args[1], CEL_BOOL, checker_node(c, n->args[1]));

@@ -186,6 +186,7 @@ struct doc *docs_intern(struct docs *table, struct doc *d)
 {
     if (!d || d->interned) return d;
     for (int i = 0; i < 2; i++)
+        // NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the table holds a reference to `known`
         if (d == table->last[i].given) return doc_swap(d, table->last[i].known);
     table->by_bytes.hash = doc_hash;
     uint64_t hash = doc_hash(d);
