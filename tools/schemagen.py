@@ -115,6 +115,7 @@ class Schema:
         self.types = {}  # name -> {field name -> row}
         self.scalars = dict(NAMED_SCALARS)  # type name -> scalar
         self.read_types(directory)
+        self.read_atomic(directory)
         self.read_protobuf(directory)
         self.defaults = self.read_lines(directory, "defaults.tsv", self.check_default)
         self.rules = self.take_field_marks(self.read_lines(directory, "rules.tsv", self.check_rule))
@@ -150,6 +151,19 @@ class Schema:
             for row in fields.values():
                 row["shape"], row["scalar"], row["target"] = self.resolve(row)
                 row["scalar_type"] = self.scalar_type(row["field_type"])
+
+    def read_atomic(self, directory):
+        self.atomic_types = set()
+        for row in read_table(directory, "atomic.tsv"):
+            fields = self.types.get(row["type"])
+            if not fields or (row["field"] and row["field"] not in fields):
+                row.fail(f"unknown type or field {row['type']} {row['field']}")
+            if row["ownership"] not in (("atomic", "granular") if row["field"] else ("atomic",)):
+                row.fail(f"ownership is atomic, or granular for a field, not {row['ownership']!r}")
+            if row["field"]:
+                fields[row["field"]][row["ownership"]] = True
+            else:
+                self.atomic_types.add(row["type"])
 
     def resolve(self, row):
         text, shape = row["field_type"], None
@@ -494,7 +508,8 @@ class Writer:
                  ("always_present", bool(f["required"] or f["always_present"])),
                  ("patch_replace", f["patch_strategy"] == "replace"),
                  ("patch_merge", "merge" in patch), ("patch_replace_keys", "retainKeys" in patch),
-                 ("proto_presence", f["presence"]), ("unchecked", f.get("unchecked")))
+                 ("proto_presence", f["presence"]), ("unchecked", f.get("unchecked")),
+                 ("atomic", f.get("atomic")), ("granular", f.get("granular")))
         parts += [f".{name} = true" for name, value in flags if value]
         if "cause_name" in f:
             parts.append(f".cause_name = {c_text(f['cause_name'])}")
@@ -583,6 +598,8 @@ class Writer:
                     parts.append(f".{what}s_below = true")
             if name in schema.above["unsupported"]:
                 parts.append(".unsupported_below = true")
+            if name in schema.atomic_types:
+                parts.append(".atomic = true")
             entries.append("{" + ", ".join(parts) + "}")
         self.array("const struct type schema_types", entries)
         self.put(f"const unsigned schema_type_count = {len(entries)};")

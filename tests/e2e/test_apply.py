@@ -93,12 +93,13 @@ class Apply(KubectlMixin):
         self.assertEqual(made["generation"], before["metadata"]["generation"])
         self.assertNotEqual(made["resourceVersion"], before["metadata"]["resourceVersion"])
 
-    def test_scale_owns_no_field_and_the_next_apply_resets_it(self):
+    def test_scale_takes_the_replicas_from_the_applier(self):
         self.apply(WEB)
         self.kn("scale", "rs", "web", "--replicas=3")
-        self.assertEqual(["one"], list(self.managers("replicasets/web")))
-        self.apply(WEB)
-        self.assertEqual(2, self.get("replicasets/web")["spec"]["replicas"])
+        refused = self.kubectl_apply(WEB, check=False).stderr
+        self.assertIn('with subresource "scale" using apps/v1: .spec.replicas', refused)
+        self.apply(WEB.replace("  replicas: 2\n", ""))
+        self.assertEqual(3, self.get("replicasets/web")["spec"]["replicas"])
 
     def test_fields_changed_by_another_manager_conflict_until_forced(self):
         self.apply(WEB)

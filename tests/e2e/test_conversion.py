@@ -106,6 +106,28 @@ class Conversion(ClusterTest):
         self.assertEqual(self.change(self.path("v2", "/s"), {"metadata": {"finalizers": None}})["spec"]["host"], "a")
         self.assertEqual(self.cluster.call("GET", self.path("v1", "/s"))[0], 404)
 
+    def apply(self, of, manager, spec):
+        site = {"apiVersion": f"{GROUP}/{of}", "kind": self.kind, "metadata": {"name": "s"}, "spec": spec}
+        return self.cluster.call("PATCH", self.path(of, f"/s?fieldManager={manager}"), site,
+                                 headers={"Content-Type": "application/apply-patch+yaml"})
+
+    def test_owners_of_fields_are_followed_across_renames(self):
+        def rename(site, wanted):
+            old, new = ("size", "replicas") if wanted.endswith("v2") else ("replicas", "size")
+            spec = {new: site["spec"][old]} if old in site.get("spec", {}) else {}
+            return {**site, "apiVersion": wanted, "spec": spec}
+        self.server.answers["convert"] = lambda request: {"result": {"status": "Success"}, "convertedObjects": [
+            rename(site, request["desiredAPIVersion"]) for site in request["objects"]]}
+        self.define()
+        self.assertEqual(self.apply("v1", "git", {"size": 1})[0], 201)
+        status, refusal = self.apply("v2", "other", {"replicas": 2})
+        self.assertEqual((status, [cause["field"] for cause in refusal["details"]["causes"]]), (409, [".spec.size"]))
+        status, moved = self.apply("v2", "git", {})
+        self.assertEqual((status, moved["spec"]), (200, {}), moved)
+        self.assertEqual(self.apply("v1", "git", {"size": 1})[0], 200)
+        taken = self.change(self.path("v2", "/s?fieldManager=editor"), {"spec": {"replicas": 3}})
+        self.assertEqual([entry["manager"] for entry in taken["metadata"]["managedFields"]], ["editor"])
+
     def test_status_names_a_webhook_while_it_fails(self):
         self.define()
         self.old("s")

@@ -28,18 +28,17 @@ static bool read_object(const struct type *type, struct str json, struct buf *ou
 
 static void apply_once(const struct type *type, struct mp live, struct mp config, bool force)
 {
-    buf_auto struct buf out = BUF_INIT, managed = BUF_INIT, still = BUF_INIT;
+    buf_auto struct buf out = BUF_INIT, managed = BUF_INIT;
     struct causes conflicts = {0};
     struct error err = {0};
     struct writer w = {.type = type, .manager = STR("fuzz"), .api_version = STR("v1")};
-    struct apply a = {w, force, live, config, &still};
+    struct apply a = {w, force, live, config};
     int rc = apply_config(&a, &out, &managed, &conflicts, &err);
     assert(rc == 0 || rc == E_INVALID || rc == E_CONFLICT);
     assert(rc == 0 || (out.len == 0 && managed.len == 0 && err.text[0] != '\0'));
     assert((rc == E_CONFLICT) == (conflicts.count > 0));
     if (rc == 0) assert(mp_valid(out.data, out.len));
     if (rc == 0 && managed.len) assert(mp_valid(managed.data, managed.len));
-    if (still.len) assert(mp_valid(still.data, still.len));
     if (conflicts.count) {
         buf_auto struct buf message = BUF_INIT;
         apply_conflict_message(&conflicts, &message);

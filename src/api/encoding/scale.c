@@ -13,6 +13,11 @@ static struct definition_scale scale_paths(const struct kind_version *version)
     return (struct definition_scale){"spec.replicas", "status.replicas", NULL};
 }
 
+const char *scale_replicas_path(const struct kind_version *version)
+{
+    return scale_paths(version).spec_replicas;
+}
+
 /* In the text form that kubectl and autoscalers read: "app=web,tier in (a,b)". */
 static void scale_selector(const struct object *o, struct buf *text)
 {

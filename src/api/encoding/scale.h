@@ -5,6 +5,8 @@
 
 #include "proto/object/object.h"
 
+/* Returns the field with the wanted replicas, such as "spec.replicas". */
+const char *scale_replicas_path(const struct kind_version *version);
 /* Appends the object's Scale, as msgpack. */
 void scale_put_doc(const struct kind_version *version, const struct object *o, struct buf *out);
 /* The field that should hold the wanted replicas, if a custom object does not have it; else

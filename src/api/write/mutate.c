@@ -29,6 +29,7 @@ static void mutation_free(void *state)
     object_unref(m->final_version);
     object_unref(m->tightened);
     object_unref(m->stored);
+    owner_conversions_free(m->conversions);
     mem_free(m);
 }
 
@@ -38,7 +39,6 @@ static void attempt_free(struct attempt *a)
     buf_free(&a->old_doc);
     buf_free(&a->next_doc);
     buf_free(&a->managed);
-    buf_free(&a->managed_if_same);
 }
 
 static void mutate_start(struct request *r);
@@ -199,6 +199,14 @@ static void mutate_missing(struct request *r)
     serve_create(r);
 }
 
+/* Drops the warnings of an earlier attempt. */
+static void mutate_reset_warnings(struct request *r)
+{
+    const struct mutation *m = r->state;
+    r->headers.len = m->headers;
+    deprecated_warn(r);
+}
+
 static void mutate_attempt(struct request *r, struct object *sealed)
 {
     struct mutation *m = r->state;
@@ -214,19 +222,28 @@ static void mutate_attempt(struct request *r, struct object *sealed)
         pod_policy_read(object_labels(a.old), &before, NULL);
         m->enforced = before.enforce;
     }
-    struct command *c = mutate_document(r, &a) ? mutate_command(r, &a, sealed) : NULL;
-    if (c) write_send(r, c, a.old, m->stored, mutate_answer);
+    if (mutate_document(r, &a)) {
+        struct command *c = mutate_command(r, &a, sealed);
+        if (c) write_send(r, c, a.old, m->stored, mutate_answer);
+    } else if (owner_conversions_wait(m->conversions)) {
+        mutate_reset_warnings(r);
+        owner_conversions_fetch(m->conversions, r, mutate_attempt);
+    }
     attempt_free(&a);
 }
 
 static void mutate_converted(struct request *r, struct conversion *c)
 {
+    struct mutation *m = r->state;
+    m->conversions = owner_conversions_new(c->objects[0]);
     mutate_attempt(r, c->objects[0]);
 }
 
 static void mutate_fetched(struct request *r, struct fetch *f)
 {
     struct mutation *m = r->state;
+    owner_conversions_free(m->conversions);
+    m->conversions = NULL;
     object_unref(m->stored);
     m->stored = f->count && request_converts(r) ? object_ref(f->objects[0]) : NULL;
     if (!f->count)
@@ -239,9 +256,7 @@ static void mutate_fetched(struct request *r, struct fetch *f)
 
 static void mutate_start(struct request *r)
 {
-    const struct mutation *m = r->state;
-    r->headers.len = m->headers; /* without the warnings of an earlier attempt */
-    deprecated_warn(r);
+    mutate_reset_warnings(r);
     fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE, mutate_fetched);
 }
 

@@ -2,6 +2,7 @@
 #ifndef LOGSHIP_API_WRITE_MUTATE_H
 #define LOGSHIP_API_WRITE_MUTATE_H
 
+#include "api/write/owner_conversions.h"
 #include "api/write/write.h"
 #include "proto/pod_security/pod_security.h"
 
@@ -23,30 +24,33 @@ struct mutation {
     struct object *tightened;
     struct object
         *stored; /* of a kind that a webhook converts: the current version as it is stored */
+    struct owner_conversions *conversions; /* of such a kind, else NULL */
 };
 
 /* One attempt, on the version that was current then. */
 struct attempt {
-    struct object *old;         /* with its secrets opened */
-    struct buf old_doc;         /* in the stored form */
-    struct buf next_doc;        /* likewise */
-    struct buf managed;         /* the next managedFields; empty: none */
-    struct buf managed_if_same; /* the same, for an apply that changes no value */
+    struct object *old;  /* with its secrets opened */
+    struct buf old_doc;  /* in the stored form */
+    struct buf next_doc; /* likewise */
+    struct buf managed;  /* the next managedFields; empty: none */
     bool clears_managed; /* the client sent an empty list of managedFields, which removes them */
     struct error err;
 };
 
-/* mutate_document.c: makes and validates next_doc; false: answered. */
+/* mutate_document.c: makes and validates next_doc. False: answered, or owner_conversions_wait. */
 bool mutate_document(struct request *r, struct attempt *a);
 /* resourceVersion and UID, if given, must be the current ones; false: answered. */
 bool mutate_check_versions(struct request *r, const struct attempt *a, struct mp next);
+
+/* Returns the request's writer, which can convert to the versions of the other managers. */
+struct writer mutate_writer(struct request *r);
 
 /* 409: Operation cannot be fulfilled on pods "x": ... */
 void mutate_conflict(struct request *r, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* mutate_apply.c: appends the live object with the configuration applied, both in the form of the
- * route's version, and sets a->managed. False: answered. */
+ * route's version, and sets a->managed. False: answered, or owner_conversions_wait. */
 bool mutate_applied(struct request *r, struct attempt *a, struct mp live, struct buf *out);
 /* Creates the object from the configuration. */
 void mutate_apply_new(struct request *r);

@@ -2,10 +2,10 @@
 #include "api/server/reply.h"
 #include "api/write/create.h"
 #include "api/write/mutate.h"
-#include "api/write/ownership.h"
 #include "api/write/prepare.h"
 
 #include "proto/apply/apply.h"
+#include "proto/apply/managed_scale.h"
 #include "proto/crd/definition.h"
 #include "proto/structural/structural.h"
 
@@ -57,7 +57,7 @@ static bool apply_read_config(struct request *r, struct buf *out)
         return true;
     }
     if (!body_check_kind(r, doc) || !body_check_structure(r, &strict, doc, &pruned)) return false;
-    prepare_metadata(r->route.kind, doc, r->route.name, r->route.ns, out);
+    prepare_names(doc, r->route.name, r->route.ns, out);
     return true;
 }
 
@@ -72,28 +72,19 @@ static void apply_refuse(struct request *r, const struct causes *conflicts, cons
     reply_status(r, &(struct status){.code = 409, .message = message.data, .causes = conflicts});
 }
 
-/* A Scale is a kind of its own, whose fields have no recorded owners. */
-static struct writer apply_writer(struct request *r)
+static bool apply_run(struct request *r, struct mp live, struct mp config, struct buf *out,
+                      struct buf *managed)
 {
     const struct mutation *m = r->state;
-    struct writer w = ownership_writer(r);
-    if (m->target != TARGET_SCALE) return w;
-    w.type = type_by_name("autoscaling.v1.Scale");
-    w.served = NULL;
-    w.api_version = STR("autoscaling/v1");
-    return w;
-}
-
-static bool apply_run(struct request *r, struct mp live, struct mp config, struct buf *out,
-                      struct buf *managed, struct buf *managed_if_same)
-{
-    struct apply apply = {apply_writer(r), request_flag(r, "force"), live, config, managed_if_same};
+    struct apply apply = {mutate_writer(r), request_flag(r, "force"), live, config};
     struct causes conflicts = {0};
     struct error err = {0};
-    bool good = apply_config(&apply, out, managed, &conflicts, &err) == 0;
-    if (!good) apply_refuse(r, &conflicts, err.text);
+    if (m->target == TARGET_SCALE) apply.writer = managed_scale_writer(&apply.writer);
+    int rc = apply_config(&apply, out, managed, &conflicts, &err);
+    bool waits = owner_conversions_wait(m->conversions);
+    if (rc && !waits) apply_refuse(r, &conflicts, err.text);
     causes_free(&conflicts);
-    return good;
+    return !rc && !waits;
 }
 
 bool mutate_applied(struct request *r, struct attempt *a, struct mp live, struct buf *out)
@@ -102,7 +93,7 @@ bool mutate_applied(struct request *r, struct attempt *a, struct mp live, struct
     if (!apply_read_config(r, &config)) return false;
     struct mp doc = mp_read_buf(&config);
     if (!mutate_check_versions(r, a, doc)) return false;
-    return apply_run(r, live, doc, out, &a->managed, &a->managed_if_same);
+    return apply_run(r, live, doc, out, &a->managed);
 }
 
 void mutate_apply_new(struct request *r)
@@ -119,7 +110,7 @@ void mutate_apply_new(struct request *r)
                         STR_ARGS(uid));
     else if (!(r->route.kind->verbs & VERB_CREATE))
         reply_not_found(r);
-    else if (apply_run(r, (struct mp){0}, doc, &applied, &managed, NULL) &&
+    else if (apply_run(r, (struct mp){0}, doc, &applied, &managed) &&
              body_check_structure(r, &m->options, mp_read_buf(&applied), &whole))
         create_applied(r, &m->options, &whole, &managed);
 }

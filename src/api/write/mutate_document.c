@@ -6,6 +6,8 @@
 #include "api/write/mutate.h"
 #include "api/write/ownership.h"
 #include "api/write/prepare.h"
+#include "proto/apply/managed_resets.h"
+#include "proto/apply/managed_scale.h"
 #include "proto/object/edit.h"
 
 #include "proto/defaults/defaults.h"
@@ -93,33 +95,62 @@ static bool mutate_refuse_scale(struct request *r, struct attempt *a)
     return false;
 }
 
+struct writer mutate_writer(struct request *r)
+{
+    const struct mutation *m = r->state;
+    struct writer w = ownership_writer(r);
+    w.converter = owner_conversions_converter(m->conversions);
+    return w;
+}
+
+/* Appends the next Scale. An apply needs the owners of the replicas in the Scale. */
+static bool mutate_next_scale(struct request *r, struct attempt *a, const struct scaled_object *o,
+                              struct buf *out)
+{
+    const struct mutation *m = r->state;
+    buf_auto struct buf scale = BUF_INIT, owners = BUF_INIT, owned = BUF_INIT;
+    scale_put_doc(r->route.served, a->old, &scale);
+    if (m->how == MUTATE_APPLY) managed_to_scale(o, &owners);
+    ownership_put(mp_read_buf(&scale), &owners, &owned);
+    return mutate_patched(r, a, mp_read_buf(&owned), out);
+}
+
 static bool mutate_scale(struct request *r, struct attempt *a)
 {
-    buf_auto struct buf scale = BUF_INIT, next = BUF_INIT;
-    scale_put_doc(r->route.served, a->old, &scale);
-    if (!mutate_patched(r, a, mp_read_buf(&scale), &next)) return false;
-    struct mp doc = mp_read_buf(&next), old = mp_read_buf(&a->old_doc);
+    const struct mutation *m = r->state;
+    buf_auto struct buf next = BUF_INIT, whole = BUF_INIT, managed = BUF_INIT;
+    struct mp old = mp_read_buf(&a->old_doc);
+    struct scaled_object o = {mutate_writer(r), old, scale_replicas_path(r->route.served)};
+    if (!mutate_next_scale(r, a, &o, &next)) return false;
+    struct mp doc = mp_read_buf(&next);
     if (!mutate_ignores_type(r) && !body_check_type(r, doc, "autoscaling/v1", "Scale"))
         return false;
     if (!body_check_named(r, doc) || !body_check_path(r, doc) || !mutate_check_versions(r, a, doc))
         return false;
-    if (scale_apply(r->route.served, old, doc, &a->next_doc, &a->err))
-        return mutate_refuse_scale(r, a);
+    if (scale_apply(r->route.served, old, doc, &whole, &a->err)) return mutate_refuse_scale(r, a);
+    if (m->how == MUTATE_APPLY)
+        managed_from_scale(&o, mp_read_buf(&a->managed), &managed);
+    else
+        managed_track_scale(&o, mp_i64(mp_path(doc, "spec.replicas"), 0), &managed);
+    ownership_put(mp_read_buf(&whole), &managed, &a->next_doc);
     /* The schema of a custom kind may restrict the number. */
     struct mp scaled = mp_read_buf(&a->next_doc);
     return !r->route.kind->custom || write_validate(r, scaled, old);
 }
 
-/* As in Kubernetes, an update of the status also changes these fields of metadata; but not of
- * custom objects and their definitions, and not the owners of a pod. */
-static void mutate_put_metadata(const struct kind *kind, struct mp old, struct mp next,
-                                struct buf *out)
+/* As in Kubernetes, an update of the status also changes these fields of metadata, unless the kind
+ * resets them. */
+static void mutate_put_metadata(struct request *r, struct mp old, struct mp next, struct buf *out)
 {
-    struct edit edits[] = {{"labels", mp_get(next, "labels").raw},
-                           {"annotations", mp_get(next, "annotations").raw},
-                           {"finalizers", mp_get(next, "finalizers").raw},
-                           {"ownerReferences", mp_get(next, "ownerReferences").raw}};
-    edit_map(old, edits, kind == kind_pod ? 3 : 4, out);
+    static const char *const paths[] = {"metadata.labels", "metadata.annotations",
+                                        "metadata.finalizers", "metadata.ownerReferences"};
+    struct writer writer = ownership_writer(r);
+    struct edit edits[COUNT_OF(paths)];
+    size_t count = 0;
+    for (size_t i = 0; i < COUNT_OF(paths); i++)
+        if (!managed_is_reset(&writer, paths[i]))
+            edits[count++] = (struct edit){strchr(paths[i], '.') + 1, mp_path(next, paths[i]).raw};
+    edit_map(mp_get(old, "metadata"), edits, count, out);
 }
 
 /* Appends the pod's old spec with the new ephemeral containers. An empty list stands for a missing
@@ -132,9 +163,10 @@ static void mutate_put_ephemeral(struct mp next, struct mp old, struct buf *out)
 }
 
 /* Appends `next`, but everything that this target cannot change is taken from `old`. */
-static void mutate_restrict(const struct kind *kind, enum write_target target, struct mp next,
+static void mutate_restrict(struct request *r, enum write_target target, struct mp next,
                             struct mp old, struct buf *out)
 {
+    const struct kind *kind = r->route.kind;
     buf_auto struct buf spec = BUF_INIT, metadata = BUF_INIT;
     if (target == TARGET_OBJECT && kind->custom && !kind->has_status) {
         mp_put(out, next); /* without a status subresource, the status is a field like others */
@@ -152,8 +184,8 @@ static void mutate_restrict(const struct kind *kind, enum write_target target, s
         mutate_put_ephemeral(next, old, &spec);
         edits[0] = (struct edit){"spec", buf_str(&spec)};
     }
-    if (target == TARGET_STATUS && !kind->custom && kind != kind_crd) {
-        mutate_put_metadata(kind, mp_get(old, "metadata"), mp_get(next, "metadata"), &metadata);
+    if (target == TARGET_STATUS) {
+        mutate_put_metadata(r, old, next, &metadata);
         edits[count++] = (struct edit){"metadata", buf_str(&metadata)};
     }
     /* The spec of a signing request is final. */
@@ -189,13 +221,13 @@ static bool mutate_check_has_version(struct request *r, struct mp next)
     return false;
 }
 
-/* Sets a->managed. The client owns the fields that it sent, also those that this path does not
- * change. It can change managedFields itself (`given`) only when it writes the whole object. */
+/* Sets a->managed. The client can
+ * change managedFields itself (`given`) only when it writes the whole object. */
 static void mutate_track(struct request *r, struct attempt *a, struct mp old, struct mp sent,
                          struct mp given)
 {
     struct mutation *m = r->state;
-    struct writer writer = ownership_writer(r);
+    struct writer writer = mutate_writer(r);
     buf_auto struct buf own = BUF_INIT;
     if (m->how == MUTATE_APPLY) return;                     /* mutate_applied has set it */
     if (a->clears_managed) given = mp_whole("\x91\x80", 2); /* [{}] */
@@ -217,6 +249,21 @@ static bool mutate_is_unchanged(struct mp old, struct mp next)
     return same;
 }
 
+/* Sets a->next_doc. A write may have the current value in another form (1000m, null). It then
+ * changes no time in managedFields either, so that nothing is stored, unless the client has edited
+ * these itself (`given`). */
+static void mutate_put_owners(struct attempt *a, struct mp old, struct mp next, struct mp given)
+{
+    struct mp before = mp_path(old, "metadata.managedFields");
+    bool is_edited = given.count && !mp_same(given, before);
+    if (a->managed.len && !is_edited && mutate_is_unchanged(old, next) &&
+        managed_same_owners(before, mp_read_buf(&a->managed))) {
+        buf_clear(&a->managed);
+        mp_put(&a->managed, before);
+    }
+    ownership_put(next, &a->managed, &a->next_doc);
+}
+
 /* `shown` is the old object and `next` the new one, in the form of the route's version. */
 static bool mutate_object(struct request *r, struct attempt *a, struct mp shown, struct mp next)
 {
@@ -230,18 +277,18 @@ static bool mutate_object(struct request *r, struct attempt *a, struct mp shown,
     prepare_metadata(kind, doc, r->route.name, r->route.ns, &named);
     defaults_apply(kind, mp_whole(named.data, named.len), &sent);
     doc = mp_whole(sent.data, sent.len);
-    mutate_track(r, a, shown, doc, mp_path(next, "metadata.managedFields"));
+    struct mp given = mp_path(next, "metadata.managedFields");
+    mutate_track(r, a, shown, doc, given);
+    if (owner_conversions_wait(m->conversions)) return false;
     if (m->target == TARGET_STATUS && prepare_is_signing_request(kind)) {
         prepare_condition_times(doc, old, gate_wall_s(r->api->options.gate), &decided);
         doc = mp_whole(decided.data, decided.len);
     }
-    mutate_restrict(kind, m->target, doc, old, &whole);
+    mutate_restrict(r, m->target, doc, old, &whole);
     write_adjust(r, &whole, old);
     if (!write_validate(r, mp_whole(whole.data, whole.len), old)) return false;
     doc = mp_whole(whole.data, whole.len);
-    /* An apply may have the current value in another form (1000m, null). Then nothing is stored. */
-    bool same = a->managed_if_same.len && mutate_is_unchanged(old, doc);
-    ownership_put(doc, same ? &a->managed_if_same : &a->managed, &a->next_doc);
+    mutate_put_owners(a, old, doc, m->how == MUTATE_APPLY ? (struct mp){0} : given);
     return true;
 }
 
@@ -250,7 +297,7 @@ bool mutate_document(struct request *r, struct attempt *a)
     const struct mutation *m = r->state;
     buf_auto struct buf next = BUF_INIT, own = BUF_INIT;
     struct mp old = mp_read_buf(&a->old_doc);
-    if (m->target == TARGET_SCALE) return mutate_scale(r, a); /* its fields have no owners */
+    if (m->target == TARGET_SCALE) return mutate_scale(r, a);
     struct mp shown = version_from_stored(r->route.served, old, &own);
     return mutate_next(r, a, shown, &next) && mutate_object(r, a, shown, mp_read_buf(&next));
 }

@@ -20,19 +20,31 @@ static void prepare_secret_data(struct mp doc, struct record_list *out)
     }
 }
 
+/* `data` replaces data and stringData, unless it is NULL. */
+static void prepare_put(struct mp doc, struct str name, struct str ns, struct record_list *data,
+                        struct buf *out)
+{
+    struct record_field metadata =
+        FIELD_EDIT("metadata", mp_get(doc, "metadata"), FIELD_REMOVED("managedFields"),
+                   FIELD_REMOVED("selfLink"), FIELD_REMOVED("clusterName"),
+                   ns.p ? FIELD_TEXT("namespace", ns) : FIELD_REMOVED("namespace"),
+                   FIELD_IF(name.p, FIELD_TEXT("name", name)));
+    record_write(out, FIELD_EDIT(NULL, doc, metadata, FIELD_IF(data, FIELD_REMOVED("stringData")),
+                                 FIELD_IF(data, FIELD_MAP("data", FIELD_PAIRS(data)))));
+}
+
+void prepare_names(struct mp doc, struct str name, struct str ns, struct buf *out)
+{
+    prepare_put(doc, name, ns, NULL, out);
+}
+
 void prepare_metadata(const struct kind *kind, struct mp doc, struct str name, struct str ns,
                       struct buf *out)
 {
     record_list_auto struct record_list data = {0};
     bool clear = kind == kind_secret && mp_get(doc, "stringData").type == MP_MAP;
     if (clear) prepare_secret_data(doc, &data);
-    struct record_field metadata =
-        FIELD_EDIT("metadata", mp_get(doc, "metadata"), FIELD_REMOVED("managedFields"),
-                   FIELD_REMOVED("selfLink"), FIELD_REMOVED("clusterName"),
-                   ns.p ? FIELD_TEXT("namespace", ns) : FIELD_REMOVED("namespace"),
-                   FIELD_IF(name.p, FIELD_TEXT("name", name)));
-    record_write(out, FIELD_EDIT(NULL, doc, metadata, FIELD_IF(clear, FIELD_REMOVED("stringData")),
-                                 FIELD_IF(clear, FIELD_MAP("data", FIELD_PAIRS(&data)))));
+    prepare_put(doc, name, ns, clear ? &data : NULL, out);
 }
 
 bool prepare_is_signing_request(const struct kind *kind)

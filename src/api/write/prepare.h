@@ -9,6 +9,8 @@
  * managedFields, selfLink and clusterName. The stringData of a Secret is merged into its data. */
 void prepare_metadata(const struct kind *kind, struct mp doc, struct str name, struct str ns,
                       struct buf *out);
+/* The same for the configuration of an apply, whose manager owns stringData and not data. */
+void prepare_names(struct mp doc, struct str name, struct str ns, struct buf *out);
 /* Appends the new object `doc` with the status that its kind begins with; the kind's actor may add
  * to it. The spec of a CertificateSigningRequest gets the UserInfo `user`. True: this may have
  * replaced what the client sent. */

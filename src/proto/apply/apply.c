@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "proto/apply/apply_client_side.h"
 #include "proto/apply/apply_prune.h"
+#include "proto/apply/managed_resets.h"
 #include "proto/apply/managed_versions.h"
 
 struct applying {
@@ -13,23 +14,18 @@ struct applying {
     struct fieldset last; /* the fields of the applier's last configuration */
     struct str last_version;
     struct fieldset config; /* those of this one */
-    bool config_changed;    /* `last` and `config` differ */
-    struct buf merged, pruned;
+    struct buf merged;
+    struct mp pruned;
 };
-
-static struct mp buf_document(const struct buf *b)
-{
-    return mp_read_buf(b);
-}
 
 /* An object without managers gets one that owns all fields from before the first apply. */
 static void applying_load_managers(struct applying *p)
 {
     struct writer before = p->input->writer;
     p->managers = managers_load(p->arena, p->input->live, (struct mp){0});
+    managers_fit_schema(&p->managers, &before);
     if (p->managers.count || p->input->live.type == MP_END) return;
     before.manager = STR("before-first-apply");
-    before.subresource = (struct str){0};
     managers_track_update(&p->managers, &before, (struct mp){0}, p->input->live);
 }
 
@@ -39,10 +35,11 @@ static void applying_claim(struct applying *p)
     struct manager *self = managers_find_or_add(&p->managers, &p->input->writer, true);
     p->last = self->fields;
     p->last_version = self->api_version;
-    p->config_changed = !self->time.n || !fieldset_equal(&p->last, &p->config) ||
-                        !str_eq(self->api_version, p->input->writer.api_version);
-    if (p->config_changed) manager_set_time(p->arena, self, p->input->writer.now_s);
-    self->fields = p->config;
+    struct fieldset fields = managed_strip(p->arena, &p->config);
+    if (!fieldset_equal(&p->last, &fields) ||
+        !str_eq(self->api_version, p->input->writer.api_version))
+        manager_set_time(p->arena, self, p->input->writer.now_s);
+    self->fields = fields;
     self->api_version = p->input->writer.api_version;
 }
 
@@ -69,19 +66,22 @@ static void conflict_report(const struct manager *m, const struct fieldset *fiel
 }
 
 /* Reports the other managers whose fields this apply changes, except for the fields in `allowed`.
- * Nobody is in conflict with what he applied himself through another subresource: earlier releases
- * recorded both as one. */
+ * A status is no conflict between two entries of one applier: earlier releases recorded it in the
+ * entry for the object. */
 static void applying_find_conflicts(struct applying *p, const struct manager *self,
                                     struct changes *changes, const struct fieldset *allowed,
                                     struct causes *out)
 {
+    struct fieldset status = fieldset_of_path(p->arena, STR("status"));
     for (uint32_t i = 0; i < p->managers.count; i++) {
         const struct manager *m = &p->managers.items[i];
-        if (m->applies && str_eq(m->name, self->name)) continue;
+        if (m == self) continue;
         const struct version_change *seen = changes_in_version(changes, m->api_version);
         struct fieldset theirs =
             fieldset_combine(p->arena, FIELDSET_INTERSECTION, &m->fields, &seen->changed);
         theirs = fieldset_combine(p->arena, FIELDSET_DIFFERENCE, &theirs, allowed);
+        if (m->applies && str_eq(m->name, self->name))
+            theirs = fieldset_without(p->arena, &theirs, &status);
         if (!fieldset_empty(&theirs)) conflict_report(m, &theirs, out);
     }
 }
@@ -89,10 +89,8 @@ static void applying_find_conflicts(struct applying *p, const struct manager *se
 static int applying_release_others(struct applying *p, struct causes *conflicts, struct error *err)
 {
     const struct writer *w = &p->input->writer;
-    struct changes changes = {.arena = p->arena,
-                              .writer = w,
-                              .before = p->input->live,
-                              .after = buf_document(&p->pruned)};
+    struct changes changes = {
+        .arena = p->arena, .writer = w, .before = p->input->live, .after = p->pruned};
     struct manager *self = managers_find_or_add(&p->managers, w, true);
     if (!p->input->force) {
         struct fieldset allowed = apply_client_side_fields(p->arena, p->input);
@@ -102,12 +100,8 @@ static int applying_release_others(struct applying *p, struct causes *conflicts,
     managers_disown_changes(&p->managers, self, &changes);
     const struct version_change *seen = changes_in_version(&changes, w->api_version);
     self = managers_find(&p->managers, w, true);
-    if (!self || (fieldset_empty(&seen->changed) && fieldset_empty(&seen->removed))) return 0;
-    if (p->input->managed_if_unchanged && !p->config_changed) {
-        managers_write(&p->managers, p->input->managed_if_unchanged);
-        self = managers_find(&p->managers, w, true); /* writing has sorted the managers */
-    }
-    manager_set_time(p->arena, self, w->now_s);
+    if (self && (seen->changed.count || seen->removed.count))
+        manager_set_time(p->arena, self, w->now_s);
     return 0;
 }
 
@@ -118,18 +112,18 @@ static int applying_run(struct applying *p, struct buf *out, struct buf *managed
     struct fieldset config = {0};
     int rc = typed_fields(p->arena, in->writer.type, in->config, &config, err);
     if (rc) return rc;
-    p->config = managed_strip(p->arena, &config);
+    p->config = managed_without_resets(p->arena, &in->writer, &config);
     applying_load_managers(p);
     applying_claim(p);
     if (in->live.type == MP_END)
         mp_put(&p->merged, in->config);
     else
-        typed_merge(in->writer.type, in->live, in->config, &p->merged);
-    apply_prune(&(struct prune){in, p->arena, &p->managers, &p->last, p->last_version},
-                buf_document(&p->merged), &p->pruned);
+        typed_merge(view_root_for_owners(in->writer.type), in->live, in->config, &p->merged);
+    struct prune prune = {in, p->arena, &p->managers, &p->config, &p->last, p->last_version};
+    p->pruned = apply_prune(&prune, mp_read_buf(&p->merged));
     rc = applying_release_others(p, conflicts, err);
     if (rc) return rc;
-    apply_client_side_update(in, buf_document(&p->pruned), out);
+    apply_client_side_update(in, p->pruned, out);
     if (p->managers.count) managers_write(&p->managers, managed);
     return 0;
 }
@@ -140,7 +134,6 @@ int apply_config(const struct apply *a, struct buf *out, struct buf *managed,
     struct applying p = {.input = a, .arena = arena_new()};
     int rc = applying_run(&p, out, managed, conflicts, err);
     buf_free(&p.merged);
-    buf_free(&p.pruned);
     arena_free(p.arena);
     return rc;
 }

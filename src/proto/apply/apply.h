@@ -16,9 +16,6 @@ struct apply {
     bool force;
     struct mp live;   /* in the writer's version, with managedFields; MP_END: there is no object */
     struct mp config; /* from the client, with checked structure and without managedFields */
-    /* NULL, or gets the managedFields to store if admission turns the result back into the live
-     * object: then no time in them may change. Stays empty if the configuration itself changed. */
-    struct buf *managed_if_unchanged;
 };
 
 /* Appends the next object (its metadata still has the old managedFields) and its new managedFields.

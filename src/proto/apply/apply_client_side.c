@@ -29,7 +29,7 @@ struct fieldset apply_client_side_fields(struct arena *a, const struct apply *in
     const struct kind_version *v = version_by_name(w, mp_str(mp_get(config, "apiVersion")));
     if (w->served && !v) return owned;
     const struct type *type = v ? v->type : w->type;
-    struct mp live = version_convert(a, w->served, v, in->live);
+    struct mp live = version_convert(a, w, w->served, v, in->live);
     struct fieldset set = {0};
     if (typed_fields(a, type, config, &set, NULL)) return owned;
     struct fieldset change = typed_compare(a, type, config, live);

@@ -1,5 +1,6 @@
 #include "proto/apply/apply_prune.h"
 
+#include "proto/apply/apply_unowned.h"
 #include "proto/apply/arena_copy.h"
 #include "proto/apply/managed_versions.h"
 
@@ -14,68 +15,119 @@ static const struct type *prune_type(const struct prune *p, const struct kind_ve
     return v ? v->type : p->apply->writer.type;
 }
 
-/* All fields with an owner in this version; *elsewhere is set if a manager has another version. */
-static struct fieldset prune_owned(const struct prune *p, struct str api_version, bool *elsewhere)
+static struct versioned prune_convert(const struct prune *p, struct versioned from,
+                                      const struct kind_version *to)
 {
-    struct fieldset owned = {0};
-    for (uint32_t i = 0; i < p->managers->count; i++) {
-        const struct manager *m = &p->managers->items[i];
-        bool same = !p->apply->writer.served || str_eq(m->api_version, api_version);
-        if (same)
-            owned = fieldset_combine(p->arena, FIELDSET_UNION, &owned, &m->fields);
-        else
-            *elsewhere = true;
-    }
-    return owned;
+    return (struct versioned){
+        to, version_convert(p->arena, &p->apply->writer, from.version, to, from.doc)};
 }
 
-/* The document without the fields of `set`, except where one below them has an owner. */
-static struct mp prune_remove(const struct prune *p, struct versioned from,
-                              const struct fieldset *set, const struct fieldset *owned)
-{
-    buf_auto struct buf left = BUF_INIT;
-    typed_remove(prune_type(p, from.version), from.doc, set, owned, &left);
-    return arena_copy_document(p->arena, &left);
-}
-
-/* Restores the removed fields that a manager of another version owns, as that version has them. */
-static struct versioned prune_restore_owned(const struct prune *p, const struct versioned *merged,
-                                            struct versioned left, struct str api_version)
-{
-    bool others = false;
-    const struct kind_version *v = version_by_name(&p->apply->writer, api_version);
-    if (!v) return left;
-    struct fieldset owned = prune_owned(p, api_version, &others);
-    struct versioned whole = {v, version_convert(p->arena, merged->version, v, merged->doc)};
-    struct mp rest = version_convert(p->arena, left.version, v, left.doc);
-    struct fieldset change = typed_compare(p->arena, v->type, whole.doc, rest);
-    struct fieldset missing = fieldset_select(p->arena, &change, CHANGE_REMOVED);
-    struct fieldset removed = fieldset_combine(p->arena, FIELDSET_DIFFERENCE, &missing, &owned);
-    if (fieldset_equal(&missing, &removed)) return left;
-    return (struct versioned){v, prune_remove(p, whole, &removed, &owned)};
-}
-
-/* An object is removed with its last field. Unlike in Kubernetes, it stays if it has fields without
- * an owner, because controllers write such fields here. */
-void apply_prune(const struct prune *p, struct mp merged, struct buf *out)
+/* Returns the fields that have an owner in this version, and the objects around them. */
+static struct fieldset prune_owned(const struct prune *p, const struct kind_version *version,
+                                   const struct fieldset *also)
 {
     const struct writer *w = &p->apply->writer;
-    struct versioned whole = {w->served, merged}, left = whole;
-    bool elsewhere = false;
-    struct str version = p->last->count ? p->last_version : w->api_version;
-    left.version = version_by_name(w, version);
-    struct fieldset owned = prune_owned(p, version, &elsewhere);
-    struct fieldset removed = fieldset_combine(p->arena, FIELDSET_DIFFERENCE, p->last, &owned);
-    bool known = left.version || !w->served;
-    if (fieldset_empty(&removed) || !known) {
-        mp_put(out, merged);
-        return;
+    struct fieldset owned = {0};
+    if (version == w->served) owned = fieldset_combine(p->arena, FIELDSET_UNION, p->config, also);
+    for (uint32_t i = 0; i < p->managers->count; i++) {
+        const struct manager *m = &p->managers->items[i];
+        if (version_by_name(w, m->api_version) == version)
+            owned = fieldset_combine(p->arena, FIELDSET_UNION, &owned, &m->fields);
     }
-    left.doc = version_convert(p->arena, whole.version, left.version, merged);
-    left.doc = prune_remove(p, left, &removed, &owned);
-    for (uint32_t i = 0; elsewhere && i < p->managers->count; i++) {
-        struct str other = p->managers->items[i].api_version;
-        if (!str_eq(other, version)) left = prune_restore_owned(p, &whole, left, other);
+    return typed_with_parents(p->arena, prune_type(p, version), &owned);
+}
+
+static struct fieldset prune_fields(const struct prune *p, struct versioned of)
+{
+    struct fieldset fields = typed_fields_stored(p->arena, prune_type(p, of.version), of.doc);
+    return typed_with_parents(p->arena, prune_type(p, of.version), &fields);
+}
+
+/* Returns the fields of `whole` that `rest` lacks, in the version of `whole`. */
+static struct fieldset prune_missing(const struct prune *p, struct versioned whole,
+                                     struct versioned rest)
+{
+    struct fieldset all = prune_fields(p, whole);
+    struct fieldset left = prune_fields(p, prune_convert(p, rest, whole.version));
+    return fieldset_combine(p->arena, FIELDSET_DIFFERENCE, &all, &left);
+}
+
+/* In a custom resource, Kubernetes also leaves null for a collection that was emptied, and then
+ * refuses its own result as invalid. Here the collection stays empty. */
+static struct versioned prune_remove(const struct prune *p, struct versioned from,
+                                     const struct fieldset *set)
+{
+    buf_auto struct buf left = BUF_INIT;
+    bool custom = from.version && from.version->kind->custom;
+    typed_remove(prune_type(p, from.version), from.doc, set,
+                 custom ? EMPTIED_STAYS : EMPTIED_IS_NULL, &left);
+    return (struct versioned){from.version, arena_copy_document(p->arena, &left)};
+}
+
+/* Gives `rest` back the fields of `whole` that have an owner in the version of `whole`. */
+static struct versioned prune_restore_owned(const struct prune *p, struct versioned whole,
+                                            struct versioned rest, const struct fieldset *also)
+{
+    struct fieldset owned = prune_owned(p, whole.version, also);
+    struct fieldset missing = prune_missing(p, whole, rest);
+    missing = fieldset_combine(p->arena, FIELDSET_DIFFERENCE, &missing, &owned);
+    return prune_remove(p, whole, &missing);
+}
+
+/* Returns the version of this manager, or NULL if it is unknown or an earlier manager has it too. */
+static const struct kind_version *prune_new_version(const struct prune *p, uint32_t index)
+{
+    const struct manager *all = p->managers->items;
+    for (uint32_t i = 0; i < index; i++)
+        if (str_eq(all[i].api_version, all[index].api_version)) return NULL;
+    return version_by_name(&p->apply->writer, all[index].api_version);
+}
+
+/* Removes all of the last configuration, and restores what is owned, version by version. */
+static struct versioned prune_keep_owned(const struct prune *p, struct versioned merged,
+                                         struct versioned as_before, const struct fieldset *last)
+{
+    struct fieldset of_cluster = unowned_of_cluster(p, merged.doc);
+    struct versioned rest = prune_remove(p, as_before, last);
+    rest = prune_restore_owned(p, as_before, rest, &of_cluster);
+    for (uint32_t i = 0; i < p->managers->count; i++) {
+        const struct kind_version *other = prune_new_version(p, i);
+        if (other && other != as_before.version)
+            rest = prune_restore_owned(p, prune_convert(p, merged, other), rest, &of_cluster);
     }
-    mp_put(out, version_convert(p->arena, left.version, whole.version, left.doc));
+    return rest;
+}
+
+/* Returns the fields that may be removed: those of the last configuration and the objects around them. */
+static struct fieldset prune_candidates(const struct prune *p, const struct kind_version *version)
+{
+    struct fieldset last = *p->last;
+    if (version == p->apply->writer.served) {
+        struct fieldset replaced = unowned_replaced(p);
+        last = fieldset_combine(p->arena, FIELDSET_UNION, &last, &replaced);
+    }
+    return typed_with_parents(p->arena, prune_type(p, version), &last);
+}
+
+/* Most applies drop no field, and need none of the further work. */
+static bool prune_is_needed(const struct prune *p, const struct kind_version *version,
+                            const struct fieldset *last)
+{
+    struct fieldset owned = prune_owned(p, version, &(struct fieldset){0});
+    return fieldset_combine(p->arena, FIELDSET_DIFFERENCE, last, &owned).count;
+}
+
+struct mp apply_prune(const struct prune *p, struct mp merged)
+{
+    const struct writer *w = &p->apply->writer;
+    const struct kind_version *version = version_by_name(w, p->last_version);
+    if (fieldset_empty(p->last) || (w->served && !version)) return merged;
+    struct fieldset last = prune_candidates(p, version);
+    if (!prune_is_needed(p, version, &last)) return merged;
+    struct versioned whole = {w->served, merged}, as_before = prune_convert(p, whole, version);
+    struct fieldset unowned =
+        prune_missing(p, as_before, prune_keep_owned(p, whole, as_before, &last));
+    struct fieldset dropped = fieldset_combine(p->arena, FIELDSET_INTERSECTION, &unowned, &last);
+    if (fieldset_empty(&dropped)) return merged;
+    return prune_convert(p, prune_remove(p, as_before, &dropped), w->served).doc;
 }

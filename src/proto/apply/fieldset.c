@@ -63,6 +63,16 @@ void fieldset_finish(struct arena *a, struct fieldset *s)
     s->count = kept;
 }
 
+struct fieldset fieldset_of_path(struct arena *a, struct str path)
+{
+    struct fieldset out = {0}, *level = &out;
+    struct fieldset_node *last = NULL;
+    for (struct str name; str_split(&path, '.', &name); level = &last->children)
+        last = fieldset_add(a, level, (struct step){STEP_FIELD, name});
+    if (last) last->marks = FIELDSET_MEMBER;
+    return out;
+}
+
 static uint8_t combine_marks(enum fieldset_op op, uint8_t x, uint8_t y)
 {
     if (op == FIELDSET_UNION) return x | y;

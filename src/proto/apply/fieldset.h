@@ -54,6 +54,9 @@ struct fieldset_node *fieldset_add(struct arena *a, struct fieldset *s, struct s
 /* Sorts the tree, merges equal steps, and drops nodes that lead to no member. */
 void fieldset_finish(struct arena *a, struct fieldset *s);
 
+/* Returns the set with one member, whose fields are separated by dots: "spec.replicas". */
+struct fieldset fieldset_of_path(struct arena *a, struct str path);
+
 /* Conversion from and to FieldsV1. E_INVALID: `fields` does not have this form. */
 int fieldset_read(struct arena *a, struct mp fields, struct fieldset *out, struct error *err);
 void fieldset_write(const struct fieldset *s, struct buf *out);
@@ -75,7 +78,7 @@ static inline bool fieldset_empty(const struct fieldset *s)
 const struct fieldset_node *fieldset_find(const struct fieldset *s, struct step step);
 
 /* Calls `visit` for each member, with its path as in error messages:
- * .spec.containers[name="a"].image */
+ * .spec.containers[name="a"].image. As in Kubernetes, the members of a level come before those below. */
 typedef void fieldset_visit_fn(void *ctx, struct str path);
 void fieldset_each(const struct fieldset *s, fieldset_visit_fn *visit, void *ctx);
 

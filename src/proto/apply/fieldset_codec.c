@@ -111,10 +111,13 @@ static void codec_each(const struct fieldset *s, struct buf *path, fieldset_visi
 {
     size_t before = path->len;
     for (uint32_t i = 0; i < s->count; i++) {
-        const struct fieldset_node *node = &s->nodes[i];
-        step_format(node->step, path);
-        if (node->marks) visit(ctx, buf_str(path));
-        codec_each(&node->children, path, visit, ctx);
+        step_format(s->nodes[i].step, path);
+        if (s->nodes[i].marks) visit(ctx, buf_str(path));
+        path->len = before;
+    }
+    for (uint32_t i = 0; i < s->count; i++) {
+        step_format(s->nodes[i].step, path);
+        codec_each(&s->nodes[i].children, path, visit, ctx);
         path->len = before;
     }
 }

@@ -56,6 +56,14 @@ struct fieldset managed_strip(struct arena *a, const struct fieldset *set)
     return out;
 }
 
+void managers_fit_schema(struct managers *m, const struct writer *w)
+{
+    for (uint32_t i = 0; i < m->count; i++) {
+        const struct kind_version *v = version_by_name(w, m->items[i].api_version);
+        if (v || !w->served) typed_collapse_atomic(v ? v->type : w->type, &m->items[i].fields);
+    }
+}
+
 void managers_drop_empty(struct managers *m)
 {
     uint32_t kept = 0;
@@ -110,26 +118,21 @@ static void managers_limit_updaters(struct managers *m)
 static struct fieldset managers_disown_written(struct managers *m, const struct writer *w,
                                                struct mp before, struct mp after)
 {
-    if (before.type == MP_END && !m->count) return typed_compare(m->arena, w->type, before, after);
     struct changes changes = {.arena = m->arena, .writer = w, .before = before, .after = after};
     managers_disown_changes(m, NULL, &changes);
     return changes_in_version(&changes, w->api_version)->changed;
 }
 
-/* An entry's time is that of the last write that added a field to it. */
+/* An entry's time is that of the last write that added or changed a field of it. */
 void managers_track_update(struct managers *m, const struct writer *w, struct mp before,
                            struct mp after)
 {
-    const struct manager *known = managers_find(m, w, false);
-    struct manager former = known ? *known : (struct manager){0};
     struct fieldset taken = managers_disown_written(m, w, before, after);
     taken = managed_strip(m->arena, &taken);
     if (fieldset_empty(&taken)) return;
     struct manager *self = managers_find_or_add(m, w, false);
     self->fields = fieldset_combine(m->arena, FIELDSET_UNION, &self->fields, &taken);
-    self->time = former.time;
-    if (!known || !fieldset_equal(&former.fields, &self->fields))
-        manager_set_time(m->arena, self, w->now_s);
+    manager_set_time(m->arena, self, w->now_s);
     managers_limit_updaters(m);
 }
 
@@ -138,6 +141,7 @@ void managed_track(const struct writer *w, struct mp before, struct mp after, st
 {
     struct arena *a = arena_new();
     struct managers m = managers_load(a, before, given);
+    managers_fit_schema(&m, w);
     bool fresh = before.type == MP_END && !m.count;
     bool tracked = before.type == MP_END || m.count;
     if (tracked && !(fresh && managers_track_create(&m, w, after)))

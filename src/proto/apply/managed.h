@@ -3,7 +3,8 @@
  * Every write through the API is tracked. The writer owns what it added or changed, and the
  * previous owners lose it; a removed field has no owner. Objects that the master writes itself
  * (controllers, scheduler, node agents) have no managedFields, because these would differ between
- * pods that otherwise share one body. As in Kubernetes, updates do not add managedFields to an
+ * pods that otherwise share one body; what controllers change in the objects of clients is tracked
+ * by actors/kinds/field_owners.h. As in Kubernetes, updates do not add managedFields to an
  * object without them; the first apply assigns all existing fields to "before-first-apply".
  *
  * Managers live in an arena, and their texts may point into the object that they were read from. */
@@ -29,6 +30,13 @@ struct managers {
     uint32_t count, cap;
 };
 
+/* Converts documents between the versions of a custom resource that has a conversion webhook. The
+ * result lives as long as the converter. */
+struct version_converter {
+    struct mp (*convert)(struct version_converter *self, const struct kind_version *from,
+                         const struct kind_version *to, struct mp doc);
+};
+
 /* The manager that writes an object now, and the type and version that it writes. */
 struct writer {
     const struct type *type;
@@ -36,6 +44,7 @@ struct writer {
     struct str manager, api_version;
     struct str subresource; /* n == 0: the object itself */
     int64_t now_s;
+    struct version_converter *converter; /* NULL: the schema converts */
 };
 
 /* Reads managedFields. E_INVALID: the list does not have this form. */
@@ -43,6 +52,10 @@ int managers_read(struct arena *a, struct mp list, struct managers *out, struct 
 /* The managers to start from: those that the client sent (`given`), else those of the live object.
  * A client resets them by sending [{}]: then, as without any, the result is empty. */
 struct managers managers_load(struct arena *a, struct mp live, struct mp given);
+/* Brings the managers' fields into the form that the present schema gives them. */
+void managers_fit_schema(struct managers *m, const struct writer *w);
+/* Whether two lists of managedFields are equal apart from their times. */
+bool managed_same_owners(struct mp x, struct mp y);
 /* Sorts the managers and appends them as managedFields. */
 void managers_write(struct managers *m, struct buf *out);
 

@@ -90,6 +90,28 @@ struct manager *managers_find_or_add(struct managers *m, const struct writer *w,
     return new;
 }
 
+static bool managers_have(struct managers *m, const struct manager *wanted)
+{
+    struct writer w = {.manager = wanted->name,
+                       .api_version = wanted->api_version,
+                       .subresource = wanted->subresource};
+    const struct manager *found = managers_find(m, &w, wanted->applies);
+    return found && str_eq(found->api_version, wanted->api_version) &&
+           fieldset_equal(&found->fields, &wanted->fields);
+}
+
+bool managed_same_owners(struct mp x, struct mp y)
+{
+    if (str_eq(x.raw, y.raw)) return true;
+    struct arena *a = arena_new();
+    struct managers one = {0}, other = {0};
+    bool same = managers_read(a, x, &one, NULL) == 0 && managers_read(a, y, &other, NULL) == 0 &&
+                one.count == other.count;
+    for (uint32_t i = 0; same && i < one.count; i++) same = managers_have(&other, &one.items[i]);
+    arena_free(a);
+    return same;
+}
+
 void manager_set_time(struct arena *a, struct manager *m, int64_t now_s)
 {
     char time[TIME_TEXT];

@@ -2,13 +2,14 @@
  *
  * The result is the same as that of a comparison with nothing (typed_compare.c), but no set is
  * built. Creates are the most frequent writes, and building the set took most of their time. */
-#include "proto/apply/managed.h"
+#include "proto/apply/managed_resets.h"
 #include "proto/scalar/timefmt.h"
 
 #include <stdlib.h>
 
 struct creating {
     struct arena *arena;
+    struct str reset; /* the field at the top that the create does not own */
     struct buf out;
 };
 
@@ -93,7 +94,8 @@ static bool creating_map(struct creating *c, struct typed_view v, struct mp map,
     struct owned *all = arena_array(c->arena, struct owned, most + 1);
     uint32_t count = 0;
     for (struct mp_iter it = mp_items(members); mp_iter_next(&it);)
-        if (!managed_is_untracked(v, it.key)) all[count++] = (struct owned){it.key, it.value};
+        if (!managed_is_untracked(v, it.key) && (v.depth || !str_eq(it.key, c->reset)))
+            all[count++] = (struct owned){it.key, it.value};
     if (typed && !there) count = creating_implied(v, members, all, count);
     bool good = owned_sort(all, count);
     for (uint32_t i = 0; good && i < count; i++) {
@@ -129,11 +131,11 @@ static bool creating_value(struct creating *c, struct typed_view v, struct mp va
 
 bool managers_track_create(struct managers *m, const struct writer *w, struct mp doc)
 {
-    struct creating c = {.arena = m->arena};
+    struct creating c = {.arena = m->arena, .reset = str_of(managed_reset_paths(w))};
     uint32_t written = 0;
     buf_reserve(&c.out, doc.raw.n);
     size_t mark = mp_begin(&c.out);
-    bool good = creating_map(&c, view_root(w->type), doc, true, &written);
+    bool good = creating_map(&c, view_root_for_owners(w->type), doc, true, &written);
     if (good && written) {
         mp_end_map(&c.out, mark, written);
         struct manager *self = managers_find_or_add(m, w, false);

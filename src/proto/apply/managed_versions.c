@@ -1,6 +1,7 @@
 #include "proto/apply/managed_versions.h"
 
 #include "proto/apply/arena_copy.h"
+#include "proto/apply/managed_resets.h"
 
 #include "proto/conversion/convert.h"
 #include "proto/crd/definition.h"
@@ -26,10 +27,11 @@ const struct kind_version *version_by_name(const struct writer *w, struct str ap
     return NULL;
 }
 
-struct mp version_convert(struct arena *a, const struct kind_version *from,
+struct mp version_convert(struct arena *a, const struct writer *w, const struct kind_version *from,
                           const struct kind_version *to, struct mp doc)
 {
     if (from == to || doc.type == MP_END) return doc;
+    if (w->converter) return w->converter->convert(w->converter, from, to, doc);
     if (!convert_needed(from) && !convert_needed(to)) return doc;
     buf_auto struct buf stored = BUF_INIT, shown = BUF_INIT;
     struct mp whole = doc;
@@ -52,10 +54,11 @@ static struct version_change changes_compare(const struct changes *c, struct str
     struct mp before = c->before, after = c->after;
     if (w->served && v) {
         type = v->type;
-        before = version_convert(c->arena, w->served, v, before);
-        after = version_convert(c->arena, w->served, v, after);
+        before = version_convert(c->arena, w, w->served, v, before);
+        after = version_convert(c->arena, w, w->served, v, after);
     }
     struct fieldset change = typed_compare(c->arena, type, before, after);
+    change = managed_without_resets(c->arena, w, &change);
     seen.known = true;
     seen.changed = fieldset_select(c->arena, &change, CHANGE_ADDED | CHANGE_MODIFIED);
     seen.removed = fieldset_select(c->arena, &change, CHANGE_REMOVED);

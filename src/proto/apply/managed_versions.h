@@ -11,15 +11,15 @@
 
 /* The version of the writer's kind with this apiVersion; NULL: there is none (any more). */
 const struct kind_version *version_by_name(const struct writer *w, struct str api_version);
-/* Converts a document between versions. The result is in the arena, or `doc` itself if nothing
- * differs. */
-struct mp version_convert(struct arena *a, const struct kind_version *from,
+/* Converts a document between versions. The result is in the arena or the writer's converter, or is
+ * `doc` itself if nothing differs. */
+struct mp version_convert(struct arena *a, const struct writer *w, const struct kind_version *from,
                           const struct kind_version *to, struct mp doc);
 
 struct version_change {
     struct str api_version;
     bool known;                       /* false: the kind has no such version */
-    struct fieldset changed, removed; /* changed: added or modified */
+    struct fieldset changed, removed; /* changed: added or modified; neither has reset fields */
 };
 struct changes {
     struct arena *arena;

@@ -10,6 +10,15 @@
  * error names them. */
 int typed_fields(struct arena *a, const struct type *type, struct mp doc, struct fieldset *out,
                  struct error *err);
+/* The same for a stored document, in which elements with the same keys count as one value. */
+struct fieldset typed_fields_stored(struct arena *a, const struct type *type, struct mp doc);
+/* Returns the set with the declared fields that have members below them, such as `livenessProbe`
+ * for `livenessProbe.periodSeconds`. */
+struct fieldset typed_with_parents(struct arena *a, const struct type *type,
+                                   const struct fieldset *set);
+/* Replaces the members below an atomic value with that value. A set has such members if it was
+ * stored before the schema made the value atomic. Changes the set in place. */
+void typed_collapse_atomic(const struct type *type, struct fieldset *set);
 
 /* The differences between two documents, in one tree with these marks. If `before` is MP_END, all
  * is added. */
@@ -17,13 +26,14 @@ enum { CHANGE_ADDED = 1, CHANGE_MODIFIED = 2, CHANGE_REMOVED = 4 };
 struct fieldset typed_compare(struct arena *a, const struct type *type, struct mp before,
                               struct mp after);
 
-/* Appends `live` with all values of `config` set in it. List elements keep their order; new ones
- * follow. */
-void typed_merge(const struct type *type, struct mp live, struct mp config, struct buf *out);
-/* Appends the document without the members of `set` and everything below them. A field that the
- * type declares stays if `kept` has members below it. An object or list that becomes empty is
- * removed too, unless it is a member of `kept` or always present. */
+/* Appends `live` with all values of `config` set in it. The elements of a list in `config` get its
+ * order, and the other elements keep their places among them as far as that allows. */
+void typed_merge(struct typed_view root, struct mp live, struct mp config, struct buf *out);
+
+/* What becomes of an object or list whose last member is removed. */
+enum emptied_form { EMPTIED_IS_NULL, EMPTIED_STAYS };
+/* Appends the document without the members of `set` and everything below them. */
 void typed_remove(const struct type *type, struct mp doc, const struct fieldset *set,
-                  const struct fieldset *kept, struct buf *out);
+                  enum emptied_form emptied, struct buf *out);
 
 #endif

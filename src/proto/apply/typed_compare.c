@@ -50,42 +50,84 @@ static void compare_maps(struct compare *c, struct typed_view v, struct mp befor
     compare_implied(c, v, outer, &old, &new, out);
 }
 
-/* The elements of a list by step; `again` gets further elements with the same step. */
-static struct lookup compare_index(struct compare *c, struct typed_view v, struct mp list,
-                                   struct lookup *again)
+/* The elements of a list. Those with the same step are chained, beginning with the first. */
+struct elements {
+    struct lookup steps;
+    uint32_t *next_same; /* by index; 0 ends the chain */
+};
+
+static struct elements compare_index(struct compare *c, struct typed_view v, struct mp list)
 {
-    struct lookup steps = {0};
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
-        struct str step = view_element_step(c->arena, v, it.value).text;
-        bool known = lookup_find(&steps, step) != LOOKUP_NONE;
-        lookup_add(known ? again : &steps, step, it.value);
+    struct elements e = {view_index_elements(c->arena, v, list), NULL};
+    e.next_same = arena_array(c->arena, uint32_t, e.steps.count + 1);
+    for (uint32_t i = 0; i < e.steps.count; i++) {
+        uint32_t first = lookup_find(&e.steps, e.steps.items[i].key);
+        e.next_same[i] = first == i ? 0 : e.next_same[first];
+        if (first != i) e.next_same[first] = i;
     }
-    return steps;
+    return e;
 }
 
-/* Elements with the same step cannot be matched, so they are compared as one value. */
-static bool compare_has_duplicates(const struct lookup *x, const struct lookup *y, struct str step)
+static bool compare_same_chains(const struct elements *old, uint32_t was,
+                                const struct elements *new, uint32_t is)
 {
-    return lookup_find(x, step) != LOOKUP_NONE || lookup_find(y, step) != LOOKUP_NONE;
+    do {
+        if (!mp_same(old->steps.items[was].value, new->steps.items[is].value)) return false;
+        was = old->next_same[was];
+        is = new->next_same[is];
+    } while (was && is);
+    return !was && !is;
+}
+
+/* Several elements with the same step cannot be matched, so together they count as one value
+ * without members. */
+static void compare_element(struct compare *c, struct typed_view list, const struct elements *old,
+                            const struct elements *new, struct fieldset_node *node)
+{
+    uint32_t was = lookup_find(&old->steps, node->step.text);
+    uint32_t is = lookup_find(&new->steps, node->step.text);
+    bool were_many = was != LOOKUP_NONE && old->next_same[was];
+    bool are_many = is != LOOKUP_NONE && new->next_same[is];
+    if (were_many && are_many) {
+        if (!compare_same_chains(old, was, new, is)) node->marks = CHANGE_MODIFIED;
+        return;
+    }
+    struct mp before =
+        was == LOOKUP_NONE || were_many ? (struct mp){0} : old->steps.items[was].value;
+    struct mp after = is == LOOKUP_NONE || are_many ? (struct mp){0} : new->steps.items[is].value;
+    if (before.type != MP_END || after.type != MP_END)
+        compare_value(c, view_element(list), before, after, node);
+    if (were_many) node->marks |= CHANGE_REMOVED;
+    if (are_many) node->marks |= CHANGE_ADDED;
 }
 
 static void compare_lists(struct compare *c, struct typed_view v, struct mp before, struct mp after,
                           struct fieldset *out)
 {
-    struct lookup lookup_auto old_again = {0}, new_again = {0};
-    struct lookup lookup_auto old = compare_index(c, v, before, &old_again);
-    struct lookup lookup_auto new = compare_index(c, v, after, &new_again);
+    struct elements old = compare_index(c, v, before), new = compare_index(c, v, after);
     enum step_kind kind = view_step_kind(v);
-    for (uint32_t i = 0; i < new.count + old.count; i++) {
-        bool is_new = i < new.count;
-        const struct lookup_member *m = is_new ? &new.items[i] : &old.items[i - new.count];
-        struct mp was = is_new ? lookup_value(&old, m->key) : m->value;
-        if (!is_new && lookup_find(&new, m->key) != LOOKUP_NONE) continue; /* compared above */
-        struct fieldset_node *node = fieldset_add(c->arena, out, (struct step){kind, m->key});
-        compare_value(c, view_element(v), was, is_new ? m->value : (struct mp){0}, node);
-        if (compare_has_duplicates(&old_again, &new_again, m->key) && !node->marks)
-            node->marks = CHANGE_MODIFIED;
+    for (uint32_t i = 0; i < new.steps.count; i++) {
+        struct step step = {kind, new.steps.items[i].key};
+        if (lookup_find(&new.steps, step.text) == i)
+            compare_element(c, v, &old, &new, fieldset_add(c->arena, out, step));
     }
+    for (uint32_t i = 0; i < old.steps.count; i++) {
+        struct step step = {kind, old.steps.items[i].key};
+        if (lookup_find(&old.steps, step.text) == i &&
+            lookup_find(&new.steps, step.text) == LOOKUP_NONE)
+            compare_element(c, v, &old, &new, fieldset_add(c->arena, out, step));
+    }
+    lookup_free(&old.steps);
+    lookup_free(&new.steps);
+}
+
+/* A member that is always present is compared as a null without bytes where a document leaves it
+ * out. That equals every zero value, but an object that is always present is not really null. */
+static bool compare_leaves_differ(struct typed_view v, struct mp before, struct mp after)
+{
+    if (before.raw.n && after.raw.n) return !mp_same(before, after);
+    if (after.raw.n && after.type == MP_NIL && v.kind == VIEW_STRUCT) return true;
+    return !view_values_equal(before, after);
 }
 
 static void compare_value(struct compare *c, struct typed_view v, struct mp before, struct mp after,
@@ -96,7 +138,7 @@ static void compare_value(struct compare *c, struct typed_view v, struct mp befo
     bool leaf = kind == VIEW_LEAF || (view_is_empty(v, before) && view_is_empty(v, after));
     if (!was || !is)
         node->marks = is ? CHANGE_ADDED : CHANGE_REMOVED;
-    else if (leaf && !view_values_equal(before, after))
+    else if (leaf && compare_leaves_differ(v, before, after))
         node->marks = CHANGE_MODIFIED;
     if (leaf || (was && is && str_eq(before.raw, after.raw))) return;
     v.kind = kind;
@@ -112,7 +154,7 @@ struct fieldset typed_compare(struct arena *a, const struct type *type, struct m
     struct compare c = {a};
     struct fieldset out = {0};
     if (before.type == MP_END) before.type = MP_NIL; /* a new object starts as an empty one */
-    compare_maps(&c, view_root(type), before, after, &out);
+    compare_maps(&c, view_root_for_owners(type), before, after, &out);
     fieldset_finish(a, &out);
     return out;
 }

@@ -15,10 +15,21 @@ static bool field_merges(const struct field *f)
     return f->patch_merge;
 }
 
-static struct typed_view view_field(const struct field *f, unsigned depth)
+static bool field_is_owned_whole(const struct field *f)
 {
-    struct typed_view v = {VIEW_LEAF, f->type, f, depth};
-    if (depth >= VIEW_DEPTH_MAX) return v;
+    return f->atomic || (f->shape == SHAPE_OBJECT && f->type->atomic && !f->granular);
+}
+
+/* Returns the view of a leaf one step below `outer`. */
+static struct typed_view view_below(struct typed_view outer, const struct field *f)
+{
+    return (struct typed_view){VIEW_LEAF, f ? f->type : NULL, f, outer.depth + 1, outer.for_owners};
+}
+
+static struct typed_view view_field(struct typed_view outer, const struct field *f)
+{
+    struct typed_view v = view_below(outer, f);
+    if (v.depth >= VIEW_DEPTH_MAX || (v.for_owners && field_is_owned_whole(f))) return v;
     switch ((enum field_shape)f->shape) {
     case SHAPE_SCALAR:
         if (f->scalar == SCALAR_ANY && !field_is(f, "atomic")) v.kind = VIEW_DEDUCED;
@@ -37,14 +48,16 @@ static struct typed_view view_field(const struct field *f, unsigned depth)
 }
 
 /* An element of a list or a value of a map. */
-static struct typed_view view_item(const struct field *f, unsigned depth)
+static struct typed_view view_item(struct typed_view outer)
 {
-    enum view_kind kind = VIEW_LEAF;
-    if (depth < VIEW_DEPTH_MAX && f->type)
-        kind = VIEW_STRUCT;
-    else if (depth < VIEW_DEPTH_MAX && f->scalar == SCALAR_ANY)
-        kind = VIEW_DEDUCED;
-    return (struct typed_view){kind, f->type, f, depth};
+    const struct field *f = outer.field;
+    struct typed_view v = view_below(outer, f);
+    if (v.depth >= VIEW_DEPTH_MAX) return v;
+    if (f->type)
+        v.kind = v.for_owners && f->type->atomic ? VIEW_LEAF : VIEW_STRUCT;
+    else if (f->scalar == SCALAR_ANY)
+        v.kind = VIEW_DEDUCED;
+    return v;
 }
 
 struct typed_view view_root(const struct type *type)
@@ -52,19 +65,24 @@ struct typed_view view_root(const struct type *type)
     return (struct typed_view){.kind = VIEW_STRUCT, .type = type};
 }
 
+struct typed_view view_root_for_owners(const struct type *type)
+{
+    return (struct typed_view){.kind = VIEW_STRUCT, .type = type, .for_owners = true};
+}
+
 struct typed_view view_member(struct typed_view map, struct str key)
 {
-    unsigned depth = map.depth + 1;
     const struct field *f = map.kind == VIEW_STRUCT ? type_field(map.type, key) : NULL;
-    if (f) return view_field(f, depth);
-    if (map.kind == VIEW_MAP) return view_item(map.field, depth);
-    return (struct typed_view){.kind = depth < VIEW_DEPTH_MAX ? VIEW_DEDUCED : VIEW_LEAF,
-                               .depth = depth};
+    if (f) return view_field(map, f);
+    if (map.kind == VIEW_MAP) return view_item(map);
+    struct typed_view v = view_below(map, NULL);
+    if (v.depth < VIEW_DEPTH_MAX) v.kind = VIEW_DEDUCED;
+    return v;
 }
 
 struct typed_view view_element(struct typed_view list)
 {
-    return view_item(list.field, list.depth + 1);
+    return view_item(list);
 }
 
 enum view_kind view_kind_of(struct typed_view v, struct mp value)
@@ -158,4 +176,12 @@ struct step view_element_step(struct arena *a, struct typed_view list, struct mp
         if (value.type != MP_END) fields[count++] = (struct step_field){key, value};
     }
     return step_of_key(a, fields, count);
+}
+
+struct lookup view_index_elements(struct arena *a, struct typed_view list, struct mp elements)
+{
+    struct lookup steps = {0};
+    for (struct mp_iter it = mp_items(elements); mp_iter_next(&it);)
+        lookup_add(&steps, view_element_step(a, list, it.value).text, it.value);
+    return steps;
 }

@@ -9,6 +9,7 @@
 #define LOGSHIP_PROTO_APPLY_TYPED_VIEW_H
 
 #include "proto/apply/fieldset.h"
+#include "proto/codec/lookup.h"
 #include "proto/schema/schema.h"
 
 enum view_kind {
@@ -22,12 +23,16 @@ struct typed_view {
     enum view_kind kind;
     const struct type *type;
     const struct field *field;
-    unsigned depth; /* steps from the root */
+    unsigned depth;  /* steps from the root */
+    bool for_owners; /* what atomic.tsv lists is one value, too */
 };
 /* Deeper values are leaves: managedFields must not be nested more deeply than a document may be. */
 enum { VIEW_DEPTH_MAX = 40 };
 
+/* The view for people and for mutating policies, which look into references and selectors. */
 struct typed_view view_root(const struct type *type);
+/* The view for field managers, which own these as a whole. */
+struct typed_view view_root_for_owners(const struct type *type);
 struct typed_view view_member(struct typed_view map, struct str key);
 struct typed_view view_element(struct typed_view list);
 /* The kind of view for this value: VIEW_DEDUCED depends on the value, and a value that does not
@@ -49,5 +54,7 @@ bool view_values_equal(struct mp before, struct mp after);
 enum step_kind view_step_kind(struct typed_view list);
 /* The step to this element. Keys that the element lacks have the defaults of their fields. */
 struct step view_element_step(struct arena *a, struct typed_view list, struct mp element);
+/* The elements of a list by the texts of their steps, in their order and with duplicates. */
+struct lookup view_index_elements(struct arena *a, struct typed_view list, struct mp elements);
 
 #endif

@@ -144,6 +144,7 @@ static const struct type *build_type(struct arena *memory, const struct structur
     }
     qsort(fields, count, sizeof *fields, by_name);
     *t = (struct type){.name = name, .fields = fields, .field_count = (uint16_t)count};
+    t->atomic = s->map_atomic;
     add_defaults(memory, s, t);
     return t;
 }

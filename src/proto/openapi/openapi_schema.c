@@ -79,6 +79,10 @@ static void schema_put_value(struct spec *s, const struct field *f, bool alone)
 static void schema_put_apply_type(struct spec *s, const struct field *f)
 {
     const char *type = f->list_type, *keys = f->list_keys;
+    if (f->atomic || f->granular) {
+        type = f->atomic ? "atomic" : "granular";
+        keys = NULL;
+    }
     if (!type && f->shape == SHAPE_LIST) {
         keys = f->patch_merge ? f->merge_key : NULL;
         type = keys ? "map" : f->patch_merge ? "set" : "atomic";
@@ -228,6 +232,7 @@ static void schema_put_type(struct spec *s, const struct type *t)
     spec_map(s);
     for (unsigned i = 0; i < t->field_count; i++) schema_put_field(s, t, &t->fields[i]);
     spec_end(s);
+    if (t->atomic) spec_put(s, "x-kubernetes-map-type", "atomic");
     if (!schema_put_common_gvk(s, t)) schema_put_gvk(s, t);
     spec_end(s);
 }

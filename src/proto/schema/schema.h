@@ -47,6 +47,7 @@ struct field {
     const char *merge_key;   /* or NULL */
     const char *list_type;   /* server-side apply: atomic, set, map or NULL; of maps and objects
                                 atomic or NULL */
+    bool atomic, granular;   /* for field owners, and unlike its type (atomic.tsv) */
     const char *list_keys;   /* comma-separated, or NULL */
     const char *scalar_type; /* the name of a scalar type, such as "apis.meta.v1.Time", or NULL */
     const char *description; /* one sentence, or NULL */
@@ -68,6 +69,7 @@ struct type {
     uint16_t field_count, default_count, rule_count, conversion_count;
     bool defaults_below, rules_below, conversions_below; /* in this type or a type below it */
     bool unsupported_below;  /* likewise: a rule about what nodes can do */
+    bool atomic;             /* a value of this type is owned as a whole (atomic.tsv) */
     const char *description; /* one sentence, or NULL */
 };
 

@@ -206,8 +206,8 @@ static void a_status_is_applied_in_one_change(void **state)
     assert_int_equal(last_response->status, 200);
     assert_text(doc, "status.message", "hello");
     assert_int_equal(mp_path(doc, "spec.nodeName").type, MP_END);
-    /* the manager owns what it sent, also fields that this path does not change */
-    assert_owns(doc, "agent", "{\"f:spec\":{\"f:nodeName\":{}},\"f:status\":{\"f:message\":{}}}");
+    /* The manager does not own the fields that this path does not change. */
+    assert_owns(doc, "agent", "{\"f:status\":{\"f:message\":{}}}");
     str_to_u64(mp_str(mp_path(doc, "metadata.resourceVersion")), &after);
     assert_int_equal(after, before + 1);
     doc = request_apply(*state, PODS "/p/status?fieldManager=agent", "apiVersion: v1\nkind: Pod\n");
@@ -229,12 +229,11 @@ static void a_scale_is_applied(void **state)
     const char *scale = "apiVersion: autoscaling/v1\nkind: Scale\nspec: {replicas: 5}\n";
     struct mp doc = request_apply(*state, SETS "/web/scale?fieldManager=two", scale);
     assert_refused(doc, 409, "Conflict",
-                   "Apply failed with 1 conflict: conflict with \"before-first-apply\" using "
-                   "autoscaling/v1: .spec.replicas");
+                   "Apply failed with 1 conflict: conflict with \"one\": .spec.replicas");
     doc = request_apply(*state, SETS "/web/scale?fieldManager=two&force=true", scale);
     assert_int_equal(number_at(doc, "spec.replicas"), 5);
     doc = request(*state, "GET", SETS "/web", NULL);
-    assert_owns(doc, "two", ""); /* fields of a Scale have no owners */
+    assert_owns(doc, "two", "{\"f:spec\":{\"f:replicas\":{}}}");
 }
 
 static void managed_fields_of_a_secret_only_have_keys(void **state)
@@ -243,9 +242,12 @@ static void managed_fields_of_a_secret_only_have_keys(void **state)
                                   "apiVersion: v1\nkind: Secret\nstringData: {pw: hidden}\n");
     assert_int_equal(last_response->status, 201);
     assert_text(doc, "data.pw", "aGlkZGVu");
-    assert_owns(doc, "one", "{\"f:data\":{\"f:pw\":{}}}");
-    request_apply(*state, "/api/v1/namespaces/default/secrets/s?fieldManager=two",
-                  "apiVersion: v1\nkind: Secret\ndata: {pw: b3RoZXI=}\n");
+    assert_owns(doc, "one", "{\"f:stringData\":{\"f:pw\":{}}}");
+    doc = request_apply(*state, "/api/v1/namespaces/default/secrets/s?fieldManager=two",
+                        "apiVersion: v1\nkind: Secret\ndata: {pw: b3RoZXI=}\n");
+    assert_owns(doc, "two", "{\"f:data\":{\"f:pw\":{}}}");
+    request_apply(*state, "/api/v1/namespaces/default/secrets/s?fieldManager=three",
+                  "apiVersion: v1\nkind: Secret\ndata: {pw: dGhpcmQ=}\n");
     assert_int_equal(last_response->status, 409);
 }
 

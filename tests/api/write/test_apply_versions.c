@@ -57,8 +57,7 @@ static void a_conflict_is_found_in_the_version_of_the_owner(void **state)
     doc = request_apply(*state, SCALERS("v2beta2") "/a?fieldManager=two&force=true", metric("70"));
     assert_int_equal(last_response->status, 200);
     assert_owns(doc, "one",
-                "autoscaling/v1 {\"f:spec\":{\"f:maxReplicas\":{},\"f:scaleTargetRef\":{"
-                "\"f:apiVersion\":{},\"f:kind\":{},\"f:name\":{}}}}");
+                "autoscaling/v1 {\"f:spec\":{\"f:maxReplicas\":{},\"f:scaleTargetRef\":{}}}");
     assert_owns(doc, "two", "autoscaling/v2beta2 {\"f:spec\":{\"f:metrics\":{}}}");
     doc = request(*state, "GET", SCALERS("v1") "/a", NULL);
     assert_int_equal(number_at(doc, "spec.targetCPUUtilizationPercentage"), 70);
@@ -73,8 +72,7 @@ static void an_update_takes_over_fields_of_other_versions(void **state)
         "{\"type\":\"Utilization\",\"averageUtilization\":60}}}]}}");
     assert_int_equal(last_response->status, 200);
     assert_owns(doc, "one",
-                "autoscaling/v1 {\"f:spec\":{\"f:maxReplicas\":{},\"f:scaleTargetRef\":{"
-                "\"f:apiVersion\":{},\"f:kind\":{},\"f:name\":{}}}}");
+                "autoscaling/v1 {\"f:spec\":{\"f:maxReplicas\":{},\"f:scaleTargetRef\":{}}}");
     assert_owns(doc, "two", "autoscaling/v2beta2 {\"f:spec\":{\"f:metrics\":{}}}");
     /* The field that corresponds to that of "one" belongs to another manager now. */
     request_apply(*state, SCALERS("v1") "/a?fieldManager=one",
@@ -107,8 +105,7 @@ static void a_manager_that_changes_its_version_loses_fields_it_no_longer_applies
     assert_int_equal(mp_path(doc, "spec.rules").type, MP_END);
     assert_owns(doc, "one",
                 "networking.k8s.io/v1 {\"f:metadata\":{\"f:labels\":{\"f:a\":{}}},\"f:spec\":{"
-                "\"f:defaultBackend\":{\"f:service\":{\"f:name\":{},\"f:port\":{"
-                "\"f:number\":{}}}}}}");
+                "\"f:defaultBackend\":{\"f:service\":{\"f:name\":{},\"f:port\":{}}}}}");
     doc = request_apply(*state, old, ingress("extensions/v1beta1", RULES));
     assert_int_equal(last_response->status, 200);
     assert_int_equal(mp_path(doc, "spec.backend").type, MP_END);

@@ -74,7 +74,7 @@ static struct writer writer_of(const char *type, const char *manager)
 static int apply(const char *type, const char *manager, const char *config, bool force)
 {
     buf_auto struct buf text = doc_of(config), out = BUF_INIT, managed = BUF_INIT;
-    struct apply a = {writer_of(type, manager), force, doc_mp(&live), doc_mp(&text), NULL};
+    struct apply a = {writer_of(type, manager), force, doc_mp(&live), doc_mp(&text)};
     causes_free(&conflicts);
     conflicts = (struct causes){0};
     err = (struct error){0};
@@ -204,13 +204,12 @@ static void lists_are_merged_by_their_keys(void **state)
     } steps[] = {
         {"one", LIST("{'name':'a','image':'x'},{'name':'b','image':'y'}"),
          LIST("{'name':'a','image':'x'},{'name':'b','image':'y'}")},
-        /* another manager adds an element, and a field of the first; what is there keeps its
-         * place */
+        /* Another manager adds an element before the first, and a field of the first. */
         {"two", LIST("{'name':'c'},{'name':'a','tty':true}"),
-         LIST("{'name':'a','image':'x','tty':true},{'name':'b','image':'y'},{'name':'c'}")},
+         LIST("{'name':'c'},{'name':'a','image':'x','tty':true},{'name':'b','image':'y'}")},
         /* an element is removed with its only owner, a shared one loses the fields of this owner */
         {"one", LIST("{'name':'b','image':'y'}"),
-         LIST("{'name':'a','tty':true},{'name':'b','image':'y'},{'name':'c'}")},
+         LIST("{'name':'c'},{'name':'a','tty':true},{'name':'b','image':'y'}")},
         {"two", LIST(""), LIST("{'name':'b','image':'y'}")},
         /* ports: the protocol defaults to TCP */
         {"one", LIST("{'name':'b','ports':[{'containerPort':80,'name':'w'}]}"),
@@ -258,7 +257,7 @@ static void null_for_a_collection_owns_no_member(void **state)
     assert_int_equal(apply(CM, "two", "{'metadata':{'labels':null},'data':null}", false), 0);
     assert_live("{'data':{'k':'1'}}");
     assert_owns("one", "{'f:data':{'f:k':{}},'f:metadata':{'f:labels':{'f:a':{}}}}");
-    assert_owns("two", NULL);
+    assert_owns("two", "{'f:data':{},'f:metadata':{'f:labels':{}}}");
 }
 
 static void atomic_values_have_one_owner(void **state)
@@ -281,23 +280,127 @@ static void fields_with_another_owner_stay_when_the_applier_drops_them(void **st
     assert_live("{'spec':{'replicas':4,'minReadySeconds':2}}");
 }
 
-/* Controllers write without owning fields: an object with such fields stays when the applier drops
- * its last one. */
-static void an_object_is_removed_with_its_last_field(void **state)
+/* Changes the object as defaults and admission do, without an owner. */
+static void change_without_owner(const char *text)
+{
+    buf_auto struct buf next = doc_of(text), managed = BUF_INIT;
+    mp_put(&managed, mp_path(doc_mp(&live), "metadata.managedFields"));
+    remember(doc_mp(&next), &managed);
+}
+
+static void an_object_is_removed_with_its_last_owned_field(void **state)
 {
     (void)state;
 #define PROBE(fields) LIST("{'name':'a'" fields "}")
     assert_int_equal(apply(POD, "one", PROBE(",'livenessProbe':{'periodSeconds':5}"), false), 0);
+    change_without_owner(PROBE(",'livenessProbe':{'periodSeconds':5,'timeoutSeconds':1}"));
     assert_int_equal(apply(POD, "one", PROBE(), false), 0);
     assert_live(PROBE());
-    assert_int_equal(apply(POD, "one", PROBE(",'livenessProbe':{'periodSeconds':5}"), false), 0);
-    buf_auto struct buf next =
-        doc_of(PROBE(",'livenessProbe':{'periodSeconds':5,'timeoutSeconds':1}"));
-    buf_auto struct buf managed = BUF_INIT;
-    mp_put(&managed, mp_path(doc_mp(&live), "metadata.managedFields"));
-    remember(doc_mp(&next), &managed);
-    assert_int_equal(apply(POD, "one", PROBE(), false), 0);
-    assert_live(PROBE(",'livenessProbe':{'timeoutSeconds':1}"));
+}
+
+/* Earlier releases recorded no owner for what controllers wrote. */
+static void metadata_of_the_cluster_stays_without_an_owner(void **state)
+{
+    (void)state;
+    const char *config = "{'metadata':{'annotations':{'a':'1'},'finalizers':['own']}}";
+    assert_int_equal(apply(CM, "one", config, false), 0);
+    change_without_owner(
+        "{'metadata':{'annotations':{'a':'1','pv.kubernetes.io/bind-completed':'yes'},"
+        "'finalizers':['own','orphan']}}");
+    assert_int_equal(apply(CM, "one", "{'data':{'k':'v'}}", false), 0);
+    assert_doc(mp_get(doc_mp(&live), "data"), "{'k':'v'}");
+    assert_doc(mp_path(doc_mp(&live), "metadata.annotations"),
+               "{'pv.kubernetes.io/bind-completed':'yes'}");
+    assert_doc(mp_path(doc_mp(&live), "metadata.finalizers"), "['orphan']");
+}
+
+#define STORED_BY(manager, fields)                                                                 \
+    "{'manager':'" manager "','operation':'Apply','apiVersion':'apps/v1','fieldsType':'FieldsV1'," \
+    "'fieldsV1':{'f:spec':" fields "}}"
+
+/* Earlier releases recorded no owner for an applied {}. */
+static void an_empty_volume_source_without_an_owner_is_replaced(void **state)
+{
+    (void)state;
+    const char *next = "{'spec':{'volumes':[{'name':'v','configMap':{'name':'c'}}]}}";
+    assert_int_equal(apply(POD, "one", "{'spec':{'volumes':[{'name':'v'}]}}", false), 0);
+    change_without_owner("{'spec':{'volumes':[{'name':'v','emptyDir':{}}]}}");
+    assert_int_equal(apply(POD, "one", next, false), 0);
+    assert_live(next);
+}
+
+/* Earlier releases recorded an owner for each key of a selector. */
+static void stored_owners_of_the_keys_of_a_selector_come_to_share_it(void **state)
+{
+    (void)state;
+    static const char service[] = "core.v1.Service";
+    live = doc_of("{'metadata':{'managedFields':[" STORED_BY(
+        "one", "{'f:selector':{'f:app':{}}}") "," STORED_BY("two", "{'f:selector':{'f:tier':{}}"
+                                                                   "}") "]},'spec':{'selector':"
+                                                                        "{'app':'a','tier':'t'}"
+                                                                        "}}");
+    assert_int_equal(apply(service, "one", "{'spec':{'selector':{'app':'a'}}}", false), E_CONFLICT);
+    assert_string_equal(conflicts.items[0].field, ".spec.selector");
+    assert_int_equal(apply(service, "one", "{'spec':{'type':'ClusterIP'}}", false), 0);
+    assert_live("{'spec':{'selector':{'app':'a','tier':'t'},'type':'ClusterIP'}}");
+    assert_owns("two", "{'f:spec':{'f:selector':{}}}");
+}
+
+/* Appends a pod whose containers have these letters as names. */
+static void put_containers(const char *names, struct buf *out)
+{
+    buf_puts(out, "{'spec':{'containers':[");
+    for (const char *c = names; *c; c++)
+        buf_printf(out, "%s{'name':'%c'}", c == names ? "" : ",", *c);
+    buf_puts(out, "]}}");
+}
+
+/* Writes some of eight letters in a random order. */
+static void draw_names(unsigned *seed, char out[9])
+{
+    memcpy(out, "abcdefgh", 9);
+    for (int i = 7; i > 0; i--) {
+        int k = rand_r(seed) % (i + 1);
+        char swapped = out[i];
+        out[i] = out[k];
+        out[k] = swapped;
+    }
+    out[1 + rand_r(seed) % 8] = '\0';
+}
+
+/* Writes the live containers' names that are in `set`, or those that are not. */
+static void live_names(const char *set, bool in_set, char out[9])
+{
+    size_t n = 0;
+    for (struct mp_iter it = mp_items(mp_path(doc_mp(&live), "spec.containers"));
+         mp_iter_next(&it);) {
+        char name = mp_str(mp_get(it.value, "name")).p[0];
+        assert_true(n < 8);
+        if ((strchr(set, name) != NULL) == in_set) out[n++] = name;
+    }
+    out[n] = '\0';
+}
+
+static void applied_elements_get_their_order_and_others_keep_theirs(void **state)
+{
+    (void)state;
+    unsigned seed = 1;
+    for (int round = 0; round < 300; round++) {
+        char first[9], second[9], others_before[9], others[9], applied[9];
+        buf_auto struct buf one = BUF_INIT, two = BUF_INIT;
+        draw_names(&seed, first);
+        draw_names(&seed, second);
+        put_containers(first, &one);
+        put_containers(second, &two);
+        forget();
+        assert_int_equal(apply(POD, "one", one.data, false), 0);
+        live_names(second, false, others_before);
+        assert_int_equal(apply(POD, "two", two.data, false), 0);
+        live_names(second, true, applied);
+        live_names(second, false, others);
+        assert_string_equal(applied, second);
+        assert_string_equal(others, others_before);
+    }
 }
 
 static void the_first_apply_assigns_existing_fields(void **state)
@@ -394,7 +497,11 @@ int main(void)
         STEP_TEST(null_for_a_collection_owns_no_member),
         STEP_TEST(atomic_values_have_one_owner),
         STEP_TEST(fields_with_another_owner_stay_when_the_applier_drops_them),
-        STEP_TEST(an_object_is_removed_with_its_last_field),
+        STEP_TEST(an_object_is_removed_with_its_last_owned_field),
+        STEP_TEST(metadata_of_the_cluster_stays_without_an_owner),
+        STEP_TEST(an_empty_volume_source_without_an_owner_is_replaced),
+        STEP_TEST(stored_owners_of_the_keys_of_a_selector_come_to_share_it),
+        STEP_TEST(applied_elements_get_their_order_and_others_keep_theirs),
         STEP_TEST(the_first_apply_assigns_existing_fields),
         STEP_TEST(kubectl_takes_over_fields_from_client_side_apply),
         STEP_TEST(applying_again_changes_nothing),

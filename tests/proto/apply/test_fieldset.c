@@ -144,10 +144,10 @@ static void paths_are_formatted_as_in_kubernetes(void **state)
                                "\\\"protocol\\\":\\\"TCP\\\"}':{'.':{},'f:name':{}}},"
                                "'f:set':{'v:\\\"a\\\"':{}},'f:list':{'i:2':{}}}}");
     fieldset_each(&s, see, &out);
-    assert_string_equal(out.data, ".spec.list[2]\n"
+    assert_string_equal(out.data, ".spec.replicas\n"
+                                  ".spec.list[2]\n"
                                   ".spec.ports[port=80,protocol=\"TCP\"]\n"
                                   ".spec.ports[port=80,protocol=\"TCP\"].name\n"
-                                  ".spec.replicas\n"
                                   ".spec.set[=\"a\"]\n");
 }
 
@@ -158,7 +158,7 @@ static void the_schema_decides_what_is_a_field(void **state)
         const char *type, *doc, *set;
     } cases[] = {
         {"core.v1.ConfigMap", "{'data':{'a':'1','b':'2'}}", "{'f:data':{'f:a':{},'f:b':{}}}"},
-        {"core.v1.ConfigMap", "{'data':{}}", "{}"},
+        {"core.v1.ConfigMap", "{'data':{}}", "{'f:data':{}}"},
         {"core.v1.ConfigMap", "{'metadata':{'finalizers':['x','y']}}",
          "{'f:metadata':{'f:finalizers':{'v:\\\"x\\\"':{},'v:\\\"y\\\"':{}}}}"},
         /* keys with defaults, lists by key, atomic lists and objects */
@@ -169,8 +169,7 @@ static void the_schema_decides_what_is_a_field(void **state)
          "'f:containerPort':{}}}}}}}"},
         {"apps.v1.ReplicaSet", "{'spec':{'selector':{'matchLabels':{'a':'b'}},'replicas':1}}",
          "{'f:spec':{'f:selector':{},'f:replicas':{}}}"},
-        {"core.v1.Service", "{'spec':{'selector':{'a':'b'}}}",
-         "{'f:spec':{'f:selector':{'f:a':{}}}}"},
+        {"core.v1.Service", "{'spec':{'selector':{'a':'b'}}}", "{'f:spec':{'f:selector':{}}}"},
         /* fields without a type: maps are split, lists are atomic */
         {"core.v1.ConfigMap", "{'other':{'m':{'x':1},'l':[1,2]}}",
          "{'f:other':{'.':{},'f:m':{'.':{},'f:x':{}},'f:l':{}}}"},

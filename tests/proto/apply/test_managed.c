@@ -123,21 +123,20 @@ static void always_present_fields_are_created_with_their_object(void **state)
     }
 }
 
-/* The time is that of the last write that gave the manager a new field. */
-static void the_time_changes_only_with_new_fields(void **state)
+/* The time is that of the last write that changed a field. */
+static void the_time_changes_only_with_a_field(void **state)
 {
     (void)state;
     struct writer a = writer_of("a", 1800000000);
     struct arena *arena = arena_new();
     buf_auto struct buf before = doc_of("{'data':{'k':'1'}}"), after = doc_of("{'data':{'k':'2'}}");
-    buf_auto struct buf more = doc_of("{'data':{'k':'2','l':'1'}}");
     struct managers m = {.arena = arena};
     managers_track_update(&m, &a, (struct mp){0}, doc_mp(&before));
     struct str first = m.items[0].time;
     a.now_s += 100;
-    managers_track_update(&m, &a, doc_mp(&before), doc_mp(&after));
+    managers_track_update(&m, &a, doc_mp(&before), doc_mp(&before));
     assert_true(str_eq(first, m.items[0].time));
-    managers_track_update(&m, &a, doc_mp(&after), doc_mp(&more));
+    managers_track_update(&m, &a, doc_mp(&before), doc_mp(&after));
     assert_false(str_eq(first, m.items[0].time));
     arena_free(arena);
 }
@@ -157,7 +156,8 @@ static void entries_of_old_updates_are_merged(void **state)
         struct mp was = i ? doc_mp(&doc) : (struct mp){0};
         /* the document grows by a key and keeps those before */
         buf_auto struct buf merged = BUF_INIT, next = BUF_INIT;
-        typed_merge(w.type, i ? was : doc_mp(&before), doc_mp(&after), &merged);
+        typed_merge(view_root_for_owners(w.type), i ? was : doc_mp(&before), doc_mp(&after),
+                    &merged);
         buf_clear(&managed);
         managed_track(&w, was, doc_mp(&merged), (struct mp){0}, &managed);
         buf_puts(&next, "");
@@ -346,7 +346,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(writes_change_owners),
         cmocka_unit_test(always_present_fields_are_created_with_their_object),
-        cmocka_unit_test(the_time_changes_only_with_new_fields),
+        cmocka_unit_test(the_time_changes_only_with_a_field),
         cmocka_unit_test(entries_of_old_updates_are_merged),
         cmocka_unit_test(a_client_can_set_a_limited_number_of_managers),
         cmocka_unit_test(managers_are_separate_for_each_version),

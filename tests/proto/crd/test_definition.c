@@ -128,7 +128,8 @@ static void list_keys_with_defaults_identify_items(void **state)
     struct buf live buf_auto = doc_of("{'l':[{'port':80,'protocol':'TCP'}]}");
     struct buf config buf_auto = doc_of("{'l':[{'port':80},{'port':80,'protocol':'UDP'}]}");
     struct buf merged buf_auto = BUF_INIT;
-    typed_merge(d->versions[0].served.type, doc_mp(&live), doc_mp(&config), &merged);
+    typed_merge(view_root_for_owners(d->versions[0].served.type), doc_mp(&live), doc_mp(&config),
+                &merged);
     assert_doc(doc_mp(&merged),
                "{'l':[{'port':80,'protocol':'TCP'},{'port':80,'protocol':'UDP'}]}");
     definition_unref(d);

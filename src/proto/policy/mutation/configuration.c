@@ -96,6 +96,6 @@ int configuration_apply(struct cel_run *run, struct cel_value configuration,
                    atomic.data);
         return E_INVALID;
     }
-    typed_merge(type, object, mp_read_buf(&doc), out);
+    typed_merge(view_root(type), object, mp_read_buf(&doc), out);
     return 0;
 }
