@@ -91,6 +91,8 @@ struct command {
     /* "apps/v1": what a client has asked for, in this version; lives as long as the process. NULL: the masters
      * do it by themselves, and only some of that is shown to webhooks. */
     const char *api_version;
+    /* The manager that owns what a controller changes (field_owners.h). NULL: the body has its owners already. */
+    const char *field_manager;
     void (*done)(struct command *c, const struct result *r); /* may be NULL */
     void *data;
     struct actor *actor; /* while it is being decided or persisted */

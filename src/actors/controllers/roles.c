@@ -89,6 +89,7 @@ static void aggregate_role(struct work_item *item, struct object *role, struct o
     if (rules.len <= RULES_MAX && !mp_same(mp_read_buf(&rules), doc_path(role->body, "rules"))) {
         struct command *update =
             command_on_version(COMMAND_UPDATE, role, istr_of(user), item->cause);
+        update->field_manager = "clusterrole-aggregation-controller";
         update->body = edit_doc(role->body, "rules", buf_str(&rules));
         work_item_send(item, update);
     }

@@ -1,5 +1,6 @@
 #include "actors/kinds/decide.h"
 
+#include "actors/kinds/field_owners.h"
 #include "actors/kinds/kinds_internal.h"
 #include "proto/log/erasure.h"
 
@@ -42,4 +43,5 @@ void decide_command(struct world *w, const struct actor *a, const struct command
         object_meets_preconditions(a, c, out); /* the rest is up to webhooks */
     else
         decide_fn_of(c->kind)(w, a, c, now_ms, out);
+    field_owners_record(a, c, now_ms / 1000, out);
 }

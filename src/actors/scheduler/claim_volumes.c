@@ -47,6 +47,7 @@ static enum claims_state each_claim(struct scheduler *s, const struct pending *p
 static void send_body(struct scheduler *s, const struct object *o, struct doc *body, uint64_t cause)
 {
     struct command *c = command_on_version(COMMAND_UPDATE, o, s->who, cause);
+    c->field_manager = "kube-scheduler";
     c->body = body;
     system_send(s->system, c);
 }

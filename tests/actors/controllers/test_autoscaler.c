@@ -385,6 +385,32 @@ static void small_changes_of_usage_reach_no_log(void **state)
     fixture_close(s);
 }
 
+static void the_autoscaler_takes_the_replicas_from_their_manager(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&fixture_times);
+    kind_hpa = kind_by_key(STR("horizontalpodautoscalers.autoscaling"));
+    fixture_create(
+        s, kind_replicaset,
+        "{'metadata':{'name':'web','managedFields':[{'manager':'helm','operation':'Apply','"
+        "apiVersion':"
+        "'apps/"
+        "v1','fieldsType':'FieldsV1','fieldsV1':{'f:spec':{'f:replicas':{},'f:selector':{}}}}]},"
+        "'spec':{'replicas':1,'selector':{'matchLabels':{'app':'web'}},'template':{'metadata':"
+        "{'labels':{'app':'web'}},'spec':{'containers':[{'name':'a','image':'i'}]}}}}");
+    create_hpa(s, "web", "ReplicaSet", CPU(50), AT_ONCE);
+    fixture_run(s, 20000);
+    assert_int_equal(replicas(s), 2);
+    struct mp owners =
+        doc_path(fixture_get(s, kind_replicaset, "web")->body, "metadata.managedFields");
+    assert_int_equal(owners.count, 2);
+    assert_int_equal(mp_path(mp_at(owners, 0), "fieldsV1.f:spec.f:replicas").type, MP_END);
+    assert_true(mp_is(mp_get(mp_at(owners, 1), "manager"), "kube-controller-manager"));
+    assert_true(mp_is(mp_get(mp_at(owners, 1), "subresource"), "scale"));
+    assert_int_equal(mp_path(mp_at(owners, 1), "fieldsV1.f:spec.f:replicas").type, MP_MAP);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -397,6 +423,7 @@ int main(void)
         cmocka_unit_test(a_missing_target_is_reported_until_it_exists),
         cmocka_unit_test(every_kind_with_a_scale_can_be_scaled),
         cmocka_unit_test(a_custom_kind_is_scaled_where_its_definition_says),
+        cmocka_unit_test(the_autoscaler_takes_the_replicas_from_their_manager),
         cmocka_unit_test(two_autoscalers_of_the_same_pods_stand_still),
         cmocka_unit_test(a_new_leader_waits_for_all_nodes),
         cmocka_unit_test(a_change_of_leader_while_scaling_is_no_harm),

@@ -63,7 +63,8 @@ test('server-side apply owns its fields, and another manager gets a conflict', a
   assert.equal((await apply('two', 3, true)).spec.replicas, 3);
   const read = await objects.read({ apiVersion: 'apps/v1', kind: 'Deployment',
     metadata: { name: 'web', namespace: ns } });
-  assert.deepEqual(read.metadata.managedFields.map((m) => m.manager).sort(), ['one', 'two']);
+  const clients = read.metadata.managedFields.map((m) => m.manager).filter((m) => m !== 'kube-controller-manager');
+  assert.deepEqual(clients.sort(), ['one', 'two']);
 });
 
 test('custom objects', async (t) => {

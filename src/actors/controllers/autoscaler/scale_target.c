@@ -1,5 +1,7 @@
 #include "actors/controllers/autoscaler/scale_target.h"
 
+#include "actors/controllers/common/commands.h"
+#include "proto/apply/managed_scale.h"
 #include "proto/object/edit.h"
 
 #include <stdio.h>
@@ -31,18 +33,19 @@ static const struct object *find_definition(struct world *w, struct str group, s
     return NULL;
 }
 
-/* The paths of a custom kind's scale, in the version that the reference names or else in any. */
-static struct mp definition_scale(const struct object *crd, struct str version)
+/* The paths of a custom kind's scale, in the version that the reference names or else in any. Sets
+ * *version to the one that has them. */
+static struct mp definition_scale(const struct object *crd, struct str *version)
 {
     struct mp any = {0};
     struct mp versions = doc_path(crd->body, "spec.versions");
     for (struct mp_iter it = mp_items(versions); mp_iter_next(&it);) {
-        struct mp scale = mp_path(it.value, "subresources.scale");
-        if (scale.type != MP_MAP) continue;
-        if (str_eq(mp_str(mp_get(it.value, "name")), version)) return scale;
-        if (any.type != MP_MAP) any = scale;
+        if (mp_path(it.value, "subresources.scale").type != MP_MAP) continue;
+        if (any.type != MP_MAP || str_eq(mp_str(mp_get(it.value, "name")), *version))
+            any = it.value;
     }
-    return any;
+    *version = mp_str(mp_get(any, "name"));
+    return mp_path(any, "subresources.scale");
 }
 
 /* --- custom objects --- */
@@ -78,6 +81,8 @@ static int read_built_in(struct scale_target *out, struct error *err)
 {
     struct mp selector = doc_path(out->object->body, "spec.selector");
     snprintf(out->replicas_path, sizeof out->replicas_path, "%s", SCALE);
+    snprintf(out->api_version, sizeof out->api_version, "%s",
+             out->object->id->kind->versions[0].api_version);
     if (selector.type != MP_MAP || !selector.count) return 0;
     return out->object->id->kind == kind_rc ? selector_from_map(selector, &out->selector, err)
                                             : selector_from_doc(selector, &out->selector, err);
@@ -120,11 +125,14 @@ int scale_target_find(struct world *w, istr ns, struct mp reference, struct scal
     /* One that a webhook converts is stored in a version that it names. */
     if (crd && out->object && doc_path(out->object->body, "apiVersion").type == MP_STR)
         version = reference_version(doc_root(out->object->body), &group);
-    struct mp scale = crd ? definition_scale(crd, version) : (struct mp){0};
+    struct mp scale = crd ? definition_scale(crd, &version) : (struct mp){0};
     if (crd ? scale.type != MP_MAP : !has_scale(kind))
         return error_set(err, E_NOTFOUND, "%s has no scale subresource", kind->key);
     if (!out->object)
         return error_set(err, E_NOTFOUND, "%s \"%.*s\" not found", kind->key, STR_ARGS(name));
+    if (crd)
+        snprintf(out->api_version, sizeof out->api_version, "%s/%.*s", kind->group,
+                 STR_ARGS(version));
     int rc = crd ? read_custom(scale, out, err) : read_built_in(out, err);
     out->replicas = (int32_t)mp_i64(doc_path(out->object->body, out->replicas_path), crd ? 0 : 1);
     return rc;
@@ -138,7 +146,16 @@ void scale_target_free(struct scale_target *t)
 
 struct doc *scale_target_body(const struct scale_target *t, int32_t replicas)
 {
-    buf_auto struct buf number = BUF_INIT;
+    buf_auto struct buf number = BUF_INIT, managed = BUF_INIT, scaled = BUF_INIT, owned = BUF_INIT;
+    struct scaled_object o = {.writer = {.manager = STR(CONTROLLER_FIELD_MANAGER),
+                                         .api_version = str_of(t->api_version),
+                                         .subresource = STR("scale")},
+                              .doc = doc_root(t->object->body),
+                              .replicas_path = t->replicas_path};
+    managed_track_scale(&o, replicas, &managed);
     mp_put_int(&number, replicas);
-    return edit_doc(t->object->body, t->replicas_path, buf_str(&number));
+    edit_put(&scaled, o.doc, t->replicas_path, buf_str(&number));
+    if (!mp_path(o.doc, "metadata.managedFields").count) return doc_from_buf(&scaled);
+    edit_put(&owned, mp_read_buf(&scaled), "metadata.managedFields", buf_str(&managed));
+    return doc_from_buf(&owned);
 }

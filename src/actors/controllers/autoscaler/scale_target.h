@@ -9,6 +9,7 @@ struct scale_target {
     const struct object *object; /* the world's version */
     int32_t replicas;            /* that it should have */
     char replicas_path[128];     /* where its body has that number */
+    char api_version[320];       /* in which it has that path */
     struct selector *selector;   /* of its pods; NULL: it has none */
 };
 
@@ -18,7 +19,8 @@ int scale_target_find(struct world *w, istr ns, struct mp reference, struct scal
 /* The kind that such a reference names. NULL: E_NOTFOUND. */
 const struct kind *scale_reference_kind(struct world *w, struct mp reference, struct error *err);
 void scale_target_free(struct scale_target *t);
-/* The target's body with another number of replicas; a new reference. */
+/* The target's body with another number of replicas, and with the owners that a write of the scale
+ * subresource leaves; a new reference. */
 struct doc *scale_target_body(const struct scale_target *t, int32_t replicas);
 
 #endif

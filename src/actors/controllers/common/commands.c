@@ -8,6 +8,7 @@ struct command *command_on(enum command_op op, const struct object *o, istr user
     c->cause = cause;
     c->has_uid = true;
     c->uid = o->id->uid;
+    c->field_manager = CONTROLLER_FIELD_MANAGER;
     return c;
 }
 

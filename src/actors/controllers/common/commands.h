@@ -4,6 +4,9 @@
 
 #include "actors/system/system.h"
 
+/* The owner of the fields that controllers write. Deployment tools are configured with this name. */
+#define CONTROLLER_FIELD_MANAGER "kube-controller-manager"
+
 /* A command about exactly this object: if another one has its name now, the command is refused. */
 struct command *command_on(enum command_op op, const struct object *o, istr user, uint64_t cause);
 /* Refused with 409 if the object has changed since this version. */

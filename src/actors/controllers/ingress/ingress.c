@@ -96,6 +96,7 @@ static void write_addresses(struct work_item *item, const struct object *o,
     int64_t now_s = controller_wall_s(item->queue->system);
     struct command *c = command_on_version(COMMAND_STATUS, o, item->queue->user, item->cause);
     c->status = edit_field(status_doc(o->status), FIELD_VALUE("loadBalancer.ingress", addresses));
+    c->field_manager = NULL; /* The body has its owners already. */
     c->body = body_with_note(o, ours, now_s);
     work_item_send(item, c);
 }
