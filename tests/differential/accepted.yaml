@@ -33,17 +33,6 @@
   kubernetes: left out
   logship: may be `null`
 
-- what: >-
-    server-side apply: selectors of Services and ReplicationControllers, `nodeSelector`, references to other objects
-  group: kept from 1.20
-  kubernetes: each is one value
-  logship: merged field by field, as the owners that are stored have it
-  seen:
-    - {scenario: services, path: "*.fieldsV1.f:spec.f:selector*", recorded: <absent>}
-    - {scenario: roles, path: "*.fieldsV1.f:roleRef.*", recorded: <absent>}
-    - {scenario: pod-defaults, path: "*.f:valueFrom.f:fieldRef*", recorded: <absent>}
-    - {scenario: garbage-collection, path: "*.f:ownerReferences[*]*", recorded: <absent>, actual: {}}
-
 - what: a wrong `kind` in a custom object's body
   group: kept from 1.20
   kubernetes: "422"
@@ -167,10 +156,25 @@
   logship: shows the node's own pages, not other ports, and cannot run commands
   reason: the right to it would be one to every pod of the node
 
-- what: server-side apply that removes the last owned field of an object within the document
+- what: "`managedFields` of a status that controllers or nodes write, and of objects that they create"
   group: deliberate
-  logship: keeps that inner object if it has fields without an owner
-  reason: controllers write such fields
+  logship: none; an apply keeps these fields, but has no conflict over such a status
+  reason: the log would hold the whole object again for most changes of its status, and equal pods could not share their data
+
+- what: a write of the scale that keeps the number of replicas
+  group: deliberate
+  logship: changes no owner
+  reason: Kubernetes splits the entry of an updating manager into two with the same name
+
+- what: server-side apply that leaves an empty object or list in a custom resource
+  group: deliberate
+  logship: stores it as empty
+  reason: Kubernetes makes it `null`, and then refuses its own result as invalid
+
+- what: server-side apply that replaces an empty object without an owner, such as the default `emptyDir` of a volume
+  group: deliberate
+  logship: removes it, where Kubernetes keeps both
+  reason: earlier releases stored no owner for an applied `{}`
 
 - what: "`status.terminatingReplicas` of Deployments and ReplicaSets"
   group: newer than the recordings
