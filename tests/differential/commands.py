@@ -1,5 +1,7 @@
 """Compares a cluster with the recorded answers of real Kubernetes. See tests/differential/README.md."""
 import argparse
+import collections
+import contextlib
 import pathlib
 import signal
 import sys
@@ -11,9 +13,11 @@ import control_plane
 import player
 import recordings
 import scenarios
-from api_client import read_kubeconfig
+import sequences
+from api_client import Client, read_kubeconfig
 from data import Error
 from scenarios import Scenario
+from sequence_player import SequencePlayer, read_manifests
 
 
 def chosen(options: argparse.Namespace) -> list[Scenario]:
@@ -75,6 +79,27 @@ def run_record(options: argparse.Namespace) -> bool:
     return not failed
 
 
+def run_sequences(options: argparse.Namespace) -> bool:
+    manifests, failed = read_manifests(options.manifests), 0
+    codes: list[int] = []
+    with contextlib.ExitStack() as stack:
+        reference = options.reference or stack.enter_context(control_plane.running(controllers=False)).kubeconfig
+        clients = [stack.enter_context(contextlib.closing(Client(read_kubeconfig(path))))
+                   for path in (reference, options.kubeconfig)]
+        sequence_player = SequencePlayer(clients, player.WAIT_SECONDS)
+        manifests = sequence_player.prepare(manifests)
+        if not manifests:
+            raise Error("the files have no manifest that can be played")
+        for seed in range(options.seed, options.seed + options.count):
+            found = sequence_player.play(seed, sequences.generate(manifests, seed), codes)
+            show(compare.report(found))
+            failed += bool(found)
+    answers = ", ".join(f"{count} times {code}" for code, count in sorted(collections.Counter(codes).items()))
+    show([f"{len(manifests)} manifests; Kubernetes answered {answers}",
+          f"{options.count - failed} passed, {failed} failed"])
+    return not failed
+
+
 def run_serve(options: argparse.Namespace) -> bool:
     with control_plane.running() as plane:
         show([f"Kubernetes {plane.version} runs until Ctrl-C. Its kubeconfig is {plane.kubeconfig}"])
@@ -103,6 +128,14 @@ def parse_arguments(arguments: Sequence[str]) -> argparse.Namespace:
     comparing.set_defaults(run=run_compare)
     commands.add_parser("record", parents=[playing], help="start Kubernetes from PATH and record its answers"
                         ).set_defaults(run=run_record)
+    generating = commands.add_parser("sequences", help="send random writes to a cluster and to Kubernetes, and compare")
+    generating.add_argument("manifests", nargs="+", type=pathlib.Path, metavar="FILE", help="such as rendered charts")
+    generating.add_argument("--kubeconfig", type=pathlib.Path, required=True, help="of a cluster without controllers")
+    generating.add_argument("--reference", type=pathlib.Path, metavar="KUBECONFIG",
+                            help="of a Kubernetes API server without controllers (default: start one from PATH)")
+    generating.add_argument("--seed", type=int, default=1, help="of the first sequence (default: %(default)s)")
+    generating.add_argument("--count", type=int, default=1000, help="of sequences (default: %(default)s)")
+    generating.set_defaults(run=run_sequences)
     commands.add_parser("serve", help="run that Kubernetes until Ctrl-C, to try requests").set_defaults(run=run_serve)
     commands.add_parser("docs", help="write the accepted differences into docs/api.md").set_defaults(run=run_docs)
     return parser.parse_args(arguments)

@@ -76,10 +76,12 @@ class ControlPlane:
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         self.version = ""
 
-    def start(self) -> None:
+    def start(self, controllers: bool) -> None:
         self.launch("etcd", "kube-apiserver")
         self.wait_for("/readyz")
         self.version = self.wait_for("/version")["gitVersion"]
+        if not controllers:
+            return
         self.launch("kube-controller-manager", "kube-scheduler")
         self.wait_for("/api/v1/namespaces/default/serviceaccounts/default")
         self.wait_for("/api/v1/namespaces/default/configmaps/kube-root-ca.crt")
@@ -116,14 +118,14 @@ class ControlPlane:
 
 
 @contextlib.contextmanager
-def running() -> Iterator[ControlPlane]:
+def running(controllers: bool = True) -> Iterator[ControlPlane]:
     missing = [program for program in PROGRAMS if not shutil.which(program)]
     if missing:
         raise Error(f"not on PATH: {', '.join(missing)}; install etcd and the server programs of Kubernetes")
     with tempfile.TemporaryDirectory(prefix="logship-differential-") as folder:
         plane = ControlPlane(pathlib.Path(folder))
         try:
-            plane.start()
+            plane.start(controllers)
             yield plane
         finally:
             plane.stop()
