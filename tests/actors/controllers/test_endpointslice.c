@@ -284,6 +284,22 @@ static void an_endpoint_that_terminates_stays_to_serve(void **state)
     fixture_close(s);
 }
 
+static void an_endpoint_that_is_not_ready_says_that_it_does_not_serve(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&fixture_times);
+    fixture_create_node(s, "n1");
+    serve(s, 1, 8080, false);
+    fixture_create(s, kind_service, service);
+    fixture_advance(s, 500);
+    struct mp conditions =
+        mp_get(mp_at(doc_path(slices_of(s).at[0]->body, "endpoints"), 0), "conditions");
+    assert_false(mp_bool(mp_get(conditions, "ready"), true));
+    assert_false(mp_bool(mp_get(conditions, "serving"), true));
+    assert_false(mp_bool(mp_get(conditions, "terminating"), true));
+    fixture_close(s);
+}
+
 static void hints_follow_the_services_traffic_distribution(void **state)
 {
     (void)state;
@@ -357,6 +373,7 @@ int main(void)
         cmocka_unit_test(an_endpoint_has_zone_hostname_and_protocol),
         cmocka_unit_test(each_family_has_slices_of_its_own),
         cmocka_unit_test(an_endpoint_that_terminates_stays_to_serve),
+        cmocka_unit_test(an_endpoint_that_is_not_ready_says_that_it_does_not_serve),
         cmocka_unit_test(hints_follow_the_services_traffic_distribution),
         cmocka_unit_test(a_changed_or_deleted_slice_is_restored),
         cmocka_unit_test(slices_are_deleted_with_their_service),

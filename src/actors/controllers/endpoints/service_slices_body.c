@@ -20,7 +20,7 @@ static enum distribution distribution_of(const struct object *service)
     return !wanted.n ? ANYWHERE : str_is(wanted, "PreferSameNode") ? SAME_NODE : SAME_ZONE;
 }
 
-/* Without further conditions it serves if it is ready, and does not terminate. */
+/* All three conditions are written, because the API defines a missing `serving` as true. */
 static void put_endpoint(struct buf *b, const struct endpoint *e, struct str zone,
                          enum distribution distribution)
 {
@@ -32,8 +32,8 @@ static void put_endpoint(struct buf *b, const struct endpoint *e, struct str zon
         FIELD_IF(same_zone, FIELD_ARRAY("forZones", RECORD(FIELD_TEXT("name", zone)))));
     record_write(b, RECORD(FIELD_ARRAY("addresses", FIELD_TEXT(NULL, e->ip)),
                            FIELD_MAP("conditions", FIELD_BOOL("ready", e->ready),
-                                     FIELD_IF(e->terminating, FIELD_BOOL("serving", e->serving)),
-                                     OMIT_EMPTY(FIELD_BOOL("terminating", e->terminating))),
+                                     FIELD_BOOL("serving", e->serving),
+                                     FIELD_BOOL("terminating", e->terminating)),
                            OMIT_EMPTY(hints), OMIT_EMPTY(FIELD_TEXT("hostname", e->hostname)),
                            FIELD_TEXT("nodeName", e->pod->node),
                            FIELD_MAP("targetRef", FIELD_IDENTITY(e->pod)),
