@@ -261,10 +261,8 @@ static void an_ingress_gets_the_default_class(void **state)
     assert_text(at(s, kind_ingress, "b", "spec.ingressClassName"), "other");
     assert_int_equal(at(s, kind_ingress, "c", "spec.ingressClassName").type, MP_END);
     fixture_create(s, kind_ingressclass, CLASS("two"));
-    assert_string_equal(
-        refusal(s, kind_ingress, "{'metadata':{'name':'d'},'spec':{}}"),
-        "403 Forbidden: ingresses.networking.k8s.io \"d\" is forbidden: Internal error occurred: "
-        "2 default IngressClasses were found, only 1 allowed");
+    fixture_create(s, kind_ingress, "{'metadata':{'name':'d'},'spec':{}}");
+    assert_text(at(s, kind_ingress, "d", "spec.ingressClassName"), "two");
     fixture_close(s);
 }
 

@@ -1,4 +1,4 @@
-/* An ingress that names no class gets the default one. */
+/* An ingress that names no class gets the default one, or the newest of several. */
 #include "actors/admission/plugins/plugin.h"
 #include "proto/record/record.h"
 
@@ -18,20 +18,12 @@ static bool is_default_class(const struct object *class)
 bool admit_ingress_class(struct admission_request *r)
 {
     if (names_class(r->body)) return true;
-    struct str name = {0};
-    unsigned found = 0;
+    const struct object *newest = NULL;
     for (struct actor *a = world_first(r->world, kind_ingressclass, NULL); a;
-         a = world_next(a, NULL)) {
-        if (!is_default_class(a->object)) continue;
-        name = actor_name(a);
-        found++;
-    }
-    if (found > 1)
-        return admission_forbid(r,
-                                "Internal error occurred: %u default IngressClasses were found, "
-                                "only 1 allowed",
-                                found);
-    if (!found) return true;
-    admission_set_field(r, FIELD_TEXT("spec.ingressClassName", name));
+         a = world_next(a, NULL))
+        if (is_default_class(a->object) &&
+            (!newest || a->object->id->created_revision > newest->id->created_revision))
+            newest = a->object;
+    if (newest) admission_set_field(r, FIELD_TEXT("spec.ingressClassName", object_name(newest)));
     return true;
 }
