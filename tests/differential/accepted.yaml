@@ -161,6 +161,14 @@
   logship: none; an apply keeps these fields, but has no conflict over such a status
   reason: the log would hold the whole object again for most changes of its status, and equal pods could not share their data
 
+- what: errors in an Event of `events.k8s.io`
+  group: deliberate
+  logship: name the fields of that group, such as `regarding`, not those of the core group
+  reason: that is what the user wrote
+  seen:
+    - {scenario: node-events, step: in another namespace, path: "body.details.*"}
+    - {scenario: node-events, step: in another namespace, path: body.message}
+
 - what: a write of the scale that keeps the number of replicas
   group: deliberate
   logship: changes no owner

@@ -129,7 +129,7 @@ void check_event(struct checker *c, const struct check_scope *at)
     struct mp involved_ns = mp_path(at->object, "involvedObject.namespace");
     struct str where = mp_str(involved_ns);
     bool has_event_time = check_get(at, "eventTime").type != MP_END;
-    bool good = has_event_time ? where.n || str_is(ns, "kube-system")
+    bool good = has_event_time ? where.n || str_is(ns, "default") || str_is(ns, "kube-system")
                                : str_eq(ns, where.n ? where : STR("default"));
     if (ns.n && !good)
         check_invalid(c, "involvedObject.namespace", involved_ns, "does not match event.namespace");
