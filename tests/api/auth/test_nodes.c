@@ -131,6 +131,31 @@ static void a_node_is_known_by_a_token_of_the_masters(void **state)
     assert_int_equal(mp_path(doc, "status.authenticated").type, MP_END);
 }
 
+/* This master is so far behind that a query finds nothing unless it is linearizable. */
+static void query_lagging_master(struct gate *g, struct gate_query *query)
+{
+    if (query->freshness == FRESH_LINEARIZABLE) {
+        local_gate_query(g, query);
+        return;
+    }
+    query->status = 0;
+    query->task.run = local_gate_query_home;
+    inbox_post(query->home, &query->task);
+}
+
+static void a_lagging_master_accepts_the_token_of_a_new_account(void **state)
+{
+    static const char reviews[] = "/apis/authentication.k8s.io/v1/tokenreviews";
+    struct local_cluster *c = *state;
+    struct mp doc = ask(c, "root", "POST", ACCOUNTS "/used/token", "{\"spec\":{}}");
+    mem_auto char *review = mem_printf("{\"spec\":{\"token\":\"%.*s\"}}",
+                                       STR_ARGS(mp_str(mp_path(doc, "status.token"))));
+    c->gate.query = query_lagging_master;
+    doc = ask(c, "root", "POST", reviews, review);
+    c->gate.query = local_gate_query;
+    assert_text(doc, "status.user.username", "system:serviceaccount:default:used");
+}
+
 static void no_token_is_taken_for_one_of_the_other_kind(void **state)
 {
     struct account_claims accounts[] = {
@@ -552,6 +577,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_node_is_known_by_a_token_of_the_masters),
+        TEST(a_lagging_master_accepts_the_token_of_a_new_account),
         cmocka_unit_test(no_token_is_taken_for_one_of_the_other_kind),
         cmocka_unit_test_setup_teardown(others_than_nodes_see_of_the_network_what_they_may_list,
                                         setup, local_teardown),

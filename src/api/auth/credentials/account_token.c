@@ -15,7 +15,9 @@ struct identification {
     struct node_claims node;
     bool is_node; /* the token has `node`, not `claims` */
     bool audience_matches, is_valid;
-    bool again; /* with the latest state: a new Node may not have reached this master */
+    /* The token is being checked again with the latest state, because a new account, pod or node may
+     * not have reached this master yet. */
+    bool again;
 };
 
 /* Core thread. */
@@ -33,7 +35,7 @@ static void identify_done(struct gate_query *a, int status)
 {
     struct identification *i = container_of(a, struct identification, query);
     struct request *r = i->request;
-    if (i->is_node && !i->is_valid && !i->again && r->x) {
+    if (!i->is_valid && !i->again && r->x) {
         i->again = true;
         api_query(r->api, &i->query, FRESH_LINEARIZABLE);
         return;
