@@ -63,14 +63,15 @@ void disk_scratch_log(struct sim *s, struct sim_master *m)
     master_start(m);
 }
 
-void disk_scratch_keyframes(struct sim *s, struct sim_master *m)
+void disk_scratch_keyframes(struct sim *s, struct sim_master *m, bool newest)
 {
     mem_auto char *dir = mem_printf("%s/keyframes", m->dir);
     uint64_t *numbers = NULL;
     size_t n = 0;
     if (m->process || !disk_may_damage(s, m) || files_numbers(dir, ".mdb", &numbers, &n, NULL))
         return;
-    for (size_t i = 0; i + 1 < n; i++) {
+    for (size_t i = 0; i < n; i++) {
+        if ((i + 1 == n) != newest) continue;
         mem_auto char *path = mem_printf("%s/%020llu.mdb", dir, (unsigned long long)numbers[i]);
         int fd = disk_raw_open(path, O_RDWR);
         if (fd >= 0 && syscall(SYS_pwrite64, fd, "scratch", 7, 0) != 7) abort();
@@ -78,7 +79,8 @@ void disk_scratch_keyframes(struct sim *s, struct sim_master *m)
         disk_mark_damaged(m);
     }
     mem_free(numbers);
-    sim_log(s, "%s: all its keyframes but the newest are damaged", m->name);
+    sim_log(s, "%s: %s damaged", m->name,
+            newest ? "its newest keyframe is" : "all its keyframes but the newest are");
 }
 
 static bool disk_others_run(struct sim *s, const struct sim_master *m)

@@ -58,8 +58,8 @@ bool disk_profile_choose(struct sim *s, const char *name);
 void disk_profile_draw(struct sim *s);
 /* Damages the old entries of the log, at a minority of the masters at most. */
 void disk_scratch_log(struct sim *s, struct sim_master *m);
-/* Damages all keyframes but the newest of a stopped master. */
-void disk_scratch_keyframes(struct sim *s, struct sim_master *m);
+/* Damages the newest keyframe of a stopped master, or all the others. */
+void disk_scratch_keyframes(struct sim *s, struct sim_master *m, bool newest);
 void disk_fault(struct sim *s, struct sim_master *m, enum fault fault, uint64_t us);
 bool disk_may_fail(const struct sim_master *m); /* true: it may fail to read its data */
 bool disk_failed_since(const struct sim_master *m, uint64_t us);

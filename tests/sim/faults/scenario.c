@@ -156,6 +156,7 @@ static void scenario_do(struct scenario_run *p, const struct scenario_act *a)
                                        [DO_SCRATCH_LOG] = FAULT_DISK_ROTS,
                                        [DO_LOSE_SEGMENT] = FAULT_DISK_ROTS,
                                        [DO_SCRATCH_KEYFRAMES] = FAULT_DISK_ROTS,
+                                       [DO_SCRATCH_NEWEST_KEYFRAME] = FAULT_DISK_ROTS,
                                        [DO_CRASH] = FAULT_CRASH,
                                        [DO_STALL_DISK] = FAULT_DISK_STUCK,
                                        [DO_SET_CLOCK] = FAULT_CLOCK,
@@ -214,7 +215,8 @@ static void scenario_do(struct scenario_run *p, const struct scenario_act *a)
         if (disk_may_damage(s, m) && disk_lose_segment(s, m)) disk_mark_damaged(m);
         break;
     case DO_SCRATCH_KEYFRAMES:
-        disk_scratch_keyframes(s, m);
+    case DO_SCRATCH_NEWEST_KEYFRAME:
+        disk_scratch_keyframes(s, m, a->action == DO_SCRATCH_NEWEST_KEYFRAME);
         break;
     case DO_SET_CLOCK:
         fault_set_clock(m, random_chance(s, 500) ? HOUR_MS : -HOUR_MS);

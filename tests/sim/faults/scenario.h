@@ -45,20 +45,21 @@ enum action {
     DO_RECONNECT,  /* restores them */
     DO_CRASH,
     DO_START,
-    DO_STALL_DISK,        /* the disk of X completes no writes */
-    DO_RESUME_DISK,       /* ends the stall */
-    DO_CRASH_IN_WRITE,    /* crashes X in the middle of a write */
-    DO_SCRATCH_LOG,       /* makes the old entries of X unreadable */
-    DO_LOSE_SEGMENT,      /* deletes the newest segment of X, which is stopped */
-    DO_SCRATCH_KEYFRAMES, /* damages all keyframes but the newest of X, which is stopped */
-    DO_TRANSFER,          /* asks the leader X to transfer the leadership to Y */
-    DO_TIMEOUT_NOW,       /* X receives from Y the message that ends a transfer: campaign at once */
-    DO_SET_CLOCK,         /* the wall clock of X is an hour wrong */
-    DO_CORRECT_CLOCK,     /* it is right again */
-    DO_MAKE_OTHER_STATE,  /* X folds entries like no other master, until it starts again */
-    DO_UNMOUNT,           /* X, which is stopped, finds an empty directory at its next start */
-    DO_MOUNT,             /* X is killed, and has its old directory again */
-    DO_DEMOTE,            /* asks the leader X to take the vote of Y away */
+    DO_STALL_DISK,              /* the disk of X completes no writes */
+    DO_RESUME_DISK,             /* ends the stall */
+    DO_CRASH_IN_WRITE,          /* crashes X in the middle of a write */
+    DO_SCRATCH_LOG,             /* makes the old entries of X unreadable */
+    DO_LOSE_SEGMENT,            /* deletes the newest segment of X, which is stopped */
+    DO_SCRATCH_NEWEST_KEYFRAME, /* damages the newest keyframe of X, which is stopped */
+    DO_SCRATCH_KEYFRAMES,       /* damages all keyframes but the newest of X, which is stopped */
+    DO_TRANSFER,                /* asks the leader X to transfer the leadership to Y */
+    DO_TIMEOUT_NOW,      /* X receives from Y the message that ends a transfer: campaign at once */
+    DO_SET_CLOCK,        /* the wall clock of X is an hour wrong */
+    DO_CORRECT_CLOCK,    /* it is right again */
+    DO_MAKE_OTHER_STATE, /* X folds entries like no other master, until it starts again */
+    DO_UNMOUNT,          /* X, which is stopped, finds an empty directory at its next start */
+    DO_MOUNT,            /* X is killed, and has its old directory again */
+    DO_DEMOTE,           /* asks the leader X to take the vote of Y away */
 };
 
 struct scenario_act {

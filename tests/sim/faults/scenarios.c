@@ -313,6 +313,16 @@ const struct scenario scenarios[] = {
      .steps = {{WHEN_READY, 'A', 0, 60, {{DO_ASSIGN, 'B', 0}, {DO_ASSIGN, 'C', 0}}},
                {WHEN_NOW, 0, 0, 60, {{DO_ISOLATE, 'A', 0}, {DO_CUT, 'B', 'C'}}},
                {WHEN_NOW, 0, 0, 25000, {{DO_REJOIN, 'A', 0}, {DO_RECONNECT, 'B', 'C'}}}}},
+    /* The newest keyframe of a follower is damaged while it is down, so it starts from an older one. */
+    {.name = "keyframe-rot",
+     .masters = 3,
+     .clients = 3,
+     .seconds = 8,
+     .keyframe_entries = 8,
+     .trailing_entries = 2,
+     .steps = {{WHEN_READY, 'A', 0, 100, {{DO_ASSIGN, 'B', 0}}},
+               {WHEN_NOW, 0, 0, 2000, {{DO_CRASH, 'B', 0}, {DO_SCRATCH_NEWEST_KEYFRAME, 'B', 0}}},
+               {WHEN_NOW, 0, 0, 300, {{DO_START, 'B', 0}}}}},
 };
 const unsigned scenario_count = sizeof scenarios / sizeof *scenarios;
 
