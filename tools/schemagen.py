@@ -25,7 +25,8 @@ NAMED_SCALARS = {"api.resource.Quantity": "QUANTITY", "apis.meta.v1.MicroTime": 
 SHAPE_VALUES = {"LIST": list, "MAP": dict, "OBJECT": dict}
 SCALAR_VALUES = {"INT32": int, "INT64": int, "BOOL": bool, "DOUBLE": float, "INT_OR_STRING": (int, str)}
 WRITE_TARGETS = {"": "TARGET_OBJECT", "status": "TARGET_STATUS", "scale": "TARGET_SCALE",
-                 "finalizers": "TARGET_FINALIZERS", "ephemeral_containers": "TARGET_EPHEMERAL_CONTAINERS"}
+                 "finalizers": "TARGET_FINALIZERS", "ephemeral_containers": "TARGET_EPHEMERAL_CONTAINERS",
+                 "resize": "TARGET_RESIZE"}
 VERBS = ["get", "list", "watch", "create", "update", "patch", "delete", "deletecollection"]
 NAME_CHECKS = {
     "dns_label", "dns_subdomain", "dns_1035", "path_segment", "config_key", "qualified",

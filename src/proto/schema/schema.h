@@ -91,6 +91,7 @@ enum write_target {
     TARGET_SCALE,
     TARGET_FINALIZERS,
     TARGET_EPHEMERAL_CONTAINERS,
+    TARGET_RESIZE,
 };
 
 struct subresource {
