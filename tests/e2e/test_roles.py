@@ -5,15 +5,15 @@ import re
 from cluster import ClusterTest, eventually
 from watchers import wait_until_stored
 
-# `kubectl auth can-i --list` of Kubernetes 1.20 for a new service account: (resources, paths, verbs). The review
-# of one's own identity came later.
+# `kubectl auth can-i --list` of Kubernetes for a new service account: (resources, paths, verbs).
 FRESH_ACCOUNT = {
     ("selfsubjectaccessreviews.authorization.k8s.io", "[]", "[create]"),
     ("selfsubjectrulesreviews.authorization.k8s.io", "[]", "[create]"),
     ("selfsubjectreviews.authentication.k8s.io", "[]", "[create]"),
     *(("", f"[{path}]", "[get]") for path in (
         "/.well-known/openid-configuration", "/api/*", "/api", "/apis/*", "/apis", "/healthz", "/livez", "/openapi/*",
-        "/openapi", "/openid/v1/jwks", "/readyz", "/version/", "/version")),
+        "/openapi", "/openid/v1/jwks", "/readyz", "/version/", "/version",
+        "/.well-known/openid-configuration/", "/openid/v1/jwks/")),
 }
 
 

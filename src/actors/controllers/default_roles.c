@@ -1,6 +1,8 @@
 /* Roles come from the table schema_role_rules; here are the bindings, and how both become objects. */
 #include "actors/controllers/default_roles.h"
 
+#include "actors/controllers/role_additions.h"
+#include "actors/volumes/claims.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 
@@ -38,7 +40,8 @@ static const struct {
      "User system:kube-controller-manager,User system:kube-scheduler"},
     {"kube-system/system::leader-locking-kube-controller-manager",
      "system::leader-locking-kube-controller-manager",
-     "User system:kube-controller-manager,ServiceAccount kube-controller-manager"},
+     "User system:kube-controller-manager,ServiceAccount kube-controller-manager,"
+     "ServiceAccount leader-election-controller"},
     {"kube-system/system::leader-locking-kube-scheduler", "system::leader-locking-kube-scheduler",
      "User system:kube-scheduler,ServiceAccount kube-scheduler"},
 };
@@ -100,8 +103,7 @@ static struct record_field aggregate_label(struct str aggregated, char label[LAB
     FIELD_MAP(                                                                                     \
         "metadata",                                                                                \
         FIELD_MAP("labels", FIELD_TEXT("kubernetes.io/bootstrapping", "rbac-defaults"), label),    \
-        FIELD_MAP("annotations",                                                                   \
-                  FIELD_TEXT("rbac.authorization.kubernetes.io/autoupdate", "true")))
+        FIELD_MAP("annotations", FIELD_TEXT(ROLE_AUTOUPDATE_ANNOTATION, "true")))
 
 static void add_rule(struct record_list *rules, const struct schema_role_rule *r)
 {
@@ -144,17 +146,21 @@ static struct doc *role_body(istr ns, struct str name)
         FIELD_LIST("rules", &rules));
 }
 
+/* The subject is given as "KIND NAME". */
+static void add_subject(struct record_list *subjects, struct str name)
+{
+    struct str kind = cut(&name, ' ');
+    record_list_add(subjects,
+                    RECORD(FIELD_TEXT("kind", kind),
+                           str_is(kind, "ServiceAccount") ? FIELD_TEXT("namespace", "kube-system")
+                                                          : FIELD_TEXT("apiGroup", API_GROUP),
+                           FIELD_TEXT("name", name)));
+}
+
 static struct doc *binding_body(istr ns, struct str role, struct str subjects)
 {
     record_list_auto struct record_list list = {0};
-    while (subjects.n) {
-        struct str name = cut(&subjects, ','), kind = cut(&name, ' ');
-        record_list_add(&list, RECORD(FIELD_TEXT("kind", kind),
-                                      str_is(kind, "ServiceAccount")
-                                          ? FIELD_TEXT("namespace", "kube-system")
-                                          : FIELD_TEXT("apiGroup", API_GROUP),
-                                      FIELD_TEXT("name", name)));
-    }
+    while (subjects.n) add_subject(&list, cut(&subjects, ','));
     return RECORD_DOC(FIELD_ROLE_METADATA(FIELD_NONE),
                       FIELD_MAP("roleRef", FIELD_TEXT("apiGroup", API_GROUP),
                                 FIELD_TEXT("kind", ns ? "Role" : "ClusterRole"),
@@ -162,9 +168,14 @@ static struct doc *binding_body(istr ns, struct str role, struct str subjects)
                       OMIT_EMPTY(FIELD_LIST("subjects", &list)));
 }
 
-struct doc *default_role_body(const struct kind *kind, istr ns, struct str name)
+static bool is_role(const struct kind *kind)
 {
-    if (kind == kind_role || kind == kind_clusterrole) return role_body(ns, name);
+    return kind == kind_role || kind == kind_clusterrole;
+}
+
+static struct doc *body_without_edition(const struct kind *kind, istr ns, struct str name)
+{
+    if (is_role(kind)) return role_body(ns, name);
     for (unsigned i = 0; i < BINDING_COUNT; i++) {
         istr where;
         if (!str_eq(split_name(bindings[i].name, &where), name) || where != ns) continue;
@@ -174,4 +185,113 @@ struct doc *default_role_body(const struct kind *kind, istr ns, struct str name)
     int n = snprintf(account, sizeof account, "ServiceAccount %.*s",
                      (int)(name.n - strlen(CONTROLLERS)), name.p + strlen(CONTROLLERS));
     return binding_body(ns, name, (struct str){account, (size_t)n});
+}
+
+/* --- editions --- */
+
+static bool addition_is_for(const struct role_addition *a, const struct kind *kind, istr ns,
+                            struct str name)
+{
+    istr where;
+    return is_role(kind) == !a->subject && str_eq(split_name(a->rule.role, &where), name) &&
+           where == ns;
+}
+
+static bool has_additions_after(unsigned edition, const struct kind *kind, istr ns, struct str name)
+{
+    for (unsigned i = 0; i < role_addition_count; i++)
+        if (role_additions[i].edition > edition &&
+            addition_is_for(&role_additions[i], kind, ns, name))
+            return true;
+    return false;
+}
+
+/* Takes over the reference to `body`. */
+static struct doc *with_current_edition(struct doc *body)
+{
+    char text[16];
+    snprintf(text, sizeof text, "%d", ROLE_EDITION_CURRENT);
+    struct doc *marked = body_with_annotation(body, ROLE_EDITION_ANNOTATION, str_of(text));
+    doc_unref(body);
+    return marked;
+}
+
+struct doc *default_role_body(const struct kind *kind, istr ns, struct str name)
+{
+    struct doc *body = body_without_edition(kind, ns, name);
+    return has_additions_after(ROLE_EDITION_FIRST, kind, ns, name) ? with_current_edition(body)
+                                                                   : body;
+}
+
+/* The first two editions left no mark. A role that no client has ever written lacks nothing on
+ * purpose, so it may get the additions of both. A role that was edited counts as the later one. */
+static unsigned edition_of(const struct object *o)
+{
+    struct str mark = object_annotation(o, ROLE_EDITION_ANNOTATION);
+    uint64_t edition;
+    if (mark.n)
+        return str_to_u64(mark, &edition) && edition < ROLE_EDITION_CURRENT ? (unsigned)edition
+                                                                            : ROLE_EDITION_CURRENT;
+    bool untouched = o->revision == o->id->created_revision &&
+                     !doc_path(o->body, "metadata.managedFields").count;
+    return untouched ? ROLE_EDITION_FIRST : ROLE_EDITION_LAST_UNMARKED;
+}
+
+/* Whether the list has each of the texts that commas separate. */
+static bool lists_all(struct mp list, const char *texts)
+{
+    for (struct str rest = str_of(texts); rest.n;) {
+        struct str one = cut(&rest, ',');
+        if (!mp_list_has(list, str_is(one, "core") ? STR("") : one)) return false;
+    }
+    return true;
+}
+
+static bool has_rule(struct mp rules, const struct schema_role_rule *r)
+{
+    bool paths = !strcmp(r->groups, "-");
+    for (struct mp_iter it = mp_items(rules); mp_iter_next(&it);) {
+        struct mp names = mp_get(it.value, "resourceNames");
+        if (lists_all(mp_get(it.value, "verbs"), r->verbs) &&
+            (paths || lists_all(mp_get(it.value, "apiGroups"), r->groups)) &&
+            lists_all(mp_get(it.value, paths ? "nonResourceURLs" : "resources"), r->resources) &&
+            (!names.count || (*r->names && lists_all(names, r->names))))
+            return true;
+    }
+    return false;
+}
+
+static bool has_subject(struct mp subjects, struct str name)
+{
+    struct str kind = cut(&name, ' ');
+    for (struct mp_iter it = mp_items(subjects); mp_iter_next(&it);)
+        if (str_eq(mp_str(mp_get(it.value, "kind")), kind) &&
+            str_eq(mp_str(mp_get(it.value, "name")), name))
+            return true;
+    return false;
+}
+
+struct doc *default_role_upgraded(const struct object *o)
+{
+    const struct ident *id = o->id;
+    unsigned edition = edition_of(o);
+    if (!str_is(object_annotation(o, ROLE_AUTOUPDATE_ANNOTATION), "true") ||
+        !has_additions_after(edition, id->kind, id->ns, object_name(o)))
+        return NULL;
+    const char *field = is_role(id->kind) ? "rules" : "subjects";
+    struct mp present = doc_path(o->body, field);
+    /* Emptying a default is the documented way to take its permissions away for good. */
+    if (!present.count) return with_current_edition(doc_ref(o->body));
+    record_list_auto struct record_list added = {0};
+    for (unsigned i = 0; i < role_addition_count; i++) {
+        const struct role_addition *a = &role_additions[i];
+        if (a->edition <= edition || !addition_is_for(a, id->kind, id->ns, object_name(o)))
+            continue;
+        if (!a->subject && !has_rule(present, &a->rule)) add_rule(&added, &a->rule);
+        if (a->subject && !has_subject(present, str_of(a->subject)))
+            add_subject(&added, str_of(a->subject));
+    }
+    struct mp more = record_list_end(&added);
+    return with_current_edition(
+        edit_field(o->body, FIELD_ARRAY(field, FIELD_ITEMS_OF(present), FIELD_ITEMS_OF(more))));
 }

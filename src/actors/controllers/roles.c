@@ -1,4 +1,5 @@
-/* Creates the default roles and their bindings where they are missing or were deleted, and keeps the rules of
+/* Creates the default roles and their bindings where they are missing or were deleted, gives those of
+ * earlier releases the permissions that were added since, and keeps the rules of
  * aggregated cluster roles (admin, edit, view and those of users): all rules of the cluster roles
  * that they select.
  *
@@ -15,8 +16,6 @@
 #include "proto/selector/selector.h"
 
 #include <stdlib.h>
-
-#define AUTOUPDATE "rbac.authorization.kubernetes.io/autoupdate"
 
 /* A deleted default comes back after this time. So a client that deletes one in order to create its own, which is the
  * only way to change the role of a binding, comes first, and one that deletes it again and again causes few writes. */
@@ -145,9 +144,18 @@ static void restore_if_default(struct reconciler *r, const struct object *remove
 {
     const struct ident *id = removed->id;
     struct default_role *d = find_default_role(r, id->kind, id->ns, object_name(removed));
-    if (!d || str_is(object_annotation(removed, AUTOUPDATE), "false")) return;
+    if (!d || str_is(object_annotation(removed, ROLE_AUTOUPDATE_ANNOTATION), "false")) return;
     d->restore_at_ms = controller_now_ms(r->system) + RESTORE_AFTER_MS;
     work_queue_add(&r->queue, id->kind, id->ns, object_name(removed), cause);
+}
+
+static void upgrade_default_role(struct work_item *item, const struct object *o)
+{
+    struct doc *body = o->deleted_s ? NULL : default_role_upgraded(o);
+    if (!body) return;
+    struct command *update = command_on_version(COMMAND_UPDATE, o, item->queue->user, item->cause);
+    update->body = body;
+    work_item_send(item, update);
 }
 
 static void reconcile_default_role(struct reconciler *r, struct work_item *item)
@@ -156,7 +164,11 @@ static void reconcile_default_role(struct reconciler *r, struct work_item *item)
     struct object *ns =
         item->ns ? world_get(r->world, kind_namespace, NULL, istr_str(item->ns)) : NULL;
     if (item->ns && (!ns || ns->deleted_s)) return;
-    if (world_get(r->world, item->kind, item->ns, name)) return;
+    const struct object *existing = world_get(r->world, item->kind, item->ns, name);
+    if (existing) {
+        upgrade_default_role(item, existing);
+        return;
+    }
     const struct default_role *d = find_default_role(r, item->kind, item->ns, name);
     if (d && d->restore_at_ms > r->queue.now_ms) {
         work_item_requeue_at(item, d->restore_at_ms);

@@ -1,4 +1,6 @@
 /* Default roles and aggregated cluster roles. */
+#include "actors/controllers/default_roles.h"
+#include "actors/controllers/role_additions.h"
 #include "actors/fixture.h"
 
 static struct mp rules(struct fixture *s, const char *role)
@@ -113,6 +115,136 @@ static void a_client_may_replace_a_default_or_take_it_over(void **state)
     fixture_close(s);
 }
 
+static bool grants(struct mp all, struct str verb, struct str group, struct str resource)
+{
+    bool paths = str_is(group, "-");
+    for (struct mp_iter it = mp_items(all); mp_iter_next(&it);)
+        if (mp_list_has(mp_get(it.value, "verbs"), verb) &&
+            (paths ||
+             mp_list_has(mp_get(it.value, "apiGroups"), str_is(group, "core") ? STR("") : group)) &&
+            mp_list_has(mp_get(it.value, paths ? "nonResourceURLs" : "resources"), resource))
+            return true;
+    return false;
+}
+
+static bool may(struct fixture *s, const char *role, const char *verb, const char *group,
+                const char *resource)
+{
+    return grants(rules(s, role), str_of(verb), str_of(group), str_of(resource));
+}
+
+static void change_the_leader(struct fixture *s)
+{
+    system_lead(s->system, false);
+    fixture_advance(s, 100);
+    system_lead(s->system, true);
+    fixture_advance(s, 2000);
+}
+
+#define OLD_METADATA(name, autoupdate)                                                             \
+    "'metadata':{'name':'" name                                                                    \
+    "','labels':{'rbac.authorization.k8s.io/aggregate-to-edit':'true'},"                           \
+    "'annotations':{'rbac.authorization.kubernetes.io/autoupdate':'" autoupdate "'}}"
+#define OLD_RULES "[{'verbs':['create'],'apiGroups':[''],'resources':['endpoints']}]"
+
+/* Puts a role in the place of a default, as an earlier release has created it. */
+static void replace_role(struct fixture *s, const char *name, const char *text)
+{
+    fixture_delete(s, kind_clusterrole, name);
+    fixture_create(s, kind_clusterrole, text);
+}
+
+static void a_role_of_an_earlier_release_gains_the_new_permissions_once(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_advance(s, 2000);
+    assert_false(may(s, "admin", "create", "core", "endpoints"));
+    replace_role(s, "system:aggregate-to-edit",
+                 "{" OLD_METADATA("system:aggregate-to-edit", "true") ",'rules':" OLD_RULES "}");
+    change_the_leader(s);
+    assert_true(may(s, "admin", "update", "coordination.k8s.io", "leases"));
+    assert_true(may(s, "admin", "create", "core", "serviceaccounts/token"));
+    assert_true(may(s, "admin", "create", "core", "endpoints"));
+    assert_false(may(s, "admin", "get", "core", "secrets")); /* the administrator had removed it */
+    fixture_edit(s, kind_clusterrole, "system:aggregate-to-edit", "rules", OLD_RULES);
+    change_the_leader(s);
+    assert_int_equal(rules(s, "system:aggregate-to-edit").count, 1);
+    fixture_close(s);
+}
+
+static void a_role_that_is_protected_or_empty_gains_nothing(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_advance(s, 2000);
+    replace_role(s, "system:node",
+                 "{" OLD_METADATA("system:node", "false") ",'rules':" OLD_RULES "}");
+    replace_role(s, "system:monitoring", "{" OLD_METADATA("system:monitoring", "true") "}");
+    replace_role(s, "system:node-proxier",
+                 "{'metadata':{'name':'system:node-proxier'},'rules':" OLD_RULES "}");
+    change_the_leader(s);
+    assert_int_equal(rules(s, "system:node").count, 1);
+    assert_int_equal(rules(s, "system:monitoring").count, 0);
+    assert_int_equal(rules(s, "system:node-proxier").count, 1);
+    fixture_close(s);
+}
+
+static void only_a_role_that_was_never_edited_gains_the_second_edition(void **state)
+{
+    (void)state;
+#define JOBS "system:controller:job-controller"
+    struct fixture *s = fixture_open(NULL);
+    fixture_advance(s, 2000);
+    replace_role(s, JOBS, "{" OLD_METADATA(JOBS, "true") ",'rules':" OLD_RULES "}");
+    change_the_leader(s);
+    assert_true(may(s, JOBS, "patch", "batch", "jobs"));
+    replace_role(s, JOBS, "{" OLD_METADATA(JOBS, "true") "}");
+    fixture_edit(s, kind_clusterrole, JOBS, "rules", OLD_RULES);
+    change_the_leader(s);
+    assert_false(may(s, JOBS, "patch", "batch", "jobs"));
+    fixture_close(s);
+}
+
+static void a_binding_of_an_earlier_release_gains_the_new_subjects(void **state)
+{
+    (void)state;
+    const struct str name = STR("system::leader-locking-kube-controller-manager");
+    const istr ns = istr_of("kube-system");
+    struct fixture *s = fixture_open(NULL);
+    fixture_advance(s, 2000);
+    struct command *c = command_new(COMMAND_UPDATE, kind_binding, ns, name, istr_of("tester"));
+    c->body =
+        fixture_doc("{" OLD_METADATA("", "true") ",'subjects':[{'kind':'User','name':'ann'}]}");
+    assert_int_equal(fixture_send(s, c).http, 200);
+    change_the_leader(s);
+    struct mp subjects = doc_path(world_get(s->world, kind_binding, ns, name)->body, "subjects");
+    assert_int_equal(subjects.count, 2);
+    assert_true(mp_is(mp_get(mp_at(subjects, 1), "name"), "leader-election-controller"));
+    fixture_close(s);
+}
+
+/* Otherwise an upgraded cluster would get a permission that a new one does not have. */
+static void every_addition_is_part_of_the_current_role(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    for (unsigned i = 0; i < role_addition_count; i++) {
+        const struct schema_role_rule *r = &role_additions[i].rule;
+        if (role_additions[i].subject) continue;
+        const char *slash = strchr(r->role, '/');
+        struct doc *body =
+            slash ? default_role_body(kind_role, istr_of("kube-system"), str_of(slash + 1))
+                  : default_role_body(kind_clusterrole, NULL, str_of(r->role));
+        for (struct str verbs = str_of(r->verbs), verb; str_split(&verbs, ',', &verb);)
+            for (struct str rest = str_of(r->resources), one; str_split(&rest, ',', &one);)
+                if (!grants(doc_path(body, "rules"), verb, str_of(r->groups), one))
+                    fail_msg("%s lacks %s on %s", r->role, r->verbs, r->resources);
+        doc_unref(body);
+    }
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -120,6 +252,11 @@ int main(void)
         cmocka_unit_test(an_aggregated_role_has_the_rules_of_others),
         cmocka_unit_test(every_built_in_object_comes_back_under_the_same_leader),
         cmocka_unit_test(a_client_may_replace_a_default_or_take_it_over),
+        cmocka_unit_test(a_role_of_an_earlier_release_gains_the_new_permissions_once),
+        cmocka_unit_test(a_role_that_is_protected_or_empty_gains_nothing),
+        cmocka_unit_test(only_a_role_that_was_never_edited_gains_the_second_edition),
+        cmocka_unit_test(a_binding_of_an_earlier_release_gains_the_new_subjects),
+        cmocka_unit_test(every_addition_is_part_of_the_current_role),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -179,8 +179,8 @@ void rbac_remove(struct rbac *r, const struct object *o)
     (kind_is_role(o->id->kind) ? role_remove : binding_remove)(r, o);
 }
 
-/* Today's Kubernetes has this rule in the role system:basic-user. Clusters that were created with
- * the roles of 1.20 keep them, so it is no part of an object. */
+/* The role system:basic-user has this rule, too. Earlier releases granted it without a role, so it
+ * also holds where an administrator keeps that role from being updated. */
 static void basic_rule_make(struct rbac *r)
 {
     record_write(&r->basic_doc,

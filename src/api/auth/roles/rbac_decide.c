@@ -173,6 +173,5 @@ size_t rbac_each_rule(const struct rbac *r, const struct rbac_user *u, struct st
                       rbac_rule_fn *fn, void *ctx)
 {
     struct rule_visit v = {fn, ctx};
-    if (rbac_user_in_group(u, "system:authenticated") && !fn(ctx, &r->basic)) return 0;
     return WALK_COST_MAX - visit(r, u, ns, rule_visit, &v).left;
 }
