@@ -134,7 +134,8 @@ bool default_traffic_policy(const struct default_scope *at, struct mp given, str
 {
     (void)given;
     struct mp type = mp_get(at->object, "type");
-    if (!mp_is(type, "NodePort") && !mp_is(type, "LoadBalancer")) return false;
+    bool has_external_ips = !mp_is(type, "ExternalName") && mp_get(at->object, "externalIPs").count;
+    if (!mp_is(type, "NodePort") && !mp_is(type, "LoadBalancer") && !has_external_ips) return false;
     mp_put_z(out, "Cluster");
     return true;
 }

@@ -96,8 +96,8 @@ bool default_job_completion_mode(const struct default_scope *at, struct mp given
     return is_of_job(at);
 }
 
-default_fn default_job_suspend;
-bool default_job_suspend(const struct default_scope *at, struct mp given, struct buf *out)
+default_fn default_job_false;
+bool default_job_false(const struct default_scope *at, struct mp given, struct buf *out)
 {
     (void)given;
     if (is_of_job(at)) mp_put_bool(out, false);
