@@ -137,7 +137,19 @@ bool body_check_type(struct request *r, struct mp doc, const char *api_version, 
 
 bool body_check_kind(struct request *r, struct mp doc)
 {
-    return body_check_type(r, doc, r->route.served->api_version, r->route.served->kind->kind);
+    const struct kind_version *served = r->route.served;
+    struct str kind = mp_str(mp_get(doc, "kind"));
+    if (!served->kind->custom || !kind.n || str_is(kind, served->kind->kind))
+        return body_check_type(r, doc, served->api_version, served->kind->kind);
+    /* Kubernetes reads any kind into a custom object, so only its validation finds the mistake. */
+    buf_auto struct buf message = BUF_INIT;
+    mem_auto char *given = mem_strndup(kind.p, kind.n);
+    buf_puts(&message, "Invalid value: ");
+    json_write_str(kind, &message);
+    buf_printf(&message, ": must be %s", served->kind->kind);
+    reply_invalid_field(r, served->group, given, mp_str(mp_path(doc, "metadata.name")),
+                        "FieldValueInvalid", "kind", message.data);
+    return false;
 }
 
 bool body_check_named(struct request *r, struct mp doc)
