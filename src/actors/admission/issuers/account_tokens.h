@@ -34,6 +34,12 @@ static inline bool token_is_secret(const struct object *o)
 {
     return o && o->id->kind == kind_secret && mp_is(doc_path(o->body, "type"), TOKEN_TYPE);
 }
+/* Is this the body of a token Secret that the cluster has generated? Those of clients have field managers. */
+static inline bool token_is_generated(struct mp secret)
+{
+    return mp_is(mp_get(secret, "type"), TOKEN_TYPE) &&
+           !mp_path(secret, "metadata.managedFields").count;
+}
 /* Whether the Secret holds a token of this account, and not of another one of its name. */
 bool token_is_of(const struct object *secret, const struct object *account);
 

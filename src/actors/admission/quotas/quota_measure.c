@@ -1,5 +1,6 @@
 #include "actors/admission/quotas/quota_measure.h"
 
+#include "actors/admission/issuers/account_tokens.h"
 #include "base/mem.h"
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
@@ -130,6 +131,8 @@ int64_t measure_amount(const struct measure *m, struct mp body)
     case MEASURE_CLAIMS:
     case MEASURE_STORAGE:
         return amount_of_claim(m, body);
+    case MEASURE_COUNT: /* Kubernetes generates no token Secrets, so quotas leave no room for them. */
+        return str_is(m->what, kind_secret->key) && token_is_generated(body) ? 0 : ONE;
     default:
         return ONE;
     }
