@@ -18,6 +18,7 @@
 #include "api/server/core_access.h"
 #include "api/server/deprecated.h"
 #include "api/server/handlers.h"
+#include "api/server/legacy_setting.h"
 #include "api/server/queue.h"
 #include "api/server/reply.h"
 #include "api/watch/handlers.h"
@@ -203,6 +204,7 @@ static bool dispatch_choose_form(struct request *r)
 {
     struct str accept = http_header(r->x, "Accept"), include = http_param(r->x, "includeObject");
     bool acceptable = (request_watches(r) ? accept_stream : accept_form)(accept, include, &r->form);
+    r->form.without_legacy = r->form.kind == FORM_TABLE && !legacy_setting_is_enabled(r->api);
     r->form.pretty = dispatch_wants_pretty(r);
     if (r->definition) r->form.protobuf = false; /* custom kinds have no field numbers */
     return acceptable;

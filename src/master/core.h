@@ -80,7 +80,8 @@ struct core_options {
     unsigned pod_range_count;
     const struct ip_range *service_ranges; /* likewise */
     unsigned service_range_count;
-    bool default_class; /* make the storage class local-path */
+    const char *legacy_behavior; /* see system.h */
+    bool default_class;          /* make the storage class local-path */
     /* What the other masters learn of this one: build and fingerprints. The core fills in
      * the rest. */
     struct facts facts;

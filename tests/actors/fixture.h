@@ -151,6 +151,7 @@ static inline struct fixture *fixture_open_as(const struct controller_times *tim
                                             .service_ranges = more->service_ranges,
                                             .service_range_count = more->service_range_count,
                                             .default_class = more->default_class,
+                                            .legacy_behavior = more->legacy_behavior,
                                             .reviewer = more->reviewer,
                                             .api_caller = more->api_caller,
                                             .reviews_max = more->reviews_max,

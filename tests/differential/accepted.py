@@ -17,7 +17,7 @@ GROUPS = {"kept from 1.20": ("kubernetes", "logship"),
           "deliberate": ("logship", "reason"),
           "newer than the recordings": ("reason", "seen")}
 # The columns of each table in the docs. The last group has no table, because it does not differ from 1.36.
-TABLES = {"kept from 1.20": {"what": "what", "kubernetes": "1.36", "logship": "here"},
+TABLES = {"kept from 1.20": {"what": "what", "kubernetes": "Kubernetes 1.36, and `disabled`", "logship": "`enabled`"},
           "deliberate": {"what": "what", "logship": "here", "reason": "why"}}
 
 

@@ -1,42 +1,60 @@
 # Every accepted difference between Logship and Kubernetes. README.md explains the keys.
 # After a change, `tests/differential/run docs` renews the tables in docs/api.md.
 
-- what: group versions and kinds that were removed since 1.20
+- what: group versions and kinds that were removed since 1.20, such as `batch/v1beta1` and PodSecurityPolicies
   group: kept from 1.20
-  kubernetes: gone
-  logship: served; what was deprecated later, such as Endpoints, gets no `Warning`
+  kubernetes: are not served
+  logship: are served
+  seen:
+    - {scenario: legacy-behavior, step: "GET /apis/*", path: code, recorded: 404, actual: 200}
+    - {scenario: legacy-behavior, step: get APIService v1beta1.batch, path: "*"}
+    - {scenario: legacy-behavior, step: GET /apis/batch, path: "body.versions[*]", recorded: <absent>}
 
 - what: discovery in its older form
   group: kept from 1.20
   kubernetes: prefers `autoscaling/v2` and the `v1` of `batch`, `discovery.k8s.io` and `policy`; has singular names
-  logship: as in 1.20; newer clients ask for the aggregated form
+  logship: prefers the versions of 1.20, and has no singular names for built-in kinds
+  seen:
+    - {scenario: legacy-behavior, step: GET /apis/batch, path: "body.preferredVersion.*"}
+    - {scenario: legacy-behavior, step: GET /apis/policy/v1, path: "*.singularName"}
+
+- what: requests for Endpoints
+  group: kept from 1.20
+  kubernetes: get a `Warning` that they are deprecated
+  logship: get none, since clients can be told to fail on warnings
+  seen:
+    - {scenario: "*", step: "* Endpoints*", path: "warnings[0]", actual: <absent>}
 
 - what: DELETE of a Service
   group: kept from 1.20
   kubernetes: answers with the Service
   logship: answers with a Status
   seen:
-    - {scenario: services, step: delete Service outside, path: body.kind, recorded: Service, actual: Status}
+    - {scenario: "*", step: "delete Service *", path: body.kind, recorded: Service, actual: Status}
 
 - what: service accounts
   group: kept from 1.20
   kubernetes: have no token Secret
-  logship: have one, and a column for it
+  logship: have one, which counts against no quota, and a table column for it
 
-- what: defaults
+- what: pod templates with `hostNetwork`
   group: kept from 1.20
-  kubernetes: "`externalTrafficPolicy` also with `externalIPs`; `hostPort` with `hostNetwork` only in pods"
-  logship: missing, which means `Cluster`; also in templates
+  kubernetes: stay as they are; only pods get a default `hostPort`
+  logship: get the default `hostPort` too
+  seen:
+    - {scenario: legacy-behavior, step: host ports in a template, path: "*.hostPort", recorded: <absent>}
 
-- what: "`metadata.creationTimestamp` of templates and bookmarks"
+- what: pods with a seccomp or AppArmor profile
   group: kept from 1.20
-  kubernetes: left out
-  logship: may be `null`
+  kubernetes: have only the field
+  logship: also get the annotation that came before the field
+  seen:
+    - {scenario: legacy-behavior, step: host ports and profiles in a pod, path: body.metadata.annotations}
 
-- what: a wrong `kind` in a custom object's body
+- what: server-side apply of a custom resource whose schema has an int-or-string field
   group: kept from 1.20
-  kubernetes: "422"
-  logship: "400"
+  kubernetes: refuses unknown fields
+  logship: drops them, as other writes do
 
 - what: >-
     what 1.20 accepted and 1.36 refuses, such as an incomplete claim template of a StatefulSet, or a value in a
@@ -44,11 +62,6 @@
   group: kept from 1.20
   kubernetes: refused
   logship: accepted
-
-- what: errors in a definition's schema
-  group: kept from 1.20
-  kubernetes: name `spec.validation` if all versions have the same schema, and show a whole rule
-  logship: name the version, and show the expression
 
 - what: beta versions that are off by default, fields of alpha features, CBOR
   group: deliberate
@@ -59,6 +72,16 @@
   group: deliberate
   logship: can be read; writes are refused, as by a node that cannot resize
   reason: clients then replace the pod
+
+- what: errors in a definition's schema
+  group: deliberate
+  logship: name the version instead of `spec.validation`, and show a rule's expression instead of the whole rule
+  reason: that is what the user wrote
+
+- what: the deprecated seccomp annotations of a pod
+  group: deliberate
+  logship: set the field `seccompProfile`
+  reason: Kubernetes ignores them, so the pod would run with less protection than its author asked for
 
 - what: a deleted namespace
   group: deliberate

@@ -59,5 +59,15 @@ class Differential(unittest.TestCase):
             player.wait_for_cleanup(server, scenarios.load(name))
 
 
+class WithoutLegacyBehavior(unittest.TestCase):
+    def test_no_answer_of_1_20_is_left(self):
+        cluster = Cluster("--nodes", "0", "--legacy-behavior", "disabled", masters=1)
+        self.addCleanup(cluster.close)
+        scenario = scenarios.load("legacy-behavior")
+        outcome = player.play(api_client.read_kubeconfig(cluster.kubeconfig, "m1"), scenario)
+        differences = compare.answers("legacy-behavior", recordings.load(scenario), outcome.answers)
+        self.assertEqual(compare.report(differences) + outcome.problems, [])
+
+
 for each in NAMES:
     setattr(Differential, "test_" + each.replace("-", "_"), lambda self, name=each: self.check(name))

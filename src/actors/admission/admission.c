@@ -10,6 +10,7 @@
 #include "actors/admission/quotas/quota.h"
 #include "actors/admission/webhook_index.h"
 #include "base/mem.h"
+#include "proto/object/legacy_behavior.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -20,6 +21,7 @@ struct admission {
     const struct token_issuer *issuer;
     size_t older_nodes; /* those that node_needs_token_secrets */
     bool security_waits;
+    bool has_legacy_behavior;
     struct admission_cache cache;
     struct quotas quotas;
     struct service_allocations service_allocations;
@@ -90,7 +92,8 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
     assert(all);
     struct admission_request r = {.world = w,
                                   .issuer = all->issuer,
-                                  .token_secrets = all->older_nodes > 0,
+                                  .token_secrets = all->older_nodes > 0 && all->has_legacy_behavior,
+                                  .has_legacy_behavior = all->has_legacy_behavior,
                                   .security_waits = all->security_waits,
                                   .service_allocations = &all->service_allocations,
                                   .node_ranges = &all->node_ranges,
@@ -204,6 +207,13 @@ static void node_changed(struct admission *a, const struct change *change)
     if (!before != !a->older_nodes) admission_cache_clear(&a->cache);
 }
 
+static void read_legacy_setting(struct admission *a)
+{
+    a->has_legacy_behavior = legacy_behavior_is_enabled(
+        world_get(a->world, kind_namespace, NULL, STR(LEGACY_BEHAVIOR_NAMESPACE)));
+    admission_cache_clear(&a->cache);
+}
+
 /* Drops cached results that depend on the changed object. */
 static void admission_changed(struct subscriber *s, const struct change *change)
 {
@@ -215,6 +225,8 @@ static void admission_changed(struct subscriber *s, const struct change *change)
     else if (kind == kind_secret &&
              (token_is_secret(change->before) || token_is_secret(change->after)))
         admission_cache_drop_namespace(&a->cache, any->id->ns);
+    else if (legacy_behavior_is_held_by(any))
+        read_legacy_setting(a);
     else if (kind == kind_namespace)
         admission_cache_drop_namespace(&a->cache, istr_get(object_name(any)));
     else if (kind == kind_priorityclass || kind == kind_runtimeclass)
@@ -227,13 +239,18 @@ static void admission_changed(struct subscriber *s, const struct change *change)
     webhook_index_changed(&a->webhooks, change);
 }
 
-static void admission_restored(struct subscriber *s)
+static void read_cluster_facts(struct admission *a)
 {
-    struct admission *a = container_of(s, struct admission, subscriber);
-    admission_cache_clear(&a->cache);
+    read_legacy_setting(a);
     a->older_nodes = 0;
     for (struct actor *n = world_first(a->world, kind_node, NULL); n; n = world_next(n, NULL))
         a->older_nodes += node_needs_token_secrets(n->object);
+}
+
+static void admission_restored(struct subscriber *s)
+{
+    struct admission *a = container_of(s, struct admission, subscriber);
+    read_cluster_facts(a);
     quotas_restored(&a->quotas);
     service_allocations_restored(&a->service_allocations);
     node_ranges_restored(&a->node_ranges);
@@ -248,6 +265,7 @@ struct admission *admission_new(const struct admission_options *options)
         .name = "admission", .changed = admission_changed, .restored = admission_restored};
     a->world = w;
     a->issuer = options->issuer;
+    read_cluster_facts(a);
     quotas_init(&a->quotas, w);
     service_allocations_init(&a->service_allocations, w, options->service_ranges,
                              options->service_range_count);

@@ -4,6 +4,7 @@
  * available; apiservice_checks.c looks after the others. */
 #include "actors/controllers/api_priorities.h"
 #include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/legacy.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/tally.h"
 #include "base/mem.h"
@@ -17,6 +18,7 @@
 struct api_version { /* the parts of an APIService's name, "v1.apps" */
     struct str group, version;
     bool custom;
+    bool is_removed; /* it is built in, and only served with legacy behavior, which is disabled */
 };
 
 struct apiservice_controller {
@@ -47,15 +49,16 @@ static bool has_apiservice(struct str group)
     return !str_is(group, kind_apiservice->group);
 }
 
-static bool is_built_in(const struct api_version *v)
+/* Returns a built-in kind in this group and version, or NULL. */
+static const struct kind_version *find_built_in(const struct api_version *v)
 {
-    if (!has_apiservice(v->group)) return false;
+    if (!has_apiservice(v->group)) return NULL;
     for (unsigned i = 0; i < kind_builtin_count(); i++)
         for (unsigned n = 0; n < kind_at(i)->version_count; n++)
             if (str_is(v->group, kind_at(i)->versions[n].group) &&
                 str_is(v->version, kind_at(i)->versions[n].version))
-                return true;
-    return false;
+                return &kind_at(i)->versions[n];
+    return NULL;
 }
 
 static bool is_served(struct reconciler *r, struct str name, struct api_version *out)
@@ -64,7 +67,10 @@ static bool is_served(struct reconciler *r, struct str name, struct api_version 
     *out = (struct api_version){0};
     str_split(&rest, '.', &out->version);
     out->group = rest.p ? rest : STR("");
-    if (is_built_in(out)) return true;
+    const struct kind_version *built_in = find_built_in(out);
+    out->is_removed = built_in && legacy_behavior_needed_for(built_in) &&
+                      !legacy_behavior_is_enabled(legacy_holder(r->world));
+    if (built_in && !out->is_removed) return true;
     out->custom = out->group.n && tally_get(custom_versions(r), name);
     return out->custom;
 }
@@ -97,8 +103,10 @@ static void apiservice_reconcile(struct reconciler *r, struct work_item *item)
     bool served = is_served(r, work_item_name(item), &v);
     if (o && o->deleted_s) return;
     if (!o) {
-        if (served) work_item_send(item, create_apiservice(r, item, &v));
-    } else if (!served && mp_is(mp_get(object_labels(o), MANAGED), "true")) {
+        if (served && (v.custom || legacy_holder(r->world)))
+            work_item_send(item, create_apiservice(r, item, &v));
+    } else if (!served &&
+               mp_is(mp_get(object_labels(o), MANAGED), v.is_removed ? "onstart" : "true")) {
         work_item_send(item, command_on(COMMAND_DELETE, o, r->queue.user, item->cause));
     } else if (!api_service_is_remote(doc_path(o->body, "spec")) &&
                (!status_condition_is_true(o->status, "Available") || api_service_is_available(o))) {
@@ -122,6 +130,15 @@ static void add_definition(struct reconciler *r, const struct object *crd, uint6
         add_version(r, mp_str(mp_get(it.value, "name")), mp_str(group), cause);
 }
 
+static void add_built_in(struct reconciler *r, uint64_t cause)
+{
+    for (unsigned i = 0; i < kind_builtin_count(); i++) {
+        const struct kind *k = kind_at(i);
+        for (unsigned v = 0; v < k->version_count; v++)
+            add_version(r, str_of(k->versions[v].version), str_of(k->versions[v].group), cause);
+    }
+}
+
 static void apiservice_changed(struct reconciler *r, const struct change *change)
 {
     const struct object *any = change_object(change);
@@ -132,6 +149,8 @@ static void apiservice_changed(struct reconciler *r, const struct change *change
         add_definition(r, change->after, change->revision);
     } else if (any->id->kind == kind_apiservice) {
         work_queue_add(&r->queue, kind_apiservice, NULL, object_name(any), change->revision);
+    } else if (legacy_is_changed_by(change)) {
+        add_built_in(r, change->revision);
     }
 }
 
@@ -149,11 +168,7 @@ static void apiservice_free(struct reconciler *r)
 
 static void apiservice_add_all(struct reconciler *r)
 {
-    for (unsigned i = 0; i < kind_builtin_count(); i++) {
-        const struct kind *k = kind_at(i);
-        for (unsigned v = 0; v < k->version_count; v++)
-            add_version(r, str_of(k->versions[v].version), str_of(k->versions[v].group), 0);
-    }
+    add_built_in(r, 0);
     for (struct actor *a = world_first(r->world, kind_crd, NULL); a; a = world_next(a, NULL))
         add_definition(r, a->object, 0);
     work_queue_add_all(&r->queue, kind_apiservice);

@@ -1,6 +1,7 @@
 /* The namespace controller: creates the namespaces that every cluster has, and deletes what is in a
  * namespace that is being deleted, before the namespace itself goes. */
 #include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/legacy.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/namespace_conditions.h"
@@ -42,6 +43,31 @@ static struct namespace_controller *controller_of(struct reconciler *r)
 
 /* --- default namespaces --- */
 
+/* The masters' option only counts for a cluster without a setting, so that the log decides and not the master that
+ * leads. */
+static bool lacks_legacy_setting(struct reconciler *r, const struct object *holder)
+{
+    return system_get_options(r->system)->legacy_behavior &&
+           (!holder || mp_get(object_labels(holder), LEGACY_BEHAVIOR_LABEL).type == MP_END);
+}
+
+/* Takes over the reference to `body`. */
+static struct doc *with_legacy_setting(struct reconciler *r, struct doc *body)
+{
+    const char *setting = system_get_options(r->system)->legacy_behavior;
+    return replace_field(body, FIELD_EDIT("metadata.labels", doc_path(body, "metadata.labels"),
+                                          FIELD_TEXT(LEGACY_BEHAVIOR_LABEL, setting)));
+}
+
+static void add_legacy_setting(struct reconciler *r)
+{
+    const struct object *holder = legacy_holder(r->world);
+    if (!holder || !lacks_legacy_setting(r, holder)) return;
+    struct command *update = command_on_version(COMMAND_UPDATE, holder, r->queue.user, 0);
+    update->body = with_legacy_setting(r, doc_ref(holder->body));
+    system_send(r->system, update);
+}
+
 static void create_default_namespaces(struct reconciler *r, uint64_t now_ms)
 {
     if (now_ms < controller_of(r)->next_defaults_ms) return;
@@ -52,8 +78,11 @@ static void create_default_namespaces(struct reconciler *r, uint64_t now_ms)
         struct command *command =
             command_new(COMMAND_CREATE, kind_namespace, NULL, name, r->queue.user);
         command->body = body_empty();
+        if (str_is(name, LEGACY_BEHAVIOR_NAMESPACE) && lacks_legacy_setting(r, NULL))
+            command->body = with_legacy_setting(r, command->body);
         system_send(r->system, command);
     }
+    add_legacy_setting(r);
 }
 
 /* --- deletion --- */

@@ -1,7 +1,8 @@
-/* Keeps a Secret with a token for every service account, which lists it. Deletes tokens whose
- * account is gone, and fills in token Secrets that users created. */
+/* Fills in token Secrets that users created, and deletes those whose account is gone. With legacy behavior it also
+ * keeps a Secret with a token for every service account, which lists it. */
 #include "actors/admission/issuers/account_tokens.h"
 #include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/legacy.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
 #include "proto/object/object_fields.h"
@@ -60,6 +61,30 @@ static struct doc *account_with_secret(struct world *w, const struct object *acc
     return edit_field(account->body, FIELD_LIST("secrets", &list));
 }
 
+static void list_token(struct reconciler *r, struct work_item *item, const struct object *account,
+                       const char *secret)
+{
+    struct command *update =
+        command_on_version(COMMAND_UPDATE, account, r->queue.user, item->cause);
+    update->body = account_with_secret(r->world, account, secret);
+    work_item_send(item, update);
+}
+
+/* Returns the name of a token that was generated for the account, or NULL. A client that replaces the account drops it
+ * from the list, and a new token each time would leave more and more of them that never expire. */
+static const char *find_generated_token(struct world *w, const struct object *account)
+{
+    char prefix[256];
+    istr ns = account->id->ns;
+    token_prefix(account, prefix, sizeof prefix);
+    for (struct actor *a = world_after(w, kind_secret, ns, str_of(prefix));
+         a && str_starts(actor_name(a), prefix); a = world_next(a, ns))
+        if (!a->object->deleted_s && token_is_of(a->object, account) &&
+            token_is_generated(doc_root(a->object->body)))
+            return a->object->id->name;
+    return NULL;
+}
+
 /* Secret and account are written in one entry. If one is refused, the account names a token that
  * does not exist, until the item is retried. */
 static void create_token(struct reconciler *r, struct work_item *item, const struct object *account)
@@ -71,11 +96,8 @@ static void create_token(struct reconciler *r, struct work_item *item, const str
     struct doc *plain = token_body(account);
     struct doc *body = issuer->issue(issuer, account, str_of(name), plain);
     doc_unref(plain);
-    struct command *update =
-        command_on_version(COMMAND_UPDATE, account, r->queue.user, item->cause);
-    update->body = account_with_secret(r->world, account, name);
     work_item_send(item, work_item_create(item, kind_secret, account->id->ns, str_of(name), body));
-    work_item_send(item, update);
+    list_token(r, item, account, name);
 }
 
 /* The account does not exist: its tokens have to go. */
@@ -97,10 +119,14 @@ static void reconcile_account(struct reconciler *r, struct work_item *item)
 {
     const struct object *account =
         world_get(r->world, kind_serviceaccount, item->ns, work_item_name(item));
-    if (!account)
-        add_tokens_of(r, item);
-    else if (!account->deleted_s && namespace_lasts(r->world, item->ns) &&
-             !has_token(r->world, account))
+    if (!account) add_tokens_of(r, item);
+    if (!account || account->deleted_s || !namespace_lasts(r->world, item->ns)) return;
+    if (!legacy_behavior_is_enabled(legacy_holder(r->world)) || has_token(r->world, account))
+        return;
+    const char *generated = find_generated_token(r->world, account);
+    if (generated)
+        list_token(r, item, account, generated);
+    else
         create_token(r, item, account);
 }
 
@@ -150,8 +176,9 @@ static void token_changed(struct reconciler *r, const struct change *change)
 {
     const struct object *any = change_object(change);
     const struct kind *kind = any->id->kind;
-    if (!system_token_issuer(r->system) || (kind != kind_serviceaccount && !token_is_secret(any)))
-        return;
+    if (!system_token_issuer(r->system)) return;
+    if (legacy_is_changed_by(change)) work_queue_add_all(&r->queue, kind_serviceaccount);
+    if (kind != kind_serviceaccount && !token_is_secret(any)) return;
     work_queue_add(&r->queue, kind, any->id->ns, object_name(any), change->revision);
     struct str account = kind == kind_secret ? token_account(any) : (struct str){0};
     if (account.n)

@@ -43,6 +43,7 @@ struct system_options {
     const struct ip_range *service_ranges; /* of the addresses of Services: one of each family */
     unsigned service_range_count;          /* 0: service_range_default */
     bool default_class;                    /* the cluster gets the storage class local-path */
+    const char *legacy_behavior;           /* the setting for a cluster that has none; or NULL */
     struct reviewer *reviewer;             /* asks admission webhooks; NULL: none are asked */
     struct api_caller *api_caller;         /* calls aggregated APIs; NULL: there are none */
     unsigned review_ms;                    /* for one review; 0: 60,000 */

@@ -204,6 +204,12 @@ struct actor *world_first(struct world *w, const struct kind *kind, istr ns)
     return actors ? actor_skip_nascent(order_first(actors, ns), ns) : NULL;
 }
 
+struct actor *world_after(struct world *w, const struct kind *kind, istr ns, struct str name)
+{
+    struct kind_actors *actors = kind_actors_of(w, kind);
+    return actors ? actor_skip_nascent(order_after(actors, ns, name), ns) : NULL;
+}
+
 struct actor *world_next(struct actor *a, istr ns)
 {
     return actor_skip_nascent(order_next(a), ns);

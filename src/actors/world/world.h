@@ -179,6 +179,8 @@ uint64_t world_changed(const struct world *w, const struct kind *kind);
  * NULL: all namespaces. Actors without an object yet are passed over. */
 struct actor *world_first(struct world *w, const struct kind *kind, istr ns);
 struct actor *world_next(struct actor *a, istr ns);
+/* Like world_first, but begins behind this name, which need not exist. */
+struct actor *world_after(struct world *w, const struct kind *kind, istr ns, struct str name);
 /* Whether the namespace, or the kind, has no actors, not even any whose creation is not
  * committed. */
 bool world_namespace_empty(struct world *w, istr ns);

@@ -6,8 +6,8 @@
 #include "proto/record/record.h"
 
 /* A client of Kubernetes 1.20 uses the preferred version without knowing whether it supports it.
- * Such clients use this form of discovery, so it prefers the versions that 1.20 preferred. */
-static const char *group_preferred(const struct discovery_group *g)
+ * Such clients use this form of discovery, so legacy behavior prefers the versions that 1.20 preferred. */
+static const char *group_preferred(const struct discovery *d, const struct discovery_group *g)
 {
     static const struct {
         const char *group, *version;
@@ -15,15 +15,16 @@ static const char *group_preferred(const struct discovery_group *g)
                      {"batch", "v1beta1"}, /* of CronJobs; Jobs have only v1 */
                      {"discovery.k8s.io", "v1beta1"},
                      {"policy", "v1beta1"}};
-    for (size_t i = 0; i < COUNT_OF(preferred); i++)
+    for (size_t i = 0; d->has_legacy_behavior && i < COUNT_OF(preferred); i++)
         if (!strcmp(g->name, preferred[i].group)) return preferred[i].version;
     return g->versions[0];
 }
 
-static void put_group(const struct discovery_group *g, bool typed, struct buf *json)
+static void put_group(const struct discovery *d, const struct discovery_group *g, bool typed,
+                      struct buf *json)
 {
     record_list_auto struct record_list versions = {0};
-    mem_auto char *preferred = mem_printf("%s/%s", g->name, group_preferred(g));
+    mem_auto char *preferred = mem_printf("%s/%s", g->name, group_preferred(d, g));
     for (unsigned n = 0; n < g->count; n++) {
         mem_auto char *name = mem_printf("%s/%s", g->name, g->versions[n]);
         record_list_add_json(&versions, RECORD(FIELD_TEXT("groupVersion", name),
@@ -34,7 +35,7 @@ static void put_group(const struct discovery_group *g, bool typed, struct buf *j
                                                          FIELD_TEXT("apiVersion", "v1"))),
                              FIELD_TEXT("name", g->name), FIELD_LIST("versions", &versions),
                              FIELD_MAP("preferredVersion", FIELD_TEXT("groupVersion", preferred),
-                                       FIELD_TEXT("version", group_preferred(g)))));
+                                       FIELD_TEXT("version", group_preferred(d, g)))));
 }
 
 static bool discovery_answer_aggregated(struct request *r, bool core)
@@ -43,7 +44,7 @@ static bool discovery_answer_aggregated(struct request *r, bool core)
     if (!version) return false;
     buf_auto struct buf json = BUF_INIT, type = BUF_INIT;
     struct discovery d;
-    discovery_gather(r->api->definitions, r->api->api_services, &d);
+    discovery_gather(r->api, &d);
     discovery_put_aggregated(&d, version, core, &json);
     discovery_free(&d);
     buf_printf(&type, "application/json;g=apidiscovery.k8s.io;v=%s;as=APIGroupDiscoveryList",
@@ -71,11 +72,11 @@ void discovery_groups(struct request *r)
     buf_auto struct buf json = BUF_INIT;
     record_list_auto struct record_list groups = {0};
     struct discovery d;
-    discovery_gather(r->api->definitions, r->api->api_services, &d);
+    discovery_gather(r->api, &d);
     for (size_t i = 0; i < d.group_count; i++) {
         buf_auto struct buf group = BUF_INIT;
         if (!d.groups[i].name[0]) continue;
-        put_group(&d.groups[i], false, &group);
+        put_group(&d, &d.groups[i], false, &group);
         record_list_add_json(&groups, FIELD_JSON(NULL, &group));
     }
     discovery_free(&d);
@@ -88,9 +89,9 @@ void discovery_group(struct request *r)
 {
     buf_auto struct buf json = BUF_INIT;
     struct discovery d;
-    discovery_gather_group(r->api->definitions, r->api->api_services, r->route.group, &d);
+    discovery_gather_group(r->api, r->route.group, &d);
     const struct discovery_group *g = discovery_find_group(&d, r->route.group);
-    if (g) put_group(g, true, &json);
+    if (g) put_group(&d, g, true, &json);
     discovery_free(&d);
     if (json.len)
         reply_json(r, 200, &json);
@@ -102,8 +103,13 @@ void discovery_version(struct request *r)
 {
     buf_auto struct buf json = BUF_INIT;
     struct discovery d;
-    discovery_gather_group(r->api->definitions, r->api->api_services, r->route.group, &d);
-    discovery_put_resources(&d, r->route.group, r->route.version, &json);
+    discovery_gather_group(r->api, r->route.group, &d);
+    size_t count;
+    discovery_find_kinds(&d, r->route.group, r->route.version, &count);
+    if (count) discovery_put_resources(&d, r->route.group, r->route.version, &json);
     discovery_free(&d);
-    reply_json(r, 200, &json);
+    if (count)
+        reply_json(r, 200, &json);
+    else
+        reply_no_such_path(r);
 }

@@ -7,6 +7,8 @@
 #include "api/routing/definitions.h"
 #include "base/buf.h"
 
+struct api;
+
 struct discovery_group {
     const char *name;
     int priority;          /* among the groups */
@@ -22,13 +24,11 @@ struct discovery {
     struct discovery_group *groups; /* by priority */
     size_t group_count;
     const struct api_services *services;
+    bool has_legacy_behavior;
 };
-void discovery_gather(const struct definitions *definitions, const struct api_services *services,
-                      struct discovery *out);
+void discovery_gather(const struct api *a, struct discovery *out);
 /* Gathers only what one group serves. */
-void discovery_gather_group(const struct definitions *definitions,
-                            const struct api_services *services, struct str group,
-                            struct discovery *out);
+void discovery_gather_group(const struct api *a, struct str group, struct discovery *out);
 void discovery_free(struct discovery *d);
 /* NULL: there is none. */
 const struct discovery_group *discovery_find_group(const struct discovery *d, struct str name);

@@ -2,7 +2,9 @@
 #include "api/discovery/discovery.h"
 
 #include "actors/controllers/api_priorities.h"
+#include "api/server/legacy_setting.h"
 #include "base/mem.h"
+#include "proto/object/legacy_behavior.h"
 
 #include <stdlib.h>
 
@@ -17,6 +19,7 @@ struct offer {
 struct offers {
     struct str only_group; /* p is NULL for all groups. */
     const struct api_services *services;
+    bool has_legacy_behavior;
     struct offer *items;
     size_t count, cap;
 };
@@ -39,6 +42,7 @@ static void offers_add_kind(struct offers *o, const struct kind_version *v)
 {
     struct str group = str_of(v->group), version = str_of(v->version);
     if (!offers_want(o, v->group) || api_services_find(o->services, group, version)) return;
+    if (!o->has_legacy_behavior && legacy_behavior_needed_for(v)) return;
     struct api_priority priority = api_priority_of(group, version, v->kind->custom);
     offers_add(o, (struct offer){v->group, v->version, priority, v, 0});
 }
@@ -137,16 +141,18 @@ static struct discovery_group gather_group(struct offer *offers, size_t count)
     return g;
 }
 
-static void gather(const struct definitions *definitions, const struct api_services *services,
-                   struct str only_group, struct discovery *out)
+static void gather(const struct api *a, struct str only_group, struct discovery *out)
 {
-    struct offers o = {.only_group = only_group, .services = services};
-    offers_collect(&o, definitions);
+    struct offers o = {.only_group = only_group,
+                       .services = a->api_services,
+                       .has_legacy_behavior = legacy_setting_is_enabled(a)};
+    offers_collect(&o, a->definitions);
     if (o.count) qsort(o.items, o.count, sizeof *o.items, by_group_and_version);
     struct discovery d = {
         .all = mem_alloc((o.count + 1) * sizeof(const struct kind_version *)),
         .groups = mem_alloc((o.count + 1) * sizeof *d.groups),
-        .services = services,
+        .services = o.services,
+        .has_legacy_behavior = o.has_legacy_behavior,
     };
     for (size_t i = 0, first = 0; i < o.count; i++) {
         if (o.items[i].kind) d.all[d.count++] = o.items[i].kind;
@@ -159,17 +165,14 @@ static void gather(const struct definitions *definitions, const struct api_servi
     *out = d;
 }
 
-void discovery_gather(const struct definitions *definitions, const struct api_services *services,
-                      struct discovery *out)
+void discovery_gather(const struct api *a, struct discovery *out)
 {
-    gather(definitions, services, (struct str){0}, out);
+    gather(a, (struct str){0}, out);
 }
 
-void discovery_gather_group(const struct definitions *definitions,
-                            const struct api_services *services, struct str group,
-                            struct discovery *out)
+void discovery_gather_group(const struct api *a, struct str group, struct discovery *out)
 {
-    gather(definitions, services, group.n ? group : STR(""), out);
+    gather(a, group.n ? group : STR(""), out);
 }
 
 void discovery_free(struct discovery *d)

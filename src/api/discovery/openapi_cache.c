@@ -73,9 +73,10 @@ static uint64_t cache_stamp(enum openapi_document which, struct str group, struc
 }
 
 static struct openapi_entry *cache_entry(struct openapi_cache *c, enum openapi_document which,
-                                         struct str group, struct str version)
+                                         struct str group, struct str version, bool without_removed)
 {
-    mem_auto char *key = mem_printf("%d/%.*s/%.*s", which, STR_ARGS(group), STR_ARGS(version));
+    mem_auto char *key =
+        mem_printf("%d/%d/%.*s/%.*s", which, without_removed, STR_ARGS(group), STR_ARGS(version));
     struct openapi_entry *e = map_get(&c->entries, key, strlen(key));
     if (e) return e;
     e = mem_new(struct openapi_entry);
@@ -93,8 +94,8 @@ static struct openapi_text *cache_make(enum openapi_document which, struct str g
         openapi_v3_put(group, version, customs->kinds, customs->count, &out);
     else
         openapi_v2_put_merged(which == OPENAPI_V2_JSON ? OPENAPI_JSON : OPENAPI_PROTOBUF,
-                              customs->kinds, customs->count, customs->others, customs->other_count,
-                              &out);
+                              !customs->without_removed, customs->kinds, customs->count,
+                              customs->others, customs->other_count, &out);
     return openapi_text_new(&out);
 }
 
@@ -109,7 +110,7 @@ struct openapi_text *openapi_cache_get(struct openapi_cache *c, enum openapi_doc
         pthread_mutex_lock(&cache_shared_lock);
         c = &cache_shared;
     }
-    struct openapi_entry *e = cache_entry(c, which, group, version);
+    struct openapi_entry *e = cache_entry(c, which, group, version, customs->without_removed);
     if (!e->text || e->stamp != stamp) {
         openapi_text_unref(e->text);
         e->text = cache_make(which, group, version, customs);

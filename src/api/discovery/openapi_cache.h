@@ -31,6 +31,7 @@ struct openapi_custom_kinds {
     const struct mp *others;
     size_t other_count;
     uint64_t others_stamp;
+    bool without_removed; /* OpenAPI 2 leaves out the versions that Kubernetes has removed */
 };
 
 struct openapi_cache;

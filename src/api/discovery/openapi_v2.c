@@ -2,6 +2,7 @@
 #include "api/discovery/handlers.h"
 #include "api/discovery/openapi_internal.h"
 #include "api/routing/api_services.h"
+#include "api/server/legacy_setting.h"
 
 #include <xxhash.h>
 
@@ -94,6 +95,7 @@ void openapi_v2(struct request *r)
     }
     openapi_custom_kinds(r, &customs);
     openapi_add_others(r, &customs);
+    customs.without_removed = !legacy_setting_is_enabled(r->api);
     struct openapi_text *text =
         openapi_cache_get(r->api->openapi, which, STR(""), STR(""), &customs);
     openapi_send(r, text, type, openapi_revalidate);

@@ -85,7 +85,7 @@ void openapi_v3(struct request *r)
     struct discovery d;
     buf_auto struct buf json = BUF_INIT;
     if (!openapi_check_method(r)) return;
-    discovery_gather(r->api->definitions, r->api->api_services, &d);
+    discovery_gather(r->api, &d);
     record_list_auto struct record_list paths = {0};
     for (size_t i = 0; i < d.group_count; i++)
         for (unsigned v = 0; v < d.groups[i].count; v++) {
@@ -155,7 +155,7 @@ void openapi_v3_document(struct request *r)
         reply_no_such_path(r);
         return;
     }
-    discovery_gather_group(r->api->definitions, r->api->api_services, place.group, &d);
+    discovery_gather_group(r->api, place.group, &d);
     struct openapi_text *text =
         group_version_is_served(&d, &place) ? group_version_text(r, &d, &place) : NULL;
     discovery_free(&d);

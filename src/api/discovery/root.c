@@ -18,7 +18,7 @@ __attribute__((format(printf, 2, 3))) static void root_put(struct record_list *p
 static void root_put_groups(struct request *r, struct record_list *paths)
 {
     struct discovery d;
-    discovery_gather(r->api->definitions, r->api->api_services, &d);
+    discovery_gather(r->api, &d);
     for (size_t i = 0; i < d.group_count; i++) {
         const struct discovery_group *g = &d.groups[i];
         if (!g->name[0]) continue;

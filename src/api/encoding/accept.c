@@ -129,7 +129,7 @@ bool accept_plain(struct str accept)
 
 unsigned form_id(struct form f)
 {
-    return (f.kind * 3u + f.include) * 2u + f.beta;
+    return ((f.kind * 3u + f.include) * 2u + f.beta) * 2u + f.without_legacy;
 }
 
 const char *accept_aggregated(struct str accept)

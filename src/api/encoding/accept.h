@@ -10,12 +10,13 @@ enum form_include { INCLUDE_METADATA, INCLUDE_NONE, INCLUDE_OBJECT }; /* in the 
 /* How an object or a list is written. */
 struct form {
     unsigned char kind, include;
-    bool beta;     /* meta.k8s.io/v1beta1 rather than v1 */
-    bool yaml;     /* not in watches */
-    bool pretty;   /* indented JSON */
-    bool protobuf; /* only for clients that accept nothing else */
+    bool beta;           /* meta.k8s.io/v1beta1 rather than v1 */
+    bool yaml;           /* not in watches */
+    bool pretty;         /* indented JSON */
+    bool protobuf;       /* only for clients that accept nothing else */
+    bool without_legacy; /* a table has no columns that Kubernetes has removed */
 };
-enum { FORMS = 18 };
+enum { FORMS = 36 };
 unsigned form_id(struct form f); /* < FORMS; the same for all forms with the same compact JSON */
 
 /* One media range of an Accept (or Content-Type) header. */

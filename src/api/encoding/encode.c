@@ -94,7 +94,9 @@ int encode_object(const struct encoder *e, struct object *o, bool columns, struc
         encode_partial(e, open, json);
     } else {
         encode_table_head(e, &(struct list_head){o->revision, NULL, -1}, columns, json);
-        encode_row(e, &(struct table){.now_s = encoder_now(e)}, open, json);
+        encode_row(
+            e, &(struct table){.now_s = encoder_now(e), .without_legacy = e->form.without_legacy},
+            open, json);
         encode_list_tail(json);
     }
     object_unref(open);
@@ -114,7 +116,6 @@ void encode_bookmark(const struct encoder *e, uint64_t revision, bool initial_en
         RECORD(FIELD_TEXT("kind", whole ? e->version->kind->kind : "PartialObjectMetadata"),
                FIELD_TEXT("apiVersion", whole ? e->version->api_version : encode_meta_version(e)),
                FIELD_MAP("metadata", FIELD_DIGITS("resourceVersion", revision),
-                         FIELD_NULL("creationTimestamp"),
                          FIELD_IF(initial_end,
                                   FIELD_MAP("annotations",
                                             FIELD_TEXT("k8s.io/initial-events-end", "true"))))));
@@ -138,7 +139,7 @@ static void encode_table_head(const struct encoder *e, const struct list_head *h
                               struct buf *json)
 {
     buf_auto struct buf definitions = BUF_INIT;
-    if (columns) table_put_columns(e->version->kind, &definitions);
+    if (columns) table_put_columns(e->version->kind, e->form.without_legacy, &definitions);
     encode_open(json, RECORD(FIELD_TEXT("kind", "Table"),
                              FIELD_TEXT("apiVersion", encode_meta_version(e)), LIST_METADATA(head),
                              FIELD_JSON("columnDefinitions", &definitions),
@@ -211,7 +212,7 @@ static inline __attribute__((always_inline)) void encode_prefetch(struct object 
 int encode_items(const struct encoder *e, struct object *const *objects, size_t *at, size_t count,
                  size_t enough, struct buf *json, struct error *err)
 {
-    struct table table = {.now_s = encoder_now(e)}; /* for the ages in the cells */
+    struct table table = {.now_s = encoder_now(e), .without_legacy = e->form.without_legacy};
     for (; *at < count && json->len < enough; (*at)++) {
         encode_prefetch(objects + *at, count - *at);
         if (*at) buf_putc(json, ',');

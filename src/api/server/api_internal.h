@@ -35,6 +35,8 @@ struct api {
     struct list document_waits;        /* clients that wait for these (aggregation/documents.c) */
     struct converter *converter;       /* NULL: no conversion webhook is called */
     struct pod_policies *pod_policies;
+    bool legacy_disabled;     /* read it with legacy_setting_is_enabled */
+    uint64_t legacy_revision; /* of the object from which that was taken */
     struct snapshots *snapshots;
     struct openapi_cache *openapi;
     struct flows *flows;

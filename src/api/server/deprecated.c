@@ -1,5 +1,6 @@
 #include "api/server/deprecated.h"
 
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
 
@@ -52,7 +53,10 @@ static void deprecated_describe_custom(const struct definition_version *v, struc
 void deprecated_warn(struct request *r)
 {
     buf_auto struct buf text = BUF_INIT;
-    if (!r->definition)
+    if (r->route.kind == kind_endpoints && !legacy_setting_is_enabled(r->api))
+        buf_puts(&text,
+                 "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice");
+    else if (!r->definition)
         deprecated_describe(r->route.served, &text);
     else if (definition_of(r->route.kind)->deprecated)
         deprecated_describe_custom(definition_of(r->route.kind), &text);

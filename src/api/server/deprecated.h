@@ -1,4 +1,5 @@
-/* The versions that Kubernetes 1.20 calls deprecated. */
+/* Warns of deprecated versions. Legacy behavior leaves out what Kubernetes deprecated after 1.20, since clients can
+ * be told to fail on warnings. */
 #ifndef LOGSHIP_API_SERVER_DEPRECATED_H
 #define LOGSHIP_API_SERVER_DEPRECATED_H
 

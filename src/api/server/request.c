@@ -1,9 +1,11 @@
 #include "api/server/request.h"
 
 #include "api/routing/api_services.h"
+#include "api/server/legacy_setting.h"
 #include "api/server/request_audit.h"
 #include "api/server/request_metrics.h"
 #include "base/mem.h"
+#include "proto/object/legacy_behavior.h"
 
 #include <ctype.h>
 #include <strings.h>
@@ -22,6 +24,10 @@ void request_route(struct request *r)
 {
     definition_unref(r->definition);
     r->route = route_parse(str_of(r->path), r->api->definitions);
+    if (!legacy_setting_is_enabled(r->api) && r->route.served &&
+        legacy_behavior_needed_for(r->route.served))
+        r->route = (struct route){
+            .type = ROUTE_UNKNOWN, .group = r->route.group, .version = r->route.version};
     r->plain = r->route.type == ROUTE_OTHER ? plain_path_find(r->api, str_of(r->path)) : NULL;
     request_route_aggregated(&r->route, r->api->api_services);
     bool custom = r->route.kind && r->route.kind->custom;

@@ -8,6 +8,7 @@
 #include "api/routing/definitions.h"
 #include "api/server/conversion.h"
 #include "api/server/definitions_load.h"
+#include "api/server/legacy_setting.h"
 #include "api/server/pod_policies.h"
 #include "api/write/equal_pods.h"
 #include "base/mem.h"
@@ -115,6 +116,7 @@ static void hub_reset(struct watch_hub *h, const struct feed_batch *b)
     list_each_safe(it, &h->watches) watch_end(container_of(it, struct watch, link));
     definitions_load(h->api);
     pod_policies_load(h->api);
+    legacy_setting_load(h->api);
     authorizer_load(h->api->authorizer);
 }
 
@@ -145,6 +147,7 @@ static void hub_batch(struct feed_listener *l, struct feed_batch *b)
     definitions_follow(h->api->definitions, b);
     api_services_follow(h->api->api_services, b);
     pod_policies_follow(h->api->pod_policies, b);
+    legacy_setting_follow(h->api, b);
     authorizer_follow(h->api->authorizer, b);
     hub_tell_followers(h, b);
     if (b->count)
@@ -161,6 +164,7 @@ static void hub_started(struct feed_listener *l, uint64_t revision)
     h->first_after = h->last = revision;
     definitions_load(h->api);
     pod_policies_load(h->api);
+    legacy_setting_load(h->api);
     authorizer_load(h->api->authorizer);
     list_each_safe(it, &h->watches) watch_pump(container_of(it, struct watch, link));
 }

@@ -16,7 +16,6 @@
 #include "api/write/prepare.h"
 #include "api/write/signer.h"
 #include "base/mem.h"
-#include "proto/defaults/defaults.h"
 #include "proto/scalar/names.h"
 
 #include <sodium.h>
@@ -166,8 +165,8 @@ static bool create_document(struct request *r, struct buf *out)
     prepare_metadata(r->route.kind, doc, name, r->route.ns, &named);
     if (prepare_is_signing_request(r->route.kind)) user_info_put_requester(r, &user);
     if (prepare_new(r->route.kind, create_read(&named), create_read(&user), &initial))
-        defaults_apply(r->route.kind, create_read(&named), &sent);
-    defaults_apply(r->route.kind, create_read(&initial), &whole);
+        write_defaults(r, create_read(&named), (struct mp){0}, &sent);
+    write_defaults(r, create_read(&initial), (struct mp){0}, &whole);
     write_adjust(r, &whole, (struct mp){0});
     if (!create_check(r, create_read(&whole))) return false;
     create_track(r, create_read(sent.len ? &sent : &whole), create_read(&whole), out);

@@ -1,4 +1,5 @@
 /* DELETE of one object. */
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/write/delete_options.h"
 #include "api/write/handlers.h"
@@ -21,7 +22,8 @@ static void delete_answer(struct request *r, const struct result *result)
         reply_refusal(r, r->route.name, result);
         return;
     }
-    bool shows_object = !result->removed || r->route.kind->delete_returns_object;
+    bool shows_object = !result->removed || r->route.kind->delete_returns_object ||
+                        (r->route.kind == kind_service && !legacy_setting_is_enabled(r->api));
     if (shows_object && result->object) {
         if (result->removed && r->route.kind == kind_pod)
             delete_reply_removed(r, result->object);

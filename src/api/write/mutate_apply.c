@@ -1,4 +1,5 @@
 /* Server-side apply: merges the client's configuration into the object. */
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/write/create.h"
 #include "api/write/mutate.h"
@@ -32,10 +33,11 @@ static bool apply_check(struct request *r, struct mp doc)
 
 /* Must unknown fields be refused? Kubernetes 1.20 cannot type custom kinds that have a field of
  * int-or-string, as most schemas from controller-gen do. It ignores unknown fields of such
- * kinds. */
-static bool apply_is_typed(const struct kind *kind)
+ * kinds, and so does legacy behavior. */
+static bool apply_is_typed(const struct request *r)
 {
-    if (!kind->custom) return true;
+    const struct kind *kind = r->route.kind;
+    if (!kind->custom || !legacy_setting_is_enabled(r->api)) return true;
     const struct definition *d = definition_of(kind)->definition;
     for (unsigned i = 0; i < d->version_count; i++)
         if (d->versions[i].structural->has_int_or_string) return false;
@@ -50,13 +52,14 @@ static bool apply_read_config(struct request *r, struct buf *out)
     struct write_options strict = m->options;
     buf_auto struct buf pruned = BUF_INIT;
     struct mp doc = mp_read_buf(&m->input);
-    if (apply_is_typed(r->route.kind)) strict.unknown_fields = FIELDS_OWNED;
+    if (apply_is_typed(r)) strict.unknown_fields = FIELDS_OWNED;
     if (!apply_check(r, doc) || !body_check_path(r, doc)) return false;
     if (m->target == TARGET_SCALE) {
         mp_put(out, doc);
         return true;
     }
-    if (!body_check_kind(r, doc) || !body_check_structure(r, &strict, doc, &pruned)) return false;
+    if (!body_check_type(r, doc, r->route.served->api_version, r->route.kind->kind)) return false;
+    if (!body_check_structure(r, &strict, doc, &pruned)) return false;
     prepare_names(doc, r->route.name, r->route.ns, out);
     return true;
 }

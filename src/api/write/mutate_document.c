@@ -9,8 +9,6 @@
 #include "proto/apply/managed_resets.h"
 #include "proto/apply/managed_scale.h"
 #include "proto/object/edit.h"
-
-#include "proto/defaults/defaults.h"
 #include "proto/patch/patch.h"
 
 static bool mutate_patched(struct request *r, struct attempt *a, struct mp target, struct buf *out)
@@ -275,7 +273,7 @@ static bool mutate_object(struct request *r, struct attempt *a, struct mp shown,
     struct mp doc = version_to_stored(r->route.served, next, &stored);
     if (!mutate_check_versions(r, a, doc) || !mutate_check_has_version(r, doc)) return false;
     prepare_metadata(kind, doc, r->route.name, r->route.ns, &named);
-    defaults_apply(kind, mp_whole(named.data, named.len), &sent);
+    write_defaults(r, mp_whole(named.data, named.len), old, &sent);
     doc = mp_whole(sent.data, sent.len);
     struct mp given = mp_path(next, "metadata.managedFields");
     mutate_track(r, a, shown, doc, given);

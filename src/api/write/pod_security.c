@@ -5,6 +5,7 @@
 #include "api/server/request_audit.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "proto/object/pod.h"
 
 #include <stdlib.h>
 
@@ -13,16 +14,7 @@ enum { CHECKED_MAX = 3000 }; /* existing pods, as in Kubernetes */
 /* The pod itself, or the template of those that a controller will make; MP_END: neither. */
 static struct mp pod_of(const struct kind *kind, struct mp doc)
 {
-    static const char *const paths[] = {"spec.jobTemplate.spec.template", "spec.template",
-                                        "template"};
-    struct mp none = {0};
-    if (kind == kind_pod) return doc;
-    if (kind->custom) return none;
-    for (size_t i = 0; i < COUNT_OF(paths); i++) {
-        struct mp template = mp_path(doc, paths[i]);
-        if (mp_path(template, "spec.containers").type == MP_ARRAY) return template;
-    }
-    return none;
+    return kind == kind_pod ? doc : pod_template_in(kind, doc);
 }
 
 /* Appends 'would violate PodSecurity "restricted:latest": ...'. False: the pod may be so. */

@@ -2,10 +2,12 @@
 
 #include "api/encoding/versions.h"
 #include "api/server/conversion.h"
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/write/pod_security.h"
 #include "proto/crd/definition.h"
 #include "proto/defaults/adjust.h"
+#include "proto/defaults/defaults.h"
 #include "proto/validation/validate.h"
 #include "proto/validation/without_effect.h"
 
@@ -109,6 +111,14 @@ bool write_validate(struct request *r, struct mp doc, struct mp old)
         reply_invalid(r, mp_str(mp_path(doc, "metadata.name")), &causes);
     causes_free(&causes);
     return good;
+}
+
+void write_defaults(struct request *r, struct mp doc, struct mp old, struct buf *out)
+{
+    if (legacy_setting_is_enabled(r->api))
+        defaults_apply_legacy(r->route.kind, doc, old, out);
+    else
+        defaults_apply(r->route.kind, doc, out);
 }
 
 void write_adjust(struct request *r, struct buf *doc, struct mp old)

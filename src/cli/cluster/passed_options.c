@@ -49,6 +49,12 @@ static const struct passed_option {
      .meanings = {"VERSION  1.36 or 1.20, as for 'logship master'. Kept for later starts"},
      .setting = "kubernetes-version",
      .inherited = true},
+    {.name = "legacy-behavior",
+     .meanings = {"MODE  disabled: behave as Kubernetes 1.36, without token Secrets and removed "
+                  "API versions; enabled (the default): keep "
+                  "them. To change it later, change the label logship.io/legacy-behavior of the "
+                  "namespace kube-system"},
+     .setting = "legacy-behavior"},
     {.name = "keep-past",
      .meanings = {"LIST  how much of the past is kept, as for 'logship master'. Kept for later "
                   "starts; '' ends it"},

@@ -39,7 +39,7 @@ static const char about[] =
 
 struct init_args {
     struct machine machine;
-    const char *pod_ranges, *service_ranges, *backup;
+    const char *pod_ranges, *service_ranges, *legacy_behavior, *backup;
     unsigned masters;
     bool adopts;
 };
@@ -77,6 +77,7 @@ static void init_set_options(struct init_args *w)
     master_setup_files(&w->machine);
     if (w->pod_ranges) options_file_set(o, "--cluster-cidr", w->pod_ranges);
     if (w->service_ranges) options_file_set(o, "--service-cluster-ip-range", w->service_ranges);
+    if (w->legacy_behavior) options_file_set(o, "--legacy-behavior", w->legacy_behavior);
     options_file_merge(o, &w->machine.master_words);
     range_check_read_options(&w->machine);
 }
@@ -227,6 +228,10 @@ static int cmd_init(int argc, char **argv)
          "CIDR[,CIDR]  addresses of pods (default: 10.244.0.0/16)", false},
         {"service-cluster-ip-range", OPTION_IN(w.service_ranges),
          "CIDR[,CIDR]  addresses of Services (default: 10.96.0.0/12)", false},
+        {"legacy-behavior", OPTION_IN(w.legacy_behavior),
+         "MODE  disabled: behave as Kubernetes 1.36, without token Secrets and removed API "
+         "versions; enabled (the default): keep them",
+         false},
         MACHINE_OPTIONS(w.machine),
         {"adopt", OPTION_IN(w.adopts), "take over this machine's master, which was set up by hand",
          false},
@@ -237,8 +242,9 @@ static int cmd_init(int argc, char **argv)
     const struct machine *m = &w.machine;
     if (w.masters > MASTERS_MOST)
         rc = error_set(&err, E_INVALID, "a cluster has at most %d masters", MASTERS_MOST);
-    if (w.adopts && (w.backup || w.masters || w.pod_ranges || w.service_ranges || m->api_port ||
-                     m->no_node || m->name || m->node_words.count))
+    if (w.adopts &&
+        (w.backup || w.legacy_behavior || w.masters || w.pod_ranges || w.service_ranges ||
+         m->api_port || m->no_node || m->name || m->node_words.count))
         rc = error_set(&err, E_INVALID,
                        "--adopt leaves the master as it is, and sets no node up: of the other "
                        "options it takes --address, --tls-san, --master-arg and the directories");

@@ -8,6 +8,7 @@
 #include "cli/master/audit_args.h"
 #include "master/master.h"
 #include "master/retention/policy.h"
+#include "proto/object/legacy_behavior.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -41,6 +42,14 @@ static bool read_authorization(const char *verb, const char *text)
 static bool read_kubernetes_version(const char *verb, const char *text)
 {
     return read_choice(verb, "kubernetes-version", text, "1.36", "1.20", &o.api.version_1_20);
+}
+
+static bool read_legacy_behavior(const char *verb, const char *text)
+{
+    bool is_disabled;
+    o.core.legacy_behavior = text;
+    return read_choice(verb, "legacy-behavior", text, LEGACY_BEHAVIOR_ENABLED,
+                       LEGACY_BEHAVIOR_DISABLED, &is_disabled);
 }
 
 static bool read_scoring_strategy(const char *verb, const char *text)
@@ -205,6 +214,12 @@ static const struct option_row rows[] = {
      false},
     {"kubernetes-version", OPTION_READ_BY(read_kubernetes_version),
      "VERSION  that clients are told: 1.36 (the default) or 1.20; the API is the same", false},
+    {"legacy-behavior", OPTION_READ_BY(read_legacy_behavior),
+     "MODE  enabled (the default): keep what programs for Kubernetes 1.20 rely on, such as token "
+     "Secrets and removed API "
+     "versions; disabled: behave as 1.36. It becomes the label " LEGACY_BEHAVIOR_LABEL
+     " of the namespace kube-system. Once that exists, change the label instead",
+     false},
     {"debug", OPTION_IN(w.debug), "print debug messages", false},
 };
 const struct option_rows master_rows = {rows, COUNT_OF(rows)};
@@ -274,9 +289,10 @@ static bool key_options_are_valid(void)
 static const char *const *shared_options(void)
 {
     static const char *const names[] = {
-        "cluster-cidr",  "service-cluster-ip-range", "authorization",      "audit",
-        "controllers",   "scoring-strategy",         "heartbeat-ms",       "election-ms",
-        "node-grace-ms", "kubernetes-version",       "autoscaler-sync-ms", "keep-past"};
+        "cluster-cidr",   "service-cluster-ip-range", "authorization",      "audit",
+        "controllers",    "scoring-strategy",         "heartbeat-ms",       "election-ms",
+        "node-grace-ms",  "kubernetes-version",       "autoscaler-sync-ms", "keep-past",
+        "legacy-behavior"};
     static struct arg_list shared;
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         const char *value = option_text(options_find(master_rows, str_of(names[i])));

@@ -1,6 +1,7 @@
 #include "master/past/manifests.h"
 
 #include "api/encoding/seal.h"
+#include "api/encoding/versions.h"
 #include "proto/crd/conversion.h"
 #include "proto/crd/served.h"
 #include "proto/log/erased_entry.h"
@@ -51,11 +52,21 @@ bool past_form_fits(const struct past_form *f, const struct object *o)
            !conversion_is_needed(definition_of(f->version->kind), o);
 }
 
+static void put_built_in(const struct object *o, const struct kind_version *version,
+                         struct buf *out)
+{
+    buf_auto struct buf stored = BUF_INIT, converted = BUF_INIT;
+    object_put_doc(o, version, &stored);
+    mp_put(out, version_from_stored(version, mp_read_buf(&stored), &converted));
+}
+
 int past_form_put(const struct past_form *f, struct object *o, struct buf *out, struct error *err)
 {
     struct object *open = seal_open(f->seal_key, o, err);
     if (!open) return E_CORRUPT;
-    if (past_form_fits(f, o))
+    if (f->version && !f->version->kind->custom)
+        put_built_in(open, f->version, out);
+    else if (past_form_fits(f, o))
         served_put_doc(open, f->version, out);
     else
         object_put_doc(open, f->version, out);

@@ -1,5 +1,6 @@
 #include "proto/defaults/defaults.h"
 #include "proto/crd/definition.h"
+#include "proto/object/pod.h"
 #include "proto/schema/schema_tables.h"
 #include "proto/structural/structural.h"
 
@@ -98,19 +99,22 @@ static uint32_t put_missing_fields(const struct default_scope *at, const bool *p
     return count;
 }
 
+static void apply_to_scope(const struct default_scope *at, struct buf *out)
+{
+    bool present[SCHEMA_FIELDS_MAX] = {false};
+    size_t begin = mp_begin(out);
+    uint32_t count = put_present_fields(at, present, out);
+    count += put_missing_fields(at, present, out);
+    mp_end_map(out, begin, count);
+}
+
 static void apply_to_object(const struct default_scope *outer, const struct type *type, struct mp v,
                             struct buf *out)
 {
-    if (!type->defaults_below || v.type != MP_MAP) {
+    if (type->defaults_below && v.type == MP_MAP)
+        apply_to_scope(&(struct default_scope){outer, type, v, outer && outer->is_legacy}, out);
+    else
         mp_put(out, v);
-        return;
-    }
-    struct default_scope at = {outer, type, v};
-    bool present[SCHEMA_FIELDS_MAX] = {false};
-    size_t begin = mp_begin(out);
-    uint32_t count = put_present_fields(&at, present, out);
-    count += put_missing_fields(&at, present, out);
-    mp_end_map(out, begin, count);
 }
 
 void defaults_apply_version(const struct kind_version *version, struct mp doc, struct buf *out)
@@ -125,4 +129,18 @@ void defaults_apply(const struct kind *kind, struct mp doc, struct buf *out)
         structural_default(definition_of(kind)->structural, doc, out);
     else
         apply_to_object(NULL, kind->versions[0].type, doc, out);
+}
+
+void defaults_apply_legacy(const struct kind *kind, struct mp doc, struct mp old, struct buf *out)
+{
+    buf_auto struct buf current = BUF_INIT;
+    if (!mp_bool(mp_path(pod_template_in(kind, doc), "spec.hostNetwork"), false)) {
+        defaults_apply(kind, doc, out);
+        return;
+    }
+    defaults_apply(kind, doc, &current);
+    if (mp_same(pod_template_in(kind, mp_read_buf(&current)), pod_template_in(kind, old)))
+        mp_put_raw(out, buf_str(&current));
+    else
+        apply_to_scope(&(struct default_scope){NULL, kind->versions[0].type, doc, true}, out);
 }

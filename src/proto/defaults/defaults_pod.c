@@ -52,8 +52,8 @@ bool default_host_port(const struct default_scope *at, struct mp given, struct b
     (void)given;
     const struct default_scope *spec = at->outer ? at->outer->outer : NULL;
     struct mp port = mp_get(at->object, "containerPort");
-    if (!spec || !mp_bool(mp_get(spec->object, "hostNetwork"), false) || port.type != MP_INT)
-        return false;
+    if (!spec || !(at->is_legacy || is_in_pod(spec))) return false;
+    if (!mp_bool(mp_get(spec->object, "hostNetwork"), false) || port.type != MP_INT) return false;
     mp_put(out, port);
     return true;
 }

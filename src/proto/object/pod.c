@@ -108,3 +108,12 @@ const char *pod_qos_class(struct mp spec)
     if (!q.any) return "BestEffort";
     return q.guaranteed ? "Guaranteed" : "Burstable";
 }
+
+struct mp pod_template_in(const struct kind *kind, struct mp doc)
+{
+    if (kind == kind_cronjob) return mp_path(doc, "spec.jobTemplate.spec.template");
+    if (!strcmp(kind->key, "podtemplates")) return mp_get(doc, "template");
+    bool is_workload = kind == kind_deployment || kind == kind_replicaset || kind == kind_rc ||
+                       kind == kind_statefulset || kind == kind_daemonset || kind == kind_job;
+    return is_workload ? mp_path(doc, "spec.template") : (struct mp){0};
+}

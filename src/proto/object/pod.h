@@ -20,5 +20,7 @@ enum { CLAIM_NAME = 330 };
 bool pod_claim_name(struct str pod, struct mp volume, char out[CLAIM_NAME]);
 /* The QoS class of a pod's spec: "Guaranteed", "Burstable" or "BestEffort". */
 const char *pod_qos_class(struct mp spec);
+/* Returns the pod template in a document of a built-in kind, or MP_END. */
+struct mp pod_template_in(const struct kind *kind, struct mp doc);
 
 #endif

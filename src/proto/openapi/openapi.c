@@ -2,6 +2,7 @@
 #include "proto/openapi/openapi.h"
 
 #include "proto/codec/json.h"
+#include "proto/object/legacy_behavior.h"
 #include "proto/openapi/openapi_foreign.h"
 #include "proto/openapi/openapi_paths.h"
 #include "proto/openapi/openapi_protobuf.h"
@@ -61,7 +62,7 @@ static void openapi_add_bindings(bool v3, struct openapi_part *paths)
 }
 
 /* Adds the built-in kinds of a group and version; a group or version without text matches all. */
-static void openapi_add_builtin(struct str group, struct str version, bool v3,
+static void openapi_add_builtin(struct str group, struct str version, bool v3, bool with_removed,
                                 struct openapi_part *paths, struct openapi_part *definitions,
                                 struct openapi_types *types)
 {
@@ -71,6 +72,7 @@ static void openapi_add_builtin(struct str group, struct str version, bool v3,
         for (unsigned v = 0; v < k->version_count; v++) {
             if (group.p && !str_is(group, k->versions[v].group)) continue;
             if (version.p && !str_is(version, k->versions[v].version)) continue;
+            if (!with_removed && legacy_behavior_needed_for(&k->versions[v])) continue;
             struct openapi_kind kind = {.version = &k->versions[v]};
             openapi_add(&kind, v3, paths, definitions);
             openapi_types_add(types, k->versions[v].type);
@@ -131,21 +133,33 @@ static void openapi_put_parts(struct spec *s, const char *key, const struct open
 
 /* ---- version 2 */
 
-static struct openapi_part openapi_builtin_paths, openapi_builtin_definitions;
+struct openapi_builtin {
+    struct openapi_part paths, definitions;
+    bool is_made;
+};
 
-static void openapi_make_builtin(void)
+/* Returns the part of the built-in kinds, which is made once for each process. */
+static const struct openapi_builtin *openapi_v2_builtin(bool with_removed)
 {
-    struct openapi_types types = {0};
-    openapi_add_builtin((struct str){0}, (struct str){0}, false, &openapi_builtin_paths,
-                        &openapi_builtin_definitions, &types);
-    part_put_types(&openapi_builtin_definitions, false, &types);
-    openapi_types_free(&types);
+    static struct openapi_builtin both[2];
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    struct openapi_builtin *b = &both[with_removed];
+    pthread_mutex_lock(&lock);
+    if (!b->is_made) {
+        struct openapi_types types = {0};
+        openapi_add_builtin((struct str){0}, (struct str){0}, false, with_removed, &b->paths,
+                            &b->definitions, &types);
+        part_put_types(&b->definitions, false, &types);
+        openapi_types_free(&types);
+        b->is_made = true;
+    }
+    pthread_mutex_unlock(&lock);
+    return b;
 }
 
-static void openapi_v2_document(const struct openapi_kind *more, size_t count, struct buf *out)
+static void openapi_v2_document(const struct openapi_builtin *builtin,
+                                const struct openapi_kind *more, size_t count, struct buf *out)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-    pthread_once(&once, openapi_make_builtin);
     part_auto struct openapi_part paths = {0}, definitions = {0};
     for (size_t i = 0; i < count; i++) openapi_add(&more[i], false, &paths, &definitions);
 
@@ -153,8 +167,8 @@ static void openapi_v2_document(const struct openapi_kind *more, size_t count, s
     struct spec s = {.v3 = false, .out = out};
     spec_put(&s, "swagger", "2.0");
     openapi_put_info(&s);
-    openapi_put_parts(&s, "paths", &openapi_builtin_paths, &paths);
-    openapi_put_parts(&s, "definitions", &openapi_builtin_definitions, &definitions);
+    openapi_put_parts(&s, "paths", &builtin->paths, &paths);
+    openapi_put_parts(&s, "definitions", &builtin->definitions, &definitions);
     spec_key(&s, "parameters");
     spec_map(&s);
     openapi_put_shared_parameters(&s);
@@ -167,14 +181,15 @@ static void openapi_v2_document(const struct openapi_kind *more, size_t count, s
 void openapi_v2_put(enum openapi_form form, const struct openapi_kind *more, size_t count,
                     struct buf *out)
 {
-    openapi_v2_put_merged(form, more, count, NULL, 0, out);
+    openapi_v2_put_merged(form, true, more, count, NULL, 0, out);
 }
 
-void openapi_v2_put_merged(enum openapi_form form, const struct openapi_kind *more, size_t count,
-                           const struct mp *others, size_t other_count, struct buf *out)
+void openapi_v2_put_merged(enum openapi_form form, bool with_removed,
+                           const struct openapi_kind *more, size_t count, const struct mp *others,
+                           size_t other_count, struct buf *out)
 {
     buf_auto struct buf document = BUF_INIT, merged = BUF_INIT;
-    openapi_v2_document(more, count, &document);
+    openapi_v2_document(openapi_v2_builtin(with_removed), more, count, &document);
     if (other_count) openapi_merge(mp_read_buf(&document), others, other_count, &merged);
     struct mp root = mp_read_buf(other_count ? &merged : &document);
     if (form == OPENAPI_JSON)
@@ -204,7 +219,7 @@ void openapi_v3_put(struct str group, struct str version, const struct openapi_k
 {
     part_auto struct openapi_part paths = {0}, kinds = {0}, types = {0};
     struct openapi_types set = {0};
-    openapi_add_builtin(group, version, true, &paths, &kinds, &set);
+    openapi_add_builtin(group, version, true, true, &paths, &kinds, &set);
     for (size_t i = 0; i < count; i++) {
         const struct kind_version *v = more[i].version;
         if (!str_is(group, v->group) || !str_is(version, v->version)) continue;

@@ -26,9 +26,11 @@ enum openapi_form { OPENAPI_JSON, OPENAPI_PROTOBUF };
 /* Appends the OpenAPI 2 document with all built-in kinds and those in `more`. */
 void openapi_v2_put(enum openapi_form form, const struct openapi_kind *more, size_t count,
                     struct buf *out);
-/* The same, merged with the documents of other servers (openapi_foreign.h). */
-void openapi_v2_put_merged(enum openapi_form form, const struct openapi_kind *more, size_t count,
-                           const struct mp *others, size_t other_count, struct buf *out);
+/* The same, merged with the documents of other servers (openapi_foreign.h). It has the versions that Kubernetes has
+ * removed only if `with_removed` is true. */
+void openapi_v2_put_merged(enum openapi_form form, bool with_removed,
+                           const struct openapi_kind *more, size_t count, const struct mp *others,
+                           size_t other_count, struct buf *out);
 /* Appends the OpenAPI 3 document (JSON) of one group and version: its built-in kinds, and those in
  * `more` that belong to it. */
 void openapi_v3_put(struct str group, struct str version, const struct openapi_kind *more,

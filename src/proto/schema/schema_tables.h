@@ -14,6 +14,7 @@ struct default_scope {
     const struct default_scope *outer; /* NULL at the root */
     const struct type *type;
     struct mp object; /* before its defaults */
+    bool is_legacy;   /* pod templates get the defaults of Kubernetes 1.20 */
 };
 
 /* Appends the field's value. False: the field is left out. `given` is the value in the document, or

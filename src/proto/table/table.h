@@ -6,14 +6,15 @@
 #include "proto/crd/definition.h"
 #include "proto/object/object.h"
 
-/* Appends the JSON array of columnDefinitions. */
-void table_put_columns(const struct kind *kind, struct buf *json);
+/* Appends the JSON array of columnDefinitions. `without_legacy` leaves out the columns that Kubernetes has removed. */
+void table_put_columns(const struct kind *kind, bool without_legacy, struct buf *json);
 
 /* The state while rows are written; begins as {.now_s = ...}. It keeps what was found for one row
  * for the next, since pods of one owner share their body; so the objects must live as long as the
  * table. */
 struct table {
-    int64_t now_s; /* for ages */
+    int64_t now_s;       /* for ages */
+    bool without_legacy; /* as for table_put_columns */
     const struct kind *kind;
     const struct cell *layout; /* of kind */
     const struct doc *pod_body;

@@ -375,8 +375,10 @@ static const struct {
     {"volumeattributesclasses.storage.k8s.io", cells_attributesclass},
 };
 
-const struct cell *table_layout_of(const struct kind *kind)
+const struct cell *table_layout_of(const struct kind *kind, bool without_legacy)
 {
+    static const struct cell account_without_secrets[] = {CELL(NAME), CELL(AGE), CELL(END)};
+    if (without_legacy && kind == kind_serviceaccount) return account_without_secrets;
     for (size_t i = 0; i < COUNT_OF(table_layouts); i++)
         if (!strcmp(table_layouts[i].key, kind->key)) return table_layouts[i].cells;
     return cells_default;

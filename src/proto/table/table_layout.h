@@ -35,7 +35,7 @@ struct cell {
 };
 
 /* The cells of this kind, up to CELL_END. */
-const struct cell *table_layout_of(const struct kind *kind);
+const struct cell *table_layout_of(const struct kind *kind, bool without_legacy);
 void table_layout_write(struct table_row *r, const struct cell *cells);
 
 /* Functions for CELL_CODE. */

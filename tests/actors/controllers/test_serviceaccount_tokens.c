@@ -40,6 +40,20 @@ static void a_deleted_token_is_replaced(void **state)
     fixture_close(s);
 }
 
+static void a_replaced_account_gets_its_token_back(void **state)
+{
+    (void)state;
+    struct fixture *s = open_fixture();
+    mem_auto char *first = mem_strdup(token_of(s, "default")->id->name);
+    for (int i = 0; i < 3; i++) {
+        fixture_edit(s, kind_serviceaccount, "default", "secrets", "[{'name':'other'}]");
+        fixture_advance(s, 100);
+        assert_string_equal(token_of(s, "default")->id->name, first);
+    }
+    assert_int_equal(tokens(s), 1);
+    fixture_close(s);
+}
+
 static void a_token_is_deleted_with_its_account(void **state)
 {
     (void)state;
@@ -145,6 +159,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_account_has_a_token_and_lists_it),
         cmocka_unit_test(a_deleted_token_is_replaced),
+        cmocka_unit_test(a_replaced_account_gets_its_token_back),
         cmocka_unit_test(a_token_is_deleted_with_its_account),
         cmocka_unit_test(a_token_secret_of_a_user_is_filled_in),
         cmocka_unit_test(every_namespace_has_the_ca),

@@ -157,6 +157,32 @@ static void ports_in_the_hosts_network_are_host_ports(void **state)
                "{'containerPort':81,'hostPort':9,'protocol':'TCP'}]");
 }
 
+#define HOST_NETWORK_SET                                                                           \
+    "{'spec':{'template':{'spec':{'hostNetwork':true,'containers':[{'ports':[{'containerPort':80}" \
+    "]}]}}}}"
+
+static int64_t host_port_of_template(const struct buf *set)
+{
+    struct mp container = mp_at(mp_path(doc_mp(set), "spec.template.spec.containers"), 0);
+    return mp_i64(mp_get(mp_at(mp_get(container, "ports"), 0), "hostPort"), 0);
+}
+
+static void templates_get_host_ports_only_with_legacy_behavior(void **state)
+{
+    (void)state;
+    buf_auto struct buf given = doc_of(HOST_NETWORK_SET), legacy = BUF_INIT, again = BUF_INIT,
+                        kept = BUF_INIT;
+    buf_auto struct buf current = defaulted("daemonsets.apps", HOST_NETWORK_SET);
+    assert_int_equal(host_port_of_template(&current), 0);
+    defaults_apply_legacy(kind_daemonset, doc_mp(&given), (struct mp){0}, &legacy);
+    assert_int_equal(host_port_of_template(&legacy), 80);
+    defaults_apply_legacy(kind_daemonset, doc_mp(&given), doc_mp(&legacy), &again);
+    assert_int_equal(host_port_of_template(&again), 80);
+    /* A template that was stored without legacy behavior stays as it is, or its pods would be replaced. */
+    defaults_apply_legacy(kind_daemonset, doc_mp(&given), doc_mp(&current), &kept);
+    assert_int_equal(host_port_of_template(&kept), 0);
+}
+
 static void volumes_and_probes_are_completed(void **state)
 {
     (void)state;
@@ -249,10 +275,10 @@ static void workloads_get_their_strategies(void **state)
                         "'maxUnavailable':'25%'}}");
     assert_defaulted_at("statefulsets.apps", "{'spec':{}}", "spec.updateStrategy",
                         "{'type':'RollingUpdate','rollingUpdate':{'partition':0}}");
-    assert_defaulted_at(
-        "jobs.batch", "{'spec':{}}", "spec",
-        "{'backoffLimit':6,'completionMode':'NonIndexed','completions':1,'parallelism':1,"
-        "'podReplacementPolicy':'TerminatingOrFailed','suspend':false}");
+    assert_defaulted_at("jobs.batch", "{'spec':{}}", "spec",
+                        "{'backoffLimit':6,'completionMode':'NonIndexed','completions':1,'"
+                        "manualSelector':false,'parallelism':1,"
+                        "'podReplacementPolicy':'TerminatingOrFailed','suspend':false}");
     assert_defaulted_at("jobs.batch", "{'spec':{'parallelism':2}}", "spec",
                         "{'backoffLimit':6,'completionMode':'NonIndexed','parallelism':2,"
                         "'podReplacementPolicy':'TerminatingOrFailed','suspend':false}");
@@ -329,6 +355,7 @@ int main(void)
         cmocka_unit_test(limits_become_requests_in_pods_but_not_in_templates),
         cmocka_unit_test(the_whole_pod_requests_what_its_containers_do),
         cmocka_unit_test(ports_in_the_hosts_network_are_host_ports),
+        cmocka_unit_test(templates_get_host_ports_only_with_legacy_behavior),
         cmocka_unit_test(volumes_and_probes_are_completed),
         cmocka_unit_test(services_get_type_protocol_and_target),
         cmocka_unit_test(string_data_of_a_secret_becomes_data),

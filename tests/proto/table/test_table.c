@@ -194,7 +194,7 @@ static void every_row_has_as_many_cells_as_there_are_columns(void **state)
         struct object *o =
             object_new(ident_new(k, k->namespaced ? istr_of("default") : NULL, STR("o")),
                        doc_from_buf(&body), NULL);
-        table_put_columns(k, &columns);
+        table_put_columns(k, false, &columns);
         table_put_cells(&(struct table){.now_s = NOW}, o, &row);
         object_unref(o);
         assert_int_equal(json_parse(columns.data, columns.len, &a, NULL), 0);

@@ -13,6 +13,7 @@ struct admission_request {
     struct world *world;
     const struct token_issuer *issuer; /* or NULL */
     bool token_secrets;                /* account_volume.h */
+    bool has_legacy_behavior;          /* proto/object/legacy_behavior.h */
     bool security_waits;               /* admission_set_security */
     struct service_allocations *service_allocations;
     struct node_ranges *node_ranges;

@@ -1,5 +1,5 @@
-/* Seccomp and AppArmor profiles have two forms, a field and an annotation: a new pod with one gets
- * the other. */
+/* Seccomp and AppArmor profiles have two forms, a field and an annotation: a new pod with the annotation gets
+ * the field. Only with legacy behavior does a pod with the field also get the annotation. */
 #include "actors/admission/plugins/plugin.h"
 #include "base/mem.h"
 #include "proto/defaults/seccomp.h"
@@ -20,8 +20,8 @@ static bool complete(struct added_annotations *added, const char *key, struct mp
     struct mp profile = own.type == MP_MAP ? own : added->of_pod;
     struct mp annotation = mp_get(mp_path(added->request->body, "metadata.annotations"), key);
     buf_auto struct buf other = BUF_INIT;
-    if (profile.type == MP_MAP && annotation.type == MP_END &&
-        seccomp_to_annotation(profile, &other)) {
+    if (added->request->has_legacy_behavior && profile.type == MP_MAP &&
+        annotation.type == MP_END && seccomp_to_annotation(profile, &other)) {
         record_list_add_pair(&added->pairs, str_of(key), FIELD_TEXT(NULL, &other));
     } else if (own.type != MP_MAP && seccomp_from_annotation(mp_str(annotation), &other) &&
                !mp_same(mp_read_buf(&other), profile)) {

@@ -6,6 +6,7 @@
 #include "master/past/change_json.h"
 #include "master/past/manifests.h"
 #include "master/past/undo/selection.h"
+#include "proto/object/legacy_behavior.h"
 #include "proto/past/members.h"
 #include "proto/past/revert.h"
 
@@ -47,6 +48,8 @@ static int put_version(struct story *s, struct object *o, struct buf *out)
 {
     if (!lives(o)) return 0;
     int rc = s->first ? 0 : past_form_open(&s->form, s->planning->q, &s->planning->states, o);
+    /* The client writes in this version, so the cluster must serve it. */
+    if (!o->id->kind->custom) s->form.version = legacy_behavior_safe_version(o->id->kind);
     if (!s->first) s->first = object_ref(o);
     object_unref(s->last);
     s->last = object_ref(o);

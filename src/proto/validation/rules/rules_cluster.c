@@ -4,6 +4,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "proto/object/legacy_behavior.h"
 
 static void check_taint(struct checker *c, struct mp taint, unsigned i)
 {
@@ -68,6 +69,21 @@ void check_namespace_labels(struct checker *c, const struct check_scope *at)
                    wrong.items[i].message);
     causes_free(&wrong);
     causes_free(&before);
+}
+
+check_fn check_legacy_behavior;
+void check_legacy_behavior(struct checker *c, const struct check_scope *at)
+{
+    static const char field[] = "metadata.labels[" LEGACY_BEHAVIOR_LABEL "]";
+    struct mp setting = mp_get(mp_path(at->object, "metadata.labels"), LEGACY_BEHAVIOR_LABEL);
+    if (setting.type == MP_END) return;
+    if (!mp_is(mp_path(at->object, "metadata.name"), LEGACY_BEHAVIOR_NAMESPACE))
+        check_forbidden(c, field,
+                        "this setting is for the whole cluster: put it on the "
+                        "namespace " LEGACY_BEHAVIOR_NAMESPACE);
+    else if (!mp_is(setting, LEGACY_BEHAVIOR_ENABLED) && !mp_is(setting, LEGACY_BEHAVIOR_DISABLED))
+        check_invalid(c, field, setting,
+                      "must be " LEGACY_BEHAVIOR_ENABLED " or " LEGACY_BEHAVIOR_DISABLED);
 }
 
 check_fn check_namespace_finalizers;

@@ -71,7 +71,7 @@ static void pod_host_ports(struct checker *c, struct mp containers, bool host)
         for (; mp_iter_next(&port); k++) {
             struct mp inner = mp_get(port.value, "containerPort");
             int64_t outer = mp_i64(mp_get(port.value, "hostPort"), 0);
-            if (host && mp_i64(inner, 0) != outer) {
+            if (host && outer && mp_i64(inner, 0) != outer) {
                 mem_auto char *at = mem_printf("containers[%u].ports[%u].containerPort", i, k);
                 check_invalid(c, at, inner, "must match `hostPort` when `hostNetwork` is true");
             }

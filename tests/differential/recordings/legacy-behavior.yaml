@@ -1,0 +1,198 @@
+# Written by `tests/differential/run record legacy-behavior`. Do not edit.
+kubernetes: v1.34.3
+scenarioDigest: 2eeca37e7d3eee07
+steps:
+
+  create ServiceAccount robot:
+    body:
+      apiVersion: v1
+      kind: ServiceAccount
+      metadata:
+        creationTimestamp: <time>
+        name: robot
+        namespace: diff-legacy-behavior
+        resourceVersion: <new version>
+        uid: <uid of ServiceAccount robot>
+    code: 201
+    warnings: []
+
+  host ports in a template:
+    body:
+      spec:
+        template:
+          metadata:
+            labels:
+              app: agent
+          spec:
+            containers:
+            - image: agent:1
+              imagePullPolicy: IfNotPresent
+              name: agent
+              ports:
+              - containerPort: 9101
+                protocol: TCP
+              resources: {}
+              terminationMessagePath: /dev/termination-log
+              terminationMessagePolicy: File
+            dnsPolicy: ClusterFirst
+            hostNetwork: true
+            restartPolicy: Always
+            schedulerName: default-scheduler
+            securityContext: {}
+            terminationGracePeriodSeconds: 30
+    code: 201
+    warnings: []
+
+  wait ServiceAccount default:
+    code: 200
+    warnings: []
+
+  host ports and profiles in a pod:
+    body:
+      metadata:
+        creationTimestamp: <time>
+        generation: 1
+        name: agent
+        namespace: diff-legacy-behavior
+        uid: <uid of Pod agent>
+      spec:
+        containers:
+        - ports:
+          - containerPort: 9101
+            hostPort: 9101
+            protocol: TCP
+    code: 201
+    warnings: []
+
+  create Service web:
+    body:
+      spec:
+        clusterIP: <IPv4 address>
+        clusterIPs:
+        - <IPv4 address>
+        externalIPs:
+        - 192.0.2.7
+        externalTrafficPolicy: Cluster
+        internalTrafficPolicy: Cluster
+        ipFamilies:
+        - IPv4
+        ipFamilyPolicy: SingleStack
+        ports:
+        - port: 80
+          protocol: TCP
+          targetPort: 80
+        sessionAffinity: None
+        type: ClusterIP
+    code: 201
+    warnings: []
+
+  delete Service web:
+    body:
+      kind: Service
+    code: 200
+    warnings: []
+
+  create Endpoints outside:
+    body:
+      kind: Endpoints
+    code: 201
+    warnings:
+    - 299 - "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice"
+
+  GET /apis/batch:
+    body:
+      apiVersion: v1
+      kind: APIGroup
+      name: batch
+      preferredVersion:
+        groupVersion: batch/v1
+        version: v1
+      versions:
+      - groupVersion: batch/v1
+        version: v1
+    code: 200
+    warnings: []
+
+  GET /apis/policy/v1:
+    body:
+      apiVersion: v1
+      groupVersion: policy/v1
+      kind: APIResourceList
+      resources:
+      - kind: PodDisruptionBudget
+        name: poddisruptionbudgets
+        namespaced: true
+        shortNames:
+        - pdb
+        singularName: poddisruptionbudget
+        storageVersionHash: EVWiDmWqyJw=
+        verbs:
+        - create
+        - delete
+        - deletecollection
+        - get
+        - list
+        - patch
+        - update
+        - watch
+      - kind: PodDisruptionBudget
+        name: poddisruptionbudgets/status
+        namespaced: true
+        singularName: ''
+        verbs:
+        - get
+        - patch
+        - update
+    code: 200
+    warnings: []
+
+  GET /apis/policy/v1beta1:
+    code: 404
+    warnings: []
+
+  GET /apis/extensions:
+    code: 404
+    warnings: []
+
+  GET /apis/batch/v1beta1/namespaces/${namespace}/cronjobs:
+    code: 404
+    warnings: []
+
+  get APIService v1beta1.batch:
+    body:
+      kind: Status
+    code: 404
+    warnings: []
+
+  a quota with room for one Secret:
+    body:
+      spec:
+        hard:
+          secrets: '1'
+    code: 201
+    warnings: []
+
+  wait ResourceQuota secrets:
+    code: 200
+    warnings: []
+
+  create Secret first:
+    body:
+      type: Opaque
+    code: 201
+    warnings: []
+
+  create Secret second:
+    body:
+      apiVersion: v1
+      code: 403
+      details:
+        kind: secrets
+        name: second
+      kind: Status
+      message: 'secrets "second" is forbidden: exceeded quota: secrets, requested: secrets=1, used: secrets=1, limited: secrets=1'
+      metadata: {}
+      reason: Forbidden
+      status: Failure
+    code: 403
+    warnings: []

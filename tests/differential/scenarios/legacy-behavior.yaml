@@ -1,0 +1,63 @@
+about: These answers differ from Kubernetes only while a cluster has legacy behavior.
+steps:
+  - create: {apiVersion: v1, kind: ServiceAccount, metadata: {name: robot}}
+  - name: host ports in a template
+    create:
+      apiVersion: apps/v1
+      kind: DaemonSet
+      metadata: {name: agent}
+      spec:
+        selector: {matchLabels: {app: agent}}
+        template:
+          metadata: {labels: {app: agent}}
+          spec:
+            hostNetwork: true
+            containers: [{name: agent, image: agent:1, ports: [{containerPort: 9101}]}]
+    compare: body.spec.template
+  - wait: v1 ServiceAccount default
+    until: {code: 200}
+  - name: host ports and profiles in a pod
+    create:
+      apiVersion: v1
+      kind: Pod
+      metadata: {name: agent}
+      spec:
+        hostNetwork: true
+        securityContext: {seccompProfile: {type: RuntimeDefault}}
+        containers: [{name: agent, image: agent:1, ports: [{containerPort: 9101}]}]
+    dryRun: true
+    compare: [body.metadata, "body.spec.containers[0].ports"]
+    omit: body.metadata.managedFields
+  - create:
+      apiVersion: v1
+      kind: Service
+      metadata: {name: web}
+      spec: {externalIPs: [192.0.2.7], ports: [{port: 80}]}
+    compare: body.spec
+  - delete: v1 Service web
+    compare: body.kind
+  - create: {apiVersion: v1, kind: Endpoints, metadata: {name: outside}}
+    compare: body.kind
+  - request: GET /apis/batch
+  - request: GET /apis/policy/v1
+  - request: GET /apis/policy/v1beta1
+    refused: true
+    omit: body
+  - request: GET /apis/extensions
+    refused: true
+    omit: body
+  - request: GET /apis/batch/v1beta1/namespaces/${namespace}/cronjobs
+    refused: true
+    omit: body
+  - get: apiregistration.k8s.io/v1 APIService v1beta1.batch
+    refused: true
+    compare: body.kind
+  - name: a quota with room for one Secret
+    create: {apiVersion: v1, kind: ResourceQuota, metadata: {name: secrets}, spec: {hard: {secrets: "1"}}}
+    compare: body.spec
+  - wait: v1 ResourceQuota secrets
+    until: {body.status.used.secrets: "0"}
+  - create: {apiVersion: v1, kind: Secret, metadata: {name: first}}
+    compare: body.type
+  - create: {apiVersion: v1, kind: Secret, metadata: {name: second}}
+    refused: true
