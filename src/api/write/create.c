@@ -16,6 +16,7 @@
 #include "api/write/prepare.h"
 #include "api/write/signer.h"
 #include "base/mem.h"
+#include "proto/defaults/adjust.h"
 #include "proto/scalar/names.h"
 
 #include <sodium.h>
@@ -158,18 +159,21 @@ static bool create_document(struct request *r, struct buf *out)
 {
     struct creation *c = r->state;
     buf_auto struct buf own = BUF_INIT, named = BUF_INIT, initial = BUF_INIT, whole = BUF_INIT;
-    buf_auto struct buf sent = BUF_INIT, user = BUF_INIT;
+    buf_auto struct buf sent = BUF_INIT, user = BUF_INIT, adjusted = BUF_INIT;
     struct mp given = create_read(&c->doc);
     struct mp doc = version_to_stored(r->route.served, given, &own);
     struct str name = c->generates ? str_of(c->name) : (struct str){0};
     prepare_metadata(r->route.kind, doc, name, r->route.ns, &named);
-    if (prepare_is_signing_request(r->route.kind)) user_info_put_requester(r, &user);
-    if (prepare_new(r->route.kind, create_read(&named), create_read(&user), &initial))
+    if (prepare_is_signing_request(r->route.kind)) {
+        user_info_put_requester(r, &user);
         write_defaults(r, create_read(&named), (struct mp){0}, &sent);
+    }
+    prepare_new(r->route.kind, create_read(&named), create_read(&user), &initial);
     write_defaults(r, create_read(&initial), (struct mp){0}, &whole);
-    write_adjust(r, &whole, (struct mp){0});
-    if (!create_check(r, create_read(&whole))) return false;
-    create_track(r, create_read(sent.len ? &sent : &whole), create_read(&whole), out);
+    bool is_adjusted = adjust_write(r->route.kind, create_read(&whole), (struct mp){0}, &adjusted);
+    struct mp complete = create_read(is_adjusted ? &adjusted : &whole);
+    if (!create_check(r, complete)) return false;
+    create_track(r, create_read(sent.len ? &sent : &whole), complete, out);
     return true;
 }
 

@@ -63,7 +63,7 @@ static void prepare_requester(struct mp spec, struct mp user, struct buf *out)
     edit_map(spec, edits, FIELDS, out);
 }
 
-bool prepare_new(const struct kind *kind, struct mp doc, struct mp user, struct buf *out)
+void prepare_new(const struct kind *kind, struct mp doc, struct mp user, struct buf *out)
 {
     buf_auto struct buf status = BUF_INIT, spec = BUF_INIT;
     struct edit edits[] = {{"status", {0}}, {"spec", {0}}};
@@ -80,8 +80,6 @@ bool prepare_new(const struct kind *kind, struct mp doc, struct mp user, struct 
     /* A node is created with its status; other kinds get their first status from their actor. */
     bool clears = kind->has_status && kind != kind_node;
     edit_map(doc, edits, clears ? 1 + (size_t)(spec.len > 0) : 0, out);
-    struct mp sent = mp_get(doc, "status");
-    return signing || (clears && sent.type == MP_MAP && sent.count);
 }
 
 /* The last transition of the same condition with the same status; MP_END: there is none. */

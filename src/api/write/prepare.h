@@ -12,9 +12,8 @@ void prepare_metadata(const struct kind *kind, struct mp doc, struct str name, s
 /* The same for the configuration of an apply, whose manager owns stringData and not data. */
 void prepare_names(struct mp doc, struct str name, struct str ns, struct buf *out);
 /* Appends the new object `doc` with the status that its kind begins with; the kind's actor may add
- * to it. The spec of a CertificateSigningRequest gets the UserInfo `user`. True: this may have
- * replaced what the client sent. */
-bool prepare_new(const struct kind *kind, struct mp doc, struct mp user, struct buf *out);
+ * to it. The spec of a CertificateSigningRequest gets the UserInfo `user`. */
+void prepare_new(const struct kind *kind, struct mp doc, struct mp user, struct buf *out);
 /* Is it CertificateSigningRequest? */
 bool prepare_is_signing_request(const struct kind *kind);
 /* Appends a CertificateSigningRequest with the times that its conditions lack: of the last update,

@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record services`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: 86cf8672e9768fd7
+scenarioDigest: 1eb1c2925cf988a8
 steps:
 
   create Service web:
@@ -108,6 +108,20 @@ steps:
 
   create Service headless:
     body:
+      metadata:
+        managedFields:
+        - apiVersion: v1
+          fieldsType: FieldsV1
+          fieldsV1:
+            f:spec:
+              f:clusterIP: {}
+              f:internalTrafficPolicy: {}
+              f:selector: {}
+              f:sessionAffinity: {}
+              f:type: {}
+          manager: differential
+          operation: Update
+          time: <time>
       spec:
         clusterIP: None
         clusterIPs:

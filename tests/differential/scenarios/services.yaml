@@ -13,7 +13,7 @@ steps:
       kind: Service
       metadata: {name: headless}
       spec: {clusterIP: None, selector: {app: db}}
-    compare: body.spec
+    compare: [body.spec, body.metadata.managedFields]
   - create:
       apiVersion: v1
       kind: Service
