@@ -55,19 +55,18 @@ void managed_to_scale(const struct scaled_object *o, struct buf *out)
     arena_free(a);
 }
 
-/* Takes the replicas from the object's managers that do not own those of the Scale. The others
+/* Takes the replicas from the object's managers that own nothing in the Scale. The others
  * keep them, and their entries in `of_scale` are emptied. */
 static void scale_disown(const struct scaled_object *o, struct managers *of_object,
                          struct managers *of_scale)
 {
     struct arena *a = of_object->arena;
-    struct fieldset in_scale = fieldset_of_path(a, STR(SCALE_REPLICAS));
     for (uint32_t i = 0; i < of_object->count; i++) {
         struct manager *m = &of_object->items[i];
         struct fieldset replicas = scale_replicas_in(a, o, m->api_version);
         if (!scale_owns(a, m, &replicas)) continue;
         struct manager *entry = scale_entry_of(of_scale, m, STR(SCALE_VERSION));
-        if (!scale_owns(a, entry, &in_scale))
+        if (!entry->fields.count)
             m->fields = fieldset_combine(a, FIELDSET_DIFFERENCE, &m->fields, &replicas);
         entry->fields = (struct fieldset){0};
     }

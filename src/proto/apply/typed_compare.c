@@ -121,8 +121,9 @@ static void compare_lists(struct compare *c, struct typed_view v, struct mp befo
     lookup_free(&new.steps);
 }
 
-/* A member that is always present is compared as a null without bytes where a document leaves it
- * out. That equals every zero value, but an object that is always present is not really null. */
+/* Go always writes some fields, so Kubernetes cannot tell a missing one from its zero value. Such a field arrives here
+ * as a value without bytes, and equals zero. An explicit null for a structure still counts as a change, because Go
+ * writes an empty structure as {}. */
 static bool compare_leaves_differ(struct typed_view v, struct mp before, struct mp after)
 {
     if (before.raw.n && after.raw.n) return !mp_same(before, after);

@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record apply-scale`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: cf34de09a9101a23
+scenarioDigest: 8166aaef3314f078
 steps:
 
   apply two replicas:
@@ -118,5 +118,28 @@ steps:
           subresource: scale
       spec:
         replicas: 1
+    code: 200
+    warnings: []
+
+  an apply of the scale without replicas:
+    body:
+      spec: {}
+    code: 200
+    warnings: []
+
+  its manager keeps the replicas:
+    body:
+      metadata:
+        managedFields:
+        - apiVersion: apps/v1
+          fieldsType: FieldsV1
+          fieldsV1:
+            f:spec:
+              f:replicas: {}
+          manager: operator
+          operation: Apply
+          subresource: scale
+      spec:
+        replicas: 0
     code: 200
     warnings: []

@@ -42,3 +42,11 @@ steps:
     compare: body.spec
   - get: apps/v1 Deployment web
     compare: [body.spec.replicas, "body.metadata.managedFields[manager=operator]"]
+  - name: an apply of the scale without replicas
+    apply: {apiVersion: autoscaling/v1, kind: Scale, metadata: {name: web}, spec: {}}
+    at: apps/v1 Deployment web/scale
+    manager: operator
+    compare: body.spec
+  - name: its manager keeps the replicas
+    get: apps/v1 Deployment web
+    compare: [body.spec.replicas, "body.metadata.managedFields[manager=operator]"]
