@@ -195,7 +195,19 @@
 - what: a write of the scale that keeps the number of replicas
   group: deliberate
   logship: changes no owner
-  reason: Kubernetes splits the entry of an updating manager into two with the same name
+  reason: >-
+    Kubernetes splits the entry of an updating manager into two with the same name, and loses one of them at the next
+    write
+
+- what: server-side apply of a malformed quantity or base64 text
+  group: deliberate
+  logship: is refused with 400, as other writes are
+  reason: Kubernetes answers 500, which makes clients retry
+
+- what: "`status.currentReplicas` of an autoscaler without pods"
+  group: deliberate
+  logship: is 0, where Kubernetes leaves it out in `autoscaling/v2`
+  reason: the other versions require it, and all share one stored object
 
 - what: server-side apply that leaves an empty object or list in a custom resource
   group: deliberate

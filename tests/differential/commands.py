@@ -96,7 +96,7 @@ def run_sequences(options: argparse.Namespace) -> bool:
             failed += bool(found)
     answers = ", ".join(f"{count} times {code}" for code, count in sorted(collections.Counter(codes).items()))
     show([f"{len(manifests)} manifests; Kubernetes answered {answers}",
-          f"{options.count - failed} passed, {failed} failed"])
+          f"{options.count - failed} passed ({sequence_player.cut_short} of them cut short), {failed} failed"])
     return not failed
 
 

@@ -35,6 +35,16 @@ def read_manifests(paths: Iterable[pathlib.Path]) -> list[Json]:
     return list(found.values())
 
 
+def identity(entry: Json) -> tuple[str, ...]:
+    return tuple(entry.get(key, "") for key in ("manager", "operation", "subresource", "apiVersion"))
+
+
+def repeats_a_manager(answer: Json) -> bool:
+    """Kubernetes can store one manager twice, and then loses the fields of one of the entries."""
+    entries = answer["body"].get("metadata", {}).get("managedFields", [])
+    return len({identity(entry) for entry in entries}) < len(entries)
+
+
 def comparable(answer: Json) -> Json:
     """Keeps an object and its owners, the conflicts of an apply, and only the code of any other refusal.
     A null counts as a missing field, as it does for clients."""
@@ -42,20 +52,24 @@ def comparable(answer: Json) -> Json:
     if answer["code"] == 409:
         causes = body.get("details", {}).get("causes", [])
         return {"code": 409, "conflicts": sorted(f"{cause['field']}: {cause['message']}" for cause in causes)}
+    if answer["code"] == 500 and body["message"].startswith("failed to convert new object"):
+        return {"code": 400}  # Kubernetes reports a malformed quantity or base64 text in an apply as its own failure.
     if answer["code"] >= 300:
         return {"code": answer["code"]}
     for value in [body, *(value for _, value in walk(body))]:
         if isinstance(value, dict):
             for key in [key for key, member in value.items() if key in CHOSEN_BY_SERVER or member is None]:
                 del value[key]
-    body["metadata"].get("managedFields", []).sort(
-        key=lambda entry: [entry.get(key, "") for key in ("manager", "operation", "subresource", "apiVersion")])
+    if body.get("kind") == "HorizontalPodAutoscaler":
+        body.get("status", {}).setdefault("currentReplicas", 0)
+    body["metadata"].get("managedFields", []).sort(key=identity)
     return {"code": answer["code"], "body": body}
 
 
 class SequencePlayer:
     def __init__(self, clients: Sequence[Client], seconds: float) -> None:
         self.clients, self.seconds = clients, seconds
+        self.cut_short = 0  # the sequences that ended early, because the first server had repeated a manager
         self.collections: dict[tuple[str, str], str | None] = {}
 
     def prepare(self, manifests: Sequence[Json]) -> list[Json]:
@@ -115,6 +129,9 @@ class SequencePlayer:
         try:
             for step, answers in self.steps(collection, name, writes):
                 codes.append(answers[0]["code"])
+                if repeats_a_manager(answers[0]):
+                    self.cut_short += 1
+                    break
                 expected, actual = map(comparable, answers)
                 if expected["code"] != actual["code"]:
                     said = (f"{answer['code']} {answer['body'].get('message', '')}" for answer in answers)
