@@ -2,6 +2,7 @@
  * that the containers are gone. */
 #include "proto/object/pod.h"
 #include "actors/kinds/kinds_internal.h"
+#include "actors/kinds/pod_topology.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
@@ -12,14 +13,17 @@
 
 enum { POD_GRACE_S = 30 };
 
-/* Applies the metadata that a binding brings, before the binding itself: a reader of the bound pod
- * sees it too. */
-static void decide_metadata(const struct actor *a, const struct doc *patch, struct decision *out)
+/* Applies the metadata that a binding brings and the labels of the node, before the binding itself:
+ * a reader of the bound pod sees them too. */
+static void decide_metadata(struct world *w, const struct actor *a, const struct command *c,
+                            struct decision *out)
 {
-    buf_auto struct buf body = BUF_INIT;
+    buf_auto struct buf patched = BUF_INIT;
     struct error err = {0};
-    if (patch_merge(doc_root(a->object->body), doc_root(patch), &body, &err) == 0)
-        object_decide_body(a, doc_from_buf(&body), out);
+    bool given =
+        c->body && patch_merge(doc_root(a->object->body), doc_root(c->body), &patched, &err) == 0;
+    struct doc *body = given ? doc_from_buf(&patched) : doc_ref(a->object->body);
+    object_decide_body(a, pod_with_topology(w, body, c->node), out);
 }
 
 __attribute__((format(printf, 3, 4))) static void
@@ -35,7 +39,8 @@ refuse_binding(const struct actor *a, struct decision *out, const char *format, 
                   a->name, why);
 }
 
-static void decide_bind(const struct actor *a, const struct command *c, struct decision *out)
+static void decide_bind(struct world *w, const struct actor *a, const struct command *c,
+                        struct decision *out)
 {
     const struct object *pod = a->object;
     if (!c->node || !*c->node) {
@@ -47,7 +52,7 @@ static void decide_bind(const struct actor *a, const struct command *c, struct d
     } else if (pod_is_gated(doc_path(pod->body, "spec"))) {
         refuse_binding(a, out, "has non-empty .spec.schedulingGates");
     } else {
-        if (c->body) decide_metadata(a, c->body, out);
+        decide_metadata(w, a, c, out);
         decision_event(out, a, EVENT_BOUND)->node = istr_str(c->node);
     }
 }
@@ -144,6 +149,7 @@ void pod_decide(struct world *w, const struct actor *a, const struct command *c,
     if (c->op == COMMAND_CREATE) {
         object_decide_create(w, a, c, c->body ? doc_ref(c->body) : doc_empty(), initial_status,
                              out);
+        if (out->count) out->events[0].body = pod_with_topology(w, out->events[0].body, c->node);
         return;
     }
     if (!object_meets_preconditions(a, c, out)) return;
@@ -159,7 +165,7 @@ void pod_decide(struct world *w, const struct actor *a, const struct command *c,
         decide_delete(a, c, now_ms, out);
         break;
     case COMMAND_BIND:
-        decide_bind(a, c, out);
+        decide_bind(w, a, c, out);
         break;
     case COMMAND_UNSCHEDULABLE:
         decide_unschedulable(a, c, out);

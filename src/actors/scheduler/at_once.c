@@ -3,6 +3,7 @@
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/controller.h"
+#include "actors/kinds/pod_topology.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
 
@@ -67,6 +68,7 @@ static void at_once_place(struct pod_placer *hook, struct command *c, struct eve
     if (!s->subscriber.leads || s->subscriber.behind) return;
     istr node = find_node(s, placer_view(&s->placer, c->ns, created->body));
     if (!node) return;
+    created->body = pod_with_topology(s->at_once.world, created->body, node);
     struct placement *p = c->placement = mem_new(struct placement);
     /* Its revision is not known yet. This number is one that no pod has. */
     *p = (struct placement){.command = c,

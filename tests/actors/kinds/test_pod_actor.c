@@ -251,6 +251,55 @@ static void a_pods_own_tolerations_are_kept(void **state)
     fixture_close(s);
 }
 
+#define ZONE "topology.kubernetes.io/zone"
+
+static struct fixture *open_with_zoned_node(void)
+{
+    struct fixture *s = fixture_open(NULL);
+    fixture_create(s, kind_node,
+                   "{'metadata':{'name':'n1','labels':{'" ZONE
+                   "':'a','topology.kubernetes.io/region':'r','disk':'ssd'}}}");
+    return s;
+}
+
+static void a_pod_gets_the_zone_and_the_region_of_its_node(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with_zoned_node();
+    fixture_create(s, kind_pod, "{'metadata':{'name':'x','labels':{'app':'a'}},'spec':{}}");
+    fixture_create(s, kind_pod, "{'metadata':{'name':'y','labels':{'app':'a'}},'spec':{}}");
+    fixture_create(s, kind_pod,
+                   "{'metadata':{'name':'own','labels':{'app':'a','" ZONE "':'b'}},'spec':{}}");
+    fixture_create(s, kind_pod,
+                   "{'metadata':{'name':'placed','labels':{'app':'a'}},'spec':{'nodeName':'n1'}}");
+    static const char *const names[] = {"x", "y", "own", "placed"};
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        bind(s, names[i], "n1");
+        struct mp labels = object_labels(fixture_get(s, kind_pod, names[i]));
+        assert_int_equal(labels.count, 3);
+        assert_true(mp_is(mp_get(labels, ZONE), "a"));
+        assert_true(mp_is(mp_get(labels, "topology.kubernetes.io/region"), "r"));
+    }
+    assert_ptr_equal(fixture_get(s, kind_pod, "x")->body, fixture_get(s, kind_pod, "y")->body);
+    assert_int_equal(object_generation(fixture_get(s, kind_pod, "x")), 1);
+    fixture_close(s);
+}
+
+static void a_label_by_which_the_owner_selects_is_not_replaced(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with_zoned_node();
+    fixture_create(
+        s, kind_replicaset,
+        "{'metadata':{'name':'r'},'spec':{'replicas':1,'selector':{'matchLabels':{'" ZONE "':'b'}},"
+        "'template':{'metadata':{'labels':{'" ZONE "':'b'}},'spec':{'nodeName':'n1'}}}}");
+    fixture_advance(s, 1000);
+    assert_int_equal(fixture_count_pods(s, NULL, false), 1);
+    assert_true(
+        mp_is(mp_get(object_labels(world_first(s->world, kind_pod, NULL)->object), ZONE), "b"));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -266,6 +315,8 @@ int main(void)
         cmocka_unit_test(a_deletion_can_say_why),
         cmocka_unit_test(the_qos_class_of_a_pod_follows_its_resources),
         cmocka_unit_test(a_pods_own_tolerations_are_kept),
+        cmocka_unit_test(a_pod_gets_the_zone_and_the_region_of_its_node),
+        cmocka_unit_test(a_label_by_which_the_owner_selects_is_not_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -149,6 +149,23 @@ static void a_lost_entry_gives_the_room_back(void **state)
     sched_close(&p);
 }
 
+static void both_ways_give_a_pod_the_zone_of_its_node(void **state)
+{
+    (void)state;
+    struct sched_fixture p = with_one_node();
+    fixture_edit(p.fixture, kind_node, "n1", "metadata.labels",
+                 "{'topology.kubernetes.io/zone':'z'}");
+    send_pod(&p, "a", ONE_CPU, NULL);
+    sched_create_cpu_pod(&p, "b", "1", NULL);
+    sched_advance(&p, 50);
+    assert_log(&p, "Created a by tester, on n1 by system:kube-scheduler;Created b by tester;"
+                   "Updated b by system:kube-scheduler;Bound b by system:kube-scheduler;");
+    for (struct actor *a = world_first(p.fixture->world, kind_pod, NULL); a;
+         a = world_next(a, NULL))
+        assert_true(mp_is(mp_get(object_labels(a->object), "topology.kubernetes.io/zone"), "z"));
+    sched_close(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -158,6 +175,7 @@ int main(void)
         cmocka_unit_test(pods_of_one_entry_do_not_overfill_a_node),
         cmocka_unit_test(a_pod_that_waits_gets_free_room_before_a_new_one),
         cmocka_unit_test(a_lost_entry_gives_the_room_back),
+        cmocka_unit_test(both_ways_give_a_pod_the_zone_of_its_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
