@@ -6,6 +6,7 @@
 #include "api/write/handlers.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
+#include "proto/object/disruption_budget.h"
 #include "proto/object/edit.h"
 #include "proto/scalar/timefmt.h"
 #include "proto/selector/selector.h"
@@ -87,13 +88,14 @@ static struct doc *evict_status(struct request *r, const struct object *budget)
     buf_auto struct buf left = BUF_INIT, when = BUF_INIT, named = BUF_INIT, all = BUF_INIT,
                         whole = BUF_INIT;
     mem_auto char *name = mem_strndup(r->route.name.p, r->route.name.n);
-    time_format_s(gate_wall_s(r->api->options.gate), now);
+    int64_t now_s = gate_wall_s(r->api->options.gate);
+    time_format_s(now_s, now);
     mp_put_int(&left, mp_i64(status_path(budget->status, "disruptionsAllowed"), 0) - 1);
     mp_put_z(&when, now);
     edit_put(&named, status_path(budget->status, "disruptedPods"), name, buf_str(&when));
     edit_put(&all, doc_root(status_doc(budget->status)), "disruptedPods", buf_str(&named));
     edit_put(&whole, mp_read_buf(&all), "disruptionsAllowed", buf_str(&left));
-    return doc_from_buf(&whole);
+    return budget_with_condition(doc_from_buf(&whole), NULL, now_s);
 }
 
 static void evict_update_budget(struct request *r, const struct object *budget)
@@ -119,12 +121,18 @@ static bool evict_is_stale(const struct object *budget)
 /* Without Retry-After: client libraries that obey it would block in this call for minutes. */
 static void evict_refuse(struct request *r, const struct object *budget)
 {
-    char message[400];
+    char message[800];
     struct str name = object_name(budget);
+    struct mp condition = status_condition(budget->status, BUDGET_CONDITION);
     if (evict_is_stale(budget))
         snprintf(message, sizeof message,
                  "The disruption budget %.*s is still being processed by the server.",
                  STR_ARGS(name));
+    else if (mp_is(mp_get(condition, "reason"), BUDGET_SYNC_FAILED))
+        snprintf(message, sizeof message,
+                 "The disruption budget %.*s does not allow evicting pods currently because it "
+                 "failed sync: %.*s",
+                 STR_ARGS(name), STR_ARGS(mp_str(mp_get(condition, "message"))));
     else
         snprintf(message, sizeof message,
                  "The disruption budget %.*s needs %lld healthy pods and has %lld currently",

@@ -164,7 +164,25 @@ static void replica_sets_of_a_deployment_count_once(void **state)
     fixture_close(s);
 }
 
-static void pods_without_a_controller_forbid_evictions(void **state)
+static unsigned count_events(struct fixture *s, const char *reason)
+{
+    unsigned events = 0;
+    for (struct actor *a = world_first(s->world, kind_event, NULL); a; a = world_next(a, NULL))
+        if (mp_is(doc_path(a->object->body, "reason"), reason))
+            events += (unsigned)mp_i64(doc_path(a->object->body, "count"), 0);
+    return events;
+}
+
+static void assert_condition(struct fixture *s, const char *status, const char *reason)
+{
+    fixture_advance(s, 300);
+    struct mp condition =
+        status_condition(fixture_get(s, kind_budget, "b")->status, "DisruptionAllowed");
+    assert_true(mp_is(mp_get(condition, "status"), status));
+    assert_true(mp_is(mp_get(condition, "reason"), reason));
+}
+
+static void pods_without_a_controller_are_not_expected(void **state)
 {
     (void)state;
     struct fixture *s = open_fixture();
@@ -173,16 +191,43 @@ static void pods_without_a_controller_forbid_evictions(void **state)
     all_ready(s);
     assert_counts(s, (struct counts){3, 3, 2, 1});
     pod(s, "stray");
-    fixture_advance(s, 300);
-    assert_int_equal(fixture_status(fixture_get(s, kind_budget, "b"), "disruptionsAllowed"), 0);
-    unsigned events = 0;
-    for (struct actor *a = world_first(s->world, kind_event, NULL); a; a = world_next(a, NULL))
-        events += mp_is(doc_path(a->object->body, "reason"), "CalculateExpectedPodCountFailed");
-    assert_int_equal(events, 1);
-    fixture_delete(s, kind_pod, "stray");
-    struct command *gone = fixture_command_on(COMMAND_CONFIRM_GONE, kind_pod, "stray");
-    fixture_send(s, gone);
+    assert_counts(s, (struct counts){3, 4, 2, 2});
+    ready(s, "stray", "False");
     assert_counts(s, (struct counts){3, 3, 2, 1});
+    assert_int_equal(count_events(s, "UnmanagedPods"), 1);
+    fixture_close(s);
+}
+
+static void a_custom_controller_counts_once_it_has_a_scale(void **state)
+{
+    (void)state;
+    struct fixture *s = open_fixture();
+    fixture_create(
+        s, kind_crd,
+        "{'metadata':{'name':'herds.x.io'},'spec':{'group':'x.io','scope':'Namespaced','names':"
+        "{'plural':'herds','singular':'herd','kind':'Herd','listKind':'HerdList'},'versions':[{'"
+        "name':'v1','served':true,'storage':true}]}}");
+    fixture_advance(s, 300);
+    const struct kind *kind_herd = kind_by_key(STR("herds.x.io"));
+    fixture_create(s, kind_herd, "{'metadata':{'name':'h'},'spec':{'size':2}}");
+    char uid[UID_TEXT];
+    uid_text(&fixture_get(s, kind_herd, "h")->id->uid, uid);
+    mem_auto char *owners = mem_printf(
+        "[{'apiVersion':'x.io/v1','kind':'Herd','name':'h','uid':'%s','controller':true}]", uid);
+    pod(s, "p1");
+    fixture_edit(s, kind_pod, "p1", "metadata.ownerReferences", owners);
+    budget(s, "'maxUnavailable':2");
+    assert_condition(s, "False", "SyncFailed");
+    fixture_advance(s, 61000);
+    assert_int_equal(count_events(s, "CalculateExpectedPodCountFailed"), 1);
+    fixture_edit(s, kind_crd, "herds.x.io", "spec.versions",
+                 "[{'name':'v1','served':true,'storage':true,'subresources':{'scale':"
+                 "{'specReplicasPath':'.spec.size','statusReplicasPath':'.status.size'}}}]");
+    fixture_advance(s, 61000);
+    assert_counts(s, (struct counts){2, 1, 0, 1});
+    assert_condition(s, "True", "SufficientPods");
+    ready(s, "p1", "False");
+    assert_condition(s, "False", "InsufficientPods");
     fixture_close(s);
 }
 
@@ -251,7 +296,8 @@ int main(void)
         cmocka_unit_test(min_available_as_a_percentage),
         cmocka_unit_test(max_unavailable_as_a_number_or_percentage),
         cmocka_unit_test(replica_sets_of_a_deployment_count_once),
-        cmocka_unit_test(pods_without_a_controller_forbid_evictions),
+        cmocka_unit_test(pods_without_a_controller_are_not_expected),
+        cmocka_unit_test(a_custom_controller_counts_once_it_has_a_scale),
         cmocka_unit_test(a_granted_eviction_counts_until_it_is_carried_out),
         cmocka_unit_test(a_new_leader_updates_the_status),
     };

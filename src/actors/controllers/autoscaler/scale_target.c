@@ -138,6 +138,19 @@ int scale_target_find(struct world *w, istr ns, struct mp reference, struct scal
     return rc;
 }
 
+bool scale_custom_replicas(struct world *w, const struct object *o, int64_t *out)
+{
+    char path[128];
+    const struct object *crd = world_get(w, kind_crd, NULL, str_of(o->id->kind->key));
+    struct str group, version = reference_version(doc_root(o->body), &group);
+    struct mp scale = crd ? definition_scale(crd, &version) : (struct mp){0};
+    if (scale.type != MP_MAP) return false;
+    read_path(scale, "specReplicasPath", path);
+    int64_t replicas = mp_i64(doc_path(o->body, path), 0);
+    *out = replicas < 0 ? 0 : replicas > INT32_MAX ? INT32_MAX : replicas;
+    return true;
+}
+
 void scale_target_free(struct scale_target *t)
 {
     selector_free(t->selector);

@@ -18,6 +18,8 @@ int scale_target_find(struct world *w, istr ns, struct mp reference, struct scal
                       struct error *err);
 /* The kind that such a reference names. NULL: E_NOTFOUND. */
 const struct kind *scale_reference_kind(struct world *w, struct mp reference, struct error *err);
+/* Reads the wanted replicas of a custom object. Returns false if its kind has no scale subresource. */
+bool scale_custom_replicas(struct world *w, const struct object *o, int64_t *out);
 void scale_target_free(struct scale_target *t);
 /* The target's body with another number of replicas, and with the owners that a write of the scale
  * subresource leaves; a new reference. */

@@ -11,17 +11,20 @@
 #include "actors/controllers/common/recorder.h"
 #include "actors/controllers/common/selector_index.h"
 
+/* What keeps a budget from protecting its pods as intended. An Event reports each when it begins. */
+enum budget_problem { BUDGET_FINE, BUDGET_NO_PODS, BUDGET_UNMANAGED_PODS, BUDGET_SCALE_UNKNOWN };
+
 struct budget { /* a PodDisruptionBudget and the pods that it selects */
     struct disruption *controller;
     istr ns;
     struct selector_index_entry entry;
     struct object *object; /* the world's version */
     struct selector *selector;
-    struct map pods;        /* uid -> struct object */
-    struct map controllers; /* uid -> struct pod_controller: what controls these pods */
-    uint32_t healthy;       /* pods that are ready and not being deleted */
-    uint32_t uncontrolled;  /* pods without a controller */
-    bool reported;          /* an Event said that the number of expected pods is unknown */
+    struct map pods;              /* uid -> struct object */
+    struct map controllers;       /* uid -> struct pod_controller: what controls these pods */
+    uint32_t healthy;             /* pods that are ready and not being deleted */
+    uint32_t uncontrolled;        /* pods without a controller */
+    enum budget_problem reported; /* by the last Event */
 };
 struct pod_controller {
     struct uid uid;
@@ -52,9 +55,9 @@ bool pod_is_healthy(const struct object *pod);
 void budget_enqueue(struct budget *b, uint64_t revision);
 
 /* disruption_scale.c */
-/* How many pods the controllers of the budget's pods want together; false: unknown, for the reason
- * in *why (a constant). */
-bool budget_scale(const struct budget *b, int64_t *out, const char **why);
+/* How many pods the controllers of the budget's pods want together. Pods without a controller
+ * add nothing. Returns false if the number is unknown, and says why. */
+bool budget_scale(const struct budget *b, int64_t *out, struct error *why);
 bool kind_has_scale(const struct kind *kind);
 
 /* disruption_status.c: writes the budget's status if it has changed. */

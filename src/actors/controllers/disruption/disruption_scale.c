@@ -1,4 +1,5 @@
 /* How many pods there should be, by the controllers of a budget's pods. */
+#include "actors/controllers/autoscaler/scale_target.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/disruption/disruption_internal.h"
 
@@ -16,27 +17,36 @@ static const struct object *controller_of(const struct disruption *c, const stru
     return a ? a->object : NULL;
 }
 
-bool budget_scale(const struct budget *b, int64_t *out, const char **why)
+static int replicas_of(struct world *w, const struct object *o, int64_t *out, struct error *why)
+{
+    const struct kind *kind = o->id->kind;
+    if (kind_has_scale(kind))
+        *out = mp_i64(doc_path(o->body, "spec.replicas"), 1);
+    else if (!kind->custom || !scale_custom_replicas(w, o, out))
+        return error_set(why, E_NOTFOUND, "%s does not implement the scale subresource", kind->key);
+    return 0;
+}
+
+bool budget_scale(const struct budget *b, int64_t *out, struct error *why)
 {
     const struct disruption *c = b->controller;
     struct map counted = {0}; /* replica sets of one deployment count once, with its replicas */
     struct pod_controller *controller;
-    int64_t sum = 0;
-    *why = b->uncontrolled ? "a pod has no controller" : NULL;
-    for (size_t i = 0; !*why && (controller = map_next(&b->controllers, &i));) {
+    int rc = 0;
+    *out = 0;
+    for (size_t i = 0; !rc && (controller = map_next(&b->controllers, &i));) {
         struct actor *a = world_by_uid(c->reconciler.world, &controller->uid);
         const struct object *scaled = a ? a->object : NULL;
         const struct object *above =
             scaled && scaled->id->kind == kind_replicaset ? controller_of(c, scaled) : NULL;
         if (above && above->id->kind == kind_deployment) scaled = above;
+        int64_t replicas = 0;
         if (!scaled)
-            *why = "the controller of a pod is gone";
-        else if (!kind_has_scale(scaled->id->kind))
-            *why = "the controller of a pod has no scale";
+            rc = error_set(why, E_NOTFOUND, "the controller of a pod is gone");
         else if (!map_put(&counted, &scaled->id->uid, sizeof scaled->id->uid, controller))
-            sum += mp_i64(doc_path(scaled->body, "spec.replicas"), 1);
+            rc = replicas_of(c->reconciler.world, scaled, &replicas, why);
+        *out += replicas;
     }
     map_free(&counted);
-    *out = sum;
-    return !*why;
+    return !rc;
 }

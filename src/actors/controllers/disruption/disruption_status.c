@@ -2,6 +2,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/disruption/disruption_internal.h"
+#include "proto/object/disruption_budget.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/int_or_percent.h"
 #include "proto/scalar/timefmt.h"
@@ -9,18 +10,27 @@
 /* If a pod still exists so long after its eviction was granted, the eviction was not carried
  * out. */
 enum { GRANT_S = 120 };
+/* Nothing tells a budget that a custom kind has gained its scale subresource. */
+enum { RETRY_UNKNOWN_MS = 60 * 1000 };
 
 struct budget_counts {
     int64_t expected, desired, healthy, allowed;
 };
 
+/* Only an absolute minimum does not depend on how many pods the controllers want. */
+static bool budget_needs_scale(const struct budget *b)
+{
+    return doc_path(b->object->body, "spec.maxUnavailable").type != MP_END ||
+           doc_path(b->object->body, "spec.minAvailable").type == MP_STR;
+}
+
 /* Fills in expected and desired; false: unknown. */
-static bool budget_expect(const struct budget *b, struct budget_counts *out, const char **why)
+static bool budget_expect(const struct budget *b, struct budget_counts *out, struct error *why)
 {
     struct mp min = doc_path(b->object->body, "spec.minAvailable"),
               max = doc_path(b->object->body, "spec.maxUnavailable");
     *out = (struct budget_counts){0};
-    if (max.type != MP_END || min.type == MP_STR) {
+    if (budget_needs_scale(b)) {
         if (!budget_scale(b, &out->expected, why)) return false;
     } else if (min.type != MP_END) {
         out->expected = (int64_t)b->pods.count;
@@ -64,7 +74,6 @@ static struct doc *status_of(struct budget *b, struct work_item *item, struct bu
 {
     record_list_auto struct record_list granted = {0};
     counts->healthy = b->healthy;
-    b->reported = false;
     list_granted(b, item, &granted, &counts->healthy);
     counts->allowed = counts->healthy - counts->desired;
     if (counts->expected <= 0 || counts->allowed < 0) counts->allowed = 0;
@@ -73,27 +82,51 @@ static struct doc *status_of(struct budget *b, struct work_item *item, struct bu
                       OMIT_EMPTY(FIELD_MAP("disruptedPods", FIELD_PAIRS(&granted))),
                       FIELD_INT("disruptionsAllowed", counts->allowed),
                       FIELD_INT("expectedPods", counts->expected),
-                      FIELD_INT("observedGeneration", b->object->generation));
+                      FIELD_INT("observedGeneration", b->object->generation),
+                      FIELD_COPY("conditions", doc_root(status_doc(b->object->status))));
 }
 
 /* While the number of expected pods is unknown, no pod may be evicted. */
-static struct doc *status_unknown(struct budget *b, const char *why)
+static struct doc *status_unknown(const struct budget *b, struct work_item *item)
 {
-    if (!b->reported)
-        recorder_event(b->controller->recorder, b->object, "Warning",
-                       "CalculateExpectedPodCountFailed",
-                       "Failed to calculate the number of expected pods: %s", why);
-    b->reported = true;
-    return RECORD_DOC(FIELD_INT("disruptionsAllowed", 0),
-                      FIELD_OTHERS(doc_root(status_doc(b->object->status))));
+    work_item_requeue_at(item, item->queue->now_ms + RETRY_UNKNOWN_MS);
+    return record_doc(FIELD_EDIT(NULL, doc_root(status_doc(b->object->status)),
+                                 FIELD_INT("disruptionsAllowed", 0)));
+}
+
+static enum budget_problem problem_of(const struct budget *b, bool scale_known)
+{
+    if (!scale_known) return BUDGET_SCALE_UNKNOWN;
+    if (!b->pods.count) return BUDGET_NO_PODS;
+    return b->uncontrolled && budget_needs_scale(b) ? BUDGET_UNMANAGED_PODS : BUDGET_FINE;
+}
+
+static void report_problem(struct budget *b, enum budget_problem problem, const struct error *why)
+{
+    struct recorder *recorder = b->controller->recorder;
+    if (problem == b->reported) return;
+    b->reported = problem;
+    if (problem == BUDGET_SCALE_UNKNOWN)
+        recorder_event(recorder, b->object, "Warning", "CalculateExpectedPodCountFailed",
+                       "Failed to calculate the number of expected pods: %s", why->text);
+    else if (problem == BUDGET_NO_PODS)
+        recorder_event(recorder, b->object, "Normal", "NoPods", "No matching pods found");
+    else if (problem == BUDGET_UNMANAGED_PODS)
+        recorder_event(recorder, b->object, "Warning", "UnmanagedPods",
+                       "Some of the selected pods have no controller, so they are missing from the "
+                       "expected pods. "
+                       "To account for them, set spec.minAvailable to an integer.");
 }
 
 void budget_write_status(struct budget *b, struct work_item *item)
 {
     struct budget_counts counts;
-    const char *why = NULL;
+    struct error why = {0};
+    bool known = budget_expect(b, &counts, &why);
+    report_problem(b, problem_of(b, known), &why);
     struct doc *status =
-        budget_expect(b, &counts, &why) ? status_of(b, item, &counts) : status_unknown(b, why);
+        budget_with_condition(known ? status_of(b, item, &counts) : status_unknown(b, item),
+                              known ? NULL : why.text, controller_wall_s(item->queue->system));
     if (status_same(b->object->status, status)) {
         doc_unref(status);
         return;
