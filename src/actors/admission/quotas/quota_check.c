@@ -3,6 +3,8 @@
 
 #include "actors/admission/quotas/quota_scope.h"
 #include "actors/command/decision.h"
+#include "base/mem.h"
+#include "proto/object/pod.h"
 #include "proto/object/pod_resources.h"
 
 #include <stdlib.h>
@@ -12,27 +14,42 @@
 static const char *const required[] = {"cpu",    "limits.cpu",   "limits.memory",
                                        "memory", "requests.cpu", "requests.memory"};
 
-static bool is_specified(struct mp spec, const struct measure *m)
+static int by_text(const void *a, const void *b)
 {
-    static const char *const lists[] = {"containers", "initContainers"};
-    const char *which = m->of == MEASURE_REQUEST ? "requests" : "limits";
-    if (pod_has_resources(spec)) return true;
-    for (unsigned i = 0; i < 2; i++)
-        for (struct mp_iter it = mp_items(mp_get(spec, lists[i])); mp_iter_next(&it);)
-            if (!amount_of_container(it.value, which, m->what).given) return false;
-    return true;
+    return str_cmp(*(const struct str *)a, *(const struct str *)b);
+}
+
+/* Appends "NAME for: a,b" if some containers do not specify the resource that this entry limits. */
+static void put_unspecified(struct buf *out, struct mp spec, const struct quota_entry *entry)
+{
+    const struct mp lists[] = {mp_get(spec, "containers"), mp_get(spec, "initContainers")};
+    const char *which = entry->measure.of == MEASURE_REQUEST ? "requests" : "limits";
+    mem_auto struct str *names = NULL;
+    size_t count = 0;
+    for (unsigned i = 0; i < COUNT_OF(lists); i++)
+        for (struct mp_iter it = mp_items(lists[i]); mp_iter_next(&it);) {
+            if (amount_of_container(it.value, which, entry->measure.what).given) continue;
+            if (!names)
+                names = mem_alloc(((size_t)lists[0].count + lists[1].count) * sizeof *names);
+            names[count++] = mp_str(mp_get(it.value, "name"));
+        }
+    if (!count) return;
+    qsort(names, count, sizeof *names, by_text);
+    buf_printf(out, "%s%.*s for: ", out->len ? "; " : "", STR_ARGS(entry->name));
+    for (size_t i = 0; i < count; i++) buf_printf(out, "%s%.*s", i ? "," : "", STR_ARGS(names[i]));
 }
 
 static bool has_required(const struct quota *q, const struct actor *a, struct mp body,
                          struct decision *out)
 {
     buf_auto struct buf missing = BUF_INIT;
-    if (!scope_takes(doc_path(q->object->body, "spec"), kind_pod, body)) return true;
+    struct mp spec = mp_get(body, "spec");
+    if (!scope_takes(doc_path(q->object->body, "spec"), kind_pod, body) || pod_has_resources(spec))
+        return true;
     for (unsigned i = 0; i < COUNT_OF(required); i++)
         for (unsigned k = 0; k < q->count; k++)
-            if (str_is(q->entries[k].name, required[i]) &&
-                !is_specified(mp_get(body, "spec"), &q->entries[k].measure))
-                buf_printf(&missing, "%s%s", missing.len ? "," : "", required[i]);
+            if (str_is(q->entries[k].name, required[i]))
+                put_unspecified(&missing, spec, &q->entries[k]);
     if (missing.len)
         decision_forbidden(out, a, "failed quota: %s: must specify %s", q->object->id->name,
                            missing.data);
@@ -80,11 +97,16 @@ static bool has_room(struct quota *q, const struct actor *a, struct mp before,
 {
     struct shortage all[SHORTAGES_MAX];
     unsigned n = 0;
+    /* An update that moves an object into the quota's scope needs room for all of it. */
+    bool counted =
+        before.type != MP_END && scope_takes(doc_path(q->object->body, "spec"), a->kind, before);
+    bool finished = a->kind == kind_pod && before.type != MP_END && pod_is_finished(a->object);
     quota_measure(q, a->kind, after);
     for (unsigned i = 0; i < q->count && n < SHORTAGES_MAX; i++) {
         struct quota_entry *entry = &q->entries[i];
         int64_t more = entry->amount;
-        if (before.type != MP_END && more) more -= measure_amount(&entry->measure, before);
+        if (finished && measure_is_of_live_pods(&entry->measure)) continue;
+        if (counted && more) more -= measure_amount(&entry->measure, before);
         if (more <= 0) continue;
         if (entry->used + entry->held + more > entry->hard)
             all[n++] = (struct shortage){entry, more};
@@ -95,7 +117,7 @@ static bool has_room(struct quota *q, const struct actor *a, struct mp before,
 
 bool quotas_watch_updates(const struct kind *kind)
 {
-    return kind == kind_service || kind == kind_pvc;
+    return kind == kind_service || kind == kind_pvc || kind == kind_pod;
 }
 
 bool quotas_allow(const struct quotas *all, const struct actor *a, struct mp before,

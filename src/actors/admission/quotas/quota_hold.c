@@ -1,16 +1,19 @@
 /* Holds what decided commands will use until their events are folded. */
 #include "actors/admission/quotas/quota.h"
 
+#include "actors/admission/quotas/quota_scope.h"
 #include "base/mem.h"
 
 /* An update that uses less frees nothing before it is folded. */
 static void hold_apply(struct quota *q, const struct quota_hold *hold, int sign)
 {
+    bool counted = hold->before && scope_takes(doc_path(q->object->body, "spec"), hold->kind,
+                                               doc_root(hold->before));
     quota_measure(q, hold->kind, hold->after);
     for (unsigned i = 0; i < q->count; i++) {
         struct quota_entry *entry = &q->entries[i];
         int64_t more = entry->amount;
-        if (hold->before)
+        if (counted)
             more -= measure_takes(&entry->measure, hold->kind)
                         ? measure_amount(&entry->measure, doc_root(hold->before))
                         : 0;

@@ -7,7 +7,8 @@
 
 enum { ONE = 1000 }; /* in thousandths */
 
-#define OF_CLASS ".storageclass.storage.k8s.io/"
+#define OF_CLASS         ".storageclass.storage.k8s.io/"
+#define DEVICES_OF_CLASS ".deviceclass.resource.k8s.io/devices"
 
 static const struct {
     const char *name;
@@ -43,6 +44,8 @@ static struct measure measure_of_class(struct str name)
         if (str_ends(name, ends[i]))
             return (struct measure){i ? MEASURE_CLAIMS : MEASURE_STORAGE,
                                     {name.p, name.n - strlen(ends[i])}};
+    if (str_ends(name, DEVICES_OF_CLASS))
+        return (struct measure){MEASURE_DEVICES, {name.p, name.n - strlen(DEVICES_OF_CLASS)}};
     return (struct measure){MEASURE_NOTHING, name};
 }
 
@@ -71,6 +74,8 @@ bool measure_takes(const struct measure *m, const struct kind *kind)
     case MEASURE_CLAIMS:
     case MEASURE_STORAGE:
         return kind == kind_pvc;
+    case MEASURE_DEVICES:
+        return !strcmp(kind->key, "resourceclaims.resource.k8s.io");
     default:
         return kind == kind_pod;
     }
@@ -99,7 +104,38 @@ static int64_t amount_of_service(const struct measure *m, struct mp body)
     if (m->of == MEASURE_LOAD_BALANCERS) return balanced ? ONE : 0;
     struct mp ports = mp_get(spec, "ports");
     bool ported = (balanced || mp_is(type, "NodePort")) && ports.type == MP_ARRAY;
-    return ported ? (int64_t)ports.count * ONE : 0;
+    if (!ported) return 0;
+    bool automatic = !balanced || mp_bool(mp_get(spec, "allocateLoadBalancerNodePorts"), true);
+    int64_t count = 0;
+    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);)
+        count += automatic || mp_i64(mp_get(it.value, "nodePort"), 0);
+    return count * ONE;
+}
+
+/* A request for all devices counts with the most that one claim can be given. */
+static int64_t devices_requested(struct mp request, struct str class)
+{
+    enum { DEVICES_PER_CLAIM_MAX = 32 };
+    if (!str_eq(mp_str(mp_get(request, "deviceClassName")), class)) return 0;
+    if (mp_is(mp_get(request, "allocationMode"), "All")) return DEVICES_PER_CLAIM_MAX;
+    int64_t count = mp_i64(mp_get(request, "count"), 1);
+    return count < 0 ? 0 : count > INT32_MAX ? INT32_MAX : count;
+}
+
+/* Of the alternatives of a request, the largest one counts. */
+static int64_t amount_of_devices(const struct measure *m, struct mp body)
+{
+    int64_t sum = 0;
+    for (struct mp_iter it = mp_items(mp_path(body, "spec.devices.requests")); mp_iter_next(&it);) {
+        int64_t most = devices_requested(mp_get(it.value, "exactly"), m->what);
+        for (struct mp_iter one = mp_items(mp_get(it.value, "firstAvailable"));
+             mp_iter_next(&one);) {
+            int64_t count = devices_requested(one.value, m->what);
+            if (count > most) most = count;
+        }
+        sum = amount_sum(sum, most * ONE);
+    }
+    return sum;
 }
 
 static bool is_of_class(struct mp claim, struct str class)
@@ -133,6 +169,8 @@ int64_t measure_amount(const struct measure *m, struct mp body)
         return amount_of_claim(m, body);
     case MEASURE_COUNT: /* Kubernetes generates no token Secrets, so quotas leave no room for them. */
         return str_is(m->what, kind_secret->key) && token_is_generated(body) ? 0 : ONE;
+    case MEASURE_DEVICES:
+        return amount_of_devices(m, body);
     default:
         return ONE;
     }

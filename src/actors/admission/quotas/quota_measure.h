@@ -13,14 +13,15 @@ enum measure_of {
     MEASURE_LIMIT,   /* the limits of such pods */
     MEASURE_NODE_PORTS,
     MEASURE_LOAD_BALANCERS,
-    MEASURE_CLAIMS, /* of a storage class */
-    MEASURE_STORAGE /* requested by claims; of a class, when one is named */
+    MEASURE_DEVICES, /* of a device class, requested by ResourceClaims */
+    MEASURE_CLAIMS,  /* of a storage class */
+    MEASURE_STORAGE  /* requested by claims; of a class, when one is named */
 };
 
 /* Points into the name that it was parsed from. */
 struct measure {
     enum measure_of of;
-    /* COUNT: the kind's key; REQUEST, LIMIT: a resource; CLAIMS, STORAGE: a class. */
+    /* COUNT: the kind's key; REQUEST, LIMIT: a resource; DEVICES, CLAIMS, STORAGE: a class. */
     struct str what;
 };
 

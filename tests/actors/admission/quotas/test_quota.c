@@ -56,7 +56,7 @@ static void compute_resources_are_summed_and_must_be_specified(void **state)
     quota(s, "'requests.cpu':'1','limits.memory':'1Gi','requests.example.com/gpu':'3'");
     assert_refused(fixture_try_create(s, kind_pod, BARE("p")),
                    "pods \"p\" is forbidden: failed quota: q: must specify "
-                   "limits.memory,requests.cpu");
+                   "limits.memory for: c; requests.cpu for: c");
     pod(s, "a",
         "'requests':{'cpu':'600m','example.com/gpu':'2'},'limits':{'memory':'600Mi','example.com/"
         "gpu':'2'}");
@@ -291,6 +291,37 @@ static void a_changed_quota_counts_anew(void **state)
     fixture_close(s);
 }
 
+static struct command *with_deadline(struct fixture *s, const char *name)
+{
+    buf_auto struct buf seconds = BUF_INIT;
+    mp_put_int(&seconds, 60);
+    struct command *c = fixture_command_on(COMMAND_UPDATE, kind_pod, name);
+    c->body = edit_doc(fixture_get(s, kind_pod, name)->body, "spec.activeDeadlineSeconds",
+                       buf_str(&seconds));
+    return c;
+}
+
+static void an_update_that_moves_a_pod_into_a_scope_needs_room(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_create(
+        s, kind_quota,
+        "{'metadata':{'name':'q'},'spec':{'hard':{'pods':'1'},'scopes':['Terminating']}}");
+    pod(s, "a", "");
+    pod(s, "b", "");
+    /* The first update holds the room before it is committed. */
+    system_send(s->system, with_deadline(s, "a"));
+    assert_refused(fixture_send(s, with_deadline(s, "b")),
+                   "pods \"b\" is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, "
+                   "limited: pods=1");
+    assert_used(s, "q", "pods", "1");
+    assert_int_equal(fixture_edit(s, kind_pod, "a", "spec.activeDeadlineSeconds", "30").http, 200);
+    fixture_set_status(s, kind_pod, "b", "{'phase':'Succeeded'}");
+    assert_int_equal(fixture_send(s, with_deadline(s, "b")).http, 200);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -306,6 +337,7 @@ int main(void)
         cmocka_unit_test(a_scope_counts_claims_by_their_attributes_class),
         cmocka_unit_test(finished_pods_do_not_count),
         cmocka_unit_test(a_changed_quota_counts_anew),
+        cmocka_unit_test(an_update_that_moves_a_pod_into_a_scope_needs_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
