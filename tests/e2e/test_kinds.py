@@ -125,7 +125,7 @@ REQUESTS = {"devices": {"requests": [{"name": "a", "exactly": {"deviceClassName"
 ADMISSION, RESOURCE = "admissionregistration.k8s.io/v1", "resource.k8s.io/v1"
 KINDS += [
     ("storage.k8s.io/v1", "CSIStorageCapacity", "csistoragecapacities",
-     {"storageClassName": "x", "capacity": "1Gi"}, "NAME STORAGECLASSNAME CAPACITY"),
+     {"storageClassName": "x", "capacity": "1Gi"}, "NAME CREATED AT"),
     ("storage.k8s.io/v1", "VolumeAttributesClass", "vac",
      {"driverName": "example.com", "parameters": {"iops": "100"}}, "NAME DRIVERNAME AGE"),
     ("networking.k8s.io/v1", "IPAddress", "ip",

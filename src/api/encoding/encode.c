@@ -146,6 +146,24 @@ static void encode_table_head(const struct encoder *e, const struct list_head *h
                              FIELD_ARRAY("rows", FIELD_NONE)));
 }
 
+void encode_scale_table(const struct encoder *e, const struct object *o, struct mp scale,
+                        struct buf *json)
+{
+    buf_auto struct buf columns = BUF_INIT, cells = BUF_INIT;
+    table_put_scale_columns(&columns);
+    table_put_scale_cells(&(struct table){.now_s = encoder_now(e)}, o, scale, &cells);
+    struct record_field shown =
+        FIELD_MAP("object", FIELD_TEXT("kind", "PartialObjectMetadata"),
+                  FIELD_TEXT("apiVersion", encode_meta_version(e)), FIELD_COPY("metadata", scale));
+    if (e->form.include == INCLUDE_NONE) shown = FIELD_NULL("object");
+    if (e->form.include == INCLUDE_OBJECT) shown = FIELD_VALUE("object", scale);
+    record_write_json(
+        json, RECORD(FIELD_TEXT("kind", "Table"), FIELD_TEXT("apiVersion", encode_meta_version(e)),
+                     FIELD_MAP("metadata", FIELD_DIGITS("resourceVersion", o->revision)),
+                     FIELD_JSON("columnDefinitions", &columns),
+                     FIELD_ARRAY("rows", RECORD(FIELD_JSON("cells", &cells), shown))));
+}
+
 void encode_list_head(const struct encoder *e, const struct list_head *head, struct buf *json)
 {
     if (e->form.kind == FORM_TABLE) {

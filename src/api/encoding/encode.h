@@ -20,6 +20,9 @@ struct encoder {
  * decrypted, and nothing was written. */
 int encode_object(const struct encoder *e, struct object *o, bool columns, struct buf *json,
                   struct error *err);
+/* The Scale of an object as a table with one row. */
+void encode_scale_table(const struct encoder *e, const struct object *o, struct mp scale,
+                        struct buf *json);
 /* An object with nothing but a revision, for BOOKMARK events. `initial_end`: it marks the end of
  * the objects that a watch begins with. */
 void encode_bookmark(const struct encoder *e, uint64_t revision, bool initial_end,

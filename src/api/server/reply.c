@@ -130,13 +130,18 @@ static void reply_converted_scale(struct request *r, struct conversion *c)
 
 void reply_scale(struct request *r, struct object *o)
 {
-    buf_auto struct buf doc = BUF_INIT;
+    buf_auto struct buf doc = BUF_INIT, json = BUF_INIT;
     if (request_must_convert(r, o)) {
         request_convert(r, &o, 1, reply_converted_scale);
         return;
     }
     scale_put_doc(r->route.served, o, &doc);
-    reply_doc(r, 200, mp_read_buf(&doc));
+    struct encoder e = request_encoder(r);
+    if (r->form.kind == FORM_TABLE)
+        encode_scale_table(&e, o, mp_read_buf(&doc), &json);
+    else
+        json_write(mp_read_buf(&doc), &json);
+    reply_json(r, 200, &json);
 }
 
 void reply_status(struct request *r, const struct status *s)

@@ -32,7 +32,11 @@ struct table_pod_state {
     int64_t restarts, restarted_s; /* the last time; 0: unknown */
 };
 void table_read_pod(struct table *t, const struct object *pod, struct table_pod_state *out);
-/* The same for a custom object, as this version of its definition shows it. */
+/* Append the columns, and the cells, of the Scale of an object. */
+void table_put_scale_columns(struct buf *json);
+void table_put_scale_cells(struct table *t, const struct object *o, struct mp scale,
+                           struct buf *json);
+/* Like table_put_cells, for a custom object as this version of its definition shows it. */
 void table_put_custom_cells(const struct definition_version *v, const struct object *o,
                             int64_t now_s, struct buf *json);
 

@@ -23,8 +23,8 @@ static void event_put_source(struct table_row *r, struct buf *out)
 
 static struct str event_trim(struct str s)
 {
-    while (s.n && strchr(" \t\n", s.p[0])) s.p++, s.n--;
-    while (s.n && strchr(" \t\n", s.p[s.n - 1])) s.n--;
+    while (s.n && strchr(" \t\r\n", s.p[0])) s.p++, s.n--;
+    while (s.n && strchr(" \t\r\n", s.p[s.n - 1])) s.n--;
     return s;
 }
 
@@ -38,7 +38,7 @@ void cells_event(struct table_row *r)
     if (last_at.type != MP_STR) last_at = first_at;
     if (series.type == MP_MAP) {
         last_at = mp_get(series, "lastObservedTime");
-        count = mp_i64(mp_get(series, "count"), 0) + 1; /* the series counts repeats only */
+        count = mp_i64(mp_get(series, "count"), 0);
     }
     table_put_since(r, first_at, &first);
     table_put_since(r, last_at, &last);

@@ -144,7 +144,7 @@ static const struct cell cells_ingress[] = {
     CELL(END),
 };
 static const struct cell cells_ingressclass[] = {
-    CELL(NAME), AT(TEXT, "spec.controller"), CODE(cell_parameters), CELL(AGE), CELL(END),
+    CODE(cell_class_name), AT(TEXT, "spec.controller"), CODE(cell_parameters), CELL(AGE), CELL(END),
 };
 static const struct cell cells_netpol[] = {
     CELL(NAME),
@@ -160,7 +160,7 @@ static const struct cell cells_volume[] = {
     CODE(cell_volume_status),
     CODE(cell_volume_claim),
     CODE(cell_volume_class),
-    OR(TEXT, "spec.volumeAttributesClassName", "<unset>"),
+    CODE(cell_attributes_class),
     AT(TEXT, "status.reason"),
     CELL(AGE),
     OR(TEXT, "spec.volumeMode", "<unset>"),
@@ -172,7 +172,7 @@ static const struct cell cells_claim[] = {
     AT(TEXT, "spec.volumeName"),
     CODE(cell_claim),
     CODE(cell_volume_class),
-    OR(TEXT, "spec.volumeAttributesClassName", "<unset>"),
+    CODE(cell_attributes_class),
     CELL(AGE),
     OR(TEXT, "spec.volumeMode", "<unset>"),
     CELL(END),
@@ -281,12 +281,6 @@ static const struct cell cells_prioritylevel[] = {
     CELL(AGE),
     CELL(END),
 };
-static const struct cell cells_capacity[] = {
-    CELL(NAME),
-    AT(TEXT, "storageClassName"),
-    AT(TEXT, "capacity"),
-    CELL(END),
-};
 static const struct cell cells_attributesclass[] = {CELL(NAME), AT(TEXT, "driverName"), CELL(AGE),
                                                     CELL(END)};
 static const struct cell cells_ipaddress[] = {CELL(NAME), CODE(cell_parent), CELL(END)};
@@ -325,7 +319,6 @@ static const struct {
     {"cronjobs.batch", cells_cronjob},
     {"csidrivers.storage.k8s.io", cells_csidriver},
     {"csinodes.storage.k8s.io", cells_csinode},
-    {"csistoragecapacities.storage.k8s.io", cells_capacity},
     {"daemonsets.apps", cells_daemonset},
     {"deployments.apps", cells_deployment},
     {"deviceclasses.resource.k8s.io", cells_class},

@@ -47,6 +47,6 @@ cell_fn cell_controller, cell_ready, cell_job_status, cell_completions, cell_dur
     cell_slice_endpoints, cell_role, cell_api_server, cell_available, cell_dangling,
     cell_storage_versions, cell_component, cell_endpoints, cell_namespace_phase,
     cell_configmap_count, cell_parent, cell_param_kind, cell_param_ref, cell_device_state,
-    cell_signing_duration, cell_driver_tokens;
+    cell_signing_duration, cell_driver_tokens, cell_attributes_class;
 
 #endif

@@ -1,8 +1,7 @@
 /* The row of a node. */
+#include "base/mem.h"
 #include "proto/object/condition.h"
 #include "proto/table/table_layout.h"
-
-#include <stdlib.h>
 
 static void node_put_status(struct table_row *r, struct buf *out)
 {
@@ -14,31 +13,31 @@ static void node_put_status(struct table_row *r, struct buf *out)
     if (mp_bool(table_body(r, "spec.unschedulable"), false)) buf_puts(out, ",SchedulingDisabled");
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return str_cmp(*(const struct str *)a, *(const struct str *)b);
-}
-
 static void node_put_roles(struct table_row *r, struct buf *out)
 {
-    enum { ROLES_MAX = 16 };
     static const char prefix[] = "node-role.kubernetes.io/";
-    struct str roles[ROLES_MAX];
+    mem_auto struct str *roles = mem_alloc((object_labels(r->o).count + 1) * sizeof *roles);
     size_t n = 0;
     struct mp_iter it = mp_items(object_labels(r->o));
-    while (n < ROLES_MAX && mp_iter_next(&it)) {
+    while (mp_iter_next(&it)) {
         size_t skip = sizeof prefix - 1;
         if (str_starts(it.key, prefix) && it.key.n > skip)
             roles[n++] = (struct str){it.key.p + skip, it.key.n - skip};
         else if (str_is(it.key, "kubernetes.io/role") && mp_str(it.value).n)
             roles[n++] = mp_str(it.value);
     }
-    qsort(roles, n, sizeof *roles, compare_names);
-    for (size_t i = 0; i < n; i++) {
-        if (i && str_eq(roles[i], roles[i - 1])) continue;
-        if (out->len) buf_putc(out, ',');
-        buf_append(out, roles[i].p, roles[i].n);
-    }
+    table_put_set(out, roles, n);
+}
+
+/* "6.1.0 (amd64)" */
+static void node_cell_kernel(struct table_row *r)
+{
+    struct buf text buf_auto = BUF_INIT;
+    struct str architecture = mp_str(table_status(r, "nodeInfo.architecture"));
+    table_put_text(&text, table_status(r, "nodeInfo.kernelVersion"));
+    if (!text.len) buf_puts(&text, "<unknown>");
+    if (architecture.n) buf_printf(&text, " (%.*s)", STR_ARGS(architecture));
+    table_cell_buf(r, &text, "");
 }
 
 static struct mp node_address(struct table_row *r, const char *type)
@@ -62,6 +61,6 @@ void cells_node(struct table_row *r)
     table_cell_or(r, node_address(r, "InternalIP"), "<none>");
     table_cell_or(r, node_address(r, "ExternalIP"), "<none>");
     table_cell_or(r, table_status(r, "nodeInfo.osImage"), "<unknown>");
-    table_cell_or(r, table_status(r, "nodeInfo.kernelVersion"), "<unknown>");
+    node_cell_kernel(r);
     table_cell_or(r, table_status(r, "nodeInfo.containerRuntimeVersion"), "<unknown>");
 }

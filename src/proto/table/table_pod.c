@@ -207,10 +207,12 @@ static bool pod_initializing(struct pod_summary *p, const struct table *t)
     return false;
 }
 
-/* The first container that waits or has terminated gives the word. */
+/* The first container that waits or has terminated gives the word, but one that has completed does
+ * not hide that another one runs or has failed. */
 static void pod_containers(struct pod_summary *p)
 {
     bool decided = false, running = false;
+    struct mp failed = {0};
     p->restarts = p->of_sidecars;
     struct mp_iter it = mp_items(p->status[POD_CONTAINERS]);
     while (mp_iter_next(&it)) {
@@ -222,14 +224,20 @@ static void pod_containers(struct pod_summary *p)
             else if (!decided)
                 pod_reason_terminated(p, (struct str){0}, c.terminated);
             decided = true;
+            if (failed.type == MP_END && mp_i64(mp_get(c.terminated, "exitCode"), 0))
+                failed = c.terminated;
         } else if (c.ready && c.running) {
             running = true;
             p->ready++;
         }
     }
-    if (!running || p->prefix.n || !str_is(p->reason, "Completed")) return;
-    p->reason = condition_is_true(p->status[POD_CONDITIONS], STR("Ready")) ? STR("Running")
-                                                                           : STR("NotReady");
+    if (p->prefix.n || !str_is(p->reason, "Completed")) return;
+    if (running && condition_is_true(p->status[POD_CONDITIONS], STR("Ready")))
+        p->reason = STR("Running");
+    else if (failed.type == MP_MAP)
+        pod_reason_terminated(p, (struct str){0}, failed);
+    else if (running)
+        p->reason = STR("NotReady");
 }
 
 /* By its scheduling gates. */

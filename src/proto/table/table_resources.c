@@ -27,6 +27,11 @@ void cell_hosts(struct table_row *r)
     struct table_list list = {0};
     for (struct mp_iter it = mp_items(table_body(r, "spec.rules")); mp_iter_next(&it);) {
         struct str host = mp_str(mp_get(it.value, "host"));
+        /* As in Kubernetes, the rest counts all rules if one follows the hosts that are shown. */
+        if (list.count == TABLE_LIST_SHOWN) {
+            list.count = table_body(r, "spec.rules").count;
+            break;
+        }
         if (host.n) table_list_add(&list, host);
     }
     table_cell_list(r, &list, "*");
@@ -79,7 +84,7 @@ void cell_param_kind(struct table_row *r)
     table_cell_buf(r, &text, "<unset>");
 }
 
-/* "namespace/name", or "*" before or instead of the name for what is chosen later */
+/* "namespace/name", or a selector in the place of the name; "*" stands for every namespace. */
 void cell_param_ref(struct table_row *r)
 {
     struct buf text buf_auto = BUF_INIT;
@@ -90,10 +95,10 @@ void cell_param_ref(struct table_row *r)
         else
             buf_putc(&text, '*');
         buf_putc(&text, '/');
-        if (mp_str(mp_get(ref, "name")).n)
-            table_put_text(&text, mp_get(ref, "name"));
-        else
-            buf_putc(&text, '*');
+        size_t before = text.len;
+        table_put_text(&text, mp_get(ref, "name"));
+        table_put_selector(mp_get(ref, "selector"), &text);
+        if (text.len == before) buf_putc(&text, '*');
     }
     table_cell_buf(r, &text, "<unset>");
 }
@@ -101,8 +106,9 @@ void cell_param_ref(struct table_row *r)
 void cell_driver_tokens(struct table_row *r)
 {
     struct buf text buf_auto = BUF_INIT;
-    table_join(&text, table_body(r, "spec.tokenRequests"), "audience");
-    table_cell_buf(r, &text, "<unset>");
+    struct mp requests = table_body(r, "spec.tokenRequests");
+    table_join(&text, requests, "audience");
+    table_cell_buf(r, &text, requests.count ? "" : "<unset>");
 }
 
 void cell_device_state(struct table_row *r)
@@ -202,16 +208,29 @@ void cell_claim(struct table_row *r)
     table_cell_buf(r, &modes, "");
 }
 
+static bool annotated_true(const struct table_row *r, const char *key)
+{
+    return mp_is(mp_get(table_body(r, "metadata.annotations"), key), "true");
+}
+
+/* The name of a StorageClass or an IngressClass. */
 void cell_class_name(struct table_row *r)
 {
     struct buf text buf_auto = BUF_INIT;
-    struct str name = object_name(r->o);
-    struct mp annotations = table_body(r, "metadata.annotations");
-    buf_append(&text, name.p, name.n);
-    if (mp_is(mp_get(annotations, "storageclass.kubernetes.io/is-default-class"), "true") ||
-        mp_is(mp_get(annotations, "storageclass.beta.kubernetes.io/is-default-class"), "true"))
-        buf_puts(&text, " (default)");
+    bool is_default =
+        r->o->id->kind == kind_ingressclass
+            ? annotated_true(r, "ingressclass.kubernetes.io/is-default-class")
+            : annotated_true(r, "storageclass.kubernetes.io/is-default-class") ||
+                  annotated_true(r, "storageclass.beta.kubernetes.io/is-default-class");
+    buf_printf(&text, "%.*s%s", STR_ARGS(object_name(r->o)), is_default ? " (default)" : "");
     table_cell_buf(r, &text, "");
+}
+
+/* An empty name says that the claim wants no class, which differs from an unset one. */
+void cell_attributes_class(struct table_row *r)
+{
+    struct mp name = table_body(r, "spec.volumeAttributesClassName");
+    table_cell_or(r, name, name.type == MP_STR ? "" : "<unset>");
 }
 
 /* ---- quotas */

@@ -4,6 +4,8 @@
 #include "proto/scalar/timefmt.h"
 #include "proto/selector/selector.h"
 
+#include <stdlib.h>
+
 static void table_comma(struct table_row *r)
 {
     if (r->begun) buf_putc(r->json, ',');
@@ -95,6 +97,21 @@ void table_join(struct buf *out, struct mp list, const char *key)
     }
 }
 
+static int compare_texts(const void *a, const void *b)
+{
+    return str_cmp(*(const struct str *)a, *(const struct str *)b);
+}
+
+void table_put_set(struct buf *out, struct str *texts, size_t count)
+{
+    qsort(texts, count, sizeof *texts, compare_texts);
+    for (size_t i = 0; i < count; i++) {
+        if (i && str_eq(texts[i], texts[i - 1])) continue;
+        if (i) buf_putc(out, ',');
+        buf_append(out, texts[i].p, texts[i].n);
+    }
+}
+
 void table_put_text(struct buf *out, struct mp text)
 {
     struct str s = mp_str(text);
@@ -125,19 +142,17 @@ void table_put_selector(struct mp label_selector, struct buf *out)
     selector_free(selector);
 }
 
-enum { LIST_SHOWN = 3 };
-
 void table_list_add(struct table_list *list, struct str item)
 {
-    if (++list->count > LIST_SHOWN) return;
+    if (++list->count > TABLE_LIST_SHOWN) return;
     if (list->count > 1) buf_putc(&list->text, ',');
     buf_append(&list->text, item.p, item.n);
 }
 
 void table_cell_list(struct table_row *r, struct table_list *list, const char *fallback)
 {
-    if (list->count > LIST_SHOWN)
-        buf_printf(&list->text, " + %u more...", list->count - LIST_SHOWN);
+    if (list->count > TABLE_LIST_SHOWN)
+        buf_printf(&list->text, " + %u more...", list->count - TABLE_LIST_SHOWN);
     table_cell_buf(r, &list->text, fallback);
     buf_free(&list->text);
 }

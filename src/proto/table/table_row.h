@@ -28,10 +28,13 @@ void table_put_lower(struct buf *out, struct str text);
 void table_put_since(struct table_row *r, struct mp time, struct buf *out); /* or "<unknown>" */
 /* "a,b": the member `key` of each item, or the items themselves if key is NULL. */
 void table_join(struct buf *out, struct mp list, const char *key);
+/* Appends the texts in order, each once, with commas between them. Sorts the array. */
+void table_put_set(struct buf *out, struct str *texts, size_t count);
 void table_put_labels(struct mp map, struct buf *out); /* "a=b,c=d", sorted; nothing if empty */
 void table_put_selector(struct mp label_selector, struct buf *out);
 
 /* "a,b,c + 2 more...": a cell with the first items of a list. */
+enum { TABLE_LIST_SHOWN = 3 };
 struct table_list {
     struct buf text;
     unsigned count;

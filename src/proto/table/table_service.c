@@ -1,15 +1,20 @@
 /* The rows of services and endpoints. */
 #include "proto/table/table_layout.h"
 
+#include "base/mem.h"
+
 /* The addresses or host names of the load balancer of a service or an ingress. */
 static void put_load_balancer(struct table_row *r, struct buf *out)
 {
-    for (struct mp_iter it = mp_items(table_status(r, "loadBalancer.ingress"));
-         mp_iter_next(&it);) {
-        struct mp ip = mp_get(it.value, "ip");
-        if (out->len) buf_putc(out, ',');
-        table_put_text(out, mp_str(ip).n ? ip : mp_get(it.value, "hostname"));
+    struct mp ingress = table_status(r, "loadBalancer.ingress");
+    mem_auto struct str *addresses = mem_alloc((ingress.count + 1) * sizeof *addresses);
+    size_t count = 0;
+    for (struct mp_iter it = mp_items(ingress); mp_iter_next(&it);) {
+        struct str ip = mp_str(mp_get(it.value, "ip"));
+        addresses[count] = ip.n ? ip : mp_str(mp_get(it.value, "hostname"));
+        count += addresses[count].n > 0;
     }
+    table_put_set(out, addresses, count);
 }
 
 void cell_addresses(struct table_row *r)

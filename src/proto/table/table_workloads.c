@@ -106,7 +106,9 @@ static void table_put_target(struct mp metric, struct mp known, struct buf *out)
     while (i < last && !mp_is(mp_get(metric, "type"), sources[i].type)) i++;
     struct mp source = mp_get(metric, sources[i].field), target = mp_get(source, "target");
     struct mp current = mp_get(mp_get(known, sources[i].field), "current");
-    struct str type = mp_str(mp_get(target, "type"));
+    /* The autoscaler goes by an average value if there is one, whatever the target's type says. */
+    bool average = mp_get(target, "averageValue").type != MP_END;
+    struct str type = average ? STR("AverageValue") : mp_str(mp_get(target, "type"));
     if (sources[i].shows_name) {
         table_put_text(out, mp_get(source, "name"));
         buf_puts(out, ": ");
@@ -204,7 +206,16 @@ void cell_api_server(struct table_row *r)
 
 void cell_available(struct table_row *r)
 {
-    cell_condition_status(r, "Available", "Unknown");
+    struct mp condition = condition_find(table_status(r, "conditions"), STR("Available"));
+    struct str reason = mp_str(mp_get(condition, "reason"));
+    if (mp_is(mp_get(condition, "status"), "True") || !reason.n) {
+        cell_condition_status(r, "Available", "Unknown");
+        return;
+    }
+    struct buf text buf_auto = BUF_INIT;
+    table_put_text(&text, mp_get(condition, "status"));
+    buf_printf(&text, " (%.*s)", STR_ARGS(reason));
+    table_cell_buf(r, &text, "");
 }
 
 void cell_dangling(struct table_row *r)

@@ -160,7 +160,7 @@ static void events_show_reason_object_and_source(void **state)
                                 "'1970-01-12T13:40:00.000000Z','reportingComponent':'c',"
                                 "'reportingInstance':'i','involvedObject':{'kind':'Node'}}",
                                 NULL, NULL, 0},
-                 "['5s','','','node','','c, i','','6m40s',3,'obj']");
+                 "['5s','','','node','','c, i','','6m40s',2,'obj']");
     assert_cells((struct given){"events", "{'metadata':{}}", NULL, NULL, 0},
                  "['<unknown>','','','','','','','<unknown>',1,'obj']");
 }
@@ -204,6 +204,40 @@ static void every_row_has_as_many_cells_as_there_are_columns(void **state)
     }
 }
 
+static void architecture_default_class_and_hidden_failure(void **state)
+{
+    (void)state;
+    assert_cells((struct given){"nodes", "{'metadata':{}}",
+                                "{'nodeInfo':{'kernelVersion':'6.1','architecture':'arm64'}}", NULL,
+                                0},
+                 "['obj','Unknown','<none>'," AGE
+                 ",'','<none>','<none>','<unknown>','6.1 (arm64)','<unknown>']");
+    assert_cells(
+        (struct given){
+            "ingressclasses.networking.k8s.io",
+            "{'metadata':{'annotations':{'ingressclass.kubernetes.io/is-default-class':'true'}}}",
+            NULL, NULL, 0},
+        "['obj (default)','','<none>'," AGE "]");
+    assert_cells((struct given){"pods", "{'metadata':{},'spec':{'containers':[{},{}]}}",
+                                "{'phase':'Failed','containerStatuses':[{'state':{'terminated':{'"
+                                "reason':'Completed'}}},"
+                                "{'state':{'terminated':{'exitCode':137,'reason':'OOMKilled'}}}]}",
+                                NULL, 0},
+                 "['obj','0/2','OOMKilled','0'," AGE ",'<none>','<none>','<none>','<none>']");
+}
+
+static void an_unavailable_api_service_shows_the_reason(void **state)
+{
+    (void)state;
+    assert_cells(
+        (struct given){
+            "apiservices.apiregistration.k8s.io",
+            "{'metadata':{},'spec':{'service':{'namespace':'a','name':'b'}}}",
+            "{'conditions':[{'type':'Available','status':'False','reason':'MissingEndpoints'}]}",
+            NULL, 0},
+        "['obj','a/b','False (MissingEndpoints)'," AGE "]");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -216,6 +250,8 @@ int main(void)
         cmocka_unit_test(events_show_reason_object_and_source),
         cmocka_unit_test(small_kinds_have_one_cell_of_their_own),
         cmocka_unit_test(every_row_has_as_many_cells_as_there_are_columns),
+        cmocka_unit_test(architecture_default_class_and_hidden_failure),
+        cmocka_unit_test(an_unavailable_api_service_shows_the_reason),
     };
     return cmocka_run_group_tests(tests, schema_setup, NULL);
 }
