@@ -132,7 +132,7 @@ class Workloads(KubectlMixin):
         self.assertEqual([claim["metadata"]["name"] for claim in claims], [f"data-db-{i}" for i in range(3)])
         text = self.kn("describe", "statefulset/db")
         self.assertRegex(text, r"Pods Status: +1 Running / 0 Waiting / 0 Succeeded / 0 Failed")
-        self.assertRegex(text, r"SuccessfulCreate .*create Pod db-0 in StatefulSet db successful")
+        self.assertRegex(text, r"SuccessfulCreate .*Create Pod db-0 in StatefulSet db successful")
 
     def test_daemon_set(self):
         self.kn("apply", "-f", "-", stdin=DAEMONS)

@@ -52,6 +52,8 @@ static const struct {
     {"scheduling.k8s.io", "v1beta1", 12},
     {"scheduling.k8s.io", "v1alpha1", 9},
     {"discovery.k8s.io", "v1beta1", 12},
+    {"resource.k8s.io", "v1", 21},
+    {"flowcontrol.apiserver.k8s.io", "v1", 21},
     {"flowcontrol.apiserver.k8s.io", "v1beta1", 12},
     {"flowcontrol.apiserver.k8s.io", "v1alpha1", 9},
     {"internal.apiserver.k8s.io", "v1alpha1", 9},

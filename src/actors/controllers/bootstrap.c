@@ -8,6 +8,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "base/mem.h"
+#include "proto/object/object_fields.h"
 
 struct bootstrap {
     struct reconciler reconciler;
@@ -37,7 +38,10 @@ static void create_object(struct work_item *item, struct doc *body)
 {
     struct command *create =
         work_item_create(item, item->kind, item->ns, work_item_name(item), body);
-    if (item->kind->has_status) create->status = doc_empty();
+    if (item->kind == kind_service)
+        create->status = RECORD_DOC(FIELD_MAP("loadBalancer", FIELD_NONE));
+    else if (item->kind->has_status)
+        create->status = doc_empty();
     work_item_send(item, create);
 }
 

@@ -70,8 +70,9 @@ struct doc *masters_service(const struct bootstrap_facts *f, unsigned number)
     return RECORD_DOC(
         FIELD_MAP("metadata", FIELD_MAP("labels", FIELD_TEXT("component", "apiserver"),
                                         FIELD_TEXT("provider", "kubernetes"))),
-        FIELD_MAP("spec", FIELD_HTTPS_PORT(HTTPS_PORT, first.port),
-                  FIELD_TEXT("sessionAffinity", "None"), FIELD_TEXT("type", "ClusterIP")));
+        FIELD_MAP("spec", FIELD_TEXT("internalTrafficPolicy", "Cluster"),
+                  FIELD_HTTPS_PORT(HTTPS_PORT, first.port), FIELD_TEXT("sessionAffinity", "None"),
+                  FIELD_TEXT("type", "ClusterIP")));
 }
 
 /* Masters that serve at the same port share a subset. */

@@ -9,7 +9,10 @@
 static struct doc *with_certificate(const struct token_issuer *issuer, const struct doc *body)
 {
     struct record_field data = FIELD_MAP("data", FIELD_TEXT("ca.crt", issuer->root_ca(issuer)));
-    return body ? edit_field(body, data) : RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE), data);
+    if (body) return edit_field(body, data);
+    struct record_field description = FIELD_TEXT(
+        "kubernetes.io/description", "The CA certificates by which pods verify the API server.");
+    return RECORD_DOC(FIELD_MAP("metadata", FIELD_MAP("annotations", description)), data);
 }
 
 /* The item is a namespace. */

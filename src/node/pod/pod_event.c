@@ -17,6 +17,8 @@ void pod_event_put(const struct pod_event *e, struct buf *out)
                FIELD_TIME("firstTimestamp", e->first_s ? e->first_s : e->at_s), pod,
                FIELD_TIME("lastTimestamp", e->at_s), FIELD_TEXT("message", e->message),
                FIELD_MAP("metadata", FIELD_NONE), FIELD_TEXT("reason", e->reason),
+               FIELD_TEXT("reportingComponent", "kubelet"),
+               FIELD_TEXT("reportingInstance", e->host),
                FIELD_MAP("source", FIELD_TEXT("component", "kubelet"), FIELD_TEXT("host", e->host)),
                FIELD_TEXT("type", e->warning ? "Warning" : "Normal")));
 }

@@ -174,8 +174,8 @@ static void a_refused_pod_is_tried_again(void **state)
     create_set(s, 2, "");
     fixture_run(s, 1000);
     assert_pods(s, "web-0:one");
-    assert_true(has_event(s, "FailedCreate", "create Pod web-1 in StatefulSet web failed error: "));
-    assert_true(has_event(s, "SuccessfulCreate", "create Pod web-0 in StatefulSet web successful"));
+    assert_true(has_event(s, "FailedCreate", "Create Pod web-1 in StatefulSet web failed error: "));
+    assert_true(has_event(s, "SuccessfulCreate", "Create Pod web-0 in StatefulSet web successful"));
     fixture_run(s, 60000);
     assert_in_range(count_events(s, "FailedCreate"), 4, 8); /* less and less often */
     assert_int_equal(fixture_delete(s, kind_quota, "few").http, 200);
@@ -213,7 +213,7 @@ static void a_name_that_is_taken_is_waited_for(void **state)
     create_set(s, 2, "");
     fixture_run(s, 1000);
     assert_pods(s, "web-0:one web-1:other");
-    assert_true(has_event(s, "FailedCreate", "create Pod web-1"));
+    assert_true(has_event(s, "FailedCreate", "Create Pod web-1"));
     assert_int_equal(fixture_delete(s, kind_pod, "web-1").http, 200);
     fixture_run(s, 1000);
     assert_pods(s, "web-0:one web-1:one");

@@ -60,7 +60,7 @@ static struct doc *event_body(const struct recorder *r, const struct recent_even
                       FIELD_MAP("source", FIELD_TEXT("component", r->component)),
                       FIELD_TIME("firstTimestamp", recent->first_s),
                       FIELD_TIME("lastTimestamp", now_s), FIELD_INT("count", recent->count),
-                      FIELD_TEXT("type", type));
+                      FIELD_TEXT("type", type), FIELD_TEXT("reportingComponent", r->component));
 }
 
 static struct digest event_key(const struct object *about, const char *reason, const char *message)

@@ -47,6 +47,9 @@ struct doc *deployment_status(const struct object *deployment, const struct roll
  * deployment_condition keeps one that has the same value and reason already, as Kubernetes does. */
 struct doc *deployment_condition(struct doc *status, const char *type, const char *value,
                                  struct str reason, struct str message, int64_t now_s);
+/* The same, even if status and reason stay. As in Kubernetes, the newest condition is the last one. */
+struct doc *deployment_renew_condition(struct doc *status, const char *type, const char *value,
+                                       struct str reason, struct str message, int64_t now_s);
 /* progress.c: Progressing. */
 struct doc *progress_update(const struct object *deployment, const struct rollout *r,
                             struct doc *status, int64_t now_s, int64_t *check_s);

@@ -3,16 +3,26 @@
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
 
+struct doc *deployment_renew_condition(struct doc *status, const char *type, const char *value,
+                                       struct str reason, struct str message, int64_t now_s)
+{
+    struct doc *set = status_with_condition(status, type, str_of(value), reason, message, now_s,
+                                            "lastUpdateTime");
+    struct doc *others = status_without_condition(status, type);
+    struct doc *next = replace_field(
+        others, FIELD_ARRAY("conditions", FIELD_ITEMS_OF(doc_path(others, "conditions")),
+                            FIELD_VALUE(NULL, doc_condition(set, type))));
+    doc_unref(set);
+    return next;
+}
+
 struct doc *deployment_condition(struct doc *status, const char *type, const char *value,
                                  struct str reason, struct str message, int64_t now_s)
 {
     struct mp old = doc_condition(status, type);
     if (mp_is(mp_get(old, "status"), value) && str_eq(mp_str(mp_get(old, "reason")), reason))
         return status;
-    struct doc *next = status_with_condition(status, type, str_of(value), reason, message, now_s,
-                                             "lastUpdateTime");
-    doc_unref(status);
-    return next;
+    return deployment_renew_condition(status, type, value, reason, message, now_s);
 }
 
 /* --- counts --- */

@@ -30,10 +30,8 @@ static struct doc *note(const struct object *deployment, const struct rollout *r
     if (!again)
         return deployment_condition(status, progressing, value, str_of(reason), str_of(text),
                                     now_s);
-    struct doc *next = status_with_condition(status, progressing, str_of(value), str_of(reason),
-                                             str_of(text), now_s, "lastUpdateTime");
-    doc_unref(status);
-    return next;
+    return deployment_renew_condition(status, progressing, value, str_of(reason), str_of(text),
+                                      now_s);
 }
 
 /* While a deployment is paused, no time is measured. */

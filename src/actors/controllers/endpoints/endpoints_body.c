@@ -46,10 +46,11 @@ struct doc *endpoints_body(const struct service *s, const struct object *old)
     endpoint_list_free(&l);
     struct record_field labels = FIELD_MAP(
         "labels", FIELD_OTHERS(object_labels(s->object)),
+        FIELD_TEXT("endpoints.kubernetes.io/managed-by", "endpoint-controller"),
         service_is_headless(s->object) ? FIELD_TEXT(headless, "") : FIELD_REMOVED(headless));
     struct record_field annotations = FIELD_MAP(
         "annotations", FIELD_OTHERS(doc_path(old ? old->body : NULL, "metadata.annotations")),
         truncated ? FIELD_TEXT(over, "truncated") : FIELD_REMOVED(over));
-    return RECORD_DOC(FIELD_MAP("metadata", OMIT_EMPTY(labels), OMIT_EMPTY(annotations)),
+    return RECORD_DOC(FIELD_MAP("metadata", labels, OMIT_EMPTY(annotations)),
                       OMIT_EMPTY(FIELD_LIST("subsets", &subsets)));
 }

@@ -17,7 +17,7 @@ void stateful_pod_name(const struct object *set, int64_t ordinal, char out[STATE
 void stateful_pod_failed(struct stateful_set *s, const char *pod, const char *why)
 {
     recorder_event(s->controller->recorder, s->object, "Warning", "FailedCreate",
-                   "create Pod %s in StatefulSet %s failed error: %s", pod, s->object->id->name,
+                   "Create Pod %s in StatefulSet %s failed error: %s", pod, s->object->id->name,
                    why);
 }
 

@@ -84,11 +84,11 @@ static void report_claim(struct stateful_sets *c, const struct object *set,
     const char *ordinal = strrchr(command->name, '-');
     if (result->http < 400)
         recorder_event(c->recorder, set, "Normal", "SuccessfulCreate",
-                       "create Claim %s Pod %s%s in StatefulSet %s success", command->name,
+                       "Create Claim %s Pod %s%s in StatefulSet %s success", command->name,
                        set->id->name, ordinal, set->id->name);
     else
         recorder_event(c->recorder, set, "Warning", "FailedCreate",
-                       "create Claim %s for Pod %s%s in StatefulSet %s failed error: %s",
+                       "Create Claim %s for Pod %s%s in StatefulSet %s failed error: %s",
                        command->name, set->id->name, ordinal, set->id->name, result->message);
 }
 
@@ -96,7 +96,7 @@ static void report_pod(struct stateful_sets *c, const struct object *set,
                        const struct command *command, const struct result *result)
 {
     bool creates = command->op == COMMAND_CREATE;
-    const char *verb = creates ? "create" : "delete";
+    const char *verb = creates ? "Create" : "Delete";
     if (result->http < 400)
         recorder_event(
             c->recorder, set, "Normal", creates ? "SuccessfulCreate" : "SuccessfulDelete",
