@@ -150,6 +150,30 @@
   logship: has no paths of discovery, `exec`, `attach`, `portforward` and `proxy`; descriptions are our own
   reason: clients have these built in
 
+- what: the column `ParamRef` of a policy's binding that has a selector
+  group: deliberate
+  logship: shows the namespace and the selector, as in `*/app=web`
+  reason: Kubernetes prints a Go structure
+  seen:
+    - {scenario: table-cells, step: "get ValidatingAdmissionPolicyBinding *", path: "body.rows[0].cells[2]"}
+
+- what: a pod whose owner selects it by `topology.kubernetes.io/zone` or `region`
+  group: deliberate
+  logship: keeps its own value of that label, instead of getting its node's
+  reason: the owner would otherwise release the pod and create another, without end
+
+- what: >-
+    the Leases `apiserver-*`, the ConfigMap `kube-apiserver-legacy-service-account-token-tracking`, and the
+    annotations `node.alpha.kubernetes.io/ttl` and `apf.kubernetes.io/autoupdate-spec`
+  group: deliberate
+  logship: absent
+  reason: they keep the state of parts of kube-apiserver and kube-controller-manager that Logship does not have
+
+- what: many similar Events of one object
+  group: deliberate
+  logship: stay separate
+  reason: Kubernetes combines them into one that keeps only the last message
+
 - what: descriptions of table columns
   group: deliberate
   logship: are our own
