@@ -134,6 +134,8 @@
   group: deliberate
   logship: the amounts in `requestPolicy` are not compared
   reason: "[no device is allocated](unsupported.md#kinds-on-which-nothing-acts)"
+  seen:
+    - {scenario: quota-updates, step: create ResourceClaim many, path: "warnings[0]", recorded: <absent>}
 
 - what: protobuf
   group: deliberate
@@ -248,6 +250,12 @@
   reason: the feature DeploymentReplicaSetTerminatingReplicas is on by default since 1.35
   seen:
     - {scenario: "*", path: "*.status.terminatingReplicas", recorded: <absent>, actual: 0}
+
+- what: the cause of a refused eviction when the budget's controller has failed
+  group: newer than the recordings
+  reason: later releases name the failure in place of numbers that may be out of date
+  seen:
+    - {scenario: disruption-budgets, step: create Pod web/eviction, path: "body.details.causes[0].message"}
 
 - what: the message when an object or a list breaks a validation rule
   group: newer than the recordings

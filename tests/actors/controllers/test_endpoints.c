@@ -54,6 +54,8 @@ static void endpoints_contain_the_selected_pods(void **state)
     assert_int_equal(mp_i64(mp_get(mp_at(ports, 0), "port"), 0), 8080);
     assert_int_equal(mp_i64(mp_get(mp_at(ports, 1), "port"), 0), 9090);
     assert_true(mp_is(mp_get(mp_at(ports, 1), "protocol"), "UDP"));
+    struct mp labels = object_labels(fixture_get(s, kind_endpoints, "web"));
+    assert_true(mp_is(mp_get(labels, "endpoints.kubernetes.io/managed-by"), "endpoint-controller"));
     assert_true(mp_is(doc_path(fixture_get(s, kind_endpoints, "web")->body, "metadata.labels.tier"),
                       "front"));
     fixture_close(s);

@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record built-in-objects`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: 27cba65cdc11ca48
+scenarioDigest: 2b1917e8ffa8bd5a
 steps:
 
   GET /api/v1/namespaces/default/services/kubernetes:
@@ -200,19 +200,3 @@ steps:
         versionPriority: 21
     code: 200
     warnings: []
-
-  create Service web:
-    body:
-      kind: Service
-    code: 201
-    warnings: []
-
-  wait Endpoints web:
-    body:
-      metadata:
-        labels:
-          endpoints.kubernetes.io/managed-by: endpoint-controller
-          team: a
-    code: 200
-    warnings:
-    - 299 - "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice"

@@ -1,4 +1,4 @@
-about: The objects that every cluster and every namespace has, and the labels of what controllers create.
+about: The objects that every cluster has.
 steps:
   - request: GET /api/v1/namespaces/default/services/kubernetes
     compare: [body.metadata.labels, body.spec, body.status]
@@ -12,12 +12,3 @@ steps:
   - {get: flowcontrol.apiserver.k8s.io/v1 PriorityLevelConfiguration system, compare: body.spec}
   - {get: flowcontrol.apiserver.k8s.io/v1 PriorityLevelConfiguration workload-low, compare: body.spec}
   - {get: apiregistration.k8s.io/v1 APIService v1.resource.k8s.io, compare: body.spec}
-  - create:
-      apiVersion: v1
-      kind: Service
-      metadata: {name: web, labels: {team: a}}
-      spec: {selector: {app: web}, ports: [{port: 80}]}
-    compare: body.kind
-  - wait: v1 Endpoints web
-    until: {code: 200}
-    compare: body.metadata.labels

@@ -27,3 +27,12 @@ steps:
   - list: apps/v1 Deployment
     table: true
     query: {includeObject: None}
+  - {name: pause, patch: apps/v1 Deployment web, merge: {spec: {paused: true}}, compare: body.spec.paused}
+  - name: wait for the pause
+    wait: apps/v1 Deployment web
+    until: {"body.status.conditions[type=Progressing].reason": DeploymentPaused}
+  - {name: scale to zero, patch: apps/v1 Deployment web, merge: {spec: {replicas: 0}}, compare: body.spec.replicas}
+  - name: the condition that changed last is the last one
+    wait: apps/v1 Deployment web
+    until: {"body.status.conditions[type=Available].status": "True"}
+    compare: body.status.conditions[1].type
