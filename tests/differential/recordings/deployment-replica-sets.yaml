@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record deployment-replica-sets`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: 5a110adcbfd4cca4
+scenarioDigest: 9ff8bcb45ab5b5bc
 steps:
 
   create Deployment web:
@@ -301,5 +301,31 @@ steps:
         - app:1
         - app=web
         object: null
+    code: 200
+    warnings: []
+
+  pause:
+    body:
+      spec:
+        paused: true
+    code: 200
+    warnings: []
+
+  wait for the pause:
+    code: 200
+    warnings: []
+
+  scale to zero:
+    body:
+      spec:
+        replicas: 0
+    code: 200
+    warnings: []
+
+  the condition that changed last is the last one:
+    body:
+      status:
+        conditions:
+        - type: Available
     code: 200
     warnings: []
