@@ -45,8 +45,10 @@ static const struct {
     const char *subresource;
     handler *handle;
 } dispatch_actions[] = {
-    {"token", serve_token},    {"binding", serve_bind},  {"log", serve_log},
-    {"eviction", serve_evict}, {"resize", serve_resize},
+    {"token", serve_token},
+    {"binding", serve_bind},
+    {"log", serve_log},
+    {"eviction", serve_evict},
 };
 
 /* --- from a routed request to its handler --- */

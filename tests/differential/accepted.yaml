@@ -68,11 +68,6 @@
   logship: unknown
   reason: as in a cluster without them; StorageVersionMigration is one
 
-- what: "`pods/resize`"
-  group: deliberate
-  logship: can be read; writes are refused, as by a node that cannot resize
-  reason: clients then replace the pod
-
 - what: errors in a definition's schema
   group: deliberate
   logship: name the version instead of `spec.validation`, and show a rule's expression instead of the whole rule

@@ -96,6 +96,14 @@ class SystemdDriver(unittest.TestCase):
         self.assertEqual(self.host.run("systemctl", "show", "--value", "-p", "CPUQuotaPerSecUSec", unit).stdout, "1s\n")
         eventually(lambda: 'container="main"' in self.api("nodes/n1/proxy/metrics/resource"))
 
+        for memory, cpu, quota in (("128Mi", "2", "2s\n"), ("32Mi", "500m", "500ms\n"), ("32Mi", "0", "infinity\n")):
+            resources = {"limits": {"cpu": cpu, "memory": memory}, "requests": {"cpu": "0"}}
+            self.api(f"{pods}/app/resize", "-X", "PATCH", "-H", "Content-Type: application/strategic-merge-patch+json",
+                     "-d", json.dumps({"spec": {"containers": [{"name": "main", "resources": resources}]}}))
+            eventually(lambda: "PodResize" not in self.api(f"{pods}/app") and self.host.run(
+                "systemctl", "show", "--value", "-p", "CPUQuotaPerSecUSec", unit).stdout, equals=quota)
+        self.assertEqual(self.limits(burstable / unit)[0], str(32 << 20))
+
         self.api(f"{pods}/app", "-X", "DELETE")
         eventually(lambda: not json.loads(self.api(pods))["items"])
         eventually(lambda: self.host.run("find", systemd_hosts.CGROUPS, "/run/systemd", "-name", f"*{unit}*").stdout,

@@ -20,6 +20,9 @@ NEEDED = ("containerd", "umoci", "busybox")
 PODS = "/api/v1/namespaces/default/pods"
 FOREVER = "while true; do sleep 0.2; done"
 POLITE = f"trap 'exit 0' TERM; {FOREVER}"
+SLEEP = "trap 'exit 0' TERM; sleep 1000 & wait"
+CGROUPS = pathlib.Path("/sys/fs/cgroup")
+UNIFIED = (CGROUPS / "cgroup.controllers").exists()
 MERGE = {"Content-Type": "application/merge-patch+json"}
 STRATEGIC = {"Content-Type": "application/strategic-merge-patch+json"}
 PORTS = [{"containerPort": 80, "hostPort": 23457}]
@@ -156,7 +159,7 @@ def wait_for_phase(name, wanted):
 
 
 def condition(name, kind):
-    return next(c for c in read(name)["status"]["conditions"] if c["type"] == kind)
+    return {c["type"]: c for c in read(name)["status"]["conditions"]}[kind]
 
 
 def delete(name, grace=None):
@@ -164,7 +167,104 @@ def delete(name, grace=None):
     return cluster.call("DELETE", f"{PODS}/{name}{query}")
 
 
+def amounts(cpu=None, memory=None, cpu_limit=None, memory_limit=None):
+    sides = {"requests": {"cpu": cpu, "memory": memory}, "limits": {"cpu": cpu_limit, "memory": memory_limit}}
+    return {side: {k: v for k, v in given.items() if v} for side, given in sides.items() if any(given.values())}
+
+
+def resize(name, **resources):
+    """Gives containers, by their names, other resources."""
+    spec = read(name)["spec"]
+    patch = {key: [{"name": c["name"], "resources": resources[c["name"]]} for c in spec[key] if c["name"] in resources]
+             for key in ("containers", "initContainers") if key in spec}
+    status, body = cluster.call("PATCH", f"{PODS}/{name}/resize", {"spec": patch}, headers=STRATEGIC)
+    assert status == 200, body
+
+
+def wait_for_resize(name):
+    """Returns the statuses of the containers by their names, once all that run have the resources of the spec."""
+    def finished():
+        pod = read(name)
+        spec, status = pod["spec"], pod["status"]
+        statuses = {c["name"]: c for c in status.get("initContainerStatuses", []) + status["containerStatuses"]}
+        assert status["observedGeneration"] == pod["metadata"]["generation"]
+        assert not [c for c in status["conditions"] if c["type"].startswith("PodResize")], status["conditions"]
+        assert status.get("resources") == spec.get("resources")
+        for c in spec.get("initContainers", []) + spec["containers"]:
+            assert "running" in statuses[c["name"]]["state"]
+            assert statuses[c["name"]]["resources"] == c.get("resources", {})
+            assert statuses[c["name"]].get("allocatedResources") == c.get("resources", {}).get("requests")
+        return statuses
+    return eventually(finished)
+
+
+def cgroup_limits(name, status=None):
+    """The CPU shares, the CPU quota and the memory limit in MiB of a pod or of its container; None is no limit."""
+    pod = read(name)
+    group = f"kubepods/burstable/pod{pod['metadata']['uid']}/{status['containerID'].split('//')[1] if status else ''}"
+    files = (("cpu.weight", "cpu.max", "memory.max") if UNIFIED else
+             ("cpu.shares", "cpu.cfs_quota_us", "memory.limit_in_bytes"))
+    words = [(CGROUPS / ("" if UNIFIED else file.split(".")[0]) / group / file).read_text().split()[0]
+             for file in files]
+    shares, quota, memory = [int(word) if word.isdigit() and int(word) < 1 << 60 else None for word in words]
+    return shares, quota, memory and memory >> 20
+
+
+def shares_of(millicores):
+    shares = max(2, millicores * 1024 // 1000)
+    return 1 + (shares - 2) * 9999 // 262142 if UNIFIED else shares
+
+
 class Containers(unittest.TestCase):
+    def test_resize_changes_the_cgroups_of_containers_and_pod(self):
+        shown = {"name": "shown", "downwardAPI": {"items": [
+            {"path": "cpu", "resourceFieldRef": {"containerName": "main", "resource": "limits.cpu", "divisor": "1m"}}]}}
+        small, large = amounts("100m", "20Mi", "200m", "32Mi"), amounts("150m", "24Mi", "700m", "96Mi")
+        restarts = [{"resourceName": "memory", "restartPolicy": "RestartContainer"}]
+        create("resized", box(SLEEP, resources=small, volumeMounts=[{"name": "shown", "mountPath": "/shown"}]),
+               box(SLEEP, "again", resources=small, resizePolicy=restarts), volumes=[shown],
+               initContainers=[box(SLEEP, "side", resources=small, restartPolicy="Always")])
+        wait_for_resize("resized")
+        for count, (wanted, cpu, quota, memory) in enumerate(((large, 150, 70000, 96), (small, 100, 20000, 32)), 1):
+            resize("resized", main=wanted, again=wanted, side=wanted)
+            statuses = wait_for_resize("resized")
+            self.assertEqual({name: (status["restartCount"], cgroup_limits("resized", status))
+                              for name, status in statuses.items()},
+                             {name: (count if name == "again" else 0, (shares_of(cpu), quota, memory))
+                              for name in statuses})
+            self.assertEqual(cgroup_limits("resized"), (shares_of(3 * cpu), 3 * quota, 3 * memory))
+        resize("resized", main=amounts("100m", "1Ki", "300m", "8Ki"))
+        eventually(lambda: "memory limit (8192) below current usage"
+                   in condition("resized", "PodResizeInProgress")["message"])
+        self.assertEqual(container("resized")["resources"], small)
+        self.assertEqual(cluster.kubectl("exec", "resized", "-c", "main", "--", "cat", "/shown/cpu").stdout, "300")
+        resize("resized", main=amounts("0", "0", "0", "0"))
+        self.assertEqual(cgroup_limits("resized", wait_for_resize("resized")["main"]), (shares_of(0), None, None))
+        self.assertEqual(cgroup_limits("resized"), (shares_of(200), None, None))
+        self.assertEqual(container("resized")["restartCount"], 0)
+        delete("resized", 0)
+
+    def test_resize_adds_limits_and_reports_amounts_that_the_kernel_rounds(self):
+        create("rounded", box(SLEEP, resources=amounts("2m")), box(SLEEP, "other", resources=amounts(memory="20Mi")),
+               box(SLEEP, "plain"))
+        wait_for_resize("rounded")
+        resize("rounded", main=amounts("1m", cpu_limit="5m"), other=amounts("20m", "15Mi", memory_limit="35Mi"))
+        statuses = wait_for_resize("rounded")
+        self.assertEqual([cgroup_limits("rounded", statuses[name]) for name in ("main", "other", "plain")],
+                         [(shares_of(1), 1000, None), (shares_of(20), None, 35), (shares_of(0), None, None)])
+        delete("rounded", 0)
+
+    def test_resize_of_a_whole_pod_reaches_containers_without_limits(self):
+        create("whole", box(SLEEP), resources=amounts("50m", "20Mi", "200m", "32Mi"))
+        wait_for_resize("whole")
+        pod = read("whole")
+        pod["spec"]["resources"] = amounts("100m", "20Mi", "400m", "48Mi")
+        del pod["metadata"]["resourceVersion"]
+        self.assertEqual(cluster.call("PUT", f"{PODS}/whole/resize", pod)[0], 200)
+        self.assertEqual(cgroup_limits("whole", wait_for_resize("whole")["main"])[1:], (40000, 48))
+        self.assertEqual(cgroup_limits("whole"), (shares_of(100), 40000, 48))
+        delete("whole", 0)
+
     def test_failed_container_runs_again_until_it_succeeds(self):
         wait_for_phase("retries", "Succeeded")
         status = container("retries")
@@ -304,6 +404,23 @@ class Disturbances(unittest.TestCase):
         eventually(lambda: node.containerd() != killed and alive(node.containerd()))
         eventually(lambda: cluster.kubectl("exec", "stays", "--", "echo", "here").stdout.strip() == "here")
         self.assertEqual([container(n)["containerID"] for n in ("stays", "ends")], before)
+
+    def test_1_deferred_resize_outlasts_the_agent_and_begins_when_there_is_room(self):
+        whole = cluster.get("/api/v1/nodes/n1")["status"]["allocatable"]["cpu"]
+        for name in ("grows", "yields"):
+            create(name, box(SLEEP, resources=amounts("100m")))
+            wait_for_resize(name)
+        resize("grows", main=amounts(whole))
+        eventually(lambda: condition("grows", "PodResizePending")["reason"], equals="Deferred")
+        node.stop()
+        resize("grows", main=amounts(whole, "1Mi"))
+        node.start()
+        eventually(lambda: condition("grows", "PodResizePending")["observedGeneration"], equals=3)
+        self.assertEqual((container("grows")["resources"], cgroup_limits("grows")[0]),
+                         (amounts("100m"), shares_of(100)))
+        delete("yields", 0)
+        self.assertEqual(wait_for_resize("grows")["main"]["restartCount"], 0)
+        delete("grows", 0)
 
     def test_2_pods_start_once_after_the_machine_restarts(self):
         address = read("stays")["status"]["podIP"]

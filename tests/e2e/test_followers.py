@@ -163,12 +163,11 @@ class Visitor:
     def visit_subresource(self, resource, name, path):
         entry = resource.subresources[name]
         target = f"{path}/{name}"
-        if entry["kind"].endswith("Options") or name in ("log", "resize"):
+        if entry["kind"].endswith("Options") or name == "log":
             # These need a node, so here the masters only have to agree on the refusal.
-            body = self.succeed("GET", path)[1] if name == "resize" else None
             for verb in entry["verbs"]:
                 media = MERGE if verb == "patch" else "application/json"
-                self.answers[name, verb] = self.send(METHODS[verb], target, None if verb == "get" else body, media)[0]
+                self.answers[name, verb] = self.send(METHODS[verb], target, None, media)[0]
                 assert self.answers[name, verb] != 504, target
             return
         if "get" in entry["verbs"]:

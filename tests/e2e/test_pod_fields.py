@@ -68,9 +68,31 @@ class KubectlCurrent(Fields, ClusterTest):
         added = self.pod()["spec"]["ephemeralContainers"]
         self.assertEqual([(c["name"], c["targetContainerName"]) for c in added], [("tools", "web")])
 
-    def test_resizing_is_refused(self):
-        self.cluster.create(POD, self.ns)
-        patch = {"spec": {"containers": [{"name": "web", "resources": {"requests": {"cpu": "2"}}}]}}
-        done = self.k("patch", "pod", "web", "--subresource=resize", "-p", json.dumps(patch), check=False)
-        self.assertEqual(done.returncode, 1)
-        self.assertIn("Pod running on node without support for resize; change", done.stderr)
+    def test_pods_on_simulated_nodes_are_resized_when_there_is_room(self):
+        node = self.cluster.get("/api/v1/nodes")["items"][0]
+        whole = node["status"]["allocatable"]["cpu"]
+        for name in ("web", "other"):
+            self.cluster.create({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": {
+                "nodeName": node["metadata"]["name"],
+                "containers": [{"name": "web", "image": "web:1", "resources": {"requests": {"cpu": "1m"}}}]}}, self.ns)
+        eventually(lambda: all(pod["status"]["phase"] == "Running" for pod in self.pods()))
+
+        def resize(cpu, **kwargs):
+            patch = {"spec": {"containers": [{"name": "web", "resources": {"requests": {"cpu": cpu}}}]}}
+            return self.k("patch", "pod", "web", "--subresource=resize", "-p", json.dumps(patch), **kwargs)
+
+        def state():
+            status = self.pod()["status"]
+            return (status["containerStatuses"][0]["resources"]["requests"]["cpu"],
+                    [c["reason"] for c in status["conditions"] if c["type"] == "PodResizePending"])
+
+        self.assertIn("Node didn't have enough allocatable resources: cpu", resize("1M", check=False).stderr)
+        resize(whole)
+        eventually(state, equals=("1m", ["Deferred"]))
+        for pod in self.cluster.get("/api/v1/pods")["items"]:
+            meta = pod["metadata"]
+            if (meta["namespace"], meta["name"]) != (self.ns, "web"):
+                self.cluster.call("DELETE", f"/api/v1/namespaces/{meta['namespace']}/pods/{meta['name']}")
+        eventually(state, equals=(whole, []))
+        resize("2m")
+        eventually(state, equals=("2m", []))

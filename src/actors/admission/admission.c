@@ -11,6 +11,7 @@
 #include "actors/admission/webhook_index.h"
 #include "base/mem.h"
 #include "proto/object/legacy_behavior.h"
+#include "proto/object/pod_resize.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -30,7 +31,7 @@ struct admission {
 };
 
 /* LATE: refuses the finished object, or takes something for it, so webhooks that change it come before. */
-enum { ON_CREATE = 1, ON_UPDATE = 2, LATE = 4 };
+enum { ON_CREATE = 1, ON_UPDATE = 2, LATE = 4, ON_RESIZE = 8 };
 
 /* In Kubernetes' order; NamespaceLifecycle (namespace_accepts) comes first. What they do to a pod
  * may depend only on its body and on the kinds that admission_changed handles: the result is
@@ -42,6 +43,7 @@ static const struct {
 } plugins[] = {
     {&kind_pod, ON_CREATE | ON_UPDATE, admit_supported},
     {&kind_pod, ON_CREATE, admit_limits},
+    {&kind_pod, ON_RESIZE, admit_resize_defaults},
     {&kind_pod, ON_CREATE, admit_account},
     {&kind_pod, ON_CREATE, admit_priority},
     {&kind_priorityclass, ON_CREATE | ON_UPDATE, admit_priority_class},
@@ -54,7 +56,8 @@ static const struct {
     {&kind_pod, ON_CREATE, admit_runtime_class},
     {&kind_pod, ON_CREATE, admit_seccomp},
     {&kind_pod, ON_CREATE, admit_apparmor},
-    {&kind_pod, ON_CREATE | LATE, admit_limits_check},
+    {&kind_pod, ON_CREATE | ON_RESIZE | LATE, admit_limits_check},
+    {&kind_pod, ON_RESIZE | LATE, admit_resize_on_node},
     {&kind_pvc, ON_CREATE | ON_UPDATE | LATE, admit_limits_check},
     {&kind_pod, ON_CREATE | ON_UPDATE | LATE, admit_pod_security},
     {&kind_service, ON_CREATE | ON_UPDATE | LATE, admit_service_allocation},
@@ -103,6 +106,9 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
                                   .out = out};
     bool good = true;
     if (on == ON_UPDATE) r.old = doc_root(a->object->body);
+    if (on == ON_UPDATE && a->kind == kind_pod &&
+        resize_changes_pod(mp_get(r.body, "spec"), mp_get(r.old, "spec")))
+        on |= ON_RESIZE;
     for (unsigned i = 0; good && i < COUNT_OF(plugins); i++)
         if (*plugins[i].kind == a->kind && (plugins[i].on & on) &&
             !(c->changes_follow && plugins[i].on & LATE))
@@ -162,7 +168,7 @@ struct doc *admission_update(struct world *w, const struct actor *a, const struc
 {
     struct doc *after = run_plugins(w, a, c, body, ON_UPDATE, out);
     if (!after || c->changes_follow || !quotas_watch_updates(a->kind) ||
-        quotas_allow(&w->admission->quotas, a, doc_root(a->object->body), after, out))
+        quotas_allow_update(&w->admission->quotas, a, after, out))
         return after;
     doc_unref(after);
     return NULL;

@@ -159,7 +159,7 @@ struct resident pod_resident(struct scheduler *s, const struct object *pod)
                                 : pod->grace_s  ? RESIDENT_ENDS
                                                 : RESIDENT_STAYS;
     return (struct resident){.order = pod->id->created_revision,
-                             .pod = placer_view(&s->placer, pod->id->ns, pod->body),
+                             .pod = pod_view_on_node(&s->placer.nodes.names, pod),
                              .start_s = start_of(pod),
                              .state = (uint8_t)state};
 }

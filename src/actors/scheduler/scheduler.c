@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "proto/object/condition.h"
 #include "proto/object/pod.h"
+#include "proto/object/pod_resize.h"
 
 #include <assert.h>
 
@@ -65,6 +66,15 @@ static void pod_uncount(struct scheduler *s, const struct object *pod)
     nominated_wake(s, pod->node);
 }
 
+static bool pod_takes_same_room(struct scheduler *s, const struct object *before,
+                                const struct object *after)
+{
+    struct resource_names *names = &s->placer.nodes.names;
+    return before->body == after->body &&
+           (!resize_is_possible(after) ||
+            pod_view_on_node(names, before) == pod_view_on_node(names, after));
+}
+
 static void pod_recount(struct scheduler *s, const struct object *before,
                         const struct object *after)
 {
@@ -100,7 +110,7 @@ static void pod_changed(struct scheduler *s, const struct object *before, struct
         else if (wants)
             pod_pend(s, after);
     }
-    if (did && does && before->body == after->body) {
+    if (did && does && pod_takes_same_room(s, before, after)) {
         pod_recount(s, before, after);
         return;
     }

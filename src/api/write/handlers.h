@@ -13,6 +13,5 @@ void serve_delete(struct request *r);
 void serve_delete_collection(struct request *r);
 void serve_bind(struct request *r);  /* POST pods/x/binding, POST bindings */
 void serve_evict(struct request *r); /* POST pods/x/eviction */
-void serve_resize(struct request *r);
 
 #endif

@@ -9,6 +9,7 @@
 #include "proto/apply/managed_resets.h"
 #include "proto/apply/managed_scale.h"
 #include "proto/object/edit.h"
+#include "proto/object/pod_resize.h"
 #include "proto/patch/patch.h"
 
 static bool mutate_patched(struct request *r, struct attempt *a, struct mp target, struct buf *out)
@@ -180,6 +181,10 @@ static void mutate_restrict(struct request *r, enum write_target target, struct 
     size_t count = 1;
     if (target == TARGET_EPHEMERAL_CONTAINERS) {
         mutate_put_ephemeral(next, old, &spec);
+        edits[0] = (struct edit){"spec", buf_str(&spec)};
+    }
+    if (target == TARGET_RESIZE) {
+        resize_put_spec(mp_get(old, "spec"), mp_get(next, "spec"), &spec);
         edits[0] = (struct edit){"spec", buf_str(&spec)};
     }
     if (target == TARGET_STATUS) {

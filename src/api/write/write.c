@@ -61,6 +61,7 @@ void write_find_errors(struct request *r, struct mp doc, struct mp old, struct c
     enum write_target target = r->route.sub ? r->route.sub->target : TARGET_OBJECT;
     const char *sub = target == TARGET_STATUS                 ? "status"
                       : target == TARGET_EPHEMERAL_CONTAINERS ? "ephemeralcontainers"
+                      : target == TARGET_RESIZE               ? "resize"
                                                               : NULL;
     if (r->route.kind == kind_pod && old.type == MP_END)
         validate_new_pod(doc, errors);

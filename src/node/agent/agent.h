@@ -6,6 +6,7 @@
  *   agent_network.c the node's address and pod ranges, and what serves the cluster's network
  *   agent_pod.c     the pods: messages about them, their next steps, their status reports
  *   agent_admit.c   refuses pods that do not fit the node
+ *   agent_resize.c  allocates resources to pods that are resized
  *   agent_job.c     runs a pod's steps and probes on worker threads
  *   agent_csi.c     storage drivers: volumes in use, and pods that wait for them
  *   agent_orphans.c removes what is left of pods that nobody knows
@@ -82,6 +83,7 @@ struct agent_pod {
     struct agent *agent;
     struct uid uid;
     struct pod_brief brief;
+    struct doc *desired; /* the body as the masters sent it, while its resize is pending; or NULL */
     struct pod_worker worker;
     struct pod_facts facts;
     struct agent_container *containers; /* of worker.containers */
@@ -255,6 +257,17 @@ void agent_put_refusal(const struct agent_pod *p, struct buf *status);
 /* Whether the pod's node selector and affinity allow this node, as far as the masters can tell now.
  * Blocking, for worker threads. */
 bool agent_suits_pod(struct agent *a, const struct pod_brief *p);
+/* agent_resize.c: takes over the reference to the pod's next body. The pod keeps its allocated
+ * resources if the desired ones do not fit the node. */
+void agent_resize_take(struct agent_pod *p, struct doc *desired);
+/* Begins the deferred resizes that fit now. Called at intervals. */
+void agent_resize_retry(struct agent *a);
+/* What a STEP_RESIZE works on: a copy, since resize_step_run is called on a worker thread. */
+struct resize_step;
+struct resize_step *resize_step_new(const struct pod_worker *w);
+int resize_step_run(struct resize_step *s, const struct runtime_pod *pod, struct error *err);
+void resize_step_done(const struct resize_step *s, struct agent_pod *p, const char *error);
+void resize_step_free(struct resize_step *s);
 /* agent_job.c: each runs on a worker thread, then passes its result to the pod's worker and calls
  * agent_pod_step. STEP_NONE updates the pod's volumes. */
 void agent_job_step(struct agent_pod *p, struct pod_step step);

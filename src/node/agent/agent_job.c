@@ -39,6 +39,7 @@ struct agent_job {
         struct container_exit exit;
     } * stopped;
     size_t stopped_count;
+    struct resize_step *resize;
     bool refresh;
     int64_t renew_s;
     enum probe_kind probe;
@@ -92,6 +93,7 @@ static void job_free(struct agent_job *j)
     if (j->cancel > 0) close(j->cancel);
     buf_free(&j->text);
     mem_free(j->stopped);
+    resize_step_free(j->resize);
     mem_free(j);
 }
 
@@ -237,6 +239,9 @@ static void step_run(struct agent_job *j)
     case STEP_STOP:
         stop_run(j);
         break;
+    case STEP_RESIZE:
+        j->rc = resize_step_run(j->resize, &pod, &j->err);
+        break;
     case STEP_RELEASE:
         unguard(j);
         j->rc = runtime_release(&pod, &j->err);
@@ -348,6 +353,9 @@ static void step_done(struct agent_job *j, struct agent_pod *p)
         }
         pod_worker_stopped(&p->worker, now_ms);
         break;
+    case STEP_RESIZE:
+        resize_step_done(j->resize, p, j->rc < 0 ? j->err.text : NULL);
+        break;
     case STEP_RELEASE:
         pod_worker_released(&p->worker, j->rc == 0, now_ms);
         break;
@@ -392,6 +400,7 @@ void agent_job_step(struct agent_pod *p, struct pod_step step)
         snprintf(j->container, sizeof j->container, "%s", c->name);
     }
     if (step.kind == STEP_STOP) job_take_stops(j, &p->worker);
+    if (step.kind == STEP_RESIZE) j->resize = resize_step_new(&p->worker);
     p->step = j;
     job_begin(j);
 }

@@ -243,6 +243,7 @@ static void pod_on_closed(uv_handle_t *handle)
     pod_brief_free(&p->brief);
     mem_free((char *)p->facts.full_name);
     doc_unref(p->master_status);
+    doc_unref(p->desired);
     buf_free(&p->saved);
     buf_free(&p->reported);
     mem_free(p->containers);
@@ -292,12 +293,10 @@ static void pod_update(struct agent_pod *p, const struct node_message *m)
     if (changed || pod_files_changed(p->brief.body, body)) p->refresh = true;
     doc_unref(p->brief.needs);
     p->brief.needs = needs;
-    doc_unref(p->brief.body);
-    p->brief.body = body;
-    pod_worker_update(&p->worker, doc_path(body, "spec"));
+    pod_take_status(p, m);
+    agent_resize_take(p, body);
     pod_fit_notes(p);
     if (changed || first) pod_worker_retry(&p->worker);
-    pod_take_status(p, m);
 }
 
 void agent_pod_mirrored(struct agent_pod *p, const struct node_message *m)

@@ -116,6 +116,7 @@ static void poll_done(uv_work_t *work, int status)
         if (l->rc < 0) trace_debug("node", "the runtime lists no containers: %s", l->err.text);
         poll_index(l);
         for (size_t i = 0; l->rc == 0 && (p = map_next(&a->pods, &i));) pod_compare(l, p);
+        agent_resize_retry(a);
     }
     map_free(&l->running);
     map_free(&l->ready);

@@ -16,12 +16,21 @@ static const struct record_layout end_layout = LAYOUT_MAP(
     MEMBER(container_end, message, "message"), MEMBER(container_end, started_s, "started"),
     MEMBER(container_end, finished_s, "finished"), MEMBER(container_end, id, "id"));
 
+#define RESOURCE(member, name) MEMBER(worker_resources, member, name)
+static const struct record_layout resources_layout = LAYOUT_MAP(
+    worker_resources, RESOURCE(request[RESIZABLE_CPU], "cpu request"),
+    RESOURCE(request[RESIZABLE_MEMORY], "memory request"),
+    RESOURCE(limit[RESIZABLE_CPU], "cpu limit"), RESOURCE(limit[RESIZABLE_MEMORY], "memory limit"),
+    RESOURCE(pod_limit[RESIZABLE_CPU], "pod cpu limit"),
+    RESOURCE(pod_limit[RESIZABLE_MEMORY], "pod memory limit"));
+
 #define CONTAINER(member, name) MEMBER(worker_container, member, name)
 static const struct record_layout container_layout = LAYOUT_MAP(
     worker_container, CONTAINER(name, "name"), CONTAINER(state, "state"),
     CONTAINER(restarts, "restarts"), CONTAINER(id, "id"), CONTAINER(image_id, "image"),
     CONTAINER(image, "image name"), CONTAINER(started_s, "started"), CONTAINER(reason, "reason"),
-    CONTAINER(wanted, "wanted image"), CONTAINER(again, "again"), CONTAINER(backoff_ms, "backoff"));
+    CONTAINER(wanted, "wanted image"), CONTAINER(again, "again"), CONTAINER(backoff_ms, "backoff"),
+    MEMBER_STRUCT(worker_container, sizes.actual, &resources_layout, "resources"));
 
 static const struct record_layout condition_layout = LAYOUT_MAP(
     pod_condition_state, MEMBER(pod_condition_state, set, "set"),
@@ -38,7 +47,10 @@ static const struct record_layout pod_layout = LAYOUT_MAP(
     POD(deletion_requested, "deleted"), POD(is_static, "static"), POD(worker.stopping, "stopping"),
     POD(worker.grace_ms, "grace"), POD_CONDITION(sandbox, "has sandbox"),
     POD_CONDITION(disrupted, "disrupted"), POD_CONDITION(initialized, "initialized"),
-    POD_CONDITION(containers_ready, "containers ready"), POD_CONDITION(ready, "ready"));
+    POD_CONDITION(containers_ready, "containers ready"), POD_CONDITION(ready, "ready"),
+    POD(worker.resize.due, "resizing"), POD(facts.resize_generation, "resize generation"),
+    POD(facts.resize_since_s, "resize since"),
+    MEMBER_STRUCT(agent_pod, worker.sizes.actual, &resources_layout, "resources"));
 
 #define FIELD_END_OF_RUN(name, end)                                                                \
     FIELD_MAP(name, FIELD_IF((end)->known, FIELD_MEMBERS(&end_layout, end)))

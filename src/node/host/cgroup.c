@@ -52,12 +52,16 @@ static int limit_v2(const struct cgroups *c, const char *path, const struct cgro
     int rc = 0;
     if (l->cpu_shares) rc = write_number(dir, "cpu.weight", weight_of_shares(l->cpu_shares), err);
     if (rc == 0 && l->cpu_quota) {
-        mem_auto char *file = mem_printf("%s/cpu.max", dir),
-                      *text = mem_printf("%lld %d", (long long)l->cpu_quota, CPU_PERIOD_US);
+        mem_auto char *file = mem_printf("%s/cpu.max", dir);
+        mem_auto char *text = l->cpu_quota == CGROUP_UNLIMITED
+                                  ? mem_printf("max %d", CPU_PERIOD_US)
+                                  : mem_printf("%lld %d", (long long)l->cpu_quota, CPU_PERIOD_US);
         rc = path_write(file, str_of(text), 0644, err);
     }
-    if (rc == 0 && l->memory) rc = write_number(dir, "memory.max", l->memory, err);
-    return rc;
+    if (rc < 0 || !l->memory) return rc;
+    if (l->memory != CGROUP_UNLIMITED) return write_number(dir, "memory.max", l->memory, err);
+    mem_auto char *limit = mem_printf("%s/memory.max", dir);
+    return path_write(limit, STR("max"), 0644, err);
 }
 
 /* Lets the groups below this one have the controllers that it has itself. */
@@ -317,6 +321,15 @@ int64_t cgroup_process(const struct cgroups *c, const char *path)
     return found ? (int64_t)pid : 0;
 }
 
+/* The file begins with the quota, or with "max" or -1 if there is none. */
+static uint64_t read_cpu_quota(const char *dir, const char *name)
+{
+    buf_auto struct buf text = BUF_INIT;
+    uint64_t quota = 0;
+    if (!read_file(dir, name, &text)) return 0;
+    return str_to_u64((struct str){text.data, strcspn(text.data, " \n")}, &quota) ? quota : 0;
+}
+
 void cgroup_read_details(const struct cgroups *c, const char *path, struct cgroup_details *out)
 {
     bool v2 = c->unified;
@@ -333,4 +346,5 @@ void cgroup_read_details(const struct cgroups *c, const char *path, struct cgrou
     read_entry(cpu, "cpu.stat", "nr_throttled", &out->throttled);
     read_entry(cpu, "cpu.stat", v2 ? "throttled_usec" : "throttled_time", &out->throttled_us);
     if (!v2) out->throttled_us /= 1000;
+    out->cpu_quota = read_cpu_quota(cpu, v2 ? "cpu.max" : "cpu.cfs_quota_us");
 }

@@ -10,6 +10,8 @@
 #include <stdint.h>
 
 enum { CPU_PERIOD_US = 100 * 1000 };
+/* A limit of 0 leaves an existing group as it is; this value lifts the limit that it has. */
+enum { CGROUP_UNLIMITED = -1 };
 
 struct cgroup_limits {
     int64_t cpu_shares; /* against other groups; 1024 for a core */
@@ -63,6 +65,7 @@ struct cgroup_details {
     uint64_t anonymous, cache;          /* parts of what is used */
     uint64_t periods, throttled; /* CPU_PERIOD_US long each; and in how many it had to wait */
     uint64_t throttled_us;
+    uint64_t cpu_quota; /* microseconds in each period; 0: no limit */
 };
 void cgroup_read_details(const struct cgroups *c, const char *path, struct cgroup_details *out);
 

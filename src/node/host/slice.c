@@ -40,8 +40,9 @@ int slice_limit(const char *path, bool unified, int64_t cpu, const struct cgroup
     const char *argv[8] = {"systemctl", "set-property", "--runtime", unit_of(path)};
     size_t n = 4;
     if (cpu) argv[n++] = share;
-    if (percent) argv[n++] = quota;
-    if (limits->memory) argv[n++] = memory;
+    if (percent) argv[n++] = limits->cpu_quota == CGROUP_UNLIMITED ? "CPUQuota=" : quota;
+    if (limits->memory)
+        argv[n++] = limits->memory == CGROUP_UNLIMITED ? "MemoryMax=infinity" : memory;
     return n > 4 ? exec_run(argv, NULL, NULL, err) : 0;
 }
 

@@ -1,5 +1,6 @@
 #include "node/link/node_doc.h"
 
+#include "proto/object/pod_resize.h"
 #include "proto/record/record.h"
 #include "proto/schema/kubernetes_version.h"
 #include "version.h"
@@ -96,6 +97,9 @@ void node_put_status(const struct node_facts *f, struct buf *out)
             addresses, FIELD_MAP("allocatable", resources), FIELD_MAP("capacity", resources),
             FIELD_LIST("conditions", &conditions),
             FIELD_MAP("daemonEndpoints", FIELD_MAP("kubeletEndpoint", FIELD_INT("Port", f->port))),
+            FIELD_IF(!f->brief,
+                     FIELD_ARRAY("declaredFeatures", FIELD_TEXT(NULL, FEATURE_RESIZE_POD_LEVEL),
+                                 FIELD_TEXT(NULL, FEATURE_RESIZE_INIT_CONTAINERS))),
             machine,
             FIELD_IF(f->volumes_in_use.count, FIELD_VALUE("volumesInUse", f->volumes_in_use))));
 }

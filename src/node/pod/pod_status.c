@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "proto/object/pod.h"
 #include "proto/record/record.h"
+#include "proto/scalar/quantity.h"
 
 enum { MESSAGES_MAX = 12 * 1024 };
 
@@ -80,7 +81,8 @@ static void add_conditions(struct record_list *conditions, const struct conditio
         if (list[i].state->set) add_condition(conditions, &list[i]);
     bool scheduled = false;
     for (struct mp_iter it = mp_items(mp_get(told, "conditions")); mp_iter_next(&it);) {
-        bool ours = false;
+        bool ours = mp_is(mp_get(it.value, "type"), CONDITION_RESIZE_PENDING) ||
+                    mp_is(mp_get(it.value, "type"), CONDITION_RESIZE_IN_PROGRESS);
         for (unsigned i = 0; i < count; i++)
             ours = ours || (list[i].state->set && mp_is(mp_get(it.value, "type"), list[i].type));
         if (ours) continue;
@@ -91,6 +93,22 @@ static void add_conditions(struct record_list *conditions, const struct conditio
     struct pod_condition_state here = {true, true, started_s};
     if (!scheduled)
         add_condition(conditions, &(struct condition){.type = "PodScheduled", .state = &here});
+}
+
+static void add_resize_conditions(const struct pod_facts *f, struct record_list *conditions)
+{
+    const struct pod_worker *w = f->worker;
+    if (!w->stopping && !pod_worker_is_over(w))
+        allocation_add_condition(&f->resize_pending, f->generation, conditions);
+    if (!pod_worker_is_resizing(w)) return;
+    record_list_add(conditions,
+                    RECORD(FIELD_TIME("lastProbeTime", f->resize_since_s),
+                           FIELD_TIME("lastTransitionTime", f->resize_since_s),
+                           OMIT_EMPTY(FIELD_TEXT("message", w->resize.error)),
+                           OMIT_EMPTY(FIELD_INT("observedGeneration", f->resize_generation)),
+                           FIELD_IF(w->resize.error[0], FIELD_TEXT("reason", "Error")),
+                           FIELD_TEXT("status", "True"),
+                           FIELD_TEXT("type", CONDITION_RESIZE_IN_PROGRESS)));
 }
 
 static void list_conditions(struct pod_facts *f, struct record_list *conditions, struct mp spec,
@@ -119,6 +137,45 @@ static void list_conditions(struct pod_facts *f, struct record_list *conditions,
         {"DisruptionTarget", NULL, NULL, &f->disrupted, "TerminationByKubelet"},
     };
     add_conditions(conditions, list, COUNT_OF(list), told, f->started_s);
+    add_resize_conditions(f, conditions);
+}
+
+/* --- resources --- */
+
+/* Appends the requests or limits `given`, which are the allocated ones, with the actual amounts. */
+static void put_actual_amounts(struct mp given, const int64_t *allocated, const int64_t *actual,
+                               struct buf *out)
+{
+    struct buf texts[RESIZABLE_COUNT] = {0};
+    for (unsigned i = 0; i < RESIZABLE_COUNT; i++) {
+        struct str like = mp_str(mp_get(given, resizable_names[i]));
+        if (actual[i] == allocated[i] && like.n)
+            buf_append(&texts[i], like.p, like.n);
+        else if (actual[i])
+            quantity_format_like(actual[i], like, &texts[i]);
+    }
+    record_write(out, FIELD_EDIT(NULL, given, OMIT_EMPTY(FIELD_TEXT("cpu", &texts[RESIZABLE_CPU])),
+                                 OMIT_EMPTY(FIELD_TEXT("memory", &texts[RESIZABLE_MEMORY]))));
+    for (unsigned i = 0; i < RESIZABLE_COUNT; i++) buf_free(&texts[i]);
+}
+
+/* Appends the `resources` of a status. `owner` is a container or the pod's spec. */
+static void put_actual_resources(struct mp owner, const struct worker_resources *allocated,
+                                 const struct worker_resources *actual, struct buf *out)
+{
+    buf_auto struct buf requests = BUF_INIT, limits = BUF_INIT;
+    struct mp given = mp_get(owner, "resources");
+    put_actual_amounts(mp_get(given, "requests"), allocated->request, actual->request, &requests);
+    put_actual_amounts(mp_get(given, "limits"), allocated->limit, actual->limit, &limits);
+    record_write(out,
+                 FIELD_EDIT(NULL, given, OMIT_EMPTY(FIELD_MAP("limits", FIELD_ITEMS_OF(&limits))),
+                            OMIT_EMPTY(FIELD_MAP("requests", FIELD_ITEMS_OF(&requests)))));
+}
+
+static struct record_field allocated_resources(struct mp owner)
+{
+    struct mp requests = mp_path(owner, "resources.requests");
+    return FIELD_IF(mp_items(requests).left, FIELD_VALUE("allocatedResources", requests));
 }
 
 /* --- containers --- */
@@ -205,34 +262,36 @@ static void put_state(const struct pod_facts *f, const struct worker_container *
 }
 
 static void add_container(const struct pod_facts *f, const struct worker_container *c,
-                          struct str image, struct record_list *list)
+                          struct mp spec, struct record_list *list)
 {
     buf_auto struct buf id = BUF_INIT;
-    buf_auto struct buf last = BUF_INIT, state = BUF_INIT;
+    buf_auto struct buf last = BUF_INIT, state = BUF_INIT, resources = BUF_INIT;
+    struct str image = mp_str(mp_get(spec, "image"));
+    bool runs = c->state == CONTAINER_RUNNING;
+    put_actual_resources(spec, &c->sizes.allocated, runs ? &c->sizes.actual : &c->sizes.allocated,
+                         &resources);
     if (c->last.known && !shows_last_end(f->worker, c)) put_terminated(f, &c->last, &last);
     put_state(f, c, &state);
     /* `restarts` already counts the next run; the status counts it only once it has started. */
     unsigned restarts = c->restarts - (c->state == CONTAINER_WAITING && c->last.known ? 1 : 0);
-    record_list_add(list, RECORD(container_id(f, c->id, &id),
-                                 FIELD_TEXT("image", c->image[0] ? str_of(c->image) : image),
-                                 FIELD_TEXT("imageID", c->image_id),
-                                 FIELD_MAP("lastState", FIELD_ITEMS_OF(&last)),
-                                 FIELD_TEXT("name", c->name),
-                                 FIELD_BOOL("ready", worker_container_ready(c)),
-                                 FIELD_INT("restartCount", restarts),
-                                 FIELD_IF(c->kind != CONTAINER_INIT,
-                                          FIELD_BOOL("started", worker_container_started(c))),
-                                 FIELD_VALUE("state", &state)));
+    record_list_add(
+        list,
+        RECORD(
+            allocated_resources(spec), container_id(f, c->id, &id),
+            FIELD_TEXT("image", c->image[0] ? str_of(c->image) : image),
+            FIELD_TEXT("imageID", c->image_id), FIELD_MAP("lastState", FIELD_ITEMS_OF(&last)),
+            FIELD_TEXT("name", c->name), FIELD_BOOL("ready", worker_container_ready(c)),
+            FIELD_VALUE("resources", &resources), FIELD_INT("restartCount", restarts),
+            FIELD_IF(c->kind != CONTAINER_INIT, FIELD_BOOL("started", worker_container_started(c))),
+            FIELD_VALUE("state", &state)));
 }
 
 /* One of the three lists: containers `from` to `to`, which `specs` describes in this order. */
 static void list_containers(const struct pod_facts *f, struct mp specs, unsigned from, unsigned to,
                             struct record_list *list)
 {
-    for (unsigned i = from; i < to; i++) {
-        struct str image = mp_str(mp_get(mp_at(specs, i - from), "image"));
-        add_container(f, &f->worker->containers[i], image, list);
-    }
+    for (unsigned i = from; i < to; i++)
+        add_container(f, &f->worker->containers[i], mp_at(specs, i - from), list);
 }
 
 /* --- the pod --- */
@@ -265,7 +324,10 @@ void pod_status_put(struct pod_facts *f, struct mp body, struct mp told, int64_t
     list_containers(f, mp_get(spec, "ephemeralContainers"), extra, w->count, &ephemerals);
     const char *ip = list_addresses(f, spec, &ips);
     bool over = pod_worker_is_over(w);
-    record_write(out, RECORD(FIELD_LIST("conditions", &conditions),
+    buf_auto struct buf resources = BUF_INIT;
+    if (mp_get(spec, "resources").type == MP_MAP)
+        put_actual_resources(spec, &w->sizes.allocated, &w->sizes.actual, &resources);
+    record_write(out, RECORD(allocated_resources(spec), FIELD_LIST("conditions", &conditions),
                              OMIT_EMPTY(FIELD_LIST("containerStatuses", &mains)),
                              OMIT_EMPTY(FIELD_LIST("ephemeralContainerStatuses", &ephemerals)),
                              FIELD_TEXT("hostIP", f->host_ip), OMIT_EMPTY(FIELD_TEXT("podIP", ip)),
@@ -277,5 +339,6 @@ void pod_status_put(struct pod_facts *f, struct mp body, struct mp told, int64_t
                              FIELD_TEXT("qosClass",
                                         qos.type == MP_STR ? qos.s : str_of(pod_qos_class(spec))),
                              FIELD_IF(over, OMIT_EMPTY(FIELD_TEXT("reason", w->failed_reason))),
+                             OMIT_EMPTY(FIELD_VALUE("resources", &resources)),
                              FIELD_TIME("startTime", f->started_s)));
 }

@@ -39,6 +39,10 @@ void pod_worker_init(struct pod_worker *w, struct mp spec)
         worker_add_container(w, it.value, CONTAINER_MAIN);
     }
     w->main_count = w->count - w->init_count;
+    (void)pod_worker_allocate(w, spec);
+    w->sizes.actual = w->sizes.allocated;
+    for (unsigned i = 0; i < w->count; i++)
+        w->containers[i].sizes.actual = w->containers[i].sizes.allocated;
     pod_worker_update(w, spec);
 }
 
@@ -81,6 +85,7 @@ void pod_worker_update(struct pod_worker *w, struct mp spec)
 {
     worker_take_images(w, mp_get(spec, "initContainers"));
     worker_take_images(w, mp_get(spec, "containers"));
+    pod_worker_resize(w, spec);
     for (struct mp_iter it = mp_items(mp_get(spec, "ephemeralContainers")); mp_iter_next(&it);) {
         if (!worker_find(w, mp_str(mp_get(it.value, "name"))))
             worker_add_container(w, it.value, CONTAINER_EPHEMERAL);
@@ -325,7 +330,11 @@ static struct pod_step worker_run_step(struct pod_worker *w, uint64_t now_ms)
 {
     struct pod_step wait = {.kind = STEP_NONE}, end;
     if (now_ms < w->stop_retry_ms) return step(STEP_NONE, 0, w->stop_retry_ms);
+    pod_worker_mark_resize_restarts(w);
     if (worker_mark_wanted_end(w, &end)) return end;
+    /* A resize comes before starts, since a container may need the larger cgroup of its pod. */
+    if (w->resize.due && now_ms >= w->resize.retry_ms) return step(STEP_RESIZE, 0, 0);
+    if (w->resize.due) step_wake_by(&wait, w->resize.retry_ms);
     for (unsigned i = 0; i < w->init_count; i++) {
         struct worker_container *c = &w->containers[i];
         if (w->initialized && c->kind == CONTAINER_INIT) continue;
@@ -349,6 +358,11 @@ struct pod_step pod_worker_next(struct pod_worker *w, uint64_t now_ms)
         next = worker_setup_step(w, now_ms);
     } else {
         next = worker_run_step(w, now_ms);
+    }
+    if (next.kind == STEP_RESIZE) w->resize.outdated = false;
+    if (next.kind == STEP_START) {
+        struct worker_sizes *sizes = &w->containers[next.container].sizes;
+        sizes->actual = sizes->allocated;
     }
     w->busy = next.kind != STEP_NONE && next.kind != STEP_GONE;
     w->cut = false;

@@ -9,6 +9,7 @@
 #define LOGSHIP_NODE_POD_WORKER_H
 
 #include "node/pod/pod_probe.h"
+#include "proto/object/pod_resize.h"
 
 enum {
     BACKOFF_FIRST_MS = 10 * 1000,
@@ -38,6 +39,24 @@ struct container_end {
     char id[WORKER_ID];
 };
 
+/* The CPU and memory of a container or a pod, in thousandths; 0 means none. */
+struct worker_resources {
+    int64_t request[RESIZABLE_COUNT], limit[RESIZABLE_COUNT];
+    int64_t pod_limit[RESIZABLE_COUNT]; /* applies to a container without a limit of its own */
+};
+struct worker_sizes {
+    struct worker_resources allocated, actual;
+};
+
+/* The progress of a resize for which the node has allocated the resources. */
+struct worker_resize {
+    bool due;      /* The cgroups do not have the allocated resources yet. */
+    bool outdated; /* The allocation has changed since the last STEP_RESIZE began. */
+    unsigned backoff_ms;
+    uint64_t retry_ms;
+    char error[512]; /* why the last attempt failed, or empty */
+};
+
 struct worker_container {
     char name[64];
     enum container_kind kind;
@@ -59,6 +78,8 @@ struct worker_container {
     int64_t end_grace_s; /* -1: the pod's */
     char end_why[128];   /* for the Event */
     bool ending;         /* STEP_STOP is about it */
+    struct worker_sizes sizes;
+    bool restarts_to_resize[RESIZABLE_COUNT]; /* Its resizePolicy is RestartContainer. */
 };
 
 enum pod_sandbox {
@@ -88,7 +109,9 @@ struct pod_worker {
     uint64_t kill_ms;       /* end of the grace period; 0: the end has not begun */
     uint64_t stop_retry_ms; /* a container could not be stopped: try again then */
     char failed_reason[40],
-        failed_message[512]; /* why the node ended it: Evicted, DeadlineExceeded */
+        failed_message[512];   /* why the node ended it: Evicted, DeadlineExceeded */
+    struct worker_sizes sizes; /* of spec.resources */
+    struct worker_resize resize;
 };
 
 void pod_worker_init(struct pod_worker *w, struct mp spec);
@@ -96,7 +119,8 @@ void pod_worker_free(struct pod_worker *w);
 /* The pod ran on this node before the agent lost its files: continues the restart counts of its last
  * status. */
 void pod_worker_recall(struct pod_worker *w, struct mp status);
-/* The pod's spec has changed: adds ephemeral containers, and ends containers whose image changed. */
+/* The pod's spec has changed: adds ephemeral containers, ends containers whose image changed, and
+ * begins a resize if the resources changed. */
 void pod_worker_update(struct pod_worker *w, struct mp spec);
 
 enum pod_step_kind {
@@ -104,6 +128,7 @@ enum pod_step_kind {
     STEP_SETUP,    /* volumes, sandbox, network */
     STEP_START,    /* start `container` */
     STEP_STOP,     /* end the containers that are marked as `ending`, within grace_ms */
+    STEP_RESIZE,   /* give the pod's cgroup and its running containers the allocated resources */
     STEP_RELEASE,  /* the pod has finished: undo setup, but keep what its logs need */
     STEP_TEARDOWN, /* remove all */
     STEP_GONE,     /* nothing of the pod is left on the node */
@@ -132,6 +157,10 @@ void pod_worker_start_failed(struct pod_worker *w, unsigned i, const char *reaso
                              const char *message, uint64_t now_ms, int64_t now_s);
 /* After STEP_STOP. Exits are reported by pod_worker_exited, before this. */
 void pod_worker_stopped(struct pod_worker *w, uint64_t now_ms);
+/* After STEP_RESIZE, which tried to give the pod the resources `pod`. `error` is NULL on success.
+ * The caller sets sizes.actual of each container that was updated. */
+void pod_worker_resized(struct pod_worker *w, const struct worker_resources *pod, const char *error,
+                        uint64_t now_ms);
 void pod_worker_released(struct pod_worker *w, bool done, uint64_t now_ms);
 void pod_worker_torn_down(struct pod_worker *w, bool done, uint64_t now_ms);
 
@@ -162,9 +191,16 @@ const char *pod_worker_phase(const struct pod_worker *w); /* Pending, Running, S
 bool pod_worker_is_over(const struct pod_worker *w);      /* Succeeded or Failed */
 bool pod_worker_initialized(const struct pod_worker *w);
 bool pod_worker_ready(const struct pod_worker *w); /* every container is ready */
+bool pod_worker_is_resizing(const struct pod_worker *w);
 /* A single container, as its status shows it. */
 bool worker_container_started(const struct worker_container *c);
 bool worker_container_ready(const struct worker_container *c);
 bool worker_container_restarts(const struct pod_worker *w, const struct worker_container *c);
+
+/* pod_worker.c calls these of pod_worker_resize.c. The first notes the resources of the spec as
+ * allocated and returns whether they changed; the second also begins a resize then. */
+bool pod_worker_allocate(struct pod_worker *w, struct mp spec);
+void pod_worker_resize(struct pod_worker *w, struct mp spec);
+void pod_worker_mark_resize_restarts(struct pod_worker *w);
 
 #endif

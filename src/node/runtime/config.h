@@ -68,6 +68,8 @@ struct container_plan {
 /* On failure *reason is a waiting reason of Kubernetes (CreateContainerConfigError). */
 int container_config_make(const struct container_plan *plan, struct arena *arena,
                           Cri__ContainerConfig **out, const char **reason, struct error *err);
+/* The CPU, memory and OOM score of a container. Only pod, node and container of the plan are read. */
+Cri__Resources *config_resources(const struct container_plan *plan, struct arena *arena);
 /* Changes if a running container no longer matches its spec: by name and image. It is the
  * annotation io.kubernetes.container.hash, in hexadecimal digits. */
 uint32_t container_hash(struct mp container);

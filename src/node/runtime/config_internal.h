@@ -29,9 +29,6 @@ Cri__SELinuxOption *config_selinux(struct mp options, struct arena *arena);
 int config_security(const struct container_plan *plan, struct arena *arena,
                     Cri__ContainerSecurityContext **out, struct error *err);
 
-/* config_resources.c */
-Cri__Resources *config_resources(const struct container_plan *plan, struct arena *arena);
-
 /* config_dns.c. Appends to *warning. */
 Cri__DNSConfig *config_dns(const struct sandbox_plan *plan, struct arena *arena,
                            struct buf *warning);

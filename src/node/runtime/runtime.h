@@ -92,6 +92,15 @@ struct container_to_stop {
 void runtime_stop(const struct runtime_pod *p, const struct container_to_stop *list, size_t count,
                   unsigned grace_ms);
 
+struct container_to_resize {
+    const char *name, *id;
+    bool done; /* The container has its new resources. */
+};
+/* Gives the pod's cgroup and these running containers the resources of the pod's spec. It may be
+ * repeated. E_BUSY: a new memory limit is below what is in use. */
+int runtime_resize(const struct runtime_pod *p, struct container_to_resize *list, size_t count,
+                   struct error *err);
+
 /* Whether the pod's sandbox has ended, or is unknown to the runtime. False if that cannot be asked. */
 bool runtime_sandbox_is_lost(const struct runtime_pod *p);
 

@@ -1,11 +1,13 @@
 /* Simulated nodes: the state that sim.c (the nodes and their connections), sim_pod.c (their pods),
- * sim_status.c, sim_event.c, sim_usage.c and sim_like.c share. One loop thread for all nodes of the process. */
+ * sim_status.c, sim_event.c, sim_usage.c, sim_resize.c and sim_like.c share.
+ * One loop thread for all nodes of the process. */
 #ifndef LOGSHIP_NODE_SIM_INTERNAL_H
 #define LOGSHIP_NODE_SIM_INTERNAL_H
 
 #include "base/rate_limit.h"
 #include "node/link/master_link.h"
 #include "node/node.h"
+#include "node/pod/pod_allocation.h"
 
 enum {
     SIM_TICK_MS = 10,
@@ -38,6 +40,7 @@ struct sim_node {
     struct map pods; /* uid -> sim_pod */
     uint64_t *slots; /* bit set of the pod addresses in use */
     uint64_t sync;   /* number of the connection to the masters, raised at each welcome */
+    unsigned pending_resizes;
 };
 
 struct sim {
@@ -62,6 +65,12 @@ struct sim {
  * final phase. */
 enum sim_state { SIM_STARTING, SIM_RUNNING, SIM_EXITED, SIM_ENDED, SIM_STOPPING, SIM_GONE };
 
+/* A resize that does not fit the node. */
+struct sim_resize {
+    struct doc *allocated; /* an earlier body, whose resources the pod still has */
+    struct resize_pending pending;
+};
+
 struct sim_pod {
     struct list waiting; /* in a bucket of the wheel */
     struct sim_node *node;
@@ -75,6 +84,7 @@ struct sim_pod {
     uint64_t ready_ms, end_ms; /* by the loop's clock; end_ms 0: its containers do not end */
     struct doc *body;          /* shared */
     struct doc *scheduled; /* its PodScheduled condition as the masters sent it, shared; or NULL */
+    struct sim_resize *resize; /* or NULL */
     int64_t started_s;
     /* As the masters sent them. A status without the class costs them a copy of it. */
     uint64_t generation;
@@ -113,6 +123,13 @@ void sim_pod_removed(struct sim_node *node, const struct uid *uid);
 void sim_pod_again(struct sim_node *node, const struct uid *uid);
 void sim_pods_synced(struct sim_node *node);
 void sim_pods_free(struct sim_node *node);
+/* sim_resize.c: returns a spec with the resources that are allocated to the pod. */
+struct mp sim_pod_allocated(const struct sim_pod *pod);
+/* The first is called when the pod's body has replaced `before`, the second for a pending resize.
+ * Both return true if the pod has been resized. */
+bool sim_resize_follow(struct sim_pod *pod, struct doc *before);
+bool sim_resize_try(struct sim_pod *pod);
+void sim_resize_forget(struct sim_pod *pod);
 /* sim_event.c: sends an Event for each container of the pod, with the given reason and the message
  * "VERB container NAME (simulated)". */
 void sim_tell(struct sim_pod *pod, const char *reason, const char *verb);

@@ -41,6 +41,20 @@ static void sim_pod_send_status(struct sim_pod *pod)
     master_link_say(&pod->node->link, &m);
 }
 
+/* Called when a pod may have freed resources. Each resize can make room for another. */
+static void sim_retry_resizes(struct sim_node *node)
+{
+    for (bool again = true; again && node->pending_resizes;) {
+        struct sim_pod *pod;
+        again = false;
+        for (size_t i = 0; (pod = map_next(&node->pods, &i));) {
+            if (!pod->resize || !sim_resize_try(pod)) continue;
+            sim_pod_send_status(pod);
+            again = true;
+        }
+    }
+}
+
 /* --- delayed changes of state --- */
 
 static void sim_pod_unlink(struct sim_pod *pod)
@@ -102,6 +116,7 @@ static void sim_pod_delay_over(struct sim_pod *pod)
         pod->state = SIM_GONE;
     }
     sim_pod_send_status(pod);
+    if (pod->state != SIM_RUNNING) sim_retry_resizes(pod->node);
 }
 
 static void sim_pod_delay(struct sim_pod *pod, enum sim_state state, unsigned ms)
@@ -195,6 +210,7 @@ static void sim_pod_free(struct sim_pod *pod)
 {
     struct sim_node *node = pod->node;
     sim_pod_unlink(pod);
+    sim_resize_forget(pod);
     slot_release(node, pod->slot);
     map_del(&node->pods, pod->uid.bytes, sizeof pod->uid.bytes);
     doc_unref(pod->body);
@@ -220,9 +236,11 @@ void sim_pod_told(struct sim_node *node, const struct node_message *m)
     struct doc *body = same ? doc_ref(pod->body) : sim_intern_body(node->sim, m->body),
                *scheduled = sim_intern_scheduled(node->sim, status);
     bool changed = pod->body != body;
-    doc_unref(pod->body);
+    struct doc *before = pod->body;
     doc_unref(pod->scheduled);
     pod->body = body;
+    bool resized = changed && before && sim_resize_follow(pod, before);
+    doc_unref(before);
     if (changed) pod->is_measured = node->sim->last_is_measured;
     pod->scheduled = scheduled;
     pod->revision = m->revision;
@@ -253,12 +271,14 @@ void sim_pod_told(struct sim_node *node, const struct node_message *m)
         sim_pod_put_status(pod, &own);
         if (!mp_same(mp_read_buf(&own), status)) sim_pod_send_status(pod);
     }
+    if (resized || pod->state == SIM_ENDED) sim_retry_resizes(node);
 }
 
 void sim_pod_removed(struct sim_node *node, const struct uid *uid)
 {
     struct sim_pod *pod = sim_pod_find(node, uid);
     if (pod) sim_pod_free(pod);
+    sim_retry_resizes(node);
 }
 
 void sim_pod_again(struct sim_node *node, const struct uid *uid)
@@ -273,6 +293,7 @@ void sim_pods_synced(struct sim_node *node)
     for (size_t i = 0; (pod = map_next(&node->pods, &i));) {
         if (pod->sync != node->sync) sim_pod_free(pod);
     }
+    sim_retry_resizes(node);
     docs_sweep(&node->sim->docs, 64);
 }
 

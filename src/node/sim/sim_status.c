@@ -55,6 +55,7 @@ static bool is_ready(const struct sim_pod *pod, const struct sim_play *play)
 static void add_container(const struct sim_pod *pod, const struct sim_play *play,
                           struct mp container, bool init, struct record_list *list)
 {
+    struct mp resources = mp_get(container, "resources"), requests = mp_get(resources, "requests");
     bool sidecar = init && mp_is(mp_get(container, "restartPolicy"), "Always");
     bool runs = pod->state == SIM_RUNNING && (!init || sidecar);
     int exit_code = init ? 0 : play->exit_code;
@@ -66,9 +67,11 @@ static void add_container(const struct sim_pod *pod, const struct sim_play *play
                          FIELD_TIME("finishedAt", finished_s),
                          FIELD_TEXT("reason", exit_code ? "Error" : "Completed"), started);
     record_list_add(
-        list, RECORD(FIELD_TEXT("image", mp_get(container, "image")), FIELD_TEXT("imageID", ""),
+        list, RECORD(FIELD_IF(mp_items(requests).left, FIELD_VALUE("allocatedResources", requests)),
+                     FIELD_TEXT("image", mp_get(container, "image")), FIELD_TEXT("imageID", ""),
                      FIELD_TEXT("name", mp_get(container, "name")),
                      FIELD_BOOL("ready", init ? runs || !sidecar : runs && is_ready(pod, play)),
+                     FIELD_MAP("resources", FIELD_ITEMS_OF(resources)),
                      FIELD_INT("restartCount", init ? 0 : pod->restarts),
                      FIELD_BOOL("started", runs), FIELD_MAP("state", state)));
 }
@@ -80,25 +83,37 @@ void sim_pod_put_status(const struct sim_pod *pod, struct buf *out)
     bool runs = pod->state == SIM_RUNNING;
     pod_address(pod, ip);
     sim_node_address(pod->node, host_ip);
-    record_list_auto struct record_list mains = {0}, inits = {0};
-    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.containers")); mp_iter_next(&it);)
+    record_list_auto struct record_list mains = {0}, inits = {0}, pending = {0};
+    buf_auto struct buf allocated = BUF_INIT;
+    struct mp spec = doc_path(pod->body, "spec"), more_conditions = {0};
+    if (pod->resize) {
+        resize_put_spec(spec, sim_pod_allocated(pod), &allocated);
+        spec = mp_read_buf(&allocated);
+        if (runs) allocation_add_condition(&pod->resize->pending, pod->generation, &pending);
+        more_conditions = record_list_end(&pending);
+    }
+    struct mp resources = mp_get(spec, "resources");
+    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);)
         add_container(pod, &play, it.value, false, &mains);
-    for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.initContainers"));
-         mp_iter_next(&it);)
+    for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);)
         add_container(pod, &play, it.value, true, &inits);
     bool ready = runs && is_ready(pod, &play);
     struct record_field conditions =
         FIELD_ARRAY("conditions",
                     CONDITION("Ready", ready, pod->started_s + (ready ? play.ready_ms / 1000 : 0)),
                     pod->scheduled ? FIELD_VALUE(NULL, doc_root(pod->scheduled))
-                                   : CONDITION("PodScheduled", true, pod->started_s));
+                                   : CONDITION("PodScheduled", true, pod->started_s),
+                    FIELD_ITEMS_OF(more_conditions));
     const char *phase = runs ? "Running" : play.exit_code ? "Failed" : "Succeeded";
-    record_write(out, RECORD(conditions, FIELD_LIST("containerStatuses", &mains),
-                             FIELD_TEXT("hostIP", host_ip),
-                             OMIT_EMPTY(FIELD_LIST("initContainerStatuses", &inits)),
-                             OMIT_EMPTY(FIELD_INT("observedGeneration", pod->generation)),
-                             FIELD_TEXT("phase", phase), FIELD_TEXT("podIP", ip),
-                             FIELD_ARRAY("podIPs", RECORD(FIELD_TEXT("ip", ip))),
-                             OMIT_EMPTY(FIELD_TEXT("qosClass", pod->qos_class)),
-                             FIELD_TIME("startTime", pod->started_s)));
+    record_write(
+        out,
+        RECORD(OMIT_EMPTY(FIELD_VALUE("allocatedResources", mp_get(resources, "requests"))),
+               conditions, FIELD_LIST("containerStatuses", &mains), FIELD_TEXT("hostIP", host_ip),
+               OMIT_EMPTY(FIELD_LIST("initContainerStatuses", &inits)),
+               OMIT_EMPTY(FIELD_INT("observedGeneration", pod->generation)),
+               FIELD_TEXT("phase", phase), FIELD_TEXT("podIP", ip),
+               FIELD_ARRAY("podIPs", RECORD(FIELD_TEXT("ip", ip))),
+               OMIT_EMPTY(FIELD_TEXT("qosClass", pod->qos_class)),
+               OMIT_EMPTY(FIELD_VALUE("resources", resources)),
+               FIELD_TIME("startTime", pod->started_s)));
 }

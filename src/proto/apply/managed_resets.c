@@ -12,6 +12,7 @@ static const struct {
     {"CustomResourceDefinition", "status", "metadata,spec"},
     {"Deployment", "status", "metadata.labels,spec"},
     {"FlowSchema", "status", "metadata,spec"},
+    {"Pod", "resize", ""},
     {"Pod", "status", "metadata.deletionTimestamp,metadata.ownerReferences,spec"},
     {"PriorityLevelConfiguration", "status", "metadata,spec"},
     {"ValidatingAdmissionPolicy", "status", "metadata,spec"},

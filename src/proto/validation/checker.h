@@ -22,7 +22,7 @@ enum checks { CHECK_VALID, CHECK_SUPPORTED, CHECK_BOTH };
 
 struct checker {
     const struct kind *kind;
-    const char *subresource; /* NULL, "status" or "ephemeralcontainers" */
+    const char *subresource; /* NULL, "status", "ephemeralcontainers" or "resize" */
     enum checks checks;
     bool beta; /* the client used a version v1beta1; some rules are less strict there */
     struct causes *causes;

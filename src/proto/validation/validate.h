@@ -9,8 +9,8 @@
 #include "proto/schema/schema.h"
 
 /* Adds what is wrong with a new object (old.type == MP_END) or with an update of `old`. Both
- * documents are in the stored form and have their defaults. `subresource` is NULL, "status" or
- * "ephemeralcontainers". */
+ * documents are in the stored form and have their defaults. `subresource` is NULL, "status",
+ * "ephemeralcontainers" or "resize". */
 void validate_document(const struct kind *kind, struct mp doc, struct mp old,
                        const char *subresource, struct causes *causes);
 /* The same for an object of a custom kind, which must also keep the rules of its definition

@@ -77,6 +77,44 @@ static void a_finished_pod_takes_no_room(void **state)
     sched_close(&p);
 }
 
+#define CPU_CONTAINER(cpu) "[{'name':'c','image':'i','resources':{'requests':{'cpu':'" cpu "'}}}]"
+#define CPU_STATUS(allocated, actual, conditions)                                                  \
+    "{'phase':'Running','conditions':[" conditions "],'containerStatuses':[{'name':'c',"           \
+    "'allocatedResources':{'cpu':'" allocated "'},'resources':{'requests':{'cpu':'" actual         \
+    "'}}}]}"
+
+static void report_status(struct sched_fixture *p, const char *status)
+{
+    struct command *c = fixture_command_on(COMMAND_STATUS, kind_pod, "a");
+    c->status = fixture_doc(status);
+    fixture_send(p->fixture, c);
+    sched_advance(p, 2000);
+}
+
+static void a_resized_pod_counts_with_its_largest_requests(void **state)
+{
+    (void)state;
+    struct sched_fixture p = sched_open();
+    sched_create_node(&p, "n1", ROOM, NULL, NULL);
+    sched_create_cpu_pod(&p, "a", "3", NULL);
+    sched_advance(&p, 100);
+    report_status(&p, CPU_STATUS("3", "3", ""));
+    fixture_edit(p.fixture, kind_pod, "a", "spec.containers", CPU_CONTAINER("1"));
+    sched_create_cpu_pod(&p, "b", "2", NULL);
+    report_status(&p, CPU_STATUS("1", "3", ""));
+    assert_string_equal(sched_node_of(&p, "b"), "");
+    report_status(&p, CPU_STATUS("1", "1", ""));
+    assert_string_equal(sched_node_of(&p, "b"), "n1");
+
+    fixture_edit(p.fixture, kind_pod, "a", "spec.containers", CPU_CONTAINER("4"));
+    sched_create_cpu_pod(&p, "c", "1", NULL);
+    report_status(&p, CPU_STATUS("1", "1", "{'type':'PodResizePending','reason':'Deferred'}"));
+    assert_string_equal(sched_node_of(&p, "c"), "");
+    report_status(&p, CPU_STATUS("1", "1", "{'type':'PodResizePending','reason':'Infeasible'}"));
+    assert_string_equal(sched_node_of(&p, "c"), "n1");
+    sched_close(&p);
+}
+
 static void an_uncordoned_node_and_a_grown_node_are_used(void **state)
 {
     (void)state;
@@ -186,6 +224,7 @@ int main(void)
         cmocka_unit_test(a_pod_that_fits_nowhere_gets_one_explanation),
         cmocka_unit_test(room_of_a_removed_pod_is_used),
         cmocka_unit_test(a_finished_pod_takes_no_room),
+        cmocka_unit_test(a_resized_pod_counts_with_its_largest_requests),
         cmocka_unit_test(an_uncordoned_node_and_a_grown_node_are_used),
         cmocka_unit_test(an_added_toleration_is_noticed),
         cmocka_unit_test(higher_priority_goes_first_then_age),

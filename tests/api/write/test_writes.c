@@ -195,14 +195,76 @@ static void ephemeral_containers_are_added_through_their_path(void **state)
     assert_text(doc, "kind", "Pod");
 }
 
-static void running_pods_are_not_resized(void **state)
+static void create_pod_on_node(struct local_cluster *c, const char *version)
 {
-    request(*state, "POST", PODS, pod_p);
-    struct mp doc = request_patch(*state, "merge-patch", PODS "/p/resize", "{\"spec\":{}}");
-    assert_int_equal(last_response->status, 422);
-    assert_text(mp_at(mp_path(doc, "details.causes"), 0), "field", "spec");
-    doc = request(*state, "GET", PODS "/p/resize", NULL);
-    assert_text(doc, "metadata.name", "p");
+    mem_auto char *node =
+        mem_printf("{\"metadata\":{\"name\":\"n\"},\"status\":{\"allocatable\":{\"cpu\":\"2\"},"
+                   "\"nodeInfo\":{\"kubeletVersion\":\"%s\"}}}",
+                   version);
+    request(c, "POST", "/api/v1/nodes", node);
+    request(c, "POST", PODS,
+            "{\"metadata\":{\"name\":\"p\"},\"spec\":{\"nodeName\":\"n\",\"containers\":[{\"name\":"
+            "\"c\",\"image\":\"i\",\"resources\":{\"requests\":{\"cpu\":\"1\"}}}]}}");
+    assert_int_equal(last_response->status, 201);
+}
+
+static struct mp resize_cpu(struct local_cluster *c, const char *cpu)
+{
+    mem_auto char *patch = mem_printf("{\"spec\":{\"containers\":[{\"name\":\"c\",\"resources\":{"
+                                      "\"requests\":{\"cpu\":\"%s\"}}}]}}",
+                                      cpu);
+    return request_patch(c, "strategic-merge-patch", PODS "/p/resize", patch);
+}
+
+static void pods_of_earlier_agents_are_not_resized(void **state)
+{
+    create_pod_on_node(*state, "v1.36.0+logship.0.1.0");
+    assert_refused(resize_cpu(*state, "2"), 403, "Forbidden",
+                   "pods \"p\" is forbidden: the agent of node \"n\" (v1.36.0+logship.0.1.0) "
+                   "cannot resize pods; upgrade it, or replace the pod");
+    request_patch(
+        *state, "merge-patch", PODS "/p/status",
+        "{\"status\":{\"containerStatuses\":[{\"name\":\"c\",\"state\":{\"running\":{}}}]}}");
+    assert_refused(resize_cpu(*state, "2"), 422, "Invalid",
+                   "Pod \"p\" is invalid: spec: Forbidden: Pod running on node without support for "
+                   "resize; upgrade the node's agent, or replace the pod");
+}
+
+static void a_resize_must_suit_the_node_of_a_kubelet(void **state)
+{
+    create_pod_on_node(*state, "v1.34.3");
+    struct mp doc = resize_cpu(*state, "3");
+    assert_refused(doc, 403, "Forbidden",
+                   "pods \"p\" is forbidden: Node didn't have enough allocatable resources: cpu, "
+                   "requested: 3000, allocatable: 2000");
+    assert_text(mp_at(mp_path(doc, "details.causes"), 0), "reason", "NodeCapacity");
+    assert_int_equal(number_at(resize_cpu(*state, "2"), "metadata.generation"), 2);
+    request_patch(*state, "merge-patch", PODS "/p/resize",
+                  "{\"spec\":{\"resources\":{\"requests\":{\"cpu\":\"2\"}}}}");
+    assert_int_equal(last_response->status, 403);
+}
+
+static void a_quota_counts_a_pod_until_it_has_shrunk(void **state)
+{
+    static const char second[] =
+        "{\"metadata\":{\"name\":\"q\"},\"spec\":{\"containers\":[{\"name\":\"c\",\"image\":\"i\","
+        "\"resources\":{\"requests\":{\"cpu\":\"500m\"}}}]}}";
+#define ACTUAL(cpu)                                                                                \
+    "{\"status\":{\"containerStatuses\":[{\"name\":\"c\",\"resources\":{\"requests\":{\"cpu\":"    \
+    "\"" cpu "\"}}}]}}"
+    create_pod_on_node(*state, "v1.34.3");
+    request(*state, "POST", "/api/v1/namespaces/default/resourcequotas",
+            "{\"metadata\":{\"name\":\"q\"},\"spec\":{\"hard\":{\"cpu\":\"1\"}}}");
+    request_patch(*state, "merge-patch", PODS "/p/status", ACTUAL("1"));
+    resize_cpu(*state, "100m");
+    resize_cpu(*state, "500m"); /* This is within what the pod still holds. */
+    assert_int_equal(last_response->status, 200);
+    request(*state, "POST", PODS, second);
+    assert_int_equal(last_response->status, 403);
+    request_patch(*state, "merge-patch", PODS "/p/status", ACTUAL("500m"));
+    request(*state, "POST", PODS, second);
+    assert_int_equal(last_response->status, 201);
+#undef ACTUAL
 }
 
 static void a_pod_that_no_node_can_run_names_all_causes(void **state)
@@ -386,7 +448,9 @@ int main(void)
         TEST(a_scale_is_read_and_written),
         TEST(a_strategic_patch_of_a_scale_may_name_another_kind),
         TEST(ephemeral_containers_are_added_through_their_path),
-        TEST(running_pods_are_not_resized),
+        TEST(pods_of_earlier_agents_are_not_resized),
+        TEST(a_resize_must_suit_the_node_of_a_kubelet),
+        TEST(a_quota_counts_a_pod_until_it_has_shrunk),
         TEST(a_pod_that_no_node_can_run_names_all_causes),
         TEST(a_pod_is_bound_once),
         TEST(deletion_is_immediate_or_graceful),

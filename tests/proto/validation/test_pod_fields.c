@@ -242,15 +242,20 @@ static void new_kinds_of_volumes(void **state)
 #define DEBUGGED(list) POD(GOOD ",'ephemeralContainers':[" list "]")
 #define DEBUGGER       "{'name':'d','image':'busybox','targetContainerName':'c'}"
 
-/* Compares the causes of a change through pods/x/ephemeralcontainers. */
-static void assert_debug(const char *now, const char *old, const char *want)
+/* Compares the causes of a change through a subresource of a pod. */
+static void assert_part(const char *subresource, const char *now, const char *old, const char *want)
 {
-    struct causes causes = validated_part("pods", "ephemeralcontainers", now, old);
+    struct causes causes = validated_part("pods", subresource, now, old);
     struct buf text buf_auto = BUF_INIT;
     causes_print(&causes, &text);
     causes_free(&causes);
     if (*want ? !strstr(text.data, want) : text.len)
         fail_msg("\n%s\ngot:\n%s\nwant:\n%s", now, text.data, want);
+}
+
+static void assert_debug(const char *now, const char *old, const char *want)
+{
+    assert_part("ephemeralcontainers", now, old, want);
 }
 
 static void ephemeral_containers_are_only_added(void **state)
@@ -276,6 +281,34 @@ static void ephemeral_containers_are_only_added(void **state)
     assert_cause("pods", DEBUGGED(DEBUGGER), POD(GOOD), "spec|FieldValueForbidden|Forbidden: pod");
 }
 
+static void a_resize_changes_only_cpu_and_memory(void **state)
+{
+    (void)state;
+#define REQUESTS(amounts)  "'resources':{'requests':{" amounts "}}"
+#define POD_LEVEL(amounts) POD(GOOD "," REQUESTS(amounts))
+    static const char *const cases[][3] = {
+        {POD_LEVEL("'cpu':'2','memory':'1Gi'"), POD_LEVEL("'cpu':'1'"), ""},
+        {POD_LEVEL("'memory':'1Gi'"), POD_LEVEL("'cpu':'1'"),
+         "pod-level resource requests cannot be removed"},
+        {POD(GOOD), POD_LEVEL("'cpu':'1'"), "pod-level resources cannot be removed"},
+        {POD_LEVEL("'cpu':'1','hugepages-2Mi':'2Mi'"), POD_LEVEL("'cpu':'1'"),
+         "are mutable at pod-level"},
+        {POD_INIT(REQUESTS("'cpu':'2'")), POD_INIT(REQUESTS("'cpu':'1'")), ""},
+        {POD_INIT(REQUESTS("'cpu':'1','ephemeral-storage':'1'")), POD_INIT(REQUESTS("'cpu':'1'")),
+         "spec.initContainers[0]|FieldValueForbidden|Forbidden: only cpu and memory resources for "
+         "init"},
+        /* A mutating webhook can make these changes. */
+        {POD_C("'workingDir':'/x'"), POD(GOOD), "only cpu and memory resources are mutable"},
+        {POD(GOOD ",'hostPID':true"), POD(GOOD), "only cpu and memory resources are mutable"},
+        {POD(GOOD),
+         "{'metadata':{'name':'a','namespace':'default','annotations':{'kubernetes.io/"
+         "config.mirror':'x'}},'spec':{" GOOD "}}",
+         "static pods cannot be resized"},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++)
+        assert_part("resize", cases[i][0], cases[i][1], cases[i][2]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +321,7 @@ int main(void)
         cmocka_unit_test(mounts_variables_and_searches),
         cmocka_unit_test(new_kinds_of_volumes),
         cmocka_unit_test(ephemeral_containers_are_only_added),
+        cmocka_unit_test(a_resize_changes_only_cpu_and_memory),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -5,6 +5,7 @@
 #include "actors/command/decision.h"
 #include "base/mem.h"
 #include "proto/object/pod.h"
+#include "proto/object/pod_resize.h"
 #include "proto/scalar/quantity.h"
 
 struct quota_namespace *quotas_namespace(const struct quotas *q, istr ns)
@@ -65,17 +66,26 @@ void quota_put_amount(struct buf *out, quota_sum milli, struct str like)
     quantity_format_like((int64_t)milli, like, out);
 }
 
+/* Returns a new reference. A pod that is being resized counts with the resources that it holds. */
+static struct doc *counted_body(const struct object *o)
+{
+    bool resized = o->id->kind == kind_pod && resize_is_possible(o);
+    return resized ? resize_held_body(o, o->body) : doc_ref(o->body);
+}
+
 static void quota_use(struct quota *q, const struct object *o, int sign)
 {
     bool finished = o->id->kind == kind_pod && pod_is_finished(o);
-    struct mp body = doc_root(o->body);
-    quota_measure(q, o->id->kind, o->body);
+    struct doc *counted = counted_body(o);
+    struct mp body = doc_root(counted);
+    quota_measure(q, o->id->kind, counted);
     for (unsigned i = 0; i < q->count; i++) {
         struct quota_entry *entry = &q->entries[i];
         if (finished && measure_is_of_live_pods(&entry->measure)) continue;
         if (!entry->used && entry->amount) entry->like = measure_like(&entry->measure, body);
         entry->used += sign * (quota_sum)entry->amount;
     }
+    doc_unref(counted);
 }
 
 static bool quota_counts(const struct quota *q, const struct kind *kind)
@@ -172,8 +182,12 @@ static void quota_update(struct quotas *all, struct object *o)
 static bool same_use(const struct object *before, const struct object *after)
 {
     if (!before || !after || before->body != after->body) return false;
-    if (before->id->kind != kind_pod || status_is(before->status, after->status)) return true;
-    return pod_is_finished(before) == pod_is_finished(after);
+    if (before->id->kind != kind_pod) return true;
+    struct doc *held = counted_body(before), *holds = counted_body(after);
+    bool same = held == holds && pod_is_finished(before) == pod_is_finished(after);
+    doc_unref(held);
+    doc_unref(holds);
+    return same;
 }
 
 /* Releases what the command behind this change held: the change counts it as used. */

@@ -78,6 +78,9 @@ void quota_namespace_free_holds(struct quota_namespace *qn);
 /* quota_check.c. Whether there is room; else refuses. Pure. `before` MP_END: a creation. */
 bool quotas_allow(const struct quotas *q, const struct actor *a, struct mp before,
                   const struct doc *after, struct decision *out);
+/* The same for an update of the actor's object. A pod counts with the resources that it holds. */
+bool quotas_allow_update(const struct quotas *q, const struct actor *a, struct doc *after,
+                         struct decision *out);
 
 /* Whether an update of such an object can use more. Other kinds are checked when they are
  * created. */

@@ -5,6 +5,7 @@
 #include "actors/command/decision.h"
 #include "base/mem.h"
 #include "proto/object/pod.h"
+#include "proto/object/pod_resize.h"
 #include "proto/object/pod_resources.h"
 
 #include <stdlib.h>
@@ -134,4 +135,17 @@ bool quotas_allow(const struct quotas *all, const struct actor *a, struct mp bef
     list_each(it, &qn->quotas) if (!has_room(container_of(it, struct quota, link), a, before, after,
                                              out)) return false;
     return true;
+}
+
+bool quotas_allow_update(const struct quotas *all, const struct actor *a, struct doc *after,
+                         struct decision *out)
+{
+    const struct object *o = a->object;
+    if (a->kind != kind_pod || !quotas_namespace(all, a->ns))
+        return quotas_allow(all, a, doc_root(o->body), after, out);
+    struct doc *held = resize_held_body(o, o->body), *will_hold = resize_held_body(o, after);
+    bool allowed = quotas_allow(all, a, doc_root(held), will_hold, out);
+    doc_unref(held);
+    doc_unref(will_hold);
+    return allowed;
 }

@@ -3,10 +3,12 @@
 #include "actors/scheduler/pods/volumes.h"
 #include "base/mem.h"
 #include "proto/object/pod.h"
+#include "proto/object/pod_resize.h"
 #include "proto/selector/affinity.h"
 
 struct doc_view {
-    struct doc_view *next; /* for another namespace */
+    struct doc_view *next; /* for another namespace, or for other requests */
+    bool is_resizing;      /* The requests are not those of the body. */
     struct pod_view pod;
 };
 
@@ -112,6 +114,25 @@ static struct pod_view *pod_view_read(struct resource_names *names, istr ns, str
 const struct pod_view *pod_view(struct resource_names *names, istr ns, struct doc *body)
 {
     for (struct doc_view *view = body->view; view; view = view->next)
-        if (view->pod.ns == ns) return &view->pod;
+        if (view->pod.ns == ns && !view->is_resizing) return &view->pod;
     return pod_view_read(names, ns, body);
+}
+
+const struct pod_view *pod_view_on_node(struct resource_names *names, const struct object *pod)
+{
+    istr ns = pod->id->ns;
+    const struct pod_view *desired = pod_view(names, ns, pod->body);
+    if (!resize_is_possible(pod)) return desired;
+    struct resource_row requests;
+    struct doc *held = resize_held_body(pod, pod->body);
+    (void)resource_row_of_pod(names, doc_path(held, "spec"), &requests);
+    doc_unref(held);
+    for (struct doc_view *view = pod->body->view; view; view = view->next)
+        if (view->pod.ns == ns && memcmp(&view->pod.requests, &requests, sizeof requests) == 0)
+            return &view->pod;
+    struct pod_view *resizing = pod_view_read(names, ns, pod->body);
+    container_of(resizing, struct doc_view, pod)->is_resizing = true;
+    resizing->requests = requests;
+    resizing->shape = shape_of(resizing);
+    return resizing;
 }

@@ -36,5 +36,8 @@ struct pod_view {
     const struct pod_volumes *volumes;
 };
 const struct pod_view *pod_view(struct resource_names *names, istr ns, struct doc *body);
+/* The view of a pod that has a node. While the pod is resized, its requests are the largest of the
+ * desired, allocated and actual ones. Equal requests give the same view. */
+const struct pod_view *pod_view_on_node(struct resource_names *names, const struct object *pod);
 
 #endif

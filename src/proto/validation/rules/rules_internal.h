@@ -38,6 +38,9 @@ void check_ephemeral_update(struct checker *c, struct mp now, struct mp old);
 bool pod_same_except(struct mp now, struct mp old, const char *const *mutable_fields);
 bool pod_same_containers(struct mp now, struct mp old, const char *may_change); /* lists of them */
 bool pod_same_but_node_affinity(struct mp now, struct mp old); /* the affinity of two pod specs */
+bool pod_keeps_tolerations(struct mp now, struct mp old);      /* two lists of them */
+/* rules_pod_resize.c: checks the spec that a write to pods/resize leaves. */
+void check_pod_resize(struct checker *c, struct mp spec, struct mp old_pod);
 /* rules_pod_gates.c: now, old: pod specs */
 void check_gates_update(struct checker *c, struct mp now, struct mp old);
 

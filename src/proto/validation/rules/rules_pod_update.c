@@ -40,7 +40,7 @@ static uint32_t pod_count(struct mp list)
     return list.type == MP_ARRAY ? list.count : 0;
 }
 
-static bool pod_keeps_tolerations(struct mp now, struct mp old)
+bool pod_keeps_tolerations(struct mp now, struct mp old)
 {
     for (struct mp_iter was = mp_items(old); mp_iter_next(&was);) {
         bool kept = false;
@@ -94,6 +94,10 @@ void check_pod_update(struct checker *c, const struct check_scope *at)
     struct mp now = check_get(at, "spec"), old = mp_get(at->old, "spec");
     if (c->subresource && strcmp(c->subresource, "ephemeralcontainers") == 0) {
         check_ephemeral_update(c, now, old); /* this path changes nothing else */
+        return;
+    }
+    if (c->subresource && strcmp(c->subresource, "resize") == 0) {
+        check_pod_resize(c, now, at->old);
         return;
     }
     static const char *const lists[] = {"containers", "initContainers"};

@@ -1,0 +1,181 @@
+#include "proto/object/pod_resize.h"
+
+#include "base/mem.h"
+#include "proto/object/condition.h"
+#include "proto/object/edit.h"
+#include "proto/record/record.h"
+#include "proto/scalar/quantity.h"
+
+const char *const resizable_names[RESIZABLE_COUNT] = {"cpu", "memory"};
+
+static const struct {
+    const char *specs, *statuses;
+} container_lists[] = {{"containers", "containerStatuses"},
+                       {"initContainers", "initContainerStatuses"}};
+
+/* --- comparing --- */
+
+/* A missing map or list equals an empty one. */
+static bool same_or_both_empty(struct mp a, struct mp b)
+{
+    return (!mp_items(a).left && !mp_items(b).left) || mp_same(a, b);
+}
+
+static void put_other_amounts(struct mp amounts, struct buf *out)
+{
+    static const struct edit removed[] = {{"cpu", {0}}, {"memory", {0}}};
+    edit_map(amounts, removed, COUNT_OF(removed), out);
+}
+
+bool resize_same_resources(struct mp now, struct mp old)
+{
+    static const char *const parts[] = {"requests", "limits", "claims"};
+    struct mp a = mp_get(now, "resources"), b = mp_get(old, "resources");
+    for (size_t i = 0; i < COUNT_OF(parts); i++)
+        if (!same_or_both_empty(mp_get(a, parts[i]), mp_get(b, parts[i]))) return false;
+    return true;
+}
+
+bool resize_keeps_other_resources(struct mp now, struct mp old)
+{
+    static const char *const sides[] = {"requests", "limits"};
+    struct mp a = mp_get(now, "resources"), b = mp_get(old, "resources");
+    for (size_t i = 0; i < COUNT_OF(sides); i++) {
+        buf_auto struct buf of_now = BUF_INIT, of_old = BUF_INIT;
+        put_other_amounts(mp_get(a, sides[i]), &of_now);
+        put_other_amounts(mp_get(b, sides[i]), &of_old);
+        if (!mp_same(mp_read_buf(&of_now), mp_read_buf(&of_old))) return false;
+    }
+    return same_or_both_empty(mp_get(a, "claims"), mp_get(b, "claims"));
+}
+
+bool resize_changes_pod(struct mp spec, struct mp old_spec)
+{
+    for (size_t i = 0; i < COUNT_OF(container_lists); i++) {
+        struct mp_iter now = mp_items(mp_get(spec, container_lists[i].specs));
+        struct mp_iter old = mp_items(mp_get(old_spec, container_lists[i].specs));
+        while (mp_iter_next(&now) && mp_iter_next(&old))
+            if (!resize_same_resources(now.value, old.value)) return true;
+    }
+    return !resize_same_resources(spec, old_spec);
+}
+
+/* --- taking the resources of another version --- */
+
+static void list_resized(struct mp containers, struct mp from, struct record_list *out)
+{
+    struct mp_iter own = mp_items(containers);
+    for (struct mp_iter it = mp_items(from); mp_iter_next(&it);) {
+        bool matches =
+            mp_iter_next(&own) && mp_same(mp_get(own.value, "name"), mp_get(it.value, "name"));
+        record_list_add(out, matches
+                                 ? FIELD_EDIT(NULL, own.value, FIELD_COPY("resources", it.value),
+                                              FIELD_COPY("resizePolicy", it.value))
+                                 : FIELD_VALUE(NULL, it.value));
+    }
+}
+
+void resize_put_spec(struct mp spec, struct mp from, struct buf *out)
+{
+    record_list_auto struct record_list mains = {0}, inits = {0};
+    list_resized(mp_get(spec, "containers"), mp_get(from, "containers"), &mains);
+    list_resized(mp_get(spec, "initContainers"), mp_get(from, "initContainers"), &inits);
+    record_write(out, FIELD_EDIT(NULL, spec, FIELD_LIST("containers", &mains),
+                                 OMIT_EMPTY(FIELD_LIST("initContainers", &inits)),
+                                 FIELD_COPY("resources", from)));
+}
+
+/* --- what a pod holds --- */
+
+struct holding {
+    bool infeasible;
+    bool differs; /* Some amount is not the desired one. */
+};
+
+/* Of two equal quantities, this returns the first. A missing one is the smallest. */
+static struct mp larger_quantity(struct mp a, struct mp b)
+{
+    int64_t x = -1, y = -1;
+    (void)quantity_milli(mp_str(a), &x);
+    (void)quantity_milli(mp_str(b), &y);
+    return y > x ? b : a;
+}
+
+/* Appends the requests or the limits that are held. */
+static void put_held_amounts(struct holding *h, struct mp desired, struct mp allocated,
+                             struct mp actual, struct buf *out)
+{
+    struct edit edits[RESIZABLE_COUNT];
+    for (unsigned i = 0; i < RESIZABLE_COUNT; i++) {
+        const char *name = resizable_names[i];
+        struct mp wanted = mp_get(desired, name);
+        struct mp held = larger_quantity(mp_get(allocated, name), mp_get(actual, name));
+        if (!h->infeasible) held = larger_quantity(wanted, held);
+        h->differs |= !str_eq(mp_str(held), mp_str(wanted));
+        edits[i] = (struct edit){name, held.raw};
+    }
+    edit_map(desired, edits, RESIZABLE_COUNT, out);
+}
+
+/* Appends a container or a pod spec with the resources that it holds according to its status. */
+static void put_held(struct holding *h, struct mp owner, struct mp status, struct buf *out)
+{
+    struct mp desired = mp_get(owner, "resources"), actual = mp_get(status, "resources");
+    buf_auto struct buf requests = BUF_INIT, limits = BUF_INIT;
+    if (actual.type != MP_MAP) {
+        mp_put(out, owner);
+        return;
+    }
+    put_held_amounts(h, mp_get(desired, "requests"), mp_get(status, "allocatedResources"),
+                     mp_get(actual, "requests"), &requests);
+    put_held_amounts(h, mp_get(desired, "limits"), (struct mp){0}, mp_get(actual, "limits"),
+                     &limits);
+    record_write(out,
+                 FIELD_EDIT(NULL, owner,
+                            FIELD_EDIT("resources", desired, FIELD_VALUE("requests", &requests),
+                                       FIELD_VALUE("limits", &limits))));
+}
+
+/* A kubelet sorts the statuses by name, so they are not matched by position. */
+static void list_held(struct holding *h, struct mp containers, struct mp statuses,
+                      struct record_list *out)
+{
+    struct map by_name = {0};
+    mem_auto struct mp *all = mem_alloc((mp_items(statuses).left + 1) * sizeof *all);
+    size_t count = 0;
+    for (struct mp_iter it = mp_items(statuses); mp_iter_next(&it); count++) {
+        struct str name = mp_str(mp_get(it.value, "name"));
+        all[count] = it.value;
+        if (name.n) map_put(&by_name, name.p, name.n, &all[count]);
+    }
+    for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);) {
+        buf_auto struct buf held = BUF_INIT;
+        struct str name = mp_str(mp_get(it.value, "name"));
+        const struct mp *status = name.n ? map_get(&by_name, name.p, name.n) : NULL;
+        put_held(h, it.value, status ? *status : (struct mp){0}, &held);
+        record_list_add(out, FIELD_VALUE(NULL, &held));
+    }
+    map_free(&by_name);
+}
+
+struct doc *resize_held_body(const struct object *pod, struct doc *body)
+{
+    struct mp spec = doc_path(body, "spec"), status = doc_root(pod->status.form);
+    struct mp pending = status_condition(pod->status, CONDITION_RESIZE_PENDING);
+    struct holding h = {.infeasible = mp_is(mp_get(pending, "reason"), "Infeasible")};
+    record_list_auto struct record_list mains = {0}, inits = {0};
+    struct record_list *lists[] = {&mains, &inits};
+    buf_auto struct buf whole = BUF_INIT, held = BUF_INIT;
+    for (size_t i = 0; i < COUNT_OF(container_lists); i++)
+        list_held(&h, mp_get(spec, container_lists[i].specs),
+                  mp_get(status, container_lists[i].statuses), lists[i]);
+    /* A kubelet also reports totals for pods that have no resources of their own. */
+    bool has_own = mp_get(spec, "resources").type == MP_MAP;
+    put_held(&h, spec, has_own ? status : (struct mp){0}, &whole);
+    if (!h.differs) return doc_ref(body);
+    record_write(
+        &held, FIELD_EDIT(NULL, doc_root(body),
+                          FIELD_EDIT("spec", mp_read_buf(&whole), FIELD_LIST("containers", &mains),
+                                     OMIT_EMPTY(FIELD_LIST("initContainers", &inits)))));
+    return doc_from_buf(&held);
+}
