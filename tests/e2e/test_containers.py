@@ -72,6 +72,17 @@ class Node:
         return next(c["status"] for c in conditions if c["type"] == kind)
 
 
+def make_data_image(image):
+    """An image with only data: it has no command, its user does not exist, and its last layer removes a file."""
+    files = cluster.dir / "data"
+    files.mkdir()
+    (files / "kept").write_text("kitten")
+    (files / "removed").write_text("")
+    for words in (["new"], ["insert", files, "/part"], ["insert", "--whiteout", "/part/removed"],
+                  ["config", "--config.user", "unknown"]):
+        subprocess.run(["umoci", words[0], "--image", image, *words[1:]], check=True, capture_output=True)
+
+
 def setUpModule():
     global cluster, node
     if os.geteuid() != 0:
@@ -81,6 +92,7 @@ def setUpModule():
     cluster = Cluster("--nodes", "0", masters=1)
     unittest.addModuleCleanup(cluster.close)
     subprocess.run([TOP / "scripts/make-image", cluster.dir / "images", "busybox"], check=True, capture_output=True)
+    make_data_image(f"{cluster.dir}/images:data")
     node = Node()
     node.manifests.mkdir()
     (node.manifests / "broken.yaml").write_text("kind: Pod")
@@ -135,6 +147,12 @@ def create_pods():
     create("full", box("head -c 3000000 /dev/zero >/disk/x; " + FOREVER, volumeMounts=on_disk),
            volumes=[{"name": "disk", "emptyDir": {"sizeLimit": "1Mi"}}])
     create("renewed", box(POLITE), restartPolicy="Never")
+    mounts = [{"name": "data", "mountPath": "/whole"}, {"name": "data", "mountPath": "/sub", "subPath": "part"}]
+    create("images", box("cat /whole/part/kept; echo; ls /sub; touch /whole/x /sub/x 2>&1; " + SLEEP,
+                         volumeMounts=mounts),
+           box(SLEEP, "waits", volumeMounts=[{"name": "absent", "mountPath": "/absent"}]),
+           volumes=[{"name": "data", "image": {"reference": "data", "pullPolicy": "Always"}},
+                    {"name": "absent", "image": {"reference": "localhost/absent:1", "pullPolicy": "Never"}}])
 
 
 def read(name):
@@ -215,7 +233,15 @@ def shares_of(millicores):
     return 1 + (shares - 2) * 9999 // 262142 if UNIFIED else shares
 
 
+IMAGE_VOLUME_LOG = ["kitten", "kept", "touch: /whole/x: Read-only file system", "touch: /sub/x: Read-only file system"]
+
+
 class Containers(unittest.TestCase):
+    def test_image_volume_has_the_files_of_its_image_and_is_read_only(self):
+        eventually(lambda: str(logs("images")).splitlines(), equals=IMAGE_VOLUME_LOG)
+        eventually(lambda: container("images", 1)["state"]["waiting"]["reason"], equals="ErrImageNeverPull")
+        self.assertIn('image volume "absent"', container("images", 1)["state"]["waiting"]["message"])
+
     def test_resize_changes_the_cgroups_of_containers_and_pod(self):
         shown = {"name": "shown", "downwardAPI": {"items": [
             {"path": "cpu", "resourceFieldRef": {"containerName": "main", "resource": "limits.cpu", "divisor": "1m"}}]}}
@@ -437,6 +463,8 @@ class Disturbances(unittest.TestCase):
         leases = [f.name for f in node.dir.glob("cni/*/*") if f.name == address]
         self.assertEqual(leases, [], "the old address was not given back")
         eventually(lambda: phase("port-later") == "Running" and not orphan.exists())
+        eventually(lambda: container("images")["restartCount"] == 1 and "running" in container("images")["state"])
+        eventually(lambda: str(logs("images")).splitlines(), equals=IMAGE_VOLUME_LOG)
 
     @staticmethod
     def restart_machine():

@@ -77,6 +77,17 @@ static void request_pack(const ProtobufCMessage *message, struct buf *out)
     out->len += n;
 }
 
+static bool answer_unpack(const ProtobufCMessageDescriptor *type, const struct buf *received,
+                          void *answer)
+{
+    void *unpacked = protobuf_c_message_unpack(
+        type, NULL, received->len, (const uint8_t *)(received->len ? received->data : ""));
+    if (unpacked)
+        memcpy(answer, &unpacked,
+               sizeof unpacked); /* a pointer to a pointer of the answer's type */
+    return unpacked != NULL;
+}
+
 static int call_method(const struct cri *c, enum cri_method method, const void *request,
                        const struct cri_options *options, void *answer, struct error *err)
 {
@@ -93,12 +104,25 @@ static int call_method(const struct cri *c, enum cri_method method, const void *
     };
     int rc = grpc_call(&call, answer ? &received : NULL, err);
     if (rc < 0 || !answer) return rc;
-    ProtobufCMessage *message = protobuf_c_message_unpack(
-        m->answer, NULL, received.len, (const uint8_t *)(received.len ? received.data : ""));
-    if (!message) return error_set(err, E_IO, "the runtime's answer to %s is not valid", m->name);
-    void *unpacked = message;
-    memcpy(answer, &unpacked, sizeof unpacked); /* a pointer to a pointer of the answer's type */
-    return 0;
+    if (answer_unpack(m->answer, &received, answer)) return 0;
+    return error_set(err, E_IO, "the runtime's answer to %s is not valid", m->name);
+}
+
+int cri_call_containerd(const struct cri *c, const char *path, const void *request,
+                        const ProtobufCMessageDescriptor *answer_type, void *answer,
+                        struct error *err)
+{
+    enum { TIMEOUT_MS = 120000 };
+    struct buf buf_auto sent = BUF_INIT, received = BUF_INIT;
+    request_pack(request, &sent);
+    const struct grpc_request call = {.address = c->socket,
+                                      .path = path,
+                                      .message = {sent.data, sent.len},
+                                      .containerd_namespace = "k8s.io",
+                                      .timeout_ms = TIMEOUT_MS};
+    int rc = grpc_call(&call, &received, err);
+    if (rc < 0 || answer_unpack(answer_type, &received, answer)) return rc;
+    return error_set(err, E_IO, "containerd's answer to %s is not valid", path);
 }
 
 int cri_call(const struct cri *c, enum cri_method method, const void *request,

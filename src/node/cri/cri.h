@@ -69,6 +69,10 @@ struct cri_options {
  * the state of sandboxes and containers, not by text. */
 int cri_call(const struct cri *c, enum cri_method method, const void *request,
              const struct cri_options *options, void *answer, struct error *err);
+/* Calls a method of containerd's own API, in the namespace of Kubernetes' containers. */
+int cri_call_containerd(const struct cri *c, const char *path, const void *request,
+                        const ProtobufCMessageDescriptor *answer_type, void *answer,
+                        struct error *err);
 void cri_answer_free(void *answer); /* NULL is fine */
 /* Appends how many calls this process has made, how many failed and how long they took, under the names of kubelets
  * (base/metric_text.h). Any thread. */

@@ -18,7 +18,8 @@ struct grpc_request {
     const char *path;       /* "/package.Service/Method" */
     struct str message;     /* protobuf */
     const char *user_agent; /* or NULL */
-    unsigned timeout_ms;    /* for all of it; 0: none */
+    const char *containerd_namespace; /* for calls of containerd's own API, or NULL */
+    unsigned timeout_ms;              /* for all of it; 0: none */
     int cancel;  /* a descriptor that becomes readable when the call is to end; 0: none */
     int *status; /* or NULL: gets the server's gRPC status, if it has sent one */
 };

@@ -162,7 +162,7 @@ static void request_submit(struct grpc_session *s, const struct grpc_request *r)
 {
     char timeout[16];
     size_t n = 0;
-    nghttp2_nv headers[9];
+    nghttp2_nv headers[10];
     headers[n++] = header(":method", "POST");
     headers[n++] = header(":scheme", "http");
     headers[n++] = header(":path", r->path);
@@ -170,6 +170,8 @@ static void request_submit(struct grpc_session *s, const struct grpc_request *r)
     headers[n++] = header("content-type", "application/grpc");
     headers[n++] = header("te", "trailers");
     if (r->user_agent) headers[n++] = header("user-agent", r->user_agent);
+    if (r->containerd_namespace)
+        headers[n++] = header("containerd-namespace", r->containerd_namespace);
     if (r->timeout_ms) {
         timeout_text(r->timeout_ms, timeout);
         headers[n++] = header("grpc-timeout", timeout);

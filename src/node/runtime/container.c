@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "node/host/paths.h"
 #include "node/probes/probe_run.h"
+#include "proto/record/record.h"
 
 #include <dirent.h>
 #include <poll.h>
@@ -19,6 +20,7 @@ struct launch {
     unsigned attempt;
     struct arena *arena;
     struct image image;
+    struct str awaited; /* the name of the image that is looked for: its own, or that of a volume */
     struct pod_env env;
     struct container_mount *mounts;
     size_t mount_count;
@@ -193,26 +195,29 @@ static int launch_devices(struct launch *l, struct error *err)
 static void launch_on_image(void *ctx, const char *layout)
 {
     const struct launch *l = ctx;
-    struct str name = mp_str(mp_get(l->spec, "image"));
+    struct str name = l->awaited;
     mem_auto char *text = mem_printf("%s image \"%.*s\"%s%s", layout ? "Unpacking" : "Pulling",
                                      STR_ARGS(name), layout ? " from " : "", layout ? layout : "");
     launch_event(l, false, "Pulling", "%s", text);
     l->p->waits(l->p->ctx, arena_text(l->arena, l->name), text);
 }
 
-static int launch_image(struct launch *l, const char **reason, struct error *err)
+/* `wanted` has the fields image and imagePullPolicy. */
+static int launch_image(struct launch *l, struct mp wanted, struct image *out, const char **reason,
+                        struct error *err)
 {
     unsigned pulled = 0;
-    struct str name = mp_str(mp_get(l->spec, "image"));
+    struct str name = mp_str(mp_get(wanted, "image"));
+    l->awaited = name;
     const struct image_request request = {
         .pod = &l->v.context,
-        .container = l->spec,
+        .container = wanted,
         .cancel = l->p->cancel,
         .bringing = launch_on_image,
         .ctx = l,
     };
     *reason = "ErrImagePull";
-    int rc = images_get(l->p->runtime->images, &request, &l->image, &pulled, reason, err);
+    int rc = images_get(l->p->runtime->images, &request, out, &pulled, reason, err);
     if (rc < 0 && rc != E_GONE && !strcmp(*reason, "ErrImagePull"))
         launch_event(l, true, "Failed", "Failed to pull image \"%.*s\": %s", STR_ARGS(name),
                      err->text);
@@ -225,6 +230,15 @@ static int launch_image(struct launch *l, const char **reason, struct error *err
                      STR_ARGS(name));
     }
     return 0;
+}
+
+static int launch_volume_image(void *launch, struct mp source, struct image *out,
+                               const char **reason, struct error *err)
+{
+    buf_auto struct buf wanted = BUF_INIT;
+    record_write(&wanted, RECORD(FIELD_TEXT("image", mp_get(source, "reference")),
+                                 FIELD_TEXT("imagePullPolicy", mp_get(source, "pullPolicy"))));
+    return launch_image(launch, mp_read_buf(&wanted), out, reason, err);
 }
 
 static int launch_config(struct launch *l, Cri__ContainerConfig **out, const char **reason,
@@ -348,8 +362,10 @@ static int launch_take_over(const struct launch *l, struct container_made *out)
 static int launch_anew(struct launch *l, struct container_made *out, const char **reason,
                        struct error *err)
 {
-    int rc = launch_image(l, reason, err);
+    const struct image_volume_request volumes = {l->p, &l->v, l->spec, launch_volume_image, l};
+    int rc = launch_image(l, l->spec, &l->image, reason, err);
     if (rc == 0) volumes_release(&l->v.volumes, l->name);
+    if (rc == 0) rc = image_volumes_mount(&volumes, reason, err);
     if (rc == 0) rc = launch_create(l, out, reason, err);
     if (rc == 0) rc = launch_start(l, out, reason, err);
     return rc;

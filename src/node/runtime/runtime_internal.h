@@ -76,6 +76,20 @@ void runtime_container_cgroup(const struct runtime *r, const struct pod_brief *p
                               struct buf *out);
 int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, struct error *err);
 
+/* image_volumes.c: mounts the image volumes that a container uses, unless its sandbox has them
+ * already. On failure *reason is as for runtime_start. */
+struct image_volume_request {
+    const struct runtime_pod *pod;
+    const struct pod_environment *environment;
+    struct mp container;
+    /* Finds or pulls the image of a volume's `source`, like images_get. */
+    int (*get_image)(void *ctx, struct mp source, struct image *out, const char **reason,
+                     struct error *err);
+    void *ctx;
+};
+int image_volumes_mount(const struct image_volume_request *request, const char **reason,
+                        struct error *err);
+
 /* Ends and removes all sandboxes of a pod, with their containers. keep: only stops them. */
 int sandboxes_end(const struct runtime_pod *p, bool keep, struct error *err);
 

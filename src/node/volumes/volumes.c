@@ -47,7 +47,13 @@ bool volume_has_files(const struct volume *vol)
 
 bool volume_is_readonly(const struct volume *vol)
 {
-    return volume_has_files(vol) || mp_bool(mp_get(vol->source, "readOnly"), false);
+    return volume_has_files(vol) || str_is(vol->type, "image") ||
+           mp_bool(mp_get(vol->source, "readOnly"), false);
+}
+
+char *volumes_path(const struct volumes *v, struct str name)
+{
+    return mem_printf("%s/volumes/%.*s", v->memory, STR_ARGS(name));
 }
 
 char *volume_host_path(const struct volumes *v, const struct volume *vol)
@@ -60,7 +66,7 @@ char *volume_host_path(const struct volumes *v, const struct volume *vol)
     if (str_is(vol->type, "emptyDir") && !mp_str(mp_get(vol->source, "medium")).n) {
         return mem_printf("%s/%.*s", v->disk, n, vol->name.p);
     }
-    char *path = mem_printf("%s/volumes/%.*s", v->memory, n, vol->name.p), target[PATH_MAX];
+    char *path = volumes_path(v, vol->name), target[PATH_MAX];
     ssize_t length = readlink(path, target, sizeof target);
     if (length <= 0 || length == sizeof target) return path;
     mem_free(path);
@@ -92,6 +98,7 @@ static int make_one(const struct volumes *v, const struct volume *vol, struct er
     if (str_is(type, "persistentVolumeClaim") || str_is(type, "ephemeral")) {
         return volume_make_claim(v, vol, err);
     }
+    if (str_is(type, "image")) return 0; /* The runtime mounts it when a container starts. */
     if (str_is(type, "csi")) return volume_make_csi(v, vol, (struct mp){0}, err);
     if (str_is(type, "nfs")) {
         return volume_make_nfs(v, vol->name, vol->source, (struct mp){0}, false, err);

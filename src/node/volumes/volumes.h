@@ -34,6 +34,10 @@ int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err)
  * background. Needs only `disk`, `memory` and the pod's uid. */
 void volumes_remove(const struct volumes *v);
 
+/* Returns the place (mem_free) of a volume that is mounted by the caller, as those of images are.
+ * volumes_remove unmounts it. */
+char *volumes_path(const struct volumes *v, struct str name);
+
 /* Where a container's mount is on the host. */
 struct volume_mount {
     char *host_path; /* mem_free */
