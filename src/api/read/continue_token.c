@@ -13,7 +13,7 @@ char *continue_token_encode(const struct continue_token *t)
     buf_auto struct buf b = BUF_INIT;
     record_write(&b, FIELD_ARRAY(NULL, FIELD_INT(NULL, 1), FIELD_UINT(NULL, t->revision),
                                  t->ns.p ? FIELD_TEXT(NULL, t->ns) : FIELD_NULL(NULL),
-                                 FIELD_TEXT(NULL, t->name)));
+                                 FIELD_TEXT(NULL, t->name), FIELD_INT(NULL, t->expires_s)));
     size_t room = sodium_base64_encoded_len(b.len, TOKEN_VARIANT);
     char *text = mem_alloc(room);
     sodium_bin2base64(text, room, (const unsigned char *)b.data, b.len, TOKEN_VARIANT);
@@ -32,7 +32,9 @@ bool continue_token_decode(struct str text, struct buf *memory, struct continue_
     if (root.type != MP_ARRAY || mp_i64(mp_at(root, 0), 0) != 1) return false;
     if (mp_i64(revision, -1) < 1 || name.type != MP_STR) return false;
     if (ns.type != MP_STR && ns.type != MP_NIL) return false;
-    *out = (struct continue_token){.revision = (uint64_t)mp_i64(revision, 0), .name = mp_str(name)};
+    *out = (struct continue_token){.revision = (uint64_t)mp_i64(revision, 0),
+                                   .name = mp_str(name),
+                                   .expires_s = mp_i64(mp_at(root, 4), 0)};
     if (ns.type == MP_STR) out->ns = mp_str(ns);
     return true;
 }

@@ -1,5 +1,6 @@
 /* The continue token of a paged list: its revision, and the object after which the next page
- * begins. Base64url over msgpack [1, revision, namespace or nil, name]. */
+ * begins. Base64url over msgpack [1, revision, namespace or nil, name, expiry]. Earlier releases
+ * neither write nor read the last element. */
 #ifndef LOGSHIP_API_READ_CONTINUE_TOKEN_H
 #define LOGSHIP_API_READ_CONTINUE_TOKEN_H
 
@@ -14,6 +15,7 @@
 struct continue_token {
     uint64_t revision;
     struct str ns, name; /* ns.p == NULL: cluster-scoped */
+    int64_t expires_s;   /* by the cluster's clock; 0: it is good as long as its revision is kept */
 };
 char *continue_token_encode(const struct continue_token *t); /* freed with mem_free */
 /* Decodes into `memory`, which the slices of `out` point to. False: not one of our tokens. */

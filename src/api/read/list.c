@@ -165,8 +165,8 @@ static void list_begin(struct request *r, struct listing *l)
     mem_auto char *token = NULL;
     if (l->next < s->count && l->count) {
         const struct object *last = l->page[l->count - 1];
-        token = continue_token_encode(
-            &(struct continue_token){l->listed, istr_str(last->id->ns), object_name(last)});
+        token = continue_token_encode(&(struct continue_token){
+            l->listed, istr_str(last->id->ns), object_name(last), list_token_expiry(r, l)});
         head.next = token;
         if (!l->converted && !l->filter.labels && !l->filter.fields && !s->ns == !r->route.ns.p)
             head.remaining = (int64_t)(s->count - l->next);
@@ -283,24 +283,6 @@ static void list_fetched(struct request *r, struct fetch *f)
     struct object **objects = f->objects;
     f->objects = NULL;
     list_present(r, objects, f->count, f->revision);
-}
-
-/* The answer has a token with which the client can continue in the newest state. */
-static void list_expired(struct request *r, const struct listing *l)
-{
-    struct continue_token now = {CONTINUE_NEWEST, l->token.ns, l->token.name};
-    mem_auto char *token = continue_token_encode(&now);
-    reply_status(
-        r, &(struct status){
-               .code = 410,
-               .message =
-                   "The provided continue parameter is too old to display a consistent list "
-                   "result. You can start a new list without the continue parameter, or use the "
-                   "continue token in this response to retrieve the remainder of the results. "
-                   "Continuing with the provided token results in an inconsistent list - objects "
-                   "that were created, modified, or deleted between the time the first chunk was "
-                   "returned and now may show up in the list.",
-               .next = token});
 }
 
 static void list_too_large(struct request *r, struct fetch *f)
@@ -423,7 +405,9 @@ void serve_list(struct request *r)
     r->state = l;
     r->state_free = listing_free;
     if (!list_parse(r, l)) return;
-    if (l->token.revision && l->token.revision != CONTINUE_NEWEST) {
+    if (list_token_is_old(r, l)) {
+        list_expire_token(r);
+    } else if (l->token.revision && l->token.revision != CONTINUE_NEWEST) {
         list_exact(r, l->token.revision);
     } else if (l->moment == LIST_EXACT) {
         list_exact(r, l->revision);

@@ -47,6 +47,14 @@ struct listing {
  * state of the verb. */
 void list_reply(struct request *r, uint64_t revision, struct object **objects, size_t count);
 
+/* list_expiry.c */
+int64_t list_token_expiry(struct request *r,
+                          const struct listing *l); /* for the next page's token */
+bool list_token_is_old(struct request *r, const struct listing *l);
+/* Both answer with 410: for a token that is too old, and for one whose revision cannot be read. */
+void list_expire_token(struct request *r);
+void list_expired(struct request *r, const struct listing *l);
+
 /* list_options.c. A function that returns false has answered the request. */
 bool list_parse(struct request *r, struct listing *l); /* filter, limit, token, moment, revision */
 /* Parts of it, for watches too. */

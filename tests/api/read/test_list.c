@@ -54,7 +54,7 @@ static void a_page_without_a_snapshot_is_read_from_the_log(void **state)
     struct local_cluster *c = *state;
     create_configmaps(c, 3);
     mem_auto char *token =
-        continue_token_encode(&(struct continue_token){3, STR("default"), STR("c000")});
+        continue_token_encode(&(struct continue_token){3, STR("default"), STR("c000"), 0});
     mem_auto char *path = mem_printf(CONFIGMAPS "?limit=5&continue=%s", token);
     struct mp doc = request(c, "GET", path, NULL);
     assert_int_equal(item_count(doc), 1);
@@ -75,14 +75,75 @@ static void a_page_of_unchanged_objects_needs_no_log(void **state)
     request(c, "POST", "/api/v1/namespaces/default/secrets", "{\"metadata\":{\"name\":\"s\"}}");
     c->oldest = 99;
     for (uint64_t revision = 3; revision <= 5; revision++) {
-        mem_auto char *token =
-            continue_token_encode(&(struct continue_token){revision, STR("default"), STR("c000")});
+        mem_auto char *token = continue_token_encode(
+            &(struct continue_token){revision, STR("default"), STR("c000"), 0});
         mem_auto char *path = mem_printf(CONFIGMAPS "?limit=1&continue=%s", token);
         struct mp doc = request(c, "GET", path, NULL);
         assert_int_equal(last_response->status, revision == 3 ? 410 : 200);
         if (revision == 3) continue;
         assert_int_equal(number_at(doc, "metadata.remainingItemCount"), 1);
         assert_text(mp_at(mp_get(doc, "items"), 0), "metadata.name", "c001");
+    }
+}
+
+static int64_t expiry_of(struct mp list)
+{
+    buf_auto struct buf memory = BUF_INIT;
+    struct continue_token token;
+    assert_true(continue_token_decode(mp_str(mp_path(list, "metadata.continue")), &memory, &token));
+    return token.expires_s;
+}
+
+static uint64_t revision_of_list(struct mp list)
+{
+    uint64_t revision = 0;
+    assert_true(str_to_u64(mp_str(mp_path(list, "metadata.resourceVersion")), &revision));
+    return revision;
+}
+
+static struct mp page_after_first(struct local_cluster *c, uint64_t revision, int64_t expires_s)
+{
+    mem_auto char *token = continue_token_encode(
+        &(struct continue_token){revision, STR("default"), STR("c000"), expires_s});
+    mem_auto char *path = mem_printf(CONFIGMAPS "?limit=1&continue=%s", token);
+    return request(c, "GET", path, NULL);
+}
+
+static void only_tokens_of_the_present_get_an_expiry(void **state)
+{
+    struct local_cluster *c = *state;
+    create_configmaps(c, 4);
+    int64_t before = clock_wall_us() / 1000000;
+    struct mp doc = request(c, "GET", CONFIGMAPS "?limit=1", NULL);
+    assert_in_range(expiry_of(doc), before + 300, clock_wall_us() / 1000000 + 300);
+    assert_true(expiry_of(next_page(c, "limit=1", doc)) >= before + 300);
+    doc =
+        request(c, "GET", CONFIGMAPS "?limit=1&resourceVersion=4&resourceVersionMatch=Exact", NULL);
+    assert_int_equal(expiry_of(doc), 0);
+    assert_int_equal(expiry_of(next_page(c, "limit=1", doc)), 0);
+    /* Earlier releases issued [1, 4, "default", "c000"]. */
+    doc = request(c, "GET", CONFIGMAPS "?limit=1&continue=lAEEp2RlZmF1bHSkYzAwMA", NULL);
+    assert_text(mp_at(mp_get(doc, "items"), 0), "metadata.name", "c001");
+}
+
+/* Also in a cluster in which nothing was written since the first page. */
+static void an_expired_token_leads_on_to_a_newer_revision(void **state)
+{
+    struct local_cluster *c = *state;
+    request(c, "POST", "/api/v1/namespaces", "{\"metadata\":{\"name\":\"kube-system\"}}");
+    create_configmaps(c, 4);
+    uint64_t first = revision_of_list(request(c, "GET", CONFIGMAPS, NULL));
+    for (int i = 0; i < 2; i++) {
+        struct mp doc = page_after_first(c, first, 1);
+        assert_int_equal(last_response->status, 410);
+        assert_text(doc, "reason", "Expired");
+        doc = next_page(c, "limit=1", doc);
+        assert_int_equal(revision_of_list(doc), first + 1);
+        assert_int_equal(number_at(doc, "metadata.remainingItemCount"), 2);
+        assert_text(mp_at(mp_get(doc, "items"), 0), "metadata.name", "c001");
+        assert_true(expiry_of(doc) > 0);
+        doc = next_page(c, "limit=1", doc);
+        assert_int_equal(revision_of_list(doc), first + 1);
     }
 }
 
@@ -132,7 +193,7 @@ static void contradicting_parameters_are_refused(void **state)
         assert_int_equal(last_response->status, cases[i].status);
     }
     mem_auto char *token =
-        continue_token_encode(&(struct continue_token){3, STR("default"), STR("c000")});
+        continue_token_encode(&(struct continue_token){3, STR("default"), STR("c000"), 0});
     mem_auto char *path = mem_printf(CONFIGMAPS "?continue=%s", token);
     mem_auto char *both = mem_printf("%s&resourceVersion=3", path);
     mem_auto char *none = mem_printf("%s&resourceVersion=0", path);
@@ -281,7 +342,7 @@ static void a_continue_token_decodes_to_the_same_values(void **state)
     (void)state;
     struct continue_token out;
     buf_auto struct buf memory = BUF_INIT;
-    mem_auto char *text = continue_token_encode(&(struct continue_token){7, {0}, STR("n1")});
+    mem_auto char *text = continue_token_encode(&(struct continue_token){7, {0}, STR("n1"), 0});
     assert_true(continue_token_decode(str_of(text), &memory, &out));
     assert_int_equal(out.revision, 7);
     assert_null(out.ns.p);
@@ -362,6 +423,8 @@ int main(void)
         TEST(a_page_without_a_snapshot_is_read_from_the_log),
         TEST(lists_of_the_same_objects_share_a_snapshot),
         TEST(a_page_of_unchanged_objects_needs_no_log),
+        TEST(only_tokens_of_the_present_get_an_expiry),
+        TEST(an_expired_token_leads_on_to_a_newer_revision),
         TEST(a_list_shows_the_requested_revision),
         TEST(contradicting_parameters_are_refused),
         TEST(selectors_filter_lists),

@@ -8,7 +8,7 @@ static void an_expired_page_can_be_continued_in_the_newest_state(void **state)
     struct local_cluster *c = *state;
     create_configmaps(c, 4);
     mem_auto char *old =
-        continue_token_encode(&(struct continue_token){2, STR("default"), STR("c000")});
+        continue_token_encode(&(struct continue_token){2, STR("default"), STR("c000"), 0});
     mem_auto char *first = mem_printf(CONFIGMAPS "?limit=2&continue=%s", old);
     c->oldest = 4;
     struct mp doc = request(c, "GET", first, NULL);
