@@ -183,13 +183,6 @@
   logship: not served
   reason: "they show the insides of kube-apiserver: see [`logship status`](operations.md)"
 
-- what: WebSockets with `v5.channel.k8s.io` or `SPDY/3.1+portforward.k8s.io`
-  group: deliberate
-  logship: refused
-  reason: >-
-    the connection goes on to the container runtime, and containerd 1.6 knows neither; `kubectl` then takes SPDY by
-    itself
-
 - what: requests through the proxies to pods and services
   group: deliberate
   logship: bodies up to 3 MiB; links in compressed HTML pages stay as they are

@@ -1,13 +1,16 @@
 """kubectl exec, attach, cp, port-forward, run -it, logs -f and the proxies, with real containers. Needs root."""
 import base64
 import contextlib
+import fcntl
 import os
 import pty
 import select
 import shutil
 import signal
 import socket
+import struct
 import subprocess
+import termios
 import time
 import unittest
 
@@ -48,6 +51,9 @@ class Terminal:
 
     def write(self, text):
         os.write(self.fd, text.encode())
+
+    def resize(self, rows, columns):
+        fcntl.ioctl(self.fd, termios.TIOCSWINSZ, struct.pack("HHHH", rows, columns, 0, 0))
 
     def end(self):
         """Waits until the program has ended, and returns its exit code."""
@@ -121,6 +127,9 @@ class Streams:
         shell.write("tty; echo $((6 * 7))\n")
         shell.read_until("/dev/pts/")
         shell.read_until("42")
+        shell.resize(37, 123)
+        shell.write("until stty size | grep -q '37 123'; do sleep 0.1; done; echo resized $((7 * 7))\n")
+        shell.read_until("resized 49")
         shell.write("exit 5\n")
         self.assertEqual(shell.end(), 5, shell.seen)
 
@@ -221,6 +230,20 @@ class Streams120(Streams, unittest.TestCase):
 @unittest.skipIf([n for n in NEEDED if not shutil.which(n)], "programs for containers are not installed")
 class StreamsCurrent(Streams, unittest.TestCase):
     find = staticmethod(kubectl_current)
+
+    def test_kubectl_needs_no_fallback_to_spdy(self):
+        done = self.k("exec", "-v=6", "-i", "web", "--", "wc", "-c", stdin="12345")
+        self.assertEqual(done.stdout, "5\n")
+        self.assertRegex(done.stderr, r"GET.*/exec\?.*101 Switching Protocols")
+        self.assertNotIn("POST", done.stderr)
+        forward = subprocess.Popen([self.binary, "port-forward", "-v=6", "pod/web", ":8080"], env=self.env,
+                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.addCleanup(forward.kill)
+        self.assertIn("Forwarding from", forward.stdout.readline())
+        forward.terminate()
+        log = forward.communicate()[1]
+        self.assertRegex(log, r"GET.*/portforward.*101 Switching Protocols")
+        self.assertNotIn("POST", log)
 
     def test_websocket_of_client_libraries(self):
         try:

@@ -2,6 +2,7 @@
 
 #include "api/connect/pod_place.h"
 #include "api/connect/proxy_place.h"
+#include "api/connect/stream_translator.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
@@ -19,6 +20,7 @@ static void call_free(void *state)
     mem_free(c->headers), mem_free(c->base), mem_free(c->host), mem_free(c->peer);
     mem_free(c->port_name);
     buf_free(&c->links.held);
+    stream_translator_free(c->translator);
     mem_free(c);
 }
 
@@ -150,6 +152,7 @@ static void call_with_node(struct request *r, struct fetch *f)
     struct str accept = http_header(r->x, "Accept");
     bool browser = accept.n && memmem(accept.p, accept.n, "text/html", 9);
     static const char *const encoding[] = {"accept-encoding", NULL};
+    static const char *const handshake[] = {"sec-websocket-", "x-stream-protocol-version", NULL};
     struct http_forward_options options = {
         .loop = r->api->options.loop,
         .address = address.data,
@@ -164,7 +167,9 @@ static void call_with_node(struct request *r, struct fetch *f)
         .change = call_change_page,
         .refused = call_on_refused,
         .ended = call_on_ended,
+        .translation = c->translation,
     };
+    if (c->translation) options.without = handshake;
     http_forward(request_lend_exchange(r), &options);
 }
 

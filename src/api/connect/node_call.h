@@ -18,6 +18,9 @@ struct node_call {
     enum node_call_kind kind;
     struct buf target; /* path and query at the node */
     istr node;         /* of a stream, while it is recorded */
+    /* Of a stream whose protocol the runtime does not know: */
+    const struct http_translation *translation;
+    struct stream_translator *translator;
     /* Of proxies: */
     char *headers;     /* further lines for the pod */
     char *base;        /* the client's path for the root of the pod's paths */

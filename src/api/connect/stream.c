@@ -1,11 +1,11 @@
-/* The client's connection becomes one to the container runtime of the pod's node: over SPDY, or over
- * a WebSocket with the protocols that runtimes know. kubectl offers newer WebSocket protocols first;
- * when they are refused, it comes back with SPDY. */
+/* The client's connection becomes one to the container runtime of the pod's node. SPDY and the older
+ * WebSocket protocols, which runtimes know, pass unchanged. The newer ones are translated to SPDY. */
 #include "api/connect/stream.h"
 
 #include "api/auth/audit.h"
 #include "api/connect/node_call.h"
 #include "api/connect/pod_place.h"
+#include "api/connect/stream_translator.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
 #include "net/http_client/http_client.h"
@@ -32,18 +32,66 @@ static bool websocket_is_known(struct http_exchange *x, struct str *first)
     return !first->p;
 }
 
-static bool stream_check_protocol(struct request *r)
+static bool stream_on_translate(void *ctx, enum http_translation_event event, struct str bytes,
+                                struct http_translated *out)
 {
+    const struct node_call *c = ((struct request *)ctx)->state;
+    return stream_translate(c->translator, event, bytes, out);
+}
+
+static const struct http_translation channels_translation = {
+    .websocket_protocol = PROTOCOL_CHANNELS_V5,
+    .server_upgrade = "SPDY/3.1",
+    .server_headers = "X-Stream-Protocol-Version: v4.channel.k8s.io\r\n",
+    .translate = stream_on_translate};
+static const struct http_translation tunnel_translation = {
+    .websocket_protocol = PROTOCOL_TUNNEL,
+    .server_upgrade = "SPDY/3.1",
+    .server_headers = "X-Stream-Protocol-Version: portforward.k8s.io\r\n",
+    .translate = stream_on_translate};
+
+static bool websocket_offers(struct http_exchange *x, const char *protocol)
+{
+    struct str offer;
+    for (unsigned i = 0; (offer = http_websocket_offer(x, i)).p; i++)
+        if (str_is(offer, protocol)) return true;
+    return false;
+}
+
+static bool stream_prepare_translation(struct request *r, const struct http_translation *how)
+{
+    struct node_call *c = r->state;
+    if (!http_wants_websocket(r->x)) {
+        reply_error(r, 400, NULL, "a WebSocket needs a GET request with a Sec-WebSocket-Key");
+        return false;
+    }
+    c->translation = how;
+    c->translator =
+        stream_translator_new((struct stream_options){.tunnel = how == &tunnel_translation,
+                                                      .input = request_flag(r, "stdin"),
+                                                      .output = request_flag(r, "stdout"),
+                                                      .error = request_flag(r, "stderr"),
+                                                      .tty = request_flag(r, "tty")});
+    return true;
+}
+
+/* As in Kubernetes, the newest protocol wins wherever it stands among the offers. */
+static bool stream_choose_protocol(struct request *r, bool forward)
+{
+    const struct http_translation *newest = forward ? &tunnel_translation : &channels_translation;
     struct str to, offer;
     if (!http_wants_upgrade(r->x, &to)) {
         reply_error(r, 400, NULL, "Upgrade request required");
         return false;
     }
     bool websocket = to.n == strlen("websocket") && !strncasecmp(to.p, "websocket", to.n);
+    if (websocket && websocket_offers(r->x, newest->websocket_protocol))
+        return stream_prepare_translation(r, newest);
     if (!websocket || websocket_is_known(r->x, &offer)) return true;
-    reply_error(r, 400, NULL,
-                "the protocol %.*s is not supported over WebSocket; use v4.channel.k8s.io, or SPDY",
-                STR_ARGS(offer));
+    reply_error(
+        r, 400, NULL,
+        "the protocol %.*s is not supported over WebSocket; use %s, v4.channel.k8s.io, or SPDY",
+        STR_ARGS(offer), newest->websocket_protocol);
     return false;
 }
 
@@ -152,7 +200,7 @@ static void stream_with_pod(struct request *r, struct fetch *f)
         reply_error(r, 400, NULL, "%s", err.text);
         return;
     }
-    if (!stream_check_protocol(r)) return;
+    if (!stream_choose_protocol(r, forward)) return;
     if (forward)
         buf_printf(&c->target, "/portForward/%s/%s", pod->id->ns, pod->id->name);
     else

@@ -7,6 +7,8 @@ void http_forward_check_end(struct http_forward *f)
     if (f->x || f->call || f->raw || f->server) return;
     f->options.ended(f->options.ctx);
     buf_free(&f->refusal);
+    buf_free(&f->translated.to_client);
+    buf_free(&f->translated.to_server);
     mem_free(f);
 }
 
@@ -53,7 +55,10 @@ static void put_request_headers(const struct http_exchange *x,
     put_request_lines(x, options->without, &lines);
     http_headers_filter(buf_str(&lines), without + !options->tell_client, out);
     if (options->tell_client) put_forwarded_for(x, out);
-    if (http_wants_upgrade(x, &to))
+    if (options->translation)
+        buf_printf(out, "Connection: Upgrade\r\nUpgrade: %s\r\n%s",
+                   options->translation->server_upgrade, options->translation->server_headers);
+    else if (http_wants_upgrade(x, &to))
         buf_printf(out, "Connection: Upgrade\r\nUpgrade: %.*s\r\n", STR_ARGS(to));
     if (options->headers) buf_puts(out, options->headers);
 }
@@ -161,7 +166,8 @@ void http_forward(struct http_exchange *x, const struct http_forward_options *op
     struct http_forward *f = mem_new(struct http_forward);
     buf_auto struct buf headers = BUF_INIT;
     struct str host = options->host ? str_of(options->host) : http_header(x, "Host"),
-               method = http_method(x), body = http_body(x), to;
+               method = options->translation ? STR("POST") : http_method(x), body = http_body(x),
+               to;
     f->options = *options;
     f->x = x;
     http_set_data(x, f, forward_on_client_end);

@@ -16,6 +16,25 @@
  * goes through `change` on the way. */
 enum http_forward_way { FORWARD_REFUSE, FORWARD_PASS, FORWARD_CHANGE };
 
+/* Stands between a client that asks for a WebSocket and a server that gets another protocol. */
+enum http_translation_event {
+    TRANSLATE_BEGIN,
+    TRANSLATE_FROM_CLIENT,
+    TRANSLATE_FROM_SERVER,
+    TRANSLATE_SERVER_ENDED,
+};
+struct http_translated {
+    struct buf to_client, to_server;
+};
+struct http_translation {
+    const char *websocket_protocol; /* the client's offer that is accepted */
+    const char *server_upgrade;     /* the protocol that the server is asked for, with POST */
+    const char *server_headers;     /* further lines for the server */
+    /* Appends what both sides get. False: both connections end after that. */
+    bool (*translate)(void *ctx, enum http_translation_event event, struct str bytes,
+                      struct http_translated *out);
+};
+
 struct http_forward_options {
     struct uv_loop_s *loop;
     /* Instead of the next four: a client without a call, which is the caller's again when all has ended. */
@@ -31,8 +50,9 @@ struct http_forward_options {
     /* Headers of the client that the server does not get: NULL-terminated, or NULL. A name that ends in a dash
      * stands for all that begin so. */
     const char *const *without;
-    bool tell_client; /* name the client's address in X-Forwarded-For */
-    unsigned idle_ms; /* gives up when no byte moves for so long */
+    bool tell_client;                           /* name the client's address in X-Forwarded-For */
+    unsigned idle_ms;                           /* gives up when no byte moves for so long */
+    const struct http_translation *translation; /* NULL: none. It must outlive the forwarding. */
 
     void *ctx;
     /* A response begins, other than 101. Its header lines may be changed. NULL: all are passed

@@ -26,7 +26,8 @@ struct http_forward {
     struct http_client *client;
     int status;
     enum http_forward_way way;
-    struct buf refusal; /* the beginning of a response that it does not get */
+    struct buf refusal;                /* the beginning of a response that it does not get */
+    struct http_translated translated; /* kept, so that its memory is used again */
 };
 
 void http_forward_check_end(struct http_forward *f); /* may free f */

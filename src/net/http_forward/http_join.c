@@ -1,13 +1,58 @@
-/* Two connections that are copied to each other. */
+/* Two connections that are copied to each other, or translated. */
 #include "net/http_forward/http_forward_internal.h"
+
+#include "net/http_server/http_websocket.h"
+
+/* Back-pressure keeps queues far below this size. Only answers to the pings of a side that does not read
+ * could exceed it, and they are dropped. */
+enum { ANSWERS_AHEAD = 4 * FORWARD_AHEAD };
+
+static void join_to_server(struct http_forward *f, struct str bytes)
+{
+    conn_write(f->server, bytes.p, bytes.n);
+    if (conn_queued(f->server) > FORWARD_AHEAD) http_raw_pause(f->raw, true);
+}
+
+static void join_to_client(struct http_forward *f, struct str bytes)
+{
+    if (http_raw_write(f->raw, bytes.p, bytes.n) > FORWARD_AHEAD && f->server)
+        conn_pause(f->server, true);
+}
+
+static void join_translate(struct http_forward *f, enum http_translation_event event,
+                           struct str bytes)
+{
+    struct http_translated *out = &f->translated;
+    buf_clear(&out->to_client);
+    buf_clear(&out->to_server);
+    bool goes_on = f->options.translation->translate(f->options.ctx, event, bytes, out);
+    if (event == TRANSLATE_FROM_CLIENT && http_raw_write(f->raw, "", 0) > ANSWERS_AHEAD)
+        buf_clear(&out->to_client);
+    if (event == TRANSLATE_FROM_SERVER && conn_queued(f->server) > ANSWERS_AHEAD)
+        buf_clear(&out->to_server);
+    if (out->to_client.len) join_to_client(f, buf_str(&out->to_client));
+    if (out->to_server.len && f->server) join_to_server(f, buf_str(&out->to_server));
+    if (goes_on) return;
+    http_raw_close(f->raw);
+    if (f->server) conn_close(f->server, 0, "the end of the session");
+}
+
+/* The client still gets everything that is queued for it. */
+static void join_close_client(struct http_forward *f)
+{
+    if (f->options.translation) join_translate(f, TRANSLATE_SERVER_ENDED, STR(""));
+    http_raw_close(f->raw);
+}
 
 static void join_on_client_bytes(struct http_raw *r, const void *bytes, size_t n)
 {
     struct http_forward *f = http_raw_data(r);
     if (!f->server) return;
     conn_set_deadline(f->server, f->options.idle_ms);
-    conn_write(f->server, bytes, n);
-    if (conn_queued(f->server) > FORWARD_AHEAD) http_raw_pause(r, true);
+    if (f->options.translation)
+        join_translate(f, TRANSLATE_FROM_CLIENT, (struct str){bytes, n});
+    else
+        join_to_server(f, (struct str){bytes, n});
 }
 
 static void join_on_client_drained(struct http_raw *r)
@@ -29,7 +74,10 @@ static void join_on_server_data(struct conn *c, const char *bytes, size_t n)
     struct http_forward *f = conn_owner(c);
     if (!f->raw) return;
     conn_set_deadline(c, f->options.idle_ms);
-    if (http_raw_write(f->raw, bytes, n) > FORWARD_AHEAD) conn_pause(c, true);
+    if (f->options.translation)
+        join_translate(f, TRANSLATE_FROM_SERVER, (struct str){bytes, n});
+    else
+        join_to_client(f, (struct str){bytes, n});
 }
 
 static void join_on_server_sent(struct conn *c)
@@ -42,7 +90,7 @@ static void join_on_server_sent(struct conn *c)
 static void join_on_server_end(struct conn *c)
 {
     struct http_forward *f = conn_owner(c);
-    if (f->raw) http_raw_close(f->raw); /* once it has got everything */
+    if (f->raw) join_close_client(f);
     conn_close(c, 0, "the end of the stream");
 }
 
@@ -51,8 +99,19 @@ static void join_on_server_closed(struct conn *c, const struct error *reason)
     (void)reason;
     struct http_forward *f = conn_owner(c);
     f->server = NULL;
-    if (f->raw) http_raw_close(f->raw);
+    if (f->raw) join_close_client(f);
     http_forward_check_end(f);
+}
+
+static void put_switch_headers(const struct http_forward *f, struct str lines, struct buf *out)
+{
+    if (f->options.translation) {
+        http_websocket_put_handshake(f->x, str_of(f->options.translation->websocket_protocol), out);
+        return;
+    }
+    struct str to = http_headers_find(lines, "upgrade");
+    http_headers_filter(lines, NULL, out);
+    buf_printf(out, "Connection: Upgrade\r\nUpgrade: %.*s\r\n", STR_ARGS(to));
 }
 
 void http_join(struct http_forward *f, struct conn *server, struct str lines, struct str rest)
@@ -70,12 +129,11 @@ void http_join(struct http_forward *f, struct conn *server, struct str lines, st
         .closed = join_on_server_closed,
     };
     buf_auto struct buf headers = BUF_INIT;
-    struct str to = http_headers_find(lines, "upgrade");
-    http_headers_filter(lines, NULL, &headers);
-    buf_printf(&headers, "Connection: Upgrade\r\nUpgrade: %.*s\r\n", STR_ARGS(to));
+    put_switch_headers(f, lines, &headers);
     f->server = server;
     conn_set_owner(server, &server_events, f);
     conn_set_deadline(server, f->options.idle_ms);
     f->raw = http_hijack(f->x, headers.data, &client_events, f);
+    if (f->options.translation) join_translate(f, TRANSLATE_BEGIN, STR(""));
     if (rest.n) join_on_server_data(server, rest.p, rest.n);
 }

@@ -2,38 +2,18 @@
  * of the client. Whatever else a client sends is skipped. */
 #include "net/http_server/http_server_internal.h"
 
+#include "net/http_server/http_websocket.h"
+#include "net/http_server/websocket_frames.h"
 #include "proto/codec/base64.h"
 
 #include <assert.h>
 #include <openssl/evp.h>
 
-enum {
-    FRAME_LAST = 0x80,
-    FRAME_RESERVED = 0x70,
-    FRAME_KIND = 0x0f,
-    FRAME_TEXT = 1,
-    FRAME_BINARY = 2,
-    FRAME_CONTROL = 8, /* this and higher kinds */
-    FRAME_CLOSE = 8,
-    FRAME_PING = 9,
-    FRAME_PONG = 10,
-    MASKED = 0x80,
-    MASK_BYTES = 4,
-    TWO_BYTES = 126, /* of length follow */
-    EIGHT_BYTES = 127,
-    CONTROL_MAX = 125,
-    CLOSE_NORMAL = 1000,
-    CLOSE_PROTOCOL_ERROR = 1002,
-    PONGS_AHEAD = 64 * 1024, /* a client that does not read gets no more of them */
-};
+enum { PONGS_AHEAD = 64 * 1024 }; /* a client that does not read gets no more of them */
 
 struct http_websocket {
     bool text, closed;
-    unsigned char head[2 + 8 + MASK_BYTES]; /* of the client's present frame */
-    unsigned head_n;
-    uint64_t left;                      /* bytes of the frame behind its head */
-    unsigned char payload[CONTROL_MAX]; /* of a control frame */
-    unsigned payload_n;
+    struct websocket_reader reader;
 };
 
 /* --- the beginning --- */
@@ -71,18 +51,23 @@ static void put_proof(struct str key, struct buf *out)
     base64_encode((struct str){(const char *)hash, n}, out);
 }
 
+void http_websocket_put_handshake(const struct http_exchange *x, struct str protocol,
+                                  struct buf *out)
+{
+    buf_puts(out, "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ");
+    put_proof(http_header(x, "Sec-WebSocket-Key"), out);
+    buf_puts(out, "\r\n");
+    if (protocol.n) buf_printf(out, "Sec-WebSocket-Protocol: %.*s\r\n", STR_ARGS(protocol));
+}
+
 void http_stream_begin_websocket(struct http_exchange *x, struct str protocol, bool text,
                                  const char *headers)
 {
     assert(x->stage == HTTP_HANDLING);
     struct http_session *s = x->session;
     struct buf *out = conn_output(s->conn), early = s->pipelined;
-    buf_puts(out,
-             "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
-             "Sec-WebSocket-Accept: ");
-    put_proof(http_header(x, "Sec-WebSocket-Key"), out);
-    buf_puts(out, "\r\n");
-    if (protocol.n) buf_printf(out, "Sec-WebSocket-Protocol: %.*s\r\n", STR_ARGS(protocol));
+    buf_puts(out, "HTTP/1.1 101 Switching Protocols\r\n");
+    http_websocket_put_handshake(x, protocol, out);
     if (headers) buf_puts(out, headers);
     buf_puts(out, "\r\n");
     x->websocket = http_alloc(x, sizeof *x->websocket);
@@ -101,105 +86,42 @@ void http_stream_begin_websocket(struct http_exchange *x, struct str protocol, b
 
 /* --- the server's frames --- */
 
-static void put_frame(int kind, const void *bytes, size_t n, struct buf *out)
-{
-    int size = n < TWO_BYTES ? 0 : n <= UINT16_MAX ? 2 : 8;
-    buf_putc(out, (char)(FRAME_LAST | kind));
-    buf_putc(out, (char)(size == 0 ? (int)n : size == 2 ? TWO_BYTES : EIGHT_BYTES));
-    while (size--) buf_putc(out, (char)((uint64_t)n >> (8 * size)));
-    buf_append(out, bytes, n);
-}
-
 void http_websocket_put(const struct http_exchange *x, const void *bytes, size_t n)
 {
     const struct http_websocket *w = x->websocket;
     if (!w->closed)
-        put_frame(w->text ? FRAME_TEXT : FRAME_BINARY, bytes, n, conn_output(x->session->conn));
+        websocket_put_frame(w->text ? WEBSOCKET_TEXT : WEBSOCKET_BINARY, (struct str){bytes, n},
+                            conn_output(x->session->conn));
 }
 
 static void put_close(const struct http_exchange *x, int code)
 {
-    char bytes[] = {(char)(code >> 8), (char)(code & 255)};
-    if (!x->websocket->closed)
-        put_frame(FRAME_CLOSE, bytes, sizeof bytes, conn_output(x->session->conn));
+    if (!x->websocket->closed) websocket_put_close(code, conn_output(x->session->conn));
     x->websocket->closed = true;
 }
 
 void http_websocket_put_end(const struct http_exchange *x)
 {
-    put_close(x, CLOSE_NORMAL);
+    put_close(x, WEBSOCKET_CLOSE_NORMAL);
 }
 
 /* --- the client's frames --- */
 
-static void fail(const struct http_exchange *x)
-{
-    put_close(x, CLOSE_PROTOCOL_ERROR);
-    conn_close(x->session->conn, E_INVALID, "a malformed WebSocket frame");
-}
-
-/* How many bytes of length follow the first two bytes. */
-static unsigned length_size(const struct http_websocket *w)
-{
-    unsigned length = w->head[1] & ~MASKED;
-    return length == TWO_BYTES ? 2 : length == EIGHT_BYTES ? 8 : 0;
-}
-
-static bool has_head(const struct http_websocket *w)
-{
-    return w->head_n >= 2 &&
-           w->head_n == 2 + length_size(w) + (w->head[1] & MASKED ? MASK_BYTES : 0);
-}
-
-/* The head is complete. False: the frame is malformed. */
-static bool begin_frame(struct http_websocket *w)
-{
-    unsigned size = length_size(w);
-    bool control = w->head[0] & FRAME_CONTROL;
-    w->left = size ? 0 : w->head[1] & ~MASKED;
-    for (unsigned i = 0; i < size; i++) w->left = w->left << 8 | w->head[2 + i];
-    w->payload_n = 0;
-    return !(w->head[0] & FRAME_RESERVED) && w->head[1] & MASKED &&
-           (!control || (w->head[0] & FRAME_LAST && w->left <= CONTROL_MAX));
-}
-
-static void end_frame(const struct http_exchange *x)
-{
-    struct http_websocket *w = x->websocket;
-    struct conn *c = x->session->conn;
-    unsigned kind = w->head[0] & FRAME_KIND;
-    const unsigned char *mask = w->head + w->head_n - MASK_BYTES;
-    for (unsigned i = 0; i < w->payload_n; i++) w->payload[i] ^= mask[i % MASK_BYTES];
-    w->head_n = 0;
-    if (kind == FRAME_PING && conn_queued(c) < PONGS_AHEAD) {
-        put_frame(FRAME_PONG, w->payload, w->payload_n, conn_output(c));
-    } else if (kind == FRAME_CLOSE) {
-        put_close(x, w->payload_n >= 2 ? w->payload[0] << 8 | w->payload[1] : CLOSE_NORMAL);
-        conn_close(c, E_CLOSED, "closed by the client");
-    }
-}
-
 void http_websocket_receive(const struct http_exchange *x, const char *bytes, size_t n)
 {
     struct http_websocket *w = x->websocket;
-    while (n && !w->closed) {
-        if (!has_head(w)) {
-            w->head[w->head_n++] = (unsigned char)*bytes++;
-            n--;
-            if (!has_head(w)) continue;
-            if (!begin_frame(w)) {
-                fail(x);
-                return;
-            }
+    struct conn *c = x->session->conn;
+    struct str input = {bytes, n};
+    while (input.n && !w->closed) {
+        struct websocket_event e = websocket_read(&w->reader, &input, NULL);
+        if (e.type == WEBSOCKET_GOT_PING && conn_queued(c) < PONGS_AHEAD) {
+            websocket_put_frame(WEBSOCKET_PONG, e.payload, conn_output(c));
+        } else if (e.type == WEBSOCKET_GOT_CLOSE) {
+            put_close(x, e.close_code);
+            conn_close(c, E_CLOSED, "closed by the client");
+        } else if (e.type == WEBSOCKET_MALFORMED) {
+            put_close(x, WEBSOCKET_CLOSE_PROTOCOL_ERROR);
+            conn_close(c, E_INVALID, "a malformed WebSocket frame");
         }
-        size_t taken = n < w->left ? n : (size_t)w->left;
-        if (w->head[0] & FRAME_CONTROL) {
-            memcpy(w->payload + w->payload_n, bytes, taken);
-            w->payload_n += (unsigned)taken;
-        }
-        bytes += taken;
-        n -= taken;
-        w->left -= taken;
-        if (!w->left) end_frame(x);
     }
 }

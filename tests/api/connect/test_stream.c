@@ -103,31 +103,66 @@ static void the_node_learns_when_the_client_leaves(void **state)
     fixture_wait(&c->loop, &raw_closed, "the end at the node");
 }
 
-/* kubectl comes back with SPDY after any refusal. */
-static void only_websocket_protocols_of_runtimes_are_accepted(void **state)
+#define WEBSOCKET                                                                                  \
+    "Connection: keep-alive, Upgrade\r\nUpgrade: websocket\r\n"                                    \
+    "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
+
+static void websockets_are_translated_passed_on_or_refused(void **state)
 {
     static const struct {
-        const char *offer;
-        bool good;
+        const char *verb, *offer;
+        const char *node_gets; /* a header; NULL: the request is refused */
+        const char *accepted;  /* by the master itself */
     } cases[] = {
-        {"v5.channel.k8s.io", false},
-        {"SPDY/3.1+portforward.k8s.io", false},
-        {"v5.channel.k8s.io,v4.channel.k8s.io, v3.channel.k8s.io", true},
-        {"v4.base64.channel.k8s.io", true},
-        {NULL, true},
+        {"exec", "v5.channel.k8s.io", "Protocol-Version: v4.channel.k8s.io\n", "v5.channel.k8s.io"},
+        {"attach", "v4.channel.k8s.io, v5.channel.k8s.io", "Upgrade: SPDY/3.1\n",
+         "v5.channel.k8s.io"},
+        {"portforward", "SPDY/3.1+portforward.k8s.io", "Protocol-Version: portforward.k8s.io\n",
+         "SPDY/3.1+portforward.k8s.io"},
+        {"exec", "v4.channel.k8s.io, v3.channel.k8s.io", "Upgrade: websocket\n", NULL},
+        {"exec", "v4.base64.channel.k8s.io", "Upgrade: websocket\n", NULL},
+        {"exec", "", "Upgrade: websocket\n", NULL},
+        {"exec", "SPDY/3.1+portforward.k8s.io", NULL, NULL},
+        {"portforward", "v5.channel.k8s.io", NULL, NULL},
+        {"exec", "v6.channel.k8s.io", NULL, NULL},
     };
     struct local_cluster *c = *state;
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
         buf_auto struct buf got = BUF_INIT;
+        mem_auto char *line = mem_printf("GET " PODS "/p/%s?command=ls&stdout=1", cases[i].verb);
         mem_auto char *headers =
-            mem_printf("Connection: keep-alive, Upgrade\r\nUpgrade: websocket\r\n%s%s%s",
-                       cases[i].offer ? "Sec-WebSocket-Protocol: " : "",
-                       cases[i].offer ? cases[i].offer : "", cases[i].offer ? "\r\n" : "");
+            mem_printf(WEBSOCKET "Sec-WebSocket-Protocol: %s\r\n", cases[i].offer);
         unsigned before = node.requests;
-        close(dial(c, "GET " PODS "/p/exec?command=ls&stdout=1", headers, "\r\n\r\n", &got));
-        assert_int_equal(strncmp(got.data, "HTTP/1.1 101", 12) == 0, cases[i].good);
-        assert_int_equal(node.requests - before, cases[i].good);
+        close(dial(c, line, headers, "\r\n\r\n", &got));
+        assert_int_equal(strncmp(got.data, "HTTP/1.1 101", 12) == 0, cases[i].node_gets != NULL);
+        assert_int_equal(node.requests - before, cases[i].node_gets != NULL);
+        if (cases[i].node_gets) assert_non_null(strstr(node.headers, cases[i].node_gets));
+        if (!cases[i].accepted) continue;
+        mem_auto char *handshake =
+            mem_printf("Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n"
+                       "Sec-WebSocket-Protocol: %s\r\n",
+                       cases[i].accepted);
+        assert_non_null(strstr(got.data, handshake));
+        assert_null(strstr(node.headers, "Sec-WebSocket"));
     }
+}
+
+static void a_translated_session_ends_with_either_side(void **state)
+{
+    static const char masked_dot[] = "\x82\x81\x01\x01\x01\x01/";
+    struct local_cluster *c = *state;
+    buf_auto struct buf got = BUF_INIT;
+    const char *line = "GET " PODS "/p/portforward",
+               *headers = WEBSOCKET "Sec-WebSocket-Protocol: SPDY/3.1+portforward.k8s.io\r\n";
+    close(dial(c, line, headers, "\r\n\r\n", &got));
+    fixture_wait(&c->loop, &raw_closed, "the end at the node");
+    buf_clear(&got);
+    int fd = dial(c, line, headers, "\r\n\r\n", &got);
+    buf_clear(&got);
+    socket_send(fd, masked_dot, strlen(masked_dot));
+    assert_true(socket_receive(&c->loop, fd, &got, NULL));
+    assert_string_equal(got.data, "\x82\x01.\x88\x02\x03\xe8");
+    close(fd);
 }
 
 static void errors_before_the_change_of_protocol_are_status_objects(void **state)
@@ -190,7 +225,8 @@ int main(void)
         TEST(attach_and_port_forward_have_paths_of_their_own),
         TEST(logs_go_over_websockets_too),
         TEST(the_node_learns_when_the_client_leaves),
-        TEST(only_websocket_protocols_of_runtimes_are_accepted),
+        TEST(websockets_are_translated_passed_on_or_refused),
+        TEST(a_translated_session_ends_with_either_side),
         TEST(errors_before_the_change_of_protocol_are_status_objects),
         TEST(what_the_node_refuses_becomes_a_status),
     };
