@@ -107,6 +107,20 @@ class Undo(ClusterTest):
     def wait_for_ready(self, count):
         eventually(lambda: self.cluster.get(self.web).get("status", {}).get("readyReplicas", 0) == count)
 
+    def test_ip_addresses_follow_a_service_without_showing(self):
+        service = {"metadata": {"name": "web"}, "spec": {"ports": [{"port": 80}]}}
+        self.write("ann", "POST", f"{self.core}/services", service)
+        ip = self.cluster.get(f"{self.core}/services/web")["spec"]["clusterIP"]
+        address = f"/apis/networking.k8s.io/v1/ipaddresses/{ip}"
+        eventually(lambda: self.exists(address))
+        since = self.next_revision()
+        self.write("ann", "DELETE", f"{self.core}/services/web")
+        eventually(lambda: not self.exists(address))
+        self.assertNotIn("ipaddresses", self.past("changes", "-A", "--since", since))
+        self.assertIn(ip, self.past("changes", "ipaddresses", "-A", "--since", since))
+        self.assertNotIn("ipaddresses", self.past("undo", "-A", "--since", since, "--user", "ann", "--yes"))
+        eventually(lambda: self.exists(address))
+
     # blame
 
     def test_blame_of_a_deployment(self):

@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "proto/object/legacy_behavior.h"
 #include "proto/object/pod_resize.h"
+#include "proto/schema/address_kinds.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -61,6 +62,7 @@ static const struct {
     {&kind_pvc, ON_CREATE | ON_UPDATE | LATE, admit_limits_check},
     {&kind_pod, ON_CREATE | ON_UPDATE | LATE, admit_pod_security},
     {&kind_service, ON_CREATE | ON_UPDATE | LATE, admit_service_allocation},
+    {&kind_ipaddress, ON_CREATE | LATE, admit_ip_address},
     {&kind_node, ON_CREATE | ON_UPDATE | LATE, admit_node_ranges},
 };
 

@@ -69,6 +69,8 @@ static const struct controller *const all_controllers[] = {
     &default_class_controller,
     &certificate_signing_controller,
     &attach_controller,
+    &service_cidrs_controller,
+    &ip_addresses_controller,
 };
 #define SCHEDULER "scheduler"
 enum { CONTROLLER_COUNT = COUNT_OF(all_controllers) };

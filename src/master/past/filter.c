@@ -6,6 +6,7 @@
 #include "master/past/exceptions.h"
 #include "master/past/question.h"
 #include "proto/log/erased_entry.h"
+#include "proto/object/ip_address.h"
 
 #include <inttypes.h>
 #include <strings.h>
@@ -111,6 +112,7 @@ int past_filter_read(struct past_question *q, struct past_log *log, struct past_
         out->kind = kind_called(p->resource, &q->err);
         if (!out->kind) return E_INVALID;
     }
+    out->hides_bookkeeping = !out->kind && !out->name.n && !out->search.n;
     rc = event_filter_set_request(&request, p->request, &q->err);
     if (!rc) rc = read_moment(q, log, p->since, MOMENT_BEGIN, &out->since);
     if (!rc) rc = read_moment(q, log, p->until, MOMENT_END, &out->until);
@@ -189,6 +191,7 @@ static bool finding_wants(void *ctx, const struct txn *txn, uint64_t revision,
 {
     const struct past_filter *f = ((struct event_search *)ctx)->filter;
     (void)revision;
+    if (f->hides_bookkeeping && ip_address_is_bookkeeping(e->kind, txn->user)) return false;
     if (is_excepted(ctx, txn, e) || !has_words(ctx, txn, e)) return false;
     return (!f->origins || past_is_origin(txn, e)) && (!f->kind || e->kind == f->kind) &&
            (!f->ns.n || str_eq(e->ns, f->ns)) && (!f->name.n || str_eq(e->name, f->name)) &&

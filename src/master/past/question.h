@@ -95,6 +95,7 @@ struct past_filter {
     uint64_t asked_since;        /* may be before the log */
     past_term terms[PAST_TERMS]; /* all of them, for the index */
     unsigned term_count;
+    bool hides_bookkeeping; /* leaves out the IPAddresses that the masters keep for Services */
 };
 /* Reads the filter and the range of the question. */
 int past_filter_read(struct past_question *q, struct past_log *log, struct past_filter *out);

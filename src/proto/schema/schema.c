@@ -2,6 +2,7 @@
 #include "proto/schema/schema.h"
 
 #include "base/mem.h"
+#include "proto/schema/address_kinds.h"
 #include "proto/schema/schema_custom.h"
 #include "proto/schema/schema_tables.h"
 
@@ -17,6 +18,7 @@ const struct kind *kind_pod, *kind_node, *kind_namespace, *kind_replicaset, *kin
     *kind_binding, *kind_clusterbinding, *kind_flowschema, *kind_flowlevel, *kind_daemonset,
     *kind_deployment, *kind_statefulset, *kind_cronjob, *kind_controllerrevision, *kind_nodemetrics,
     *kind_podmetrics, *kind_csr, *kind_networkpolicy;
+const struct kind *kind_ipaddress, *kind_servicecidr;
 
 unsigned kind_builtin_count(void)
 {
@@ -173,6 +175,8 @@ static void schema_init_once(void)
         {&kind_podmetrics, "pods.metrics.k8s.io"},
         {&kind_csr, "certificatesigningrequests.certificates.k8s.io"},
         {&kind_networkpolicy, "networkpolicies.networking.k8s.io"},
+        {&kind_ipaddress, "ipaddresses.networking.k8s.io"},
+        {&kind_servicecidr, "servicecidrs.networking.k8s.io"},
         {&kind_flowschema, "flowschemas.flowcontrol.apiserver.k8s.io"},
         {&kind_flowlevel, "prioritylevelconfigurations.flowcontrol.apiserver.k8s.io"},
     };

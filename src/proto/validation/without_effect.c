@@ -4,13 +4,14 @@
 #include "base/mem.h"
 #include "proto/aggregation/api_service.h"
 #include "proto/object/ingress_annotations.h"
+#include "proto/object/ip_address.h"
 #include "proto/schema/schema_tables.h"
 
 /* Finds what it looks for in the object, and appends what the message shows of it. */
 typedef bool find_fn(struct mp doc, struct buf *shown);
 
 static find_fn find_always, find_built_in_api, find_volume_type, find_foreign_annotations,
-    find_class_parameters, find_selinux_mount;
+    find_class_parameters, find_selinux_mount, find_managed_address, find_service_cidr;
 
 #define HINTS       "use spec.trafficDistribution"
 #define FIXED_LEVEL "the masters have priority levels of their own, for administrators, users, "
@@ -72,12 +73,12 @@ static const struct part {
      .message =
          "spec.seLinuxMount is kept, but volumes are not mounted with the label of their pod: "
          "on nodes with SELinux, put a context= into the class's mountOptions"},
-    {"ipaddresses.networking.k8s.io", "spec", "parentRef",
-     .message = "the address is kept, but stays free for Services: the masters record those of "
-                "Services themselves"},
-    {"servicecidrs.networking.k8s.io", "spec", "cidrs",
-     .message = "the range is kept, but Services get no addresses from it: the masters' option "
-                "--service-cluster-ip-range says which they get"},
+    {"ipaddresses.networking.k8s.io", .find = find_managed_address,
+     .message = "with the label " IP_ADDRESS_MANAGED_BY "=" IP_ADDRESS_ALLOCATOR ", the address is "
+                "kept only while its Service has it: leave the label out to reserve the address"},
+    {"servicecidrs.networking.k8s.io", .find = find_service_cidr,
+     .message =
+         "{}: the masters' option --service-cluster-ip-range says which addresses Services get"},
     {"deviceclasses.resource.k8s.io", .find = find_always,
      .message = "the class is kept, but " NO_DEVICES},
     {"resourceclaims.resource.k8s.io", .find = find_always,
@@ -104,6 +105,20 @@ static bool find_built_in_api(struct mp doc, struct buf *shown)
     (void)shown;
     return mp_path(doc, "spec.service").type == MP_MAP &&
            !api_service_is_remote(mp_get(doc, "spec"));
+}
+
+static bool find_managed_address(struct mp doc, struct buf *shown)
+{
+    (void)shown;
+    return ip_address_is_managed(doc);
+}
+
+static bool find_service_cidr(struct mp doc, struct buf *shown)
+{
+    buf_puts(shown, mp_is(mp_path(doc, "metadata.name"), DEFAULT_SERVICE_CIDR)
+                        ? "changes of spec.cidrs are reverted"
+                        : "the range is kept, but Services get no addresses from it");
+    return mp_path(doc, "spec.cidrs").count > 0;
 }
 
 static bool find_selinux_mount(struct mp doc, struct buf *shown)

@@ -92,7 +92,8 @@ static void every_other_part_without_effect_is_found(void **state)
          "{'spec':{'controller':'logship.io/ingress','parameters':{'kind':'A'}}}"},
         {"csidrivers.storage.k8s.io", "{'spec':{'seLinuxMount':true}}"},
         {"nodes", "{'spec':{'configSource':{'configMap':{}}}}"},
-        {"ipaddresses.networking.k8s.io", "{'spec':{'parentRef':{'name':'a'}}}"},
+        {"ipaddresses.networking.k8s.io",
+         "{'metadata':{'labels':{'ipaddress.kubernetes.io/managed-by':'ipallocator.k8s.io'}}}"},
         {"servicecidrs.networking.k8s.io", "{'spec':{'cidrs':['10.0.0.0/24']}}"},
     };
     for (size_t i = 0; i < sizeof objects / sizeof *objects; i++) {

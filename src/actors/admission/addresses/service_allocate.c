@@ -2,6 +2,7 @@
  * to be had. As Kubernetes' API server does it, in its words. */
 #include "actors/admission/addresses/service_allocate.h"
 
+#include "proto/object/ip_address.h"
 #include "proto/record/record.h"
 
 #include <stdio.h>
@@ -163,4 +164,20 @@ bool admit_service_allocation(struct admission_request *r)
     if (good) write_allocation(&n);
     allocation_give_back(&n);
     return good;
+}
+
+/* A Service's IPAddress is created a moment after the Service, and its address is taken from the start. */
+bool admit_ip_address(struct admission_request *r)
+{
+    const struct service_allocations *all = r->service_allocations;
+    if (ip_address_is_managed(r->body)) return true;
+    for (unsigned i = 0; i < all->family_count; i++) {
+        uint32_t index = service_address_index(all->families[i].range, actor_name(r->actor));
+        if (index == NUMBER_POOL_NONE || !number_pool_is_taken(&all->families[i].taken, index))
+            continue;
+        result_refuse(&r->out->result, 409, "AlreadyExists", "%s \"%s\" already exists",
+                      r->actor->kind->key, r->actor->name);
+        return false;
+    }
+    return true;
 }

@@ -1,6 +1,7 @@
 #include "actors/admission/addresses/service_allocations.h"
 
 #include "base/mem.h"
+#include "proto/object/ip_address.h"
 
 typedef void slot_fn(struct number_pool *s, uint32_t n);
 
@@ -32,12 +33,35 @@ static void each_number(struct service_allocations *a, const struct doc *body, s
         one(&a->ports, service_port_index(mp_i64(mp_get(it.value, "nodePort"), 0)), fn);
 }
 
+/* The numbers of a Service, or the address that an IPAddress reserves. */
+static void each_number_of(struct service_allocations *a, const struct kind *kind, struct str name,
+                           const struct doc *body, slot_fn *fn)
+{
+    if (kind == kind_service) {
+        each_number(a, body, fn);
+    } else if (!ip_address_is_managed(doc_root(body))) {
+        for (unsigned i = 0; i < a->family_count; i++)
+            one(&a->families[i].taken, service_address_index(a->families[i].range, name), fn);
+    }
+}
+
+static void each_held_number(const struct service_hold *hold, slot_fn *fn)
+{
+    each_number_of(hold->all, hold->command->kind, str_of(hold->command->name), hold->body, fn);
+}
+
+static bool takes_numbers(const struct kind *kind)
+{
+    return kind == kind_service || kind == kind_ipaddress;
+}
+
 void service_allocations_changed(struct service_allocations *a, const struct change *c)
 {
     const struct object *any = c->after ? c->after : c->before;
-    if (any->id->kind != kind_service) return;
-    if (c->after) each_number(a, c->after->body, number_pool_take);
-    if (c->before) each_number(a, c->before->body, number_pool_release);
+    const struct kind *kind = any->id->kind;
+    if (!takes_numbers(kind)) return;
+    if (c->after) each_number_of(a, kind, object_name(any), c->after->body, number_pool_take);
+    if (c->before) each_number_of(a, kind, object_name(any), c->before->body, number_pool_release);
 }
 
 /* The masters' address is reserved, also before their Service exists. */
@@ -48,8 +72,10 @@ void service_allocations_restored(struct service_allocations *a)
     number_pool_take(&a->families[0].taken, SERVICE_PLACE_MASTERS - 1);
     for (struct actor *s = world_first(a->world, kind_service, NULL); s; s = world_next(s, NULL))
         each_number(a, s->object->body, number_pool_take);
+    for (struct actor *s = world_first(a->world, kind_ipaddress, NULL); s; s = world_next(s, NULL))
+        each_number_of(a, kind_ipaddress, actor_name(s), s->object->body, number_pool_take);
     list_each(it, &a->holds)
-        each_number(a, container_of(it, struct service_hold, link)->body, number_pool_take);
+        each_held_number(container_of(it, struct service_hold, link), number_pool_take);
 }
 
 void service_allocations_init(struct service_allocations *a, struct world *w,
@@ -68,12 +94,12 @@ void service_allocations_init(struct service_allocations *a, struct world *w,
 
 void service_allocations_hold(struct service_allocations *a, struct command *c, struct doc *body)
 {
-    if (c->kind != kind_service || !body) return;
+    if (!takes_numbers(c->kind) || !body) return;
     struct service_hold *hold = mem_new(struct service_hold);
     *hold = (struct service_hold){.all = a, .command = c, .body = doc_ref(body)};
     list_push(&a->holds, &hold->link);
     c->service_hold = hold;
-    each_number(a, body, number_pool_take);
+    each_held_number(hold, number_pool_take);
 }
 
 static void hold_free(struct service_hold *hold)
@@ -87,7 +113,7 @@ static void hold_free(struct service_hold *hold)
 void service_allocations_release(struct command *c)
 {
     if (!c->service_hold) return;
-    each_number(c->service_hold->all, c->service_hold->body, number_pool_release);
+    each_held_number(c->service_hold, number_pool_release);
     hold_free(c->service_hold);
 }
 

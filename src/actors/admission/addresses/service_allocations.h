@@ -1,4 +1,4 @@
-/* Which cluster addresses and node ports are in use by Services.
+/* Which cluster addresses and node ports are in use by Services, or reserved by IPAddresses.
  *
  * Updated with every change, and built anew from the world after a keyframe. What was decided and
  * is not folded yet is held, so that no two Services get the same number, however many are being

@@ -22,7 +22,8 @@ past_term term_of_namespace(struct str ns);
 past_term term_of_user(struct str user); /* `also`: who acted in the name of another user */
 past_term term_of_request(const struct request_id *id); /* and all other changes of that request */
 past_term term_of_origins(void);
-/* Has no other change caused this one? Events and Leases only accompany others. */
+/* Has no other change caused this one? Events, Leases and the IPAddresses of Services only accompany
+ * others. */
 bool past_is_origin(const struct txn *txn, const struct event *e);
 
 past_term term_of_people(void); /* origins by people, also in the name of others */

@@ -1,6 +1,7 @@
 #include "master/past/index/past_index.h"
 
 #include "master/history/caller_finder.h"
+#include "proto/object/ip_address.h"
 
 #include <xxhash.h>
 
@@ -68,7 +69,8 @@ past_term term_of_origins(void)
 
 bool past_is_origin(const struct txn *txn, const struct event *e)
 {
-    return !txn->cause && e->kind != kind_event && e->kind != kind_lease;
+    return !txn->cause && e->kind != kind_event && e->kind != kind_lease &&
+           !ip_address_is_bookkeeping(e->kind, txn->user);
 }
 
 past_term term_of_people(void)

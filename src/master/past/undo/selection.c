@@ -6,6 +6,7 @@
 #include "master/history/event_line.h"
 #include "master/past/sentence.h"
 #include "master/past/states/page_states.h"
+#include "proto/object/ip_address.h"
 
 #include <stdlib.h>
 
@@ -43,18 +44,19 @@ static bool is_deletion(const struct event *e)
     return e->type == EVENT_DELETING || e->type == EVENT_REMOVED;
 }
 
-/* Events are a journal, and Leases are renewed by their holders. */
-static bool is_write(const struct event *e)
+/* Events are a journal, Leases are renewed by their holders, and IPAddresses follow their Services. */
+static bool is_write(const struct txn *txn, const struct event *e)
 {
     return (e->type == EVENT_CREATED || e->type == EVENT_UPDATED || is_deletion(e)) &&
-           e->kind != kind_event && e->kind != kind_lease;
+           e->kind != kind_event && e->kind != kind_lease &&
+           !ip_address_is_bookkeeping(e->kind, txn->user);
 }
 
 static bool is_wanted_anywhere(struct undo_selection *s, const struct txn *txn,
                                const struct event *e)
 {
     const struct past_filter *f = &s->filter;
-    if (!is_write(e) || (f->kind && e->kind != f->kind) ||
+    if (!is_write(txn, e) || (f->kind && e->kind != f->kind) ||
         (f->name.n && !str_eq(e->name, f->name)) ||
         (f->by_request && !request_id_same(&f->request, &txn->request)))
         return false;
@@ -179,7 +181,7 @@ static void see_follower(struct scan *scan, const struct txn *txn, uint64_t revi
                          const struct event *e)
 {
     struct undo_selection *s = scan->selection;
-    if (!is_write(e) || !is_deletion(e)) return;
+    if (!is_write(txn, e) || !is_deletion(e)) return;
     bool direct = is_direct(s, txn, revision, e), by_cluster = !undo_is_by_person(s, txn, e);
     bool contained = by_cluster && ((e->ns.n && map_get(&scan->emptied, e->ns.p, e->ns.n)) ||
                                     map_get(&scan->emptied, e->kind->key, strlen(e->kind->key)));
@@ -328,7 +330,7 @@ static void see_content(struct scan *scan, const struct txn *txn, uint64_t revis
     const struct undo_object *c = scan->container;
     struct undo_selection *s = scan->selection;
     bool inside = c->kind == kind_crd ? str_is(c->name, e->kind->key) : str_eq(e->ns, c->name);
-    if (!inside || !is_write(e) || is_deletion(e)) return;
+    if (!inside || !is_write(txn, e) || is_deletion(e)) return;
     if (undo_takes_back(s, txn, revision, e))
         scan->found |= e->kind == kind_pvc || object_of(s, revision, e)->hidden;
     else

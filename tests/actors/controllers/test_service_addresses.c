@@ -1,0 +1,153 @@
+/* The ServiceCIDR `kubernetes`, and the IPAddresses of Services and of users. */
+#include "actors/fixture.h"
+
+#include "actors/admission/addresses/service_range.h"
+#include "proto/object/ip_address.h"
+
+#define MANAGED "'labels':{'" IP_ADDRESS_MANAGED_BY "':'" IP_ADDRESS_ALLOCATOR "'}"
+#define PARENT  "'spec':{'parentRef':{'resource':'services','namespace':'default','name':'x'}}"
+
+static struct outcome create_service(struct fixture *s, const char *name, const char *ip)
+{
+    mem_auto char *text = mem_printf("{'metadata':{'name':'%s'},'spec':{'type':'ClusterIP',"
+                                     "'clusterIP':'%s','ports':[{'port':80}]}}",
+                                     name, ip);
+    return fixture_try_create(s, kind_service, text);
+}
+
+static bool belongs_to(struct fixture *s, const char *ip, const char *service)
+{
+    const struct object *o = fixture_get(s, kind_ipaddress, ip);
+    return o && mp_is(doc_path(o->body, "spec.parentRef.name"), service);
+}
+
+static bool is_ready(struct fixture *s, const char *name, const char *status)
+{
+    struct mp ready = status_condition(fixture_get(s, kind_servicecidr, name)->status, "Ready");
+    return mp_is(mp_get(ready, "status"), status);
+}
+
+static void the_default_range_is_restored_and_the_only_ready_one(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_create(s, kind_servicecidr,
+                   "{'metadata':{'name':'more'},'spec':{'cidrs':['10.9.0.0/24']}}");
+    fixture_advance(s, 100);
+    assert_true(is_ready(s, "kubernetes", "True") && is_ready(s, "more", "False"));
+    fixture_delete(s, kind_servicecidr, "kubernetes");
+    fixture_advance(s, 100);
+    assert_true(is_ready(s, "kubernetes", "True"));
+    fixture_edit(s, kind_servicecidr, "kubernetes", "spec.cidrs", "['10.96.0.0/12','fd00::/108']");
+    fixture_advance(s, 100);
+    struct mp ranges = doc_path(fixture_get(s, kind_servicecidr, "kubernetes")->body, "spec.cidrs");
+    assert_true(ranges.count == 1 && mp_is(mp_at(ranges, 0), "10.96.0.0/12"));
+    fixture_close(s);
+}
+
+static void addresses_follow_their_services(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_advance(s, 100);
+    assert_true(belongs_to(s, "10.96.0.10", "kube-dns"));
+    size_t built_in = world_count(s->world, kind_ipaddress);
+    assert_int_equal(create_service(s, "headless", "None").http, 201);
+    assert_int_equal(create_service(s, "a", "10.96.0.77").http, 201);
+    fixture_advance(s, 100);
+    assert_int_equal(world_count(s->world, kind_ipaddress), built_in + 1);
+    fixture_delete(s, kind_ipaddress, "10.96.0.77");
+    fixture_advance(s, 100);
+    assert_true(belongs_to(s, "10.96.0.77", "a"));
+    fixture_delete(s, kind_service, "a");
+    fixture_create(s, kind_ipaddress, "{'metadata':{'name':'10.96.0.78'," MANAGED "}," PARENT "}");
+    fixture_advance(s, 100);
+    assert_int_equal(world_count(s->world, kind_ipaddress), built_in);
+    fixture_close(s);
+}
+
+static void each_family_has_an_address_with_a_canonical_name(void **state)
+{
+    (void)state;
+    struct ip_range ranges[2];
+    struct system_options options = {.service_ranges = ranges};
+    assert_true(
+        service_ranges_parse(STR("10.96.0.0/12,fd00::/108"), ranges, &options.service_range_count));
+    struct fixture *s = fixture_open_as(NULL, &options);
+    fixture_create(s, kind_service,
+                   "{'metadata':{'name':'a'},'spec':{'type':'ClusterIP','ipFamilyPolicy':"
+                   "'RequireDualStack','clusterIP':'10.96.0.77','clusterIPs':['10.96.0.77',"
+                   "'fd00:0::0077'],'ports':[{'port':80}]}}");
+    fixture_advance(s, 100);
+    assert_true(belongs_to(s, "10.96.0.77", "a") && belongs_to(s, "fd00::77", "a"));
+    struct mp labels = object_labels(fixture_get(s, kind_ipaddress, "fd00::77"));
+    assert_true(mp_is(mp_get(labels, IP_ADDRESS_FAMILY), "IPv6"));
+    assert_int_equal(
+        doc_path(fixture_get(s, kind_servicecidr, "kubernetes")->body, "spec.cidrs").count, 2);
+    fixture_close(s);
+}
+
+static void an_address_of_a_user_is_reserved(void **state)
+{
+    (void)state;
+    static const char address[] = "{'metadata':{'name':'10.96.0.77'}," PARENT "}";
+    struct fixture *s = fixture_open(NULL);
+    fixture_create(s, kind_ipaddress, address);
+    fixture_advance(s, 100);
+    assert_non_null(strstr(create_service(s, "a", "10.96.0.77").message, "already allocated"));
+    fixture_delete(s, kind_ipaddress, "10.96.0.77");
+    controllers_stop(s->controllers);
+    assert_int_equal(create_service(s, "a", "10.96.0.77").http, 201);
+    assert_false(fixture_has(s, kind_ipaddress, "10.96.0.77"));
+    assert_int_equal(fixture_try_create(s, kind_ipaddress, address).http, 409);
+    fixture_close(s);
+}
+
+/* The leader in between was of an earlier release, which has no such controller. */
+static void a_new_leader_repairs_what_was_missed(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    create_service(s, "a", "10.96.0.77");
+    create_service(s, "b", "10.96.0.78");
+    fixture_advance(s, 100);
+    controllers_stop(s->controllers);
+    fixture_delete(s, kind_service, "a");
+    fixture_delete(s, kind_service, "b");
+    assert_int_equal(create_service(s, "c", "10.96.0.77").http, 201);
+    controllers_start(s->controllers);
+    fixture_advance(s, 100);
+    assert_true(belongs_to(s, "10.96.0.77", "c"));
+    assert_false(fixture_has(s, kind_ipaddress, "10.96.0.78"));
+    fixture_close(s);
+}
+
+static void nothing_is_written_until_all_masters_know_the_kinds(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    s->world->format = LOG_FORMAT_ERASURES;
+    system_set_format(s->system, LOG_FORMAT_ERASURES);
+    create_service(s, "a", "10.96.0.77");
+    fixture_delete(s, kind_servicecidr, "kubernetes");
+    fixture_advance(s, 100);
+    assert_false(fixture_has(s, kind_ipaddress, "10.96.0.77"));
+    assert_false(fixture_has(s, kind_servicecidr, "kubernetes"));
+    system_set_format(s->system, LOG_FORMAT_NEWEST);
+    fixture_advance(s, 100);
+    assert_true(belongs_to(s, "10.96.0.77", "a") && is_ready(s, "kubernetes", "True"));
+    fixture_close(s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_default_range_is_restored_and_the_only_ready_one),
+        cmocka_unit_test(addresses_follow_their_services),
+        cmocka_unit_test(each_family_has_an_address_with_a_canonical_name),
+        cmocka_unit_test(an_address_of_a_user_is_reserved),
+        cmocka_unit_test(a_new_leader_repairs_what_was_missed),
+        cmocka_unit_test(nothing_is_written_until_all_masters_know_the_kinds),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
