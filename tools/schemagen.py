@@ -275,6 +275,8 @@ class Schema:
 
     @staticmethod
     def check_rule(row):
+        row["newer"] = row["rule"].startswith("newer ")
+        row["rule"] = row["rule"].removeprefix("newer ")
         rule, argument = row["rule"], row["argument"]
         row["low"], row["high"], row["zero_is_unset"] = 0, 0, argument.startswith("0|")
         row["strict"] = rule in ("name", "enum", "unique") and argument.startswith("!")
@@ -295,6 +297,9 @@ class Schema:
                 row["high"] = int(high) if high else 2**63 - 1
             except ValueError:
                 row.fail(f"bad range {argument!r}")
+        elif rule in ("max_items", "max_length"):
+            if not argument.isdigit():
+                row.fail(f"{rule} needs a number")
         elif rule == "name" and argument not in NAME_CHECKS:
             row.fail(f"unknown name check {argument!r}")
         elif rule == "quantities" and argument not in ("", "named"):
@@ -303,7 +308,7 @@ class Schema:
             row.fail(f"{rule} needs an argument")
         elif rule not in ("required", "immutable", "labels", "quantities", "port", "name", "enum", "unique", "check",
                           "unchecked", "cause_name", "wildcard_alone", "no_empty_items", "unsupported",
-                          "check_supported"):
+                          "check_supported", "set"):
             row.fail(f"unknown rule {rule!r}")
         if rule == "check_supported":
             row["rule"] = "check"
@@ -531,6 +536,8 @@ class Writer:
         if row["rule"] == "range":
             parts.append(f".low = {row['low']}, .high = {row['high']}, .zero_is_unset = {c_bool(row['zero_is_unset'])}")
             parts.append(f".message = {self.text(row['message'])}")
+        elif row["rule"] in ("max_items", "max_length"):
+            parts.append(f".high = {row['argument']}")
         elif row["rule"] == "immutable":
             parts.append(f".message = {self.text(row['message'])}")
         elif row["rule"] == "required":
@@ -552,6 +559,8 @@ class Writer:
             parts.append(f".check = {row['argument']}")
         if row["of_nodes"]:
             parts.append(".of_nodes = true")
+        if row["newer"]:
+            parts.append(".newer = true")
         return "{" + ", ".join(parts) + "}"
 
     def conversion(self, row):

@@ -215,12 +215,17 @@ static void find_errors(const struct subject *s, struct causes *errors)
     struct mp doc = mp_read_buf(&s->now), old = mp_read_buf(&s->old);
     const char *sub = s->review->subresource;
     struct causes warnings = {0};
-    if (s->review->kind == kind_pod && old.type == MP_END)
-        validate_new_pod(doc, errors);
-    else if (s->kind->custom)
+    bool is_new_pod = s->review->kind == kind_pod && old.type == MP_END;
+    if (s->kind->custom) {
         validate_custom(s->kind, doc, old, sub, errors, &warnings);
-    else
+    } else if (!s->review->caller && old.type == MP_END) { /* a controller creates it */
+        validate_inherited(s->kind, doc, errors);
+        if (is_new_pod) validate_support(s->kind, doc, errors);
+    } else if (is_new_pod) {
+        validate_new_pod(doc, errors);
+    } else {
         validate_document(s->kind, doc, old, sub, errors);
+    }
     version_rename_fields(s->used, errors);
     causes_free(&warnings);
 }

@@ -14,7 +14,7 @@ static int check_valid(const struct kind *kind, struct mp doc, struct error *err
     buf_auto struct buf whole = BUF_INIT;
     struct causes causes = {0};
     defaults_apply(kind, doc, &whole);
-    validate_document(kind, mp_read_buf(&whole), (struct mp){0}, NULL, &causes);
+    validate_inherited(kind, mp_read_buf(&whole), &causes);
     int rc = causes.count ? error_set(err, E_INVALID, "%s: %s", causes.items[0].field,
                                       causes.items[0].message)
                           : 0;

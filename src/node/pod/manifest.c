@@ -61,7 +61,7 @@ static int manifest_check(struct mp doc, struct error *err)
 {
     struct causes causes = {0};
     const char *foreign = foreign_reference(mp_get(doc, "spec"));
-    validate_document(kind_pod, doc, (struct mp){0}, NULL, &causes);
+    validate_inherited(kind_pod, doc, &causes);
     int rc = causes.count ? error_set(err, E_INVALID, "%s: %s", causes.items[0].field,
                                       causes.items[0].message)
                           : 0;

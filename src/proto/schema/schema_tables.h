@@ -41,6 +41,9 @@ enum rule_kind {
     RULE_PORT,
     RULE_WILDCARD_ALONE,
     RULE_NO_EMPTY_ITEMS,
+    RULE_MAX_ITEMS,
+    RULE_MAX_LENGTH,
+    RULE_SET,
     RULE_CHECK,
     RULE_UNSUPPORTED,
 };
@@ -53,13 +56,14 @@ typedef const char *name_fn(struct str text); /* NULL: valid, else the error */
 struct type_rule {
     const struct field *field; /* NULL: the whole object */
     enum rule_kind rule;
-    int64_t low, high;  /* RULE_RANGE */
+    int64_t low, high;  /* RULE_RANGE; `high` also for RULE_MAX_ITEMS and _MAX_LENGTH */
     bool zero_is_unset; /* RULE_RANGE: zero means unset, and is valid */
     /* RULE_NAME, _ENUM and _UNIQUE: an empty text is checked, too. RULE_QUANTITIES: the keys are
      * checked, too. */
     bool strict;
     /* What nodes can do, and not what is valid: only new pods have to keep to it. */
     bool of_nodes;
+    bool newer;                 /* earlier releases lacked the rule: see validate_inherited */
     const char *const *choices; /* RULE_ENUM and _UNSUPPORTED: NULL-terminated */
     /* RULE_UNIQUE: the field by which items differ. RULE_REQUIRED: the field to report.
      * RULE_WILDCARD_ALONE: what "*" stands for all of. */

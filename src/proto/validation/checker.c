@@ -1,6 +1,7 @@
 #include "proto/validation/checker.h"
 
 #include "base/mem.h"
+#include "proto/validation/ratchet.h"
 
 static void check_path(const struct checker *c, const char *sub, struct buf *out)
 {
@@ -18,6 +19,9 @@ void check_add(struct checker *c, const char *reason, const char *sub, const cha
     va_start(args, format);
     buf_vprintf(&message, format, args);
     va_end(args);
+    if (c->ratchet &&
+        ratchet_excuses(c->ratchet, buf_str(&path), buf_str(&message), buf_str(&c->quoted)))
+        return;
     causes_add(c->causes, reason, path.data, "%s", message.data);
 }
 
@@ -69,6 +73,19 @@ void check_unsupported(struct checker *c, const char *sub, struct str value,
               check_quote(c, value), text.data);
 }
 
+void check_max_items(struct checker *c, const char *sub, struct mp list, unsigned most)
+{
+    if ((list.type == MP_ARRAY || list.type == MP_MAP) && list.count > most)
+        check_add(c, "FieldValueTooMany", sub, "Too many: %u: must have at most %u items",
+                  list.count, most);
+}
+
+void check_max_length(struct checker *c, const char *sub, size_t length, size_t most)
+{
+    if (length > most)
+        check_add(c, "FieldValueTooLong", sub, "Too long: may not be more than %zu bytes", most);
+}
+
 const char *check_quote(struct checker *c, struct str text)
 {
     buf_clear(&c->quoted);
@@ -102,6 +119,12 @@ const struct map *check_old_texts(struct checker *c)
 bool check_is_update(const struct checker *c)
 {
     return c->old_root.type != MP_END;
+}
+
+bool check_writes_status(const struct checker *c)
+{
+    return c->subresource &&
+           (strcmp(c->subresource, "status") == 0 || strcmp(c->subresource, "approval") == 0);
 }
 
 bool check_empty(struct mp v)

@@ -28,6 +28,8 @@ struct checker {
     struct causes *causes;
     struct causes *warnings;  /* of the rules of a custom kind; NULL: these are not checked */
     struct mp root, old_root; /* old_root.type == MP_END: the object is new */
+    bool inherited;           /* the rules that rules.tsv marks as newer are left out */
+    struct ratchet *ratchet;  /* NULL: all mistakes are reported */
     struct buf path;
     struct buf quoted; /* the result of check_quote and check_format_value */
     struct map old_texts;
@@ -48,6 +50,10 @@ struct mp check_get(const struct check_scope *at, const char *field);
 /* metadata.name of the whole object, in constant time for each item of a list. */
 struct str check_object_name(const struct check_scope *at);
 
+/* Applies the rules of a type to a value that the walk does not reach in this form. */
+void check_as_type(struct checker *c, const struct check_scope *at, const char *sub,
+                   const char *type, struct mp value);
+
 void check_add(struct checker *c, const char *reason, const char *sub, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 void check_required(struct checker *c, const char *sub, const char *why); /* why may be NULL */
@@ -65,12 +71,15 @@ const char *check_quote(struct checker *c, struct str text);
 const char *check_format_value(struct checker *c, struct mp value);
 
 /* Checks that several rules share. */
+void check_max_items(struct checker *c, const char *sub, struct mp list, unsigned most);
+void check_max_length(struct checker *c, const char *sub, size_t length, size_t most);
 void check_labels(struct checker *c, const char *sub, struct mp labels);
 void check_annotations(struct checker *c, struct mp annotations);
 void check_unique(struct checker *c, const char *sub, struct mp list, const char *key);
 void check_metadata(struct checker *c); /* of the root: names, labels, owners, immutable fields */
 void check_custom_scale(struct checker *c); /* of a custom object: custom_scale.c */
 bool check_is_update(const struct checker *c);
+bool check_writes_status(const struct checker *c); /* also the approval of a signing request */
 /* All texts in the object before the update: an expression that was stored stays good. */
 const struct map *check_old_texts(struct checker *c);
 bool check_empty(struct mp v); /* missing, or the zero of its type */

@@ -4,8 +4,10 @@
 #include "base/mem.h"
 #include "proto/cel/rules/rules.h"
 #include "proto/crd/definition.h"
+#include "proto/defaults/defaults.h"
 #include "proto/scalar/quantity.h"
 #include "proto/validation/checker.h"
+#include "proto/validation/ratchet.h"
 #include "proto/validation/structural_validate.h"
 
 #include <assert.h>
@@ -122,6 +124,20 @@ static void validate_filled(struct checker *c, const struct type_rule *r, struct
     }
 }
 
+static void validate_set(struct checker *c, const struct type_rule *r, struct mp v)
+{
+    struct map seen = {0};
+    unsigned i = 0;
+    if (v.count < 2) return;
+    for (struct mp_iter it = mp_items(v); mp_iter_next(&it); i++) {
+        if (!map_put(&seen, it.value.raw.p, it.value.raw.n, &seen)) continue;
+        mem_auto char *sub = mem_printf("%s[%u]", r->field->name, i);
+        check_add(c, "FieldValueDuplicate", sub, "Duplicate value: %s",
+                  check_format_value(c, it.value));
+    }
+    map_free(&seen);
+}
+
 static void validate_amounts(struct checker *c, const struct type_rule *r, struct mp v)
 {
     for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
@@ -211,6 +227,15 @@ static void validate_rule(struct checker *c, const struct type_rule *r, struct c
     case RULE_NO_EMPTY_ITEMS:
         validate_filled(c, r, at->value);
         break;
+    case RULE_MAX_ITEMS:
+        check_max_items(c, r->field->name, at->value, (unsigned)r->high);
+        break;
+    case RULE_MAX_LENGTH:
+        check_max_length(c, r->field->name, mp_str(at->value).n, (size_t)r->high);
+        break;
+    case RULE_SET:
+        validate_set(c, r, at->value);
+        break;
     case RULE_UNSUPPORTED:
         validate_usual(c, r, at->value);
         break;
@@ -224,6 +249,7 @@ static bool validate_applies(const struct checker *c, const struct type *type)
 
 static bool validate_wants(const struct checker *c, const struct type_rule *r)
 {
+    if (r->newer && c->inherited) return false;
     return c->checks != (r->of_nodes ? CHECK_VALID : CHECK_SUPPORTED);
 }
 
@@ -241,7 +267,9 @@ static void validate_field(struct checker *c, const struct check_scope *at, cons
     else
         for (struct mp_iter it = mp_items(v); mp_iter_next(&it); i++) {
             size_t inner = it.map ? path_key(&c->path, it.key) : path_index(&c->path, i);
+            uint64_t place = ratchet_enter(c->ratchet, it.value);
             validate_object(c, at, f->type, it.value, (struct mp){0});
+            ratchet_leave(c->ratchet, place);
             path_cut(&c->path, inner);
         }
     path_cut(&c->path, mark);
@@ -272,6 +300,14 @@ static void validate_object(struct checker *c, const struct check_scope *outer,
     }
 }
 
+void check_as_type(struct checker *c, const struct check_scope *at, const char *sub,
+                   const char *type, struct mp value)
+{
+    size_t mark = path_field(&c->path, str_of(sub));
+    validate_object(c, at, type_by_name(type), value, (struct mp){0});
+    path_cut(&c->path, mark);
+}
+
 static void validate_by_definition(struct checker *c)
 {
     const struct definition_version *v = definition_of(c->kind);
@@ -286,16 +322,61 @@ static void validate_by_definition(struct checker *c)
                    "was invalid; correct the existing errors to complete validation");
 }
 
-static void validate_all(struct checker *c)
+static void checker_free(struct checker *c)
 {
-    check_metadata(c);
-    if (c->kind->custom)
-        validate_by_definition(c);
-    else
-        validate_object(c, NULL, c->kind->versions[0].type, c->root, c->old_root);
     buf_free(&c->path);
     buf_free(&c->quoted);
     map_free(&c->old_texts);
+}
+
+/* The schema of a custom kind is checked separately, and has its own way with stored mistakes. */
+static void validate_built_in_rules(struct checker *c)
+{
+    check_metadata(c);
+    if (!c->kind->custom) validate_object(c, NULL, c->kind->versions[0].type, c->root, c->old_root);
+}
+
+/* Counts the mistakes of the stored object by validating an update that changes nothing. Only the
+ * status subresource is passed on: the rules of the others are about the request. */
+static void validate_stored(const struct checker *update, struct mp stored, struct ratchet *ratchet)
+{
+    struct causes unused = {0};
+    struct checker c = {.kind = update->kind,
+                        .subresource = check_writes_status(update) ? "status" : NULL,
+                        .beta = update->beta,
+                        .causes = &unused,
+                        .root = stored,
+                        .old_root = stored,
+                        .ratchet = ratchet};
+    validate_built_in_rules(&c);
+    checker_free(&c);
+    causes_free(&unused);
+}
+
+/* The update is validated again, and its causes are not just filtered, because their number is
+ * limited: stored mistakes could have crowded out a new one. */
+static void validate_new_mistakes(struct checker *c)
+{
+    buf_auto struct buf stored = BUF_INIT;
+    defaults_apply(c->kind, c->old_root, &stored); /* a default may be newer than the object */
+    c->ratchet = ratchet_new(mp_read_buf(&stored), c->root);
+    validate_stored(c, mp_read_buf(&stored), c->ratchet);
+    ratchet_begin_update(c->ratchet);
+    validate_built_in_rules(c);
+    ratchet_free(c->ratchet);
+    c->ratchet = NULL;
+}
+
+static void validate_all(struct checker *c)
+{
+    size_t earlier = c->causes->count;
+    validate_built_in_rules(c);
+    if (c->causes->count > earlier && check_is_update(c)) {
+        causes_cut(c->causes, earlier);
+        validate_new_mistakes(c);
+    }
+    if (c->kind->custom) validate_by_definition(c);
+    checker_free(c);
 }
 
 void validate_document(const struct kind *kind, struct mp doc, struct mp old,
@@ -328,10 +409,15 @@ void validate_new_pod(struct mp doc, struct causes *causes)
     validate_all(&c);
 }
 
+void validate_inherited(const struct kind *kind, struct mp doc, struct causes *causes)
+{
+    struct checker c = {.kind = kind, .causes = causes, .root = doc, .inherited = true};
+    validate_all(&c);
+}
+
 void validate_support(const struct kind *kind, struct mp doc, struct causes *causes)
 {
     struct checker c = {.kind = kind, .causes = causes, .root = doc, .checks = CHECK_SUPPORTED};
     if (!kind->custom) validate_object(&c, NULL, kind->versions[0].type, doc, (struct mp){0});
-    buf_free(&c.path);
-    buf_free(&c.quoted);
+    checker_free(&c);
 }

@@ -13,7 +13,7 @@ struct command *checked_create(const struct work_item *item, const struct kind *
     defaults_apply(kind, whole, &complete);
     struct mp doc = mp_read_buf(&complete);
     struct str name = mp_str(mp_path(doc, "metadata.name"));
-    validate_document(kind, doc, (struct mp){0}, NULL, &causes);
+    validate_inherited(kind, doc, &causes);
     if (causes.count)
         causes_put_message(&causes, kind->versions[0].group, kind->kind, name, why);
     else if (object_split(kind, doc, &parts, &err))

@@ -2,13 +2,6 @@
 #include "base/mem.h"
 #include "proto/validation/rules/rules_internal.h"
 
-static void check_at_most(struct checker *c, const char *field, struct mp list, unsigned most)
-{
-    if (list.count > most)
-        check_add(c, "FieldValueTooMany", field, "Too many: %u: must have at most %u items",
-                  list.count, most);
-}
-
 /* --- claims and classes --- */
 
 enum { LIST_MAX = 32, CHOICES_MAX = 8, TEXT_MAX = 10 * 1024 };
@@ -50,7 +43,7 @@ check_fn check_device_claim;
 void check_device_claim(struct checker *c, const struct check_scope *at)
 {
     static const char *const lists[] = {"requests", "constraints", "config"};
-    for (int i = 0; i < 3; i++) check_at_most(c, lists[i], check_get(at, lists[i]), LIST_MAX);
+    for (int i = 0; i < 3; i++) check_max_items(c, lists[i], check_get(at, lists[i]), LIST_MAX);
     check_unique(c, "requests", check_get(at, "requests"), "name");
     if (check_get(at, "requests").count > LIST_MAX) return; /* looking for each name takes long */
     check_request_names(c, at, "constraints");
@@ -68,7 +61,7 @@ void check_device_request(struct checker *c, const struct check_scope *at)
         check_add(c, "FieldValueInvalid", "",
                   "Invalid value: null: exactly one of `exactly` or `firstAvailable` is required, "
                   "but multiple fields are set");
-    check_at_most(c, "firstAvailable", choices, CHOICES_MAX);
+    check_max_items(c, "firstAvailable", choices, CHOICES_MAX);
     check_unique(c, "firstAvailable", choices, "name");
 }
 
@@ -77,7 +70,7 @@ void check_device_count(struct checker *c, const struct check_scope *at)
 {
     struct mp count = check_get(at, "count");
     int64_t n = mp_i64(count, 0);
-    check_at_most(c, "selectors", check_get(at, "selectors"), LIST_MAX);
+    check_max_items(c, "selectors", check_get(at, "selectors"), LIST_MAX);
     if (mp_is(check_get(at, "allocationMode"), "All") && n != 0)
         check_invalid(c, "count", count, "must not be specified when allocationMode is 'All'");
     else if (mp_is(check_get(at, "allocationMode"), "ExactCount") && n <= 0)
@@ -97,8 +90,8 @@ void check_device_constraint(struct checker *c, const struct check_scope *at)
 check_fn check_device_class;
 void check_device_class(struct checker *c, const struct check_scope *at)
 {
-    check_at_most(c, "selectors", check_get(at, "selectors"), LIST_MAX);
-    check_at_most(c, "config", check_get(at, "config"), LIST_MAX);
+    check_max_items(c, "selectors", check_get(at, "selectors"), LIST_MAX);
+    check_max_items(c, "config", check_get(at, "config"), LIST_MAX);
 }
 
 static void check_device_expression(struct checker *c, struct mp text)
@@ -169,7 +162,7 @@ void check_resource_slice(struct checker *c, const struct check_scope *at)
                   "Invalid value: {}: " ONE_PLACE ", but multiple fields are set");
     if (devices.count && check_get(at, "sharedCounters").count)
         check_invalid_str(c, "", STR(""), "only one of `sharedCounters` or `devices` is allowed");
-    check_at_most(c, "devices", devices, DEVICES_MAX);
+    check_max_items(c, "devices", devices, DEVICES_MAX);
     check_unique(c, "devices", devices, "name");
 }
 

@@ -14,17 +14,10 @@ static const struct check_scope *policy_job(const struct check_scope *at)
     return at;
 }
 
-static void policy_at_most(struct checker *c, const char *field, struct mp list, uint32_t most)
-{
-    if (list.type == MP_ARRAY && list.count > most)
-        check_add(c, "FieldValueTooMany", field, "Too many: %u: must have at most %u items",
-                  list.count, most);
-}
-
 check_fn check_policy_rules;
 void check_policy_rules(struct checker *c, const struct check_scope *at)
 {
-    policy_at_most(c, "rules", at->value, POLICY_RULES_MAX);
+    check_max_items(c, "rules", at->value, POLICY_RULES_MAX);
 }
 
 check_fn check_replacement_policy;
@@ -46,7 +39,7 @@ void check_failure_rule(struct checker *c, const struct check_scope *at)
     if (mp_is(action, "FailIndex") &&
         check_get(policy_job(at), "backoffLimitPerIndex").type == MP_END)
         check_invalid(c, "action", action, "requires the backoffLimitPerIndex to be set");
-    policy_at_most(c, "onPodConditions", conditions, POLICY_RULES_MAX);
+    check_max_items(c, "onPodConditions", conditions, POLICY_RULES_MAX);
     if (by_code == by_condition)
         check_add(c, "FieldValueInvalid", "", "Invalid value: %s",
                   by_code ? "specifying both OnExitCodes and OnPodConditions is not supported"
@@ -95,7 +88,7 @@ void check_exit_codes(struct checker *c, const struct check_scope *at)
     if (!values.count)
         check_add(c, "FieldValueInvalid", "values",
                   "Invalid value: []: at least one value is required");
-    policy_at_most(c, "values", values, EXIT_CODES_MAX);
+    check_max_items(c, "values", values, EXIT_CODES_MAX);
     policy_codes(c, values, mp_is(check_get(at, "operator"), "In"));
 }
 

@@ -6,13 +6,6 @@
 #include "base/mem.h"
 #include "proto/object/pod.h"
 
-static void restart_too_many(struct checker *c, const char *sub, struct mp list, unsigned most)
-{
-    if (list.type == MP_ARRAY && list.count > most)
-        check_add(c, "FieldValueTooMany", sub, "Too many: %u: must have at most %u items",
-                  list.count, most);
-}
-
 static void restart_rule(struct checker *c, struct mp rule)
 {
     enum { CODES_MAX = 255 };
@@ -27,7 +20,7 @@ static void restart_rule(struct checker *c, struct mp rule)
     }
     if (!check_among(mp_str(operator), operators))
         check_unsupported(c, "exitCodes.operator", mp_str(operator), operators);
-    restart_too_many(c, "exitCodes.values", mp_get(codes, "values"), CODES_MAX);
+    check_max_items(c, "exitCodes.values", mp_get(codes, "values"), CODES_MAX);
 }
 
 static void restart_rules(struct checker *c, struct mp policy, struct mp rules)
@@ -40,7 +33,7 @@ static void restart_rules(struct checker *c, struct mp policy, struct mp rules)
                        "must specify restartPolicy when restart rules are used");
     else if (policy.type != MP_END && !check_among(mp_str(policy), policies))
         check_unsupported(c, "restartPolicy", mp_str(policy), policies);
-    restart_too_many(c, "restartPolicyRules", rules, RULES_MAX);
+    check_max_items(c, "restartPolicyRules", rules, RULES_MAX);
     size_t mark = path_field(&c->path, STR("restartPolicyRules"));
     for (struct mp_iter it = mp_items(rules); mp_iter_next(&it); i++) {
         size_t inner = path_index(&c->path, i);

@@ -49,8 +49,7 @@ void check_workload_spec(struct checker *c, const struct check_scope *at)
     struct selector *selector = NULL;
     bool empty = selector_doc.type == MP_MAP && check_empty(mp_get(selector_doc, "matchLabels")) &&
                  check_empty(mp_get(selector_doc, "matchExpressions"));
-    if (check_get(at, "template").type == MP_END &&
-        !type_field(at->type, STR("template"))->unchecked)
+    if (check_get(at, "template").type == MP_END)
         check_required(c, "template.spec.containers", NULL);
     bool optional = workload_texts[workload_texts_of(at)].optional;
     if (selector_doc.type == MP_END && !optional) check_required(c, "selector", NULL);
@@ -109,16 +108,4 @@ void check_template_metadata(struct checker *c, const struct check_scope *at)
     check_labels(c, "labels", mp_get(at->value, "labels"));
     check_annotations(c, mp_get(at->value, "annotations"));
     check_pod_specific_annotations(c, "annotations", at->object);
-}
-
-/* The pod spec is checked when a pod is created: only then are there volumes for the claims. */
-check_fn check_statefulset_template;
-void check_statefulset_template(struct checker *c, const struct check_scope *at)
-{
-    struct mp meta = mp_get(at->value, "metadata");
-    size_t mark = path_field(&c->path, STR("template"));
-    check_labels(c, "labels", mp_get(meta, "labels"));
-    check_annotations(c, mp_get(meta, "annotations"));
-    check_pod_specific_annotations(c, "annotations", at->value);
-    path_cut(&c->path, mark);
 }
