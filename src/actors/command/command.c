@@ -88,20 +88,20 @@ static struct record_field text_or_null(const char *z)
 void command_encode(const struct command *c, struct buf *out)
 {
     char *const *condition = c->condition.all;
-    record_write(out, FIELD_ARRAY(NULL, FIELD_INT(NULL, COMMAND_WIRE), FIELD_INT(NULL, c->op),
-                                  FIELD_TEXT(NULL, c->kind->key), text_or_null(c->ns),
-                                  FIELD_TEXT(NULL, c->name), FIELD_TEXT(NULL, c->who),
-                                  FIELD_BYTES(NULL, &c->request, sizeof c->request),
-                                  FIELD_UINT(NULL, c->cause), doc_or_null(c->body),
-                                  doc_or_null(c->status), text_or_null(c->node),
-                                  text_or_null(condition[0]), text_or_null(condition[1]),
-                                  text_or_null(condition[2]), text_or_null(condition[3]),
-                                  FIELD_BYTES(NULL, &c->uid, c->has_uid ? sizeof c->uid : 0),
-                                  FIELD_UINT(NULL, c->revision), FIELD_INT(NULL, c->grace_s),
-                                  FIELD_INT(NULL, c->propagation), FIELD_BOOL(NULL, c->dry_run),
-                                  FIELD_BOOL(NULL, c->merges_finalizers),
-                                  FIELD_INT(NULL, c->created_s), doc_or_null(c->client),
-                                  text_or_null(c->api_version), FIELD_BOOL(NULL, c->needs_repair)));
+    record_write(
+        out,
+        FIELD_ARRAY(NULL, FIELD_INT(NULL, COMMAND_WIRE), FIELD_INT(NULL, c->op),
+                    FIELD_TEXT(NULL, c->kind->key), text_or_null(c->ns), FIELD_TEXT(NULL, c->name),
+                    FIELD_TEXT(NULL, c->who), FIELD_BYTES(NULL, &c->request, sizeof c->request),
+                    FIELD_UINT(NULL, c->cause), doc_or_null(c->body), doc_or_null(c->status),
+                    text_or_null(c->node), text_or_null(condition[0]), text_or_null(condition[1]),
+                    text_or_null(condition[2]), text_or_null(condition[3]),
+                    FIELD_BYTES(NULL, &c->uid, c->has_uid ? sizeof c->uid : 0),
+                    FIELD_UINT(NULL, c->revision), FIELD_INT(NULL, c->grace_s),
+                    FIELD_INT(NULL, c->propagation), FIELD_BOOL(NULL, c->dry_run),
+                    FIELD_BOOL(NULL, c->merges_finalizers), FIELD_INT(NULL, c->created_s),
+                    doc_or_null(c->client), text_or_null(c->api_version),
+                    FIELD_BOOL(NULL, c->needs_repair), FIELD_BOOL(NULL, c->keeps_generation)));
 }
 
 static struct mp take(struct mp_iter *it)
@@ -158,6 +158,7 @@ static bool take_rest(struct command *c, struct mp_iter *it)
     if (!take_doc(it, &c->client)) return false;
     c->api_version = take_istr(it);
     c->needs_repair = mp_bool(take(it), false);
+    c->keeps_generation = mp_bool(take(it), false);
     return c->propagation <= PROPAGATION_ORPHAN;
 }
 

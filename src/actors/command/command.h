@@ -84,6 +84,9 @@ struct command {
     bool dry_run; /* decide, answer, but write nothing */
     bool
         needs_repair; /* the object is invalid: refused, unless webhooks or policies change it (review.h) */
+    /* The update of a custom object changes only metadata. Its body may still differ from the stored
+     * one, by what the definition now adds or prunes, but that is no new generation. */
+    bool keeps_generation;
     bool merges_finalizers; /* update may only touch finalizers (namespaces/finalize) */
     bool wants_ranges;      /* create, update of a node: give it pod ranges if it has none */
     int64_t created_s;      /* of the new object; 0: the entry's time */

@@ -187,6 +187,8 @@ static void decide_update(struct world *w, const struct actor *a, const struct c
     struct doc *body = admission_update(w, a, c, doc_ref(c->body), out);
     if (!body) return;
     object_decide_body(a, body, out);
+    for (unsigned i = 0; c->keeps_generation && i < out->count; i++)
+        out->events[i].bumps_generation = false;
     bool removed = out->count && out->events[out->count - 1].type == EVENT_REMOVED;
     if (c->status && !removed) object_decide_status(a, doc_ref(c->status), EVENT_STATUS, out);
 }

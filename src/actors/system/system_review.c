@@ -208,6 +208,7 @@ static void review_apply(struct command *c, const struct review *r)
     v->changed = true;
     if (!r->changed) return;
     c->needs_repair = false; /* what was changed has been validated */
+    c->keeps_generation = false;
     if (c->op != COMMAND_STATUS || c->body) replace(&c->body, r->body);
     if (c->op != COMMAND_UPDATE) replace(&c->status, r->status);
     if (c->op == COMMAND_CREATE) c->node = r->node;

@@ -164,6 +164,7 @@ static struct command *mutate_command(struct request *r, struct attempt *a, stru
     mutate_take_parts(r, a, &parts, c, sealed);
     if (c->op == COMMAND_UPDATE) policy_types_check(r, c, a->old);
     c->revision = a->old->revision;
+    c->keeps_generation = r->route.kind->custom && mutate_same_content(old, whole);
     c->merges_finalizers = m->target == TARGET_FINALIZERS;
     mutate_keep_final_version(m, sealed, c);
     return c;

@@ -39,6 +39,8 @@ struct attempt {
 
 /* mutate_document.c: makes and validates next_doc. False: answered, or owner_conversions_wait. */
 bool mutate_document(struct request *r, struct attempt *a);
+/* Whether two whole documents are equal apart from their metadata. */
+bool mutate_same_content(struct mp old, struct mp next);
 /* resourceVersion and UID, if given, must be the current ones; false: answered. */
 bool mutate_check_versions(struct request *r, const struct attempt *a, struct mp next);
 

@@ -239,14 +239,20 @@ static void mutate_track(struct request *r, struct attempt *a, struct mp old, st
                   &a->managed);
 }
 
+bool mutate_same_content(struct mp old, struct mp next)
+{
+    bool same = old.count == next.count;
+    for (struct mp_iter it = mp_items(next); same && mp_iter_next(&it);)
+        same = str_is(it.key, "metadata") || mp_same(it.value, mp_get_str(old, it.key));
+    return same;
+}
+
 /* Are they equal, apart from the metadata that the server writes? */
 static bool mutate_is_unchanged(struct mp old, struct mp next)
 {
     static const char *const fields[] = {"labels", "annotations", "finalizers", "ownerReferences"};
     struct mp was = mp_get(old, "metadata"), is = mp_get(next, "metadata");
-    bool same = old.count == next.count;
-    for (struct mp_iter it = mp_items(next); same && mp_iter_next(&it);)
-        same = str_is(it.key, "metadata") || mp_same(it.value, mp_get_str(old, it.key));
+    bool same = mutate_same_content(old, next);
     for (size_t i = 0; same && i < COUNT_OF(fields); i++)
         same = mp_same(mp_get(was, fields[i]), mp_get(is, fields[i]));
     return same;
