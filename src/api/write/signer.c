@@ -1,7 +1,9 @@
 #include "api/write/signer.h"
 
 #include "api/auth/authorize.h"
+#include "api/server/reply.h"
 #include "api/write/prepare.h"
+#include "base/mem.h"
 #include "net/tls/csr.h"
 #include "proto/codec/base64.h"
 
@@ -27,14 +29,26 @@ static bool may(struct request *r, const char *verb, struct str signer)
     return allowed;
 }
 
+/* Validation is free of cryptography, and has only seen that there is a PEM block. */
+static bool signer_check_request(struct request *r, struct mp next, struct str pem)
+{
+    struct error err = {0};
+    if (!csr_verify(pem, &err)) return true;
+    mem_auto char *message = mem_printf("Invalid value: %s", err.text);
+    reply_invalid_field(r, kind_csr->group, kind_csr->kind, mp_str(mp_path(next, "metadata.name")),
+                        "FieldValueInvalid", "spec.request", message);
+    return false;
+}
+
 bool signer_check_new(struct request *r, struct mp next)
 {
     struct csr *csr = NULL;
     buf_auto struct buf pem = BUF_INIT;
     bool masters = false;
-    if (r->route.kind != kind_csr ||
-        !mp_is(mp_path(next, "spec.signerName"), "kubernetes.io/kube-apiserver-client") ||
-        !base64_decode(mp_str(mp_path(next, "spec.request")), &pem) ||
+    if (r->route.kind != kind_csr || !base64_decode(mp_str(mp_path(next, "spec.request")), &pem))
+        return true;
+    if (!signer_check_request(r, next, buf_str(&pem))) return false;
+    if (!mp_is(mp_path(next, "spec.signerName"), "kubernetes.io/kube-apiserver-client") ||
         csr_read(buf_str(&pem), &csr, NULL))
         return true; /* what cannot be read is never signed */
     const struct tls_peer *subject = &csr_facts(csr)->subject;

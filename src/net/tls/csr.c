@@ -83,28 +83,49 @@ static void read_alternative_names(struct csr *c)
     }
 }
 
-int csr_read(struct str pem, struct csr **out, struct error *err)
+/* The caller frees *out. */
+static int parse_verified(struct str pem, X509_REQ **out, struct error *err)
 {
     if (pem.n > PEM_MAX) return error_set(err, E_INVALID, "the request is too large");
     X509_REQ *request = parse(pem);
     if (!request) return tls_error(err, E_INVALID, "the request cannot be read");
-    struct csr *c = mem_new(struct csr);
-    c->request = request;
     EVP_PKEY *key = X509_REQ_get0_pubkey(request);
     int rc = 0;
     if (!key || EVP_PKEY_get_bits(key) > KEY_BITS_MAX)
         rc = error_set(err, E_INVALID, "the key of the request is invalid or too large");
     else if (X509_REQ_verify(request, key) != 1)
         rc = error_set(err, E_INVALID, "the request is not signed with its own key");
+    ERR_clear_error();
+    if (rc)
+        X509_REQ_free(request);
     else
-        rc = read_subject(c, err);
+        *out = request;
+    return rc;
+}
+
+int csr_verify(struct str pem, struct error *err)
+{
+    X509_REQ *request = NULL;
+    int rc = parse_verified(pem, &request, err);
+    X509_REQ_free(request);
+    return rc;
+}
+
+int csr_read(struct str pem, struct csr **out, struct error *err)
+{
+    X509_REQ *request = NULL;
+    int rc = parse_verified(pem, &request, err);
+    if (rc) return rc;
+    struct csr *c = mem_new(struct csr);
+    c->request = request;
+    rc = read_subject(c, err);
     ERR_clear_error();
     if (rc) {
         csr_free(c);
         return rc;
     }
     read_alternative_names(c);
-    key_list_id(key, c->facts.key_id);
+    key_list_id(X509_REQ_get0_pubkey(request), c->facts.key_id);
     ERR_clear_error();
     *out = c;
     return 0;

@@ -17,6 +17,8 @@ struct csr_facts {
 struct csr;
 /* E_INVALID: it is damaged, too large, ambiguous, or not signed with the key that it has. */
 int csr_read(struct str pem, struct csr **out, struct error *err);
+/* Checks only that the request can be read, and is signed with its own key. */
+int csr_verify(struct str pem, struct error *err);
 void csr_free(struct csr *c);
 const struct csr_facts *csr_facts(const struct csr *c);
 /* Appends a request for these names, signed with the first key. */

@@ -1,4 +1,5 @@
 /* Authentication over TLS: with a token, with a certificate, or without credentials. */
+#include "api/auth/signing_request.h"
 #include "api/local_roles.h"
 
 #include "api/server/request.h"
@@ -161,12 +162,11 @@ static void a_user_can_impersonate_another(void **state)
     assert_true(
         mp_is(mp_at(mp_path(doc, "status.userInfo.groups"), 1), "system:serviceaccounts:a"));
     local_bind(c, NULL, "jane", "cluster-admin", "User", "jane");
-    doc = request_with(
-        c, "POST", "/apis/certificates.k8s.io/v1/certificatesigningrequests?dryRun=All", as,
-        STR("{\"metadata\":{\"name\":\"x\"},\"spec\":{\"request\":"
-            "\"LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0KZUE9PQotLS0tLUVORCBDRVJUS"
-            "UZJQ0FURSBSRVFVRVNULS0tLS0K\","
-            "\"signerName\":\"a.b/c\",\"usages\":[\"any\"]}}"));
+    doc = request_with(c, "POST",
+                       "/apis/certificates.k8s.io/v1/certificatesigningrequests?dryRun=All", as,
+                       STR("{\"metadata\":{\"name\":\"x\"},\"spec\":{\"request\":"
+                           "\"" SIGNING_REQUEST "\","
+                           "\"signerName\":\"a.b/c\",\"usages\":[\"any\"]}}"));
     assert_int_equal(last_response->status, 201);
     assert_text(doc, "spec.username", "jane");
     doc = request_with(c, "GET", "/api/v1/pods",

@@ -1,4 +1,5 @@
 /* Who may do what, through the API: roles, past states, impersonation, escalation and reviews. */
+#include "api/auth/signing_request.h"
 #include "api/local_roles.h"
 
 #include "api/auth/viewer.h"
@@ -369,8 +370,7 @@ static void approving_needs_the_right_to_the_signer(void **state)
     mem_auto char *target = mem_printf("%s/me/approval", requests);
     ask(c, "root", "POST", requests,
         "{\"metadata\":{\"name\":\"me\"},\"spec\":{\"request\":"
-        "\"LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0KZUE9PQotLS0tLUVORCBDRVJUSUZJQ0FURSBSRVFV"
-        "RVNULS0tLS0K\",\"signerName\":\"a.b/c\",\"usages\":[\"client auth\"]}}");
+        "\"" SIGNING_REQUEST "\",\"signerName\":\"a.b/c\",\"usages\":[\"client auth\"]}}");
     assert_int_equal(last_response->status, 201);
     local_create_json(c, kind_clusterrole, NULL, "nora",
                       RULES("{\"verbs\":[\"patch\"],\"apiGroups\":[\"certificates.k8s.io\"],"

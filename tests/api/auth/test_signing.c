@@ -1,11 +1,11 @@
 /* CertificateSigningRequests: their spec and the decision on them are final. */
+#include "api/auth/signing_request.h"
 #include "api/local_http.h"
 
 #define REQUESTS "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 #define ME                                                                                         \
     "{\"metadata\":{\"name\":\"me\"},\"spec\":{\"request\":"                                       \
-    "\"LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0KZUE9PQotLS0tLUVORCBDRVJUSUZJQ0FURSBSRVFVRV" \
-    "NULS0tLS0K\",\"signerName\":\"a.b/c\","
+    "\"" SIGNING_REQUEST "\",\"signerName\":\"a.b/c\","
 #define DECIDED(list) "{\"status\":{\"conditions\":[" list "]}}"
 #define YES(type)     "{\"type\":\"" type "\",\"status\":\"True\"}"
 
