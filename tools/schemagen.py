@@ -32,7 +32,8 @@ NAME_CHECKS = {
     "dns_label", "dns_subdomain", "dns_1035", "path_segment", "config_key", "qualified",
     "label_value", "port_name", "env_name", "endpoint_ip", "ip", "canonical_ip", "inner_path",
     "host_path", "signer", "sysctl", "limit_type", "three_segments", "flow_url", "provisioner",
-    "cidr", "kind", "api_version",
+    "cidr", "kind", "api_version", "dns_prefix", "file_path", "device_pool", "device_attribute",
+    "extended_resource", "interface_address",
 }
 JSON_ONLY = "version.Info"
 ALWAYS_REACHED = "apis.meta.v1."
@@ -245,7 +246,8 @@ class Schema:
             if row["field"] and row["field"] not in self.types[row["type"]]:
                 row.fail(f"{row['type']} has no field {row['field']}")
             check(row)
-            same = (row["field"], row.get("rule"), row.get("argument") if row.get("rule") == "check" else None)
+            repeatable = row.get("rule") in ("check", "name")
+            same = (row["field"], row.get("rule"), row.get("argument") if repeatable else None)
             of_type = lines.setdefault(row["type"], {})
             if same in of_type:
                 row.fail(f"duplicate line for {row['type']}.{row['field']}")

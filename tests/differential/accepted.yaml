@@ -56,13 +56,6 @@
   kubernetes: refuses unknown fields
   logship: drops them, as other writes do
 
-- what: >-
-    what 1.20 accepted and 1.36 refuses, such as an incomplete claim template of a StatefulSet, or a value in a
-    selector's expression that no label can have
-  group: kept from 1.20
-  kubernetes: refused
-  logship: accepted
-
 - what: beta versions that are off by default, fields of alpha features, CBOR
   group: deliberate
   logship: unknown
@@ -89,6 +82,30 @@
   group: deliberate
   logship: its metadata can be changed even if the rule is at the root, or cannot be evaluated
   reason: earlier releases stored such objects, which must be able to lose their finalizers
+
+- what: a stored object of a built-in kind that breaks a rule
+  group: deliberate
+  logship: "[can be changed](#invalid-objects) as long as the update adds no mistake"
+  reason: Kubernetes makes this exception rule by rule; earlier releases accepted more
+
+- what: >-
+    a negative amount or no name in a LimitRange, a variable twice in an admission policy, a webhook's URL with `HTTPS://`, a node's
+    pod range that overlaps another's
+  group: deliberate
+  logship: refused
+  reason: Kubernetes stores them, but they are typing errors, and the refusal says what to write
+
+- what: "an autoscaler's `policies: []`"
+  group: deliberate
+  logship: gets the default policies, where Kubernetes refuses it
+  reason: an empty list is the same as none everywhere, as it is in protobuf
+
+- what: >-
+    the syntax of a node's annotations `scheduler.alpha.kubernetes.io/*`, of its `configSource` and `declaredFeatures`, of
+    device health in a pod's status, and of `fieldRef` in a policy's status
+  group: deliberate
+  logship: is not checked
+  reason: nothing here reads them
 
 - what: the Lease of a node in `kube-node-lease`
   group: deliberate
@@ -119,6 +136,11 @@
   group: deliberate
   logship: none
   reason: a `Warning` here says that something has no effect, or is deprecated
+  seen:
+    - {scenario: stateful-set-template, step: create StatefulSet db, path: "warnings[0]", actual: <absent>}
+    - {scenario: template-validation, step: the same in a preferred node affinity, path: "warnings[0]", actual: <absent>}
+    - {scenario: kind-validation, step: a volume, path: "warnings[0]", actual: <absent>}
+    - {scenario: kind-validation, step: a claim with the annotation of a class, path: "warnings[0]", actual: <absent>}
 
 - what: "admission policies: expressions whose type is only known when they run"
   group: deliberate

@@ -191,6 +191,12 @@ static void mutate_restrict(struct request *r, enum write_target target, struct 
         mutate_put_metadata(r, old, next, &metadata);
         edits[count++] = (struct edit){"metadata", buf_str(&metadata)};
     }
+    /* The approval of a signing request changes only the conditions of its status. */
+    if (target == TARGET_STATUS && strcmp(r->route.sub->name, "approval") == 0) {
+        struct edit conditions = {"conditions", mp_path(next, "status.conditions").raw};
+        edit_map(mp_get(old, "status"), &conditions, 1, &spec);
+        edits[0] = (struct edit){"status", buf_str(&spec)};
+    }
     /* The spec of a signing request is final. */
     if (target == TARGET_OBJECT && prepare_is_signing_request(kind))
         edits[count++] = (struct edit){"spec", mp_get(old, "spec").raw};

@@ -58,11 +58,8 @@ static void write_leave_to_webhooks(struct request *r, struct causes *errors)
 
 void write_find_errors(struct request *r, struct mp doc, struct mp old, struct causes *errors)
 {
-    enum write_target target = r->route.sub ? r->route.sub->target : TARGET_OBJECT;
-    const char *sub = target == TARGET_STATUS                 ? "status"
-                      : target == TARGET_EPHEMERAL_CONTAINERS ? "ephemeralcontainers"
-                      : target == TARGET_RESIZE               ? "resize"
-                                                              : NULL;
+    const struct subresource *part = r->route.sub;
+    const char *sub = part && part->target != TARGET_SCALE ? part->name : NULL;
     if (r->route.kind == kind_pod && old.type == MP_END)
         validate_new_pod(doc, errors);
     else if (r->route.kind->custom)

@@ -89,6 +89,12 @@ static int compare(const struct cel_semver *a, const struct cel_semver *b)
     return compare_pre(a->pre, b->pre);
 }
 
+bool cel_is_semver(struct str text)
+{
+    struct cel_semver version;
+    return !parse(text, false, &version);
+}
+
 bool cel_semver_equal(const struct cel_semver *a, const struct cel_semver *b)
 {
     return compare(a, b) == 0;

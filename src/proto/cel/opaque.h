@@ -9,6 +9,7 @@ bool cel_opaque_equal(struct cel_value a, struct cel_value b);
 
 bool cel_quantity_equal(const struct cel_quantity *a, const struct cel_quantity *b);
 bool cel_url_equal(const struct cel_url *a, const struct cel_url *b);
+bool cel_is_semver(struct str text); /* strictly by semver.org */
 bool cel_semver_equal(const struct cel_semver *a, const struct cel_semver *b);
 
 #endif

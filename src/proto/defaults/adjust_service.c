@@ -191,8 +191,10 @@ static void adjust_ports(struct service_update *u)
     if (has_health_port(u->old) && has_health_port(u->now) && mp_i64(health, 0) &&
         !mp_i64(mp_get(u->now, "healthCheckNodePort"), 0))
         put(u, "healthCheckNodePort", health.raw);
-    if (mp_is(mp_get(u->old, "type"), "LoadBalancer") && !balanced)
-        drop(u, "allocateLoadBalancerNodePorts");
+    if (!mp_is(mp_get(u->old, "type"), "LoadBalancer") || balanced) return;
+    drop(u, "allocateLoadBalancerNodePorts");
+    if (same(mp_get(u->now, "loadBalancerClass"), mp_get(u->old, "loadBalancerClass")))
+        drop(u, "loadBalancerClass");
 }
 
 uint32_t adjust_service(struct mp spec, struct mp old, struct buf *patch)

@@ -63,7 +63,8 @@ static uint32_t put_present_fields(const struct default_scope *at, bool *present
         const struct field *f = type_field(at->type, it.key);
         const struct type_default *def = f ? default_of(at->type, f) : NULL;
         bool always = def && def->always;
-        bool nothing = def && it.value.type == MP_STR && !it.value.s.n && !f->proto_presence;
+        bool nothing = def && it.value.type == MP_STR && !it.value.s.n && !f->proto_presence &&
+                       (def->always || f->scalar != SCALAR_INT_OR_STRING);
         if (def && !nothing) present[def - at->type->defaults] = true;
         count += !always && !nothing;
         if (!always && !nothing && !has_defaults_below(f)) continue;

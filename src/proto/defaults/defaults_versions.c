@@ -35,7 +35,10 @@ bool default_metric_target(const struct default_scope *at, struct mp given, stru
     static const char *const types[][2] = {{"averageUtilization", "Utilization"},
                                            {"averageValue", "AverageValue"},
                                            {"value", "Value"}};
+    const struct default_scope *root = at;
     (void)given;
+    while (root->outer) root = root->outer;
+    if (mp_is(mp_get(root->object, "apiVersion"), "autoscaling/v2")) return false;
     for (size_t i = 0; i < COUNT_OF(types); i++) {
         if (mp_get(at->object, types[i][0]).type == MP_END) continue;
         mp_put_z(out, types[i][1]);

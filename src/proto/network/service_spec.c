@@ -1,6 +1,7 @@
 #include "proto/network/service_spec.h"
 
 #include "base/mem.h"
+#include "base/text_file.h"
 #include "proto/network/network_record.h"
 
 enum { AFFINITY_DEFAULT_S = 3 * 60 * 60 };
@@ -38,12 +39,22 @@ static const struct spec_field {
 };
 enum { SPEC_FIELDS = COUNT_OF(spec_fields) };
 
+/* Users may write spaces around a range, which nodes do not expect. */
+static struct mp spec_trim_ranges(struct mp given, struct record_list *trimmed)
+{
+    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);)
+        record_list_add(trimmed, FIELD_TEXT(NULL, text_trim(mp_str(it.value))));
+    return record_list_end(trimmed);
+}
+
 void service_spec_write(struct mp spec, struct buf *out)
 {
+    record_list_auto struct record_list ranges = {0};
     struct record_field table[SPEC_FIELDS + 1] = {0};
     for (size_t i = 0; i < SPEC_FIELDS; i++) {
         const struct spec_field *f = &spec_fields[i];
         struct mp v = mp_get(spec, f->name);
+        if (f->type == SPEC_RANGES && v.count) v = spec_trim_ranges(v, &ranges);
         table[i] = FIELD_IF(!f->usual || !mp_is(v, f->usual), OMIT_EMPTY(FIELD_VALUE(f->name, v)));
     }
     /* clusterIP repeats the first of clusterIPs, which only old Services lack. */

@@ -22,7 +22,7 @@ enum checks { CHECK_VALID, CHECK_SUPPORTED, CHECK_BOTH };
 
 struct checker {
     const struct kind *kind;
-    const char *subresource; /* NULL, "status", "ephemeralcontainers" or "resize" */
+    const char *subresource; /* its name, or NULL */
     enum checks checks;
     bool beta; /* the client used a version v1beta1; some rules are less strict there */
     struct causes *causes;
@@ -32,6 +32,7 @@ struct checker {
     struct ratchet *ratchet;  /* NULL: all mistakes are reported */
     struct buf path;
     struct buf quoted; /* the result of check_quote and check_format_value */
+    struct map labels; /* the keys of the object's labels, once a rule has needed them */
     struct map old_texts;
     bool old_texts_known;
 };
@@ -47,6 +48,8 @@ struct check_scope {
 
 /* The value of a field of the object; faster than mp_get. The type must have the field. */
 struct mp check_get(const struct check_scope *at, const char *field);
+/* Whether the object is of this type, or lies inside one that is. */
+bool check_is_in(const struct check_scope *at, const char *type);
 /* metadata.name of the whole object, in constant time for each item of a list. */
 struct str check_object_name(const struct check_scope *at);
 
@@ -76,6 +79,7 @@ void check_max_length(struct checker *c, const char *sub, size_t length, size_t 
 void check_labels(struct checker *c, const char *sub, struct mp labels);
 void check_annotations(struct checker *c, struct mp annotations);
 void check_unique(struct checker *c, const char *sub, struct mp list, const char *key);
+void check_set(struct checker *c, const char *field, struct mp list); /* no item is repeated */
 void check_metadata(struct checker *c); /* of the root: names, labels, owners, immutable fields */
 void check_custom_scale(struct checker *c); /* of a custom object: custom_scale.c */
 bool check_is_update(const struct checker *c);
@@ -88,9 +92,9 @@ bool check_among(struct str text, const char *const *choices); /* NULL-terminate
 name_fn name_check_kind;        /* a DNS label, in which upper-case letters are allowed */
 name_fn name_check_api_version; /* "apps/v1" */
 name_fn name_check_limit_type, name_check_three_segments, name_check_flow_url;
-name_fn name_check_provisioner, name_check_finalizer;
-name_fn name_check_ip, name_check_canonical_ip, name_check_host_path, name_check_signer,
-    name_check_sysctl;
+name_fn name_check_provisioner, name_check_finalizer, name_check_dns_prefix, name_check_file_path;
+name_fn name_check_cidr, name_check_ip, name_check_canonical_ip, name_check_host_path,
+    name_check_signer, name_check_sysctl;
 name_fn name_check_port_name, name_check_env_name, name_check_endpoint_ip, name_check_inner_path;
 
 #endif

@@ -63,6 +63,16 @@ void check_annotations(struct checker *c, struct mp annotations)
                   ANNOTATIONS_MAX);
 }
 
+static void metadata_owner_version(struct checker *c, struct str api_version)
+{
+    struct str version = api_version, group;
+    if (!version.n || !memchr(version.p, '/', version.n)) return;
+    str_split(&version, '/', &group);
+    if (!version.n || memchr(version.p, '/', version.n))
+        check_invalid_str(c, "ownerReferences.apiVersion", api_version,
+                          "version must not be empty");
+}
+
 static void metadata_owners(struct checker *c, struct mp owners)
 {
     static const char *const needed[][2] = {{"apiVersion", "version must not be empty"},
@@ -79,6 +89,7 @@ static void metadata_owners(struct checker *c, struct mp owners)
             mem_auto char *at = mem_printf("ownerReferences.%s", needed[k][0]);
             check_invalid_str(c, at, STR(""), needed[k][1]);
         }
+        metadata_owner_version(c, mp_str(mp_get(it.value, "apiVersion")));
         if (!mp_bool(mp_get(it.value, "controller"), false)) continue;
         struct str name = mp_str(mp_get(it.value, "name"));
         if (controller.p)

@@ -23,6 +23,12 @@ struct mp check_get(const struct check_scope *at, const char *field)
     return at->values[f - at->type->fields];
 }
 
+bool check_is_in(const struct check_scope *at, const char *type)
+{
+    while (at && strcmp(at->type->name, type) != 0) at = at->outer;
+    return at != NULL;
+}
+
 struct str check_object_name(const struct check_scope *at)
 {
     while (at->outer) at = at->outer;
@@ -124,14 +130,14 @@ static void validate_filled(struct checker *c, const struct type_rule *r, struct
     }
 }
 
-static void validate_set(struct checker *c, const struct type_rule *r, struct mp v)
+void check_set(struct checker *c, const char *field, struct mp v)
 {
     struct map seen = {0};
     unsigned i = 0;
     if (v.count < 2) return;
     for (struct mp_iter it = mp_items(v); mp_iter_next(&it); i++) {
         if (!map_put(&seen, it.value.raw.p, it.value.raw.n, &seen)) continue;
-        mem_auto char *sub = mem_printf("%s[%u]", r->field->name, i);
+        mem_auto char *sub = mem_printf("%s[%u]", field, i);
         check_add(c, "FieldValueDuplicate", sub, "Duplicate value: %s",
                   check_format_value(c, it.value));
     }
@@ -234,7 +240,7 @@ static void validate_rule(struct checker *c, const struct type_rule *r, struct c
         check_max_length(c, r->field->name, mp_str(at->value).n, (size_t)r->high);
         break;
     case RULE_SET:
-        validate_set(c, r, at->value);
+        check_set(c, r->field->name, at->value);
         break;
     case RULE_UNSUPPORTED:
         validate_usual(c, r, at->value);
@@ -326,6 +332,7 @@ static void checker_free(struct checker *c)
 {
     buf_free(&c->path);
     buf_free(&c->quoted);
+    map_free(&c->labels);
     map_free(&c->old_texts);
 }
 

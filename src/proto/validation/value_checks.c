@@ -5,7 +5,6 @@
 #include "proto/validation/checker.h"
 
 #include <ctype.h>
-#include <sys/socket.h>
 
 #define PORT_NAME_PLAIN  "must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)"
 #define PORT_NAME_LETTER "must contain at least one letter (a-z)"
@@ -61,33 +60,61 @@ const char *name_check_api_version(struct str s)
     return version.n ? name_check_dns_1035(version) : "version must be specified";
 }
 
+static bool ip_is_mapped(struct ip ip)
+{
+    static const uint8_t prefix[12] = {[10] = 0xff, [11] = 0xff};
+    return ip.size == 16 && memcmp(ip.bytes, prefix, sizeof prefix) == 0;
+}
+
 const char *name_check_ip(struct str s)
 {
-    unsigned char ip[16];
-    return address_parse(s, ip) ? NULL : CHECK_NO_IP;
+    struct ip ip;
+    if (!ip_parse(s, &ip)) return CHECK_NO_IP;
+    return ip_is_mapped(ip) ? "must not be an IPv4-mapped IPv6 address" : NULL;
 }
 
 const char *name_check_canonical_ip(struct str s)
 {
     struct ip ip;
     char text[IP_TEXT];
-    if (!ip_parse(s, &ip)) return CHECK_NO_IP;
+    if (!ip_parse(s, &ip) || ip_is_mapped(ip)) return name_check_ip(s);
     return str_is(s, ip_text(ip, text)) ? NULL : "must be in canonical form";
 }
 
 const char *name_check_endpoint_ip(struct str s)
 {
-    unsigned char ip[16] = {0};
-    static const unsigned char local6[16] = {[15] = 1};
-    int family = address_parse(s, ip);
-    bool v4 = family == AF_INET;
-    if (!family) return CHECK_NO_IP;
-    if (v4 ? ip[0] == 127 : !memcmp(ip, local6, sizeof ip))
-        return "may not be in the loopback range (127.0.0.0/8, ::1/128)";
-    if (v4 && ip[0] == 169 && ip[1] == 254)
+    struct ip ip;
+    if (!ip_parse(s, &ip) || ip_is_mapped(ip)) return name_check_ip(s);
+    const uint8_t *b = ip.bytes;
+    bool v4 = ip.size == 4;
+    if (ip_is_loopback(ip)) return "may not be in the loopback range (127.0.0.0/8, ::1/128)";
+    if (v4 ? b[0] == 169 && b[1] == 254 : b[0] == 0xfe && (b[1] & 0xc0) == 0x80)
         return "may not be in the link-local range (169.254.0.0/16, fe80::/10)";
-    if (v4 && !memcmp(ip, "\0\0\0\0", 4)) return "may not be unspecified (0.0.0.0 or ::)";
+    if (v4 ? b[0] == 224 && b[1] == 0 && b[2] == 0 : b[0] == 0xff && (b[1] & 0x0f) == 0x02)
+        return "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)";
+    if (ip_equal(ip, (struct ip){.size = ip.size})) return "may not be unspecified (0.0.0.0 or ::)";
     return NULL;
+}
+
+/* Unlike the parser of ranges, this refuses what programs may read in different ways. */
+const char *name_check_cidr(struct str s)
+{
+    struct str bits = s, address = {0};
+    struct ip_range range;
+    struct ip ip;
+    if (!ip_range_parse(s, &range) || !str_split(&bits, '/', &address) || !ip_parse(address, &ip))
+        return CHECK_NO_CIDR;
+    if (bits.n > 1 && bits.p[0] == '0') return "must not have leading 0s in IP or prefix length";
+    if (ip_is_mapped(ip)) return "must not have an IPv4-mapped IPv6 address";
+    return ip_equal(ip, range.first) ? NULL : "must not have bits set beyond the prefix length";
+}
+
+/* A DNS subdomain that may end with a dash. */
+const char *name_check_dns_prefix(struct str s)
+{
+    mem_auto char *masked = mem_strndup(s.n ? s.p : "", s.n);
+    if (s.n > 1 && masked[s.n - 1] == '-') masked[s.n - 1] = 'a';
+    return name_check_dns_subdomain((struct str){masked, s.n});
 }
 
 const char *name_check_host_path(struct str s)
@@ -103,11 +130,18 @@ const char *name_check_inner_path(struct str s)
     return s.n && s.p[0] == '/' ? "must be a relative path" : name_check_host_path(s);
 }
 
+/* Nodes keep their own entries in the directory of a volume under names that begin with "..". The
+ * paths that name_check_inner_path refuses are left to it. */
+const char *name_check_file_path(struct str s)
+{
+    return str_starts(s, "..") && !name_check_host_path(s) ? "must not start with '..'" : NULL;
+}
+
 const char *name_check_signer(struct str s)
 {
     struct str domain = {0};
     bool dotted = str_split(&s, '/', &domain) && domain.n && memchr(domain.p, '.', domain.n);
-    if (dotted && s.n && !name_check_dns_subdomain(domain)) return NULL;
+    if (dotted && s.n && !name_check_dns_subdomain(domain)) return name_check_dns_subdomain(s);
     return "must be a fully qualified domain and path of the form 'example.com/signer-name'";
 }
 

@@ -49,6 +49,9 @@ static void an_update_creates_missing_objects_of_some_kinds(void **state)
                    "provided");
     request(*state, "PUT", "/api/v1/namespaces/default/services/s",
             "{\"metadata\":{\"name\":\"s\"},\"spec\":{\"ports\":[{\"port\":80}]}}");
+    assert_int_equal(last_response->status, 201);
+    request(*state, "PUT", "/api/v1/namespaces/default/configmaps/m",
+            "{\"metadata\":{\"name\":\"m\"}}");
     assert_int_equal(last_response->status, 404);
     request(*state, "PUT", "/apis/rbac.authorization.k8s.io/v1/clusterroles/c",
             "{\"metadata\":{\"name\":\"c\"},\"rules\":[]}");

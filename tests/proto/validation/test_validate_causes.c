@@ -129,9 +129,6 @@ static void allocated_values_are_immutable(void **state)
     assert_cause(
         "storageclasses.storage.k8s.io", M "'provisioner':'b'}", M "'provisioner':'a'}",
         "provisioner|FieldValueForbidden|Forbidden: updates to provisioner are forbidden.");
-    assert_cause(
-        "services", M "'spec':{'ports':[{'port':1}]}}", M "'spec':{'ports':[{'port':1}]}}",
-        "metadata.resourceVersion|FieldValueInvalid|Invalid value: \"\": must be specified");
 }
 
 static void equivalent_values_are_no_change(void **state)
@@ -211,7 +208,8 @@ static void replica_counts_are_consistent(void **state)
                   "status.currentReplicas|Invalid value: 2: cannot be greater than "
                   "status.replicas\n");
     assert_status("jobs.batch", "'failed':-1",
-                  "status.failed|Invalid value: -1: must be greater than or equal to 0\n");
+                  "status.failed|Invalid value: -1: must be greater than or equal to 0\n"
+                  "status.failed|Invalid value: -1: cannot decrease the failed counter\n");
     assert_status("daemonsets.apps", "'numberReady':1", "");
 }
 

@@ -210,10 +210,11 @@ static void the_status_of_another_controller(void **state)
         if (*cases[i].want ? !strstr(text.data, cases[i].want) : text.len)
             fail_msg("%s: %s", now, text.data);
     }
-    struct causes free_to_say =
+    struct causes unmanaged =
         validated_part("jobs.batch", "status", AS("'parallelism':1", POD, "'failed':0"),
                        AS("'parallelism':1", POD, "'failed':1"));
-    assert_int_equal(free_to_say.count, 0);
+    assert_int_equal(unmanaged.count, 1);
+    causes_free(&unmanaged);
 }
 
 int main(void)

@@ -105,8 +105,9 @@ static void volumes_have_one_source_and_claims_are_immutable(void **state)
          "}}"
     assert_cause("persistentvolumeclaims", CLAIM(""), NULL, "");
     assert_cause("persistentvolumeclaims", CLAIM(",'volumeName':'v'"), CLAIM(""), "");
-    assert_cause("persistentvolumeclaims", CLAIM(",'storageClassName':'v'"), CLAIM(""),
-                 "spec|FieldValueForbidden");
+    assert_cause("persistentvolumeclaims", CLAIM(",'storageClassName':'v'"), CLAIM(""), "");
+    assert_cause("persistentvolumeclaims", CLAIM(",'storageClassName':'v'"),
+                 CLAIM(",'storageClassName':''"), "spec|FieldValueForbidden");
     assert_cause("persistentvolumeclaims",
                  META "'spec':{'accessModes':['ReadWriteOncePod'],'resources':{'requests':{"
                       "'storage':'1Gi'}}}}",

@@ -36,7 +36,9 @@ static void new_pods(void **state)
          "spec.topologySpreadConstraints[0].nodeTaintsPolicy|FieldValueNotSupported|Unsupported "
          "value: \"Obey\": supported values: \"Honor\", \"Ignore\""},
         {SPREAD(STRICT "," SELECTED ",'matchLabelKeys':['b']"), ""},
-        {SPREAD(STRICT "," SELECTED ",'matchLabelKeys':['a']"),
+        {SPREAD(STRICT "," SELECTED ",'matchLabelKeys':['a']"), ""}, /* the pod has no such label */
+        {SPREAD(STRICT ",'labelSelector':{'matchLabels':{'a':'1'},'matchExpressions':[{'key':'a',"
+                       "'operator':'Exists'}]},'matchLabelKeys':['a']"),
          "spec.topologySpreadConstraints[0].matchLabelKeys[0]|FieldValueInvalid|Invalid value: "
          "\"a\": exists in both matchLabelKeys and labelSelector"},
         {SPREAD(STRICT ",'matchLabelKeys':['a']"), "matchLabelKeys|FieldValueForbidden|Forbidden: "

@@ -40,8 +40,9 @@ static void most_of_a_stateful_sets_spec_is_immutable(void **state)
                  META
                  "'spec':{" PICK
                  ",'template':{'metadata':{'labels':{'a':'1'}},'spec':{'containers':[{'name':'c',"
-                 "'volumeMounts':[{'name':'claimed','mountPath':'/d'}]}]}},"
-                 "'volumeClaimTemplates':[{'metadata':{'name':'claimed'}}]}}",
+                 "'image':'i','volumeMounts':[{'name':'claimed','mountPath':'/d'}]}]}},"
+                 "'volumeClaimTemplates':[{'metadata':{'name':'claimed'},'spec':{'accessModes':"
+                 "['ReadWriteOnce'],'resources':{'requests':{'storage':'1Gi'}}}}]}}",
                  NULL, "");
 }
 
@@ -192,7 +193,8 @@ static void metrics_of_autoscalers_are_checked(void **state)
     (void)state;
     const char *kind = "horizontalpodautoscalers.autoscaling";
 #define METRIC(in)                                                                                 \
-    META "'spec':{'maxReplicas':2,'scaleTargetRef':{'kind':'D','name':'d'},'metrics':[{" in "}]}}"
+    META "'spec':{'maxReplicas':2,'scaleTargetRef':{'apiVersion':'a/v1',"                          \
+         "'kind':'D','name':'d'},'metrics':[{" in "}]}}"
     assert_cause(kind, METRIC("'type':'Resource'"), NULL,
                  "spec.metrics[0].resource|FieldValueRequired|Required value: must populate "
                  "information for the given metric source");
@@ -201,7 +203,8 @@ static void metrics_of_autoscalers_are_checked(void **state)
                         "'pods':{'metric':{'name':'m'},'target':{'type':'Value'}}"),
                  NULL, "spec.metrics[0].pods|FieldValueForbidden");
 #define TOLERATES(value)                                                                           \
-    META "'spec':{'maxReplicas':2,'scaleTargetRef':{'kind':'D','name':'d'},'behavior':{"           \
+    META "'spec':{'maxReplicas':2,'scaleTargetRef':{'apiVersion':'a/v1',"                          \
+         "'kind':'D','name':'d'},'behavior':{"                                                     \
          "'scaleUp':{'tolerance':" value "}}}}"
     assert_cause(kind, TOLERATES("'0.05'"), NULL, "");
     assert_cause(kind, TOLERATES("'-1'"), NULL,

@@ -57,7 +57,18 @@ static void affinity_add(struct map *set, struct str key)
     if (key.n) map_put(set, key.p, key.n, set);
 }
 
-/* matchLabelKeys and mismatchLabelKeys narrow the label selector by labels of the pod itself. */
+static bool affinity_is_pod_label(struct checker *c, struct str key)
+{
+    if (c->kind != kind_pod || check_is_update(c)) return false;
+    if (!c->labels.count)
+        for (struct mp_iter it = mp_items(mp_path(c->root, "metadata.labels")); mp_iter_next(&it);)
+            affinity_add(&c->labels, it.key);
+    return map_get(&c->labels, key.p, key.n) != NULL;
+}
+
+/* matchLabelKeys and mismatchLabelKeys narrow the label selector by labels of the pod itself.
+ * Kubernetes adds these labels to the selector of a new pod, and then refuses a key of
+ * matchLabelKeys that the selector has twice. */
 static void affinity_keys(struct checker *c, const struct check_scope *at, struct mp mismatch)
 {
     struct mp match = check_get(at, "matchLabelKeys"), selector = check_get(at, "labelSelector");
@@ -65,23 +76,28 @@ static void affinity_keys(struct checker *c, const struct check_scope *at, struc
     affinity_label_keys(c, "matchLabelKeys", match, selects);
     affinity_label_keys(c, "mismatchLabelKeys", mismatch, selects);
     if (!match.count) return;
-    struct map selected = {0}, mismatched = {0};
+    struct map once = {0}, twice = {0}, mismatched = {0};
     unsigned i = 0;
     for (struct mp_iter it = mp_items(mp_get(selector, "matchLabels")); mp_iter_next(&it);)
-        affinity_add(&selected, it.key);
-    for (struct mp_iter it = mp_items(mp_get(selector, "matchExpressions")); mp_iter_next(&it);)
-        affinity_add(&selected, mp_str(mp_get(it.value, "key")));
+        affinity_add(&once, it.key);
+    for (struct mp_iter it = mp_items(mp_get(selector, "matchExpressions")); mp_iter_next(&it);) {
+        struct str key = mp_str(mp_get(it.value, "key"));
+        affinity_add(key.n && map_get(&once, key.p, key.n) ? &twice : &once, key);
+    }
     for (struct mp_iter it = mp_items(mismatch); mp_iter_next(&it);)
         affinity_add(&mismatched, mp_str(it.value));
     for (struct mp_iter it = mp_items(match); mp_iter_next(&it); i++) {
         struct str key = mp_str(it.value);
         mem_auto char *sub = mem_printf("matchLabelKeys[%u]", i);
-        if (key.n && map_get(&selected, key.p, key.n))
+        if (!key.n) continue;
+        if (map_get(&twice, key.p, key.n) ||
+            (map_get(&once, key.p, key.n) && affinity_is_pod_label(c, key)))
             check_invalid(c, sub, it.value, "exists in both matchLabelKeys and labelSelector");
-        if (key.n && map_get(&mismatched, key.p, key.n))
+        if (map_get(&mismatched, key.p, key.n))
             check_invalid(c, sub, it.value, "exists in both matchLabelKeys and mismatchLabelKeys");
     }
-    map_free(&selected);
+    map_free(&once);
+    map_free(&twice);
     map_free(&mismatched);
 }
 

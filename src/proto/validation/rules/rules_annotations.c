@@ -3,29 +3,33 @@
 #include "proto/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
+#include "proto/codec/json.h"
 #include "proto/defaults/seccomp.h"
+#include "proto/schema/schema_prune.h"
 
-#define MIRROR   "kubernetes.io/config.mirror"
-#define APPARMOR APPARMOR_CONTAINER_PREFIX
+#define MIRROR        "kubernetes.io/config.mirror"
+#define DELETION_COST "controller.kubernetes.io/pod-deletion-cost"
+#define TOLERATIONS   "scheduler.alpha.kubernetes.io/tolerations"
+#define APPARMOR      APPARMOR_CONTAINER_PREFIX
 
 static bool is_plain_profile(struct str profile)
 {
     return str_is(profile, "runtime/default") || str_is(profile, "unconfined");
 }
 
-static bool has_container(struct mp spec, struct str name)
+static struct mp find_container(struct mp spec, struct str name)
 {
     static const char *const lists[] = {"initContainers", "containers", "ephemeralContainers"};
     for (size_t i = 0; i < COUNT_OF(lists); i++)
         for (struct mp_iter it = mp_items(mp_get(spec, lists[i])); mp_iter_next(&it);)
-            if (str_eq(mp_str(mp_get(it.value, "name")), name)) return true;
-    return false;
+            if (str_eq(mp_str(mp_get(it.value, "name")), name)) return it.value;
+    return (struct mp){0};
 }
 
 static void check_apparmor(struct checker *c, const char *sub, struct str container,
                            struct str profile, struct mp spec)
 {
-    if (!has_container(spec, container))
+    if (find_container(spec, container).type == MP_END)
         check_invalid_str(c, sub, container, "container not found");
     if (!profile.n || is_plain_profile(profile) || str_starts(profile, SECCOMP_LOCAL_PREFIX))
         return;
@@ -102,7 +106,7 @@ static void check_container_profile(struct checker *c, const char *where, struct
                         mp_get(p->annotations, key));
 }
 
-static void check_new_pod(struct checker *c, struct mp annotations, struct mp spec)
+static void check_profiles_match(struct checker *c, struct mp annotations, struct mp spec)
 {
     struct mp context = mp_get(spec, "securityContext");
     struct profile_check seccomp = {
@@ -115,6 +119,19 @@ static void check_new_pod(struct checker *c, struct mp annotations, struct mp sp
     check_each_container(c, spec, check_container_profile, &apparmor);
 }
 
+/* Admission repeats the AppArmor profile of a container's field as an annotation. A client that
+ * replaces the pod does not know that, and may leave it out. */
+static bool repeats_field(struct mp spec, struct str key, struct mp annotation)
+{
+    static const char field[] = "securityContext.appArmorProfile";
+    struct str name = {key.p + strlen(APPARMOR), key.n - strlen(APPARMOR)};
+    struct mp profile = mp_path(find_container(spec, name), field);
+    buf_auto struct buf text = BUF_INIT;
+    if (profile.type != MP_MAP) profile = mp_path(spec, field);
+    return profile.type == MP_MAP && seccomp_to_annotation(profile, &text) &&
+           str_eq(buf_str(&text), mp_str(annotation));
+}
+
 static void check_immutable_annotations(struct checker *c, struct mp annotations,
                                         struct mp other_annotations, const char *verb)
 {
@@ -123,6 +140,9 @@ static void check_immutable_annotations(struct checker *c, struct mp annotations
         bool mirror = str_is(it.key, MIRROR);
         if (!mirror && !str_starts(it.key, APPARMOR)) continue;
         if (*verb == 'a' ? other.type != MP_END : mp_same(it.value, other)) continue;
+        if (!mirror && *verb != 'a' && other.type == MP_END &&
+            repeats_field(mp_get(c->root, "spec"), it.key, it.value))
+            continue;
         mem_auto char *sub = mem_printf("metadata.annotations[%.*s]", STR_ARGS(it.key));
         mem_auto char *why = mem_printf("may not %s %s", verb,
                                         mirror ? "mirror pod annotation" : "AppArmor annotations");
@@ -140,6 +160,56 @@ void check_pod_annotations(struct checker *c, const struct check_scope *at)
         check_immutable_annotations(c, old, annotations, "remove or update");
         check_immutable_annotations(c, annotations, old, "add");
     } else {
-        check_new_pod(c, annotations, check_get(at, "spec"));
+        check_profiles_match(c, annotations, check_get(at, "spec"));
     }
+}
+
+check_fn check_template_profiles;
+void check_template_profiles(struct checker *c, const struct check_scope *at)
+{
+    struct mp annotations = mp_get(check_get(at, "metadata"), "annotations");
+    if (annotations.count) check_profiles_match(c, annotations, check_get(at, "spec"));
+}
+
+/* A number without a plus sign or leading zeros. */
+static bool is_deletion_cost(struct str text)
+{
+    int64_t cost = 0;
+    return str_to_i64(text, &cost) && cost >= INT32_MIN && cost <= INT32_MAX && text.p[0] != '+' &&
+           (text.p[0] != '0' || text.n == 1);
+}
+
+/* Tolerations as JSON, from the time before they had a field. */
+static void check_annotated_tolerations(struct checker *c, const struct check_scope *at,
+                                        const char *where, struct str text)
+{
+    static const char type[] = "core.v1.Toleration";
+    buf_auto struct buf parsed = BUF_INIT;
+    struct error err = {0};
+    int rc = json_parse(text.p, text.n, &parsed, &err);
+    struct mp list = rc ? (struct mp){0} : mp_read_buf(&parsed);
+    unsigned i = 0;
+    if (!rc && list.type != MP_ARRAY && list.type != MP_NIL)
+        rc = error_set(&err, E_INVALID, "must be a list of tolerations");
+    for (struct mp_iter it = mp_items(list); !rc && mp_iter_next(&it); i++) {
+        buf_auto struct buf pruned = BUF_INIT;
+        mem_auto char *sub = mem_printf("%s." TOLERATIONS "[%u]", where, i);
+        rc = schema_prune(type_by_name(type), it.value, &pruned, NULL, &err);
+        if (!rc) check_as_type(c, at, sub, type, mp_read_buf(&pruned));
+    }
+    if (rc) check_invalid_str(c, where, STR(TOLERATIONS), err.text);
+}
+
+/* The annotations of a pod or a template that have a syntax of their own. */
+check_fn check_annotation_values;
+void check_annotation_values(struct checker *c, const struct check_scope *at)
+{
+    struct mp annotations = mp_get(at->value, "annotations");
+    struct mp cost = mp_get(annotations, DELETION_COST);
+    struct str tolerations = mp_str(mp_get(annotations, TOLERATIONS));
+    const char *where = at->outer ? "annotations" : "metadata.annotations";
+    if (tolerations.n) check_annotated_tolerations(c, at, where, tolerations);
+    if (cost.type != MP_STR || is_deletion_cost(cost.s)) return;
+    mem_auto char *sub = mem_printf("%s[" DELETION_COST "]", where);
+    check_invalid(c, sub, cost, "must be a 32bit integer");
 }

@@ -5,7 +5,7 @@
 #include "proto/codec/base64.h"
 #include "proto/object/condition.h"
 
-/* The text must be a PEM block of the right type. The signer checks its content. */
+/* The text must be a PEM block of the right type. The API checks its content (signer.c). */
 check_fn check_signing_request;
 void check_signing_request(struct checker *c, const struct check_scope *at)
 {
@@ -61,4 +61,53 @@ void check_signing_status(struct checker *c, const struct check_scope *at)
             mem_printf("updates may not remove a condition of type \"%s\"", final[i]);
         check_forbidden(c, "conditions", why);
     }
+}
+
+/* The text has PEM blocks, and all of them are certificates. */
+static const char *certificate_wrong(struct mp certificate)
+{
+    static const char begin[] = "-----BEGIN ", wanted[] = "CERTIFICATE-----";
+    buf_auto struct buf pem = BUF_INIT;
+    const char *wrong = "must contain at least one CERTIFICATE PEM block", *block;
+    if (!base64_decode(mp_str(certificate), &pem) || !pem.len) return wrong;
+    struct str rest = buf_str(&pem);
+    while ((block = memmem(rest.p, rest.n, begin, strlen(begin)))) {
+        const char *type = block + strlen(begin);
+        rest = (struct str){type, (size_t)(rest.p + rest.n - type)};
+        if (!str_starts(rest, wanted)) return "only CERTIFICATE PEM blocks are allowed";
+        wrong = NULL;
+    }
+    return wrong;
+}
+
+/* A certificate is issued once. The decision has a subresource of its own, with permissions of its
+ * own, so a signer cannot approve through the status. */
+check_fn check_signing_roles;
+void check_signing_roles(struct checker *c, const struct check_scope *at)
+{
+    static const char *const decisions[] = {"Approved", "Denied"};
+    struct mp certificate = check_get(at, "certificate"), before = mp_get(at->old, "certificate");
+    if (!c->subresource || strcmp(c->subresource, "status") != 0) return;
+    for (size_t i = 0; i < COUNT_OF(decisions); i++) {
+        struct str type = str_of(decisions[i]);
+        if (condition_find(check_get(at, "conditions"), type).type == MP_END ||
+            condition_find(mp_get(at->old, "conditions"), type).type != MP_END)
+            continue;
+        mem_auto char *why =
+            mem_printf("updates may not add a condition of type \"%s\"", decisions[i]);
+        check_forbidden(c, "conditions", why);
+    }
+    if (str_eq(mp_str(certificate), mp_str(before))) return;
+    const char *wrong = check_empty(certificate) ? NULL : certificate_wrong(certificate);
+    if (wrong) check_invalid_str(c, "certificate", STR("<certificate data>"), wrong);
+    if (!check_empty(before))
+        check_forbidden(c, "certificate", "updates may not modify existing certificate content");
+}
+
+check_fn check_legacy_signer;
+void check_legacy_signer(struct checker *c, const struct check_scope *at)
+{
+    if (!c->beta && mp_is(at->value, "kubernetes.io/legacy-unknown"))
+        check_invalid(c, "signerName", at->value,
+                      "the legacy signerName is not allowed via this API version");
 }

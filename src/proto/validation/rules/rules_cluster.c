@@ -1,10 +1,12 @@
 /* Nodes, namespaces, events and API services. */
 #include "proto/pod_security/pod_security.h"
-#include "proto/validation/checker.h"
+#include "proto/validation/rules/rules_internal.h"
 
 #include "base/map.h"
 #include "base/mem.h"
 #include "proto/object/legacy_behavior.h"
+#include "proto/scalar/address.h"
+#include "proto/scalar/quantity.h"
 
 static void check_taint(struct checker *c, struct mp taint, unsigned i)
 {
@@ -52,7 +54,6 @@ void check_node_taints(struct checker *c, const struct check_scope *at)
     map_free(&seen);
 }
 
-/* Checked only for a new namespace: later the subresource `finalize` changes them. */
 /* Labels of Pod Security. An earlier build accepted any: such a namespace can still be changed. */
 check_fn check_namespace_labels;
 void check_namespace_labels(struct checker *c, const struct check_scope *at)
@@ -86,14 +87,59 @@ void check_legacy_behavior(struct checker *c, const struct check_scope *at)
                       "must be " LEGACY_BEHAVIOR_ENABLED " or " LEGACY_BEHAVIOR_DISABLED);
 }
 
+/* After the creation, only the subresource `finalize` changes them. */
 check_fn check_namespace_finalizers;
 void check_namespace_finalizers(struct checker *c, const struct check_scope *at)
 {
-    if (check_is_update(c)) return;
+    bool finalizes = c->subresource && strcmp(c->subresource, "finalize") == 0;
+    if (check_is_update(c) && !finalizes) return;
     for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
         const char *wrong = name_check_finalizer(mp_str(it.value));
         if (wrong) check_invalid(c, "finalizers", it.value, wrong);
     }
+}
+
+check_fn check_namespace_phase;
+void check_namespace_phase(struct checker *c, const struct check_scope *at)
+{
+    bool deleted = mp_path(c->old_root, "metadata.deletionTimestamp").type == MP_STR;
+    struct str phase = check_empty(at->value) ? STR("Active") : mp_str(at->value);
+    if (!check_writes_status(c) || str_is(phase, deleted ? "Terminating" : "Active")) return;
+    check_invalid_str(c, "Phase", phase,
+                      deleted ? "may only be 'Terminating' if `deletionTimestamp` is not empty"
+                              : "may only be 'Active' if `deletionTimestamp` is empty");
+}
+
+check_fn check_node_ranges;
+void check_node_ranges(struct checker *c, const struct check_scope *at)
+{
+    struct ip_range first, second;
+    bool same_family = ip_range_parse(mp_str(mp_at(at->value, 0)), &first) &&
+                       ip_range_parse(mp_str(mp_at(at->value, 1)), &second) &&
+                       first.first.size == second.first.size;
+    if (same_family || at->value.count > 2)
+        check_invalid(c, "podCIDRs", at->value,
+                      "may specify no more than one CIDR for each IP family");
+}
+
+static void node_whole_amounts(struct checker *c, const struct check_scope *at, const char *field)
+{
+    for (struct mp_iter it = mp_items(check_get(at, field)); mp_iter_next(&it);) {
+        int64_t milli = 0;
+        if (!resource_is_counted(it.key) || !quantity_milli(mp_str(it.value), &milli) ||
+            milli % 1000 == 0)
+            continue;
+        mem_auto char *sub = mem_printf("%s.%.*s", field, STR_ARGS(it.key));
+        check_invalid(c, sub, it.value, "must be an integer");
+    }
+}
+
+check_fn check_node_status;
+void check_node_status(struct checker *c, const struct check_scope *at)
+{
+    node_whole_amounts(c, at, "capacity");
+    node_whole_amounts(c, at, "allocatable");
+    if (check_is_update(c)) check_set(c, "addresses", check_get(at, "addresses"));
 }
 
 /* podCIDRs and providerID cannot change once they are set. */
@@ -111,6 +157,9 @@ void check_node(struct checker *c, const struct check_scope *at)
     if (!check_empty(id) && !mp_same(id, mp_get(spec, "providerID")))
         check_forbidden(c, "spec.providerID",
                         "node updates may not change providerID except from \"\" to valid");
+    if (check_is_update(c) &&
+        !str_eq(mp_str(mp_get(spec, "externalID")), mp_str(mp_get(old, "externalID"))))
+        check_forbidden(c, "spec.externalID", "may not be updated");
 }
 
 /* An API service is named after its version and group. */
@@ -127,6 +176,8 @@ void check_api_service(struct checker *c, const struct check_scope *at)
     if (!group.n && !str_is(version, "v1"))
         check_required(c, "spec.group",
                        "only v1 may have an empty group and it better be legacy kube");
+    if (service.type == MP_END && !check_empty(mp_get(spec, "caBundle")))
+        check_invalid_str(c, "spec.caBundle", STR(""), "local APIServices may not have a caBundle");
     if (!mp_bool(insecure, false)) return;
     if (service.type == MP_END)
         check_invalid(c, "spec.insecureSkipTLSVerify", insecure,
@@ -162,7 +213,10 @@ void check_new_event(struct checker *c, const struct check_scope *at)
                   {"reportingInstance", "reportingInstance", 128},
                   {"action", "action", 128},
                   {"reason", "reason", 128}};
+    enum { MESSAGE_MAX = 1024 };
     if (check_get(at, "eventTime").type == MP_END) return;
+    if (mp_str(check_get(at, "message")).n > MESSAGE_MAX)
+        check_invalid_str(c, "message", STR(""), "can have at most 1024 characters");
     for (size_t i = 0; i < COUNT_OF(needed); i++) {
         struct mp value = check_get(at, needed[i].field);
         size_t n = mp_str(value).n, max_length = needed[i].max_length;

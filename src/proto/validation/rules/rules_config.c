@@ -77,7 +77,10 @@ static void secret_json(struct checker *c, const char *at, struct mp value)
     struct buf text buf_auto = BUF_INIT, doc buf_auto = BUF_INIT;
     struct error err;
     if (!base64_decode(mp_str(value), &text)) return; /* schema_prune has refused it before */
-    if (json_parse(text.data, text.len, &doc, &err))
+    int rc = json_parse(text.data, text.len, &doc, &err);
+    if (!rc && mp_read_buf(&doc).type != MP_MAP && mp_read_buf(&doc).type != MP_NIL)
+        rc = error_set(&err, E_INVALID, "must be a JSON object");
+    if (rc)
         check_add(c, "FieldValueInvalid", at, "Invalid value: \"<secret contents redacted>\": %s",
                   err.text);
 }

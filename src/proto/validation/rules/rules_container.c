@@ -79,7 +79,7 @@ static void container_sub_paths(struct checker *c, struct mp mount, unsigned i)
         if (wrong) check_invalid(c, sub, path, wrong);
         given += !check_empty(path);
     }
-    if (given < 2 || check_is_update(c)) return; /* older pods may have both */
+    if (given < 2) return;
     mem_auto char *sub = mem_printf("volumeMounts[%u].subPathExpr", i);
     check_invalid(c, sub, mp_get(mount, "subPathExpr"),
                   "subPathExpr and subPath are mutually exclusive");
@@ -209,13 +209,6 @@ void check_readiness_probe(struct checker *c, const struct check_scope *at)
                       "must not be set for readinessProbes");
 }
 
-/* Resources that cannot be overcommitted: the request must equal the limit. */
-static bool container_no_overcommit(struct str resource)
-{
-    if (str_starts(resource, "hugepages-")) return true;
-    return memchr(resource.p, '/', resource.n) && !str_starts(resource, "kubernetes.io/");
-}
-
 check_fn check_requests_within_limits;
 void check_requests_within_limits(struct checker *c, const struct check_scope *at)
 {
@@ -223,7 +216,7 @@ void check_requests_within_limits(struct checker *c, const struct check_scope *a
     for (struct mp_iter it = mp_items(check_get(at, "requests")); mp_iter_next(&it);) {
         struct mp limit = mp_get_str(limits, it.key);
         int64_t request_milli, limit_milli;
-        bool no_overcommit = it.key.n && container_no_overcommit(it.key);
+        bool no_overcommit = resource_is_exclusive(it.key);
         if (limit.type == MP_END) {
             if (no_overcommit)
                 check_required(c, "limits", "Limit must be set for non overcommitable resources");

@@ -1,5 +1,6 @@
 /* Devices of dynamic resource allocation: what claims ask for, and what drivers offer. */
 #include "base/mem.h"
+#include "proto/codec/json.h"
 #include "proto/validation/rules/rules_internal.h"
 
 /* --- claims and classes --- */
@@ -21,21 +22,75 @@ static bool names_request(struct mp requests, struct str name)
     return false;
 }
 
-static void check_request_names(struct checker *c, const struct check_scope *claim,
-                                const char *field)
+static void check_request_name(struct checker *c, const char *sub, struct mp requests,
+                               struct mp name)
 {
-    struct mp requests = check_get(claim, "requests");
+    if (!names_request(requests, mp_str(name)))
+        check_invalid(c, sub, name,
+                      "must be the name of a request in the claim or the name of a request and a "
+                      "subrequest separated by '/'");
+}
+
+static void check_request_names(struct checker *c, const struct check_scope *at, const char *field,
+                                struct mp requests)
+{
     unsigned i = 0;
-    for (struct mp_iter it = mp_items(check_get(claim, field)); mp_iter_next(&it); i++) {
+    for (struct mp_iter it = mp_items(check_get(at, field)); mp_iter_next(&it); i++) {
         unsigned n = 0;
         for (struct mp_iter name = mp_items(mp_get(it.value, "requests")); mp_iter_next(&name);
              n++) {
-            if (names_request(requests, mp_str(name.value))) continue;
             mem_auto char *sub = mem_printf("%s[%u].requests[%u]", field, i, n);
-            check_invalid(c, sub, name.value,
-                          "must be the name of a request in the claim or the name of a request and "
-                          "a subrequest separated by '/'");
+            check_request_name(c, sub, requests, name.value);
         }
+    }
+}
+
+check_fn check_allocated_requests;
+void check_allocated_requests(struct checker *c, const struct check_scope *at)
+{
+    struct mp requests = mp_path(c->root, "spec.devices.requests");
+    unsigned i = 0;
+    if (requests.count > LIST_MAX) return; /* that is a mistake of its own */
+    for (struct mp_iter it = mp_items(check_get(at, "results")); mp_iter_next(&it); i++) {
+        mem_auto char *sub = mem_printf("results[%u].request", i);
+        struct mp name = mp_get(it.value, "request");
+        if (!check_empty(name)) check_request_name(c, sub, requests, name);
+    }
+    check_request_names(c, at, "config", requests);
+}
+
+static bool is_allocated(struct mp results, struct mp status)
+{
+    static const char *const keys[] = {"driver", "pool", "device", "shareID"};
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(results); i < LIST_MAX && mp_iter_next(&it); i++) {
+        bool same = true;
+        for (size_t k = 0; same && k < COUNT_OF(keys); k++)
+            same = str_eq(mp_str(mp_get(it.value, keys[k])), mp_str(mp_get(status, keys[k])));
+        if (same) return true;
+    }
+    return false;
+}
+
+check_fn check_device_status;
+void check_device_status(struct checker *c, const struct check_scope *at)
+{
+    struct mp results = mp_path(check_get(at->outer, "allocation"), "devices.results");
+    if (!is_allocated(results, at->object))
+        check_invalid(c, "", at->object, "must be an allocated device in the claim");
+}
+
+check_fn check_opaque_parameters;
+void check_opaque_parameters(struct checker *c, const struct check_scope *at)
+{
+    buf_auto struct buf json = BUF_INIT;
+    if (at->value.type == MP_END || at->value.type == MP_NIL) {
+        check_required(c, "parameters", NULL);
+    } else if (at->value.type != MP_MAP) {
+        check_invalid(c, "parameters", at->value, "must be a valid JSON object");
+    } else {
+        json_write(at->value, &json);
+        check_max_length(c, "parameters", json.len, TEXT_MAX);
     }
 }
 
@@ -46,8 +101,8 @@ void check_device_claim(struct checker *c, const struct check_scope *at)
     for (int i = 0; i < 3; i++) check_max_items(c, lists[i], check_get(at, lists[i]), LIST_MAX);
     check_unique(c, "requests", check_get(at, "requests"), "name");
     if (check_get(at, "requests").count > LIST_MAX) return; /* looking for each name takes long */
-    check_request_names(c, at, "constraints");
-    check_request_names(c, at, "config");
+    check_request_names(c, at, "constraints", check_get(at, "requests"));
+    check_request_names(c, at, "config", check_get(at, "requests"));
 }
 
 check_fn check_device_request;
@@ -162,6 +217,10 @@ void check_resource_slice(struct checker *c, const struct check_scope *at)
                   "Invalid value: {}: " ONE_PLACE ", but multiple fields are set");
     if (devices.count && check_get(at, "sharedCounters").count)
         check_invalid_str(c, "", STR(""), "only one of `sharedCounters` or `devices` is allowed");
+    struct mp terms = mp_get(check_get(at, "nodeSelector"), "nodeSelectorTerms");
+    if (terms.count > 1)
+        check_invalid(c, "nodeSelector.nodeSelectorTerms", terms,
+                      "must have exactly one node selector term");
     check_max_items(c, "devices", devices, DEVICES_MAX);
     check_unique(c, "devices", devices, "name");
 }

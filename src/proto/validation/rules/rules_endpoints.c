@@ -27,7 +27,10 @@ static const char *address_wrong(struct mp type, struct str text)
         return family ? "must be an IPv4 address" : CHECK_NO_IP;
     if (mp_is(type, "IPv6") && family != AF_INET6)
         return family ? "must be an IPv6 address" : CHECK_NO_IP;
+    if (mp_is(type, "IPv6") && name_check_canonical_ip(text)) return name_check_canonical_ip(text);
+    if (mp_is(type, "IPv4") || mp_is(type, "IPv6")) return name_check_endpoint_ip(text);
     if (!mp_is(type, "FQDN")) return NULL;
+    if (str_ends(text, ".")) text.n--;
     const char *wrong = name_check_dns_subdomain(text);
     if (wrong || memchr(text.p, '.', text.n)) return wrong;
     return "should be a domain with at least two segments separated by dots";

@@ -124,7 +124,9 @@ void check_field_selector(struct checker *c, const struct check_scope *at)
         check_invalid(c, "fieldPath", field, why);
     } else if (split_subscript(&path, &key)) {
         bool map = str_is(path, "metadata.annotations") || str_is(path, "metadata.labels");
-        const char *wrong = map ? name_check_qualified(key) : "does not support subscript";
+        name_fn *check_key = /* the key of an annotation may have upper-case letters anywhere */
+            str_is(path, "metadata.labels") ? name_check_qualified : name_check_provisioner;
+        const char *wrong = map ? check_key(key) : "does not support subscript";
         if (wrong) check_invalid_str(c, "fieldPath", map ? key : path, wrong);
     } else if (!check_among(path, field_labels)) {
         mem_auto char *why = mem_printf(

@@ -129,3 +129,11 @@ void check_flow_queuing(struct checker *c, const struct check_scope *at)
                                     queues, size, HASH_BITS);
     check_invalid(c, "handSize", hand, why);
 }
+
+check_fn check_flow_account;
+void check_flow_account(struct checker *c, const struct check_scope *at)
+{
+    if (check_empty(at->value) || mp_is(at->value, "*")) return;
+    const char *wrong = name_check_dns_subdomain(mp_str(at->value));
+    if (wrong) check_invalid(c, "name", at->value, wrong);
+}

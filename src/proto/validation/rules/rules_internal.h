@@ -10,8 +10,9 @@
 
 /* rules_selector.c: the items of matchExpressions. of_nodes: Gt and Lt are allowed, too. */
 void check_requirements(struct checker *c, struct mp list, bool of_nodes);
-/* rules_network.c */
-name_fn name_check_cidr;
+/* rules_device_names.c */
+name_fn name_check_device_pool, name_check_device_attribute, name_check_extended_resource,
+    name_check_interface_address;
 
 /* rules_service_addresses.c: clusterIP, clusterIPs, ipFamilies and ipFamilyPolicy */
 void check_service_addresses(struct checker *c, const struct check_scope *at);
@@ -20,6 +21,9 @@ void check_service_addresses(struct checker *c, const struct check_scope *at);
 void check_pod_specific_annotations(struct checker *c, const char *where,
                                     struct mp pod);                  /* or template */
 void check_pod_dns(struct checker *c, const struct check_scope *at); /* at: the spec of the pod */
+bool resource_is_extended(struct str name);                          /* such as example.com/gpu */
+bool resource_is_counted(struct str name);   /* its amounts cannot be fractions */
+bool resource_is_exclusive(struct str name); /* it cannot be overcommitted */
 void check_container_resources(struct checker *c, struct mp resources);
 void check_resource_name(struct checker *c, const char *sub, struct str name);
 void check_container_resource(struct checker *c, const char *sub, struct str name);
@@ -43,6 +47,11 @@ bool pod_keeps_tolerations(struct mp now, struct mp old);      /* two lists of t
 void check_pod_resize(struct checker *c, struct mp spec, struct mp old_pod);
 /* rules_pod_gates.c: now, old: pod specs */
 void check_gates_update(struct checker *c, struct mp now, struct mp old);
+
+/* rules_job.c: a domain and a path, such as "example.com/controller". */
+void check_domain_path(struct checker *c, const char *sub, struct mp value);
+/* rules_job_policy.c: whether `text` is a valid list of indexes, such as "1,3-5". */
+bool check_index_list(struct checker *c, const char *field, struct mp text, int64_t completions);
 
 /* rules_volume.c */
 void check_driver_name(struct checker *c, const char *sub, struct mp name);

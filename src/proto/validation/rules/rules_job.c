@@ -88,28 +88,29 @@ static bool job_is_url_path(struct str s)
     return true;
 }
 
-/* A domain and a path: "example.com/controller". */
+void check_domain_path(struct checker *c, const char *sub, struct mp value)
+{
+    struct str path = mp_str(value), host = {0};
+    if (!path.n) {
+        check_required(c, sub, NULL);
+    } else if (!memchr(path.p, '/', path.n) || !str_split(&path, '/', &host) || !host.n ||
+               !path.n) {
+        check_invalid(c, sub, value, "must be a domain-prefixed path (such as \"acme.io/foo\")");
+    } else {
+        const char *wrong = name_check_dns_subdomain(host);
+        if (wrong) check_invalid_str(c, sub, host, wrong);
+        if (!job_is_url_path(path))
+            check_invalid_str(c, sub, path,
+                              "Invalid path (regex used for validation is "
+                              "'[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+')");
+    }
+}
+
 check_fn check_job_manager;
 void check_job_manager(struct checker *c, const struct check_scope *at)
 {
     enum { MANAGER_MAX = 63 };
-    struct str path = mp_str(at->value), host = {0};
     if (at->value.type == MP_END) return;
-    if (!path.n) {
-        check_required(c, "managedBy", NULL);
-    } else if (!memchr(path.p, '/', path.n) || !str_split(&path, '/', &host) || !host.n ||
-               !path.n) {
-        check_invalid(c, "managedBy", at->value,
-                      "must be a domain-prefixed path (such as \"acme.io/foo\")");
-    } else {
-        const char *wrong = name_check_dns_subdomain(host);
-        if (wrong) check_invalid_str(c, "managedBy", host, wrong);
-        if (!job_is_url_path(path))
-            check_invalid_str(c, "managedBy", path,
-                              "Invalid path (regex used for validation is "
-                              "'[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+')");
-    }
-    if (mp_str(at->value).n > MANAGER_MAX)
-        check_add(c, "FieldValueTooLong", "managedBy", "Too long: may not be more than %d bytes",
-                  MANAGER_MAX);
+    check_domain_path(c, "managedBy", at->value);
+    check_max_length(c, "managedBy", mp_str(at->value).n, MANAGER_MAX);
 }

@@ -145,6 +145,16 @@ static struct index_list policy_indexes(struct str text, int64_t completions)
     return list;
 }
 
+bool check_index_list(struct checker *c, const char *field, struct mp text, int64_t completions)
+{
+    struct index_list list = policy_indexes(mp_str(text), completions);
+    mem_auto char *wrong = list.wrong;
+    if (!wrong) return true;
+    mem_auto char *why = mem_printf("error parsing %s: %s", field, wrong);
+    check_invalid(c, field, text, why);
+    return false;
+}
+
 check_fn check_success_rule;
 void check_success_rule(struct checker *c, const struct check_scope *at)
 {

@@ -1,5 +1,5 @@
 /* The metrics of an autoscaler. */
-#include "proto/validation/checker.h"
+#include "proto/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
 #include "proto/scalar/quantity.h"
@@ -92,4 +92,25 @@ void check_tolerance(struct checker *c, const struct check_scope *at)
         check_invalid(c, "tolerance", at->value, "must be a quantity");
     else if (milli < 0)
         check_invalid(c, "tolerance", at->value, "must be greater than or equal to 0");
+}
+
+check_fn check_metric_resource;
+void check_metric_resource(struct checker *c, const struct check_scope *at)
+{
+    if (!check_empty(at->value)) check_container_resource(c, "name", mp_str(at->value));
+}
+
+/* The only kind of the core group that can be scaled is the ReplicationController. The beta versions
+ * were removed before Kubernetes got this rule. */
+check_fn check_reference_version;
+void check_reference_version(struct checker *c, const struct check_scope *at)
+{
+    struct str version = mp_str(at->value), group = {0};
+    bool is_target = !check_is_in(at, "autoscaling.v2.MetricSpec");
+    if (str_starts(mp_str(mp_get(c->root, "apiVersion")), "autoscaling/v2beta")) return;
+    if (version.n && memchr(version.p, '/', version.n)) str_split(&version, '/', &group);
+    if (version.n && memchr(version.p, '/', version.n))
+        check_invalid(c, "apiVersion", at->value, "unexpected GroupVersion string");
+    else if (is_target && !group.n && !mp_is(check_get(at, "kind"), "ReplicationController"))
+        check_invalid(c, "apiVersion", at->value, "apiVersion must specify API group");
 }

@@ -2,10 +2,9 @@
 #include "proto/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
+#include "proto/scalar/address.h"
 
-#include <arpa/inet.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 check_fn check_ingress;
 void check_ingress(struct checker *c, const struct check_scope *at)
@@ -14,19 +13,26 @@ void check_ingress(struct checker *c, const struct check_scope *at)
         check_invalid(c, "", at->object, "either `defaultBackend` or `rules` must be specified");
 }
 
+/* The annotation is the older way to name the class. */
+check_fn check_ingress_class;
+void check_ingress_class(struct checker *c, const struct check_scope *at)
+{
+    struct mp annotations = mp_get(check_get(at, "metadata"), "annotations");
+    struct mp annotated = mp_get(annotations, "kubernetes.io/ingress.class");
+    struct mp class = mp_get(check_get(at, "spec"), "ingressClassName");
+    if (check_is_update(c) || annotated.type == MP_END || class.type == MP_END) return;
+    if (!mp_same(annotated, class))
+        check_invalid(c, "annotations.kubernetes.io/ingress.class", annotated,
+                      "must match `ingressClassName` when both are specified");
+}
+
 check_fn check_ingress_controller;
 void check_ingress_controller(struct checker *c, const struct check_scope *at)
 {
     enum { CONTROLLER_MAX = 250 };
-    struct str name = mp_str(at->value), domain = {0}, path = name;
-    if (!name.n) return;
-    if (name.n > CONTROLLER_MAX)
-        check_add(c, "FieldValueTooLong", "controller", "Too long: may not be more than %d bytes",
-                  CONTROLLER_MAX);
-    bool good = str_split(&path, '/', &domain) && path.n && !name_check_dns_subdomain(domain);
-    if (!good)
-        check_invalid(c, "controller", at->value,
-                      "must be a domain-prefixed path (such as \"acme.io/foo\")");
+    if (check_empty(at->value)) return;
+    check_max_length(c, "controller", at->value.s.n, CONTROLLER_MAX);
+    check_domain_path(c, "controller", at->value);
 }
 
 check_fn check_ingress_parameters;
@@ -43,11 +49,6 @@ void check_ingress_parameters(struct checker *c, const struct check_scope *at)
 static void ingress_host(struct checker *c, const char *sub, struct mp host)
 {
     struct str text = mp_str(host);
-    if (!text.n) return;
-    if (!name_check_ip(text)) {
-        check_invalid(c, sub, host, "must be a DNS name, not an IP address");
-        return;
-    }
     if (str_starts(text, "*.")) text = (struct str){text.p + 2, text.n - 2};
     const char *wrong = name_check_dns_subdomain(text);
     if (wrong) check_invalid(c, sub, host, wrong);
@@ -56,7 +57,11 @@ static void ingress_host(struct checker *c, const char *sub, struct mp host)
 check_fn check_ingress_rule;
 void check_ingress_rule(struct checker *c, const struct check_scope *at)
 {
-    ingress_host(c, "host", check_get(at, "host"));
+    struct mp host = check_get(at, "host");
+    if (!name_check_ip(mp_str(host)))
+        check_invalid(c, "host", host, "must be a DNS name, not an IP address");
+    else if (!check_empty(host))
+        ingress_host(c, "host", host);
 }
 
 check_fn check_ingress_tls;
@@ -151,61 +156,23 @@ void check_ingress_backend(struct checker *c, const struct check_scope *at)
 
 /* ---- network policies */
 
-static bool block_parse(struct str text, unsigned char address[16], int *family, long *bits)
-{
-    char copy[64], *slash;
-    if (text.n >= sizeof copy) return false;
-    snprintf(copy, sizeof copy, "%.*s", STR_ARGS(text));
-    slash = strchr(copy, '/');
-    if (!slash || slash[1] < '0' || slash[1] > '9') return false;
-    *slash = '\0';
-    char *end;
-    *bits = strtol(slash + 1, &end, 10);
-    *family = strchr(copy, ':') ? AF_INET6 : AF_INET;
-    long most = *family == AF_INET ? 32 : 128;
-    return !*end && *bits <= most && inet_pton(*family, copy, address) == 1;
-}
-
-const char *name_check_cidr(struct str s)
-{
-    unsigned char address[16];
-    int family;
-    long bits;
-    return block_parse(s, address, &family, &bits) ? NULL : CHECK_NO_CIDR;
-}
-
-static bool block_within(struct str inner, struct str outer)
-{
-    unsigned char a[16] = {0}, b[16] = {0};
-    int family = 0, other = 0;
-    long bits = 0, fewer = 0;
-    if (!block_parse(inner, a, &family, &bits) || !block_parse(outer, b, &other, &fewer))
-        return false;
-    if (family != other || bits <= fewer) return false;
-    for (long i = 0; i < fewer; i++)
-        if ((a[i / 8] ^ b[i / 8]) & (0x80 >> i % 8)) return false;
-    return true;
-}
-
 check_fn check_ip_block;
 void check_ip_block(struct checker *c, const struct check_scope *at)
 {
-    unsigned char address[16];
-    int family;
-    long bits;
     struct mp cidr = check_get(at, "cidr");
+    struct ip_range block, except;
     if (check_empty(cidr)) return;
-    if (!block_parse(mp_str(cidr), address, &family, &bits)) {
-        check_invalid(c, "cidr", cidr, CHECK_NO_CIDR);
-        return;
-    }
+    const char *wrong = name_check_cidr(mp_str(cidr));
+    if (wrong) check_invalid(c, "cidr", cidr, wrong);
+    if (!ip_range_parse(mp_str(cidr), &block)) return;
     unsigned i = 0;
     for (struct mp_iter it = mp_items(check_get(at, "except")); mp_iter_next(&it); i++) {
         char sub[24];
         snprintf(sub, sizeof sub, "except[%u]", i);
-        if (!block_parse(mp_str(it.value), address, &family, &bits))
-            check_invalid(c, sub, it.value, CHECK_NO_CIDR);
-        else if (!block_within(mp_str(it.value), mp_str(cidr)))
+        wrong = name_check_cidr(mp_str(it.value));
+        if (wrong) check_invalid(c, sub, it.value, wrong);
+        if (ip_range_parse(mp_str(it.value), &except) &&
+            (except.bits <= block.bits || !ip_range_holds(block, except.first)))
             check_invalid(c, sub, it.value, "must be a strict subset of `cidr`");
     }
 }

@@ -1,6 +1,7 @@
 /* The rules between different parts of a pod's spec. */
 #include "proto/validation/rules/rules_internal.h"
 
+#include "base/arena.h"
 #include "base/map.h"
 #include "base/mem.h"
 
@@ -59,39 +60,49 @@ static void pod_init_names(struct checker *c, struct mp containers, struct mp in
     map_free(&names);
 }
 
-/* Host ports must be unique. A pod in the host's network uses each container port as a host
- * port. */
+/* Host ports must be unique among those in `seen`, which owns its keys. A pod in the host's network
+ * uses each container port as a host port. `where` is the container's path with a dot, or "". */
+static void pod_ports_of(struct checker *c, const char *where, struct mp ports, bool host,
+                         struct map *seen)
+{
+    unsigned k = 0;
+    for (struct mp_iter port = mp_items(ports); mp_iter_next(&port); k++) {
+        struct mp outer = mp_get(port.value, "hostPort");
+        if (check_empty(outer)) continue;
+        mem_auto char *at = mem_printf("%sports[%u].hostPort", where, k);
+        if (host && mp_i64(mp_get(port.value, "containerPort"), 0) != mp_i64(outer, 0))
+            check_invalid(c, at, outer, "must match `containerPort` when `hostNetwork` is true");
+        struct str protocol = mp_str(mp_get(port.value, "protocol"));
+        struct str ip = mp_str(mp_get(port.value, "hostIP"));
+        char *key = mem_printf("%.*s/%.*s/%lld", STR_ARGS(protocol), STR_ARGS(ip),
+                               (long long)mp_i64(outer, 0));
+        if (map_get(seen, key, strlen(key))) {
+            check_duplicate(c, at, str_of(key));
+            mem_free(key);
+        } else {
+            map_put(seen, key, strlen(key), key);
+        }
+    }
+}
+
+static void pod_ports_free(struct map *seen)
+{
+    char *key;
+    for (size_t at = 0; (key = map_next(seen, &at));) mem_free(key);
+    map_free(seen);
+}
+
 static void pod_host_ports(struct checker *c, struct mp containers, bool host)
 {
     struct map seen = {0};
     unsigned i = 0;
     for (struct mp_iter it = mp_items(containers); mp_iter_next(&it); i++) {
-        unsigned k = 0;
-        struct mp_iter port = mp_items(mp_get(it.value, "ports"));
-        for (; mp_iter_next(&port); k++) {
-            struct mp inner = mp_get(port.value, "containerPort");
-            int64_t outer = mp_i64(mp_get(port.value, "hostPort"), 0);
-            if (host && outer && mp_i64(inner, 0) != outer) {
-                mem_auto char *at = mem_printf("containers[%u].ports[%u].containerPort", i, k);
-                check_invalid(c, at, inner, "must match `hostPort` when `hostNetwork` is true");
-            }
-            if (!outer) continue;
-            struct str protocol = mp_str(mp_get(port.value, "protocol"));
-            struct str ip = mp_str(mp_get(port.value, "hostIP"));
-            char *key =
-                mem_printf("%.*s/%.*s/%lld", STR_ARGS(protocol), STR_ARGS(ip), (long long)outer);
-            if (map_get(&seen, key, strlen(key))) {
-                mem_auto char *at = mem_printf("containers[%u].ports[%u].hostPort", i, k);
-                check_duplicate(c, at, str_of(key));
-                mem_free(key);
-            } else {
-                map_put(&seen, key, strlen(key), key);
-            }
-        }
+        struct mp ports = mp_get(it.value, "ports");
+        if (!ports.count) continue;
+        mem_auto char *where = mem_printf("containers[%u].", i);
+        pod_ports_of(c, where, ports, host, &seen);
     }
-    char *key;
-    for (size_t at = 0; (key = map_next(&seen, &at));) mem_free(key);
-    map_free(&seen);
+    pod_ports_free(&seen);
 }
 
 check_fn check_pod_spec;
@@ -139,4 +150,67 @@ void check_toleration(struct checker *c, const struct check_scope *at)
         if (wrong) check_invalid(c, "operator", value, wrong);
     } else if (!mp_is(op, "Exists"))
         check_unsupported(c, "operator", mp_str(op), operators);
+}
+
+/* The claim of an ephemeral volume is called POD-VOLUME, and no other volume may use it. */
+check_fn check_ephemeral_claims;
+void check_ephemeral_claims(struct checker *c, const struct check_scope *at)
+{
+    struct mp volumes = mp_get(check_get(at, "spec"), "volumes");
+    struct str pod = check_object_name(at);
+    struct map ephemeral = {0};
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(volumes); pod.n && mp_iter_next(&it); i++) {
+        struct str name = mp_str(mp_get(it.value, "name"));
+        if (!name.n || mp_get(it.value, "ephemeral").type == MP_END) continue;
+        mem_auto char *claim = mem_printf("%.*s-%.*s", STR_ARGS(pod), STR_ARGS(name));
+        mem_auto char *sub = mem_printf("spec.volumes[%u].name", i);
+        const char *wrong = name_check_dns_subdomain(str_of(claim));
+        if (wrong)
+            check_add(c, "FieldValueInvalid", sub, "Invalid value: %s: PVC name \"%s\": %s",
+                      check_quote(c, name), claim, wrong);
+        map_put(&ephemeral, name.p, name.n, &ephemeral);
+    }
+    i = 0;
+    for (struct mp_iter it = mp_items(volumes); ephemeral.count && mp_iter_next(&it); i++) {
+        struct str claim = mp_str(mp_path(it.value, "persistentVolumeClaim.claimName"));
+        if (claim.n <= pod.n + 1 || memcmp(claim.p, pod.p, pod.n) != 0 || claim.p[pod.n] != '-' ||
+            !map_get(&ephemeral, claim.p + pod.n + 1, claim.n - pod.n - 1))
+            continue;
+        mem_auto char *sub = mem_printf("spec.volumes[%u].persistentVolumeClaim.claimName", i);
+        check_invalid_str(c, sub, claim,
+                          "must not reference a PVC that gets created for an ephemeral volume");
+    }
+    map_free(&ephemeral);
+}
+
+/* Init containers run one after the other, so only the host ports within each must differ. */
+check_fn check_init_host_ports;
+void check_init_host_ports(struct checker *c, const struct check_scope *at)
+{
+    if (at->value.count < 2 || !container_is_init(c)) return;
+    struct map seen = {0};
+    pod_ports_of(c, "", at->value, false, &seen);
+    pod_ports_free(&seen);
+}
+
+/* Tolerations that differ only in their seconds count as the same. */
+check_fn check_distinct_tolerations;
+void check_distinct_tolerations(struct checker *c, const struct check_scope *at)
+{
+    static const char *const fields[] = {"key", "operator", "value", "effect"};
+    struct arena *memory = arena_new();
+    struct map seen = {0};
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it); i++) {
+        buf_auto struct buf key = BUF_INIT;
+        for (size_t k = 0; k < COUNT_OF(fields); k++)
+            buf_printf(&key, "%s ", check_quote(c, mp_str(mp_get(it.value, fields[k]))));
+        if (!map_put(&seen, arena_text(memory, buf_str(&key)), key.len, &seen)) continue;
+        mem_auto char *sub = mem_printf("tolerations[%u]", i);
+        check_add(c, "FieldValueDuplicate", sub, "Duplicate value: %s",
+                  check_format_value(c, it.value));
+    }
+    map_free(&seen);
+    arena_free(memory);
 }

@@ -113,7 +113,7 @@ static const char *dns_search_wrong(struct str name)
     if (str_ends(name, ".")) name.n--;
     mem_auto char *plain = mem_strndup(name.n ? name.p : "", name.n);
     for (char *p = plain; *p; p++)
-        if (*p == '_') *p = 'a';
+        if (*p == '_') *p = p == plain || p[-1] == '.' ? 'a' : '-';
     return name_check_dns_subdomain((struct str){plain, name.n});
 }
 
@@ -178,6 +178,16 @@ void check_pod_dns(struct checker *c, const struct check_scope *at)
                        "must provide at least one DNS nameserver when `dnsPolicy` is None");
 }
 
+bool resource_is_extended(struct str name)
+{
+    return name.n && memchr(name.p, '/', name.n) && !memmem(name.p, name.n, "kubernetes.io/", 14);
+}
+
+bool resource_is_exclusive(struct str name)
+{
+    return resource_is_extended(name) || str_starts(name, "hugepages-");
+}
+
 void check_container_resource(struct checker *c, const char *sub, struct str name)
 {
     static const char *const own[] = {"cpu", "memory", "ephemeral-storage", NULL};
@@ -208,8 +218,7 @@ static void resource_amounts(struct checker *c, struct mp resources)
             int64_t milli = 0;
             huge |= str_starts(it.key, "hugepages-");
             plain |= str_is(it.key, "cpu") || str_is(it.key, "memory");
-            bool device = it.key.n && memchr(it.key.p, '/', it.key.n) &&
-                          !memmem(it.key.p, it.key.n, "kubernetes.io/", 14);
+            bool device = resource_is_extended(it.key);
             if (!device || !quantity_milli(mp_str(it.value), &milli) || milli % 1000 == 0) continue;
             mem_auto char *sub = mem_printf("resources.%s[%.*s]", fields[i], STR_ARGS(it.key));
             check_invalid(c, sub, it.value, "must be an integer");
@@ -222,4 +231,40 @@ void check_container_resources(struct checker *c, struct mp resources)
     resource_names(c, mp_get(resources, "limits"), "limits");
     resource_names(c, mp_get(resources, "requests"), "requests");
     resource_amounts(c, resources);
+}
+
+static void huge_page_amounts(struct checker *c, struct mp amounts, const char *field)
+{
+    const size_t prefix = strlen("hugepages-");
+    for (struct mp_iter it = mp_items(amounts); mp_iter_next(&it);) {
+        int64_t page = 0, amount = 0;
+        if (!str_starts(it.key, "hugepages-") || !quantity_value(mp_str(it.value), &amount))
+            continue;
+        struct str size = {it.key.p + prefix, it.key.n - prefix};
+        if (quantity_value(size, &page) && page > 0 && amount % page == 0) continue;
+        mem_auto char *sub = mem_printf("%s[%.*s]", field, STR_ARGS(it.key));
+        mem_auto char *why = mem_printf("%.*s is not positive integer multiple of %.*s",
+                                        STR_ARGS(mp_str(it.value)), STR_ARGS(it.key));
+        check_invalid(c, sub, it.value, why);
+    }
+}
+
+/* Huge pages come whole. */
+check_fn check_huge_pages;
+void check_huge_pages(struct checker *c, const struct check_scope *at)
+{
+    huge_page_amounts(c, check_get(at, "limits"), "limits");
+    huge_page_amounts(c, check_get(at, "requests"), "requests");
+}
+
+/* The overhead of a pod or a RuntimeClass names resources as a container does. */
+check_fn check_overhead;
+void check_overhead(struct checker *c, const struct check_scope *at)
+{
+    const char *field = type_field(at->type, STR("podFixed")) ? "podFixed" : "overhead";
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+        mem_auto char *sub = mem_printf("%s[%.*s]", field, STR_ARGS(it.key));
+        check_container_resource(c, sub, it.key);
+    }
+    huge_page_amounts(c, at->value, field);
 }

@@ -111,3 +111,34 @@ void check_resource_claim(struct checker *c, const struct check_scope *at)
         check_invalid(c, "", at->object,
                       "must specify one of: `resourceClaimName`, `resourceClaimTemplateName`");
 }
+
+static void container_claims(struct checker *c, const char *where, struct mp container, void *ctx)
+{
+    const struct map *of_pod = ctx;
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(mp_path(container, "resources.claims")); mp_iter_next(&it);
+         i++) {
+        struct str name = mp_str(mp_get(it.value, "name"));
+        mem_auto char *sub = mem_printf("%s.resources.claims[%u]", where, i);
+        if (!name.n)
+            check_required(c, sub, NULL);
+        else if (!map_get(of_pod, name.p, name.n))
+            check_add(c, "FieldValueNotFound", sub,
+                      "Not found: %s: must be one of the names in pod.spec.resourceClaims",
+                      check_quote(c, name));
+    }
+}
+
+/* Containers use only claims of their pod. */
+check_fn check_used_claims;
+void check_used_claims(struct checker *c, const struct check_scope *at)
+{
+    struct map of_pod = {0};
+    if (check_is_in(at, "core.v1.Pod")) return; /* nodes refuse all claims, and say why */
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+        struct str name = mp_str(mp_get(it.value, "name"));
+        if (name.n) map_put(&of_pod, name.p, name.n, &of_pod);
+    }
+    check_each_container(c, at->object, container_claims, &of_pod);
+    map_free(&of_pod);
+}

@@ -44,23 +44,20 @@ void check_resource_name(struct checker *c, const char *sub, struct str name)
         check_invalid_str(c, sub, name, "must be a standard resource type or fully qualified");
 }
 
-/* Object counts and extended resources cannot be fractions. */
-static bool quota_needs_integer(struct str name)
+bool resource_is_counted(struct str name)
 {
-    bool extended =
-        name.n && memchr(name.p, '/', name.n) && !memmem(name.p, name.n, "kubernetes.io/", 14);
-    return extended || check_among(name, quota_counted);
+    return resource_is_extended(name) || check_among(name, quota_counted);
 }
 
-static void quota_check_hard(struct checker *c, struct mp hard)
+static void quota_check_amounts(struct checker *c, const char *field, struct mp hard)
 {
     for (struct mp_iter it = mp_items(hard); mp_iter_next(&it);) {
-        mem_auto char *sub = mem_printf("hard[%.*s]", STR_ARGS(it.key));
+        mem_auto char *sub = mem_printf("%s[%.*s]", field, STR_ARGS(it.key));
         check_resource_name(c, sub, it.key);
         if (it.key.n && !memchr(it.key.p, '/', it.key.n) && !quota_is_standard(it.key))
             check_invalid_str(c, sub, it.key, "must be a standard resource for quota");
         int64_t milli = 0;
-        if (quota_needs_integer(it.key) && quantity_milli(mp_str(it.value), &milli) && milli % 1000)
+        if (resource_is_counted(it.key) && quantity_milli(mp_str(it.value), &milli) && milli % 1000)
             check_invalid(c, sub, it.value, "must be an integer");
     }
 }
@@ -93,23 +90,73 @@ static bool quota_has(struct mp scopes, const char *scope)
     return false;
 }
 
-static void quota_check_selector(struct checker *c, struct mp expressions)
+/* Which kinds of scopes can limit all the resources of a quota. */
+struct quota_fit {
+    bool pods, best_effort, claims;
+};
+
+static bool quota_fits(const struct quota_fit *fit, struct str scope)
+{
+    if (str_is(scope, "VolumeAttributesClass")) return fit->claims;
+    return str_is(scope, "BestEffort") ? fit->best_effort : fit->pods;
+}
+
+static void quota_check_requirement(struct checker *c, struct mp requirement)
 {
     static const char *const operators[] = {"In", "NotIn", "Exists", "DoesNotExist", NULL};
+    struct mp scope = mp_get(requirement, "scopeName"), how = mp_get(requirement, "operator");
+    struct mp values = mp_get(requirement, "values");
+    bool lists = mp_is(how, "In") || mp_is(how, "NotIn");
+    bool has_values = mp_is(scope, "PriorityClass") || mp_is(scope, "VolumeAttributesClass");
+    if (!check_among(mp_str(scope), quota_scopes))
+        check_invalid(c, "scopeName", scope, "unsupported scope");
+    else if (!has_values && !mp_is(how, "Exists"))
+        check_invalid(c, "operator", how,
+                      "must be 'Exists' when scope is any of ResourceQuotaScopeTerminating, "
+                      "ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, "
+                      "ResourceQuotaScopeNotBestEffort or "
+                      "ResourceQuotaScopeCrossNamespacePodAffinity");
+    if (!check_among(mp_str(how), operators))
+        check_invalid(c, "operator", how, "not a valid selector operator");
+    else if (lists && !values.count)
+        check_required(c, "values",
+                       "must be at least one value when `operator` is 'In' or 'NotIn' for scope "
+                       "selector");
+    else if (!lists && values.count)
+        check_invalid(c, "values", values,
+                      "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope "
+                      "selector");
+}
+
+static bool quota_selects(struct mp expressions, const char *scope)
+{
+    for (struct mp_iter it = mp_items(expressions); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "scopeName"), scope)) return true;
+    return false;
+}
+
+static void quota_check_selector(struct checker *c, struct mp expressions,
+                                 const struct quota_fit *fit)
+{
+    size_t mark = path_field(&c->path, STR("scopeSelector.matchExpressions"));
     for (struct mp_iter it = mp_items(expressions); mp_iter_next(&it);) {
-        struct mp scope = mp_get(it.value, "scopeName"), how = mp_get(it.value, "operator");
-        bool lists = mp_is(how, "In") || mp_is(how, "NotIn");
-        if (!check_among(mp_str(scope), quota_scopes))
-            check_invalid(c, "scopeSelector.matchExpressions.scopeName", scope,
-                          "unsupported scope");
-        if (!check_among(mp_str(how), operators))
-            check_invalid(c, "scopeSelector.matchExpressions.operator", how,
-                          "not a valid selector operator");
-        else if (lists && !mp_get(it.value, "values").count)
-            check_required(c, "scopeSelector.matchExpressions.values",
-                           "must be at least one value when `operator` is 'In' or 'NotIn' for "
-                           "scope selector");
+        struct str scope = mp_str(mp_get(it.value, "scopeName"));
+        if (check_among(scope, quota_scopes) && !quota_fits(fit, scope))
+            check_invalid(c, "", it.value, "unsupported scope applied to resource");
+        quota_check_requirement(c, it.value);
     }
+    if ((quota_selects(expressions, "BestEffort") && quota_selects(expressions, "NotBestEffort")) ||
+        (quota_selects(expressions, "Terminating") && quota_selects(expressions, "NotTerminating")))
+        check_invalid(c, "", expressions, "conflicting scopes");
+    path_cut(&c->path, mark);
+}
+
+check_fn check_quota_status;
+void check_quota_status(struct checker *c, const struct check_scope *at)
+{
+    if (!check_writes_status(c)) return;
+    quota_check_amounts(c, "hard", check_get(at, "hard"));
+    quota_check_amounts(c, "used", check_get(at, "used"));
 }
 
 /* Compares as sets. */
@@ -124,15 +171,14 @@ check_fn check_quota_spec;
 void check_quota_spec(struct checker *c, const struct check_scope *at)
 {
     struct mp hard = check_get(at, "hard"), scopes = check_get(at, "scopes");
-    const bool fits[] = {quota_scope_fits(false, hard), quota_scope_fits(true, hard)};
-    bool fits_claims = quota_claim_scope_fits(hard);
-    quota_check_hard(c, hard);
+    const struct quota_fit fit = {quota_scope_fits(false, hard), quota_scope_fits(true, hard),
+                                  quota_claim_scope_fits(hard)};
+    quota_check_amounts(c, "hard", hard);
     for (struct mp_iter it = mp_items(scopes); mp_iter_next(&it);) {
         struct str scope = mp_str(it.value);
         if (!check_among(scope, quota_scopes))
             check_invalid(c, "scopes", scopes, "unsupported scope");
-        else if (!(str_is(scope, "VolumeAttributesClass") ? fits_claims
-                                                          : fits[str_is(scope, "BestEffort")]))
+        else if (!quota_fits(&fit, scope))
             check_invalid(c, "scopes", scopes, "unsupported scope applied to resource");
     }
     if ((quota_has(scopes, "BestEffort") && quota_has(scopes, "NotBestEffort")) ||
@@ -140,7 +186,7 @@ void check_quota_spec(struct checker *c, const struct check_scope *at)
         check_invalid(c, "scopes", scopes, "conflicting scopes");
     if (at->old.type == MP_MAP && !quota_same_scopes(mp_get(at->old, "scopes"), scopes))
         check_invalid(c, "scopes", scopes, "field is immutable");
-    quota_check_selector(c, mp_get(check_get(at, "scopeSelector"), "matchExpressions"));
+    quota_check_selector(c, mp_get(check_get(at, "scopeSelector"), "matchExpressions"), &fit);
 }
 
 /* Pairs of fields of which `low` cannot be greater than `high`. The cause names one of the two. */
@@ -196,6 +242,22 @@ static void range_check_ratio(struct checker *c, const struct check_scope *at)
     }
 }
 
+static void range_check_exclusive(struct checker *c, const struct check_scope *at)
+{
+    for (struct mp_iter it = mp_items(check_get(at, "defaultRequest")); mp_iter_next(&it);) {
+        if (!resource_is_exclusive(it.key)) continue;
+        struct str request = mp_str(it.value);
+        struct str limit = mp_str(mp_get_str(check_get(at, "default"), it.key));
+        int64_t a, b;
+        if (!quantity_milli(request, &a) || !quantity_milli(limit, &b) || a == b) continue;
+        mem_auto char *sub = mem_printf("defaultRequest[%.*s]", STR_ARGS(it.key));
+        mem_auto char *why =
+            mem_printf("default value %.*s must equal to defaultRequest value %.*s in %.*s",
+                       STR_ARGS(limit), STR_ARGS(request), STR_ARGS(it.key));
+        check_invalid(c, sub, it.value, why);
+    }
+}
+
 /* Without this check, a misspelt resource would silently have no limit. */
 static void range_check_names(struct checker *c, const struct check_scope *at)
 {
@@ -230,4 +292,5 @@ void check_limit_range_item(struct checker *c, const struct check_scope *at)
                        "provided");
     for (size_t i = 0; i < COUNT_OF(range_orders); i++) range_check(c, at, &range_orders[i]);
     range_check_ratio(c, at);
+    range_check_exclusive(c, at);
 }

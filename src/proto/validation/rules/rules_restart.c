@@ -121,6 +121,7 @@ void check_sleep(struct checker *c, const struct check_scope *at)
     if (!spec || at->value.type == MP_END) return;
     int64_t seconds = mp_i64(mp_get(at->value, "seconds"), 0);
     int64_t grace = mp_i64(check_get(spec, "terminationGracePeriodSeconds"), GRACE_S);
+    if (grace < 0 && c->kind == kind_pod) grace = 1; /* as Kubernetes reads a negative period */
     if (seconds >= 0 && seconds <= grace) return;
     check_add(c, "FieldValueInvalid", "sleep",
               "Invalid value: %lld: must be non-negative and less than "

@@ -1,6 +1,8 @@
 /* Label selectors, and the requirements that node selectors share with them. */
 #include "proto/validation/rules/rules_internal.h"
 
+#include "base/mem.h"
+
 static bool selector_is_either(struct mp v, const char *a, const char *b)
 {
     return mp_is(v, a) || mp_is(v, b);
@@ -40,4 +42,29 @@ void check_label_selector(struct checker *c, const struct check_scope *at)
 {
     check_labels(c, "matchLabels", check_get(at, "matchLabels"));
     check_requirements(c, check_get(at, "matchExpressions"), false);
+}
+
+/* The values in matchExpressions must be ones that a label can have. Kubernetes does not ask that
+ * of a preferred node affinity. */
+check_fn check_selector_values;
+void check_selector_values(struct checker *c, const struct check_scope *at)
+{
+    unsigned i = 0;
+    if (!at->value.count || check_is_in(at, "core.v1.PreferredSchedulingTerm")) return;
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it); i++) {
+        unsigned k = 0;
+        for (struct mp_iter v = mp_items(mp_get(it.value, "values")); mp_iter_next(&v); k++) {
+            const char *wrong = name_check_label_value(mp_str(v.value));
+            if (!wrong) continue;
+            mem_auto char *sub = mem_printf("matchExpressions[%u].values[%u]", i, k);
+            check_invalid(c, sub, v.value, wrong);
+        }
+    }
+}
+
+/* This is a rule of its own, because it is newer than the rules of other selectors. */
+check_fn check_spread_selector;
+void check_spread_selector(struct checker *c, const struct check_scope *at)
+{
+    check_as_type(c, at, "labelSelector", "apis.meta.v1.LabelSelector", at->value);
 }

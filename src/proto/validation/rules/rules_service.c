@@ -112,36 +112,23 @@ static void service_health_port(struct checker *c, const struct check_scope *at)
     if (wrong) check_invalid(c, "healthCheckNodePort", port, wrong);
 }
 
-/* The client addresses that a load balancer accepts. */
-static void service_sources(struct checker *c, const struct check_scope *at)
-{
-    struct mp ranges = check_get(at, "loadBalancerSourceRanges");
-    unsigned i = 0;
-    if (check_empty(ranges)) return;
-    if (!mp_is(check_get(at, "type"), "LoadBalancer"))
-        check_forbidden(c, "LoadBalancerSourceRanges",
-                        "may only be used when `type` is 'LoadBalancer'");
-    for (struct mp_iter it = mp_items(ranges); mp_iter_next(&it); i++) {
-        if (!name_check_cidr(mp_str(it.value))) continue;
-        mem_auto char *sub = mem_printf("LoadBalancerSourceRanges[%u]", i);
-        check_invalid(c, sub, it.value, CHECK_NO_CIDR);
-    }
-}
-
-/* An update must name the version that it replaces. */
+/* Two annotations ask for routing by topology, and must agree. */
 check_fn check_service;
 void check_service(struct checker *c, const struct check_scope *at)
 {
-    struct mp version = mp_path(at->object, "metadata.resourceVersion");
-    if (check_is_update(c) && !c->subresource && check_empty(version))
-        check_invalid_str(c, "metadata.resourceVersion", STR(""),
-                          "must be specified for an update");
+    struct mp annotations = mp_get(check_get(at, "metadata"), "annotations");
+    struct mp mode = mp_get(annotations, "service.kubernetes.io/topology-mode");
+    struct mp hints = mp_get(annotations, "service.kubernetes.io/topology-aware-hints");
+    if (mode.type != MP_END && hints.type != MP_END && !mp_same(mode, hints))
+        check_invalid(c, "metadata.annotations[service.kubernetes.io/topology-mode]", mode,
+                      "must match annotations[service.kubernetes.io/topology-aware-hints] when "
+                      "both are specified");
 }
 
 check_fn check_service_spec;
 void check_service_spec(struct checker *c, const struct check_scope *at)
 {
-    struct mp name = check_get(at, "externalName");
+    struct str name = mp_str(check_get(at, "externalName"));
     service_ports(c, at->object);
     service_port_pairs(c, check_get(at, "ports"));
     service_node_port_pairs(c, check_get(at, "ports"));
@@ -149,11 +136,11 @@ void check_service_spec(struct checker *c, const struct check_scope *at)
     service_traffic_policy(c, at);
     service_health_port(c, at);
     service_headless(c, at);
-    service_sources(c, at);
     if (!mp_is(check_get(at, "type"), "ExternalName")) return;
-    const char *wrong = check_empty(name) ? NULL : name_check_dns_subdomain(mp_str(name));
-    if (check_empty(name))
+    if (str_ends(name, ".")) name.n--; /* a fully qualified name may end with the root */
+    const char *wrong = name_check_dns_subdomain(name);
+    if (!name.n)
         check_required(c, "externalName", NULL);
     else if (wrong)
-        check_invalid(c, "externalName", name, wrong);
+        check_invalid_str(c, "externalName", name, wrong);
 }

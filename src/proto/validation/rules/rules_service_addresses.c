@@ -17,10 +17,8 @@ static void external_name(struct checker *c, const struct check_scope *at)
 static void first_address(struct checker *c, const struct check_scope *at)
 {
     struct mp now = check_get(at, "clusterIP"), old = mp_get(at->old, "clusterIP");
-    const char *wrong =
-        check_empty(now) || mp_is(now, "None") ? NULL : name_check_endpoint_ip(mp_str(now));
-    if (wrong && str_starts(str_of(wrong), "must be"))
-        check_invalid(c, "clusterIPs[0]", now, wrong);
+    const char *wrong = check_empty(now) || mp_is(now, "None") ? NULL : name_check_ip(mp_str(now));
+    if (wrong) check_invalid(c, "clusterIPs[0]", now, wrong);
     if (!check_is_update(c) || mp_is(mp_get(at->old, "type"), "ExternalName")) return;
     if (!check_empty(old) && !check_empty(now) && !mp_same(now, old))
         check_add(c, "FieldValueInvalid", "clusterIPs[0]",

@@ -28,8 +28,13 @@ void check_service_ranges(struct checker *c, const struct check_scope *at)
     }
     for (unsigned i = 0; i < at->value.count; i++) {
         mem_auto char *sub = mem_printf("cidrs[%u]", i);
-        if (!ip_range_parse(mp_str(mp_at(at->value, i)), &ranges[i]))
-            check_invalid(c, sub, mp_at(at->value, i), CHECK_NO_CIDR);
+        struct str text = mp_str(mp_at(at->value, i));
+        const char *wrong = name_check_cidr(text);
+        char canonical[IP_RANGE_TEXT];
+        if (!wrong && ip_range_parse(text, &ranges[i]) &&
+            !str_is(text, ip_range_text(ranges[i], canonical)))
+            wrong = "must be in canonical form";
+        if (wrong) check_invalid_str(c, sub, text, wrong);
     }
     if (ranges[0].first.size && ranges[0].first.size == ranges[1].first.size)
         check_invalid(c, "cidrs", at->value,

@@ -71,9 +71,9 @@ static void csi_secret(struct checker *c, const char *field, struct mp secret, b
     for (int i = 0; i < 1 + persistent; i++) {
         struct mp part = mp_get(secret, parts[i]);
         if (check_empty(part)) continue;
-        const char *wrong = persistent ? name_check_dns_label(mp_str(part))
-                                       : name_check_dns_subdomain(mp_str(part));
-        if (wrong) check_invalid(c, parts[i], part, wrong);
+        const char *wrong = (i ? name_check_dns_label : name_check_dns_subdomain)(mp_str(part));
+        mem_auto char *sub = mem_printf("%s.%s", field, parts[i]);
+        if (wrong) check_invalid(c, persistent ? sub : parts[i], part, wrong);
     }
 }
 
@@ -190,4 +190,20 @@ void check_image_volume(struct checker *c, const struct check_scope *at)
     bool in_pod = pod && !strcmp(pod->type->name, "core.v1.Pod");
     if (at->value.type == MP_MAP && in_pod && check_empty(mp_get(at->value, "reference")))
         check_required(c, "image.reference", NULL);
+}
+
+/* The metadata in the template of a claim has only labels and annotations. */
+check_fn check_claim_template_metadata;
+void check_claim_template_metadata(struct checker *c, const struct check_scope *at)
+{
+    size_t mark = path_field(&c->path, STR("metadata"));
+    check_annotations(c, mp_get(at->value, "annotations"));
+    check_labels(c, "labels", mp_get(at->value, "labels"));
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+        if (str_is(it.key, "labels") || str_is(it.key, "annotations") || check_empty(it.value))
+            continue;
+        mem_auto char *sub = mem_strndup(it.key.p, it.key.n);
+        check_forbidden(c, sub, "cannot be set");
+    }
+    path_cut(&c->path, mark);
 }

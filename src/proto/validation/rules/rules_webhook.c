@@ -80,6 +80,11 @@ static void webhook_url(struct checker *c, struct mp url)
     if (secure) rest = (struct str){text.p + 8, text.n - 8};
     if (!rest.n || rest.p[0] == '/')
         check_invalid_str(c, "url", STR(""), "host must be specified" URL_FORM);
+    struct str path = rest, host = {0};
+    if (str_split(&path, '/', &host) && host.n && memchr(host.p, '@', host.n))
+        check_invalid_str(c, "url", STR(""), "user information is not permitted in the URL");
+    else if (host.n && memchr(host.p, ' ', host.n))
+        check_required(c, "url", "url must be a valid URL: the host name has a space" URL_FORM);
     if (rest.n && memchr(rest.p, '#', rest.n))
         check_invalid(c, "url", url, "fragments are not permitted in the URL");
     if (rest.n && memchr(rest.p, '?', rest.n))
@@ -95,4 +100,44 @@ void check_webhook_client(struct checker *c, const struct check_scope *at)
         check_required(c, "", "exactly one of url or service is required");
     else if (!service)
         webhook_url(c, url);
+}
+
+static void rule_covered(struct checker *c, unsigned i, struct mp entry, struct str resource,
+                         struct str subresource)
+{
+    mem_auto char *sub = mem_printf("resources[%u]", i);
+    mem_auto char *why = mem_printf("if '%.*s/%.*s' is present, must not specify %.*s",
+                                    STR_ARGS(resource), STR_ARGS(subresource), STR_ARGS(entry.s));
+    check_invalid(c, sub, entry, why);
+}
+
+/* No resource of a rule may follow a wildcard that covers it. As in Kubernetes, only the last
+ * resource without a subresource counts against "*". */
+check_fn check_rule_resources;
+void check_rule_resources(struct checker *c, const struct check_scope *at)
+{
+    struct map all_parts_of = {0}, parts_of_all = {0};
+    bool plain = false;
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it); i++) {
+        struct str part = mp_str(it.value), resource = {0};
+        if (!part.n || !str_split(&part, '/', &resource)) continue;
+        if (!part.p) {
+            plain = !str_is(resource, "*");
+            continue;
+        }
+        if (map_get(&all_parts_of, resource.p, resource.n))
+            rule_covered(c, i, it.value, resource, STR("*"));
+        if (map_get(&parts_of_all, part.p, part.n)) rule_covered(c, i, it.value, STR("*"), part);
+        if (str_is(part, "*")) map_put(&all_parts_of, resource.p, resource.n, c);
+        if (str_is(resource, "*")) map_put(&parts_of_all, part.p, part.n, c);
+    }
+    map_free(&all_parts_of);
+    map_free(&parts_of_all);
+    if (at->value.count > 1 && mp_list_has(at->value, STR("*/*")))
+        check_invalid(c, "resources", at->value,
+                      "if '*/*' is present, must not specify other resources");
+    if (plain && mp_list_has(at->value, STR("*")))
+        check_invalid(c, "resources", at->value,
+                      "if '*' is present, must not specify other resources without subresources");
 }

@@ -90,7 +90,11 @@ void check_replica_counts(struct checker *c, const struct check_scope *at)
     static const char *const parts[] = {"currentReplicas", "updatedReplicas",
                                         "fullyLabeledReplicas", "readyReplicas",
                                         "availableReplicas"};
-    if (!c->subresource) return; /* other writes do not change the status */
+    if (!check_writes_status(c)) return; /* other writes do not change the status */
+    int64_t collisions = mp_i64(mp_get(at->object, "collisionCount"), 0);
+    if (collisions < mp_i64(mp_get(at->old, "collisionCount"), 0))
+        check_add(c, "FieldValueInvalid", "collisionCount",
+                  "Invalid value: %lld: cannot be decremented", (long long)collisions);
     for (unsigned i = 0; i < at->type->field_count; i++)
         if (mp_i64(at->values[i], 0) < 0)
             check_invalid(c, at->type->fields[i].name, at->values[i],
@@ -108,4 +112,13 @@ void check_template_metadata(struct checker *c, const struct check_scope *at)
     check_labels(c, "labels", mp_get(at->value, "labels"));
     check_annotations(c, mp_get(at->value, "annotations"));
     check_pod_specific_annotations(c, "annotations", at->object);
+}
+
+check_fn check_revision_data;
+void check_revision_data(struct checker *c, const struct check_scope *at)
+{
+    if (at->value.type == MP_END || at->value.type == MP_NIL)
+        check_required(c, "data", "data is mandatory");
+    else if (at->value.type != MP_MAP)
+        check_required(c, "data", "data must be a valid JSON object");
 }
