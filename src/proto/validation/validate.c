@@ -380,6 +380,7 @@ static void validate_all(struct checker *c)
     validate_built_in_rules(c);
     if (c->causes->count > earlier && check_is_update(c)) {
         causes_cut(c->causes, earlier);
+        if (!earlier) causes_free(c->causes); /* a list without causes owns no memory */
         validate_new_mistakes(c);
     }
     if (c->kind->custom) validate_by_definition(c);
