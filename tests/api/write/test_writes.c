@@ -283,14 +283,19 @@ static void a_pod_that_no_node_can_run_names_all_causes(void **state)
 static void a_pod_is_bound_once(void **state)
 {
     request(*state, "POST", PODS, pod_p);
-    struct mp doc = request(*state, "POST", PODS "/p/binding",
-                            "{\"metadata\":{\"annotations\":{\"rack\":\"7\"}},"
-                            "\"target\":{\"kind\":\"Node\",\"name\":\"n1\"}}");
+    request(*state, "POST", PODS "/p/binding",
+            "{\"metadata\":{\"labels\":{\"row\":\"a b\"}},\"target\":{\"name\":\"n1\"}}");
+    assert_int_equal(last_response->status, 422);
+    struct mp doc =
+        request(*state, "POST", PODS "/p/binding",
+                "{\"metadata\":{\"annotations\":{\"rack\":\"7\"},\"labels\":{\"row\":\"2\"}},"
+                "\"target\":{\"kind\":\"Node\",\"name\":\"n1\"}}");
     assert_int_equal(last_response->status, 201);
     assert_text(doc, "status", "Success");
     doc = request(*state, "GET", PODS "/p", NULL);
     assert_text(doc, "spec.nodeName", "n1");
     assert_text(doc, "metadata.annotations.rack", "7");
+    assert_text(doc, "metadata.labels.row", "2");
     request(*state, "POST", "/api/v1/namespaces/default/bindings",
             "{\"metadata\":{\"name\":\"p\"},\"target\":{\"kind\":\"Node\",\"name\":\"n2\"}}");
     assert_int_equal(last_response->status, 409);
