@@ -298,12 +298,15 @@ void reply_refusal(struct request *r, struct str name, const struct result *resu
 void reply_warn(struct request *r, struct str text)
 {
     enum { TEXT_MAX = 1024, HEADERS_MAX = 4096 }; /* Node.js refuses more than 16 KB in all */
-    buf_auto struct buf shown = BUF_INIT;
+    buf_auto struct buf shown = BUF_INIT, line = BUF_INIT;
     size_t n = text.n < TEXT_MAX ? text.n : TEXT_MAX;
     r->warned = true;
     if (r->headers.len >= HEADERS_MAX) return;
     while (n && n < text.n && ((unsigned char)text.p[n] & 0xc0) == 0x80) n--; /* whole characters */
     buf_append(&shown, text.p, n);
     if (n < text.n) buf_puts(&shown, "...");
-    status_put_warning(buf_str(&shown), &r->headers);
+    status_put_warning(buf_str(&shown), &line);
+    /* A request that begins again, such as an apply that becomes a creation, repeats its warnings. */
+    if (!r->headers.len || !strstr(r->headers.data, line.data))
+        buf_append(&r->headers, line.data, line.len);
 }

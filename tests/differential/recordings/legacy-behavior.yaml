@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record legacy-behavior`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: 2eeca37e7d3eee07
+scenarioDigest: aa8056571b9fb673
 steps:
 
   create ServiceAccount robot:
@@ -92,7 +92,7 @@ steps:
     code: 200
     warnings: []
 
-  create Endpoints outside:
+  apply Endpoints outside:
     body:
       kind: Endpoints
     code: 201

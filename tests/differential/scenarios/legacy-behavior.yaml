@@ -36,7 +36,8 @@ steps:
     compare: body.spec
   - delete: v1 Service web
     compare: body.kind
-  - create: {apiVersion: v1, kind: Endpoints, metadata: {name: outside}}
+  - apply: {apiVersion: v1, kind: Endpoints, metadata: {name: outside}}
+    manager: deployer
     compare: body.kind
   - request: GET /apis/batch
   - request: GET /apis/policy/v1
