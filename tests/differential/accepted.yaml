@@ -235,6 +235,11 @@
     Kubernetes splits the entry of an updating manager into two with the same name, and loses one of them at the next
     write
 
+- what: empty fields that Kubernetes writes as `null`, such as the `rules` of a role without any
+  group: deliberate
+  logship: are left out
+  reason: clients read both as the same value
+
 - what: server-side apply of a malformed quantity or base64 text
   group: deliberate
   logship: is refused with 400, as other writes are

@@ -36,16 +36,16 @@ static uint32_t adjust_pod(struct mp spec, struct mp old, struct buf *patch)
 /* An annotation counts the changes of a daemon set's template. Clients cannot set it. */
 static uint32_t adjust_daemonset(struct mp doc, struct mp old, struct buf *patch)
 {
-    static const char count[] = "deprecated.daemonset.template.generation";
     bool updates = old.type == MP_MAP;
-    struct mp counted = mp_get(mp_path(updates ? old : doc, "metadata.annotations"), count);
+    struct mp counted =
+        mp_get(mp_path(updates ? old : doc, "metadata.annotations"), TEMPLATE_GENERATION);
     uint64_t number = 0;
     char text[24];
     if (!str_to_u64(mp_str(counted), &number) || !number) number = 1;
     number += updates && !mp_same(mp_path(doc, "spec.template"), mp_path(old, "spec.template"));
     snprintf(text, sizeof text, "%llu", (unsigned long long)number);
     mp_put_z(patch, "metadata");
-    record_write(patch, RECORD(FIELD_MAP("annotations", FIELD_TEXT(count, text))));
+    record_write(patch, RECORD(FIELD_MAP("annotations", FIELD_TEXT(TEMPLATE_GENERATION, text))));
     return 1;
 }
 

@@ -7,6 +7,9 @@
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
 
+/* This annotation counts the changes of a DaemonSet's template. */
+#define TEMPLATE_GENERATION "deprecated.daemonset.template.generation"
+
 /* Appends the adjusted document. Both documents have the stored form; old.type == MP_END: the
  * object is new. False: nothing changes, and nothing is appended. */
 bool adjust_write(const struct kind *kind, struct mp doc, struct mp old, struct buf *out);

@@ -2,6 +2,8 @@
 #include "base/map.h"
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
+#include "proto/defaults/adjust.h"
+#include "proto/object/namespace_labels.h"
 #include "proto/patch/patch.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
@@ -24,17 +26,35 @@ static bool labels_are_incomplete(struct mp job, struct mp labels)
            mp_get(labels, "controller-uid").type == MP_END;
 }
 
-/* Replication controllers and jobs without labels get those of their template. */
-default_fn default_labels_of_template;
-bool default_labels_of_template(const struct default_scope *at, struct mp given, struct buf *out)
+/* Replication controllers and jobs without labels get those of their template, and a namespace gets its name. */
+default_fn default_labels;
+bool default_labels(const struct default_scope *at, struct mp given, struct buf *out)
 {
     struct mp labels = {0};
     const char *of = at->outer ? at->outer->type->name : "";
+    struct str name =
+        strcmp(of, "core.v1.Namespace") ? (struct str){0} : mp_str(mp_get(at->object, "name"));
+    if (name.n) {
+        namespace_labels_put(name, given, out);
+        return true;
+    }
     bool is_job = !strcmp(of, "batch.v1.Job");
     if (is_job || !strcmp(of, "core.v1.ReplicationController"))
         labels = mp_path(at->outer->object, "spec.template.metadata.labels");
     if (is_job && labels_are_incomplete(at->outer->object, labels)) labels = (struct mp){0};
     return put_or_default(given, labels, out);
+}
+
+/* In Kubernetes a DaemonSet has this annotation as soon as it is decoded, so a client that writes one without it owns
+ * it. adjust_write then sets the real number. */
+default_fn default_annotations;
+bool default_annotations(const struct default_scope *at, struct mp given, struct buf *out)
+{
+    bool is_daemonset = at->outer && !strcmp(at->outer->type->name, "apps.v1.DaemonSet");
+    if (!is_daemonset || mp_get(given, TEMPLATE_GENERATION).type != MP_END)
+        return put_or_default(given, given, out);
+    record_write(out, RECORD(FIELD_ITEMS_OF(given), FIELD_TEXT(TEMPLATE_GENERATION, "0")));
+    return true;
 }
 
 /* Drops repeated owner references. */
@@ -57,31 +77,6 @@ default_fn default_selector_of_template;
 bool default_selector_of_template(const struct default_scope *at, struct mp given, struct buf *out)
 {
     return put_or_default(given, mp_path(at->object, "template.metadata.labels"), out);
-}
-
-/* Without this check, a namespace that is being deleted would get its finalizer back. */
-static bool is_being_deleted(const struct default_scope *at)
-{
-    while (at->outer) at = at->outer;
-    return mp_path(at->object, "metadata.deletionTimestamp").type != MP_END;
-}
-
-default_fn default_namespace_finalizers;
-bool default_namespace_finalizers(const struct default_scope *at, struct mp given, struct buf *out)
-{
-    (void)given;
-    if (is_being_deleted(at)) return false;
-    record_write(out, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, "kubernetes")));
-    return true;
-}
-
-default_fn default_namespace_spec;
-bool default_namespace_spec(const struct default_scope *at, struct mp given, struct buf *out)
-{
-    buf_auto struct buf finalizers = BUF_INIT;
-    if (!default_namespace_finalizers(at, given, &finalizers)) return false;
-    record_write(out, RECORD(FIELD_VALUE("finalizers", &finalizers)));
-    return true;
 }
 
 default_fn default_allocatable;

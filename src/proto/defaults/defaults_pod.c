@@ -4,6 +4,8 @@
 #include "proto/scalar/quantity.h"
 #include "proto/schema/schema_tables.h"
 
+#include <ctype.h>
+
 /* Whether this spec is that of a pod, not of a template. */
 static bool is_in_pod(const struct default_scope *spec)
 {
@@ -24,9 +26,23 @@ static struct str image_tag(struct str image)
     return tag.n || digest ? tag : STR("latest");
 }
 
+/* Kubernetes finds no tag in a name that it cannot parse, such as a placeholder that a webhook is to replace. */
+static bool image_is_malformed(struct str image)
+{
+    const char *slash = memchr(image.p, '/', image.n);
+    bool is_in_path = !slash;
+    for (const char *p = image.p; p < image.p + image.n; p++) {
+        if (*p == '/') is_in_path = true;
+        if (*p == ':' && (!slash || p > slash)) is_in_path = false;
+        if (is_in_path && isupper((unsigned char)*p)) return true;
+        if (!isalnum((unsigned char)*p) && !strchr("._-/:@[]+", *p)) return true;
+    }
+    return false;
+}
+
 static bool put_pull_policy(struct str image, struct buf *out)
 {
-    bool latest = image.n && str_is(image_tag(image), "latest");
+    bool latest = image.n && str_is(image_tag(image), "latest") && !image_is_malformed(image);
     mp_put_z(out, latest ? "Always" : "IfNotPresent");
     return true;
 }

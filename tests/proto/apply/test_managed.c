@@ -103,8 +103,8 @@ static void always_present_fields_are_created_with_their_object(void **state)
          "b/Update {\"f:spec\":{\"f:containers\":{\"k:{\\\"name\\\":\\\"c\\\"}\":{\".\":{},"
          "\"f:name\":{},\"f:resources\":{}}},\"f:nodeName\":{}},\"f:status\":{\"f:phase\":{}}}\n"},
         {"core.v1.ReplicationController", NULL, "{'spec':{'template':{'metadata':{}}}}",
-         "b/Update {\"f:spec\":{\"f:template\":{\".\":{},\"f:metadata\":{\".\":{},"
-         "\"f:creationTimestamp\":{}},\"f:spec\":{\".\":{},\"f:containers\":{}}}}}\n"},
+         "b/Update {\"f:spec\":{\"f:template\":{\".\":{},\"f:metadata\":{},"
+         "\"f:spec\":{\".\":{},\"f:containers\":{}}}}}\n"},
         {"scheduling.v1.PriorityClass", NULL, "{'value':0,'globalDefault':true}",
          "b/Update {\"f:globalDefault\":{}}\n"},
         {"core.v1.Pod", "{'metadata':{" OLD("{'f:spec':{'f:nodeName':{}}}") "},'spec':{}}",

@@ -242,15 +242,12 @@ static void labels_and_selector_come_from_the_template(void **state)
     assert_doc(mp_path(doc_mp(&out), "spec.replicas"), "1");
 }
 
-static void a_namespace_has_its_finalizer_until_it_is_deleted(void **state)
+static void a_namespace_is_labelled_with_its_name(void **state)
 {
     (void)state;
-    assert_defaulted_at("namespaces", "{'metadata':{'name':'a'}}", "spec",
-                        "{'finalizers':['kubernetes']}");
-    assert_defaulted_at("namespaces", "{'spec':{}}", "spec", "{'finalizers':['kubernetes']}");
-    assert_defaulted_at("namespaces",
-                        "{'metadata':{'deletionTimestamp':'2026-01-01T00:00:00Z'},'spec':{}}",
-                        "spec", "{}");
+    assert_defaulted("namespaces", "{'metadata':{'name':'a','labels':{'team':'b'}}}",
+                     "{'metadata':{'name':'a','labels':{'team':'b','kubernetes.io/"
+                     "metadata.name':'a'}},'spec':{}}");
 }
 
 static void allocatable_is_the_capacity(void **state)
@@ -276,12 +273,13 @@ static void workloads_get_their_strategies(void **state)
     assert_defaulted_at("statefulsets.apps", "{'spec':{}}", "spec.updateStrategy",
                         "{'type':'RollingUpdate','rollingUpdate':{'partition':0}}");
     assert_defaulted_at("jobs.batch", "{'spec':{}}", "spec",
-                        "{'backoffLimit':6,'completionMode':'NonIndexed','completions':1,'"
-                        "manualSelector':false,'parallelism':1,"
+                        "{'backoffLimit':6,'completionMode':'NonIndexed','completions':1,"
+                        "'manualSelector':false,'parallelism':1,"
                         "'podReplacementPolicy':'TerminatingOrFailed','suspend':false}");
-    assert_defaulted_at("jobs.batch", "{'spec':{'parallelism':2}}", "spec",
-                        "{'backoffLimit':6,'completionMode':'NonIndexed','parallelism':2,"
-                        "'podReplacementPolicy':'TerminatingOrFailed','suspend':false}");
+    assert_defaulted_at(
+        "jobs.batch", "{'spec':{'parallelism':2}}", "spec",
+        "{'backoffLimit':6,'completionMode':'NonIndexed','parallelism':2,"
+        "'manualSelector':false,'podReplacementPolicy':'TerminatingOrFailed','suspend':false}");
     assert_defaulted_at("cronjobs.batch", "{'spec':{'jobTemplate':{'spec':{}}}}",
                         "spec.jobTemplate.spec", "{}");
 }
@@ -360,7 +358,7 @@ int main(void)
         cmocka_unit_test(services_get_type_protocol_and_target),
         cmocka_unit_test(string_data_of_a_secret_becomes_data),
         cmocka_unit_test(labels_and_selector_come_from_the_template),
-        cmocka_unit_test(a_namespace_has_its_finalizer_until_it_is_deleted),
+        cmocka_unit_test(a_namespace_is_labelled_with_its_name),
         cmocka_unit_test(allocatable_is_the_capacity),
         cmocka_unit_test(workloads_get_their_strategies),
         cmocka_unit_test(templates_always_have_metadata),

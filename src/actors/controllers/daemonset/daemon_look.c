@@ -3,6 +3,7 @@
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/daemonset/daemonset_internal.h"
 #include "base/mem.h"
+#include "proto/defaults/adjust.h"
 
 #include <stdlib.h>
 
@@ -10,14 +11,13 @@
  * minutes. After half an hour without a failure it begins anew. */
 enum { RETRY_MS = 1000, RETRY_MAX_MS = 15 * 60 * 1000, RETRY_FORGET_MS = 30 * 60 * 1000 };
 
-#define GENERATION_ANNOTATION "deprecated.daemonset.template.generation"
-#define GENERATION_LABEL      "pod-template-generation"
+#define GENERATION_LABEL "pod-template-generation"
 
 static bool is_updated(const struct daemon_turn *t, const struct object *pod)
 {
     struct mp labels = object_labels(pod);
     struct str generation =
-        mp_str(mp_get(doc_path(t->object->body, "metadata.annotations"), GENERATION_ANNOTATION));
+        mp_str(mp_get(doc_path(t->object->body, "metadata.annotations"), TEMPLATE_GENERATION));
     if (revisions_is_latest(&t->revisions, mp_str(mp_get(labels, REVISION_LABEL)))) return true;
     return generation.n && str_eq(generation, mp_str(mp_get(labels, GENERATION_LABEL)));
 }

@@ -1,6 +1,7 @@
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pod_template.h"
 #include "actors/controllers/daemonset/daemonset_internal.h"
+#include "proto/defaults/adjust.h"
 #include "proto/object/object_fields.h"
 
 /* Pods have the number of the template's generation, too: they keep it when their revision is
@@ -9,8 +10,8 @@ struct doc *daemon_pod_body(const struct daemon_turn *t, istr *node)
 {
     struct doc *body =
         pod_template_body(t->object, doc_path(t->object->body, "spec.template"), node);
-    struct str generation = mp_str(mp_get(doc_path(t->object->body, "metadata.annotations"),
-                                          "deprecated.daemonset.template.generation"));
+    struct str generation =
+        mp_str(mp_get(doc_path(t->object->body, "metadata.annotations"), TEMPLATE_GENERATION));
     body = replace_field(body,
                          FIELD_EDIT("metadata.labels", doc_path(body, "metadata.labels"),
                                     FIELD_TEXT(REVISION_LABEL, revision_label(t->revisions.latest)),
