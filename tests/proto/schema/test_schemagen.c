@@ -59,7 +59,8 @@ static void errors_name_the_line(void **state)
         {"descriptions.tsv", "Pod\\t\\tAgain.\\n", "duplicate description of Pod"},
         {"subresources.tsv", "pods\\tx\\t\\t\\tPod\\tfly\\n", "unknown verb 'fly'"},
         {"subresources.tsv", "pods\\tx\\t\\t\\tPod\\tget\\tspec\\n",
-         "writes is status, scale, finalizers, ephemeral_containers or nothing, not 'spec'"},
+         "writes is status, scale, finalizers, ephemeral_containers, resize or nothing, not "
+         "'spec'"},
     };
     const char *dir = *state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
