@@ -1,6 +1,5 @@
 #include "api/connect/node_call.h"
 
-#include "api/connect/pod_place.h"
 #include "api/connect/proxy_place.h"
 #include "api/connect/stream_translator.h"
 #include "api/server/core_access.h"
@@ -8,7 +7,9 @@
 #include "base/mem.h"
 #include "net/http_client/http_client.h"
 #include "net/http_forward/http_forward.h"
+#include "proto/node/kubelet.h"
 
+#include <pthread.h>
 #include <strings.h>
 
 enum { NODE_CALL_IDLE_MS = 4 * 3600 * 1000 }; /* as kubelets have it */
@@ -140,24 +141,19 @@ static void call_on_ended(void *ctx)
 
 /* --- requests --- */
 
-static void call_with_node(struct request *r, struct fetch *f)
+static void call_forward(struct request *r, const char *address, struct tls_config *tls,
+                         const char *target)
 {
     struct node_call *c = r->state;
-    buf_auto struct buf address = BUF_INIT;
-    struct error err = {0};
-    if (!f->count || node_server_address(f->objects[0], &address, &err)) {
-        reply_error(r, 500, NULL, "%s", f->count ? err.text : "the pod's node is not registered");
-        return;
-    }
     struct str accept = http_header(r->x, "Accept");
     bool browser = accept.n && memmem(accept.p, accept.n, "text/html", 9);
     static const char *const encoding[] = {"accept-encoding", NULL};
     static const char *const handshake[] = {"sec-websocket-", "x-stream-protocol-version", NULL};
     struct http_forward_options options = {
         .loop = r->api->options.loop,
-        .address = address.data,
-        .tls = r->api->options.node_tls,
-        .target = c->target.data,
+        .address = address,
+        .tls = tls,
+        .target = target,
         .headers = c->headers,
         .without = browser ? encoding : NULL, /* links in compressed pages stay */
         .tell_client = c->kind == NODE_CALL_PROXY,
@@ -171,6 +167,42 @@ static void call_with_node(struct request *r, struct fetch *f)
     };
     if (c->translation) options.without = handshake;
     http_forward(request_lend_exchange(r), &options);
+}
+
+/* Pods must not see the master's client certificate. As in Kubernetes, theirs is not verified. */
+static struct tls_config *pod_tls;
+
+static void pod_tls_make(void)
+{
+    tls_config_from_texts(&pod_tls, &(struct tls_client_texts){.insecure = true}, NULL);
+}
+
+/* A kubelet passes no requests on to its pods, so the master connects to the pod's own address. */
+static void call_pod_directly(struct request *r)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    const struct node_call *c = r->state;
+    if (!c->peer_is_allowed) {
+        reply_error(r, 400, NULL, "address not allowed"); /* Kubernetes' words */
+        return;
+    }
+    if (c->is_https) pthread_once(&once, pod_tls_make);
+    call_forward(r, c->peer, c->is_https ? pod_tls : NULL, c->target.data + c->prefix_length);
+}
+
+static void call_with_node(struct request *r, struct fetch *f)
+{
+    struct node_call *c = r->state;
+    buf_auto struct buf address = BUF_INIT;
+    struct error err = {0};
+    bool is_kubelet = f->count && node_runs_kubelet(f->objects[0]);
+    if (is_kubelet && c->to_pod)
+        call_pod_directly(r);
+    else if (!f->count || node_server_address(f->objects[0], &address, &err))
+        reply_error(r, 500, NULL, "%s", f->count ? err.text : "the pod's node is not registered");
+    else
+        call_forward(r, address.data, r->api->options.node_tls,
+                     c->target.data + (is_kubelet ? c->prefix_length : 0));
 }
 
 void node_call_start(struct request *r, struct str node)

@@ -22,8 +22,11 @@ struct node_call {
     const struct http_translation *translation;
     struct stream_translator *translator;
     /* Of proxies: */
-    char *headers;     /* further lines for the pod */
-    char *base;        /* the client's path for the root of the pod's paths */
+    size_t prefix_length; /* of the beginning of `target` that only Logship's agent understands */
+    bool to_pod, is_https;
+    bool peer_is_allowed; /* A master may connect to the pod's address (proto/node/reach.h). */
+    char *headers;        /* further lines for the pod */
+    char *base;           /* the client's path for the root of the pod's paths */
     char *host, *peer; /* the server's name in the client's request; the pod's address with port */
     struct html_links links; /* of the page that passes by */
     /* Of proxies to services: */

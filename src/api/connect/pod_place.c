@@ -71,20 +71,3 @@ int pod_check_log(const struct object *pod, struct str container, bool previous,
     return error_set(err, E_INVALID, "container \"%.*s\" in pod \"%s\" is waiting to start: %.*s",
                      STR_ARGS(container), pod->id->name, STR_ARGS(reason));
 }
-
-int node_server_address(const struct object *node, struct buf *out, struct error *err)
-{
-    int64_t port = mp_i64(status_path(node->status, "daemonEndpoints.kubeletEndpoint.Port"), 0);
-    struct str address = {0};
-    for (struct mp_iter it = mp_items(status_path(node->status, "addresses")); mp_iter_next(&it);)
-        if (mp_is(mp_get(it.value, "type"), "InternalIP")) {
-            address = mp_str(mp_get(it.value, "address"));
-            break;
-        }
-    if (!address.n || port < 1 || port > 65535)
-        return error_set(err, E_NOTFOUND, "node \"%s\" does not say where its logs are",
-                         node->id->name);
-    bool six = memchr(address.p, ':', address.n) != NULL;
-    buf_printf(out, "%s%.*s%s:%d", six ? "[" : "", STR_ARGS(address), six ? "]" : "", (int)port);
-    return 0;
-}

@@ -1,5 +1,4 @@
-/* Finds the container that a client means, and the server of its node. Pure; the error texts are
- * Kubernetes' own. */
+/* Finds the container that a client means. Pure; the error texts are Kubernetes' own. */
 #ifndef LOGSHIP_API_CONNECT_POD_PLACE_H
 #define LOGSHIP_API_CONNECT_POD_PLACE_H
 
@@ -11,7 +10,5 @@ int pod_choose_container(const struct object *pod, struct str wanted, struct str
 /* Has the container started, so that it has a log? `previous`: its instance before the last
  * restart. */
 int pod_check_log(const struct object *pod, struct str container, bool previous, struct error *err);
-/* Appends the address of the node's agent, like "10.0.0.7:10250". */
-int node_server_address(const struct object *node, struct buf *out, struct error *err);
 
 #endif

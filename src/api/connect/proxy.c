@@ -1,15 +1,16 @@
 /* The proxies to pods, services and nodes. Requests go through the server of the node on which the
- * pod runs, so masters need no route to the pods' networks. */
+ * pod runs, so masters need no route to the pods' networks. Only pods of kubelets are asked directly. */
 #include "api/connect/connect_review.h"
 #include "api/connect/handlers.h"
 #include "api/connect/node_call.h"
-#include "api/connect/pod_place.h"
 #include "api/connect/proxy_place.h"
 #include "api/connect/stream.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
 #include "net/http_client/http_client.h"
 #include "net/http_forward/http_forward.h"
+#include "proto/node/kubelet.h"
+#include "proto/node/reach.h"
 
 #include <sodium.h>
 
@@ -79,6 +80,12 @@ static void proxy_to_pod(struct request *r, const struct object *pod, unsigned p
     proxy_note_client(r, pod, port);
     buf_printf(&c->target, "/proxy/%s/%s/%s/%u", secure ? "https" : "http", pod->id->ns,
                pod->id->name, port);
+    struct str ip = mp_str(status_path(pod->status, "podIP"));
+    mem_auto char *ip_text = mem_strndup(ip.p, ip.n);
+    c->prefix_length = c->target.len;
+    c->to_pod = true;
+    c->is_https = secure;
+    c->peer_is_allowed = reach_allows(ip_text);
     put_rest(r, &c->target);
     node_call_start(r, istr_str(pod->node));
 }
@@ -163,7 +170,7 @@ static void proxy_with_service(struct request *r, struct fetch *f)
 
 /* --- nodes --- */
 
-/* Its own pages, which are below /pages there. */
+/* Its own pages, which Logship's agent has below /pages. */
 static void proxy_with_node(struct request *r, struct fetch *f)
 {
     struct node_call *c = r->state;
@@ -187,6 +194,7 @@ static void proxy_with_node(struct request *r, struct fetch *f)
     if (proxy_redirects(r)) return;
     proxy_note_client(r, f->objects[0], 0);
     buf_puts(&c->target, "/pages");
+    c->prefix_length = c->target.len;
     put_rest(r, &c->target);
     node_call_start(r, name.name);
 }

@@ -1,8 +1,8 @@
 #include "api/connect/service_place.h"
 
 #include "actors/world/world.h"
-#include "api/connect/pod_place.h"
 #include "api/connect/proxy_place.h"
+#include "proto/node/kubelet.h"
 #include "proto/node/reach.h"
 
 void service_place_free(struct service_place *p)
@@ -13,8 +13,8 @@ void service_place_free(struct service_place *p)
     *p = (struct service_place){0};
 }
 
-/* Of an endpoint outside of the cluster, which an administrator has written. */
-static int place_outside(const struct endpoint *e, struct service_place *out, struct error *err)
+/* For an endpoint outside of the cluster, which an administrator has written, and for a pod of a kubelet. */
+static int place_direct(const struct endpoint *e, struct service_place *out, struct error *err)
 {
     char ip[64];
     snprintf(ip, sizeof ip, "%.*s", STR_ARGS(e->ip));
@@ -35,6 +35,12 @@ static int place_of_pod(struct world *w, istr ns, const struct endpoint *e,
     struct str node_name = istr_str(pod->node);
     const struct object *node = world_get(w, kind_node, NULL, node_name);
     if (!node) return error_set(err, E_NOTFOUND, "nodes \"%.*s\" not found", STR_ARGS(node_name));
+    if (node_runs_kubelet(node)) {
+        /* The address is the pod's own, whatever the endpoint says. */
+        const struct endpoint own = {.ip = mp_str(status_path(pod->status, "podIP")),
+                                     .port = e->port};
+        return place_direct(&own, out, err);
+    }
     if (node_server_address(node, &out->address, err)) return err->code;
     buf_printf(&out->through, "/connect/%s/%s/%u", pod->id->ns, pod->id->name, e->port);
     buf_puts(&out->node, node->id->name);
@@ -64,5 +70,5 @@ int service_place_find(struct world *w, struct str ns_name, struct str name, uns
                          STR_ARGS(name));
     rc = endpoints_choose(endpoints, port_name, choice, &e, err);
     if (rc) return rc;
-    return e.pod.n ? place_of_pod(w, ns, &e, out, err) : place_outside(&e, out, err);
+    return e.pod.n ? place_of_pod(w, ns, &e, out, err) : place_direct(&e, out, err);
 }

@@ -12,8 +12,9 @@ struct world;
 
 /* One of the service's ready endpoints, or its external name. */
 struct service_place {
-    struct buf address; /* of the server of the pod's node; without a pod the endpoint's own */
-    struct buf through; /* the path there that leads to the pod; empty without a pod */
+    struct buf
+        address; /* of the server of the pod's node; without a pod or with a kubelet the endpoint's own */
+    struct buf through; /* the path there that leads to the pod; or empty */
     struct buf node;    /* its name, or empty */
 };
 /* `choice` is a random number: the next ones lead to the other endpoints. On failure the place is empty. */

@@ -1,11 +1,11 @@
 #include "master/process/reach_watch.h"
 
 #include "actors/nodes/remotes_survey.h"
-#include "api/connect/pod_place.h"
 #include "api/server/advice.h"
 #include "master/core.h"
 #include "net/conn/conn.h"
 #include "proto/node/invitation.h"
+#include "proto/node/kubelet.h"
 
 #include <stdio.h>
 

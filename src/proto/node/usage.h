@@ -20,6 +20,7 @@ struct usage_report {
     int64_t at_ms;       /* Unix time on the master that received the report */
     uint64_t arrived_ms; /* the same on its monotonic clock */
     uint32_t count;
+    bool is_polled; /* The leader has fetched it from a kubelet, so it is no heartbeat. */
     struct usage_figure figures[]; /* by pod and container; the node's own is the first */
 };
 struct usage_report *usage_report_ref(struct usage_report *r); /* NULL stays NULL */

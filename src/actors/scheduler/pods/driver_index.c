@@ -2,6 +2,7 @@
 
 #include "actors/volumes/claims.h"
 #include "base/mem.h"
+#include "proto/node/kubelet.h"
 #include "proto/object/pod.h"
 #include "proto/scalar/quantity.h"
 #include "proto/selector/selector.h"
@@ -157,15 +158,6 @@ static bool is_full(const struct driver_index *x, const struct driver_need *need
     return more + volumes_on(x, on, need->name) > limit;
 }
 
-/* Neither a simulated node nor a kubelet: these are taken to have any driver, as in Kubernetes. */
-static bool has_our_agent(const struct object *node)
-{
-    struct str version = mp_str(status_path(node->status, "nodeInfo.kubeletVersion"));
-    struct str runtime = mp_str(status_path(node->status, "nodeInfo.containerRuntimeVersion"));
-    return version.n && memmem(version.p, version.n, "logship", strlen("logship")) &&
-           !str_starts(runtime, "sim://");
-}
-
 enum driver_obstacle driver_obstacle(const struct driver_index *x, const struct driver_need *need,
                                      const struct object *node)
 {
@@ -175,7 +167,7 @@ enum driver_obstacle driver_obstacle(const struct driver_index *x, const struct 
         int64_t limit = mp_i64(mp_path(it.value, "allocatable.count"), INT64_MAX);
         return is_full(x, need, node, limit) ? DRIVER_FULL : DRIVER_FITS;
     }
-    if (!has_our_agent(node)) return DRIVER_FITS;
+    if (!node_runs_agent(node)) return DRIVER_FITS;
     return !csi_node ? DRIVER_OLD_AGENT : need->somewhere ? DRIVER_MISSING : DRIVER_FITS;
 }
 

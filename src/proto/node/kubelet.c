@@ -1,0 +1,116 @@
+#include "proto/node/kubelet.h"
+
+#include "base/mem.h"
+
+enum { WINDOW_MS = 10 * 1000 }; /* A kubelet averages the use of CPU over about this time. */
+
+/* --- nodes --- */
+
+static struct str node_version(const struct object *node)
+{
+    return mp_str(status_path(node->status, "nodeInfo.kubeletVersion"));
+}
+
+static bool version_is_ours(struct str version)
+{
+    return version.n && memmem(version.p, version.n, "logship", strlen("logship"));
+}
+
+static bool node_is_simulated(const struct object *node)
+{
+    return str_starts(mp_str(status_path(node->status, "nodeInfo.containerRuntimeVersion")),
+                      "sim://");
+}
+
+bool node_runs_kubelet(const struct object *node)
+{
+    struct str version = node_version(node);
+    return version.n && !version_is_ours(version) && !node_is_simulated(node) &&
+           mp_i64(status_path(node->status, "daemonEndpoints.kubeletEndpoint.Port"), 0) > 0;
+}
+
+bool node_runs_agent(const struct object *node)
+{
+    return version_is_ours(node_version(node)) && !node_is_simulated(node);
+}
+
+int node_server_address(const struct object *node, struct buf *out, struct error *err)
+{
+    int64_t port = mp_i64(status_path(node->status, "daemonEndpoints.kubeletEndpoint.Port"), 0);
+    struct str address = {0};
+    for (struct mp_iter it = mp_items(status_path(node->status, "addresses")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "type"), "InternalIP")) {
+            address = mp_str(mp_get(it.value, "address"));
+            break;
+        }
+    if (!address.n || port < 1 || port > 65535)
+        return error_set(err, E_NOTFOUND, "node \"%s\" does not say where its logs are",
+                         node->id->name);
+    bool six = memchr(address.p, ':', address.n) != NULL;
+    buf_printf(out, "%s%.*s%s:%d", six ? "[" : "", STR_ARGS(address), six ? "]" : "", (int)port);
+    return 0;
+}
+
+/* --- the summary --- */
+
+struct figures {
+    struct usage_figure *items;
+    size_t count, cap;
+};
+
+static void figures_add(struct figures *all, struct mp stats, struct uid pod, uint32_t container)
+{
+    int64_t nanocores = mp_i64(mp_path(stats, "cpu.usageNanoCores"), -1),
+            memory = mp_i64(mp_path(stats, "memory.workingSetBytes"), -1);
+    if (nanocores < 0 || nanocores / 1000 > UINT32_MAX || memory < 0 || memory > INT64_MAX / 1000)
+        return;
+    mem_grow(all->items, all->count, all->cap, 16);
+    all->items[all->count++] = (struct usage_figure){.pod = pod,
+                                                     .memory = (uint64_t)memory,
+                                                     .cpu = (uint32_t)(nanocores / 1000),
+                                                     .container = container};
+}
+
+/* An earlier pod may have had the same name. A static pod has a UID of its own, which its mirror pod names. */
+static bool pod_has_uid(const struct object *pod, struct str text)
+{
+    struct mp annotations = doc_path(pod->body, "metadata.annotations");
+    struct uid uid;
+    if (uid_parse(text, &uid) && uid_equal(&uid, &pod->id->uid)) return true;
+    return text.n && str_eq(text, mp_str(mp_get(annotations, "kubernetes.io/config.mirror")));
+}
+
+static bool container_find(const struct object *pod, struct str name, uint32_t *place)
+{
+    static const char *const lists[] = {"spec.containers", "spec.initContainers"};
+    *place = 0;
+    for (size_t i = 0; i < COUNT_OF(lists); i++)
+        for (struct mp_iter it = mp_items(doc_path(pod->body, lists[i])); mp_iter_next(&it);) {
+            if (str_eq(mp_str(mp_get(it.value, "name")), name)) return true;
+            ++*place;
+        }
+    return false;
+}
+
+struct usage_report *kubelet_usage_read(struct mp summary, kubelet_pod_fn *find_pod, void *ctx)
+{
+    struct figures all = {0};
+    figures_add(&all, mp_get(summary, "node"), (struct uid){0}, 0);
+    for (struct mp_iter p = mp_items(mp_get(summary, "pods")); mp_iter_next(&p);) {
+        struct mp reference = mp_get(p.value, "podRef");
+        const struct object *pod = find_pod(ctx, mp_str(mp_get(reference, "namespace")),
+                                            mp_str(mp_get(reference, "name")));
+        if (!pod || !pod_has_uid(pod, mp_str(mp_get(reference, "uid")))) continue;
+        for (struct mp_iter c = mp_items(mp_get(p.value, "containers")); mp_iter_next(&c);) {
+            uint32_t place;
+            if (container_find(pod, mp_str(mp_get(c.value, "name")), &place))
+                figures_add(&all, c.value, pod->id->uid, place);
+        }
+    }
+    buf_auto struct buf encoded = BUF_INIT;
+    usage_write(WINDOW_MS, all.items, all.count, &encoded);
+    mem_free(all.items);
+    struct usage_report *report = usage_read(mp_read_buf(&encoded));
+    report->is_polled = true;
+    return report;
+}
