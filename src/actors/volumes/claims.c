@@ -1,5 +1,7 @@
 #include "actors/volumes/claims.h"
 
+#include "proto/node/kubelet.h"
+#include "proto/node/local_path.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/quantity.h"
@@ -91,6 +93,9 @@ static bool term_allows(struct mp term, struct mp labels)
 bool storage_class_allows(const struct object *class, const struct object *node)
 {
     struct mp terms = doc_path(class->body, "allowedTopologies");
+    if (mp_is(doc_path(class->body, "provisioner"), LOCAL_PATH_PROVISIONER) &&
+        node_runs_kubelet(node))
+        return false;
     if (!terms.count) return true;
     for (struct mp_iter it = mp_items(terms); mp_iter_next(&it);)
         if (term_allows(it.value, object_labels(node))) return true;

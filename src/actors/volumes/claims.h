@@ -28,7 +28,7 @@ struct object *storage_class_default(struct world *w);
 bool storage_class_waits(const struct object *class);
 /* Somebody makes volumes of this class on demand. False for NULL. */
 bool storage_class_provisions(const struct object *class);
-/* ... and also for this node (allowedTopologies). */
+/* ... and also for this node (allowedTopologies). A kubelet makes no directories for local-path. */
 bool storage_class_allows(const struct object *class, const struct object *node);
 
 /* --- claims and volumes --- */

@@ -3,6 +3,7 @@
 #include "actors/controllers/volumes/binder.h"
 
 #include "actors/controllers/common/object_body.h"
+#include "proto/node/kubelet.h"
 #include "proto/node/local_path.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/names.h"
@@ -107,6 +108,9 @@ static void local_provision(const struct binder_work *w, const struct object *cl
         return;
     }
     const struct object *node = world_get(w->binder->reconciler.world, kind_node, NULL, chosen);
+    if (node && node_runs_kubelet(node))
+        claim_provision_failed(w, "the chosen node runs a kubelet, which makes no directories: use "
+                                  "the class of a CSI driver, or a node with Logship's agent");
     if (!node || node->deleted_s || !storage_class_allows(class, node)) {
         /* The scheduler chooses another one. */
         struct doc *body = body_with_annotation(w->object->body, SELECTED_NODE, (struct str){0});

@@ -63,6 +63,33 @@ static void a_volume_is_made_where_the_pod_runs(void **state)
     sched_close(&p);
 }
 
+static void no_directory_is_made_on_a_kubelet(void **state)
+{
+    (void)state;
+    struct sched_fixture p = open_with_nodes(1);
+    fixture_set_status(p.fixture, kind_node, "n1",
+                       "{'conditions':[{'type':'Ready','status':'True'}],'allocatable':{" ROOM "},"
+                       "'nodeInfo':{'kubeletVersion':'v1.34.3'},"
+                       "'daemonEndpoints':{'kubeletEndpoint':{'Port':10250}}}");
+    create_class(p.fixture, "local", "logship.io/local-path", "WaitForFirstConsumer", "");
+    create_claim(p.fixture, "data", "1Gi", CLASS("local"));
+    create_pod(&p, "a", "data");
+    sched_advance(&p, 300);
+    assert_string_equal(sched_node_of(&p, "a"), "");
+    /* Another scheduler does not know that. */
+    fixture_edit(p.fixture, kind_pvc, "data", "metadata.annotations",
+                 "{'volume.kubernetes.io/selected-node':'n1'}");
+    sched_advance(&p, 300);
+    assert_true(was_told(p.fixture, "data", "ProvisioningFailed",
+                         "Failed to provision volume with StorageClass \"local\": the chosen node "
+                         "runs a kubelet, which makes no directories: use the class of a CSI "
+                         "driver, or a node with Logship's agent"));
+    sched_create_node(&p, "n2", ROOM, "'labels':{'kubernetes.io/hostname':'n2'}", NULL);
+    sched_advance(&p, 3000);
+    assert_string_equal(sched_node_of(&p, "a"), "n2");
+    sched_close(&p);
+}
+
 static void a_class_can_be_limited_to_a_zone(void **state)
 {
     (void)state;
@@ -235,6 +262,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_volume_is_made_where_the_pod_runs),
+        cmocka_unit_test(no_directory_is_made_on_a_kubelet),
         cmocka_unit_test(a_class_can_be_limited_to_a_zone),
         cmocka_unit_test(pods_go_where_free_volumes_are),
         cmocka_unit_test(a_pod_needs_all_its_volumes_on_one_node),
