@@ -6,7 +6,8 @@ const struct record_layout network_node_layout =
     LAYOUT_ARRAY(network_node, MEMBER(network_node, addresses, "addresses"),
                  MEMBER(network_node, ranges, "ranges"), MEMBER(network_node, zone, "zone"),
                  MEMBER(network_node, is_proxy, "proxy", .optional = true),
-                 MEMBER(network_node, is_ready, "ready", .optional = true));
+                 MEMBER(network_node, is_ready, "ready", .optional = true),
+                 MEMBER(network_node, is_kubelet, "kubelet", .empty = RECORD_EMPTY_OMITTED));
 
 const struct record_layout network_service_layout = LAYOUT_ARRAY(
     network_service, MEMBER(network_service, spec, "spec"), MEMBER(network_service, ports, "ports"),

@@ -81,6 +81,7 @@ struct network_node {
     struct mp addresses, ranges; /* texts; the ranges are those of its pods */
     struct str zone;
     bool is_proxy, is_ready; /* is_proxy: for Ingresses */
+    bool is_kubelet;
 };
 struct network_service {
     struct mp spec; /* those fields that nodes obey: service_spec.h */

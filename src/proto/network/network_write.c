@@ -4,6 +4,7 @@
 #include "base/map.h"
 #include "proto/gateway/gateway.h"
 #include "proto/network/service_spec.h"
+#include "proto/node/kubelet.h"
 #include "proto/object/condition.h"
 #include "proto/object/namespace_labels.h"
 #include "proto/object/pod.h"
@@ -45,6 +46,7 @@ static void put_node(const struct object *o, struct buf *out)
         .zone = mp_str(mp_get(object_labels(o), "topology.kubernetes.io/zone")),
         .is_proxy = node_is_ingress_proxy(o),
         .is_ready = status_condition_is_true(o->status, "Ready"),
+        .is_kubelet = node_runs_kubelet(o),
     };
     record_write(out, FIELD_STRUCT(NULL, &network_node_layout, &node));
 }
@@ -265,9 +267,16 @@ const struct kind *network_kind_of(enum network_type type)
     return type < NETWORK_TYPES && writers[type].kind ? *writers[type].kind : NULL;
 }
 
+/* The slices that name the nodes' DNS servers are for kube-proxy: each node of ours asks its own server. */
+static bool slice_concerns_nodes(const struct object *o)
+{
+    struct mp manager = mp_get(object_labels(o), "endpointslice.kubernetes.io/managed-by");
+    return !mp_is(doc_path(o->body, "addressType"), "FQDN") && !mp_is(manager, NODE_DNS_MANAGER);
+}
+
 static bool concerns_nodes(enum network_type type, const struct object *o)
 {
-    if (type == NETWORK_SLICE) return !mp_is(doc_path(o->body, "addressType"), "FQDN");
+    if (type == NETWORK_SLICE) return slice_concerns_nodes(o);
     if (type != NETWORK_POD) return true;
     return o->node && !pod_is_finished(o) && status_path(o->status, "podIPs").type == MP_ARRAY &&
            !mp_bool(doc_path(o->body, "spec.hostNetwork"), false);

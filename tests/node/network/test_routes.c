@@ -70,6 +70,26 @@ static void a_node_behind_a_router_is_reached_through_the_tunnel(void **state)
     view_free(v);
 }
 
+static void put_kubelet(struct view *v, const char *name, const char *address, const char *range)
+{
+    mem_auto char *text =
+        mem_printf("{'metadata':{},'spec':{'podCIDRs':['%s']},'status':{'addresses':[{'type':"
+                   "'InternalIP','address':'%s'}],'nodeInfo':{'kubeletVersion':'v1.34.3'},"
+                   "'daemonEndpoints':{'kubeletEndpoint':{'Port':10250}}}}",
+                   range, address);
+    view_put_object(v, "nodes", "", name, text);
+}
+
+static void a_kubelet_gets_a_plain_route_or_none(void **state)
+{
+    (void)state;
+    struct view *v = view_new(istr_of("n1"));
+    put_kubelet(v, "near", "192.0.2.2", "10.244.2.0/24");
+    put_kubelet(v, "far", "198.51.100.3", "10.244.3.0/24");
+    assert_changes(v, "route replace 10.244.2.0/24 via 192.0.2.2 metric 183763200 proto 76\n", "");
+    view_free(v);
+}
+
 static void nodes_of_this_machine_need_no_route(void **state)
 {
     (void)state;
@@ -208,6 +228,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_of_the_same_network_gets_a_plain_route),
         cmocka_unit_test(a_node_behind_a_router_is_reached_through_the_tunnel),
+        cmocka_unit_test(a_kubelet_gets_a_plain_route_or_none),
         cmocka_unit_test(nodes_of_this_machine_need_no_route),
         cmocka_unit_test(only_other_nodes_may_send_to_the_tunnel),
         cmocka_unit_test(any_change_of_nodes_ends_in_their_routes),

@@ -113,11 +113,23 @@ static void part_of_a_record_is_not_read(void **state)
                      E_INVALID);
 }
 
+static void nodes_are_not_told_of_the_slices_with_their_own_dns_servers(void **state)
+{
+    (void)state;
+    struct buf buf_auto bytes = BUF_INIT;
+    struct object *o = object_from(
+        "endpointslices.discovery.k8s.io", "kube-system", "kube-dns-nodes-ipv4",
+        "{'metadata':{'labels':{'endpointslice.kubernetes.io/managed-by':'node-dns.logship.io'}},"
+        "'addressType':'IPv4','endpoints':[{'addresses':['10.244.1.1']}]}");
+    assert_int_equal(record_of(o, &bytes).body.type, MP_NIL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slice_says_where_its_endpoints_are),
         cmocka_unit_test(finished_pods_and_those_of_the_host_are_gone),
+        cmocka_unit_test(nodes_are_not_told_of_the_slices_with_their_own_dns_servers),
         cmocka_unit_test(part_of_a_record_is_not_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

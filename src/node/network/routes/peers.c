@@ -46,7 +46,8 @@ static void node_add(const struct view_node *n, const struct network_self *self,
         for (unsigned i = 0; i < n->ip_count && !route.address.size; i++)
             if (n->ips[i].size == route.range.first.size && is_near(n->ips[i], links, link_count))
                 route.address = n->ips[i];
-        if (!route.address.size) {
+        /* A kubelet has no end of the tunnel: its pods are left to the machine's other routes. */
+        if (!route.address.size && !n->is_kubelet) {
             route.address = tunnel_end(n, self);
             route.tunnel = true;
         }

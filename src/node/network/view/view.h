@@ -36,6 +36,7 @@ struct view_node {
     unsigned ip_count, range_count;
     bool is_proxy; /* for Ingresses */
     bool is_ready;
+    bool is_kubelet;
     bool gone;
 };
 

@@ -58,6 +58,7 @@ bool view_parse_node(struct view_node *n, struct mp body)
     n->zone = istr_get(node.zone);
     n->is_proxy = node.is_proxy;
     n->is_ready = node.is_ready;
+    n->is_kubelet = node.is_kubelet;
     return true;
 }
 
