@@ -91,6 +91,7 @@ FOLDERS = {
         "controllers/gateway",
         "controllers/ingress",
         "controllers/garbage_collector",
+        "controllers/kubelets",
         "controllers/node_lifecycle",
         "controllers/load_balancer",
         "controllers/replicaset",

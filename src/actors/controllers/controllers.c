@@ -71,6 +71,10 @@ static const struct controller *const all_controllers[] = {
     &attach_controller,
     &service_cidrs_controller,
     &ip_addresses_controller,
+    &certificate_approval_controller,
+    &node_ipam_controller,
+    &node_dns_controller,
+    &kubelet_usage_controller,
 };
 #define SCHEDULER "scheduler"
 enum { CONTROLLER_COUNT = COUNT_OF(all_controllers) };

@@ -28,6 +28,16 @@ struct api_call *api_call_new(struct object *service, const char *user, const ch
     return c;
 }
 
+struct api_call *api_call_to_kubelet(const char *address, const char *target)
+{
+    struct api_call *c = mem_new(struct api_call);
+    c->kubelet = mem_strdup(address);
+    c->method = "GET";
+    c->path = mem_strdup(target);
+    c->timeout_ms = 5000;
+    return c;
+}
+
 void api_call_start(struct system *s, struct api_call *c, void (*done)(struct api_call *c),
                     void *data)
 {
@@ -43,6 +53,7 @@ void api_call_end(struct api_call *c)
     for (int i = 0; i < API_CALL_PARAMS; i++) buf_free(&c->params[i].value);
     object_unref(c->service);
     doc_unref(c->answer);
+    mem_free(c->kubelet);
     mem_free(c->path);
     mem_free(c);
 }

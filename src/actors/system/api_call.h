@@ -1,5 +1,6 @@
-/* Calls of controllers to the servers of aggregated APIs. The core does no I/O, so it hands a call to another thread,
- * and the answer comes back as an input like any other. Only what a controller makes of it is in the log. */
+/* Calls of controllers to the servers of aggregated APIs and to kubelets. The core does no I/O, so it hands a call to
+ * another thread, and the answer comes back as an input like any other. Only what a controller makes of it is in the
+ * log. */
 #ifndef LOGSHIP_ACTORS_SYSTEM_API_CALL_H
 #define LOGSHIP_ACTORS_SYSTEM_API_CALL_H
 
@@ -10,6 +11,8 @@
 enum { API_CALL_PARAMS = 2 };
 struct api_call {
     struct object *service; /* the APIService; a reference */
+    char *
+        kubelet; /* instead of a service: the kubelet's host:port; `path` is then the whole target */
     const char *method;
     char *path; /* not escaped */
     struct {
@@ -42,6 +45,8 @@ bool api_calls_possible(const struct system *s);
 struct object *api_call_service(struct system *s, struct str name);
 /* A GET of /apis/GROUP/VERSION and `rest`, with five seconds. */
 struct api_call *api_call_new(struct object *service, const char *user, const char *rest);
+/* A GET of `target` at the kubelet with this address, with five seconds. */
+struct api_call *api_call_to_kubelet(const char *address, const char *target);
 void api_call_start(struct system *s, struct api_call *c, void (*done)(struct api_call *c),
                     void *data);
 void api_call_end(struct api_call *c);

@@ -41,7 +41,8 @@ static void heartbeats_known(struct usage_query *q, int status)
     for (size_t i = 0; i < l->count; i++) {
         if (!is_of_node(l->objects[i])) continue;
         struct usage_report *report = q->reports[asked++];
-        if (report && !status) l->objects[i] = renewed(l->objects[i], report->at_ms);
+        if (report && !report->is_polled && !status)
+            l->objects[i] = renewed(l->objects[i], report->at_ms);
         usage_report_unref(report);
     }
     if (r->x)

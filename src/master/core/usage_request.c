@@ -101,6 +101,7 @@ static void request_answered(struct usage_request *u, struct mp reports)
     for (struct mp_iter it = mp_items(reports); u->known < q->count && mp_iter_next(&it);) {
         struct usage_report *r = usage_read(mp_at(it.value, 1));
         if (r) r->at_ms = mp_i64(mp_at(it.value, 0), 0);
+        if (r) r->is_polled = mp_bool(mp_at(it.value, 2), false);
         q->reports[u->known++] = r;
     }
     if (reports.type != MP_ARRAY || !reports.count)
@@ -124,7 +125,8 @@ static void answer(struct core *core, uint64_t from, struct mp sequence, struct 
         buf_clear(&figures);
         if (r) usage_write(r->window_ms, r->figures, r->count, &figures);
         record_list_add(&reports, FIELD_ARRAY(NULL, FIELD_IF(r, FIELD_INT(NULL, r->at_ms)),
-                                              OMIT_EMPTY(FIELD_VALUE(NULL, &figures))));
+                                              OMIT_EMPTY(FIELD_VALUE(NULL, &figures)),
+                                              FIELD_IF(r && r->is_polled, FIELD_BOOL(NULL, true))));
     }
     record_write(&message,
                  FIELD_ARRAY(NULL, FIELD_TEXT(NULL, ANSWER), FIELD_INT(NULL, mp_i64(sequence, 0)),

@@ -1,5 +1,7 @@
 #include "master/process/certificate_issuer.h"
 
+#include "actors/world/world.h"
+#include "api/auth/roles/rbac.h"
 #include "base/mem.h"
 #include "net/tls/csr.h"
 #include "proto/codec/base64.h"
@@ -50,8 +52,8 @@ static const struct signer {
     const char *(*objection)(const struct csr_facts *f); /* to a request; NULL: there is none */
 } signers[] = {
     {"kubernetes.io/kube-apiserver-client", "client auth", false, client_objection},
-    {"kubernetes.io/kube-apiserver-client-kubelet", "client auth", false, kubelet_client_objection},
-    {"kubernetes.io/kubelet-serving", "server auth", true, kubelet_serving_objection},
+    {KUBELET_CLIENT_SIGNER, "client auth", false, kubelet_client_objection},
+    {KUBELET_SERVING_SIGNER, "server auth", true, kubelet_serving_objection},
 };
 
 static const struct signer *find_signer(struct str name)
@@ -92,28 +94,77 @@ static bool has_signer(const struct certificate_issuer *i, struct str signer)
     return find_signer(signer) != NULL;
 }
 
+/* Reads the request of a spec, and checks it as its signer demands. The caller frees *csr, also after a failure. */
+static int read_request(struct mp spec, struct csr **csr, struct csr_grant *grant,
+                        struct error *err)
+{
+    const struct signer *s = find_signer(mp_str(mp_get(spec, "signerName")));
+    buf_auto struct buf request = BUF_INIT;
+    *grant = (struct csr_grant){.server = s->server, .valid_s = read_duration(spec)};
+    base64_decode(mp_str(mp_get(spec, "request")), &request);
+    int rc = read_usages(s, mp_get(spec, "usages"), grant, err);
+    if (!rc) rc = csr_read(buf_str(&request), csr, err);
+    const char *objection = rc ? NULL : s->objection(csr_facts(*csr));
+    return objection ? error_set(err, E_INVALID, "%s", objection) : rc;
+}
+
 static int issue(const struct certificate_issuer *i, struct mp spec, struct buf *pem,
                  struct error *err)
 {
     const struct master_certificate_issuer *m =
         container_of(i, struct master_certificate_issuer, base);
-    const struct signer *s = find_signer(mp_str(mp_get(spec, "signerName")));
-    struct csr_grant grant = {.server = s->server, .valid_s = read_duration(spec)};
-    buf_auto struct buf request = BUF_INIT;
+    struct csr_grant grant;
     struct csr *csr = NULL;
-    base64_decode(mp_str(mp_get(spec, "request")), &request);
-    int rc = read_usages(s, mp_get(spec, "usages"), &grant, err);
-    if (!rc) rc = csr_read(buf_str(&request), &csr, err);
-    const char *objection = rc ? NULL : s->objection(csr_facts(csr));
-    if (objection) rc = error_set(err, E_INVALID, "%s", objection);
+    int rc = read_request(spec, &csr, &grant, err);
     if (!rc) rc = csr_sign(m->ca, csr, &grant, pem, err);
     csr_free(csr);
     return rc;
 }
 
+/* The edge threads keep the compiled roles. Such requests are too rare for the core to keep them as well. */
+static struct rbac *cluster_roles_read(struct world *w)
+{
+    const struct kind *const kinds[] = {kind_clusterrole, kind_clusterbinding};
+    struct rbac *roles = rbac_new();
+    for (size_t i = 0; i < COUNT_OF(kinds); i++)
+        for (struct actor *a = world_first(w, kinds[i], NULL); a; a = world_next(a, NULL))
+            rbac_put(roles, a->object);
+    return roles;
+}
+
+static bool user_may_create(const struct rbac *roles, struct mp spec, const char *subresource)
+{
+    const struct rbac_user user = {mp_str(mp_get(spec, "username")), mp_get(spec, "groups")};
+    const struct rbac_access access = {.verb = STR("create"),
+                                       .group = STR("certificates.k8s.io"),
+                                       .resource = STR("certificatesigningrequests"),
+                                       .subresource = str_of(subresource)};
+    return rbac_allows(roles, &user, &access, NULL);
+}
+
+static enum certificate_approval approval(struct world *w, struct mp spec)
+{
+    struct csr_grant grant;
+    struct csr *csr = NULL;
+    struct error err = {0};
+    bool is_fit = !read_request(spec, &csr, &grant, &err) &&
+                  mp_list_has(mp_get(spec, "usages"), STR("digital signature"));
+    bool is_own = is_fit && mp_is(mp_get(spec, "username"), csr_facts(csr)->subject.common_name);
+    csr_free(csr);
+    if (!is_fit) return APPROVAL_UNFIT;
+    struct rbac *roles = cluster_roles_read(w);
+    enum certificate_approval result = APPROVAL_FORBIDDEN;
+    if (is_own && user_may_create(roles, spec, "selfnodeclient"))
+        result = APPROVAL_OWN;
+    else if (user_may_create(roles, spec, "nodeclient"))
+        result = APPROVAL_ANY;
+    rbac_free(roles);
+    return result;
+}
+
 int master_certificate_issuer_open(struct master_certificate_issuer *m, const char *ca_file,
                                    const char *ca_key_file, struct error *err)
 {
-    *m = (struct master_certificate_issuer){.base = {has_signer, issue}};
+    *m = (struct master_certificate_issuer){.base = {has_signer, issue, approval}};
     return csr_ca_load(&m->ca, ca_file, ca_key_file, err);
 }

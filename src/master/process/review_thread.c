@@ -1,6 +1,7 @@
 #include "master/process/review_thread.h"
 
 #include "api/aggregation/api_calls.h"
+#include "api/connect/kubelet_call.h"
 #include "api/connect/service_dialer.h"
 #include "api/webhooks/webhooks.h"
 #include "base/mem.h"
@@ -113,7 +114,7 @@ static void thread_put_metrics(struct reviewer *v, struct buf *out)
     if (t->started) webhooks_put_metrics(t->webhooks, out);
 }
 
-/* --- a call of an aggregated API, and back --- */
+/* --- a call of an aggregated API or a kubelet, and back --- */
 
 static void call_answer(struct inbox_task *task)
 {
@@ -131,7 +132,10 @@ static void call_begin(struct inbox_task *task)
 {
     struct api_call *c = container_of(task, struct api_call, task);
     struct review_thread *t = c->caller;
-    api_calls_make(t->backends, c, call_done);
+    if (c->kubelet)
+        kubelet_call(&t->loop, t->options.node_tls, c, call_done);
+    else
+        api_calls_make(t->backends, c, call_done);
 }
 
 static void thread_call(struct api_caller *caller, struct api_call *c)

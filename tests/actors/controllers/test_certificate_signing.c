@@ -19,7 +19,7 @@ static int issue(const struct certificate_issuer *i, struct mp spec, struct buf 
     return 0;
 }
 
-static const struct certificate_issuer issuer = {has_signer, issue};
+static const struct certificate_issuer issuer = {.has_signer = has_signer, .issue = issue};
 
 static int setup(void **state)
 {

@@ -12,6 +12,8 @@ static const struct {
     {"root-ca-cert-publisher", "root-ca-certificate-publisher-controller"},
     {"pvc-protection", "persistentvolumeclaim-protection-controller"},
     {"pv-protection", "persistentvolume-protection-controller"},
+    {"nodeipam", "node-ipam-controller"},
+    {"csrapproving", "certificatesigningrequest-approving-controller"},
     {"csrsigning", "certificatesigningrequest-signing-controller"},
     {"csrcleaner", "certificatesigningrequest-cleaner-controller"},
     {"scheduler", "kube-scheduler"},

@@ -1,0 +1,186 @@
+/* Gives the Service kube-dns endpoints that kube-proxy can use: the DNS servers of Logship's ready nodes, which listen
+ * on the first address of their pod ranges. There is an EndpointSlice for each IP family, but only while there is
+ * a kubelet and nothing else stands behind the Service. Logship's own nodes are not told of these slices. */
+#include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/reconciler.h"
+#include "proto/node/kubelet.h"
+#include "proto/object/condition.h"
+#include "proto/object/object_fields.h"
+
+#define DNS_NAMESPACE "kube-system"
+#define DNS_SERVICE   "kube-dns"
+#define SERVICE_LABEL "kubernetes.io/service-name"
+#define MANAGER_LABEL "endpointslice.kubernetes.io/managed-by"
+
+enum { DNS_PORT = 53, SERVERS_MAX = 100 };
+
+static const struct dns_family {
+    const char *slice, *address_type;
+    uint8_t ip_size;
+} dns_families[] = {{"kube-dns-nodes-ipv4", "IPv4", 4}, {"kube-dns-nodes-ipv6", "IPv6", 16}};
+
+struct node_dns {
+    struct reconciler reconciler;
+    size_t kubelets; /* Without any, changes of nodes cost nothing more. */
+};
+
+static struct node_dns *dns_of(struct reconciler *r)
+{
+    return container_of(r, struct node_dns, reconciler);
+}
+
+static bool is_dns_server(const struct object *node)
+{
+    return node && !node->deleted_s && node_runs_agent(node) &&
+           status_condition_is_true(node->status, "Ready") &&
+           doc_path(node->body, "spec.podCIDRs").count;
+}
+
+static bool is_slice_of_dns(const struct object *slice)
+{
+    return slice && mp_is(mp_get(object_labels(slice), SERVICE_LABEL), DNS_SERVICE);
+}
+
+static bool is_own_slice(const struct object *slice)
+{
+    return mp_is(mp_get(object_labels(slice), MANAGER_LABEL), NODE_DNS_MANAGER);
+}
+
+/* --- the wanted slice --- */
+
+/* Other servers, such as CoreDNS, take over as soon as one is ready. That is also the rule of Logship's nodes. */
+static bool has_other_servers(struct world *w, istr ns, const struct dns_family *family)
+{
+    for (struct actor *a = world_first(w, kind_endpointslice, ns); a; a = world_next(a, ns)) {
+        const struct object *slice = a->object;
+        if (!is_slice_of_dns(slice) || is_own_slice(slice) ||
+            !mp_is(doc_path(slice->body, "addressType"), family->address_type))
+            continue;
+        for (struct mp_iter it = mp_items(doc_path(slice->body, "endpoints")); mp_iter_next(&it);)
+            if (mp_bool(mp_path(it.value, "conditions.ready"), true)) return true;
+    }
+    return false;
+}
+
+static void add_server(struct record_list *endpoints, const struct object *node, uint8_t ip_size)
+{
+    for (struct mp_iter it = mp_items(doc_path(node->body, "spec.podCIDRs")); mp_iter_next(&it);) {
+        struct ip_range range;
+        char text[IP_TEXT];
+        if (!ip_range_parse(mp_str(it.value), &range) || range.first.size != ip_size) continue;
+        ip_text(ip_range_at(range, 1), text);
+        record_list_add(endpoints, RECORD(FIELD_ARRAY("addresses", FIELD_TEXT(NULL, text)),
+                                          FIELD_MAP("conditions", FIELD_BOOL("ready", true)),
+                                          FIELD_TEXT("nodeName", object_name(node))));
+    }
+}
+
+/* Returns NULL if there should be no slice. */
+static struct doc *wanted_slice(struct reconciler *r, istr ns, const struct dns_family *family)
+{
+    record_list_auto struct record_list endpoints = {0}, ports = {0};
+    const struct object *service = world_get(r->world, kind_service, ns, STR(DNS_SERVICE));
+    if (!service || service->deleted_s || !dns_of(r)->kubelets ||
+        has_other_servers(r->world, ns, family))
+        return NULL;
+    for (struct actor *a = world_first(r->world, kind_node, NULL);
+         a && endpoints.count < SERVERS_MAX; a = world_next(a, NULL))
+        if (is_dns_server(a->object)) add_server(&endpoints, a->object, family->ip_size);
+    for (struct mp_iter it = mp_items(doc_path(service->body, "spec.ports")); mp_iter_next(&it);)
+        if (mp_i64(mp_get(it.value, "port"), 0) == DNS_PORT)
+            record_list_add(&ports,
+                            RECORD(FIELD_TEXT("name", mp_str(mp_get(it.value, "name"))),
+                                   FIELD_INT("port", DNS_PORT), FIELD_COPY("protocol", it.value)));
+    if (!endpoints.count || !ports.count) return NULL;
+    struct record_field labels = FIELD_MAP("labels", FIELD_TEXT(MANAGER_LABEL, NODE_DNS_MANAGER),
+                                           FIELD_TEXT(SERVICE_LABEL, DNS_SERVICE));
+    return RECORD_DOC(FIELD_MAP("metadata", labels),
+                      FIELD_TEXT("addressType", family->address_type),
+                      FIELD_LIST("endpoints", &endpoints), FIELD_LIST("ports", &ports));
+}
+
+/* --- the controller --- */
+
+static bool has_same_servers(const struct doc *one, const struct doc *other)
+{
+    return mp_same(doc_path(one, "endpoints"), doc_path(other, "endpoints")) &&
+           mp_same(doc_path(one, "ports"), doc_path(other, "ports"));
+}
+
+static void dns_reconcile(struct reconciler *r, struct work_item *item)
+{
+    struct str name = work_item_name(item);
+    const struct dns_family *family = &dns_families[str_is(name, dns_families[1].slice)];
+    const struct object *slice = world_get(r->world, kind_endpointslice, item->ns, name);
+    if (slice && (slice->deleted_s || !is_own_slice(slice))) return;
+    struct doc *body = wanted_slice(r, item->ns, family);
+    if (body && !slice) {
+        work_item_send(item, work_item_create(item, kind_endpointslice, item->ns, name, body));
+    } else if (body && !has_same_servers(body, slice->body)) {
+        struct command *c = command_on_version(COMMAND_UPDATE, slice, r->queue.user, item->cause);
+        c->body = body;
+        work_item_send(item, c);
+    } else if (body) {
+        doc_unref(body);
+    } else if (slice) {
+        work_item_send(item, command_on_version(COMMAND_DELETE, slice, r->queue.user, item->cause));
+    }
+}
+
+static void dns_add(struct reconciler *r, uint64_t cause)
+{
+    for (size_t i = 0; i < COUNT_OF(dns_families); i++)
+        work_queue_add(&r->queue, kind_endpointslice, istr_of(DNS_NAMESPACE),
+                       str_of(dns_families[i].slice), cause);
+}
+
+static void dns_node_changed(struct reconciler *r, const struct change *c)
+{
+    struct node_dns *d = dns_of(r);
+    bool had_kubelets = d->kubelets > 0;
+    d->kubelets += c->after && node_runs_kubelet(c->after);
+    d->kubelets -= c->before && node_runs_kubelet(c->before);
+    if (had_kubelets != (d->kubelets > 0) ||
+        (d->kubelets && is_dns_server(c->before) != is_dns_server(c->after)))
+        dns_add(r, c->revision);
+}
+
+static void dns_changed(struct reconciler *r, const struct change *c)
+{
+    const struct object *any = change_object(c);
+    const struct kind *kind = any->id->kind;
+    if (kind == kind_node) dns_node_changed(r, c);
+    if (kind != kind_service && kind != kind_endpointslice) return;
+    bool concerns = kind == kind_service ? str_is(object_name(any), DNS_SERVICE)
+                                         : is_slice_of_dns(c->before) || is_slice_of_dns(c->after);
+    if (concerns && str_is(istr_str(any->id->ns), DNS_NAMESPACE)) dns_add(r, c->revision);
+}
+
+static void dns_restored(struct reconciler *r)
+{
+    struct node_dns *d = dns_of(r);
+    d->kubelets = 0;
+    for (struct actor *a = world_first(r->world, kind_node, NULL); a; a = world_next(a, NULL))
+        d->kubelets += node_runs_kubelet(a->object);
+}
+
+static void dns_add_all(struct reconciler *r)
+{
+    dns_add(r, 0);
+}
+
+static void dns_init(struct reconciler *r, const struct controller_times *times)
+{
+    r->queue.pause_ms = times->endpoints_every_ms;
+}
+
+static const struct reconciler_type dns_type = {
+    .name = "node-dns",
+    .user = "system:serviceaccount:kube-system:endpointslice-controller",
+    .size = sizeof(struct node_dns),
+    .init = dns_init,
+    .changed = dns_changed,
+    .restored = dns_restored,
+    .add_all = dns_add_all,
+    .reconcile = dns_reconcile};
+const struct controller node_dns_controller = {.reconciler = &dns_type};

@@ -1,0 +1,81 @@
+/* Gives pod ranges to the Nodes of kubelets that have none, as Kubernetes' nodeipam does. Admission chooses the ranges
+ * (admission/addresses/node_ranges.h), from the same pool as for Logship's agents, which ask for theirs when they
+ * join. */
+#include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/reconciler.h"
+#include "actors/controllers/common/recorder.h"
+#include "proto/node/kubelet.h"
+
+enum { RETRY_MS = 10 * 1000 }; /* between two tries while all ranges are in use */
+
+struct node_ipam {
+    struct reconciler reconciler;
+    struct recorder *recorder;
+};
+
+static struct node_ipam *ipam_of(struct reconciler *r)
+{
+    return container_of(r, struct node_ipam, reconciler);
+}
+
+static bool needs_ranges(const struct object *node)
+{
+    return node && !node->deleted_s && !doc_path(node->body, "spec.podCIDRs").count &&
+           node_runs_kubelet(node);
+}
+
+static void ipam_reconcile(struct reconciler *r, struct work_item *item)
+{
+    const struct object *node = world_get(r->world, kind_node, NULL, work_item_name(item));
+    if (!needs_ranges(node)) return;
+    struct command *c = command_on_version(COMMAND_UPDATE, node, r->queue.user, item->cause);
+    c->body = doc_ref(node->body);
+    c->wants_ranges = true;
+    work_item_send(item, c);
+}
+
+static void ipam_answered(struct reconciler *r, struct work_item *item, const struct command *c,
+                          const struct result *result)
+{
+    (void)c;
+    if (result->http >= 400 || !needs_ranges(result->object)) return;
+    item->paused_until_ms = controller_now_ms(r->system) + RETRY_MS;
+    recorder_event(ipam_of(r)->recorder, result->object, "Normal", "CIDRNotAvailable",
+                   "Node %s status is now: CIDRNotAvailable", result->object->id->name);
+}
+
+static void ipam_changed(struct reconciler *r, const struct change *change)
+{
+    const struct object *o = change->after;
+    if (o && o->id->kind == kind_node && needs_ranges(o))
+        work_queue_add(&r->queue, kind_node, NULL, object_name(o), change->revision);
+}
+
+static void ipam_add_all(struct reconciler *r)
+{
+    for (struct actor *a = world_first(r->world, kind_node, NULL); a; a = world_next(a, NULL))
+        if (needs_ranges(a->object)) work_queue_add(&r->queue, kind_node, NULL, actor_name(a), 0);
+}
+
+static void ipam_init(struct reconciler *r, const struct controller_times *times)
+{
+    (void)times;
+    ipam_of(r)->recorder = recorder_new(r->system, "cidrAllocator", r->queue.user);
+}
+
+static void ipam_free(struct reconciler *r)
+{
+    recorder_free(ipam_of(r)->recorder);
+}
+
+static const struct reconciler_type ipam_type = {
+    .name = "node-ipam",
+    .user = "system:serviceaccount:kube-system:node-controller",
+    .size = sizeof(struct node_ipam),
+    .init = ipam_init,
+    .free = ipam_free,
+    .changed = ipam_changed,
+    .add_all = ipam_add_all,
+    .reconcile = ipam_reconcile,
+    .answered = ipam_answered};
+const struct controller node_ipam_controller = {.duties = {"nodeipam"}, .reconciler = &ipam_type};

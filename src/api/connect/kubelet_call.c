@@ -1,0 +1,74 @@
+#include "api/connect/kubelet_call.h"
+
+#include "base/mem.h"
+#include "net/http_client/http_client.h"
+#include "proto/codec/json.h"
+
+#include <uv.h>
+
+enum { ANSWER_MAX = 8 * 1024 * 1024 }; /* A summary has about 1 KiB for each pod. */
+
+struct kubelet_exchange {
+    struct api_call *call;
+    void (*done)(struct api_call *c);
+    struct uv_loop_s *loop;
+    struct http_client *client;
+    uint64_t deadline_ms; /* The client's own timeout does not end an answer that trickles. */
+    struct buf answer;
+};
+
+static void exchange_on_status(struct http_call *h, int status, struct str type)
+{
+    (void)type;
+    ((struct kubelet_exchange *)http_call_data(h))->call->status = status;
+}
+
+static void exchange_on_body(struct http_call *h, const void *bytes, size_t n)
+{
+    struct kubelet_exchange *x = http_call_data(h);
+    struct error *err = &x->call->err;
+    if (err->code) return;
+    buf_append(&x->answer, bytes, n);
+    if (x->answer.len > ANSWER_MAX)
+        error_set(err, E_TOOBIG, "the answer is larger than 8 MiB");
+    else if (uv_now(x->loop) > x->deadline_ms)
+        error_set(err, E_TIMEOUT, "the answer takes too long");
+    if (err->code) http_call_cancel(h);
+}
+
+static void read_answer(struct api_call *c, const struct buf *text)
+{
+    buf_auto struct buf doc = BUF_INIT;
+    if (c->status != 200)
+        error_set(&c->err, E_INVALID, "the answer has the status %d", c->status);
+    else if (!text->len || json_parse(text->data, text->len, &doc, NULL))
+        error_set(&c->err, E_INVALID, "the answer is no JSON");
+    else
+        c->answer = doc_from_buf(&doc);
+}
+
+static void exchange_on_done(struct http_call *h, const struct error *err)
+{
+    struct kubelet_exchange *x = http_call_data(h);
+    struct api_call *c = x->call;
+    if (!c->err.code) c->err = *err;
+    if (!c->err.code) read_answer(c, &x->answer);
+    http_client_close(x->client);
+    buf_free(&x->answer);
+    x->done(c);
+    mem_free(x);
+}
+
+void kubelet_call(struct uv_loop_s *loop, struct tls_config *tls, struct api_call *c,
+                  void (*done)(struct api_call *c))
+{
+    static const struct http_call_events events = {exchange_on_status, exchange_on_body,
+                                                   exchange_on_done};
+    struct kubelet_exchange *x = mem_new(struct kubelet_exchange);
+    *x = (struct kubelet_exchange){.call = c,
+                                   .done = done,
+                                   .loop = loop,
+                                   .client = http_client_new(loop, c->kubelet, tls),
+                                   .deadline_ms = uv_now(loop) + c->timeout_ms};
+    http_call(x->client, c->method, c->path, NULL, NULL, 0, c->timeout_ms, &events, x);
+}

@@ -1,0 +1,14 @@
+/* Carries out the calls that controllers make to kubelets (actors/system/api_call.h). */
+#ifndef LOGSHIP_API_CONNECT_KUBELET_CALL_H
+#define LOGSHIP_API_CONNECT_KUBELET_CALL_H
+
+#include "actors/system/api_call.h"
+
+struct tls_config;
+struct uv_loop_s;
+
+/* Call it on the loop's thread. `tls` has a master's certificate. `done` gets the call back later, with its answer. */
+void kubelet_call(struct uv_loop_s *loop, struct tls_config *tls, struct api_call *c,
+                  void (*done)(struct api_call *c));
+
+#endif
