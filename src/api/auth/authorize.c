@@ -39,13 +39,14 @@ struct rbac_access access_of_route(const struct route *route, uint32_t verb, str
     return a;
 }
 
-/* The field selector of a list or a watch; NULL if it has none, or a wrong one. */
+/* The field selector of a request for a collection; NULL if it has none, or a wrong one. */
 static struct field_selector *fields_of_collection(struct request *r, uint32_t verb)
 {
     struct field_selector *fields = NULL;
     struct str text = http_param(r->x, "fieldSelector");
     const struct kind *kind = r->route.kind;
-    if (!(verb & (VERB_LIST | VERB_WATCH)) || r->route.name.p || !text.n) return NULL;
+    if (!(verb & (VERB_LIST | VERB_WATCH | VERB_DELETECOLLECTION)) || r->route.name.p || !text.n)
+        return NULL;
     return field_selector_parse(kind, definition_selectable(kind), text, &fields, NULL) ? NULL
                                                                                         : fields;
 }
@@ -144,10 +145,12 @@ struct str authorize_node(struct request *r)
 
 const char *authorize_node_field(const struct kind *kind)
 {
-    return kind == kind_pod ? "spec.nodeName" : kind == kind_pv ? LOCAL_PATH_NODE : NULL;
+    if (kind == kind_pv) return LOCAL_PATH_NODE;
+    bool is_slice = kind && strcmp(kind->key, "resourceslices.resource.k8s.io") == 0;
+    return kind == kind_pod || is_slice ? "spec.nodeName" : NULL;
 }
 
-/* The node whose pods or volumes a field selector asks for. */
+/* The node whose pods, volumes or resource slices a field selector asks for. */
 static struct str selected_node(const struct kind *kind, const struct field_selector *fields)
 {
     const char *field = authorize_node_field(kind);

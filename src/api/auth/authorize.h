@@ -13,7 +13,7 @@ struct rbac_access access_of_route(const struct route *route, uint32_t verb, str
 enum { METHOD_TEXT = 16 };
 struct rbac_access access_of_request(struct request *r, uint32_t verb, char word[METHOD_TEXT]);
 
-/* The field by which a list shows only what is on one node, or NULL. */
+/* The field by which a request for a collection concerns only what is on one node, or NULL. */
 const char *authorize_node_field(const struct kind *kind);
 
 /* May the request's user do this? False: answered, with 403 or 503. */

@@ -1,7 +1,11 @@
 #include "api/write/node_restriction.h"
 
+#include "actors/admission/issuers/certificates.h"
 #include "actors/nodes/pod_references.h"
 #include "api/auth/authorize.h"
+#include "base/mem.h"
+#include "net/tls/csr.h"
+#include "proto/codec/base64.h"
 #include "proto/object/pod.h"
 
 /* Is it this domain, or one below it? */
@@ -89,6 +93,17 @@ static void put_reference(void *why, const struct kind *kind, struct str name)
                    STR_ARGS(name));
 }
 
+/* With another owner, the pod would count as one of that workload. */
+static bool is_owned_by_others(struct str node, struct mp pod)
+{
+    for (struct mp_iter it = mp_items(mp_path(pod, "metadata.ownerReferences")); mp_iter_next(&it);)
+        if (!mp_is(mp_get(it.value, "apiVersion"), "v1") ||
+            !mp_is(mp_get(it.value, "kind"), "Node") ||
+            !str_eq(mp_str(mp_get(it.value, "name")), node))
+            return true;
+    return false;
+}
+
 /* Nodes may read what their pods refer to, so they may not say what that is. */
 static void check_mirror(struct str node, struct mp pod, struct buf *why)
 {
@@ -97,6 +112,8 @@ static void check_mirror(struct str node, struct mp pod, struct buf *why)
         buf_puts(why, "can only create mirror pods");
     else if (!str_eq(mp_str(mp_path(pod, "spec.nodeName")), node))
         buf_puts(why, "can only create pods with spec.nodeName set to itself");
+    else if (is_owned_by_others(node, pod))
+        buf_puts(why, "can only create pods with an owner reference set to itself");
     else
         pod_references_each(pod, put_reference, why);
     for (struct mp_iter it = mp_items(mp_path(pod, "spec.volumes")); mp_iter_next(&it);) {
@@ -135,6 +152,21 @@ static void check_claim_status(struct mp old, struct mp next, struct buf *why)
                       "status.conditions and status.allocatedResources");
 }
 
+/* Whoever approves the requests of kubelets relies on it that no node asks in the name of another. */
+static void check_certificate_request(struct str node, struct mp spec, struct buf *why)
+{
+    struct mp signer = mp_get(spec, "signerName");
+    if (!mp_is(signer, KUBELET_CLIENT_SIGNER) && !mp_is(signer, KUBELET_SERVING_SIGNER)) return;
+    mem_auto char *user = mem_printf("system:node:%.*s", STR_ARGS(node));
+    buf_auto struct buf pem = BUF_INIT;
+    struct csr *csr = NULL;
+    base64_decode(mp_str(mp_get(spec, "request")), &pem);
+    if (csr_read(buf_str(&pem), &csr, NULL) ||
+        strcmp(csr_facts(csr)->subject.common_name, user) != 0)
+        buf_printf(why, "can only create a node CSR with CN=%s", user);
+    csr_free(csr);
+}
+
 /* Updates of other names were refused before. */
 static bool names_itself(const struct kind *kind, struct str node, struct str name, struct buf *why)
 {
@@ -152,6 +184,8 @@ bool node_restriction_check(struct request *r, struct mp old, struct mp next)
     buf_auto struct buf why = BUF_INIT, text = BUF_INIT;
     if (!node.n) return true;
     if (names_itself(kind, node, name, &why) && kind == kind_node) check_node(old, next, &why);
+    if (kind == kind_csr && old.type == MP_END)
+        check_certificate_request(node, mp_get(next, "spec"), &why);
     if (kind == kind_pvc) check_claim_status(old, next, &why);
     if (kind == kind_pod && old.type == MP_END)
         check_mirror(node, next, &why);

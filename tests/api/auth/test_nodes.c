@@ -323,6 +323,12 @@ static void a_review_goes_by_the_node_that_is_selected(void **state)
     "{\"metadata\":{\"name\":\"" name                                                              \
     "\",\"annotations\":{\"kubernetes.io/config.mirror\":\"1\"}},"                                 \
     "\"spec\":{\"nodeName\":\"" node "\"," CONTAINERS more "}}"
+#define OWNED_MIRROR(name, version, kind, owner)                                                   \
+    "{\"metadata\":{\"name\":\"" name "\",\"annotations\":{\"kubernetes.io/"                       \
+    "config.mirror\":\"1\"},\"ownerReferences\":[{\"apiVersion\":\"" version "\",\"kind\":\"" kind \
+    "\",\"name\":\"" owner                                                                         \
+    "\",\"uid\":\"u\",\"controller\":true}]},\"spec\":{\"nodeName\":\"n1\"," CONTAINERS "}}"
+#define SLICES "/apis/resource.k8s.io/v1/resourceslices"
 
 static const struct {
     const char *method, *target, *body;
@@ -361,6 +367,17 @@ static const struct {
      "can not create pods that reference PersistentVolumeClaim \"c\""},
     {"POST", PODS, "{\"metadata\":{\"name\":\"m5\"},\"spec\":{\"nodeName\":\"n1\"," CONTAINERS "}}",
      "can only create mirror pods"},
+    {"POST", PODS, OWNED_MIRROR("m6", "v1", "Node", "n1"), NULL},
+    {"POST", PODS, OWNED_MIRROR("m7", "v1", "Node", "n2"), "with an owner reference set to itself"},
+    {"POST", PODS, OWNED_MIRROR("m8", "apps/v1", "ReplicaSet", "n1"),
+     "with an owner reference set to itself"},
+    {"POST", PODS "/db/eviction", NAMED("db"), "cannot create resource \"pods/eviction\""},
+    {"POST", PODS "/m1/eviction", NAMED("m1"), NULL},
+    {"DELETE", SLICES "?fieldSelector=spec.nodeName%3Dn1", "", NULL},
+    {"DELETE", SLICES "?fieldSelector=spec.nodeName%3Dn2", "", "cannot deletecollection"},
+    {"DELETE", SLICES "?fieldSelector=spec.nodeName!%3Dn1", "", "cannot deletecollection"},
+    {"DELETE", SLICES, "", "cannot deletecollection"},
+    {"DELETE", PODS "?fieldSelector=spec.nodeName%3Dn1", "", "cannot deletecollection"},
 };
 
 static void a_node_writes_nothing_that_makes_it_look_trusted(void **state)

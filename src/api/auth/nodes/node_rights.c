@@ -12,6 +12,7 @@ enum scope {
     VOLUME,      /* used by one of its pods, or on the node */
     OVER_VOLUME, /* on the node, and no longer needed */
     ATTACHMENT,  /* of a volume to the node */
+    SELECTED,    /* by a field selector that names the node */
 };
 
 #define READ  "get,list,watch"
@@ -43,11 +44,14 @@ static const struct node_right {
     {"", "pods", "create", ALL, NULL}, /* mirror pods */
     {"", "pods", READ ",delete", BOUND_POD, NULL},
     {"", "pods/status", "get," WRITE, BOUND_POD, NULL},
+    {"", "pods/eviction", "create", BOUND_POD, NULL},
     {"", "secrets", READ, USED, NULL},
     {"", "configmaps", READ, USED, NULL},
     {"", "persistentvolumeclaims", READ, USED, NULL},
     {"", "persistentvolumeclaims/status", "get," WRITE, USED, NULL},
     {"storage.k8s.io", "volumeattachments", "get", ATTACHMENT, NULL},
+    /* A kubelet deletes these when it starts, and tries until that works. */
+    {"resource.k8s.io", "resourceslices", "list,watch,deletecollection", SELECTED, NULL},
     {"", "serviceaccounts", READ, USED, NULL},
     {"", "serviceaccounts/token", "create", USED, NULL},
     {"", "persistentvolumes", READ, VOLUME, NULL},
@@ -114,6 +118,7 @@ bool node_allows(const struct node_index *x, struct str node, const struct rbac_
     if (!r || (r->ns && !str_is(a->ns, r->ns))) return false;
     if (r->scope == ALL) return true;
     if (r->scope == OWN) return str_eq(a->name, node);
+    if (r->scope == SELECTED) return str_eq(a->of_node, node);
     if (!a->name.n) /* a list of what belongs to the node */
         return (r->scope == BOUND_POD || r->scope == VOLUME) && str_eq(a->of_node, node);
     if (r->scope == BOUND_POD) return node_index_pod(x, node, a->ns, a->name) != NULL;
