@@ -158,11 +158,20 @@ static void list_held(struct holding *h, struct mp containers, struct mp statuse
     map_free(&by_name);
 }
 
+/* The node's verdict is about the resources that it has seen, not about those of a later resize. */
+static bool resize_is_infeasible(const struct object *pod, struct mp spec)
+{
+    struct mp pending = status_condition(pod->status, CONDITION_RESIZE_PENDING);
+    int64_t generation = object_generation(pod);
+    return mp_is(mp_get(pending, "reason"), "Infeasible") &&
+           mp_i64(mp_get(pending, "observedGeneration"), generation) >= generation &&
+           !resize_changes_pod(spec, doc_path(pod->body, "spec"));
+}
+
 struct doc *resize_held_body(const struct object *pod, struct doc *body)
 {
     struct mp spec = doc_path(body, "spec"), status = doc_root(pod->status.form);
-    struct mp pending = status_condition(pod->status, CONDITION_RESIZE_PENDING);
-    struct holding h = {.infeasible = mp_is(mp_get(pending, "reason"), "Infeasible")};
+    struct holding h = {.infeasible = resize_is_infeasible(pod, spec)};
     record_list_auto struct record_list mains = {0}, inits = {0};
     struct record_list *lists[] = {&mains, &inits};
     buf_auto struct buf whole = BUF_INIT, held = BUF_INIT;

@@ -270,6 +270,29 @@ static void a_quota_counts_a_pod_until_it_has_shrunk(void **state)
 #undef ACTUAL
 }
 
+static void an_infeasible_resize_does_not_hide_the_next_one_from_a_quota(void **state)
+{
+    static const char second[] =
+        "{\"metadata\":{\"name\":\"q\"},\"spec\":{\"containers\":[{\"name\":\"c\",\"image\":\"i\","
+        "\"resources\":{\"requests\":{\"cpu\":\"500m\"}}}]}}";
+    create_pod_on_node(*state, "v1.34.3");
+    request(*state, "POST", "/api/v1/namespaces/default/resourcequotas",
+            "{\"metadata\":{\"name\":\"q\"},\"spec\":{\"hard\":{\"cpu\":\"1500m\"}}}");
+    resize_cpu(*state, "1500m");
+    request_patch(
+        *state, "merge-patch", PODS "/p/status",
+        "{\"status\":{\"conditions\":[{\"type\":\"PodResizePending\",\"status\":\"True\","
+        "\"reason\":\"Infeasible\",\"observedGeneration\":2}],\"containerStatuses\":[{\"name\":"
+        "\"c\",\"resources\":{\"requests\":{\"cpu\":\"1\"}}}]}}");
+    assert_int_equal(last_response->status, 200);
+    resize_cpu(*state, "2");
+    assert_int_equal(last_response->status, 403);
+    resize_cpu(*state, "1200m"); /* This counts before the node has reported on it. */
+    assert_int_equal(last_response->status, 200);
+    request(*state, "POST", PODS, second);
+    assert_int_equal(last_response->status, 403);
+}
+
 static void a_pod_that_no_node_can_run_names_all_causes(void **state)
 {
     struct mp doc = request(*state, "POST", PODS,
@@ -459,6 +482,7 @@ int main(void)
         TEST(pods_of_earlier_agents_are_not_resized),
         TEST(a_resize_must_suit_the_node_of_a_kubelet),
         TEST(a_quota_counts_a_pod_until_it_has_shrunk),
+        TEST(an_infeasible_resize_does_not_hide_the_next_one_from_a_quota),
         TEST(a_pod_that_no_node_can_run_names_all_causes),
         TEST(a_pod_is_bound_once),
         TEST(deletion_is_immediate_or_graceful),
