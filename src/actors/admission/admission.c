@@ -10,6 +10,7 @@
 #include "actors/admission/quotas/quota.h"
 #include "actors/admission/webhook_index.h"
 #include "base/mem.h"
+#include "proto/defaults/defaults.h"
 #include "proto/object/legacy_behavior.h"
 #include "proto/object/pod_resize.h"
 #include "proto/schema/address_kinds.h"
@@ -89,6 +90,16 @@ static bool namespace_accepts(struct world *w, const struct actor *a, struct dec
     return ns && !ns->deleted_s;
 }
 
+/* Any update adds the defaults that the stored pod lacks. That is no resize, which the state of the
+ * pod's node could forbid. */
+static bool update_resizes_pod(struct mp body, struct mp old)
+{
+    buf_auto struct buf complete = BUF_INIT;
+    if (!resize_changes_pod(mp_get(body, "spec"), mp_get(old, "spec"))) return false;
+    defaults_apply(kind_pod, old, &complete);
+    return resize_changes_pod(mp_get(body, "spec"), mp_get(mp_read_buf(&complete), "spec"));
+}
+
 /* Takes over the reference to body. NULL: refused. */
 static struct doc *run_plugins(struct world *w, const struct actor *a, const struct command *c,
                                struct doc *body, unsigned on, struct decision *out)
@@ -108,8 +119,7 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
                                   .out = out};
     bool good = true;
     if (on == ON_UPDATE) r.old = doc_root(a->object->body);
-    if (on == ON_UPDATE && a->kind == kind_pod &&
-        resize_changes_pod(mp_get(r.body, "spec"), mp_get(r.old, "spec")))
+    if (on == ON_UPDATE && a->kind == kind_pod && update_resizes_pod(r.body, r.old))
         on |= ON_RESIZE;
     for (unsigned i = 0; good && i < COUNT_OF(plugins); i++)
         if (*plugins[i].kind == a->kind && (plugins[i].on & on) &&

@@ -293,6 +293,22 @@ static void an_infeasible_resize_does_not_hide_the_next_one_from_a_quota(void **
     assert_int_equal(last_response->status, 403);
 }
 
+/* The LimitRange gives the container a request after the pod has got its defaults, so the next
+ * update adds that request to the pod's own. */
+static void a_late_default_is_not_a_resize(void **state)
+{
+    request(*state, "POST", "/api/v1/namespaces/default/limitranges",
+            "{\"metadata\":{\"name\":\"l\"},\"spec\":{\"limits\":[{\"type\":\"Container\","
+            "\"defaultRequest\":{\"memory\":\"1Mi\"}}]}}");
+    request(*state, "POST", PODS,
+            "{\"metadata\":{\"name\":\"p\",\"finalizers\":[\"a.b/c\"]},\"spec\":{\"nodeName\":"
+            "\"gone\",\"resources\":{\"limits\":{\"cpu\":\"1\"}},\"containers\":[{\"name\":\"c\","
+            "\"image\":\"i\"}]}}");
+    assert_int_equal(last_response->status, 201);
+    request_patch(*state, "merge-patch", PODS "/p", "{\"metadata\":{\"finalizers\":null}}");
+    assert_int_equal(last_response->status, 200);
+}
+
 static void a_pod_that_no_node_can_run_names_all_causes(void **state)
 {
     struct mp doc = request(*state, "POST", PODS,
@@ -483,6 +499,7 @@ int main(void)
         TEST(a_resize_must_suit_the_node_of_a_kubelet),
         TEST(a_quota_counts_a_pod_until_it_has_shrunk),
         TEST(an_infeasible_resize_does_not_hide_the_next_one_from_a_quota),
+        TEST(a_late_default_is_not_a_resize),
         TEST(a_pod_that_no_node_can_run_names_all_causes),
         TEST(a_pod_is_bound_once),
         TEST(deletion_is_immediate_or_graceful),
