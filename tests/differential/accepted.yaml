@@ -228,6 +228,11 @@
     - {scenario: node-events, step: in another namespace, path: "body.details.*"}
     - {scenario: node-events, step: in another namespace, path: body.message}
 
+- what: a write that removes all `managedFields` of a token Secret
+  group: deliberate
+  logship: keeps them, with a `Warning`
+  reason: they tell the Secrets of clients from generated ones, which count against no quota
+
 - what: a write of the scale that keeps the number of replicas
   group: deliberate
   logship: changes no owner

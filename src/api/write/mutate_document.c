@@ -1,5 +1,6 @@
 /* Makes the next version of an object as a document: patched, restricted to what the path can
  * change, with defaults, and validated. */
+#include "actors/admission/issuers/account_tokens.h"
 #include "api/encoding/scale.h"
 #include "api/encoding/versions.h"
 #include "api/server/reply.h"
@@ -264,6 +265,18 @@ static bool mutate_is_unchanged(struct mp old, struct mp next)
     return same;
 }
 
+/* A token Secret without field managers counts as one that the cluster has generated, and so against
+ * no quota. A client must not be able to make its own Secret look like that. */
+static void mutate_keep_token_owners(struct request *r, struct attempt *a, struct mp old)
+{
+    if (r->route.kind != kind_secret || a->managed.len || token_is_generated(old) ||
+        !mp_is(mp_get(old, "type"), TOKEN_TYPE))
+        return;
+    mp_put(&a->managed, mp_path(old, "metadata.managedFields"));
+    reply_warn(r, STR("metadata.managedFields is kept: on a service account token, it tells "
+                      "quotas that a client has created the Secret"));
+}
+
 /* Sets a->next_doc. A write may have the current value in another form (1000m, null). It then
  * changes no time in managedFields either, so that nothing is stored, unless the client has edited
  * these itself (`given`). */
@@ -303,6 +316,7 @@ static bool mutate_object(struct request *r, struct attempt *a, struct mp shown,
     write_adjust(r, &whole, old);
     if (!write_validate(r, mp_whole(whole.data, whole.len), old)) return false;
     doc = mp_whole(whole.data, whole.len);
+    mutate_keep_token_owners(r, a, old);
     mutate_put_owners(a, old, doc, m->how == MUTATE_APPLY ? (struct mp){0} : given);
     return true;
 }

@@ -309,6 +309,24 @@ static void a_late_default_is_not_a_resize(void **state)
     assert_int_equal(last_response->status, 200);
 }
 
+static void a_quota_counts_a_token_secret_whose_owners_are_cleared(void **state)
+{
+#define SECRETS "/api/v1/namespaces/default/secrets"
+    request(*state, "POST", "/api/v1/namespaces/default/serviceaccounts",
+            "{\"metadata\":{\"name\":\"robot\"}}");
+    request(*state, "POST", "/api/v1/namespaces/default/resourcequotas",
+            "{\"metadata\":{\"name\":\"q\"},\"spec\":{\"hard\":{\"secrets\":\"1\"}}}");
+    request(*state, "POST", SECRETS,
+            "{\"metadata\":{\"name\":\"a\",\"annotations\":{\"kubernetes.io/service-account.name\":"
+            "\"robot\"}},\"type\":\"kubernetes.io/service-account-token\"}");
+    assert_int_equal(last_response->status, 201);
+    request_patch(*state, "merge-patch", SECRETS "/a", "{\"metadata\":{\"managedFields\":[{}]}}");
+    assert_int_equal(last_response->status, 200);
+    request(*state, "POST", SECRETS, "{\"metadata\":{\"name\":\"b\"}}");
+    assert_int_equal(last_response->status, 403);
+#undef SECRETS
+}
+
 static void a_pod_that_no_node_can_run_names_all_causes(void **state)
 {
     struct mp doc = request(*state, "POST", PODS,
@@ -500,6 +518,7 @@ int main(void)
         TEST(a_quota_counts_a_pod_until_it_has_shrunk),
         TEST(an_infeasible_resize_does_not_hide_the_next_one_from_a_quota),
         TEST(a_late_default_is_not_a_resize),
+        TEST(a_quota_counts_a_token_secret_whose_owners_are_cleared),
         TEST(a_pod_that_no_node_can_run_names_all_causes),
         TEST(a_pod_is_bound_once),
         TEST(deletion_is_immediate_or_graceful),
