@@ -32,6 +32,13 @@
   seen:
     - {scenario: "*", step: "delete Service *", path: body.kind, recorded: Service, actual: Status}
 
+- what: DELETE of a Job without a `propagationPolicy` (`kubectl delete` sends one)
+  group: kept from 1.20
+  kubernetes: leaves its pods, and says so in a `Warning`
+  logship: deletes its pods, as earlier releases of Logship did
+  seen:
+    - {scenario: legacy-behavior, step: delete Job report, path: "*"}
+
 - what: service accounts
   group: kept from 1.20
   kubernetes: have no token Secret

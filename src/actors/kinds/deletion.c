@@ -81,3 +81,12 @@ bool object_adds_no_finalizers(const struct actor *a, const struct command *c, s
                          STR_ARGS(added));
     return !added.n;
 }
+
+void object_decide_orphaning(const struct actor *a, const struct command *c, int64_t now_ms,
+                             struct decision *out)
+{
+    if (!object_meets_preconditions(a, c, out)) return;
+    bool in_foreground = body_has_finalizer(a->object->body, "foregroundDeletion");
+    object_decide_delete(a, c, 0, in_foreground ? PROPAGATION_DEFAULT : PROPAGATION_ORPHAN, now_ms,
+                         out);
+}

@@ -1,5 +1,6 @@
 /* Jobs: those without a selector of their own select their pods by their uid, which the fold writes
- * (fold_job.c). */
+ * (fold_job.c). Without legacy behavior, deleting a Job orphans its pods by default. */
+#include "actors/controllers/common/legacy.h"
 #include "actors/kinds/kinds_internal.h"
 
 static bool selects_itself(struct mp spec)
@@ -10,6 +11,11 @@ static bool selects_itself(struct mp spec)
 void job_decide(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,
                 struct decision *out)
 {
+    if (c->op == COMMAND_DELETE && c->propagation == PROPAGATION_DEFAULT &&
+        !legacy_behavior_is_enabled(legacy_holder(w))) {
+        object_decide_orphaning(a, c, now_ms, out);
+        return;
+    }
     object_decide(w, a, c, now_ms, out);
     if (c->op != COMMAND_CREATE || !out->count) return;
     struct event *e = &out->events[0];

@@ -37,5 +37,8 @@ void object_decide_status(const struct actor *a, struct doc *status, enum event_
  * propagation. */
 void object_decide_delete(const struct actor *a, const struct command *c, int32_t grace_s,
                           enum propagation propagation, int64_t now_ms, struct decision *out);
+/* Decides a deletion without a propagation policy, for a kind whose dependents then stay. */
+void object_decide_orphaning(const struct actor *a, const struct command *c, int64_t now_ms,
+                             struct decision *out);
 
 #endif

@@ -1,5 +1,6 @@
 #include "api/write/delete_options.h"
 
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "proto/codec/json.h"
 
@@ -106,6 +107,11 @@ bool delete_options_read(struct request *r, struct mp doc, struct delete_options
         o.write.dry_run = true;
     }
     if (!options_grace(r, doc, &o) || !options_propagation(r, doc, &o)) return false;
+    if (r->route.kind == kind_job && o.propagation == PROPAGATION_DEFAULT &&
+        !legacy_setting_is_enabled(r->api))
+        reply_warn(r, STR("child pods are preserved by default when jobs are deleted; set "
+                          "propagationPolicy=Background to remove them or set "
+                          "propagationPolicy=Orphan to suppress this warning"));
     options_preconditions(doc, &o);
     *out = o;
     return true;

@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record legacy-behavior`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: aa8056571b9fb673
+scenarioDigest: 7c32280e4907807e
 steps:
 
   create ServiceAccount robot:
@@ -98,6 +98,22 @@ steps:
     code: 201
     warnings:
     - 299 - "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice"
+
+  create Job report:
+    body:
+      kind: Job
+    code: 201
+    warnings: []
+
+  delete Job report:
+    body:
+      kind: Job
+      metadata:
+        finalizers:
+        - orphan
+    code: 200
+    warnings:
+    - 299 - "child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning"
 
   GET /apis/batch:
     body:

@@ -39,6 +39,14 @@ steps:
   - apply: {apiVersion: v1, kind: Endpoints, metadata: {name: outside}}
     manager: deployer
     compare: body.kind
+  - create:
+      apiVersion: batch/v1
+      kind: Job
+      metadata: {name: report}
+      spec: {template: {spec: {restartPolicy: Never, containers: [{name: report, image: report:1}]}}}
+    compare: body.kind
+  - delete: batch/v1 Job report
+    compare: [body.kind, body.metadata.finalizers]
   - request: GET /apis/batch
   - request: GET /apis/policy/v1
   - request: GET /apis/policy/v1beta1
