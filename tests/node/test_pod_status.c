@@ -196,6 +196,13 @@ static void status_has_the_fields_of_the_kubelet(void **state)
     pod_status_put(&facts, mp_read(body.data, body.len), mp_read(told.data, told.len), 99, &again);
     assert_int_equal(again.len, out.len); /* no change: the same bytes at a later time */
     assert_memory_equal(again.data, out.data, out.len);
+    facts.generation = 3;
+    buf_clear(&out);
+    buf_clear(&json);
+    pod_status_put(&facts, mp_read(body.data, body.len), mp_read(told.data, told.len), 99, &out);
+    json_write(mp_read(out.data, out.len), &json);
+    expect_text(&json, "{\"type\":\"PodScheduled\",\"status\":\"True\",\"observedGeneration\":3}");
+    expect_text(&json, "\"observedGeneration\":3,\"status\":\"True\",\"type\":\"Ready\"");
     fixture_close(&f);
 }
 

@@ -15,13 +15,14 @@ struct condition {
     const char *good_reason; /* why it is true, or NULL */
 };
 
-static void add_condition(struct record_list *list, const struct condition *c)
+static void add_condition(struct record_list *list, const struct condition *c, uint64_t generation)
 {
     bool good = c->state->value;
     const char *reason = good ? c->good_reason : c->reason;
     record_list_add(list, RECORD(FIELD_NULL("lastProbeTime"),
                                  FIELD_TIME("lastTransitionTime", c->state->since_s),
                                  FIELD_IF(!good && c->message, FIELD_TEXT("message", c->message)),
+                                 OMIT_EMPTY(FIELD_INT("observedGeneration", generation)),
                                  OMIT_EMPTY(FIELD_TEXT("reason", reason)),
                                  FIELD_TEXT("status", good ? "True" : "False"),
                                  FIELD_TEXT("type", c->type)));
@@ -75,10 +76,10 @@ static char *closed_gate(struct mp spec, struct mp told)
 
 /* The conditions of `list` that hold a state, then those of the masters that are not in it. */
 static void add_conditions(struct record_list *conditions, const struct condition *list,
-                           unsigned count, struct mp told, int64_t started_s)
+                           unsigned count, struct mp told, const struct pod_facts *f)
 {
     for (unsigned i = 0; i < count; i++)
-        if (list[i].state->set) add_condition(conditions, &list[i]);
+        if (list[i].state->set) add_condition(conditions, &list[i], f->generation);
     bool scheduled = false;
     for (struct mp_iter it = mp_items(mp_get(told, "conditions")); mp_iter_next(&it);) {
         bool ours = mp_is(mp_get(it.value, "type"), CONDITION_RESIZE_PENDING) ||
@@ -86,13 +87,18 @@ static void add_conditions(struct record_list *conditions, const struct conditio
         for (unsigned i = 0; i < count; i++)
             ours = ours || (list[i].state->set && mp_is(mp_get(it.value, "type"), list[i].type));
         if (ours) continue;
-        scheduled = scheduled || mp_is(mp_get(it.value, "type"), "PodScheduled");
-        record_list_add(conditions, FIELD_VALUE(NULL, it.value));
+        bool is_scheduled = mp_is(mp_get(it.value, "type"), "PodScheduled");
+        scheduled = scheduled || is_scheduled;
+        record_list_add(conditions, is_scheduled && f->generation
+                                        ? FIELD_EDIT(NULL, it.value,
+                                                     FIELD_INT("observedGeneration", f->generation))
+                                        : FIELD_VALUE(NULL, it.value));
     }
     /* The scheduler knows nothing of pods that name their node themselves. */
-    struct pod_condition_state here = {true, true, started_s};
+    struct pod_condition_state here = {true, true, f->started_s};
     if (!scheduled)
-        add_condition(conditions, &(struct condition){.type = "PodScheduled", .state = &here});
+        add_condition(conditions, &(struct condition){.type = "PodScheduled", .state = &here},
+                      f->generation);
 }
 
 static void add_resize_conditions(const struct pod_facts *f, struct record_list *conditions)
@@ -136,7 +142,7 @@ static void list_conditions(struct pod_facts *f, struct record_list *conditions,
         {"ContainersReady", why, text, &f->containers_ready, NULL},
         {"DisruptionTarget", NULL, NULL, &f->disrupted, "TerminationByKubelet"},
     };
-    add_conditions(conditions, list, COUNT_OF(list), told, f->started_s);
+    add_conditions(conditions, list, COUNT_OF(list), told, f);
     add_resize_conditions(f, conditions);
 }
 
