@@ -240,6 +240,11 @@
   logship: keeps them, with a `Warning`
   reason: they tell the Secrets of clients from generated ones, which count against no quota
 
+- what: an owner reference with the uid of an object, but another name
+  group: deliberate
+  logship: refers to that object, so the dependent stays
+  reason: earlier releases kept such dependents, and an upgrade must not delete them
+
 - what: a write of the scale that keeps the number of replicas
   group: deliberate
   logship: changes no owner
