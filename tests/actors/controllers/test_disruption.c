@@ -228,6 +228,9 @@ static void a_custom_controller_counts_once_it_has_a_scale(void **state)
     assert_condition(s, "True", "SufficientPods");
     ready(s, "p1", "False");
     assert_condition(s, "False", "InsufficientPods");
+    fixture_edit(s, kind_herd, "h", "spec.size", "5");
+    fixture_advance(s, 61000);
+    assert_counts(s, (struct counts){5, 0, 3, 0});
     fixture_close(s);
 }
 

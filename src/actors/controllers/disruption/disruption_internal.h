@@ -58,6 +58,7 @@ void budget_enqueue(struct budget *b, uint64_t revision);
 /* How many pods the controllers of the budget's pods want together. Pods without a controller
  * add nothing. Returns false if the number is unknown, and says why. */
 bool budget_scale(const struct budget *b, int64_t *out, struct error *why);
+bool budget_has_custom_controller(const struct budget *b);
 bool kind_has_scale(const struct kind *kind);
 
 /* disruption_status.c: writes the budget's status if it has changed. */

@@ -50,3 +50,13 @@ bool budget_scale(const struct budget *b, int64_t *out, struct error *why)
     map_free(&counted);
     return !rc;
 }
+
+bool budget_has_custom_controller(const struct budget *b)
+{
+    const struct pod_controller *controller;
+    for (size_t i = 0; (controller = map_next(&b->controllers, &i));) {
+        const struct actor *a = world_by_uid(b->controller->reconciler.world, &controller->uid);
+        if (a && a->kind->custom) return true;
+    }
+    return false;
+}

@@ -10,8 +10,9 @@
 /* If a pod still exists so long after its eviction was granted, the eviction was not carried
  * out. */
 enum { GRANT_S = 120 };
-/* Nothing tells a budget that a custom kind has gained its scale subresource. */
-enum { RETRY_UNKNOWN_MS = 60 * 1000 };
+/* Nothing tells a budget that a custom controller was scaled, or that its kind has gained a scale
+ * subresource. */
+enum { RECOUNT_MS = 60 * 1000 };
 
 struct budget_counts {
     int64_t expected, desired, healthy, allowed;
@@ -87,9 +88,8 @@ static struct doc *status_of(struct budget *b, struct work_item *item, struct bu
 }
 
 /* While the number of expected pods is unknown, no pod may be evicted. */
-static struct doc *status_unknown(const struct budget *b, struct work_item *item)
+static struct doc *status_unknown(const struct budget *b)
 {
-    work_item_requeue_at(item, item->queue->now_ms + RETRY_UNKNOWN_MS);
     return record_doc(FIELD_EDIT(NULL, doc_root(status_doc(b->object->status)),
                                  FIELD_INT("disruptionsAllowed", 0)));
 }
@@ -124,8 +124,10 @@ void budget_write_status(struct budget *b, struct work_item *item)
     struct error why = {0};
     bool known = budget_expect(b, &counts, &why);
     report_problem(b, problem_of(b, known), &why);
+    if (!known || (budget_needs_scale(b) && budget_has_custom_controller(b)))
+        work_item_requeue_at(item, item->queue->now_ms + RECOUNT_MS);
     struct doc *status =
-        budget_with_condition(known ? status_of(b, item, &counts) : status_unknown(b, item),
+        budget_with_condition(known ? status_of(b, item, &counts) : status_unknown(b),
                               known ? NULL : why.text, controller_wall_s(item->queue->system));
     if (status_same(b->object->status, status)) {
         doc_unref(status);
