@@ -25,6 +25,11 @@
   seen:
     - {scenario: "*", step: "* Endpoints*", path: "warnings[0]", actual: <absent>}
 
+- what: exec, attach and port-forward with GET, as over the WebSocket protocol `v4.channel.k8s.io`
+  group: kept from 1.20
+  kubernetes: need the permissions `get` and `create`
+  logship: need only `get`, except over the newer protocols that kubectl uses
+
 - what: DELETE of a Service
   group: kept from 1.20
   kubernetes: answers with the Service

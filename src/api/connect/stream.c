@@ -3,10 +3,12 @@
 #include "api/connect/stream.h"
 
 #include "api/auth/audit.h"
+#include "api/auth/authorize.h"
 #include "api/connect/node_call.h"
 #include "api/connect/pod_place.h"
 #include "api/connect/stream_translator.h"
 #include "api/server/core_access.h"
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "net/http_client/http_client.h"
 #include "net/http_forward/http_forward.h"
@@ -211,12 +213,22 @@ static void stream_with_pod(struct request *r, struct fetch *f)
     stream_record(r, pod, container);
 }
 
+/* A WebSocket begins with GET, which roles for readers allow, so Kubernetes also requires `create`. Legacy
+ * behavior waives that only for the protocols that 1.20 had: kubectl uses the newer ones. */
+static bool stream_authorize(struct request *r)
+{
+    bool is_newer =
+        websocket_offers(r->x, PROTOCOL_CHANNELS_V5) || websocket_offers(r->x, PROTOCOL_TUNNEL);
+    if (!is_newer && legacy_setting_is_enabled(r->api)) return true;
+    return str_is(http_method(r->x), "POST") || authorize_route(r, VERB_CREATE);
+}
+
 void serve_stream(struct request *r)
 {
     struct str method = http_method(r->x);
     if (!str_is(method, "GET") && !str_is(method, "POST"))
         reply_no_such_method(r);
-    else if (node_call_new(r, NODE_CALL_STREAM))
+    else if (stream_authorize(r) && node_call_new(r, NODE_CALL_STREAM))
         fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE,
                     stream_with_pod);
 }

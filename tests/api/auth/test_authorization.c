@@ -446,6 +446,46 @@ static void answers_about_the_past_show_what_the_client_may_read_now(void **stat
                          cases[i].status);
 }
 
+/* Tells whether the user `none` is refused a WebSocket to a pod for want of `create`. */
+static bool stream_needs_create(struct local_cluster *c, const char *subresource,
+                                const char *protocol)
+{
+    mem_auto char *target = mem_printf(PODS "/p/%s", subresource);
+    mem_auto char *headers = mem_printf("Authorization: Bearer none\r\nConnection: Upgrade\r\n"
+                                        "Upgrade: websocket\r\nSec-WebSocket-Protocol: %s\r\n",
+                                        protocol);
+    struct mp doc = request_with(c, "GET", target, headers, (struct str){0});
+    if (last_response->status != 403) return false;
+    mem_auto char *message = mem_printf(
+        "pods \"p\" is forbidden: User \"nora\" cannot create resource \"pods/%s\" in API "
+        "group \"\" in the namespace \"default\"",
+        subresource);
+    assert_text(doc, "message", message);
+    return true;
+}
+
+static void reading_everything_is_no_permission_to_run_commands(void **state)
+{
+    struct local_cluster *c = *state;
+    local_create_json(c, kind_clusterrole, NULL, "get-all",
+                      RULES("{\"verbs\":[\"get\"],\"apiGroups\":[\"\"],\"resources\":[\"*\"]}"));
+    local_bind(c, NULL, "get-all", "get-all", "User", "nora");
+    ask(c, "root", "GET", PODS, NULL);
+    assert_true(stream_needs_create(c, "exec", "v4.channel.k8s.io, v5.channel.k8s.io"));
+    assert_true(stream_needs_create(c, "attach", "v5.channel.k8s.io"));
+    assert_true(stream_needs_create(c, "portforward", "SPDY/3.1+portforward.k8s.io"));
+    assert_false(stream_needs_create(c, "exec", "v4.channel.k8s.io"));
+
+    local_create_json(c, kind_namespace, NULL, "kube-system",
+                      "{\"metadata\":{\"labels\":{\"logship.io/legacy-behavior\":\"disabled\"}}}");
+    ask(c, "root", "GET", PODS, NULL);
+    assert_true(stream_needs_create(c, "exec", "v4.channel.k8s.io"));
+
+    local_bind(c, NULL, "all", "cluster-admin", "User", "nora");
+    ask(c, "root", "GET", PODS, NULL);
+    assert_false(stream_needs_create(c, "exec", "v5.channel.k8s.io"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, local_teardown)
 
 int main(void)
@@ -462,6 +502,7 @@ int main(void)
         TEST(a_refusal_of_many_long_rights_is_short),
         TEST(approving_needs_the_right_to_the_signer),
         TEST(reviews_tell_the_truth),
+        TEST(reading_everything_is_no_permission_to_run_commands),
         TEST(answers_about_the_past_show_what_the_client_may_read_now),
     };
     return cmocka_run_group_tests(tests, make_files, remove_files);
