@@ -22,6 +22,21 @@ static struct versioned prune_convert(const struct prune *p, struct versioned fr
         to, version_convert(p->arena, &p->apply->writer, from.version, to, from.doc)};
 }
 
+/* Returns the fields of those managers that have this version. Uniting halves copies each field a logarithmic
+ * number of times; adding one manager after the other would copy it once for each. */
+static struct fieldset prune_unite(const struct prune *p, const struct kind_version *version,
+                                   const struct manager *managers, uint32_t count)
+{
+    if (count <= 1) {
+        bool fits = count && version_by_name(&p->apply->writer, managers->api_version) == version;
+        return fits ? managers->fields : (struct fieldset){0};
+    }
+    uint32_t half = count / 2;
+    struct fieldset first = prune_unite(p, version, managers, half);
+    struct fieldset second = prune_unite(p, version, managers + half, count - half);
+    return fieldset_combine(p->arena, FIELDSET_UNION, &first, &second);
+}
+
 /* Returns the fields that have an owner in this version, and the objects around them. */
 static struct fieldset prune_owned(const struct prune *p, const struct kind_version *version,
                                    const struct fieldset *also)
@@ -29,11 +44,8 @@ static struct fieldset prune_owned(const struct prune *p, const struct kind_vers
     const struct writer *w = &p->apply->writer;
     struct fieldset owned = {0};
     if (version == w->served) owned = fieldset_combine(p->arena, FIELDSET_UNION, p->config, also);
-    for (uint32_t i = 0; i < p->managers->count; i++) {
-        const struct manager *m = &p->managers->items[i];
-        if (version_by_name(w, m->api_version) == version)
-            owned = fieldset_combine(p->arena, FIELDSET_UNION, &owned, &m->fields);
-    }
+    struct fieldset managed = prune_unite(p, version, p->managers->items, p->managers->count);
+    owned = fieldset_combine(p->arena, FIELDSET_UNION, &owned, &managed);
     return typed_with_parents(p->arena, prune_type(p, version), &owned);
 }
 

@@ -1,6 +1,8 @@
 /* Server-side apply and managedFields, through HTTP. */
 #include "api/local_http.h"
 
+#include <sys/resource.h>
+
 /* The manager owns exactly these fields, as JSON; "": none. */
 static void assert_owns(struct mp doc, const char *manager, const char *fields)
 {
@@ -168,6 +170,38 @@ static void an_empty_list_removes_managed_fields(void **state)
     assert_int_equal(mp_path(doc, "metadata.managedFields").type, MP_END);
 }
 
+static long peak_memory_mib(void)
+{
+    struct rusage usage;
+    assert_int_equal(getrusage(RUSAGE_SELF, &usage), 0);
+    return usage.ru_maxrss / 1024;
+}
+
+static void an_apply_beside_many_managers_needs_little_memory(void **state)
+{
+    enum { MANAGERS = 1000, KEYS = 10, MEMORY_MAX_MIB = 300 };
+    buf_auto struct buf body = BUF_INIT;
+    buf_puts(&body, "{\"metadata\":{\"name\":\"a\",\"managedFields\":[");
+    for (int m = 0; m < MANAGERS; m++) {
+        buf_printf(&body,
+                   "%s{\"manager\":\"m%d\",\"operation\":\"Apply\",\"apiVersion\":\"v1\","
+                   "\"fieldsType\":\"FieldsV1\",\"fieldsV1\":{\"f:data\":{",
+                   m ? "," : "", m);
+        for (int k = 0; k < KEYS; k++) buf_printf(&body, "%s\"f:%d-%d\":{}", k ? "," : "", m, k);
+        buf_puts(&body, "}}}");
+    }
+    buf_puts(&body, "]}}");
+    request(*state, "POST", CONFIGMAPS, body.data);
+    request_apply(*state, CONFIGMAPS "/a?fieldManager=one",
+                  "apiVersion: v1\nkind: ConfigMap\ndata: {kept: v, dropped: v}\n");
+    long before = peak_memory_mib();
+    struct mp doc = request_apply(*state, CONFIGMAPS "/a?fieldManager=one",
+                                  "apiVersion: v1\nkind: ConfigMap\ndata: {kept: v}\n");
+    assert_int_equal(mp_get(doc, "data").count, 1);
+    assert_int_equal(mp_path(doc, "metadata.managedFields").count, MANAGERS + 1);
+    assert_in_range(peak_memory_mib() - before, 0, MEMORY_MAX_MIB);
+}
+
 static void every_write_records_its_manager(void **state)
 {
     struct mp doc =
@@ -286,6 +320,7 @@ int main(void)
         TEST(a_zero_removes_the_value_of_another_manager),
         TEST(an_apply_without_changes_is_not_stored),
         TEST(an_empty_list_removes_managed_fields),
+        TEST(an_apply_beside_many_managers_needs_little_memory),
         TEST(a_scale_is_applied),
         TEST(managed_fields_of_a_secret_only_have_keys),
         TEST(a_dry_run_of_an_apply_creates_nothing),
