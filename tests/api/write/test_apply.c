@@ -170,6 +170,31 @@ static void an_empty_list_removes_managed_fields(void **state)
     assert_int_equal(mp_path(doc, "metadata.managedFields").type, MP_END);
 }
 
+/* Without managers it would pass for a generated one, which quotas do not count. */
+static void a_token_secret_of_a_client_keeps_its_managers(void **state)
+{
+    static const char *const patches[] = {
+        "{\"metadata\":{\"managedFields\":[]}}",
+        "{\"metadata\":{\"managedFields\":[{}]}}",
+        "{\"metadata\":{\"labels\":null,\"managedFields\":[{\"manager\":\"m\",\"apiVersion\":"
+        "\"v1\","
+        "\"operation\":\"Update\",\"fieldsType\":\"FieldsV1\",\"fieldsV1\":{\"f:metadata\":{"
+        "\"f:labels\":{\"f:a\":{}}}}}]}}",
+    };
+    struct mp doc =
+        request(*state, "POST", "/api/v1/namespaces/default/secrets",
+                "{\"metadata\":{\"name\":\"t\",\"managedFields\":[{}],\"labels\":{\"a\":\"b\"},"
+                "\"annotations\":{\"kubernetes.io/service-account.name\":\"robot\"}},"
+                "\"type\":\"kubernetes.io/service-account-token\"}");
+    assert_int_equal(mp_path(doc, "metadata.managedFields").count, 1);
+    for (size_t i = 0; i < COUNT_OF(patches); i++) {
+        doc = request_patch(*state, "merge-patch", "/api/v1/namespaces/default/secrets/t",
+                            patches[i]);
+        assert_int_equal(last_response->status, 200);
+        assert_int_equal(mp_path(doc, "metadata.managedFields").count, 1);
+    }
+}
+
 static long peak_memory_mib(void)
 {
     struct rusage usage;
@@ -320,6 +345,7 @@ int main(void)
         TEST(a_zero_removes_the_value_of_another_manager),
         TEST(an_apply_without_changes_is_not_stored),
         TEST(an_empty_list_removes_managed_fields),
+        TEST(a_token_secret_of_a_client_keeps_its_managers),
         TEST(an_apply_beside_many_managers_needs_little_memory),
         TEST(a_scale_is_applied),
         TEST(managed_fields_of_a_secret_only_have_keys),
