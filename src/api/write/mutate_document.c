@@ -289,8 +289,6 @@ static void mutate_put_owners(struct attempt *a, struct mp old, struct mp next, 
         buf_clear(&a->managed);
         mp_put(&a->managed, before);
     }
-    /* Without managers, a client's token Secret would pass for a generated one and escape its quota. */
-    if (!a->managed.len && before.count && token_is_secret(a->old)) mp_put(&a->managed, before);
     ownership_put(next, &a->managed, &a->next_doc);
 }
 
