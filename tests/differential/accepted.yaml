@@ -262,6 +262,16 @@
   logship: are left out
   reason: clients read both as the same value
 
+- what: "`metadata.generation` of PodTemplates and CSIDrivers, and of an EndpointSlice whose labels change"
+  group: deliberate
+  logship: is missing, or stays the same
+  reason: these kinds have no `observedGeneration` to compare it with
+
+- what: the finalizers of VolumeAttributesClasses and ServiceCIDRs
+  group: deliberate
+  logship: are not added
+  reason: nothing depends on such an object that its deletion could break
+
 - what: server-side apply of a malformed quantity or base64 text
   group: deliberate
   logship: is refused with 400, as other writes are

@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record derived-fields`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: a64fdc63317468bc
+scenarioDigest: faf3aa15d250b8ce
 steps:
 
   create Namespace diff-derived:
@@ -209,5 +209,19 @@ steps:
         podSelector: {}
         policyTypes:
         - Ingress
+    code: 201
+    warnings: []
+
+  create CSIDriver derived.example.com:
+    body:
+      spec:
+        attachRequired: true
+        fsGroupPolicy: ReadWriteOnceWithFSType
+        podInfoOnMount: false
+        requiresRepublish: false
+        seLinuxMount: false
+        storageCapacity: false
+        volumeLifecycleModes:
+        - Persistent
     code: 201
     warnings: []

@@ -24,3 +24,6 @@ steps:
   - name: a policy without a selector
     create: {apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: all}, spec: {policyTypes: [Ingress]}}
     compare: body.spec
+  - create: {apiVersion: storage.k8s.io/v1, kind: CSIDriver, metadata: {name: derived.example.com}, spec: {}}
+    dryRun: true
+    compare: body.spec
