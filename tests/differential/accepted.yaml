@@ -270,7 +270,7 @@
 - what: the finalizers of VolumeAttributesClasses and ServiceCIDRs
   group: deliberate
   logship: are not added
-  reason: nothing depends on such an object that its deletion could break
+  reason: a volume keeps its attributes without the class, and the range of Services is an option of the masters
 
 - what: server-side apply of a malformed quantity or base64 text
   group: deliberate
