@@ -9,9 +9,9 @@
 #include "actors/admission/plugins/plugin.h"
 #include "actors/admission/quotas/quota.h"
 #include "actors/admission/webhook_index.h"
+#include "actors/world/legacy.h"
 #include "base/mem.h"
 #include "proto/defaults/defaults.h"
-#include "proto/object/legacy_behavior.h"
 #include "proto/object/pod_resize.h"
 #include "proto/schema/address_kinds.h"
 
@@ -227,8 +227,7 @@ static void node_changed(struct admission *a, const struct change *change)
 
 static void read_legacy_setting(struct admission *a)
 {
-    a->has_legacy_behavior = legacy_behavior_is_enabled(
-        world_get(a->world, kind_namespace, NULL, STR(LEGACY_BEHAVIOR_NAMESPACE)));
+    a->has_legacy_behavior = legacy_behavior_is_enabled(legacy_holder(a->world));
     admission_cache_clear(&a->cache);
 }
 

@@ -4,9 +4,9 @@
  * available; apiservice_checks.c looks after the others. */
 #include "actors/controllers/api_priorities.h"
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/legacy.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/tally.h"
+#include "actors/world/legacy.h"
 #include "base/mem.h"
 #include "proto/aggregation/api_service.h"
 #include "proto/object/condition.h"

@@ -1,11 +1,11 @@
 /* The namespace controller: creates the namespaces that every cluster has, and deletes what is in a
  * namespace that is being deleted, before the namespace itself goes. */
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/legacy.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/namespace_conditions.h"
 #include "actors/controllers/namespace_sweep.h"
+#include "actors/world/legacy.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 #include "proto/object/pod.h"

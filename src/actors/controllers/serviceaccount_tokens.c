@@ -2,9 +2,9 @@
  * keeps a Secret with a token for every service account, which lists it. */
 #include "actors/admission/issuers/account_tokens.h"
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/legacy.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
+#include "actors/world/legacy.h"
 #include "proto/object/object_fields.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* Jobs: those without a selector of their own select their pods by their uid, which the fold writes
  * (fold_job.c). Without legacy behavior, deleting a Job orphans its pods by default. */
-#include "actors/controllers/common/legacy.h"
 #include "actors/kinds/kinds_internal.h"
+#include "actors/world/legacy.h"
 
 static bool selects_itself(struct mp spec)
 {

@@ -1,6 +1,6 @@
-/* The cluster's setting for legacy behavior (proto/object/legacy_behavior.h), for controllers. */
-#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_LEGACY_H
-#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_LEGACY_H
+/* The cluster's setting for legacy behavior (proto/object/legacy_behavior.h), as the world has it. */
+#ifndef LOGSHIP_ACTORS_WORLD_LEGACY_H
+#define LOGSHIP_ACTORS_WORLD_LEGACY_H
 
 #include "actors/world/world.h"
 #include "proto/object/legacy_behavior.h"
