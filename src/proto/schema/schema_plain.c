@@ -92,6 +92,13 @@ static void put_value(const struct field *f, struct mp v, struct buf *out)
     }
 }
 
+/* Kubernetes wrote a missing creationTimestamp as null until 1.33. Stored ControllerRevisions have that form, and their
+ * names follow from it. */
+static bool is_always_written(const struct field *f)
+{
+    return f->always_present || strcmp(f->name, "creationTimestamp") == 0;
+}
+
 void schema_plain(const struct type *type, struct mp doc, struct buf *out)
 {
     uint32_t pairs = 0;
@@ -100,7 +107,7 @@ void schema_plain(const struct type *type, struct mp doc, struct buf *out)
         const struct field *f = &type->fields[i];
         struct mp v = mp_get(doc, f->name);
         bool missing = is_missing(f, v);
-        if (missing && !f->always_present) continue;
+        if (missing && !is_always_written(f)) continue;
         mp_put_z(out, f->name);
         if (missing)
             put_zero(f, out);
