@@ -63,6 +63,13 @@
   seen:
     - {scenario: legacy-behavior, step: host ports and profiles in a pod, path: body.metadata.annotations}
 
+- what: the status that a client writes into a Job without `managedBy`
+  group: kept from 1.20
+  kubernetes: must be consistent; for example, `Complete` needs `SuccessCriteriaMet`
+  logship: may be one that the Job controller of 1.20 writes
+  seen:
+    - {scenario: legacy-behavior, step: the status of an older Job controller, path: "*"}
+
 - what: server-side apply of a custom resource whose schema has an int-or-string field
   group: kept from 1.20
   kubernetes: refuses unknown fields

@@ -64,6 +64,8 @@ void write_find_errors(struct request *r, struct mp doc, struct mp old, struct c
         validate_new_pod(doc, errors);
     else if (r->route.kind->custom)
         write_find_custom_errors(r, doc, old, sub, errors);
+    else if (legacy_setting_is_enabled(r->api))
+        validate_legacy(r->route.kind, doc, old, sub, errors);
     else
         validate_document(r->route.kind, doc, old, sub, errors);
     version_rename_fields(r->route.served, errors);

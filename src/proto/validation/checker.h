@@ -24,7 +24,8 @@ struct checker {
     const struct kind *kind;
     const char *subresource; /* its name, or NULL */
     enum checks checks;
-    bool beta; /* the client used a version v1beta1; some rules are less strict there */
+    bool beta;      /* the client used a version v1beta1; some rules are less strict there */
+    bool is_legacy; /* the cluster has legacy behavior */
     struct causes *causes;
     struct causes *warnings;  /* of the rules of a custom kind; NULL: these are not checked */
     struct mp root, old_root; /* old_root.type == MP_END: the object is new */

@@ -387,16 +387,29 @@ static void validate_all(struct checker *c)
     checker_free(c);
 }
 
-void validate_document(const struct kind *kind, struct mp doc, struct mp old,
-                       const char *subresource, struct causes *causes)
+static void validate_built_in(const struct kind *kind, struct mp doc, struct mp old,
+                              const char *subresource, bool is_legacy, struct causes *causes)
 {
     struct checker c = {.kind = kind,
+                        .is_legacy = is_legacy,
                         .subresource = subresource,
                         .beta = str_ends(mp_str(mp_get(doc, "apiVersion")), "/v1beta1"),
                         .causes = causes,
                         .root = doc,
                         .old_root = old};
     validate_all(&c);
+}
+
+void validate_document(const struct kind *kind, struct mp doc, struct mp old,
+                       const char *subresource, struct causes *causes)
+{
+    validate_built_in(kind, doc, old, subresource, false, causes);
+}
+
+void validate_legacy(const struct kind *kind, struct mp doc, struct mp old, const char *subresource,
+                     struct causes *causes)
+{
+    validate_built_in(kind, doc, old, subresource, true, causes);
 }
 
 void validate_custom(const struct kind *kind, struct mp doc, struct mp old, const char *subresource,

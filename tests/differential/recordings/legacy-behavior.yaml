@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record legacy-behavior`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: 7c32280e4907807e
+scenarioDigest: bcd4fcf3c768d5ff
 steps:
 
   create ServiceAccount robot:
@@ -211,4 +211,16 @@ steps:
       reason: Forbidden
       status: Failure
     code: 403
+    warnings: []
+
+  a Job that waits:
+    body:
+      kind: Job
+    code: 201
+    warnings: []
+
+  the status of an older Job controller:
+    body:
+      kind: Status
+    code: 422
     warnings: []

@@ -70,3 +70,14 @@ steps:
     compare: body.type
   - create: {apiVersion: v1, kind: Secret, metadata: {name: second}}
     refused: true
+  - name: a Job that waits
+    create:
+      {apiVersion: batch/v1, kind: Job, metadata: {name: old}, spec: {suspend: true, template: {spec: {restartPolicy:
+       Never, containers: [{name: c, image: i}]}}}}
+    compare: body.kind
+  - name: the status of an older Job controller
+    patch: batch/v1 Job old/status
+    merge: {status: {conditions: [{type: Complete, status: "True"}]}}
+    dryRun: true
+    refused: true
+    compare: body.kind

@@ -149,6 +149,7 @@ void check_job_status(struct checker *c, const struct check_scope *at)
 {
     if (!check_writes_status(c)) return;
     struct mp spec = check_get(at->outer, "spec");
+    if (c->is_legacy && mp_get(spec, "managedBy").type == MP_END) return;
     status_conditions(c, at->object, at->old);
     status_counters(c, at, spec);
     status_indexes(c, at, spec);
