@@ -24,7 +24,7 @@ static struct doc *status_now(const struct quota *q)
         const struct quota_entry *entry = &q->entries[i];
         if (!measure_is_known(&entry->measure)) continue;
         buf_clear(&text);
-        quota_put_amount(&text, entry->used, entry->like);
+        quota_put_amount(&text, quota_entry_reported(entry), entry->like);
         record_list_add_pair(&used, entry->name, FIELD_TEXT(NULL, &text));
     }
     return RECORD_DOC(FIELD_VALUE("hard", hard), FIELD_MAP("used", FIELD_PAIRS(&used)));

@@ -54,6 +54,27 @@ static void a_replaced_account_gets_its_token_back(void **state)
     fixture_close(s);
 }
 
+static void assert_secrets_used(struct fixture *s, const char *amount)
+{
+    fixture_advance(s, 2000);
+    assert_true(
+        mp_is(status_path(fixture_get(s, kind_quota, "q")->status, "used.secrets"), amount));
+}
+
+static void a_quota_reports_generated_tokens_but_leaves_their_room_free(void **state)
+{
+    (void)state;
+    struct fixture *s = open_fixture();
+    fixture_create(s, kind_quota, "{'metadata':{'name':'q'},'spec':{'hard':{'secrets':'2'}}}");
+    assert_secrets_used(s, "1");
+    assert_int_equal(fixture_create(s, kind_secret, "{'metadata':{'name':'a'}}").http, 201);
+    assert_secrets_used(s, "2");
+    assert_int_equal(fixture_create(s, kind_secret, "{'metadata':{'name':'b'}}").http, 201);
+    assert_secrets_used(s, "2");
+    assert_int_equal(fixture_create(s, kind_secret, "{'metadata':{'name':'c'}}").http, 403);
+    fixture_close(s);
+}
+
 static void a_token_is_deleted_with_its_account(void **state)
 {
     (void)state;
@@ -160,6 +181,7 @@ int main(void)
         cmocka_unit_test(every_account_has_a_token_and_lists_it),
         cmocka_unit_test(a_deleted_token_is_replaced),
         cmocka_unit_test(a_replaced_account_gets_its_token_back),
+        cmocka_unit_test(a_quota_reports_generated_tokens_but_leaves_their_room_free),
         cmocka_unit_test(a_token_is_deleted_with_its_account),
         cmocka_unit_test(a_token_secret_of_a_user_is_filled_in),
         cmocka_unit_test(every_namespace_has_the_ca),

@@ -84,8 +84,16 @@ static void quota_use(struct quota *q, const struct object *o, int sign)
         if (finished && measure_is_of_live_pods(&entry->measure)) continue;
         if (!entry->used && entry->amount) entry->like = measure_like(&entry->measure, body);
         entry->used += sign * (quota_sum)entry->amount;
+        if (o->id->kind == kind_secret)
+            entry->exempt += sign * measure_exempt(&entry->measure, body);
     }
     doc_unref(counted);
+}
+
+quota_sum quota_entry_reported(const struct quota_entry *entry)
+{
+    quota_sum room = entry->hard > entry->used ? entry->hard - entry->used : 0;
+    return entry->used + (entry->exempt < room ? entry->exempt : room);
 }
 
 static bool quota_counts(const struct quota *q, const struct kind *kind)

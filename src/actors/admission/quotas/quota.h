@@ -18,10 +18,15 @@ struct quota_entry {
     struct measure measure;
     int64_t hard;
     quota_sum used, held;
+    int64_t exempt; /* generated token Secrets, which are not in `used` */
     /* `used` is written with the suffixes of this quantity: that of the first object. */
     struct str like;
     int64_t amount; /* of the object that quota_measure saw last */
 };
+
+/* Returns the amount for the quota's status. Clients expect it to agree with a list of the objects, so it includes the
+ * exempt ones, but they never make the quota look exceeded. */
+quota_sum quota_entry_reported(const struct quota_entry *entry);
 
 struct quota {
     struct list link; /* in its namespace, by name */

@@ -155,6 +155,12 @@ static int64_t amount_of_claim(const struct measure *m, struct mp body)
     return milli;
 }
 
+int64_t measure_exempt(const struct measure *m, struct mp body)
+{
+    bool counts_secrets = m->of == MEASURE_COUNT && str_is(m->what, kind_secret->key);
+    return counts_secrets && token_is_generated(body) ? ONE : 0;
+}
+
 int64_t measure_amount(const struct measure *m, struct mp body)
 {
     switch (m->of) {
@@ -167,8 +173,8 @@ int64_t measure_amount(const struct measure *m, struct mp body)
     case MEASURE_CLAIMS:
     case MEASURE_STORAGE:
         return amount_of_claim(m, body);
-    case MEASURE_COUNT: /* Kubernetes generates no token Secrets, so quotas leave no room for them. */
-        return str_is(m->what, kind_secret->key) && token_is_generated(body) ? 0 : ONE;
+    case MEASURE_COUNT:
+        return ONE - measure_exempt(m, body);
     case MEASURE_DEVICES:
         return amount_of_devices(m, body);
     default:

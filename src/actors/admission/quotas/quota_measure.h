@@ -29,6 +29,9 @@ struct measure measure_parse(struct str name);
 bool measure_takes(const struct measure *m, const struct kind *kind);
 /* The amount of an object of such a kind, in thousandths. */
 int64_t measure_amount(const struct measure *m, struct mp body);
+/* Returns what measure_amount leaves out: a generated token Secret. Kubernetes generates none, so quotas leave no
+ * room for them. */
+int64_t measure_exempt(const struct measure *m, struct mp body);
 /* Whether a pod counts only until it has finished. */
 static inline bool measure_is_of_live_pods(const struct measure *m)
 {
