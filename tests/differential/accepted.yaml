@@ -47,7 +47,7 @@
 - what: service accounts
   group: kept from 1.20
   kubernetes: have no token Secret
-  logship: have one, which counts against no quota, and a table column for it
+  logship: have one, and a table column for it. It takes no room in a quota, whose `status.used` shows it only while room is left
 
 - what: pod templates with `hostNetwork`
   group: kept from 1.20
@@ -69,6 +69,13 @@
   logship: may be one that the Job controller of 1.20 writes
   seen:
     - {scenario: legacy-behavior, step: the status of an older Job controller, path: "*"}
+
+- what: an Event of `events.k8s.io/v1`
+  group: kept from 1.20
+  kubernetes: only its series and metadata can change
+  logship: all of it can change
+  seen:
+    - {scenario: legacy-behavior, step: change the reason of the event, path: "*"}
 
 - what: server-side apply of a custom resource whose schema has an int-or-string field
   group: kept from 1.20

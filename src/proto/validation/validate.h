@@ -13,7 +13,8 @@
  * their defaults. `subresource` is NULL, or a name such as "status". */
 void validate_document(const struct kind *kind, struct mp doc, struct mp old,
                        const char *subresource, struct causes *causes);
-/* The same with legacy behavior, which allows the statuses that the Job controller of Kubernetes 1.20 writes. */
+/* The same with legacy behavior, which allows the Job statuses and the changes of Events that clients of Kubernetes
+ * 1.20 write. */
 void validate_legacy(const struct kind *kind, struct mp doc, struct mp old, const char *subresource,
                      struct causes *causes);
 /* Like validate_document for an object of a custom kind, which must also keep the rules of its definition

@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record kind-validation`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: 0f630f258b93c3de
+scenarioDigest: a996631b8ffedbe0
 steps:
 
   a metric target without a type:
@@ -181,21 +181,6 @@ steps:
       details:
         causes:
         - field: type
-      reason: Invalid
-    code: 422
-    warnings: []
-
-  an event:
-    body:
-      kind: Event
-    code: 201
-    warnings: []
-
-  change its reason:
-    body:
-      details:
-        causes:
-        - field: reason
       reason: Invalid
     code: 422
     warnings: []

@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record legacy-behavior`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: bcd4fcf3c768d5ff
+scenarioDigest: 990eafbb986bd34c
 steps:
 
   create ServiceAccount robot:
@@ -221,6 +221,21 @@ steps:
 
   the status of an older Job controller:
     body:
+      kind: Status
+    code: 422
+    warnings: []
+
+  an event:
+    body:
+      kind: Event
+    code: 201
+    warnings: []
+
+  change the reason of the event:
+    body:
+      details:
+        causes:
+        - field: reason
       kind: Status
     code: 422
     warnings: []

@@ -117,13 +117,3 @@ steps:
       {apiVersion: events.k8s.io/v1, kind: Event, metadata: {name: x}, eventTime: "2026-01-01T00:00:00.000000Z",
        action: a, reason: r, reportingController: a.b/c, reportingInstance: i, regarding: {namespace: "${namespace}"}}
     refused: true
-  - name: an event
-    create:
-      {apiVersion: events.k8s.io/v1, kind: Event, metadata: {name: x}, eventTime: "2026-01-01T00:00:00.000000Z",
-       action: a, reason: r, reportingController: a.b/c, reportingInstance: i, regarding: {namespace: "${namespace}"},
-       type: Normal}
-    compare: body.kind
-  - name: change its reason
-    patch: events.k8s.io/v1 Event x
-    merge: {reason: other}
-    refused: true

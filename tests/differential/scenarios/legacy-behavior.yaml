@@ -65,7 +65,7 @@ steps:
     create: {apiVersion: v1, kind: ResourceQuota, metadata: {name: secrets}, spec: {hard: {secrets: "1"}}}
     compare: body.spec
   - wait: v1 ResourceQuota secrets
-    until: {body.status.used.secrets: "0"}
+    until: {body.status.used.secrets: <any>}
   - create: {apiVersion: v1, kind: Secret, metadata: {name: first}}
     compare: body.type
   - create: {apiVersion: v1, kind: Secret, metadata: {name: second}}
@@ -81,3 +81,14 @@ steps:
     dryRun: true
     refused: true
     compare: body.kind
+  - name: an event
+    create:
+      {apiVersion: events.k8s.io/v1, kind: Event, metadata: {name: x}, eventTime: "2026-01-01T00:00:00.000000Z",
+       action: a, reason: r, reportingController: a.b/c, reportingInstance: i, regarding: {namespace: "${namespace}"},
+       type: Normal}
+    compare: body.kind
+  - name: change the reason of the event
+    patch: events.k8s.io/v1 Event x
+    merge: {reason: other}
+    refused: true
+    compare: [body.kind, "body.details.causes[0].field"]

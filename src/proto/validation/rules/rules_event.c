@@ -36,7 +36,7 @@ static void event_created(struct checker *c, const struct check_scope *at)
             check_invalid_str(c, deprecated[i], STR(""), "needs to be unset");
 }
 
-/* Only the series and the metadata can change. */
+/* Only the series and the metadata can change. Kubernetes 1.20 let clients change the rest too. */
 static void event_updated(struct checker *c, const struct check_scope *at)
 {
     static const char *const fixed[] = {
@@ -44,7 +44,7 @@ static void event_updated(struct checker *c, const struct check_scope *at)
         "firstTimestamp",   "lastTimestamp", "count",   "type",
         "eventTime",        "action",        "related", "reportingComponent",
         "reportingInstance"};
-    for (size_t i = 0; i < COUNT_OF(fixed); i++) {
+    for (size_t i = 0; !c->is_legacy && i < COUNT_OF(fixed); i++) {
         struct mp now = check_get(at, fixed[i]), before = mp_get(at->old, fixed[i]);
         if (!(event_lacks(now) && event_lacks(before)) && !mp_same(now, before))
             check_invalid(c, fixed[i], now, "field is immutable");
