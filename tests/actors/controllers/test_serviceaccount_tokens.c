@@ -67,11 +67,11 @@ static void a_quota_reports_generated_tokens_but_leaves_their_room_free(void **s
     struct fixture *s = open_fixture();
     fixture_create(s, kind_quota, "{'metadata':{'name':'q'},'spec':{'hard':{'secrets':'2'}}}");
     assert_secrets_used(s, "1");
-    assert_int_equal(fixture_create(s, kind_secret, "{'metadata':{'name':'a'}}").http, 201);
+    assert_int_equal(fixture_try_create(s, kind_secret, "{'metadata':{'name':'a'}}").http, 201);
     assert_secrets_used(s, "2");
-    assert_int_equal(fixture_create(s, kind_secret, "{'metadata':{'name':'b'}}").http, 201);
+    assert_int_equal(fixture_try_create(s, kind_secret, "{'metadata':{'name':'b'}}").http, 201);
     assert_secrets_used(s, "2");
-    assert_int_equal(fixture_create(s, kind_secret, "{'metadata':{'name':'c'}}").http, 403);
+    assert_int_equal(fixture_try_create(s, kind_secret, "{'metadata':{'name':'c'}}").http, 403);
     fixture_close(s);
 }
 
