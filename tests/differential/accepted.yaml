@@ -286,9 +286,14 @@
   logship: are not added
   reason: a volume keeps its attributes without the class, and the range of Services is an option of the masters
 
+- what: a write of `[]` for a list that is already empty
+  group: deliberate
+  logship: is no change, so it has no conflict and keeps the generation
+  reason: Kubernetes stores the list as `null`, and then finds a change in every such write
+
 - what: server-side apply of a malformed quantity or base64 text
   group: deliberate
-  logship: is refused with 400, as other writes are
+  logship: is refused with 400, as other writes are, and before any conflict
   reason: Kubernetes answers 500, which makes clients retry
 
 - what: "`status.currentReplicas` of an autoscaler without pods"
