@@ -68,8 +68,7 @@ void disk_scratch_keyframes(struct sim *s, struct sim_master *m, bool newest)
     mem_auto char *dir = mem_printf("%s/keyframes", m->dir);
     uint64_t *numbers = NULL;
     size_t n = 0;
-    if (m->process || !disk_may_damage(s, m) || files_numbers(dir, ".mdb", &numbers, &n, NULL))
-        return;
+    if (!disk_may_damage(s, m) || files_numbers(dir, ".mdb", &numbers, &n, NULL)) return;
     for (size_t i = 0; i < n; i++) {
         if ((i + 1 == n) != newest) continue;
         mem_auto char *path = mem_printf("%s/%020llu.mdb", dir, (unsigned long long)numbers[i]);
@@ -77,6 +76,7 @@ void disk_scratch_keyframes(struct sim *s, struct sim_master *m, bool newest)
         if (fd >= 0 && syscall(SYS_pwrite64, fd, "scratch", 7, 0) != 7) abort();
         if (fd >= 0) close(fd);
         disk_mark_damaged(m);
+        scrub_note_rot(m, path, false);
     }
     mem_free(numbers);
     sim_log(s, "%s: %s damaged", m->name,

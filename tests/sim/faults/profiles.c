@@ -38,7 +38,7 @@ static const char *profile_mixed(uint64_t seed)
     static const char *const others[] = {"swarm", "swarm", "swarm", "harass",    "harass",
                                          "disk",  "disk",  "disk",  "keyframes", "keyframes"};
     /* The scenarios that came later are left out, so that each seed keeps its profile. */
-    enum { OTHERS = sizeof others / sizeof *others, LATER = 2 };
+    enum { OTHERS = sizeof others / sizeof *others, LATER = 4 };
     uint64_t at = seed % (OTHERS + scenario_count - LATER);
     return at < OTHERS ? others[at] : scenarios[at - OTHERS].name;
 }
@@ -94,6 +94,10 @@ static void profile_workloads(struct sim *s)
 void profile_draw_optional(struct sim *s)
 {
     uint64_t stop = sim_seed_hash(s, "stop"), scrub = sim_seed_hash(s, "scrub");
+    if (s->scenario && s->scenario->scrubs) {
+        s->scrub_bytes_s = 64 << 20;
+        s->scrub_round_ms = 200;
+    }
     if (s->scenario) return;
     if (stop % 4 == 0) s->profile.weight[FAULT_STOP] = 1 + (unsigned)(stop >> 8) % 10;
     if (s->raft_only || scrub % 4) return;

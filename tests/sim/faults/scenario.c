@@ -191,6 +191,10 @@ static void scenario_do(struct scenario_run *p, const struct scenario_act *a)
                 a->action == DO_CUT ? "are disconnected" : "are connected again");
         scenario_cut(s, m->position, other->position, a->action == DO_CUT);
         break;
+    case DO_STALL_LINK:
+        sim_log(s, "the link from %s to %s hangs", m->name, other->name);
+        net_stall(s, m->position, other->position, 6ull * s->election_ms * MS);
+        break;
     case DO_CRASH:
         master_crash(m, "killed");
         break;

@@ -43,6 +43,7 @@ enum action {
     DO_REJOIN,     /* reconnects X to all others */
     DO_CUT,        /* cuts the connections between X and Y */
     DO_RECONNECT,  /* restores them */
+    DO_STALL_LINK, /* what X sends to Y hangs for six election timeouts, and the connection does not break */
     DO_CRASH,
     DO_START,
     DO_STALL_DISK,              /* the disk of X completes no writes */
@@ -50,8 +51,8 @@ enum action {
     DO_CRASH_IN_WRITE,          /* crashes X in the middle of a write */
     DO_SCRATCH_LOG,             /* makes the old entries of X unreadable */
     DO_LOSE_SEGMENT,            /* deletes the newest segment of X, which is stopped */
-    DO_SCRATCH_NEWEST_KEYFRAME, /* damages the newest keyframe of X, which is stopped */
-    DO_SCRATCH_KEYFRAMES,       /* damages all keyframes but the newest of X, which is stopped */
+    DO_SCRATCH_NEWEST_KEYFRAME, /* damages the newest keyframe of X */
+    DO_SCRATCH_KEYFRAMES,       /* damages all keyframes but the newest of X */
     DO_TRANSFER,                /* asks the leader X to transfer the leadership to Y */
     DO_TIMEOUT_NOW,      /* X receives from Y the message that ends a transfer: campaign at once */
     DO_SET_CLOCK,        /* the wall clock of X is an hour wrong */
@@ -80,6 +81,7 @@ struct scenario {
     unsigned masters, clients;
     uint64_t delay_min, delay_max, disk_min, disk_max; /* us */
     bool reorder;
+    bool scrubs;      /* the masters check their disks all the time */
     unsigned seconds; /* 0: 10 */
     size_t segment_bytes;
     uint64_t keyframe_entries, trailing_entries;

@@ -323,6 +323,22 @@ const struct scenario scenarios[] = {
      .steps = {{WHEN_READY, 'A', 0, 100, {{DO_ASSIGN, 'B', 0}}},
                {WHEN_NOW, 0, 0, 2000, {{DO_CRASH, 'B', 0}, {DO_SCRATCH_NEWEST_KEYFRAME, 'B', 0}}},
                {WHEN_NOW, 0, 0, 300, {{DO_START, 'B', 0}}}}},
+    /* The leader's newest keyframe is damaged just before a follower needs it. */
+    {.name = "leader-rot",
+     .masters = 3,
+     .clients = 3,
+     .scrubs = true,
+     .seconds = 12,
+     .keyframe_entries = 150,
+     .trailing_entries = 2,
+     .steps =
+         {{WHEN_READY, 'A', 0, 100, {{DO_ASSIGN, 'B', 0}, {DO_ISOLATE, 'B', 0}}},
+          {WHEN_NOW, 0, 0, 6000, {{DO_SCRATCH_NEWEST_KEYFRAME, 'A', 0}, {DO_REJOIN, 'B', 0}}}}},
+    /* The leader's messages to one follower hang, so it has to give them up by itself. */
+    {.name = "stalled-link",
+     .masters = 3,
+     .clients = 2,
+     .steps = {{WHEN_READY, 'A', 0, 100, {{DO_ASSIGN, 'B', 0}, {DO_STALL_LINK, 'A', 'B'}}}}},
 };
 const unsigned scenario_count = sizeof scenarios / sizeof *scenarios;
 
