@@ -129,6 +129,7 @@ int moment_parse(struct str text, const struct time_zone *zone, int64_t now_ms, 
             "2026-12-20, 03:12) or how long ago (5m, 2h30m, 1d)",
             (int)(text.n < 80 ? text.n : 80), text.p ? text.p : "");
     int64_t fraction = us % 1000000, ms = (us - fraction) / 1000 + fraction / 1000;
-    *out = (struct moment){.first_ms = ms, .last_ms = ms + (fraction ? 0 : 999)};
+    bool has_fraction = memchr(text.p, '.', text.n) != NULL; /* ".000" is one, too */
+    *out = (struct moment){.first_ms = ms, .last_ms = ms + (has_fraction ? 0 : 999)};
     return 0;
 }
