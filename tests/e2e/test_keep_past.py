@@ -425,6 +425,14 @@ class KeepPast(unittest.TestCase):
         self.fill(3)
         eventually(lambda: self.base("m1"))
 
+    def test_a_state_that_a_client_keeps_reading_is_dropped_too(self):
+        c = self.start("--keep-past", "size=3Mi", masters=1)
+        first = self.write("POST", MAPS, config_map("settings"))
+        path = f"/logship/at/{first}{MAPS}/settings"
+        self.assertEqual(c.call("GET", path)[0], 200)
+        self.fill(4)
+        eventually(lambda: c.call("GET", path)[0] == 410)
+
     def test_ages(self):
         c = self.start("--keep-past", "leases=1s", masters=1)
         old = self.write("POST", LEASES, {"metadata": {"name": "held"}, "spec": {"holderIdentity": "first-holder"}})

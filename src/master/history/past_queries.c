@@ -36,7 +36,7 @@ struct past_replay {
     struct core *core;
     uint64_t revision;
     uint64_t folded; /* the last entry that this master has folded */
-    uint64_t erased;
+    struct replayed_log log;
     struct checkpoints checkpoints; /* while it runs */
     bool running;
     atomic_bool left; /* all clients have left */
@@ -126,9 +126,9 @@ static void replay_done(struct bulk_job *bulk, int ran)
     struct past_replay *r = container_of(bulk, struct past_replay, bulk);
     struct core *core = r->core;
     struct replayed_state *s = NULL;
-    replayed_states_take_back(core, r->checkpoints, r->erased);
+    replayed_states_take_back(core, r->checkpoints, r->log.erased);
     if (ran) r->status = error_set(&r->err, ran, "this master ends");
-    if (!r->status) s = replayed_state_new(core, r->world, r->gate, r->erased);
+    if (!r->status) s = replayed_state_new(core, r->world, r->gate, r->log);
     list_each_safe(it, &r->waiting)
     {
         struct past_job *job = container_of(it, struct past_job, link);
@@ -147,7 +147,7 @@ static void replay_submit(struct past_replay *r)
     struct bulk *bulk = r->core->options.bulk;
     r->running = true;
     r->folded = r->core->world->index;
-    r->erased = r->core->members.own.erased;
+    r->log = replayed_log_of(r->core);
     r->checkpoints = replayed_states_lend(r->core);
     r->bulk = (struct bulk_job){replay_work, replay_done};
     bulk->submit(bulk, &r->bulk);
@@ -174,7 +174,7 @@ static struct past_replay *replay_find(struct core *core, uint64_t revision)
     list_each(it, &core->replayed_states->replays)
     {
         struct past_replay *r = container_of(it, struct past_replay, link);
-        bool outdated = r->running && r->erased != core->members.own.erased;
+        bool outdated = r->running && r->log.erased != core->members.own.erased;
         if (r->revision == revision && !outdated && !atomic_load(&r->left)) return r;
     }
     return NULL;

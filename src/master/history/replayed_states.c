@@ -19,7 +19,7 @@ struct replayed_state {
     struct world *world;
     uint64_t number;
     unsigned readers;
-    uint64_t erased; /* the last erasure that its log had been through */
+    struct replayed_log log;
     uint64_t idle_since_ms;
     struct bulk_job bulk;
 };
@@ -56,9 +56,17 @@ static void state_drop(struct replayed_state *s)
     bulk->submit(bulk, &s->bulk);
 }
 
+struct replayed_log replayed_log_of(struct core *core)
+{
+    return (struct replayed_log){core->members.own.erased, store_bounds(core->store).first_index};
+}
+
+/* A kept state must not show values that were erased since its replay, or a past that was dropped. */
 static bool state_is_outdated(const struct replayed_state *s)
 {
-    return s->erased != s->core->members.own.erased;
+    struct replayed_log now = replayed_log_of(s->core);
+    bool dropped = now.first_index != s->log.first_index && s->world->index < now.first_index;
+    return dropped || now.erased != s->log.erased;
 }
 
 /* --- checkpoints --- */
@@ -142,7 +150,7 @@ bool replayed_states_make_room(struct core *core)
 }
 
 struct replayed_state *replayed_state_new(struct core *core, struct world *w, struct gate *gate,
-                                          uint64_t erased)
+                                          struct replayed_log log)
 {
     struct replayed_states *all = core->replayed_states;
     struct replayed_state *s = mem_new(struct replayed_state);
@@ -150,7 +158,7 @@ struct replayed_state *replayed_state_new(struct core *core, struct world *w, st
                                  .gate = gate,
                                  .world = w,
                                  .number = ++all->opened,
-                                 .erased = erased,
+                                 .log = log,
                                  .idle_since_ms = core_now_ms(core)};
     list_push(&all->states, &s->link);
     all->state_count++;

@@ -27,13 +27,20 @@ struct replayed_states {
 
 struct replayed_states *replayed_states_of(struct core *core);
 
+/* What has been removed from the log at some time. */
+struct replayed_log {
+    uint64_t erased; /* the last erasure that it has been through */
+    uint64_t first_index;
+};
+struct replayed_log replayed_log_of(struct core *core);
+
 /* NULL: no such state is kept. */
 struct replayed_state *replayed_state_find(struct core *core, uint64_t revision);
 /* Is there room for another one? Drops a state without readers if need be. */
 bool replayed_states_make_room(struct core *core);
-/* Takes over the world and the gate to it. Its log had been through this erasure. */
+/* Takes over the world and the gate to it. `log` describes the log when the replay began. */
 struct replayed_state *replayed_state_new(struct core *core, struct world *w, struct gate *gate,
-                                          uint64_t erased);
+                                          struct replayed_log log);
 /* Makes the client that asks a reader. */
 void replayed_state_give(struct replayed_state *s, struct past_query *q);
 
