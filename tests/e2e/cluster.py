@@ -17,6 +17,7 @@ import time
 import unittest
 import zlib
 
+import account_keys
 from connections import Connections
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -127,6 +128,8 @@ class Cluster:
     def __init__(self, *options, masters=3, dir=None, program=LOGSHIP):
         self.program = program
         self.dir = pathlib.Path(dir or tempfile.mkdtemp(prefix="logship-e2e-"))
+        if not dir and program == LOGSHIP:
+            account_keys.provide(self.dir)
         self.port, self.port_sockets = reserve_ports()
         self.masters = masters
         self.options = list(options)

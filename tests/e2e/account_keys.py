@@ -1,0 +1,30 @@
+"""Keys that sign the tokens of test clusters. Generating an RSA key takes as much CPU time as the rest of a cluster's
+start, so a few are generated once and kept in the build folder."""
+import itertools
+import os
+import pathlib
+import subprocess
+import tempfile
+
+FOLDER = pathlib.Path(__file__).resolve().parents[2] / "build" / "test-keys"
+NUMBERS = itertools.cycle(range(8))  # The clusters of one test have different keys.
+
+
+def next_key():
+    """Returns the text of a key. Tests that run side by side may both generate it, and either result serves."""
+    file = FOLDER / f"accounts-{next(NUMBERS)}.key"
+    if not file.exists():
+        FOLDER.mkdir(parents=True, exist_ok=True)
+        descriptor, new = tempfile.mkstemp(dir=FOLDER)
+        with open(descriptor, "wb") as out:
+            subprocess.run(["openssl", "genrsa", "2048"], stdout=out, stderr=subprocess.DEVNULL, check=True)
+        os.replace(new, file)
+    return file.read_text()
+
+
+def provide(directory):
+    """Puts a key where `logship up` looks for one before it generates its own."""
+    key = directory / "pki" / "accounts.key"
+    key.parent.mkdir(mode=0o700)
+    key.touch(mode=0o600)
+    key.write_text(next_key())
