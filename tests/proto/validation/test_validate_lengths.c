@@ -9,6 +9,12 @@
 
 #include <time.h>
 
+#ifdef __has_feature
+#define SANITIZED (__has_feature(address_sanitizer) || __has_feature(thread_sanitizer))
+#else
+#define SANITIZED false
+#endif
+
 #define MEASURABLE_S 0.1 /* shorter times vary too much to be compared */
 enum { ITEMS = 5000, PART = 8, GROWTH_MAX = 3 * PART, STEPS_MAX = 24, TYPES_MAX = 4096, TEXT = 32 };
 
@@ -95,8 +101,14 @@ static double seconds_for(const struct list_path *w, uint32_t items)
     return s;
 }
 
+/* The release build compares the times. Under a sanitizer they are mostly those of its allocator, so
+ * that build only takes each long list through the code. */
 static void look_at_list(const struct list_path *w)
 {
+    if (SANITIZED) {
+        seconds_for(w, ITEMS / PART);
+        return;
+    }
     double whole = seconds_for(w, ITEMS);
     if (whole < MEASURABLE_S) return;
     double part = seconds_for(w, ITEMS / PART);
