@@ -124,12 +124,12 @@ def exchange(connection, method, path, body=None, headers=None):
 class Cluster:
     """`logship up` in a temporary directory. close() stops all processes and removes the directory."""
     election_ms = STEADY_ELECTION_MS
+    wants_account_key = False
 
     def __init__(self, *options, masters=3, dir=None, program=LOGSHIP):
         self.program = program
         self.dir = pathlib.Path(dir or tempfile.mkdtemp(prefix="logship-e2e-"))
-        if not dir and program == LOGSHIP:
-            account_keys.provide(self.dir)
+        self.wants_account_key = not dir and program == LOGSHIP
         self.port, self.port_sockets = reserve_ports()
         self.masters = masters
         self.options = list(options)
@@ -145,6 +145,9 @@ class Cluster:
 
     def up(self, *args, settle=True):
         """Starts the processes that do not run, and waits until the cluster has settled."""
+        if self.wants_account_key:
+            account_keys.provide(self.dir)
+            self.wants_account_key = False
         options = [*self.options, *args]
         if "--election-ms" not in options:
             options += ["--election-ms", self.election_ms]
