@@ -61,7 +61,8 @@ struct replayed_log replayed_log_of(struct core *core)
     return (struct replayed_log){core->members.own.erased, store_bounds(core->store).first_index};
 }
 
-/* A kept state must not show values that were erased since its replay, or a past that was dropped. */
+/* A cached state must not show values that were erased, or a revision that was dropped, after its
+ * replay began. */
 static bool state_is_outdated(const struct replayed_state *s)
 {
     struct replayed_log now = replayed_log_of(s->core);

@@ -27,7 +27,7 @@ struct replayed_states {
 
 struct replayed_states *replayed_states_of(struct core *core);
 
-/* What has been removed from the log at some time. */
+/* Records how far the log was erased and dropped, so that a state can tell when it is outdated. */
 struct replayed_log {
     uint64_t erased; /* the last erasure that it has been through */
     uint64_t first_index;
@@ -38,7 +38,7 @@ struct replayed_log replayed_log_of(struct core *core);
 struct replayed_state *replayed_state_find(struct core *core, uint64_t revision);
 /* Is there room for another one? Drops a state without readers if need be. */
 bool replayed_states_make_room(struct core *core);
-/* Takes over the world and the gate to it. `log` describes the log when the replay began. */
+/* The new state owns `w` and `gate`. `log` is what replayed_log_of returned before the replay. */
 struct replayed_state *replayed_state_new(struct core *core, struct world *w, struct gate *gate,
                                           struct replayed_log log);
 /* Makes the client that asks a reader. */

@@ -101,8 +101,8 @@ static double seconds_for(const struct list_path *w, uint32_t items)
     return s;
 }
 
-/* The release build compares the times. Under a sanitizer they are mostly those of its allocator, so
- * that build only takes each long list through the code. */
+/* Only the release build compares CPU times, because sanitizers distort them. A sanitized build
+ * validates a shorter list once, to find memory errors. */
 static void look_at_list(const struct list_path *w)
 {
     if (SANITIZED) {
