@@ -1,6 +1,6 @@
 /* Keeps persistent volume claims and volumes that are being deleted while they are in use. Their
  * finalizer is removed when no pod with a node needs the claim any more, or when the volume is
- * no longer bound to a claim. */
+ * no longer bound to a claim. It is added again if an update drops it before the deletion. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
@@ -54,16 +54,24 @@ static bool claim_is_used(const struct reconciler *r, const struct object *claim
     return false;
 }
 
+/* A live object must have the finalizer, and a deleted one must lose it in the end. */
+static bool may_need_update(const struct object *o)
+{
+    bool is_protected = body_has_finalizer(o->body, finalizer_of(o->id->kind));
+    return o->deleted_s ? is_protected : !is_protected;
+}
+
 static void protection_reconcile(struct reconciler *r, struct work_item *item)
 {
     enum { CLAIMS = 1, VOLUMES = 2 }; /* duties */
     if (r->left & (item->kind == kind_pvc ? CLAIMS : VOLUMES)) return;
     const char *finalizer = finalizer_of(item->kind);
     const struct object *o = world_get(r->world, item->kind, item->ns, work_item_name(item));
-    if (!o || !o->deleted_s || !body_has_finalizer(o->body, finalizer)) return;
-    if (item->kind == kind_pvc ? claim_is_used(r, o) : volume_is_used(o)) return;
+    if (!o || !may_need_update(o)) return;
+    if (o->deleted_s && (item->kind == kind_pvc ? claim_is_used(r, o) : volume_is_used(o))) return;
     struct command *update = command_on_version(COMMAND_UPDATE, o, r->queue.user, item->cause);
-    update->body = body_without_finalizer(o->body, finalizer);
+    update->body = o->deleted_s ? body_without_finalizer(o->body, finalizer)
+                                : body_with_finalizer(o->body, finalizer);
     work_item_send(item, update);
 }
 
@@ -88,7 +96,7 @@ static void protection_changed(struct reconciler *r, const struct change *change
     struct change moved = *change;
     if (kind == kind_pod && change->before && after && pod_is_shut_down(after)) moved.after = NULL;
     claim_users_moved(system_claim_users(r->system), &moved, users_changed, &users);
-    if ((kind == kind_pvc || kind == kind_pv) && after && after->deleted_s)
+    if ((kind == kind_pvc || kind == kind_pv) && after && may_need_update(after))
         work_queue_add(&r->queue, kind, after->id->ns, object_name(after), change->revision);
 }
 

@@ -128,6 +128,32 @@ static void a_volume_stays_while_it_is_bound(void **state)
     fixture_close(s);
 }
 
+/* `kubectl replace` sends a manifest, which has no finalizers. */
+static void an_update_does_not_end_the_protection(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_create_node(s, "n1");
+    fixture_create(s, kind_pv,
+                   "{'metadata':{'name':'disk'},'spec':{'accessModes':['ReadWriteOnce']}}");
+    fixture_create(s, kind_pvc, "{'metadata':{'name':'data'},'spec':{}}");
+    fixture_create(s, kind_pod, USES("a", "'nodeName':'n1',"));
+    fixture_advance(s, 200);
+    assert_int_equal(fixture_edit(s, kind_pv, "disk", "metadata.finalizers", "[]").http, 200);
+    assert_int_equal(fixture_edit(s, kind_pvc, "data", "metadata.finalizers", "[]").http, 200);
+    fixture_advance(s, 200);
+    fixture_delete(s, kind_pv, "disk");
+    fixture_delete(s, kind_pvc, "data");
+    fixture_advance(s, 200);
+    assert_true(fixture_has(s, kind_pv, "disk"));
+    assert_true(fixture_has(s, kind_pvc, "data"));
+    /* Once the deletion has begun, removing the finalizer still forces it. */
+    fixture_edit(s, kind_pvc, "data", "metadata.finalizers", "[]");
+    fixture_advance(s, 200);
+    assert_false(fixture_has(s, kind_pvc, "data"));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -137,6 +163,7 @@ int main(void)
         cmocka_unit_test(an_ephemeral_volume_does_not_protect_a_foreign_claim_of_its_name),
         cmocka_unit_test(an_unused_claim_is_deleted_at_once),
         cmocka_unit_test(a_volume_stays_while_it_is_bound),
+        cmocka_unit_test(an_update_does_not_end_the_protection),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
