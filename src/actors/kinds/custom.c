@@ -16,8 +16,8 @@ static bool definition_accepts(struct world *w, const struct actor *a, struct de
         result_refuse(&out->result, 404, "NotFound",
                       "the server could not find the requested resource");
     else if (crd->deleted_s)
-        result_refuse(&out->result, 405, "MethodNotAllowed",
-                      "create not allowed while custom resource definition is terminating");
+        decision_forbidden(out, a,
+                           "create not allowed while custom resource definition is terminating");
     return served && !crd->deleted_s;
 }
 

@@ -139,9 +139,10 @@ static void objects_are_accepted_only_while_they_are_defined(void **state)
     assert_int_equal(fixture_get(s, custom("crons"), "x")->generation, 1);
     fixture_delete(s, kind_crd, "crons.example.com");
     o = put(s, custom("crons"), "y");
-    assert_int_equal(o.http, 405);
-    assert_string_equal(o.message,
-                        "create not allowed while custom resource definition is terminating");
+    assert_int_equal(o.http, 403);
+    assert_string_equal(o.message, "crons.example.com \"y\" is forbidden: "
+                                   "create not allowed while custom resource definition is "
+                                   "terminating");
     fixture_close(s);
 }
 
