@@ -1,6 +1,7 @@
 #include "proto/codec/base64.h"
 
 #include <sodium.h>
+#include <string.h>
 
 void base64_encode(struct str bytes, struct buf *out)
 {
@@ -23,4 +24,20 @@ bool base64_decode(struct str text, struct buf *out)
     out->len += got;
     out->data[out->len] = '\0';
     return true;
+}
+
+bool base64_decode_lenient(struct str text, struct buf *out)
+{
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    if (base64_decode(text, out)) return true;
+    size_t n = text.n, padding = 0;
+    for (; n && memchr("=\r\n", text.p[n - 1], 3); n--) padding += text.p[n - 1] == '=';
+    const char *last = n ? memchr(digits, text.p[n - 1], sizeof digits - 1) : NULL;
+    if (!last || !padding || padding > 2) return false;
+    /* Each padding character stands for two unused bits. */
+    size_t unused = 2 * padding, value = (size_t)(last - digits);
+    buf_auto struct buf canonical = BUF_INIT;
+    buf_append(&canonical, text.p, text.n);
+    canonical.data[n - 1] = digits[value >> unused << unused];
+    return base64_decode(buf_str(&canonical), out);
 }

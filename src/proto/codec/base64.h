@@ -8,5 +8,8 @@
 void base64_encode(struct str bytes, struct buf *out);
 /* Appends the bytes. False: the text is not Base64, and out is unchanged. */
 bool base64_decode(struct str text, struct buf *out);
+/* The same, but as Go does, it ignores the unused bits of the last digit: "YR==" is read as "YQ==".
+ * It is for the data of clients, and not for signatures, which must have only one spelling. */
+bool base64_decode_lenient(struct str text, struct buf *out);
 
 #endif

@@ -91,7 +91,7 @@ static int prune_bytes(struct pruner *p, struct mp v)
 {
     struct buf bytes buf_auto = BUF_INIT;
     if (v.type != MP_STR) return wrong_type(p, "base64 text", v);
-    if (!base64_decode(v.s, &bytes))
+    if (!base64_decode_lenient(v.s, &bytes))
         return error_set(p->err, E_INVALID, "%s: the text is not valid base64",
                          path_text(&p->path));
     /* Encode again: the client's text may have line breaks. */

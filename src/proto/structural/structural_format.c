@@ -39,7 +39,7 @@ static bool format_date(struct str s)
 static bool format_byte(struct str s)
 {
     buf_auto struct buf out = BUF_INIT;
-    return base64_decode(s, &out);
+    return base64_decode_lenient(s, &out);
 }
 
 static bool format_address(struct str s, int family)

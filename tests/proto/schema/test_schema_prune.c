@@ -96,6 +96,10 @@ static void wrong_types_are_errors_that_name_the_path(void **state)
                    "metadata.creationTimestamp: \"yesterday\" is not an RFC 3339 time");
     assert_refused("core.v1.Secret", "{'data':{'a':'%%%'}}",
                    "data[a]: the text is not valid base64");
+    assert_refused("core.v1.Secret", "{'data':{'a':'=='}}",
+                   "data[a]: the text is not valid base64");
+    assert_refused("core.v1.Secret", "{'data':{'a':'Y%=='}}",
+                   "data[a]: the text is not valid base64");
     assert_refused("core.v1.Secret", "{'data':{'a':'YQ'}}",
                    "data[a]: the text is not valid base64");
 }
@@ -127,6 +131,8 @@ static void times_ports_and_bytes_become_canonical(void **state)
     assert_pruned("core.v1.ServicePort", "{'targetPort':8080}", "{'targetPort':8080}");
     assert_pruned("core.v1.Secret", "{'data':{'a':'YWJj\\nZGVm','e':''}}",
                   "{'data':{'a':'YWJjZGVm','e':''}}");
+    assert_pruned("core.v1.Secret", "{'data':{'a':'YR==','b':'YWJ=','c':'YR\\n=\\n=\\n'}}",
+                  "{'data':{'a':'YQ==','b':'YWI=','c':'YQ=='}}");
 }
 
 static void untyped_values_are_kept(void **state)

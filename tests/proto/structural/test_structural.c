@@ -311,6 +311,7 @@ static void known_formats_are_checked(void **state)
         {"date", "2026-11-23", "2026-13-23"},
         {"date-time", "2026-11-23T20:00:00Z", "yesterday"},
         {"byte", "aGk=", "?"},
+        {"byte", "aGl=", "aGl"},
         {"ipv4", "10.0.0.1", "10.0.0.256"},
         {"ipv6", "fe80::1", "10.0.0.1"},
         {"cidr", "10.0.0.0/8", "10.0.0.0/33"},
