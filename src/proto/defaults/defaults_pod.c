@@ -26,6 +26,15 @@ static struct str image_tag(struct str image)
     return tag.n || digest ? tag : STR("latest");
 }
 
+/* 64 hexadecimal digits are the id of a local image, which no registry can have as a name. */
+static bool image_is_id(struct str image)
+{
+    enum { ID_DIGITS = 64 };
+    size_t digits = 0;
+    while (digits < image.n && isxdigit((unsigned char)image.p[digits])) digits++;
+    return image.n == ID_DIGITS && digits == ID_DIGITS;
+}
+
 /* Kubernetes finds no tag in a name that it cannot parse, such as a placeholder that a webhook is to replace. */
 static bool image_is_malformed(struct str image)
 {
@@ -37,7 +46,7 @@ static bool image_is_malformed(struct str image)
         if (is_in_path && isupper((unsigned char)*p)) return true;
         if (!isalnum((unsigned char)*p) && !strchr("._-/:@[]+", *p)) return true;
     }
-    return false;
+    return image_is_id(image);
 }
 
 static bool put_pull_policy(struct str image, struct buf *out)

@@ -96,6 +96,8 @@ static void the_pull_policy_follows_the_tag(void **state)
         {"nginx@sha256:0123", "'IfNotPresent'"},
         {"nginx:1.2@sha256:0123", "'IfNotPresent'"},
         {"host:5000/nginx:latest@sha256:0123", "'Always'"},
+        {"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", "'IfNotPresent'"},
+        {"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdeg", "'Always'"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         mem_auto char *in = mem_printf("{'spec':{'containers':[{'image':'%s'}]}}", cases[i][0]);
