@@ -113,6 +113,8 @@ static void each_kind_reports_its_causes(void **state)
          "{'metadata':{'name':'x','namespace':'a'},'involvedObject':{'namespace':'a'},"
          "'eventTime':'2026-01-01T00:00:00.000000Z'}",
          "action|FieldValueRequired"},
+        {"events", M "'involvedObject':{},'eventTime':'2026-01-01T00:00:00.000000Z'}",
+         "reportingComponent|FieldValueRequired"},
         {"secrets", M "'type':'kubernetes.io/ssh-auth','data':{'ssh-privatekey':''}}",
          "data[ssh-privatekey]|FieldValueRequired"},
     };

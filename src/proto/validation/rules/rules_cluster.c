@@ -206,10 +206,12 @@ void check_event(struct checker *c, const struct check_scope *at)
 check_fn check_new_event;
 void check_new_event(struct checker *c, const struct check_scope *at)
 {
-    static const struct {
+    bool is_core = !str_starts(mp_str(check_get(at, "apiVersion")), "events.k8s.io/");
+    const char *reporter = is_core ? "reportingComponent" : "reportingController";
+    const struct {
         const char *field, *reported_as;
         size_t max_length;
-    } needed[] = {{"reportingComponent", "reportingController", 0},
+    } needed[] = {{"reportingComponent", reporter, 0},
                   {"reportingInstance", "reportingInstance", 128},
                   {"action", "action", 128},
                   {"reason", "reason", 128}};
