@@ -87,9 +87,9 @@
   logship: unknown
   reason: as in a cluster without them; StorageVersionMigration is one
 
-- what: errors in a definition's schema
+- what: errors in a definition's schema, columns and subresources
   group: deliberate
-  logship: name the version instead of `spec.validation`, and show a rule's expression instead of the whole rule
+  logship: name the version instead of a path such as `spec.validation`, and show a rule's expression instead of the whole rule
   reason: that is what the user wrote
 
 - what: the deprecated seccomp annotations of a pod
@@ -148,10 +148,12 @@
   logship: show the JSON that was sent, or name the field
   reason: that is what the user wrote
 
-- what: an object with several mistakes in one place
+- what: the causes of a refusal, where a mistake breaks several rules
   group: deliberate
-  logship: may get more or fewer causes; a node's taints are at `spec.taints`, not `metadata.taints`
-  reason: each part is checked by itself
+  logship: >-
+    may be more, fewer or of another type: a missing `roleRef` is one cause, and the mounts of an invalid volume are none.
+    A node's taints are at `spec.taints`, not `metadata.taints`
+  reason: each part is checked by itself; the request is refused either way
   seen:  # Kubernetes lists the same cause twice.
     - scenario: garbage-collection
       step: add a finalizer during the deletion
@@ -273,7 +275,7 @@
 
 - what: empty fields that Kubernetes writes as `null`, such as the `rules` of a role without any
   group: deliberate
-  logship: are left out
+  logship: are left out, or are `[]`
   reason: clients read both as the same value
 
 - what: "`metadata.generation` of PodTemplates and CSIDrivers, and of an EndpointSlice whose labels change"
@@ -281,15 +283,20 @@
   logship: is missing, or stays the same
   reason: these kinds have no `observedGeneration` to compare it with
 
+- what: "`metadata.generation` of a CustomResourceDefinition that is being deleted"
+  group: deliberate
+  logship: rises by one
+  reason: it does so for every other kind, here and in Kubernetes
+
 - what: the finalizers of VolumeAttributesClasses and ServiceCIDRs
   group: deliberate
   logship: are not added
   reason: a volume keeps its attributes without the class, and the range of Services is an option of the masters
 
-- what: a write of `[]` for a list that is already empty
+- what: a write of `[]` or `{}` for a list or map that is already empty
   group: deliberate
-  logship: is no change, so it has no conflict and keeps the generation
-  reason: Kubernetes stores the list as `null`, and then finds a change in every such write
+  logship: is no change, so it has no conflict, takes the field from no owner and keeps the generation
+  reason: Kubernetes stores it as `null` or not at all, and then finds a change in every such write
 
 - what: server-side apply of a malformed quantity or base64 text
   group: deliberate
@@ -310,6 +317,66 @@
   group: deliberate
   logship: removes it, where Kubernetes keeps both
   reason: earlier releases stored no owner for an applied `{}`
+
+- what: pods with a field that nodes cannot honor, such as a volume of a cloud's built-in driver
+  group: deliberate
+  logship: "[are refused](unsupported.md#pods); templates and persistent volumes with such a field get a `Warning`"
+  reason: the pod would never start, or would run without what it asks for
+
+- what: settings without effect here, such as the annotations of another Ingress controller
+  group: deliberate
+  logship: are stored with a `Warning`
+  reason: their author would otherwise rely on them
+
+- what: a claim without `storageClassName` in a new cluster
+  group: deliberate
+  logship: gets the default class [`local-path`](volumes.md#local-directories), which a later update must keep
+  reason: claims work without a storage driver; Kubernetes does the same once a default class is installed
+
+- what: the `inlineVolumeSpec` of a VolumeAttachment
+  group: deliberate
+  logship: gets the default `volumeMode` and reclaim policy of a persistent volume
+  reason: they are the values that their absence stands for, and stored attachments, which cannot change, have them
+
+- what: a new pod that fits on a node
+  group: deliberate
+  logship: "[is placed at once](scheduling.md#scheduler): the answer and the first event of a watch have its node"
+  reason: it takes one write instead of two
+
+- what: a list with `limit` and `resourceVersion=0`
+  group: deliberate
+  logship: comes in pages, where Kubernetes ignores the limit
+  reason: the API allows both, and clients follow `continue`
+
+- what: the field selectors `status.podIPs` of pods and `status.replicas` of ReplicaSets
+  group: deliberate
+  logship: the first is refused, and the second works
+  reason: Kubernetes accepts the first but finds no pod by its address, and documents the second but refuses it
+
+- what: errors in the `service` of a webhook
+  group: deliberate
+  logship: name the field that is missing
+  reason: Kubernetes reports a missing `name` at `namespace`, and the reverse
+
+- what: "`managedFields` of a CertificateSigningRequest, and of a binding's `validationActions`"
+  group: deliberate
+  logship: are recorded for the request, where Kubernetes has none; list the actions, but not the list itself
+  reason: a request's `spec` cannot change, and conflicts are about single actions
+
+- what: owners of a custom object's fields, when its conversion webhook fails or their version was removed
+  group: deliberate
+  logship: are kept, and server-side apply goes on working
+  reason: Kubernetes drops all owners in the first case, and answers an apply with 500 in the second
+
+- what: a dependent whose owner is an object of an [aggregated API](extending.md#details)
+  group: deliberate
+  logship: stays when the owner is gone
+  reason: the garbage collector deletes only on the evidence of the log, which does not have such objects
+
+- what: a deleted namespace that waits for an aggregated API which is down
+  group: deliberate
+  logship: has the condition `NamespaceDeletionContentFailure`, not `NamespaceDeletionDiscoveryFailure`
+  reason: the request to delete its objects is what fails; the namespace waits either way
 
 - what: "`status.terminatingReplicas` of Deployments and ReplicaSets"
   group: newer than the recordings
