@@ -103,6 +103,15 @@ if(LOGSHIP_SANITIZE OR LOGSHIP_SANITIZE_THREADS)
     target_compile_options(module_${module} PRIVATE -O1)
   endforeach()
 endif()
+# More than half of that time goes into selecting instructions and allocating registers for the many checks. In the
+# large folders where tests spend less time, clang does both as it does without optimization. The checks stay the same.
+if(LOGSHIP_SANITIZE AND LOGSHIP_GROUP_SOURCES AND CMAKE_C_COMPILER_ID STREQUAL Clang)
+  file(STRINGS ${CMAKE_BINARY_DIR}/groups.txt groups
+       REGEX "^proto-(apply|cel|conversion|defaults|openapi|pod_security|policy|protobuf|table|validation)-")
+  list(TRANSFORM groups REPLACE "^([^ ]+) .*" "${CMAKE_BINARY_DIR}/CMakeFiles/module_proto.dir/Unity/unity_\\1_c.c")
+  set_source_files_properties(${groups} PROPERTIES
+                              COMPILE_FLAGS "-mllvm -fast-isel -mllvm -regalloc=fast -mllvm -optimize-regalloc=0")
+endif()
 
 # Version and commit, for `logship --version` and GET /version. Written when the build is configured, for tools that only
 # read the code, and again at each build.
