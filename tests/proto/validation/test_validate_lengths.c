@@ -17,6 +17,7 @@
 
 #define MEASURABLE_S 0.1 /* shorter times vary too much to be compared */
 enum { ITEMS = 5000, PART = 8, GROWTH_MAX = 3 * PART, STEPS_MAX = 24, TYPES_MAX = 4096, TEXT = 32 };
+enum { SAMPLES = 5 };
 
 /* A list in the objects of a kind: the fields on the way to it. */
 struct list_path {
@@ -112,6 +113,12 @@ static void look_at_list(const struct list_path *w)
     double whole = seconds_for(w, ITEMS);
     if (whole < MEASURABLE_S) return;
     double part = seconds_for(w, ITEMS / PART);
+    /* Even CPU time grows when other programs share the caches or the core, but it never shrinks. So
+     * the shortest of several times counts, and the first that is short enough settles that. */
+    for (int i = 1; i < SAMPLES && whole > part * GROWTH_MAX; i++) {
+        double again = seconds_for(w, ITEMS);
+        if (again < whole) whole = again;
+    }
     if (whole > part * GROWTH_MAX)
         fail_msg("%d %s of %s take %g s, an eighth of them %g s", ITEMS,
                  w->steps[w->count - 1]->name, w->kind->key, whole, part);
