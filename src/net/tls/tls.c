@@ -303,7 +303,10 @@ SSL *tls_new_session(struct tls_config *c, bool server)
     } else {
         assert(c->verify != TLS_PEER_REQUESTED); /* it would accept any server */
         SSL_set_connect_state(ssl);
-        SSL_set_verify(ssl, tls_checks_server(c) ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, NULL);
+        if (tls_checks_server(c))
+            SSL_set_verify(ssl, SSL_VERIFY_PEER, tls_verify_by_signer);
+        else
+            SSL_set_verify(ssl, SSL_VERIFY_NONE, NULL);
     }
     return ssl;
 }

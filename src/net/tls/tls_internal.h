@@ -9,6 +9,9 @@
 SSL_CTX *tls_context(void); /* with the options that all configurations have */
 struct tls_config *tls_config_of(SSL_CTX *ctx, enum tls_verify verify); /* takes ctx */
 SSL *tls_new_session(struct tls_config *c, bool server);
+/* A client's verify callback. It accepts a server whose certificate a trusted authority has signed, even if OpenSSL
+ * does not find that authority. OpenSSL then goes on to check the certificate's names, purpose and time. */
+int tls_verify_by_signer(int good, X509_STORE_CTX *chain);
 int64_t tls_expires(const X509 *cert); /* Unix time; 0: unknown */
 struct tls_expiry tls_context_expiry(SSL_CTX *ctx);
 void tls_offer_http2(SSL *ssl);   /* to clients of this connection, beside HTTP/1.1 */
