@@ -1,7 +1,7 @@
-/* JSON patch, RFC 6902, with the deviations of Kubernetes: the root cannot be replaced, `replace`
- * may add a member to an object, `copy` of a missing member copies null, and a negative array index
- * counts from the end. Operations work on a tree (patch_tree.h), so that a thousand of them cost
- * one copy of the document and not a thousand. */
+/* JSON patch, RFC 6902, with the deviations of Kubernetes: only `replace` and `test` take the root as
+ * their path, `replace` may add a member to an object, `copy` of a missing member copies null, and a
+ * negative array index counts from the end. Operations work on a tree (patch_tree.h), so that a
+ * thousand of them cost one copy of the document and not a thousand. */
 #include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/patch/patch.h"
@@ -155,8 +155,20 @@ static int patch_remove(struct json_patch *p, struct str path)
     return rc;
 }
 
+static int patch_replace_root(struct json_patch *p, struct node *value)
+{
+    if (value->type != MP_MAP && value->type != MP_ARRAY) {
+        node_free(value);
+        return error_set(p->err, E_INVALID, "the whole document must be an object or an array");
+    }
+    node_free(p->root);
+    p->root = value;
+    return 0;
+}
+
 static int patch_replace(struct json_patch *p, struct str path, struct node *value)
 {
+    if (!path.n) return patch_replace_root(p, value);
     struct place place = {0};
     int rc = pointer_walk(p, path, false, &place);
     if (rc)
@@ -172,8 +184,8 @@ static int patch_test(struct json_patch *p, struct str path, struct mp wanted)
 {
     struct place place = {0};
     buf_auto struct buf bytes = BUF_INIT;
-    int rc = pointer_walk(p, path, false, &place);
-    struct node *n = rc ? NULL : place_node(&place);
+    int rc = path.n ? pointer_walk(p, path, false, &place) : 0;
+    struct node *n = rc ? NULL : path.n ? place_node(&place) : p->root;
     bool same = wanted.type == MP_NIL;
     if (n) same = node_write(n, 0, &bytes) && mp_same(mp_read_buf(&bytes), wanted);
     p->work += bytes.len / 16;
