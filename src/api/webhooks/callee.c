@@ -6,35 +6,33 @@
 
 #include <uv.h>
 
+/* A burst of calls shares a pool of connections, because a handshake costs more than most calls. But a call must not
+ * run out of time behind slow ones, so after a short wait it gets a connection beyond the pool. The callers limit the
+ * number of calls, and so that of these connections. */
 enum {
-    CONNECTIONS_MAX = 32,         /* to one server; further calls wait for one of them */
+    POOL_SIZE = 32,               /* connections to one server */
+    WAIT_DIVISOR = 10,            /* a call waits for the pool for this part of its time */
     ANSWER_MAX = 3 * 1024 * 1024, /* bytes */
     UNUSED_MS = 10 * 60 * 1000,   /* then the connections are closed */
-    SILENT_CALLS = 3,             /* after so many timeouts in a row calls fail at once, */
-    RETRY_MS = 1000,              /* but for one in this time */
-};
-
-struct callee_client {
-    struct http_client *http;
-    unsigned calls; /* under way */
 };
 
 struct callee {
     struct uv_loop_s *loop;
+    struct service_dialer *dialer;
     char *key; /* the clientConfig's bytes */
     size_t key_len;
     char *address, *path, *ns, *service; /* ns: of a Service, or NULL */
     unsigned port;
     struct tls_config *tls;
-    struct callee_client clients[CONNECTIONS_MAX];
-    unsigned count, calls;
-    uint64_t used_ms, tried_ms;
-    unsigned silent; /* calls without an answer in time, since the last one that had one */
+    struct http_client *idle[POOL_SIZE];
+    unsigned idle_count, busy_count;
+    struct list waiting; /* calls, the oldest first; only while no connection is idle */
+    uint64_t used_ms;
 };
 
 static void callee_free(struct callee *c)
 {
-    for (unsigned i = 0; i < c->count; i++) http_client_close(c->clients[i].http);
+    for (unsigned i = 0; i < c->idle_count; i++) http_client_close(c->idle[i]);
     tls_config_free(c->tls);
     mem_free(c->key), mem_free(c->address), mem_free(c->path);
     mem_free(c->ns), mem_free(c->service);
@@ -92,7 +90,7 @@ static void drop_unused(struct callees *all, uint64_t now_ms)
 {
     struct callee *c;
     for (size_t i = 0; (c = map_next(&all->by_key, &i));) {
-        if (c->calls || now_ms < c->used_ms + UNUSED_MS) continue;
+        if (c->busy_count || now_ms < c->used_ms + UNUSED_MS) continue;
         map_del(&all->by_key, c->key, c->key_len);
         callee_free(c);
     }
@@ -106,7 +104,9 @@ struct callee *callee_get(struct callees *all, struct mp client_config, struct e
     drop_unused(all, now_ms); /* a changed webhook is another one */
     c = mem_new(struct callee);
     c->loop = all->loop;
+    c->dialer = all->dialer;
     c->used_ms = now_ms;
+    list_init(&c->waiting);
     struct str url = mp_str(mp_get(client_config, "url"));
     int rc = url.n ? read_url(c, url, err) : read_service(c, mp_get(client_config, "service"), err);
     if (!rc && c->ns && !all->dialer)
@@ -124,17 +124,28 @@ struct callee *callee_get(struct callees *all, struct mp client_config, struct e
 
 /* --- calling --- */
 
-static struct callee_client *choose_client(struct callees *all, struct callee *c)
+static struct http_client *take_client(struct callee *c)
 {
-    struct callee_client *least = NULL;
-    for (unsigned i = 0; i < c->count; i++)
-        if (!least || c->clients[i].calls < least->calls) least = &c->clients[i];
-    if ((least && !least->calls) || c->count == CONNECTIONS_MAX) return least;
-    least = &c->clients[c->count++];
-    least->http = c->ns ? service_dialer_client(all->dialer, str_of(c->ns), str_of(c->service),
-                                                c->port, c->tls)
-                        : http_client_new(all->loop, c->address, c->tls);
-    return least;
+    c->busy_count++;
+    if (c->idle_count) return c->idle[--c->idle_count];
+    if (!c->ns) return http_client_new(c->loop, c->address, c->tls);
+    return service_dialer_client(c->dialer, str_of(c->ns), str_of(c->service), c->port, c->tls);
+}
+
+static void call_start(struct callee_call *c, struct http_client *client);
+
+static void release_client(struct callee *c, struct http_client *client)
+{
+    struct list *next = list_shift(&c->waiting);
+    if (next) {
+        call_start(container_of(next, struct callee_call, link), client);
+        return;
+    }
+    c->busy_count--;
+    if (c->idle_count < POOL_SIZE)
+        c->idle[c->idle_count++] = client;
+    else
+        http_client_close(client);
 }
 
 static void call_status(struct http_call *h, int status, struct str type)
@@ -154,7 +165,13 @@ static void call_body(struct http_call *h, const void *bytes, size_t n)
 /* The client does not tell a late answer from a lost one. */
 static bool call_is_late(const struct callee_call *c)
 {
-    return uv_now(c->callee->loop) >= c->began_ms + c->timeout_ms;
+    return uv_now(c->callee->loop) >= c->deadline_ms;
+}
+
+/* It is never 0, which the client takes for no limit. */
+static unsigned call_time_left(const struct callee_call *c)
+{
+    return call_is_late(c) ? 1 : (unsigned)(c->deadline_ms - uv_now(c->callee->loop));
 }
 
 /* Where Go's client has words for it, they are used: people search for them. */
@@ -177,10 +194,14 @@ static int call_problem(const struct callee_call *c, const struct error *reason,
 
 static void call_send(struct callee_call *c);
 
+static void timer_closed(uv_handle_t *timer)
+{
+    mem_free(timer);
+}
+
 static void call_done(struct http_call *h, const struct error *reason)
 {
     struct callee_call *c = http_call_data(h);
-    struct callee *to = c->callee;
     struct error err = {0};
     if (reason->code == E_UNKNOWN && !c->repeated && !call_is_late(c)) {
         c->repeated =
@@ -188,10 +209,9 @@ static void call_done(struct http_call *h, const struct error *reason)
         call_send(c);
         return;
     }
-    c->client->calls--;
-    to->calls--;
-    int rc = call_problem(c, reason, &err);
-    to->silent = rc == E_TIMEOUT ? to->silent + 1 : 0;
+    uv_close((uv_handle_t *)c->timer, timer_closed);
+    call_problem(c, reason, &err);
+    release_client(c->callee, c->client);
     c->done(c, &err);
 }
 
@@ -201,28 +221,49 @@ static void call_send(struct callee_call *c)
     static const char headers[] = "Content-Type: application/json\r\n"
                                   "Accept: application/json\r\n"
                                   "User-Agent: kube-apiserver-admission\r\n";
-    http_call(c->client->http, c->is_probe ? "OPTIONS" : "POST", c->is_probe ? "*" : c->target,
-              headers, c->question.data, c->question.len, c->timeout_ms, &events, c);
+    c->http = http_call(c->client, c->is_probe ? "OPTIONS" : "POST", c->is_probe ? "*" : c->target,
+                        headers, c->question.data, c->question.len, call_time_left(c), &events, c);
+}
+
+/* The client's own limit begins anew with each byte of the answer. */
+static void call_on_deadline(uv_timer_t *timer)
+{
+    http_call_cancel(((struct callee_call *)timer->data)->http);
+}
+
+static void call_start(struct callee_call *c, struct http_client *client)
+{
+    c->client = client;
+    uv_timer_start(c->timer, call_on_deadline, call_time_left(c), 0);
+    call_send(c);
+}
+
+static void call_on_waited(uv_timer_t *timer)
+{
+    struct callee_call *c = timer->data;
+    list_remove(&c->link);
+    call_start(c, take_client(c->callee));
 }
 
 int callee_post(struct callees *all, struct callee *to, struct callee_call *c, struct str json,
                 unsigned timeout_ms, struct error *err)
 {
-    uint64_t now_ms = uv_now(all->loop);
-    bool tries = to->silent < SILENT_CALLS || now_ms >= to->tried_ms + RETRY_MS;
+    (void)err;
     c->target = mem_printf("%s?timeout=%us", to->path, (timeout_ms + 999) / 1000);
     c->url = mem_printf("https://%s%s", to->address, c->target);
-    if (!tries)
-        return error_set(err, E_TIMEOUT,
-                         "context deadline exceeded (the last %u calls had no answer)", to->silent);
     buf_append(&c->question, json.p, json.n);
-    c->timeout_ms = timeout_ms;
     c->callee = to;
-    c->client = choose_client(all, to);
-    c->client->calls++;
-    to->calls++;
-    c->began_ms = to->used_ms = to->tried_ms = now_ms;
-    call_send(c);
+    to->used_ms = uv_now(all->loop);
+    c->deadline_ms = to->used_ms + timeout_ms;
+    c->timer = mem_new(uv_timer_t);
+    uv_timer_init(all->loop, c->timer);
+    c->timer->data = c;
+    if (to->idle_count || to->busy_count < POOL_SIZE) {
+        call_start(c, take_client(to));
+    } else {
+        list_push(&to->waiting, &c->link);
+        uv_timer_start(c->timer, call_on_waited, timeout_ms / WAIT_DIVISOR, 0);
+    }
     return 0;
 }
 

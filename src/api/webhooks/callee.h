@@ -4,11 +4,13 @@
 #define LOGSHIP_API_WEBHOOKS_CALLEE_H
 
 #include "base/buf.h"
+#include "base/list.h"
 #include "base/map.h"
 #include "net/http_client/http_client.h"
 #include "proto/codec/mp.h"
 
 struct service_dialer;
+struct uv_timer_s;
 struct webhook_failures;
 
 struct callees {
@@ -17,7 +19,7 @@ struct callees {
     struct webhook_failures *failures; /* where callers note outcomes, or NULL */
     struct map by_key;
 };
-void callees_close(struct callees *all);
+void callees_close(struct callees *all); /* after the last call is done */
 
 struct callee;
 /* The server of this clientConfig. It lives as long as it is used now and then. NULL: E_INVALID. */
@@ -32,14 +34,16 @@ struct callee_call {
     char *target;
     struct buf question, answer;
     int status;
-    unsigned timeout_ms;
-    uint64_t began_ms;
+    uint64_t deadline_ms;
     bool is_probe; /* it sends "OPTIONS *", which HTTP servers answer without their handlers */
     bool repeated;
-    struct callee_client *client;
+    struct list link;           /* among those that wait for a connection */
+    struct uv_timer_s *timer;   /* ends the wait, and then the call */
+    struct http_client *client; /* NULL: it waits */
+    struct http_call *http;
 };
-/* Posts JSON; `done` comes later. Nonzero: it does not come, since the server has not answered for a while, and
- * is only tried now and then. */
+/* Posts JSON and returns 0; `done` always comes later. timeout_ms is for the whole call, from the wait for a
+ * connection to the last byte of the answer; after it the call ends with E_TIMEOUT. */
 int callee_post(struct callees *all, struct callee *to, struct callee_call *c, struct str json,
                 unsigned timeout_ms, struct error *err);
 void callee_call_free(struct callee_call *c);
