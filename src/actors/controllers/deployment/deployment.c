@@ -91,7 +91,7 @@ static void delete_history(struct reconciler *r, struct work_item *item, const s
                            const struct rollout *rollout)
 {
     int64_t limit = mp_i64(doc_path(o->body, "spec.revisionHistoryLimit"), INT32_MAX);
-    if (limit == INT32_MAX || !rollout->observed) return;
+    if (limit == INT32_MAX || !rollout->observed || rollout->halted) return;
     for (size_t i = 0; i + 1 < rollout->count; i++) {
         const struct rollout_set *s = &rollout->sets[i];
         if (!s->pods && !s->object->deleted_s && is_expendable(rollout, s, limit))
@@ -152,6 +152,7 @@ static void deployment_reconcile(struct reconciler *r, struct work_item *item)
     object_list_auto list = dependents_list(&d->sets, o);
     rollout_auto rollout = {0};
     rollout_read(&rollout, o, &list);
+    rollout.halted = !rollout_current(&rollout)->object && halt_holds(r->world, o);
     if (!o->deleted_s) {
         rollout.old_pods = rollout.recreate && has_old_pods(r->world, &rollout);
         rollout_plan(&rollout);
@@ -194,6 +195,33 @@ static void report_failure(struct deployments *d, struct work_item *item, const 
     work_item_send(item, c);
 }
 
+/* The command names no version: after a conflict the halt would be lost, and another set created. */
+static void report_halt(struct deployments *d, struct work_item *item, const struct object *o,
+                        const struct result *result)
+{
+    buf_auto struct buf text = BUF_INIT;
+    int64_t now_s = controller_wall_s(d->reconciler.system);
+    halt_put_message(d->reconciler.world, o, result, &text);
+    recorder_event(d->recorder, o, "Warning", HALT_REASON, "%s", text.data);
+    struct command *c = command_on(COMMAND_STATUS, o, item->queue->user, item->cause);
+    c->status = deployment_renew_condition(doc_ref(status_doc(o->status)), "Progressing", "False",
+                                           STR(HALT_REASON), buf_str(&text), now_s);
+    c->status = deployment_renew_condition(c->status, "ReplicaFailure", "True", STR(HALT_REASON),
+                                           buf_str(&text), now_s);
+    work_item_send(item, c);
+}
+
+/* The set was to be the current one. The command's body cannot tell, because admission may have replaced it. */
+static bool was_current(const struct object *o, const struct command *command)
+{
+    char hash[POD_TEMPLATE_HASH];
+    if (command->op == COMMAND_UPDATE)
+        return command->held && rollout_has_template(o, command->held->body);
+    if (command->op != COMMAND_CREATE) return false;
+    pod_template_hash(o, hash);
+    return strstr(command->name, hash) != NULL;
+}
+
 static void deployment_answered(struct reconciler *r, struct work_item *item,
                                 const struct command *command, const struct result *result)
 {
@@ -205,6 +233,9 @@ static void deployment_answered(struct reconciler *r, struct work_item *item,
         report_failure(d, item, o, command, result);
     if (result->http < 400 && !result->removed && (creates || command->held))
         report_scaling(d, o, command, result->object);
+    if (result->http < 400 && result->object && was_current(o, command) &&
+        !rollout_has_template(o, result->object->body))
+        report_halt(d, item, o, result);
 }
 
 /* --- the reconciler --- */
@@ -212,6 +243,10 @@ static void deployment_answered(struct reconciler *r, struct work_item *item,
 static void deployment_changed(struct reconciler *r, const struct change *change)
 {
     dependents_changed(&deployments_of(r)->sets, change);
+    if (!halt_depends_on((change->after ? change->after : change->before)->id->kind)) return;
+    for (struct actor *a = world_first(r->world, kind_deployment, NULL); a; a = world_next(a, NULL))
+        if (halt_is_noted(a->object))
+            work_queue_add(&r->queue, kind_deployment, a->ns, actor_name(a), change->revision);
 }
 
 static void deployment_restored(struct reconciler *r)

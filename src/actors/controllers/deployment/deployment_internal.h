@@ -5,6 +5,7 @@
  *   rollout_read.c     reads the deployment and its replica sets as numbers (rollout.h)
  *   rollout_plan.c     decides the sizes of the replica sets
  *   replica_set.c      writes the replica sets' bodies: sizes, annotations, new ones
+ *   halt.c             stops a rollout whose replica sets admission changes
  *   deployment_status.c, progress.c   the deployment's status and its conditions */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_DEPLOYMENT_DEPLOYMENT_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_DEPLOYMENT_DEPLOYMENT_INTERNAL_H
@@ -16,6 +17,7 @@
 #define REVISION_HISTORY_ANNOTATION "deployment.kubernetes.io/revision-history"
 #define DESIRED_REPLICAS_ANNOTATION "deployment.kubernetes.io/desired-replicas"
 #define MAX_REPLICAS_ANNOTATION     "deployment.kubernetes.io/max-replicas"
+#define HALT_REASON                 "TemplateChangedByAdmission"
 #define TEMPLATE_HASH_LABEL         "pod-template-hash"
 
 static inline struct str body_annotation(const struct doc *body, const char *key)
@@ -28,6 +30,17 @@ void rollout_read(struct rollout *r, const struct object *deployment,
                   const struct object_list *list);
 void rollout_free(struct rollout *r);
 #define rollout_auto __attribute__((cleanup(rollout_free))) struct rollout
+
+/* Whether the body of a replica set has the deployment's template. */
+bool rollout_has_template(const struct object *deployment, const struct doc *set);
+
+/* halt.c: the message for the condition ReplicaFailure, from the result that has the changed replica set. */
+void halt_put_message(struct world *w, const struct object *deployment, const struct result *result,
+                      struct buf *out);
+bool halt_is_noted(const struct object *deployment);
+/* It is noted, and another attempt would end in the same way. */
+bool halt_holds(struct world *w, const struct object *deployment);
+bool halt_depends_on(const struct kind *kind);
 
 /* replica_set.c: each returns a new reference. */
 

@@ -101,5 +101,5 @@ struct doc *deployment_status(const struct object *deployment, const struct roll
     struct doc *status = status_counts(deployment, r);
     status = note_availability(status, r, now_s);
     status = progress_update(deployment, r, status, now_s, check_s);
-    return note_failure(status, r, now_s);
+    return r->halted ? status : note_failure(status, r, now_s);
 }

@@ -69,7 +69,7 @@ static struct doc *note_replica_set(struct doc *status, const struct rollout_set
 
 bool progress_is_complete(const struct rollout *r, const struct doc *status)
 {
-    return count(status, "updatedReplicas") == r->replicas &&
+    return !r->halted && count(status, "updatedReplicas") == r->replicas &&
            count(status, "replicas") == r->replicas &&
            count(status, "availableReplicas") == r->replicas;
 }
@@ -101,7 +101,7 @@ static struct doc *note_progress(const struct object *deployment, const struct r
     if (progress_is_complete(r, status))
         return note(deployment, r, status, "True", "NewReplicaSetAvailable",
                     "has successfully progressed.", false, now_s);
-    if (has_moved(status_doc(deployment->status), status)) {
+    if (!r->halted && has_moved(status_doc(deployment->status), status)) {
         *check_s = deadline_s + 1;
         return note(deployment, r, status, "True", "ReplicaSetUpdated", "is progressing.", true,
                     now_s);

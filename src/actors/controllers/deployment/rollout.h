@@ -30,6 +30,7 @@ struct rollout {
     int64_t replicas;           /* spec.replicas */
     int64_t surge, unavailable; /* as numbers of pods */
     bool recreate, paused;
+    bool halted;              /* no current set can be created (halt.c), so it only scales */
     bool observed;            /* the status of each replica set has seen its last change */
     bool old_pods;            /* recreate: pods of old sets exist, maybe terminating */
     struct rollout_set *sets; /* the old ones, oldest first; then the current one */

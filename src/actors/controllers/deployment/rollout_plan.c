@@ -170,7 +170,7 @@ static void plan_recreate(struct rollout *r)
 
 void rollout_plan(struct rollout *r)
 {
-    if (r->paused || (!r->recreate && is_scaling(r)))
+    if (r->paused || r->halted || (!r->recreate && is_scaling(r)))
         plan_scaling(r);
     else if (!r->observed)
         return; /* their next status brings us back */

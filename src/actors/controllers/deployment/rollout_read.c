@@ -51,12 +51,18 @@ static void read_limits(struct rollout *r, const struct doc *body)
 }
 
 /* Appends spec.template without the label that only replica sets have. */
-static struct mp template_of(const struct object *o, struct buf *out)
+static struct mp template_of(const struct doc *body, struct buf *out)
 {
     buf_clear(out);
-    edit_put(out, doc_path(o->body, "spec.template"), "metadata.labels." TEMPLATE_HASH_LABEL,
+    edit_put(out, doc_path(body, "spec.template"), "metadata.labels." TEMPLATE_HASH_LABEL,
              (struct str){0});
     return mp_read_buf(out);
+}
+
+bool rollout_has_template(const struct object *deployment, const struct doc *set)
+{
+    buf_auto struct buf one = BUF_INIT, two = BUF_INIT;
+    return pod_template_same(template_of(deployment->body, &one), template_of(set, &two));
 }
 
 /* Of several sets with the deployment's template, the current one is the oldest; of the same second,
@@ -64,14 +70,14 @@ static struct mp template_of(const struct object *o, struct buf *out)
 static size_t find_current(const struct object *deployment, const struct object_list *list)
 {
     buf_auto struct buf one = BUF_INIT, two = BUF_INIT;
-    struct mp template = template_of(deployment, &one);
+    struct mp template = template_of(deployment->body, &one);
     size_t found = list->count;
     for (size_t i = 0; i < list->count; i++) {
         const struct ident *id = list->at[i]->id;
         if (found < list->count && (id->created_s > list->at[found]->id->created_s ||
                                     strcmp(id->name, list->at[found]->id->name) > 0))
             continue;
-        if (pod_template_same(template, template_of(list->at[i], &two))) found = i;
+        if (pod_template_same(template, template_of(list->at[i]->body, &two))) found = i;
     }
     return found;
 }
