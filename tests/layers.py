@@ -119,6 +119,7 @@ FOLDERS = {
         "auth/roles",
         "auth/nodes",
         "auth",
+        "admission",
         "auth/endpoints",
         "discovery",
         "read",

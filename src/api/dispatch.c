@@ -10,6 +10,7 @@
 #include "api/auth/endpoints/handlers.h"
 #include "api/auth/impersonate.h"
 #include "api/auth/secret_reads.h"
+#include "api/auth/user_info.h"
 #include "api/connect/handlers.h"
 #include "api/discovery/handlers.h"
 #include "api/past/past.h"
@@ -301,6 +302,8 @@ static void dispatch_authenticated(struct request *r, const struct account_user 
         r->user = account->name;
         r->credential = dispatch_credential(account);
     }
+    if (account && (r->route.connect.n || !str_is(http_method(r->x), "GET")))
+        user_info_put(r, r->user, account, (struct str){0}, &r->account);
     r->is_account = account && !account->is_node;
     r->is_node = account && account->is_node;
     dispatch_audit(r, account, false);

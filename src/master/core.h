@@ -10,6 +10,7 @@
 #ifndef LOGSHIP_MASTER_CORE_H
 #define LOGSHIP_MASTER_CORE_H
 
+#include "actors/admission/rule_index.h"
 #include "actors/controllers/controllers.h"
 #include "actors/scheduler/ranking/scoring_strategy.h"
 #include "actors/system/gate.h"
@@ -143,6 +144,7 @@ struct core {
     struct world *world;
     struct system *system;
     struct core_gate gate;
+    struct rule_filter rule_filter;
     struct members members;       /* what this master knows of the others */
     struct corrected_clock clock; /* by which the state goes */
     struct concerns concerns;

@@ -153,6 +153,7 @@ static inline struct fixture *fixture_open_as(const struct controller_times *tim
                                             .default_class = more->default_class,
                                             .legacy_behavior = more->legacy_behavior,
                                             .reviewer = more->reviewer,
+                                            .rule_filter = more->rule_filter,
                                             .api_caller = more->api_caller,
                                             .reviews_max = more->reviews_max,
                                             .hold_clients = more->hold_clients,

@@ -163,8 +163,12 @@ class Webhooks(ClusterTest):
                 self.assertEqual(status, 500, answer)
                 self.assertIn(words, answer["message"])
                 self.cluster.call("DELETE", f"{CONFIGURATIONS}/mutatingwebhookconfigurations/{self.ns}")
-        self.register("Mutating", server.webhook("bad", failurePolicy="Ignore"))
+        server.answers["odd"] = lambda request: {**patch(), "patch": "e30="}  # {} is not a list of operations.
+        self.register("Mutating", server.webhook("bad", failurePolicy="Ignore"),
+                      server.webhook("odd", failurePolicy="Ignore"))
         self.assertEqual(self.post(config_map("ignored"))[0], 201)
+        server.answers["odd"] = lambda request: {**patch(), "patch": "e30=", "allowed": False}
+        self.assertEqual(self.post(config_map("refused"))[0], 400)
 
     def test_conditions_spare_requests(self):
         server = WebhookServer(self, look=lambda request: {"allowed": False})

@@ -8,10 +8,13 @@
 #include "actors/admission/plugins/account_volume.h"
 #include "actors/admission/plugins/plugin.h"
 #include "actors/admission/quotas/quota.h"
-#include "actors/admission/webhook_index.h"
+#include "actors/admission/role_journal.h"
+#include "actors/admission/rule_index.h"
 #include "actors/world/legacy.h"
 #include "base/mem.h"
 #include "proto/defaults/defaults.h"
+#include "proto/object/edit.h"
+#include "proto/object/namespace_labels.h"
 #include "proto/object/pod_resize.h"
 #include "proto/schema/address_kinds.h"
 
@@ -29,11 +32,13 @@ struct admission {
     struct quotas quotas;
     struct service_allocations service_allocations;
     struct node_ranges node_ranges;
-    struct webhook_index webhooks;
+    struct rule_index rules;
+    struct role_journal roles;
 };
 
-/* LATE: refuses the finished object, or takes something for it, so webhooks that change it come before. */
-enum { ON_CREATE = 1, ON_UPDATE = 2, LATE = 4, ON_RESIZE = 8 };
+/* A plugin that MUTATES also runs before mutating webhooks, which see its changes. The others refuse the finished
+ * object or allocate something for it. */
+enum { ON_CREATE = 1, ON_UPDATE = 2, ON_RESIZE = 4, MUTATES = 8 };
 
 /* In Kubernetes' order; NamespaceLifecycle (namespace_accepts) comes first. What they do to a pod
  * may depend only on its body and on the kinds that admission_changed handles: the result is
@@ -44,27 +49,27 @@ static const struct {
     admission_fn *admit;
 } plugins[] = {
     {&kind_pod, ON_CREATE | ON_UPDATE, admit_supported},
-    {&kind_pod, ON_CREATE, admit_limits},
-    {&kind_pod, ON_RESIZE, admit_resize_defaults},
-    {&kind_pod, ON_CREATE, admit_account},
-    {&kind_pod, ON_CREATE, admit_priority},
+    {&kind_pod, ON_CREATE | MUTATES, admit_limits},
+    {&kind_pod, ON_RESIZE | MUTATES, admit_resize_defaults},
+    {&kind_pod, ON_CREATE | MUTATES, admit_account},
+    {&kind_pod, ON_CREATE | MUTATES, admit_priority},
     {&kind_priorityclass, ON_CREATE | ON_UPDATE, admit_priority_class},
-    {&kind_pod, ON_CREATE, admit_tolerations},
-    {&kind_pvc, ON_CREATE, admit_storage_class},
-    {&kind_pvc, ON_CREATE, admit_protection},
-    {&kind_pv, ON_CREATE, admit_protection},
+    {&kind_pod, ON_CREATE | MUTATES, admit_tolerations},
+    {&kind_pvc, ON_CREATE | MUTATES, admit_storage_class},
+    {&kind_pvc, ON_CREATE | MUTATES, admit_protection},
+    {&kind_pv, ON_CREATE | MUTATES, admit_protection},
     {&kind_pvc, ON_UPDATE, admit_resize},
-    {&kind_ingress, ON_CREATE, admit_ingress_class},
-    {&kind_pod, ON_CREATE, admit_runtime_class},
+    {&kind_ingress, ON_CREATE | MUTATES, admit_ingress_class},
+    {&kind_pod, ON_CREATE | MUTATES, admit_runtime_class},
     {&kind_pod, ON_CREATE, admit_seccomp},
     {&kind_pod, ON_CREATE, admit_apparmor},
-    {&kind_pod, ON_CREATE | ON_RESIZE | LATE, admit_limits_check},
-    {&kind_pod, ON_RESIZE | LATE, admit_resize_on_node},
-    {&kind_pvc, ON_CREATE | ON_UPDATE | LATE, admit_limits_check},
-    {&kind_pod, ON_CREATE | ON_UPDATE | LATE, admit_pod_security},
-    {&kind_service, ON_CREATE | ON_UPDATE | LATE, admit_service_allocation},
-    {&kind_ipaddress, ON_CREATE | LATE, admit_ip_address},
-    {&kind_node, ON_CREATE | ON_UPDATE | LATE, admit_node_ranges},
+    {&kind_pod, ON_CREATE | ON_RESIZE, admit_limits_check},
+    {&kind_pod, ON_RESIZE, admit_resize_on_node},
+    {&kind_pvc, ON_CREATE | ON_UPDATE, admit_limits_check},
+    {&kind_pod, ON_CREATE | ON_UPDATE, admit_pod_security},
+    {&kind_service, ON_CREATE | ON_UPDATE, admit_service_allocation},
+    {&kind_ipaddress, ON_CREATE, admit_ip_address},
+    {&kind_node, ON_CREATE | ON_UPDATE, admit_node_ranges},
 };
 
 static void refuse_terminating(const struct actor *a, struct decision *out)
@@ -100,7 +105,7 @@ static bool update_resizes_pod(struct mp body, struct mp old)
     return resize_changes_pod(mp_get(body, "spec"), mp_get(mp_read_buf(&complete), "spec"));
 }
 
-/* Takes over the reference to body. NULL: refused. */
+/* Takes over the reference to body. Without a command, only the plugins that mutate run. NULL: refused. */
 static struct doc *run_plugins(struct world *w, const struct actor *a, const struct command *c,
                                struct doc *body, unsigned on, struct decision *out)
 {
@@ -122,8 +127,7 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
     if (on == ON_UPDATE && a->kind == kind_pod && update_resizes_pod(r.body, r.old))
         on |= ON_RESIZE;
     for (unsigned i = 0; good && i < COUNT_OF(plugins); i++)
-        if (*plugins[i].kind == a->kind && (plugins[i].on & on) &&
-            !(c->changes_follow && plugins[i].on & LATE))
+        if (*plugins[i].kind == a->kind && plugins[i].on & on && (c || plugins[i].on & MUTATES))
             good = plugins[i].admit(&r);
     struct doc *admitted = NULL;
     if (good) admitted = r.changed ? doc_new(r.body.raw.p, r.body.raw.n) : doc_ref(body);
@@ -140,7 +144,7 @@ static bool admitted(struct world *w, const struct actor *a, const struct comman
                      struct doc **out_status, struct decision *out)
 {
     struct admission_cache *cache = &w->admission->cache;
-    bool is_pod = a->kind == kind_pod && !c->changes_follow;
+    bool is_pod = a->kind == kind_pod;
     if (is_pod && admission_cache_find(cache, a->ns, body, out_body, out_status)) {
         doc_unref(body);
         return true;
@@ -168,7 +172,7 @@ bool admission_create(struct world *w, const struct actor *a, const struct comma
         return false;
     }
     if (!admitted(w, a, c, body, first, out_body, out_status, out)) return false;
-    if (c->changes_follow || quotas_allow(&w->admission->quotas, a, (struct mp){0}, *out_body, out))
+    if (c->skips_quotas || quotas_allow(&w->admission->quotas, a, (struct mp){0}, *out_body, out))
         return true;
     doc_unref(*out_body);
     doc_unref(*out_status);
@@ -179,18 +183,43 @@ struct doc *admission_update(struct world *w, const struct actor *a, const struc
                              struct doc *body, struct decision *out)
 {
     struct doc *after = run_plugins(w, a, c, body, ON_UPDATE, out);
-    if (!after || c->changes_follow || !quotas_watch_updates(a->kind) ||
+    if (!after || c->skips_quotas || !quotas_watch_updates(a->kind) ||
         quotas_allow_update(&w->admission->quotas, a, after, out))
         return after;
     doc_unref(after);
     return NULL;
 }
 
+/* Selectors of webhooks and policies rely on the label that a namespace has with its name. */
+static struct doc *namespace_with_name_label(const struct actor *a, const struct doc *body)
+{
+    buf_auto struct buf labels = BUF_INIT;
+    namespace_labels_put(actor_name(a), doc_path(body, "metadata.labels"), &labels);
+    return edit_doc(body, "metadata.labels", buf_str(&labels));
+}
+
+struct doc *admission_mutate(struct world *w, const struct actor *a, enum rule_operation operation,
+                             struct doc *body, struct decision *out)
+{
+    bool creates = operation == RULE_CREATE;
+    if (creates && !namespace_accepts(w, a, out)) return NULL;
+    bool awaits_name = mp_str(doc_path(body, "metadata.generateName")).n && creates &&
+                       !mp_str(doc_path(body, "metadata.name")).n;
+    if (a->kind == kind_namespace && !awaits_name) return namespace_with_name_label(a, body);
+    if (!creates && !a->object) return doc_ref(body);
+    return run_plugins(w, a, NULL, doc_ref(body), creates ? ON_CREATE : ON_UPDATE, out);
+}
+
+void admission_reserve(struct admission *a, struct command *c, const struct decision *d)
+{
+    service_allocations_hold(&a->service_allocations, c, d->events[0].body);
+    node_ranges_hold(&a->node_ranges, c, d->events[0].body);
+}
+
 void admission_hold(struct admission *a, struct command *c, const struct decision *d)
 {
     quotas_hold(&a->quotas, c, d->events[0].body);
-    service_allocations_hold(&a->service_allocations, c, d->events[0].body);
-    node_ranges_hold(&a->node_ranges, c, d->events[0].body);
+    admission_reserve(a, c, d);
 }
 
 void admission_release(struct command *c)
@@ -200,9 +229,14 @@ void admission_release(struct command *c)
     node_ranges_release(c);
 }
 
-struct webhook_index *admission_webhooks(struct admission *a)
+struct rule_index *admission_rules(struct admission *a)
 {
-    return a->security_waits ? NULL : &a->webhooks;
+    return &a->rules;
+}
+
+const struct role_journal *admission_roles(const struct admission *a)
+{
+    return &a->roles;
 }
 
 struct quotas *admission_quotas(struct admission *a)
@@ -214,6 +248,8 @@ void admission_set_security(struct admission *a, bool enforced)
 {
     if (a->security_waits == !enforced) return;
     a->security_waits = !enforced;
+    a->rules.is_enforced = enforced;
+    rule_index_restored(&a->rules);
     admission_cache_clear(&a->cache);
 }
 
@@ -253,7 +289,8 @@ static void admission_changed(struct subscriber *s, const struct change *change)
     quotas_changed(&a->quotas, change);
     service_allocations_changed(&a->service_allocations, change);
     node_ranges_changed(&a->node_ranges, change);
-    webhook_index_changed(&a->webhooks, change);
+    rule_index_changed(&a->rules, change);
+    role_journal_changed(&a->roles, change);
 }
 
 static void read_cluster_facts(struct admission *a)
@@ -271,7 +308,8 @@ static void admission_restored(struct subscriber *s)
     quotas_restored(&a->quotas);
     service_allocations_restored(&a->service_allocations);
     node_ranges_restored(&a->node_ranges);
-    webhook_index_restored(&a->webhooks);
+    rule_index_restored(&a->rules);
+    role_journal_reset(&a->roles, a->world->revision);
 }
 
 struct admission *admission_new(const struct admission_options *options)
@@ -287,7 +325,8 @@ struct admission *admission_new(const struct admission_options *options)
     service_allocations_init(&a->service_allocations, w, options->service_ranges,
                              options->service_range_count);
     node_ranges_init(&a->node_ranges, w, options->pod_ranges, options->pod_range_count);
-    webhook_index_init(&a->webhooks, w);
+    rule_index_init(&a->rules, w, options->rule_filter);
+    role_journal_reset(&a->roles, w->revision);
     world_subscribe(w, &a->subscriber);
     w->admission = a;
     return a;
@@ -297,6 +336,7 @@ void admission_forget(struct admission *a)
 {
     admission_cache_clear(&a->cache);
     quotas_forget(&a->quotas);
+    role_journal_reset(&a->roles, a->world->revision);
 }
 
 void admission_free(struct admission *a)
@@ -307,6 +347,7 @@ void admission_free(struct admission *a)
     quotas_free(&a->quotas);
     service_allocations_free(&a->service_allocations);
     node_ranges_free(&a->node_ranges);
-    webhook_index_free(&a->webhooks);
+    rule_index_free(&a->rules);
+    role_journal_reset(&a->roles, 0);
     mem_free(a);
 }

@@ -11,14 +11,19 @@
 #define LOGSHIP_ACTORS_ADMISSION_ADMISSION_H
 
 #include "actors/command/decision.h"
+#include "proto/webhook/rules.h"
 
 struct admission;
 struct ip_range;
+struct role_journal;
+struct rule_filter;
+struct rule_index;
 struct token_issuer;
 
 struct admission_options {
     struct world *world;               /* that it subscribes to */
     const struct token_issuer *issuer; /* NULL: no tokens, and pods need no service account */
+    struct rule_filter *rule_filter;   /* or NULL */
     const struct ip_range *pod_ranges; /* see node_ranges.h */
     unsigned pod_range_count;
     const struct ip_range *service_ranges; /* one of each family, at least one */
@@ -43,13 +48,20 @@ bool admission_create(struct world *w, const struct actor *a, const struct comma
 struct doc *admission_update(struct world *w, const struct actor *a, const struct command *c,
                              struct doc *body, struct decision *out);
 
+/* Runs only the plugins that change an object, which come before mutating webhooks and policies. `body` may be a whole
+ * document, and need not be valid. Returns a new reference, or NULL if `out` holds a refusal. */
+struct doc *admission_mutate(struct world *w, const struct actor *a, enum rule_operation operation,
+                             struct doc *body, struct decision *out);
+
 /* A decided command counts against quotas and holds the numbers of its Service until its events are
  * folded, or are known to have failed. */
 void admission_hold(struct admission *a, struct command *c, const struct decision *d);
+/* Holds only the numbers, while the command waits for the validating phase. */
+void admission_reserve(struct admission *a, struct command *c, const struct decision *d);
 void admission_release(struct command *c);
 
-struct webhook_index;
-struct webhook_index *admission_webhooks(struct admission *a); /* NULL: they are not asked yet */
+struct rule_index *admission_rules(struct admission *a);
+const struct role_journal *admission_roles(const struct admission *a);
 
 struct quotas;
 struct quotas *

@@ -3,7 +3,7 @@
 #include "actors/command/review.h"
 
 #include "base/mem.h"
-#include "proto/record/record.h"
+#include "proto/object/object_fields.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -32,6 +32,7 @@ struct command *command_copy(const struct command *c)
     doc_ref(copy->body);
     doc_ref(copy->status);
     doc_ref(copy->client);
+    doc_ref(copy->requester);
     for (int i = 0; i < 4; i++)
         if (c->condition.all[i]) copy->condition.all[i] = mem_strdup(c->condition.all[i]);
     copy->done = NULL;
@@ -41,6 +42,7 @@ struct command *command_copy(const struct command *c)
     copy->quota_hold = NULL;
     copy->service_hold = NULL;
     copy->range_hold = NULL;
+    copy->placement = NULL;
     copy->review = NULL;
     return copy;
 }
@@ -52,10 +54,25 @@ void command_free(struct command *c)
     doc_unref(c->body);
     doc_unref(c->status);
     doc_unref(c->client);
+    doc_unref(c->requester);
     for (int i = 0; i < 4; i++) mem_free(c->condition.all[i]);
     object_unref(c->held);
     command_review_free(c->review);
     mem_free(c);
+}
+
+void command_put_delete_options(const struct command *c, struct buf *out)
+{
+    static const char *const policies[] = {[PROPAGATION_BACKGROUND] = "Background",
+                                           [PROPAGATION_FOREGROUND] = "Foreground",
+                                           [PROPAGATION_ORPHAN] = "Orphan"};
+    int32_t grace_s = c->op == COMMAND_CONFIRM_GONE ? 0 : c->grace_s;
+    record_write(out,
+                 RECORD(FIELD_IF(grace_s >= 0, FIELD_INT("gracePeriodSeconds", grace_s)),
+                        OMIT_EMPTY(FIELD_MAP(
+                            "preconditions", FIELD_IF(c->has_uid, FIELD_UID("uid", &c->uid)),
+                            FIELD_IF(c->revision, FIELD_DIGITS("resourceVersion", c->revision)))),
+                        OMIT_EMPTY(FIELD_TEXT("propagationPolicy", policies[c->propagation]))));
 }
 
 void result_refuse(struct result *r, int http, const char *reason, const char *format, ...)
@@ -88,20 +105,22 @@ static struct record_field text_or_null(const char *z)
 void command_encode(const struct command *c, struct buf *out)
 {
     char *const *condition = c->condition.all;
-    record_write(
-        out,
-        FIELD_ARRAY(NULL, FIELD_INT(NULL, COMMAND_WIRE), FIELD_INT(NULL, c->op),
-                    FIELD_TEXT(NULL, c->kind->key), text_or_null(c->ns), FIELD_TEXT(NULL, c->name),
-                    FIELD_TEXT(NULL, c->who), FIELD_BYTES(NULL, &c->request, sizeof c->request),
-                    FIELD_UINT(NULL, c->cause), doc_or_null(c->body), doc_or_null(c->status),
-                    text_or_null(c->node), text_or_null(condition[0]), text_or_null(condition[1]),
-                    text_or_null(condition[2]), text_or_null(condition[3]),
-                    FIELD_BYTES(NULL, &c->uid, c->has_uid ? sizeof c->uid : 0),
-                    FIELD_UINT(NULL, c->revision), FIELD_INT(NULL, c->grace_s),
-                    FIELD_INT(NULL, c->propagation), FIELD_BOOL(NULL, c->dry_run),
-                    FIELD_BOOL(NULL, c->merges_finalizers), FIELD_INT(NULL, c->created_s),
-                    doc_or_null(c->client), text_or_null(c->api_version),
-                    FIELD_BOOL(NULL, c->needs_repair), FIELD_BOOL(NULL, c->keeps_generation)));
+    record_write(out, FIELD_ARRAY(NULL, FIELD_INT(NULL, COMMAND_WIRE), FIELD_INT(NULL, c->op),
+                                  FIELD_TEXT(NULL, c->kind->key), text_or_null(c->ns),
+                                  FIELD_TEXT(NULL, c->name), FIELD_TEXT(NULL, c->who),
+                                  FIELD_BYTES(NULL, &c->request, sizeof c->request),
+                                  FIELD_UINT(NULL, c->cause), doc_or_null(c->body),
+                                  doc_or_null(c->status), text_or_null(c->node),
+                                  text_or_null(condition[0]), text_or_null(condition[1]),
+                                  text_or_null(condition[2]), text_or_null(condition[3]),
+                                  FIELD_BYTES(NULL, &c->uid, c->has_uid ? sizeof c->uid : 0),
+                                  FIELD_UINT(NULL, c->revision), FIELD_INT(NULL, c->grace_s),
+                                  FIELD_INT(NULL, c->propagation), FIELD_BOOL(NULL, c->dry_run),
+                                  FIELD_BOOL(NULL, c->merges_finalizers),
+                                  FIELD_INT(NULL, c->created_s), doc_or_null(c->client),
+                                  text_or_null(c->api_version), FIELD_BOOL(NULL, c->is_unvalidated),
+                                  FIELD_BOOL(NULL, c->keeps_generation), doc_or_null(c->requester),
+                                  FIELD_UINT(NULL, c->admitted), FIELD_BOOL(NULL, c->can_restart)));
 }
 
 static struct mp take(struct mp_iter *it)
@@ -157,8 +176,11 @@ static bool take_rest(struct command *c, struct mp_iter *it)
     c->created_s = mp_i64(take(it), 0);
     if (!take_doc(it, &c->client)) return false;
     c->api_version = take_istr(it);
-    c->needs_repair = mp_bool(take(it), false);
+    c->is_unvalidated = mp_bool(take(it), false);
     c->keeps_generation = mp_bool(take(it), false);
+    if (!take_doc(it, &c->requester)) return false;
+    c->admitted = (unsigned)mp_i64(take(it), 0) & REVIEW_BOTH;
+    c->can_restart = mp_bool(take(it), false);
     return c->propagation <= PROPAGATION_ORPHAN;
 }
 
@@ -172,7 +194,7 @@ int command_decode(struct str bytes, struct command **out, struct error *err)
     const struct kind *kind = kind_by_key(mp_str(take(&it)));
     istr ns = take_istr(&it);
     struct str name = mp_str(take(&it));
-    if (op < COMMAND_CREATE || op > COMMAND_CONNECT)
+    if (op < COMMAND_CREATE || op > COMMAND_ERASE)
         return error_set(err, E_INVALID, "the command has the unknown operation %lld",
                          (long long)op);
     if (!kind) return error_set(err, E_INVALID, "the command names an unknown resource");

@@ -22,9 +22,6 @@ enum command_op {
         8,             /* from a node: the containers of this deleted pod are gone; removes it */
     COMMAND_ERASE = 9, /* erase old versions of an object, which need not exist now: body is an
                           erasure (proto/log/erasure.h) */
-    COMMAND_CONNECT =
-        10, /* changes nothing: may this client connect to the object? Always a dry run. body:
-               {"subresource": "exec", "options": as PodExecOptions} */
     COMMAND_DROP_PAST =
         11, /* the leader's own, which no master forwards: body is a proto/log/past_drop.h */
 };
@@ -52,10 +49,25 @@ struct result {
     /* Borrowed for the call: the new version; the last one after a removal; or NULL */
     struct object *object;
     bool removed;
+    /* Admission has changed the command so that it does nothing. Sending it again at once would not help. */
+    bool is_futile;
     uint32_t retry_after_s;
     struct result_cause cause;
     struct doc *notes; /* borrowed: what reviews add to the answer (review.h), or NULL */
 };
+
+/* Whether the same command would probably fail again, so that its sender should back off. */
+static inline bool result_calls_for_backoff(const struct result *r)
+{
+    return r->is_futile ||
+           (r->http >= 400 && r->http < 503 && r->http != 404 && r->http != 409 && r->http != 429);
+}
+/* How long to wait after so many such results in a row: from 100 ms up to 51 s. */
+static inline uint64_t command_backoff_ms(unsigned refusals)
+{
+    enum { FIRST_MS = 100, DOUBLINGS_MAX = 9 };
+    return (uint64_t)FIRST_MS << (refusals < DOUBLINGS_MAX ? refusals : DOUBLINGS_MAX);
+}
 
 /* Made with command_new and passed to system_send, which frees it after `done`. */
 struct command {
@@ -82,8 +94,8 @@ struct command {
     int32_t grace_s;   /* delete: -1: the object's default */
     enum propagation propagation;
     bool dry_run; /* decide, answer, but write nothing */
-    bool
-        needs_repair; /* the object is invalid: refused, unless webhooks or policies change it (review.h) */
+    /* A master of an earlier build has forwarded an invalid object, which is refused unless admission changes it. */
+    bool is_unvalidated;
     /* The update of a custom object changes only metadata. Its body may still differ from the stored
      * one, by what the definition now adds or prunes, but that is no new generation. */
     bool keeps_generation;
@@ -91,9 +103,17 @@ struct command {
     bool wants_ranges;      /* create, update of a node: give it pod ranges if it has none */
     int64_t created_s;      /* of the new object; 0: the entry's time */
     struct doc *client;     /* the caller, for the log (proto/log/callers.h), or NULL */
-    /* "apps/v1": what a client has asked for, in this version; lives as long as the process. NULL: the masters
-     * do it by themselves, and only some of that is shown to webhooks. */
+    /* "apps/v1": what a client has asked for, in this version; lives as long as the process. NULL: the cluster makes
+     * the write itself. */
     const char *api_version;
+    /* For admission (review.h). */
+    struct doc *requester; /* the client's whole user and options, or NULL if no rule needs them */
+    unsigned admitted;     /* the phases that the API has completed */
+    bool can_restart;      /* The API understands REVIEW_REQUIRED. */
+    bool
+        generates_name; /* A controller has generated the name, so admission may choose another one. */
+    bool outlasts_refusals;  /* If admission refuses it, the system tries again until it passes. */
+    const char *subresource; /* "scale", if Kubernetes' controller makes this update through it */
     /* The manager that owns what a controller changes (field_owners.h). NULL: the body has its owners already. */
     const char *field_manager;
     void (*done)(struct command *c, const struct result *r); /* may be NULL */
@@ -105,9 +125,8 @@ struct command {
     struct range_hold *range_hold;     /* leader: the pod ranges that it will use */
     struct placement *placement;       /* leader: the room that the new pod will use on its node */
     bool placed;                       /* leader: the scheduler has given the new pod a node */
-    struct command_review *review;     /* leader: what webhooks say of it, or NULL */
-    bool
-        changes_follow; /* leader: webhooks may still change it, so what refuses objects comes later */
+    struct command_review *review;     /* leader: the state of its admission, or NULL */
+    bool skips_quotas;                 /* leader: the validating phase is still to come */
 };
 
 struct command *command_new(enum command_op op, const struct kind *kind, istr ns, struct str name,
@@ -115,6 +134,8 @@ struct command *command_new(enum command_op op, const struct kind *kind, istr ns
 /* A copy without `done`, `data` and the fields of the leader. */
 struct command *command_copy(const struct command *c);
 void command_free(struct command *c);
+/* Appends the DeleteOptions that say what a deletion says, without apiVersion, kind and dryRun. */
+void command_put_delete_options(const struct command *c, struct buf *out);
 /* For forwarding to the leader, and for its answer. Everything is kept but done, data and the
  * fields of the leader. */
 void command_encode(const struct command *c, struct buf *out);

@@ -13,6 +13,14 @@ struct event *decision_event(struct decision *d, const struct actor *a, enum eve
     return e;
 }
 
+void decision_release(struct decision *d)
+{
+    for (unsigned i = 0; i < d->count; i++) {
+        doc_unref(d->events[i].body);
+        doc_unref(d->events[i].status);
+    }
+}
+
 static void refuse(struct decision *d, int http, const char *reason, const char *intro,
                    const char *format, va_list args)
 {

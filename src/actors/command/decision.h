@@ -19,6 +19,9 @@ struct decision {
 /* Adds an event of this actor, with kind, namespace and name filled in. */
 struct event *decision_event(struct decision *d, const struct actor *a, enum event_type type);
 
+/* Drops the documents of its events. */
+void decision_release(struct decision *d);
+
 /* 409: Operation cannot be fulfilled on pods "x": ... */
 void decision_conflict(struct decision *d, const struct actor *a, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

@@ -8,8 +8,8 @@ void review_free(struct review *r)
 {
     if (!r) return;
     mem_free(r->name);
-    doc_unref(r->caller);
-    doc_unref(r->connection);
+    doc_unref(r->requester);
+    doc_unref(r->document);
     object_unref(r->old);
     object_unref(r->next);
     object_unref(r->space);
@@ -25,9 +25,7 @@ void review_free(struct review *r)
 void command_review_free(struct command_review *v)
 {
     if (!v) return;
-    list_remove(&v->link);
-    doc_unref(v->given);
-    doc_unref(v->shown);
+    command_free(v->admitted);
     doc_unref(v->notes);
     mem_free(v);
 }
@@ -53,14 +51,6 @@ void command_review_sign(struct command *c)
     struct mp names = doc_path(c->review->notes, "changedBy");
     if (!names.count) return;
     struct doc *given = c->client ? c->client : doc_empty();
-    record_list_auto struct record_list distinct = {0};
-    buf_auto struct buf list = BUF_INIT;
-    for (struct mp_iter it = mp_items(names); mp_iter_next(&it);) { /* it may have begun again */
-        if (mp_list_has(mp_read_buf(&list), mp_str(it.value))) continue;
-        record_list_add(&distinct, FIELD_TEXT(NULL, it.value));
-        buf_clear(&list);
-        record_write(&list, FIELD_LIST(NULL, &distinct));
-    }
-    c->client = edit_doc(given, "changedBy", buf_str(&list));
+    c->client = edit_doc(given, "changedBy", names.raw);
     doc_unref(given);
 }

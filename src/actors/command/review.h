@@ -1,48 +1,57 @@
-/* Reviews: what somebody outside of the masters, such as an admission webhook, says of a command before it
- * is carried out.
+/* Reviews: one phase of the admission of one request by webhooks and policies (docs/admission.md).
  *
- * A decision is pure, so it cannot ask anybody. If webhooks are registered for a command, the actor system
- * sets it aside and hands a review to the reviewer, whose threads may wait for answers. The outcome comes
- * back as an input like any other, and the command is decided again with it (system/system_review.c). Only
- * what the command then leads to is in the log, so a replay asks nobody.
+ * Every write is admitted in Kubernetes' order: defaults, built-in mutation, the mutating phase, the server's own
+ * fields, validation, the validating phase, quotas. The core thread never waits for a webhook and evaluates no policy.
+ * It adds what the review needs from the state, and hands it to the reviewer. Only the admitted write is in the log,
+ * so a replay asks nobody.
  *
- * There are two steps, each a review of its own: in the first one the object may be changed, in the second
- * one only refused. Built-in admission plugins see it again after the first one. */
+ * The API starts the reviews of what a client has sent (api/admission/admit.h). The leader starts those that need its
+ * decision, and those of the writes that the cluster makes itself (system/command_admission.c). */
 #ifndef LOGSHIP_ACTORS_COMMAND_REVIEW_H
 #define LOGSHIP_ACTORS_COMMAND_REVIEW_H
 
 #include "actors/command/command.h"
 #include "proto/webhook/rules.h"
 
-/* Why a command that `needs_repair` is refused, if nobody has changed it. The edge knows what is wrong. */
-#define REVIEW_UNREPAIRED "Unrepaired"
+/* The reason with which the leader returns a command that a rule matches, if the master that was asked did not know
+ * that rule yet. That master then serves the request again. */
+#define REVIEW_REQUIRED "AdmissionRequired"
 
-enum review_step { REVIEW_NONE, REVIEW_CHANGE, REVIEW_CHECK };
+enum review_phase { REVIEW_MUTATE = 1, REVIEW_VALIDATE = 2, REVIEW_BOTH = 3 };
 
 struct review {
-    uint64_t number; /* of the command; an answer that comes too late is dropped by it */
-    enum review_step step;
+    uint64_t number; /* of its ticket */
+    enum review_phase phase;
     enum rule_operation operation;
     const struct kind *kind;
     const char *api_version; /* that the client used ("apps/v1"), or NULL */
     istr subresource;        /* "status", or NULL */
     istr ns;                 /* or NULL */
-    char *name;
-    istr user;
-    struct doc *caller;     /* proto/log/callers.h; NULL: a controller */
-    struct doc *connection; /* the body of COMMAND_CONNECT, or NULL */
+    char *name;              /* empty until the name is generated */
+    bool posts_bindings;   /* The client used the resource "bindings" instead of "pods/binding". */
+    struct doc *requester; /* {"user": a UserInfo, "options": such as CreateOptions} */
     bool dry_run;
+    struct object *old; /* a reference to the stored object, or NULL */
+    /* The request's object, in one of two forms; a deletion has none. `document` is the whole object in the stored
+     * version, or the object of the subresource's own kind, such as a Binding. `next` is the object of a command. */
+    struct doc *document;
+    struct object *next;
+    bool is_of_command;  /* The leader has made the review of a command. */
+    bool is_own;         /* The cluster makes the write itself. */
+    bool generates_name; /* The mutating phase may choose another name for `next`. */
+
+    /* What the core adds. The objects are references, or NULL. */
     unsigned timeout_ms; /* for the whole review */
-    /* References, or NULL. `next` is what the command would store; a new object has no uid yet. */
-    struct object *old, *next, *space; /* space: the object's namespace */
-    struct object *definition;         /* of a custom kind */
-    /* Of webhooks for this step, in the order of their names. */
+    bool has_legacy_behavior;
+    struct object *space;      /* the namespace */
+    struct object *definition; /* of a custom kind */
+    /* The webhook configurations that match, and each binding that matches behind its policy, sorted by name. */
     struct object **configurations;
     size_t configuration_count;
 
-    /* The answer. */
+    /* The answer. A mutation replaces `document`, or else sets the parts of `next`, which are validated. */
     struct result result; /* http >= 400: refused */
-    bool changed;         /* the command shall store these instead */
+    bool changed;
     struct doc *body, *status;
     istr node; /* of a pod, or NULL */
     /* {"warnings": [text ...], "annotations": {key: text}, "changedBy": ["webhook NAME", "policy NAME" ...],
@@ -62,19 +71,32 @@ struct reviewer {
     void (*put_metrics)(struct reviewer *v, struct buf *out);
 };
 
-/* What a command keeps of its reviews. */
+/* What the core keeps of a review while the reviewer has it. Only `done` is set by whoever starts the review. */
+struct review_ticket {
+    /* Core thread. It takes over the review, which has nothing but a refusal if the time ran out. */
+    void (*done)(struct review_ticket *t, struct review *answer);
+    uint64_t number; /* 0: no review is under way */
+    uint64_t deadline_ms;
+    const struct kind *kind;
+    size_t bytes;
+    struct list link; /* in system.reviewed */
+};
+
+/* What a command keeps of its admission on the leader. */
 struct command_review {
-    uint64_t number;       /* of the one that is under way; 0: none */
-    uint64_t deadline_ms;  /* of that */
-    size_t bytes;          /* that it holds meanwhile */
-    struct list link;      /* in system.reviewed */
-    bool changed, checked; /* these steps are over */
-    unsigned rounds;       /* how often it began again */
-    struct doc *given;     /* the body that it came with, or NULL */
-    struct doc *shown;     /* that was checked; the same has to be stored */
-    uint64_t revision;     /* of the object that it was checked against; 0: there was none */
-    struct doc *notes;     /* of all reviews so far */
+    struct review_ticket ticket;
+    struct system *system;
     struct command *command;
+    /* A copy with what admission has changed and allocated, or NULL. It is decided instead of the command, which stays
+     * as its sender made it. */
+    struct command *admitted;
+    bool is_mutated;
+    unsigned phases;   /* that are over */
+    unsigned rounds;   /* how often the admission began again */
+    unsigned refusals; /* of a command that outlasts them */
+    uint64_t retry_ms; /* when it is tried again */
+    uint64_t revision; /* of the stored object that was shown; 0: there was none */
+    struct doc *notes; /* of all its reviews so far */
 };
 void command_review_free(struct command_review *v);
 /* Before it is written: its caller, which the log keeps, gets the names of those that changed the object. */

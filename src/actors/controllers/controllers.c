@@ -2,6 +2,7 @@
 
 #include "actors/controllers/bootstrap.h"
 #include "actors/controllers/common/reconciler.h"
+#include "actors/controllers/common/refusal_events.h"
 #include "actors/controllers/common/selection.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle.h"
 #include "base/mem.h"
@@ -85,6 +86,7 @@ struct controllers {
     char *selection;
     struct subscriber *started[CONTROLLER_COUNT];
     struct subscriber *node_lifecycle, *bootstrap;
+    struct refusal_events *refusal_events;
     uint32_t masters_gone;
 };
 
@@ -111,6 +113,7 @@ void controllers_start(struct controllers *c)
         if (type == &bootstrap_controller) c->bootstrap = c->started[i];
     }
     bootstrap_set_masters_gone(c->bootstrap, c->masters_gone);
+    c->refusal_events = refusal_events_start(c->system);
 }
 
 void controllers_stop(struct controllers *c)
@@ -121,6 +124,8 @@ void controllers_stop(struct controllers *c)
         c->started[i] = NULL;
     }
     c->node_lifecycle = c->bootstrap = NULL;
+    refusal_events_stop(c->refusal_events);
+    c->refusal_events = NULL;
 }
 
 bool controllers_leave_scheduling(const struct controllers *c)

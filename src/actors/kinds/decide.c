@@ -39,8 +39,6 @@ void decide_command(struct world *w, const struct actor *a, const struct command
         decide_erase(w, a, c, out);
     else if (c->op == COMMAND_DROP_PAST)
         decision_event(out, a, EVENT_PAST_DROPPED)->body = doc_ref(c->body);
-    else if (c->op == COMMAND_CONNECT)
-        object_meets_preconditions(a, c, out); /* the rest is up to webhooks */
     else
         decide_fn_of(c->kind)(w, a, c, now_ms, out);
     field_owners_record(a, c, now_ms / 1000, out);

@@ -40,6 +40,7 @@ static void report_pod(struct remotes *r, struct remote *remote, struct remote_r
     c->cause = report->revision;
     c->has_uid = true;
     c->uid = report->uid;
+    c->outlasts_refusals = op == COMMAND_CONFIRM_GONE; /* A node reports that only once. */
     c->status = report->status;
     report->status = NULL;
     remotes_send(r, remote, c);

@@ -7,8 +7,9 @@
 #include <assert.h>
 
 /* Blocked groups are tried again when something may have made room, at most once every WAIT_MS, and
- * every RETRY_MS in any case. A pod whose binding was refused is tried again after WAIT_MS. */
-enum { WAIT_MS = 1000, RETRY_MS = 30000 };
+ * every RETRY_MS in any case. A pod whose binding was refused is tried again after WAIT_MS, and after up to
+ * eight times as long if admission refuses it again and again. */
+enum { WAIT_DOUBLINGS = 3, WAIT_MS = 1000, RETRY_MS = 30000 };
 
 /* Nodes that may be looked at, however many pods fit nowhere; what is left waits for later
  * turns. */
@@ -36,7 +37,8 @@ static void bind_answered(struct command *c, const struct result *r)
     s->counts.refused++;
     if (!p || !p->assumed) return;
     pending_unassume(s, p);
-    queue_retry_at(&s->queue, p, controller_now_ms(s->system) + WAIT_MS);
+    queue_retry_at(&s->queue, p, controller_now_ms(s->system) + ((uint64_t)WAIT_MS << p->refusals));
+    if (result_calls_for_backoff(r) && p->refusals < WAIT_DOUBLINGS) p->refusals++;
 }
 
 void pod_bind(struct scheduler *s, struct pending *p, istr node)

@@ -145,9 +145,8 @@ struct gate {
     atomic_bool enforcement_waits;
     /* Not all masters know aggregated APIs and conversion webhooks yet (LOG_FORMAT_EXTENSIONS). */
     atomic_bool extensions_wait;
-    /* Webhooks want to see connections, such as exec: ask first, with COMMAND_CONNECT. */
-    atomic_bool connections_reviewed;
-    atomic_bool changes_reviewed; /* some webhook or policy changes objects */
+    /* Which requests the rules of webhooks and policies may match (admission/rule_index.h); NULL: none. */
+    const struct rule_filter *rules;
     /* A gate to the past: who a client is, and what it may do, follows from this later state, so that
      * nobody gets rights back. NULL: from the gate's own. Core thread only. */
     struct world *live;

@@ -26,6 +26,7 @@ struct system *system_new(const struct system_options *options)
     s->admission = admission_new(&(struct admission_options){
         .world = s->world,
         .issuer = options->token_issuer,
+        .rule_filter = options->reviewer ? options->rule_filter : NULL,
         .pod_ranges = options->pod_ranges,
         .pod_range_count = options->pod_range_count,
         .service_ranges = s->options.service_ranges,
@@ -37,6 +38,7 @@ struct system *system_new(const struct system_options *options)
     list_init(&s->backlog);
     list_init(&s->reports);
     list_init(&s->reviewed);
+    list_init(&s->refused);
     entry_begin(&s->open);
     s->known_format = LOG_FORMAT_NEWEST;
     return s;
@@ -47,8 +49,9 @@ void system_free(struct system *s)
     if (!s) return;
     system_lead(s, false);
     system_proposed(s, E_UNKNOWN);
-    reviews_abandon(s);
+    reviews_expire(s, UINT64_MAX);
     map_free(&s->review_by_number);
+    map_free(&s->review_lanes);
     entry_free(&s->open);
     buf_free(&s->entry);
     callers_forget(&s->callers);
@@ -90,6 +93,10 @@ const struct claim_users *system_claim_users(const struct system *s)
 {
     return s->claim_users;
 }
+struct role_update system_role_update(struct system *s, uint64_t known)
+{
+    return role_journal_read(admission_roles(s->admission), s->world, known);
+}
 void system_set_space(struct system *s, enum system_space space)
 {
     s->space = space;
@@ -102,14 +109,6 @@ void system_set_format(struct system *s, uint64_t known_by_all)
 uint64_t system_format(const struct system *s)
 {
     return s->world->format > s->known_format ? s->world->format : s->known_format;
-}
-
-static void decision_release(struct decision *d)
-{
-    for (unsigned i = 0; i < d->count; i++) {
-        doc_unref(d->events[i].body);
-        doc_unref(d->events[i].status);
-    }
 }
 
 /* Refuses a command whose documents are too large: it would make the whole entry too large, and all
@@ -160,6 +159,9 @@ static void system_place(struct system *s, struct command *c, struct event *e)
     if (!placer || c->kind != kind_pod || e->type != EVENT_CREATED || e->node.n ||
         !c->api_version || system_format(s) < LOG_FORMAT_PLACED)
         return;
+    /* A binding that a rule matches has to be a request of its own. */
+    const struct rule_target binding = {kind_pod, STR("binding"), RULE_CREATE};
+    if (rule_index_phases(admission_rules(s->admission), &binding)) return;
     placer->place(placer, c, e, batch_time(s));
     c->placed = e->placed_by.p != NULL;
 }
@@ -169,20 +171,12 @@ static void system_decide(struct system *s, struct actor *a, struct command *c)
     if (command_answer_repeated(s, c)) return;
     if (c->op == COMMAND_ERASE && system_refuses_erasure(s, c)) return;
     struct decision d = {.result.http = c->op == COMMAND_CREATE ? 201 : 200, .result.reason = ""};
-    enum review_step step = review_next(s, c);
-    if (c->needs_repair && step != REVIEW_CHANGE) {
-        command_refuse(c, 422, REVIEW_UNREPAIRED, "the object is invalid");
-        return;
-    }
     c->actor = a;
-    c->changes_follow = step == REVIEW_CHANGE;
-    decide_command(s->world, a, c, batch_time(s), &d);
+    if (!command_admit(s, c)) return;
+    decide_command(s->world, a, command_as_admitted(c), batch_time(s), &d);
     decision_check_size(&d);
-    bool changes = d.count || c->op == COMMAND_CONNECT;
-    if (step && d.result.http < 400 && changes) {
-        review_ask(s, c, step, &d);
-    } else if (c->review && !review_holds(s, a, c, &d)) {
-        /* it has begun again */
+    if (c->review && !command_stays_admitted(s, c, &d)) {
+        /* Its admission has begun again. */
     } else if (d.result.http < 400 && d.count && !c->dry_run) {
         c->held = object_ref(a->object);
         a->persisting = c;
@@ -196,6 +190,8 @@ static void system_decide(struct system *s, struct actor *a, struct command *c)
             d.result.object = a->object;
             d.result.revision = a->object->revision;
         }
+        d.result.is_futile =
+            c->review && c->review->is_mutated && (d.result.http < 400 || c->generates_name);
         command_answer(c, &d.result);
     }
     decision_release(&d);
@@ -331,7 +327,7 @@ void system_lead(struct system *s, bool leads)
         command_refuse_all(&s->backlog, 503, "ServiceUnavailable", "the leader changed, try again");
         command_refuse_all(&s->reports, 503, "ServiceUnavailable", "the leader changed, try again");
         s->backlog_count = s->report_count = 0;
-        reviews_abandon(s);
+        command_admissions_abandon(s);
     }
     list_each(it, &s->world->subscribers)
     {
@@ -354,6 +350,7 @@ void system_turn(struct system *s, uint64_t now_ms)
 {
     size_t whole = s->options.batch_bytes;
     reviews_expire(s, now_ms);
+    command_admissions_retry(s, now_ms);
     system_take(s, &s->reports, &s->report_count, whole / 4); /* so many go in any case */
     if (s->leads) {
         world_catch_up(s->world, s->options.catch_up_pods);

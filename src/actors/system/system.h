@@ -11,6 +11,7 @@
 #ifndef LOGSHIP_ACTORS_SYSTEM_SYSTEM_H
 #define LOGSHIP_ACTORS_SYSTEM_SYSTEM_H
 
+#include "actors/admission/role_journal.h"
 #include "actors/command/command.h"
 #include "actors/usage/usage_table.h"
 #include "actors/volumes/claim_users.h"
@@ -19,7 +20,9 @@
 
 struct api_caller;
 struct review;
+struct review_ticket;
 struct reviewer;
+struct rule_filter;
 struct system;
 
 enum { SYSTEM_HOLD_MS = 2 };
@@ -45,6 +48,7 @@ struct system_options {
     bool default_class;                    /* the cluster gets the storage class local-path */
     const char *legacy_behavior;           /* the setting for a cluster that has none; or NULL */
     struct reviewer *reviewer;             /* asks admission webhooks; NULL: none are asked */
+    struct rule_filter *rule_filter;       /* is kept current for other threads; or NULL */
     struct api_caller *api_caller;         /* calls aggregated APIs; NULL: there are none */
     unsigned review_ms;                    /* for one review; 0: 60,000 */
     uint32_t reviews_max;                  /* that are under way at a time; 0: 4,096 */
@@ -79,9 +83,15 @@ struct pod_placer {
     void (*answered)(struct pod_placer *p, struct command *c,
                      const struct result *r); /* if it was placed */
 };
-/* Does any webhook want to see connections to pods or nodes? */
-bool system_reviews_connections(struct system *s);
-bool system_reviews_changes(struct system *s); /* is there any that may change objects? */
+/* Is told when admission refuses a write of the cluster itself (world.refusal_watcher). */
+struct refusal_watcher {
+    void (*refused)(struct refusal_watcher *w, const struct command *c, const struct result *r);
+};
+/* Starts a review of a client's request, on any master. True: the ticket gets the answer later. False: the caller
+ * keeps the review, which no rule matches or which has been refused. */
+bool system_review(struct system *s, struct review *r, struct review_ticket *t);
+/* For the reviewer's table of roles, which has this revision. */
+struct role_update system_role_update(struct system *s, uint64_t known);
 /* The reviewer has answered, or given up; takes over the review. */
 void system_reviewed(struct system *s, struct review *r);
 /* What the masters' disk has room for. Creations and updates that it has none for are refused with 507. */
@@ -117,7 +127,7 @@ uint64_t system_held_until(const struct system *s);
 
 struct system_load {
     uint32_t backlog, reports, in_flight_events, open_events; /* reports: statuses of pods */
-    uint32_t reviews; /* commands that webhooks are asked about */
+    uint32_t reviews;                                         /* that the reviewer has */
     uint64_t entries, events;
 };
 struct system_load system_load(const struct system *s);

@@ -37,11 +37,11 @@ void command_refuse_all(struct list *commands, int http, const char *reason, con
 }
 
 /* It keeps the revision of the current one; 0 when there is none. */
-struct object *command_preview(struct system *s, struct command *c, struct decision *d)
+struct object *decision_last_version(struct system *s, const struct actor *a, struct decision *d)
 {
-    struct object *o = object_ref(c->actor->object);
+    struct object *o = object_ref(a->object);
     uint64_t revision = o ? o->revision : 0;
-    for (unsigned i = 0; i < d->count; i++) {
+    for (unsigned i = 0; i < d->count && d->events[i].type != EVENT_REMOVED; i++) {
         if (d->events[i].type == EVENT_CREATED)
             d->events[i].uid = world_uid(s->world, s->world->revision + 1);
         struct object *next = fold_event(o, &d->events[i], batch_time(s));
@@ -57,8 +57,8 @@ struct object *command_preview(struct system *s, struct command *c, struct decis
 
 void command_answer_dry_run(struct system *s, struct command *c, struct decision *d)
 {
-    struct object *o = command_preview(s, c, d);
-    d->result.removed = d->count && !o;
+    d->result.removed = d->events[d->count - 1].type == EVENT_REMOVED;
+    struct object *o = d->result.removed ? NULL : decision_last_version(s, c->actor, d);
     d->result.object = o ? o : c->actor->object;
     d->result.revision = s->world->revision;
     command_answer(c, &d->result);

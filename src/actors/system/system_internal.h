@@ -3,6 +3,7 @@
 #define LOGSHIP_ACTORS_SYSTEM_SYSTEM_INTERNAL_H
 
 #include "actors/admission/admission.h"
+#include "actors/admission/rule_index.h"
 #include "actors/command/review.h"
 #include "actors/kinds/decide.h"
 #include "actors/system/system.h"
@@ -29,11 +30,12 @@ struct system {
         awaited_clients;    /* commands of clients in the next entry: now, and when all are back */
     uint64_t held_until_ms; /* it waits for them; 0: it does not */
     uint32_t backlog_count, report_count, in_flight_events;
-    struct list
-        reviewed; /* struct command_review: set aside until somebody has answered, in the order
-                                 of their deadlines */
+    struct list reviewed; /* struct review_ticket, in the order of their deadlines */
     struct map review_by_number;
     uint64_t last_review;
+    struct list refused; /* commands that outlast refusals, in the order of their next attempts */
+    struct map review_lanes;
+    uint32_t lane_commands; /* that wait in them */
     struct review_load {
         size_t count, bytes;
     } review_load, review_load_of[256]; /* of all; of a kind, by its index */
@@ -53,23 +55,40 @@ struct result command_refusal(int http, const char *reason,
                               const char *message); /* only makes the answer */
 void command_refuse(struct command *c, int http, const char *reason, const char *message);
 void command_refuse_all(struct list *commands, int http, const char *reason, const char *message);
-/* The version of its object that the decision would make; NULL: it removes it, or there is none. The caller
+/* The last version of the object that the decision would make, before any removal; NULL if there is none. The caller
  * owns the reference. */
-struct object *command_preview(struct system *s, struct command *c, struct decision *d);
-/* Answers with that version. */
+struct object *decision_last_version(struct system *s, const struct actor *a, struct decision *d);
 void command_answer_dry_run(struct system *s, struct command *c, struct decision *d);
 /* Answers a repeated request whose first answer was lost. False: it is a new one. */
 bool command_answer_repeated(struct system *s, struct command *c);
 
-/* system_review.c. Which step comes first for this command, before it is decided. */
-enum review_step review_next(struct system *s, const struct command *c);
-/* Sets a command aside that was decided for this step, and asks about it. */
-void review_ask(struct system *s, struct command *c, enum review_step step, struct decision *d);
-/* Decided for the last time: false if this is not what was checked. Then it has begun again, or was answered. */
-bool review_holds(struct system *s, struct actor *a, struct command *c, const struct decision *d);
-/* Ends those that wait longer than they may; all of them, if this master no longer leads. */
+/* system_review.c. Hands the review to the reviewer. False: there is no room, and the caller keeps it, refused. */
+bool review_start(struct system *s, struct review *r, struct review_ticket *t);
+/* Gives the ticket this refusal. The reviewer's own answer will be dropped. */
+void review_cancel(struct system *s, struct review_ticket *t, int http, const char *reason,
+                   const char *message);
 void reviews_expire(struct system *s, uint64_t now_ms);
-void reviews_abandon(struct system *s);
+
+/* command_admission.c. True: the command, which has its actor, can be decided now. False: it waits for a review and
+ * comes again, or it has been answered. */
+bool command_admit(struct system *s, struct command *c);
+const struct command *command_as_admitted(const struct command *c); /* what is to be decided */
+/* False: the decision would store something else than was validated, and the command comes again or is answered. */
+bool command_stays_admitted(struct system *s, struct command *c, const struct decision *d);
+/* Sends the commands on their way again that have waited long enough after a refusal. */
+void command_admissions_retry(struct system *s, uint64_t now_ms);
+/* Refuses the commands that wait for admission, because this master no longer leads. */
+void command_admissions_abandon(struct system *s);
+
+/* review_lanes.c. These do nothing for the commands of clients. */
+struct review_lane;
+/* True: the command's lane is full, so it waits and comes again, or it has been refused. */
+bool review_lane_holds(struct system *s, struct command *c);
+void review_lane_enter(struct system *s, const struct command *c);
+/* The caller passes the result, which may be NULL, to review_lane_advance once the command has gone on. */
+struct review_lane *review_lane_leave(struct system *s, const struct command *c);
+void review_lane_advance(struct system *s, struct review_lane *lane);
+void review_lanes_abandon(struct system *s);
 
 /* system_batch.c: the next entry, and the one in flight. */
 int64_t batch_time(struct system *s);

@@ -122,7 +122,8 @@ struct world {
     struct buf erasures;       /* uint64_t: the revisions of all events Erased, in order */
     struct last_drop drop;
     struct admission *admission; /* of the system that decides over this world; else NULL */
-    struct pod_placer *placer;   /* of its scheduler; else NULL */
+    struct refusal_watcher *refusal_watcher; /* of its controllers; else NULL */
+    struct pod_placer *placer;               /* of its scheduler; else NULL */
     struct catch_up catch_up;
     struct world_image *image; /* that is being taken, or NULL */
 };

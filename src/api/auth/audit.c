@@ -205,28 +205,33 @@ void audit_past(struct request *r, struct str what, struct str details)
         finding_write(t, f, now_ms);
 }
 
-static struct doc *about_object(const struct request *r, const struct command *c)
+static struct doc *about_object(const struct request *r, struct str name)
 {
     buf_auto struct buf b = BUF_INIT;
     record_write(
         &b,
-        RECORD(FIELD_MAP("metadata",
-                         FIELD_MAP("annotations", FIELD_TEXT(REFUSAL_RESOURCE, c->kind->key))),
+        RECORD(FIELD_MAP("metadata", FIELD_MAP("annotations",
+                                               FIELD_TEXT(REFUSAL_RESOURCE, r->route.kind->key))),
                FIELD_MAP("involvedObject", FIELD_TEXT("kind", r->route.kind->kind),
-                         OMIT_EMPTY(FIELD_TEXT("namespace", c->ns)), FIELD_TEXT("name", c->name),
+                         OMIT_EMPTY(FIELD_TEXT("namespace", r->route.ns)), FIELD_TEXT("name", name),
                          FIELD_TEXT("apiVersion", r->route.served->api_version))));
     return doc_from_buf(&b);
 }
 
-void audit_refused(struct request *r, const struct command *c, struct mp by)
+void audit_refused(struct request *r, struct str name, struct mp by)
 {
     struct audit *t = r->api->audit;
-    if (!t || !(t->policy & AUDIT_REFUSED_WRITES) || c->dry_run || !r->route.kind) return;
+    if (!t || !(t->policy & AUDIT_REFUSED_WRITES) || !r->route.kind) return;
     buf_auto struct buf key = BUF_INIT, verb = BUF_INIT;
     const char *joint = " was refused by ";
     put_name(&verb, mp_str(doc_path(r->client, "verb")));
-    buf_printf(&key, "%s %s %s%s%s by ", verb.len ? verb.data : "a write of", c->kind->key,
-               c->ns ? c->ns : "", c->ns ? "/" : "", c->name);
+    buf_printf(&key, "%s %s ", verb.len ? verb.data : "a write of", r->route.kind->key);
+    if (r->route.ns.n) {
+        put_name(&key, r->route.ns);
+        buf_putc(&key, '/');
+    }
+    put_name(&key, name);
+    buf_puts(&key, " by ");
     put_name(&key, istr_str(r->user));
     for (struct mp_iter it = mp_items(by); mp_iter_next(&it); joint = ", ") {
         buf_puts(&key, joint);
@@ -236,7 +241,7 @@ void audit_refused(struct request *r, const struct command *c, struct mp by)
     if (!f) return;
     f->reason = f->is_others ? "Forbidden" : REFUSAL_REASON;
     f->type = "Warning";
-    if (!f->is_others && !f->about) f->about = about_object(r, c);
+    if (!f->is_others && !f->about) f->about = about_object(r, name);
     add_told(f, buf_str(&key), (struct str){0});
     uint64_t now_ms = uv_now(t->api->options.loop);
     if (now_ms >= f->quiet_until_ms && rate_limit_take(&t->rate, now_ms))

@@ -32,7 +32,7 @@ void audit_old_route(struct request *r, const char *moment, uint64_t revision,
 void audit_decided(struct request *r, const struct rbac_access *a, bool allowed, struct str reason);
 /* `by`: admission webhooks and policies. This Event is about the object, in its namespace, where `kubectl past why`
  * finds it. It has only their names: their messages may quote a Secret. */
-void audit_refused(struct request *r, const struct command *c, struct mp by);
+void audit_refused(struct request *r, struct str name, struct mp by);
 bool audit_records(const struct request *r, unsigned words); /* any of them */
 /* These two record the access first, and call `then` to answer the request; not if the client has disconnected. */
 void audit_access(struct request *r, const struct access_record *access, request_handler *then);

@@ -34,6 +34,12 @@ static void add_authenticated(istr name, struct record_list *groups)
     record_list_add(groups, FIELD_TEXT(NULL, "system:authenticated"));
 }
 
+static struct str uid_of(struct request *r, struct str token)
+{
+    const struct tls_peer *peer = http_peer(r->x);
+    return token.n ? auth_token_uid(r->api->auth, token) : str_of(peer ? peer->uid : NULL);
+}
+
 #define EXTRA(key, value) OMIT_EMPTY(FIELD_ARRAY(key, OMIT_EMPTY(FIELD_TEXT(NULL, value))))
 
 /* `extra` says which token it is, and what it is bound to. */
@@ -44,7 +50,7 @@ void user_info_put(struct request *r, istr name, const struct account_user *acco
     record_list_auto struct record_list groups = {0};
     groups.count = put_groups(r, account, token, &groups.items);
     add_authenticated(name, &groups);
-    struct str uid = account ? account->uid : str_of(token.n ? NULL : http_peer(r->x)->uid);
+    struct str uid = account ? account->uid : uid_of(r, token);
     if (account && account->token.n) buf_printf(&id, "JTI=%.*s", STR_ARGS(account->token));
     struct record_field extra =
         FIELD_IF(account && (account->pod.n || account->token.n),
@@ -79,4 +85,20 @@ void user_info_put_requester(struct request *r, struct buf *out)
         impersonate_put_user(r, out);
     else
         user_info_put(r, r->user, r->is_node ? &a_node : NULL, token, out);
+}
+
+void user_info_put_writer(struct request *r, struct buf *out)
+{
+    buf_auto struct buf user = BUF_INIT, id = BUF_INIT;
+    bool has_token = auth_bearer_token(http_header(r->x, "Authorization")).n;
+    const struct tls_peer *peer = has_token || r->impersonates ? NULL : http_peer(r->x);
+    if (r->account.len && !r->impersonates) {
+        mp_put(out, mp_read_buf(&r->account));
+        return;
+    }
+    user_info_put_requester(r, &user);
+    if (peer) buf_printf(&id, "X509SHA256=%s", peer->fingerprint);
+    record_write(out,
+                 FIELD_EDIT(NULL, mp_read_buf(&user),
+                            FIELD_IF(peer, FIELD_MAP("extra", EXTRA(USER_CREDENTIAL_ID, &id)))));
 }

@@ -16,5 +16,7 @@ void user_put_groups(struct request *r, struct buf *out);
 /* Appends the request's user, also an impersonated one. Of a service account only what follows from
  * its name: the account is not looked up. */
 void user_info_put_requester(struct request *r, struct buf *out);
+/* The same for a request that writes or connects, with all that its credential says: the uid and the extras. */
+void user_info_put_writer(struct request *r, struct buf *out);
 
 #endif

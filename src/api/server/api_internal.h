@@ -48,8 +48,8 @@ struct api {
     uint64_t requests;   /* so far */
     struct task_queue tasks;
     uv_timer_t tick; /* once a second: deadlines, bookmarks, old snapshots */
-    /* Records that webhooks or policies have refused a command (auth/audit.h); or NULL. */
-    void (*refused)(struct request *r, const struct command *c, struct mp by);
+    /* Records that webhooks or policies have refused to write this object (auth/audit.h); or NULL. */
+    void (*refused)(struct request *r, struct str name, struct mp by);
     void (*serve)(struct request *r); /* calls the request's handler, once it has its seat */
     const struct plain_path *plain_paths;
     struct list past_instances; /* one for each earlier moment that clients read (past/past.h) */

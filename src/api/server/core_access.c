@@ -1,5 +1,6 @@
 #include "api/server/core_access.h"
 
+#include "actors/command/review.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
 #include "base/mem.h"
@@ -124,8 +125,7 @@ void fetch_changed(struct request *r, const struct kind *kind, struct str ns, ui
     api_query(r->api, &f->query, freshness);
 }
 
-/* What webhooks add: warnings for the client, annotations for the audit log. */
-static void command_pass_notes(struct request *r, const struct doc *notes)
+void request_pass_notes(struct request *r, const struct doc *notes, struct str name, bool dry_run)
 {
     for (struct mp_iter it = mp_items(doc_path(notes, "warnings")); mp_iter_next(&it);)
         reply_warn(r, mp_str(it.value));
@@ -133,15 +133,27 @@ static void command_pass_notes(struct request *r, const struct doc *notes)
         mem_auto char *key = mem_strndup(it.key.p, it.key.n);
         request_annotate(r, key, mp_str(it.value));
     }
+    struct mp refusers = doc_path(notes, "refusedBy");
+    if (refusers.count && !dry_run && r->api->refused) r->api->refused(r, name, refusers);
+}
+
+bool request_admits_again(struct request *r, const struct result *result)
+{
+    if (result->http != 409 || r->is_readmitted || !str_is(str_of(result->reason), REVIEW_REQUIRED))
+        return false;
+    r->is_readmitted = true;
+    r->admitted = 0;
+    buf_clear(&r->repeated);
+    request_clear_state(r);
+    r->api->serve(r);
+    return true;
 }
 
 static void command_done(struct command *c, const struct result *result)
 {
     struct request *r = c->data;
-    if (r->x && result->notes) command_pass_notes(r, result->notes);
-    struct mp refusers = doc_path(result->notes, "refusedBy");
-    if (r->x && refusers.count && r->api->refused) r->api->refused(r, c, refusers);
-    if (r->x) r->on_result(r, result);
+    if (r->x && result->notes) request_pass_notes(r, result->notes, str_of(c->name), c->dry_run);
+    if (r->x && !request_admits_again(r, result)) r->on_result(r, result);
     request_unref(r);
 }
 

@@ -45,5 +45,10 @@ void request_command(struct request *r, struct command *c,
  * command's data is the request, with a reference that `done` gives back. */
 void request_send_command(struct request *r, struct command *c,
                           void (*done)(struct command *c, const struct result *result));
+/* Passes on what a review of the object with this name adds: warnings for the client, annotations and refusals for the
+ * audit log. */
+void request_pass_notes(struct request *r, const struct doc *notes, struct str name, bool dry_run);
+/* True: the leader has returned the command because it lacks admission, and the request has begun again. */
+bool request_admits_again(struct request *r, const struct result *result);
 
 #endif

@@ -1,6 +1,5 @@
 #include "api/server/reply.h"
 
-#include "actors/command/review.h"
 #include "api/encoding/gzip.h"
 #include "api/encoding/scale.h"
 #include "api/server/conversion.h"
@@ -268,10 +267,6 @@ void reply_result(struct request *r, int code, const struct result *result)
 
 void reply_refusal(struct request *r, struct str name, const struct result *result)
 {
-    if (r->invalid.count && result->reason && strcmp(result->reason, REVIEW_UNREPAIRED) == 0) {
-        reply_invalid(r, name.p ? name : r->route.name, &r->invalid);
-        return;
-    }
     struct status s = reply_about_route(
         r, result->http, result->reason && result->reason[0] ? result->reason : NULL);
     if (name.p) s.name = name;

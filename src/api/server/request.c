@@ -127,7 +127,8 @@ void request_unref(struct request *r)
     buf_free(&r->own_groups);
     buf_free(&r->headers);
     buf_free(&r->repeated);
-    causes_free(&r->invalid);
+    buf_free(&r->account);
+    doc_unref(r->requester);
     if (r->api->live) replayed_state_leave(r->api);
     mem_free(r->path);
     mem_free(r);

@@ -33,9 +33,14 @@ struct request {
     istr own_user;         /* impersonates: the user that was authenticated */
     struct buf own_groups; /* impersonates: its groups, as a msgpack list */
     char *credential;      /* names the token of a service account or node; NULL: another one */
+    struct buf account;    /* the UserInfo of such a token, unless the request only reads */
     struct request_id id;  /* the client gets it as Audit-Id */
     uint32_t commands;     /* sent so far; each has an id of its own */
     struct doc *client;    /* the caller of its commands, for the log, or NULL */
+    /* For admission (api/admission/admit.h). */
+    struct doc *requester; /* or NULL */
+    unsigned admitted;     /* the phases that are over */
+    bool is_readmitted;    /* The leader knew a rule that this master did not, so it began again. */
     struct request_audit *audited; /* for Kubernetes' audit log (request_audit.h), or NULL */
     struct flow_ticket seat;       /* held while the request is worked on, or queued for that */
     struct flow_ticket stream;     /* of a watch or a log: held until it ends */
@@ -49,9 +54,8 @@ struct request {
     atomic_bool *left; /* set when the client disconnects: for work on other threads; or NULL */
     uint64_t began_us; /* this and the next line: see request_metrics.h */
     atomic_uint *counted;
-    struct buf headers;    /* further header lines of the answer, such as warnings */
-    struct causes invalid; /* what is wrong with its object, unless webhooks repair it */
-    struct buf repeated;   /* fields that the body gives twice, as from json_parse_noting */
+    struct buf headers;  /* further header lines of the answer, such as warnings */
+    struct buf repeated; /* fields that the body gives twice, as from json_parse_noting */
 };
 
 /* A new request, with its route but without a user. The exchange holds the only reference. */

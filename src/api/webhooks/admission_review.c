@@ -26,84 +26,51 @@ const char *admission_review_version(struct mp versions)
 
 /* --- the request --- */
 
-struct names {
-    const char *group, *version, *kind;
-};
-
-/* Subresources with an object of their own kind. */
-static struct names names_of(const struct subject *s, const struct kind_version *v)
-{
-    static const struct {
-        const char *subresource;
-        struct names names;
-    } own[] = {{"scale", {"autoscaling", "v1", "Scale"}},
-               {"eviction", {"policy", "v1", "Eviction"}},
-               {"binding", {"", "v1", "Binding"}},
-               {"exec", {"", "v1", "PodExecOptions"}},
-               {"attach", {"", "v1", "PodAttachOptions"}},
-               {"portforward", {"", "v1", "PodPortForwardOptions"}}};
-    const struct review *r = s->review;
-    for (size_t i = 0; r->subresource && i < COUNT_OF(own); i++)
-        if (!strcmp(own[i].subresource, r->subresource)) return own[i].names;
-    if (r->operation == RULE_CONNECT)
-        return (struct names){"", "v1",
-                              r->kind == kind_pod       ? "PodProxyOptions"
-                              : r->kind == kind_service ? "ServiceProxyOptions"
-                                                        : "NodeProxyOptions"};
-    return (struct names){v->group, v->version, s->kind->kind};
-}
-
 #define FIELD_NAMES(key, group, version, last)                                                     \
     FIELD_MAP(key, FIELD_TEXT("group", group), FIELD_TEXT("version", version), last)
 
-/* Without a caller, the groups that Kubernetes has for service accounts, and so for controllers. */
-static void put_user(const struct review *r, struct buf *out)
+static void put_kind(const struct subject *s, const struct kind_version *v, struct buf *out)
 {
-    static const char prefix[] = "system:serviceaccount:";
-    buf_auto struct buf of_namespace = BUF_INIT;
-    struct str user = istr_str(r->user), ns;
-    struct mp groups = doc_path(r->caller, "actingGroups");
-    if (groups.type != MP_ARRAY) groups = doc_path(r->caller, "groups");
-    if (groups.type != MP_ARRAY && str_starts(user, prefix)) {
-        str_split(&(struct str){user.p + strlen(prefix), user.n - strlen(prefix)}, ':', &ns);
-        buf_printf(&of_namespace, "system:serviceaccounts:%.*s", STR_ARGS(ns));
-    }
-    struct record_field of_account =
-        FIELD_GROUP(FIELD_TEXT(NULL, "system:serviceaccounts"), FIELD_TEXT(NULL, &of_namespace),
-                    FIELD_TEXT(NULL, "system:authenticated"));
-    record_write(
-        out, RECORD(FIELD_TEXT("username", user),
-                    FIELD_ARRAY("groups", of_namespace.len ? of_account : FIELD_ITEMS_OF(groups))));
+    const struct subresource_kind *k = s->own_kind;
+    record_write(out, FIELD_NAMES(NULL, k ? k->group : v->group, k ? "v1" : v->version,
+                                  FIELD_TEXT("kind", k ? k->kind : s->kind->kind)));
+}
+
+static void put_options(const struct review *r, struct buf *out)
+{
+    const char *kind = r->operation == RULE_CREATE   ? "CreateOptions"
+                       : r->operation == RULE_UPDATE ? "UpdateOptions"
+                                                     : "DeleteOptions";
+    if (r->operation == RULE_CONNECT) return;
+    record_write(out, RECORD(FIELD_TEXT("kind", kind), FIELD_TEXT("apiVersion", "meta.k8s.io/v1"),
+                             FIELD_IF(r->dry_run, FIELD_ARRAY("dryRun", FIELD_TEXT(NULL, "All"))),
+                             FIELD_OTHERS(doc_path(r->requester, "options"))));
 }
 
 void admission_request_put(const struct subject *s, const struct kind_version *shown,
                            struct buf *out)
 {
     const struct review *r = s->review;
-    struct names n = names_of(s, shown), used = names_of(s, s->used);
-    const char *options_kind = r->operation == RULE_CREATE   ? "CreateOptions"
-                               : r->operation == RULE_UPDATE ? "UpdateOptions"
-                                                             : "DeleteOptions";
-    struct record_field resource = FIELD_TEXT("resource", s->kind->resource);
-    struct record_field options = FIELD_MAP(
-        "options", FIELD_TEXT("kind", options_kind), FIELD_TEXT("apiVersion", "meta.k8s.io/v1"),
-        FIELD_IF(r->dry_run, FIELD_ARRAY("dryRun", FIELD_TEXT(NULL, "All"))));
-    buf_auto struct buf user = BUF_INIT;
-    put_user(r, &user);
+    buf_auto struct buf kind = BUF_INIT, used_kind = BUF_INIT, options = BUF_INIT;
+    put_kind(s, shown, &kind);
+    put_kind(s, s->used, &used_kind);
+    put_options(r, &options);
+    struct record_field resource =
+        FIELD_TEXT("resource", r->posts_bindings ? "bindings" : s->kind->resource);
+    const char *subresource = r->posts_bindings ? NULL : r->subresource;
     record_write(
         out,
-        RECORD(FIELD_NAMES("kind", n.group, n.version, FIELD_TEXT("kind", n.kind)),
+        RECORD(FIELD_VALUE("kind", &kind),
                FIELD_NAMES("resource", shown->group, shown->version, resource),
-               FIELD_NAMES("requestKind", used.group, used.version, FIELD_TEXT("kind", used.kind)),
+               FIELD_VALUE("requestKind", &used_kind),
                FIELD_NAMES("requestResource", s->used->group, s->used->version, resource),
-               FIELD_IF(r->subresource, FIELD_TEXT("subResource", r->subresource)),
-               FIELD_IF(r->subresource, FIELD_TEXT("requestSubResource", r->subresource)),
-               FIELD_TEXT("name", r->name),
-               FIELD_IF(r->ns || r->kind == kind_namespace,
-                        FIELD_TEXT("namespace", r->ns ? r->ns : r->name)),
+               OMIT_EMPTY(FIELD_TEXT("subResource", subresource)),
+               OMIT_EMPTY(FIELD_TEXT("requestSubResource", subresource)),
+               OMIT_EMPTY(FIELD_TEXT("name", subject_name(s))),
+               OMIT_EMPTY(FIELD_TEXT("namespace", r->kind == kind_namespace ? r->name : r->ns)),
                FIELD_TEXT("operation", rule_operation_name(r->operation)),
-               FIELD_VALUE("userInfo", &user), FIELD_BOOL("dryRun", r->dry_run),
-               r->operation == RULE_CONNECT ? FIELD_NULL("options") : options));
+               FIELD_VALUE("userInfo", doc_path(r->requester, "user")),
+               FIELD_BOOL("dryRun", r->dry_run), FIELD_VALUE("options", &options)));
 }
 
 void admission_review_put(const struct subject *s, const struct kind_version *shown,
@@ -162,9 +129,14 @@ static int read_patch(struct mp response, const char *review_version, struct adm
                          "webhook returned response.patchType of \"%.*s\", must be "
                          "\"JSONPatch\"",
                          STR_ARGS(mp_str(type)));
+    /* A refusal counts, however broken its patch is. */
+    if (!mp_bool(mp_get(response, "allowed"), false)) return 0;
     if (!base64_decode(mp_str(patch), &json))
         return error_set(err, E_INVALID, "response.patch is no Base64");
-    return json_parse(json.data, json.len, &out->patch, err);
+    int rc = json_parse(json.data, json.len, &out->patch, err);
+    enum mp_type parsed = mp_read_buf(&out->patch).type; /* Go writes an empty list as null. */
+    if (rc || parsed == MP_ARRAY || parsed == MP_NIL) return rc;
+    return error_set(err, E_INVALID, "response.patch is not a list of operations");
 }
 
 int admission_answer_read(struct str json, const char *review_version, const char *uid,
@@ -178,9 +150,7 @@ int admission_answer_read(struct str json, const char *review_version, const cha
     if (!rc) rc = check_names(doc, review_version, uid, err);
     if (!rc && may_patch) rc = read_patch(response, review_version, out, err);
     if (!rc && !may_patch && mp_str(mp_get(response, "patch")).n)
-        rc = error_set(err, E_INVALID,
-                       "webhook returned response.patch, which is not supported for this "
-                       "operation");
+        rc = error_set(err, E_INVALID, "validating webhook may not return response.patch");
     if (rc) return rc;
     struct mp status = mp_get(response, "status");
     out->allowed = mp_bool(mp_get(response, "allowed"), false);

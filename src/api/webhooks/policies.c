@@ -10,8 +10,6 @@
 #include "proto/policy/mutation/mutation.h"
 #include "proto/record/record.h"
 
-enum { COMPILED_MAX = 1000 };
-
 /* --- compiled policies --- */
 
 struct compiled_policy {
@@ -29,18 +27,22 @@ static void compiled_unref(struct compiled_policy *c)
     mem_free(c);
 }
 
-static void cache_clear(struct policy_cache *cache)
+/* Drops all policies, or only those that have been deleted or changed, to which nobody else refers any more. */
+static void cache_sweep(struct policy_cache *cache, bool all)
 {
+    enum { SWEEP_LEAST = 64 };
     struct compiled_policy *c;
     for (size_t i = 0; (c = map_next(&cache->compiled, &i));) {
+        if (!all && !object_is_alone(c->of)) continue;
         map_del(&cache->compiled, &c->id, sizeof(struct ident *));
         compiled_unref(c);
     }
+    cache->sweep_at = 2 * cache->compiled.count + SWEEP_LEAST;
 }
 
 void policy_cache_free(struct policy_cache *cache)
 {
-    cache_clear(cache);
+    cache_sweep(cache, true);
     map_free(&cache->compiled);
     rbac_free(cache->roles);
 }
@@ -52,7 +54,7 @@ static struct compiled_policy *compiled_get(struct policy_cache *cache, struct o
     if (!c || c->of != of) {
         if (c) map_del(&cache->compiled, &id, sizeof(struct ident *));
         compiled_unref(c);
-        if (cache->compiled.count >= COMPILED_MAX) cache_clear(cache);
+        if (cache->compiled.count >= cache->sweep_at) cache_sweep(cache, false);
         c = mem_new(struct compiled_policy);
         *c = (struct compiled_policy){1, id, object_ref(of),
                                       policy_compile(object_name(of), doc_path(of->body, "spec"))};
@@ -68,23 +70,12 @@ static struct compiled_policy *compiled_get(struct policy_cache *cache, struct o
 static bool matches(const struct reviewing *v, struct mp match, const struct kind_version **version)
 {
     const struct subject *s = &v->subject;
-    struct rule_request request = subject_rule_request(s);
     struct mp rules = mp_get(match, "resourceRules"),
               excluded = mp_get(match, "excludeResourceRules");
     bool exact = mp_is(mp_get(match, "matchPolicy"), "Exact");
-    *version = s->used;
-    if (rules.count)
-        *version =
-            rules_choose_version(rules, exact, &request, s->versions, s->version_count, s->used);
-    if (!*version || (excluded.count && rules_choose_version(excluded, exact, &request, s->versions,
-                                                             s->version_count, s->used)))
-        return false;
+    *version = rules.count ? subject_match_rules(s, rules, exact) : s->used;
+    if (!*version || (excluded.count && subject_match_rules(s, excluded, exact))) return false;
     return reviewing_selects(v, match);
-}
-
-static bool is_of(const struct object *o, const char *resource)
-{
-    return strcmp(o->id->kind->resource, resource) == 0;
 }
 
 static bool mentions_authorizer(struct mp expressions)
@@ -115,27 +106,17 @@ static void add_use(struct reviewing *v, struct object *policy, struct object *b
 
 static void list_uses(struct reviewing *v)
 {
-    static const char *const kinds[][2] = {
-        {"mutatingadmissionpolicies", "mutatingadmissionpolicybindings"},
-        {"validatingadmissionpolicies", "validatingadmissionpolicybindings"}};
     const struct review *r = v->r;
-    const char *const *names = kinds[r->step == REVIEW_CHECK];
     const struct kind_version *version, *any;
     size_t cap = 0;
-    for (size_t i = 0; i < r->configuration_count; i++) {
-        struct object *policy = r->configurations[i];
-        if (!is_of(policy, names[0]) ||
-            !matches(v, doc_path(policy->body, "spec.matchConstraints"), &version))
+    for (size_t i = 0; i + 1 < r->configuration_count; i++) {
+        struct object *policy = r->configurations[i], *binding = r->configurations[i + 1];
+        struct mp constraints = doc_path(policy->body, "spec.matchConstraints");
+        if (constraints.type != MP_MAP || !matches(v, constraints, &version) ||
+            !matches(v, doc_path(binding->body, "spec.matchResources"), &any))
             continue;
-        for (size_t k = 0; k < r->configuration_count; k++) {
-            struct object *binding = r->configurations[k];
-            if (!is_of(binding, names[1]) ||
-                !str_eq(mp_str(doc_path(binding->body, "spec.policyName")), object_name(policy)) ||
-                !matches(v, doc_path(binding->body, "spec.matchResources"), &any))
-                continue;
-            mem_grow(v->policies.items, v->policies.count, cap, 4);
-            add_use(v, policy, binding, version);
-        }
+        mem_grow(v->policies.items, v->policies.count, cap, 4);
+        add_use(v, policy, binding, version);
     }
 }
 
@@ -144,7 +125,8 @@ static void list_uses(struct reviewing *v)
 struct policy_query {
     struct gate_query query;
     struct reviewing *v;
-    struct role_objects roles;
+    uint64_t roles_known; /* the revision of the table when the query began */
+    struct role_update roles;
     void (*then)(struct reviewing *v);
 };
 
@@ -155,7 +137,7 @@ static void find_on_core(struct gate_query *a, struct system *s)
     for (size_t i = 0; i < uses->count; i++)
         if (uses->items[i].params)
             policy_params_find(uses->items[i].params, system_world(s), q->v->r->ns);
-    if (uses->asks_authorizer) role_objects_find(&q->roles, system_world(s));
+    if (uses->asks_authorizer) q->roles = system_role_update(s, q->roles_known);
 }
 
 static void found(struct gate_query *a, int status)
@@ -167,7 +149,7 @@ static void found(struct gate_query *a, int status)
         if (p && status) p->wrong = "the parameters could not be read";
         if (p) policy_params_open(p);
     }
-    policy_cache_set_roles(&v->w->policies, &q->roles);
+    policy_cache_update_roles(&v->w->policies, &q->roles);
     void (*then)(struct reviewing *) = q->then;
     mem_free(q);
     then(v);
@@ -186,8 +168,7 @@ void policies_find(struct reviewing *v, void (*then)(struct reviewing *v))
         return;
     }
     struct policy_query *q = mem_new(struct policy_query);
-    *q = (struct policy_query){
-        .v = v, .then = then, .roles.revision = v->w->policies.roles_revision};
+    *q = (struct policy_query){.v = v, .then = then, .roles_known = v->w->policies.roles_revision};
     q->query = (struct gate_query){
         .home = v->w->options.home, .freshness = FRESH_ANY, .on_core = find_on_core, .done = found};
     gate_query(v->w->options.gate, &q->query);
@@ -245,10 +226,11 @@ static void refuse(struct reviewing *v, const struct policy_result *result)
 {
     struct review *r = v->r;
     buf_auto struct buf message = BUF_INIT, details = BUF_INIT;
-    if (!result->is_whole) buf_printf(&message, "%s \"%s\" is forbidden: ", r->kind->key, r->name);
+    const char *name = reviewing_object_name(v);
+    if (!result->is_whole) buf_printf(&message, "%s \"%s\" is forbidden: ", r->kind->key, name);
     buf_puts(&message, result->message.data);
     record_write(&details,
-                 RECORD(FIELD_TEXT("name", r->name), FIELD_TEXT("group", r->kind->group),
+                 RECORD(FIELD_TEXT("name", name), FIELD_TEXT("group", r->kind->group),
                         FIELD_TEXT("kind", r->kind->resource),
                         FIELD_ARRAY("causes", RECORD(FIELD_TEXT("message", &result->message)))));
     refusal_put(&r->result, (int)result->code, result->reason, message.data, mp_read_buf(&details),
@@ -300,9 +282,9 @@ static void mutate(struct reviewing *v, struct policy_use *u, const struct polic
 {
     const struct policy_binding binding = {.name = u->binding_name};
     struct adoption adoption = {v, u->version};
-    const struct mutation_target target = {u->version->type, adopt, &adoption};
+    const struct mutation_target target = {subject_type(&v->subject, u->version), adopt, &adoption};
     buf_auto struct buf changed = BUF_INIT;
-    mutation_apply(u->policy, &binding, in, &target, &changed, result);
+    if (target.type) mutation_apply(u->policy, &binding, in, &target, &changed, result);
 }
 
 static bool is_ready(const struct reviewing *v, const struct policy_use *u)
@@ -325,7 +307,7 @@ bool policies_evaluate(struct reviewing *v, void (*again)(struct reviewing *v))
         unsigned before = v->changes;
         bool refused = result.code != 0;
         struct str name = object_name(u->compiled->of);
-        each_input(v, &view, u, &result, v->r->step == REVIEW_CHECK ? validate : mutate);
+        each_input(v, &view, u, &result, v->r->phase == REVIEW_VALIDATE ? validate : mutate);
         if (v->changes != before) reviewing_name(&v->changers, "policy", name);
         if (result.code && !refused) reviewing_name(&v->refusers, "policy", name);
         u->changes_seen = v->changes;

@@ -18,6 +18,7 @@ struct reviewing;
 /* Compiled policies by their names, and the table of roles, as long as they do not change. */
 struct policy_cache {
     struct map compiled;
+    size_t sweep_at; /* At so many, outdated ones are dropped. */
     struct rbac *roles;
     uint64_t roles_revision;
 };
@@ -71,15 +72,8 @@ void policy_params_free(struct policy_params *p);
 
 /* --- policy_access.c --- */
 
-struct role_objects {
-    struct object **items;
-    size_t count;
-    uint64_t revision; /* before: that of the table; after: of these. 0: the table is new enough */
-};
-/* Core thread. */
-void role_objects_find(struct role_objects *o, struct world *w);
-/* Home thread: takes them over. */
-void policy_cache_set_roles(struct policy_cache *c, struct role_objects *o);
+/* Applies the update to the table of roles, and frees it. */
+void policy_cache_update_roles(struct policy_cache *c, struct role_update *u);
 struct policy_access {
     const struct rbac *roles;
     struct mp user; /* userInfo of the request */

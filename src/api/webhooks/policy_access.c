@@ -3,38 +3,24 @@
 #include "base/mem.h"
 #include "proto/record/record.h"
 
-void role_objects_find(struct role_objects *o, struct world *w)
+/* Updates arrive in the order in which the core made them, but several may have begun at the same revision. */
+void policy_cache_update_roles(struct policy_cache *c, struct role_update *u)
 {
-    const struct kind *const kinds[] = {kind_role, kind_clusterrole, kind_binding,
-                                        kind_clusterbinding};
-    enum { KINDS = COUNT_OF(kinds) };
-    uint64_t changed = 0;
-    size_t cap = 1;
-    for (size_t i = 0; i < KINDS; i++) {
-        uint64_t at = world_changed(w, kinds[i]);
-        if (at > changed) changed = at;
-        cap += world_count(w, kinds[i]);
-    }
-    bool known = o->revision && changed <= o->revision;
-    o->revision = known ? 0 : w->revision;
-    if (known) return;
-    o->items = mem_alloc(cap * sizeof(struct object *));
-    for (size_t i = 0; i < KINDS; i++)
-        for (struct actor *a = world_first(w, kinds[i], NULL); a; a = world_next(a, NULL))
-            o->items[o->count++] = object_ref(a->object);
-}
-
-void policy_cache_set_roles(struct policy_cache *c, struct role_objects *o)
-{
-    if (o->revision > c->roles_revision) {
+    if (u->is_whole && u->revision > c->roles_revision) {
         rbac_free(c->roles);
         c->roles = rbac_new();
-        c->roles_revision = o->revision;
-        for (size_t i = 0; i < o->count; i++) rbac_put(c->roles, o->items[i]);
+        c->roles_revision = 0;
     }
-    for (size_t i = 0; i < o->count; i++) object_unref(o->items[i]);
-    mem_free(o->items);
-    *o = (struct role_objects){0};
+    for (size_t i = 0; i < u->count; i++) {
+        const struct role_change *change = &u->changes[i];
+        if (change->revision <= c->roles_revision) continue;
+        if (change->is_removal)
+            rbac_remove(c->roles, change->object);
+        else
+            rbac_put(c->roles, change->object);
+    }
+    if (u->revision > c->roles_revision) c->roles_revision = u->revision;
+    role_update_free(u);
 }
 
 static void put_account_groups(struct str ns, struct buf *out)

@@ -7,10 +7,8 @@
 #include "proto/crd/conversion.h"
 #include "proto/crd/served.h"
 #include "proto/defaults/defaults.h"
-#include "proto/object/edit.h"
-#include "proto/patch/patch.h"
 #include "proto/record/record.h"
-#include "proto/validation/validate.h"
+#include "proto/schema/schema_prune.h"
 
 /* --- opening --- */
 
@@ -40,53 +38,107 @@ static int find_versions(struct subject *s, struct error *err)
     return 0;
 }
 
-/* Appends the whole document. A new object has no uid yet. */
-static int put_whole(const struct subject *s, struct object *o, bool new, struct buf *out,
-                     struct error *err)
+static const struct subresource_kind *find_own_kind(const struct review *r)
+{
+    static const struct subresource_kind kinds[] = {
+        {"scale", "autoscaling", "autoscaling/v1", "Scale", "autoscaling.v1.Scale"},
+        {"eviction", "policy", "policy/v1", "Eviction", "policy.v1.Eviction"},
+        {"binding", "", "v1", "Binding", "core.v1.Binding"},
+        {"token", "authentication.k8s.io", "authentication.k8s.io/v1", "TokenRequest",
+         "authentication.v1.TokenRequest"},
+        {"exec", "", "v1", "PodExecOptions", NULL},
+        {"attach", "", "v1", "PodAttachOptions", NULL},
+        {"portforward", "", "v1", "PodPortForwardOptions", NULL},
+    };
+    static const struct subresource_kind proxies[] = {
+        {"proxy", "", "v1", "PodProxyOptions", NULL},
+        {"proxy", "", "v1", "ServiceProxyOptions", NULL},
+        {"proxy", "", "v1", "NodeProxyOptions", NULL},
+    };
+    for (size_t i = 0; r->subresource && i < COUNT_OF(kinds); i++)
+        if (strcmp(kinds[i].subresource, r->subresource) == 0) return &kinds[i];
+    if (r->operation != RULE_CONNECT) return NULL;
+    return &proxies[r->kind == kind_pod ? 0 : r->kind == kind_service ? 1 : 2];
+}
+
+/* Appends the whole document, or else the Scale if the request is about that. */
+static int put_object(const struct subject *s, struct object *o, struct buf *out, struct error *err)
 {
     if (!o) return 0;
     struct object *opened = seal_open(s->seal_key, o, err);
     if (!opened) return E_CORRUPT;
-    buf_auto struct buf whole = BUF_INIT;
-    served_put_doc(opened, s->shown ? s->shown : s->used, new ? &whole : out);
-    if (new) edit_put(out, mp_read_buf(&whole), "metadata.uid", (struct str){0});
+    if (s->own_kind)
+        scale_put_doc(s->used, opened, out);
+    else
+        served_put_doc(opened, s->shown ? s->shown : s->used, out);
     object_unref(opened);
     return 0;
 }
 
-int subject_open(struct subject *s, const struct review *r, const struct seal_keys *seal_key,
-                 struct error *err)
+/* The server fills in its own fields after the mutating phase. The uid follows only from the place in the log. */
+static void put_new_object(const struct review *r, struct mp doc, struct buf *out)
 {
-    *s = (struct subject){.review = r,
-                          .seal_key = seal_key,
-                          .shown_old = object_ref(r->old),
-                          .shown_next = object_ref(r->next),
-                          .latest = object_ref(r->next)};
-    int rc = find_versions(s, err);
-    if (!rc) rc = put_whole(s, r->old, false, &s->old, err);
-    if (!rc) rc = put_whole(s, r->next, !r->old, &s->now, err);
+    bool is_early = r->phase == REVIEW_MUTATE;
+    record_write(out,
+                 FIELD_EDIT(NULL, doc,
+                            FIELD_EDIT("metadata", mp_get(doc, "metadata"), FIELD_REMOVED("uid"),
+                                       FIELD_IF(is_early, FIELD_REMOVED("creationTimestamp")),
+                                       FIELD_IF(is_early, FIELD_REMOVED("generation")),
+                                       FIELD_IF(r->generates_name, FIELD_REMOVED("name")))));
+}
+
+/* Go writes the metadata and the status of a built-in kind even if they are empty, and patches rely on that. */
+static void add_empty_parts(struct subject *s)
+{
+    struct mp doc = mp_read_buf(&s->now);
+    if (!s->now.len || (s->kind->custom && !s->own_kind)) return;
+    const struct type *type = subject_type(s, s->used);
+    if (!type) return;
+    bool lacks_metadata = mp_get(doc, "metadata").type == MP_END;
+    bool lacks_status = mp_get(doc, "status").type == MP_END && type_field(type, STR("status"));
+    if (!lacks_metadata && !lacks_status) return;
+    buf_auto struct buf whole = BUF_INIT;
+    record_write(&whole,
+                 FIELD_EDIT(NULL, doc, FIELD_IF(lacks_metadata, FIELD_MAP("metadata", FIELD_NONE)),
+                            FIELD_IF(lacks_status, FIELD_MAP("status", FIELD_NONE))));
+    buf_clear(&s->now);
+    if (s->own_kind)
+        mp_put(&s->now, mp_read_buf(&whole));
+    else
+        defaults_apply(s->kind, mp_read_buf(&whole), &s->now);
+}
+
+static int open_object(struct subject *s, struct error *err)
+{
+    const struct review *r = s->review;
+    buf_auto struct buf whole = BUF_INIT;
+    const struct type *own = s->own_kind ? subject_type(s, s->used) : NULL;
+    if (r->document && own) return schema_prune(own, doc_root(r->document), &s->now, NULL, err);
+    if (r->document) {
+        mp_put(&s->now, doc_root(r->document));
+        return s->converts ? subject_keep_latest(s, s->used, err) : 0;
+    }
+    s->latest = object_ref(r->next);
+    int rc = put_object(s, r->next, r->old ? &s->now : &whole, err);
+    if (!rc && whole.len) put_new_object(r, mp_read_buf(&whole), &s->now);
     return rc;
 }
 
-void subject_show(struct subject *s, const struct kind_version *v, struct object *old,
-                  struct object *next)
+int subject_open(struct subject *s, const struct review *r, const struct seal_keys *seal_key,
+                 bool may_convert, struct error *err)
 {
-    object_unref(s->shown_old);
-    object_unref(s->shown_next);
-    s->shown = v;
-    s->kind = v->kind;
-    s->shown_old = object_ref(old);
-    s->shown_next = object_ref(next);
-    buf_clear(&s->old);
-    buf_clear(&s->now);
-    put_whole(s, old, false, &s->old, NULL); /* only Secrets can fail */
-    put_whole(s, next, !old, &s->now, NULL);
+    *s = (struct subject){.review = r, .seal_key = seal_key, .own_kind = find_own_kind(r)};
+    int rc = find_versions(s, err);
+    s->converts =
+        may_convert && !s->own_kind && s->definition && s->definition->webhook.type == MP_MAP;
+    if (!rc) rc = put_object(s, r->old, &s->old, err);
+    if (!rc) rc = open_object(s, err);
+    if (!rc) add_empty_parts(s);
+    return rc;
 }
 
 void subject_close(struct subject *s)
 {
-    object_unref(s->shown_old);
-    object_unref(s->shown_next);
     object_unref(s->latest);
     definition_unref(s->definition);
     mem_free(s->versions);
@@ -94,15 +146,67 @@ void subject_close(struct subject *s)
     buf_free(&s->old);
 }
 
-struct rule_request subject_rule_request(const struct subject *s)
+/* --- conversion by a webhook --- */
+
+int subject_keep_latest(struct subject *s, const struct kind_version *v, struct error *err)
 {
-    return (struct rule_request){
-        .operation = s->review->operation,
-        .resource = str_of(s->kind->resource),
-        .subresource = str_of(s->review->subresource ? s->review->subresource : ""),
-        .name = str_of(s->review->name),
-        .namespaced = s->kind->namespaced,
-    };
+    const struct review *r = s->review;
+    struct object_parts parts;
+    int rc = object_split(v->kind, mp_read_buf(&s->now), &parts, err);
+    if (rc) return rc;
+    struct object *before = s->latest;
+    const struct object *like = before ? before : r->old;
+    struct doc *body = conversion_name_version(parts.body, definition_of(v->kind));
+    s->latest = like ? object_with_documents(like, body, parts.status)
+                     : object_new(ident_new(r->kind, r->ns, parts.name), body, parts.status);
+    object_unref(before);
+    return 0;
+}
+
+/* Of the metadata, a conversion changes only labels and annotations. The rest stays as the request has it. */
+static void show_converted(struct subject *s, struct object *next)
+{
+    buf_auto struct buf whole = BUF_INIT, before = s->now;
+    s->now = BUF_INIT;
+    put_object(s, next, &whole, NULL);
+    struct mp doc = mp_read_buf(&whole), metadata = mp_get(doc, "metadata");
+    record_write(&s->now,
+                 FIELD_EDIT(NULL, doc,
+                            FIELD_EDIT("metadata", mp_get(mp_read_buf(&before), "metadata"),
+                                       FIELD_COPY("labels", metadata),
+                                       FIELD_COPY("annotations", metadata))));
+}
+
+void subject_show(struct subject *s, const struct kind_version *v, struct object *old,
+                  struct object *next)
+{
+    s->shown = v;
+    s->kind = v->kind;
+    buf_clear(&s->old);
+    put_object(s, old, &s->old, NULL); /* Only Secrets can fail. */
+    if (next) show_converted(s, next);
+}
+
+/* --- as webhooks and policies see it --- */
+
+struct str subject_name(const struct subject *s)
+{
+    return s->review->generates_name ? STR("") : str_of(s->review->name);
+}
+
+/* Rules for "pods/binding" also match "bindings", so that a client cannot avoid them by the older path. */
+const struct kind_version *subject_match_rules(const struct subject *s, struct mp rules, bool exact)
+{
+    struct rule_request request = {.operation = s->review->operation,
+                                   .resource = str_of(s->kind->resource),
+                                   .subresource = str_of(s->review->subresource),
+                                   .name = subject_name(s),
+                                   .namespaced = s->kind->namespaced};
+    const struct kind_version *v =
+        rules_choose_version(rules, exact, &request, s->versions, s->version_count, s->used);
+    if (v || !s->review->posts_bindings) return v;
+    rule_request_for_bindings(&request);
+    return rules_choose_version(rules, exact, &request, s->versions, s->version_count, s->used);
 }
 
 struct mp subject_labels(const struct subject *s, bool old)
@@ -110,149 +214,22 @@ struct mp subject_labels(const struct subject *s, bool old)
     return mp_path(mp_read_buf(old ? &s->old : &s->now), "metadata.labels");
 }
 
-/* --- as webhooks see it --- */
-
-/* An object of the subresource's own kind. */
-static void put_small(const struct subject *s, const char *api_version, const char *kind,
-                      struct record_field content, struct buf *out)
+const struct type *subject_type(const struct subject *s, const struct kind_version *v)
 {
-    const struct review *r = s->review;
-    record_write(out, RECORD(FIELD_TEXT("apiVersion", api_version), FIELD_TEXT("kind", kind),
-                             FIELD_MAP("metadata", FIELD_TEXT("name", r->name),
-                                       FIELD_TEXT("namespace", r->ns)),
-                             content));
+    if (!s->own_kind) return v->type;
+    return s->own_kind->type ? type_by_name(s->own_kind->type) : NULL;
 }
 
 void subject_put(const struct subject *s, const struct kind_version *v, bool old, struct buf *out)
 {
-    const struct review *r = s->review;
-    struct mp stored = mp_read_buf(old ? &s->old : &s->now);
-    struct str sub = str_of(r->subresource ? r->subresource : "");
-    struct object *o = old ? s->shown_old : s->shown_next;
+    struct mp doc = mp_read_buf(old ? &s->old : &s->now);
     buf_auto struct buf own = BUF_INIT;
-    bool creates = r->operation == RULE_CREATE || r->operation == RULE_CONNECT;
-    if (old && creates) {
+    if (doc.type != MP_MAP) {
         mp_put_nil(out);
-    } else if (r->operation == RULE_CONNECT) {
-        mp_put(out, doc_path(r->connection, "options"));
-    } else if (str_is(sub, "binding")) {
-        struct record_field node = FIELD_TEXT("name", r->next ? r->next->node : NULL);
-        put_small(s, "v1", "Binding", FIELD_MAP("target", FIELD_TEXT("kind", "Node"), node), out);
-    } else if (str_is(sub, "eviction")) {
-        put_small(s, "policy/v1", "Eviction", FIELD_MAP("deleteOptions", FIELD_NONE), out);
-    } else if (!o) {
-        mp_put_nil(out);
-    } else if (str_is(sub, "scale")) {
-        scale_put_doc(v, o, out);
-    } else {
-        struct mp shown = version_from_stored(v, stored, &own);
-        buf_auto struct buf named = BUF_INIT;
-        mp_put_z(&named, v->api_version);
-        edit_put(out, shown, "apiVersion", buf_str(&named));
+        return;
     }
-}
-
-/* --- changes --- */
-
-bool subject_may_change(const struct subject *s)
-{
-    static const char *const own[] = {"scale", "eviction", "binding"}; /* objects of other kinds */
-    const char *sub = s->review->subresource;
-    for (size_t i = 0; sub && i < COUNT_OF(own); i++)
-        if (!strcmp(sub, own[i])) return false;
-    return s->review->next != NULL;
-}
-
-static int keeps_name(const struct subject *s, struct mp next, struct error *err)
-{
-    const struct review *r = s->review;
-    struct str name = mp_str(mp_path(next, "metadata.name")),
-               ns = mp_str(mp_path(next, "metadata.namespace"));
-    if (str_is(name, r->name) && str_is(ns, r->ns ? r->ns : "")) return 0;
-    return error_set(err, E_INVALID, "it must not change the object's name or namespace");
-}
-
-static int keep_as_latest(struct subject *s, struct error *err)
-{
-    struct object_parts parts;
-    int rc = object_split(s->kind, mp_read_buf(&s->now), &parts, err);
-    if (rc) return rc;
-    struct object *before = s->latest;
-    s->latest = object_with_documents(
-        before, conversion_name_version(parts.body, definition_of(s->kind)), parts.status);
-    object_unref(before);
-    return 0;
-}
-
-int subject_take(struct subject *s, const struct kind_version *v, struct mp next, struct error *err)
-{
-    buf_auto struct buf pruned = BUF_INIT, own = BUF_INIT, whole = BUF_INIT;
-    struct causes unknown = {0};
-    int rc = keeps_name(s, next, err);
-    if (!rc) rc = served_prune(v, next, false, &pruned, &unknown, err);
-    causes_free(&unknown);
-    if (rc) return rc;
-    defaults_apply(s->kind, version_to_stored(v, mp_read_buf(&pruned), &own), &whole);
-    if (str_eq(buf_str(&whole), buf_str(&s->now))) return 0;
-    struct buf before = s->now;
-    s->now = whole;
-    whole = before;
-    s->changed = true;
-    return s->converts ? keep_as_latest(s, err) : 0;
-}
-
-int subject_patch(struct subject *s, const struct kind_version *v, struct mp operations,
-                  struct error *err)
-{
-    buf_auto struct buf shown = BUF_INIT, next = BUF_INIT;
-    subject_put(s, v, false, &shown);
-    int rc = patch_json(mp_read_buf(&shown), operations, &next, err);
-    return rc ? rc : subject_take(s, v, mp_read_buf(&next), err);
-}
-
-static void find_errors(const struct subject *s, struct causes *errors)
-{
-    struct mp doc = mp_read_buf(&s->now), old = mp_read_buf(&s->old);
-    const char *sub = s->review->subresource;
-    struct causes warnings = {0};
-    bool is_new_pod = s->review->kind == kind_pod && old.type == MP_END;
-    if (s->kind->custom) {
-        validate_custom(s->kind, doc, old, sub, errors, &warnings);
-    } else if (!s->review->caller && old.type == MP_END) { /* a controller creates it */
-        validate_inherited(s->kind, doc, errors);
-        if (is_new_pod) validate_support(s->kind, doc, errors);
-    } else if (is_new_pod) {
-        validate_new_pod(doc, errors);
-    } else {
-        validate_document(s->kind, doc, old, sub, errors);
-    }
-    version_rename_fields(s->used, errors);
-    causes_free(&warnings);
-}
-
-static int refuse_invalid(const struct subject *s, const struct causes *errors, struct review *r,
-                          struct error *err)
-{
-    buf_auto struct buf text = BUF_INIT;
-    causes_put_message(errors, s->used->group, s->kind->kind, str_of(r->name), &text);
-    result_refuse(&r->result, 422, "Invalid", "%s", text.data);
-    return error_set(err, E_INVALID, "the changed object is invalid");
-}
-
-int subject_store(struct subject *s, struct review *r, struct error *err)
-{
-    struct causes errors = {0};
-    struct object_parts parts = {0};
-    if (!s->changed) return 0;
-    find_errors(s, &errors);
-    int rc = errors.count ? refuse_invalid(s, &errors, r, err) : 0;
-    causes_free(&errors);
-    if (!rc) rc = object_split(s->kind, mp_read_buf(&s->now), &parts, err);
-    if (rc) return rc;
-    if (r->kind == kind_secret) parts.body = seal_close(s->seal_key, parts.body, r->old);
-    r->body = parts.body;
-    r->status = parts.status;
-    r->node = parts.node.n ? istr_get(parts.node) : NULL;
-    r->changed = true;
-    return 0;
+    const struct subresource_kind *k = s->own_kind;
+    record_write(out, FIELD_EDIT(NULL, k ? doc : version_from_stored(v, doc, &own),
+                                 FIELD_TEXT("apiVersion", k ? k->api_version : v->api_version),
+                                 FIELD_TEXT("kind", k ? k->kind : s->kind->kind)));
 }

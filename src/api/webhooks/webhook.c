@@ -29,17 +29,20 @@ static bool selects_space(const struct reviewing *v, struct mp selector)
 {
     const struct review *r = v->r;
     if (r->kind == kind_namespace)
-        return selects(selector, subject_labels(&v->subject, r->next == NULL));
+        return selects(selector,
+                       subject_labels(&v->subject, !v->subject.now.len || r->subresource));
     return !r->ns || selects(selector, r->space ? object_labels(r->space) : (struct mp){0});
 }
 
-/* A connection has no labels. */
+/* The options of a connection cannot have labels, so no selector but the empty one matches them. */
 static bool selects_object(const struct reviewing *v, struct mp selector)
 {
-    const struct review *r = v->r;
-    if (r->operation == RULE_CONNECT) return selects(selector, (struct mp){0});
-    return (r->next && selects(selector, subject_labels(&v->subject, false))) ||
-           (r->old && selects(selector, subject_labels(&v->subject, true)));
+    const struct subject *s = &v->subject;
+    if (v->r->operation == RULE_CONNECT)
+        return !mp_get(selector, "matchLabels").count &&
+               !mp_get(selector, "matchExpressions").count;
+    return (s->now.len && selects(selector, subject_labels(s, false))) ||
+           (s->old.len && selects(selector, subject_labels(s, true)));
 }
 
 bool reviewing_selects(const struct reviewing *v, struct mp match)
@@ -63,18 +66,15 @@ bool webhook_meets_conditions(struct webhook *h)
     review_view_free(&view);
     if (match != MATCH_ERROR) return match == MATCH_YES;
     if (mp_is(mp_get(h->doc, "failurePolicy"), "Ignore")) return false;
-    result_refuse(&h->result, 403, "Forbidden", "%s \"%s\" is forbidden: %s", r->kind->key, r->name,
-                  err.text);
+    result_refuse(&h->result, 403, "Forbidden", "%s \"%s\" is forbidden: %s", r->kind->key,
+                  reviewing_object_name(h->of), err.text);
     return true;
 }
 
 bool webhook_wants(struct webhook *h)
 {
-    const struct subject *s = &h->of->subject;
-    struct rule_request request = subject_rule_request(s);
-    h->version =
-        rules_choose_version(mp_get(h->doc, "rules"), mp_is(mp_get(h->doc, "matchPolicy"), "Exact"),
-                             &request, s->versions, s->version_count, s->used);
+    h->version = subject_match_rules(&h->of->subject, mp_get(h->doc, "rules"),
+                                     mp_is(mp_get(h->doc, "matchPolicy"), "Exact"));
     return h->version && reviewing_selects(h->of, h->doc);
 }
 
@@ -82,7 +82,18 @@ bool webhook_wants(struct webhook *h)
 
 static bool is_check(const struct webhook *h)
 {
-    return h->of->r->step == REVIEW_CHECK;
+    return h->of->r->phase == REVIEW_VALIDATE;
+}
+
+const char *reviewing_object_name(struct reviewing *v)
+{
+    struct mp metadata = mp_get(mp_read_buf(&v->subject.now), "metadata");
+    struct str name = subject_name(&v->subject);
+    if (!name.n) name = mp_str(mp_get(metadata, "name"));
+    if (!name.n) name = mp_str(mp_get(metadata, "generateName"));
+    buf_clear(&v->object_name);
+    buf_printf(&v->object_name, "%.*s", STR_ARGS(name.n ? name : STR("Unknown")));
+    return v->object_name.data;
 }
 
 void reviewing_annotate(struct reviewing *v, struct str key, struct str value)
@@ -149,7 +160,7 @@ static void note_words(struct webhook *h, const struct admission_answer *a)
 {
     struct reviewing *v = h->of;
     for (struct mp_iter it = mp_items(a->warnings); mp_iter_next(&it);)
-        record_list_add(&v->warnings, FIELD_TEXT(NULL, it.value));
+        record_list_add(&v->warnings, OMIT_EMPTY(FIELD_TEXT(NULL, it.value)));
     for (struct mp_iter it = mp_items(a->annotations); mp_iter_next(&it);) {
         buf_auto struct buf key = BUF_INIT;
         buf_printf(&key, "%.*s/%.*s", STR_ARGS(h->name), STR_ARGS(it.key));
@@ -212,10 +223,14 @@ void webhook_heed(struct webhook *h, const struct error *err)
 {
     struct admission_answer answer = {0};
     struct error bad = {0};
-    bool may_patch = !is_check(h) && subject_may_change(&h->of->subject);
+    bool may_patch = !is_check(h);
     const char *version = admission_review_version(mp_get(h->doc, "admissionReviewVersions"));
     unsigned changes = h->of->changes;
-    if (err->code) {
+    if (err->code == E_TIMEOUT && h->is_hurried) {
+        /* Earlier calls have used up its time, which must not let the request pass unseen. */
+        result_refuse(&h->result, 504, "Timeout",
+                      "request did not complete within requested timeout");
+    } else if (err->code) {
         mem_auto char *what = mem_printf("failed to call webhook: Post \"%s\": ", h->call.url);
         heed_failure(h, what, err);
     } else if (admission_answer_read(buf_str(&h->call.answer), version, h->uid, may_patch, &answer,
@@ -250,12 +265,13 @@ static bool bears_dry_run(const struct webhook *h)
     return mp_is(effects, "None") || mp_is(effects, "NoneOnDryRun");
 }
 
-static unsigned time_for(const struct webhook *h)
+static unsigned time_for(struct webhook *h)
 {
     uint64_t now = uv_now(h->of->w->options.loop), end = h->of->deadline_ms;
     uint64_t wanted = (uint64_t)mp_i64(mp_get(h->doc, "timeoutSeconds"), TIMEOUT_DEFAULT_S) * 1000;
     uint64_t left = end > now ? end - now : 1;
-    return (unsigned)(wanted < left ? wanted : left);
+    h->is_hurried = left < wanted;
+    return (unsigned)(h->is_hurried ? left : wanted);
 }
 
 int webhook_call(struct webhook *h)

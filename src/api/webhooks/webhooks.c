@@ -52,6 +52,7 @@ static void reviewing_finish(struct reviewing *v)
         buf_free(&v->list[i].refusal);
     }
     buf_free(&v->refusal);
+    buf_free(&v->object_name);
     record_list_free(&v->warnings);
     record_list_free(&v->annotations);
     record_list_free(&v->changers);
@@ -83,7 +84,7 @@ static void reviewing_end(struct reviewing *v)
             &r->result, 500, "InternalError",
             "Internal error occurred: what webhooks made of the object cannot be stored: %s",
             err.text);
-    if (r->result.http < 400 && r->changed && v->subject.converts)
+    if (r->result.http < 400 && r->changed && r->next && v->subject.converts)
         reviewing_convert_back(v, reviewing_finish);
     else
         reviewing_finish(v);
@@ -160,7 +161,7 @@ static void reviewing_settled(struct webhook *h, bool own)
         record_list_add(&v->warnings, FIELD_TEXT(NULL, &text));
         h->result = (struct result){0};
     }
-    if (v->r->step == REVIEW_CHECK)
+    if (v->r->phase == REVIEW_VALIDATE)
         check_done(v);
     else if (h->result.http >= 400)
         reviewing_end(v);
@@ -216,15 +217,13 @@ void webhooks_review(struct webhooks *w, struct review *r,
     *v = (struct reviewing){.w = w, .r = r, .done = done, .ctx = ctx};
     uv_update_time(w->options.loop);
     v->deadline_ms = uv_now(w->options.loop) + r->timeout_ms;
-    if (subject_open(&v->subject, r, w->options.seal_key, &err)) {
+    bool may_convert = !atomic_load(&w->options.gate->extensions_wait);
+    if (subject_open(&v->subject, r, w->options.seal_key, may_convert, &err)) {
         result_refuse(&r->result, 500, "InternalError",
                       "Internal error occurred: webhooks cannot be shown the object: %s", err.text);
         reviewing_end(v);
         return;
     }
-    const struct definition *d = v->subject.definition;
-    v->subject.converts =
-        d && d->webhook.type == MP_MAP && !atomic_load(&w->options.gate->extensions_wait);
     list_webhooks(v);
-    policies_find(v, r->step == REVIEW_CHECK ? check_all : change_next);
+    policies_find(v, r->phase == REVIEW_VALIDATE ? check_all : change_next);
 }

@@ -33,6 +33,7 @@ struct webhook {
     uint64_t began_us;
     unsigned number; /* among all of the review */
     bool called, unreached;
+    bool is_hurried;       /* The review ends before its timeoutSeconds would. */
     unsigned changes_seen; /* of the object, when it had answered */
     struct result result;  /* http >= 400: its refusal */
     struct buf refusal;    /* what does not fit into that, from refusal_put */
@@ -50,6 +51,7 @@ struct reviewing {
     struct record_list warnings, annotations;
     struct record_list changers, refusers; /* "webhook NAME", "policy NAME" */
     struct buf refusal;                    /* of the review's result, from refusal_put */
+    struct buf object_name;                /* for reviewing_object_name */
     void (*after_conversion)(struct reviewing *v);
     void (*done)(void *ctx, struct review *r);
     void *ctx;
@@ -64,6 +66,8 @@ int webhook_call(struct webhook *h);
 void webhook_heed(struct webhook *h, const struct error *err);
 /* By the namespaceSelector and objectSelector in `match`: of a webhook, or of the rules of a policy. */
 bool reviewing_selects(const struct reviewing *v, struct mp match);
+/* The name of the object in a refusal, which may be its generateName. It is valid until the next call. */
+const char *reviewing_object_name(struct reviewing *v);
 /* Notes an annotation of the audit: "failed-open.validating.webhook.admission.k8s.io/round_0_index_2". */
 void reviewing_annotate(struct reviewing *v, struct str key, struct str value);
 

@@ -1,9 +1,11 @@
 /* POST pods/x/binding and POST bindings: the decision of an external scheduler. */
+#include "api/admission/admit.h"
 #include "api/server/reply.h"
 #include "api/write/handlers.h"
+#include "api/write/prepare.h"
 #include "api/write/write.h"
-#include "proto/object/object_fields.h"
-#include "proto/scalar/names.h"
+#include "base/mem.h"
+#include "proto/object/binding.h"
 
 static void bind_answer(struct request *r, const struct result *result)
 {
@@ -13,56 +15,61 @@ static void bind_answer(struct request *r, const struct result *result)
         reply_status(r, &(struct status){.code = 201});
 }
 
-/* A merge patch that adds the binding's annotations and labels to the pod, or NULL. */
-static struct doc *bind_patch(struct mp metadata)
+/* The state of the request: its options, and the pod's name, which a mutation cannot change. */
+struct binding_request {
+    struct write_options options;
+    char name[];
+};
+
+static void bind_send(struct request *r, struct mp doc)
 {
-    struct mp annotations = mp_get(metadata, "annotations"), labels = mp_get(metadata, "labels");
-    if (!annotations.count && !labels.count) return NULL;
-    return RECORD_DOC(
-        FIELD_MAP("metadata", FIELD_IF(annotations.count, FIELD_VALUE("annotations", annotations)),
-                  FIELD_IF(labels.count, FIELD_VALUE("labels", labels))));
+    const struct binding_request *b = r->state;
+    struct command *c = write_command(r, COMMAND_BIND, str_of(b->name), &b->options);
+    struct str uid = mp_str(mp_path(doc, "metadata.uid"));
+    c->node = istr_get(mp_str(mp_path(doc, "target.name")));
+    c->body = binding_patch(doc);
+    c->has_uid = uid.n && uid_parse(uid, &c->uid);
+    request_command(r, c, bind_answer);
 }
 
-/* Says what is wrong with the first label that a pod may not have, or returns NULL. */
-static const char *bind_label_problem(struct mp labels)
+static void bind_admit(struct request *r, struct mp doc, enum review_phase phase, admit_fn *then)
 {
-    const char *problem = NULL;
-    for (struct mp_iter it = mp_items(labels); !problem && mp_iter_next(&it);) {
-        problem = name_check_qualified(it.key);
-        if (!problem) problem = name_check_label_value(mp_str(it.value));
-    }
-    return problem;
+    const struct binding_request *b = r->state;
+    const struct admit a = {RULE_CREATE, str_of(b->name), doc, .dry_run = b->options.dry_run,
+                            .freshness = FRESH_LINEARIZABLE};
+    admit_request(r, &a, phase, then);
+}
+
+static void bind_validate(struct request *r, struct mp doc)
+{
+    const struct binding_request *b = r->state;
+    struct str name = mp_str(mp_path(doc, "metadata.name")), pod = str_of(b->name);
+    struct causes errors = {0};
+    if (!body_check_path(r, doc)) return;
+    binding_validate(doc, pod, &errors);
+    if (!errors.count && name.n && !str_eq(name, pod))
+        causes_add(&errors, "FieldValueForbidden", "metadata.name",
+                   "Forbidden: admission may not bind another pod");
+    if (errors.count)
+        reply_invalid_as(r, "", "Binding", pod, &errors);
+    else
+        bind_admit(r, doc, REVIEW_VALIDATE, bind_send);
+    causes_free(&errors);
 }
 
 void serve_bind(struct request *r)
 {
     struct write_options options;
-    buf_auto struct buf body = BUF_INIT;
+    buf_auto struct buf body = BUF_INIT, named = BUF_INIT;
     if (!write_options_parse(r, &options)) return;
     if (!body_read(r, type_by_name("core.v1.Binding"), false, &body)) return;
-    struct mp doc = mp_read_buf(&body), target = mp_get(doc, "target");
-    struct str name = r->route.name.p ? r->route.name : mp_str(mp_path(doc, "metadata.name"));
-    struct str node = mp_str(mp_get(target, "name")), kind = mp_str(mp_get(target, "kind"));
+    struct mp doc = mp_read_buf(&body);
     if (!body_check_path(r, doc)) return;
-    const char *label_problem = bind_label_problem(mp_path(doc, "metadata.labels"));
-    if (!name.n) {
-        reply_invalid_field(r, "", "Binding", name, "FieldValueRequired", "metadata.name",
-                            "Required value");
-    } else if (kind.n && !str_is(kind, "Node") && !str_is(kind, "Minion")) {
-        reply_invalid_field(r, "", "Binding", name, "FieldValueNotSupported", "target.kind",
-                            "Unsupported value: supported values: \"Node\", \"<empty>\"");
-    } else if (!node.n) {
-        reply_invalid_field(r, "", "Binding", name, "FieldValueRequired", "target.name",
-                            "Required value");
-    } else if (label_problem) {
-        reply_invalid_field(r, "", "Binding", name, "FieldValueInvalid", "metadata.labels",
-                            label_problem);
-    } else {
-        struct command *c = write_command(r, COMMAND_BIND, name, &options);
-        struct str uid = mp_str(mp_path(doc, "metadata.uid"));
-        c->node = istr_get(node);
-        c->body = bind_patch(mp_get(doc, "metadata"));
-        c->has_uid = uid.n && uid_parse(uid, &c->uid);
-        request_command(r, c, bind_answer);
-    }
+    struct str name = r->route.name.p ? r->route.name : mp_str(mp_path(doc, "metadata.name"));
+    struct binding_request *b = r->state = mem_zalloc(sizeof *b + name.n + 1);
+    r->state_free = free;
+    b->options = options;
+    if (name.n) memcpy(b->name, name.p, name.n);
+    prepare_names(doc, (struct str){0}, r->route.ns, &named);
+    bind_admit(r, mp_read_buf(&named), REVIEW_MUTATE, bind_validate);
 }

@@ -1,6 +1,7 @@
 /* New objects: POST, PUT of some kinds, and apply of an object that does not exist. */
 #include "api/write/create.h"
 
+#include "api/admission/admit.h"
 #include "api/auth/user_info.h"
 #include "api/encoding/seal.h"
 #include "api/encoding/versions.h"
@@ -25,8 +26,11 @@ enum { CREATE_TRIES = 8, GENERATED_BASE_MAX = 58 };
 
 struct creation {
     struct write_options options;
-    struct buf doc;     /* fits the schema; metadata is still as the client sent it */
-    struct buf managed; /* the managedFields of an apply */
+    /* The object in the stored form, which fits the schema. Its metadata is still as the client sent it. */
+    struct buf doc;
+    struct buf
+        managed; /* its managedFields, if they are known already: after an apply, and after admission */
+    bool is_admitted; /* `doc` has been through the mutating phase. */
     struct causes errors;
     unsigned tries;
     bool generates; /* the name, from metadata.generateName */
@@ -65,6 +69,7 @@ static void create_begin(struct request *r);
 
 static void create_apply_again(struct request *r)
 {
+    r->admitted = 0;
     request_clear_state(r);
     serve_patch(r);
 }
@@ -75,7 +80,7 @@ static void create_answer(struct request *r, const struct result *result)
     bool exists = result->http == 409;
     if (exists && c->generates && ++c->tries < CREATE_TRIES)
         create_begin(r);
-    else if (exists && c->managed.len)
+    else if (exists && c->options.applied)
         create_apply_again(r);
     else if (result->http == 404 && r->route.ns.p)
         reply_missing(r, kind_namespace->resource, r->route.ns); /* nothing else can be missing */
@@ -93,10 +98,14 @@ static void create_track(struct request *r, struct mp sent, struct mp doc, struc
     struct creation *c = r->state;
     struct writer writer = ownership_writer(r);
     buf_auto struct buf managed = BUF_INIT, own = BUF_INIT;
+    if (c->managed.len || c->is_admitted) {
+        ownership_put(doc, &c->managed, out);
+        return;
+    }
     struct mp shown = version_from_stored(r->route.served, sent, &own);
     struct mp given = mp_path(create_read(&c->doc), "metadata.managedFields");
-    if (!c->managed.len) managed_track(&writer, (struct mp){0}, shown, given, &managed);
-    ownership_put(doc, c->managed.len ? &c->managed : &managed, out);
+    managed_track(&writer, (struct mp){0}, shown, given, &managed);
+    ownership_put(doc, &managed, out);
 }
 
 static struct str create_name(const struct creation *c)
@@ -158,10 +167,9 @@ static bool create_check(struct request *r, struct mp doc)
 static bool create_document(struct request *r, struct buf *out)
 {
     struct creation *c = r->state;
-    buf_auto struct buf own = BUF_INIT, named = BUF_INIT, initial = BUF_INIT, whole = BUF_INIT;
+    buf_auto struct buf named = BUF_INIT, initial = BUF_INIT, whole = BUF_INIT;
     buf_auto struct buf sent = BUF_INIT, user = BUF_INIT, adjusted = BUF_INIT;
-    struct mp given = create_read(&c->doc);
-    struct mp doc = version_to_stored(r->route.served, given, &own);
+    struct mp doc = create_read(&c->doc);
     struct str name = c->generates ? str_of(c->name) : (struct str){0};
     prepare_metadata(r->route.kind, doc, name, r->route.ns, &named);
     if (prepare_is_signing_request(r->route.kind)) {
@@ -200,7 +208,8 @@ static bool create_describe(struct request *r, struct pod_request *out)
 {
     struct str type = http_header(r->x, "Content-Type");
     if (r->route.kind != kind_pod || r->route.name.p || r->is_node || r->impersonates ||
-        request_audit_is_detailed(r) || (type.n && !str_is(type, "application/json")))
+        admit_is_needed(r, RULE_CREATE, REVIEW_MUTATE) || request_audit_is_detailed(r) ||
+        (type.n && !str_is(type, "application/json")))
         return false;
     struct writer writer = ownership_writer(r);
     *out = (struct pod_request){http_target(r->x), writer.manager, http_body(r->x), r->user,
@@ -226,7 +235,7 @@ static void create_remember(struct request *r, const struct object_parts *parts)
     const struct creation *c = r->state;
     struct object_parts made = *parts;
     struct pod_request pod;
-    if (c->managed.len || r->warned || !create_describe(r, &pod)) return;
+    if (c->managed.len || c->is_admitted || r->warned || !create_describe(r, &pod)) return;
     if (c->generates) made.name = (struct str){0};
     equal_pods_keep(r->api->equal_pods, &pod, &made);
 }
@@ -255,6 +264,57 @@ static void create_try(struct request *r)
     create_send(r, &parts);
 }
 
+/* --- the mutating phase of admission --- */
+
+static void create_mutated(struct request *r, struct mp doc)
+{
+    struct creation *c = r->state;
+    if (!body_check_path(r, doc)) return;
+    buf_clear(&c->doc);
+    mp_put(&c->doc, doc);
+    ownership_take_admitted(r, doc, &c->managed);
+    c->is_admitted = true;
+    create_try(r);
+}
+
+/* Webhooks and policies see what the client sent with its defaults and owners, but without the server's own fields. */
+static void create_mutate(struct request *r)
+{
+    struct creation *c = r->state;
+    buf_auto struct buf named = BUF_INIT, sent = BUF_INIT, owned = BUF_INIT, shown = BUF_INIT;
+    prepare_metadata(r->route.kind, create_read(&c->doc), (struct str){0}, r->route.ns, &named);
+    write_defaults(r, create_read(&named), (struct mp){0}, &sent);
+    create_track(r, create_read(&sent), create_read(&sent), &owned);
+    struct mp doc = create_read(&owned), metadata = mp_get(doc, "metadata");
+    buf_clear(&c->managed);
+    if (mp_get(metadata, "managedFields").count)
+        mp_put(&c->managed, mp_get(metadata, "managedFields"));
+    prepare_without_system_fields(doc, &shown);
+    const struct admit a = {RULE_CREATE, mp_str(mp_get(metadata, "name")), create_read(&shown),
+                            .dry_run = c->options.dry_run, .freshness = FRESH_LINEARIZABLE};
+    admit_request(r, &a, REVIEW_MUTATE, create_mutated);
+}
+
+/* Goes on with `doc`, which is still in the form of the route's version. */
+static void create_decoded(struct request *r)
+{
+    struct creation *c = r->state;
+    struct buf stored = BUF_INIT;
+    version_to_stored(r->route.served, create_read(&c->doc), &stored);
+    if (stored.len) {
+        buf_free(&c->doc);
+        c->doc = stored;
+    } else {
+        buf_free(&stored);
+    }
+    if (admit_is_needed(r, RULE_CREATE, REVIEW_MUTATE))
+        create_mutate(r);
+    else
+        create_try(r);
+}
+
+/* --- the request --- */
+
 static void create_parse(struct request *r)
 {
     struct creation *c = r->state;
@@ -270,7 +330,7 @@ static void create_parse(struct request *r)
     if (stores && str_to_u64(mp_str(mp_path(doc, "metadata.resourceVersion")), &version) && version)
         reply_error(r, 400, NULL, "resourceVersion should not be set on objects to be created");
     else
-        create_try(r);
+        create_decoded(r);
 }
 
 static void create_begin(struct request *r)
@@ -304,5 +364,5 @@ void create_applied(struct request *r, const struct write_options *o, struct buf
     request_clear_state(r);
     r->state = c;
     r->state_free = creation_free;
-    create_try(r);
+    create_decoded(r);
 }

@@ -24,6 +24,7 @@ static void bulk_free(void *state)
 {
     struct bulk_delete *s = state;
     filter_free(&s->filter);
+    doc_unref(s->worst.notes);
     objects_free(s->objects, s->count);
     mem_free(s);
 }
@@ -32,7 +33,7 @@ static void bulk_reply(struct request *r)
 {
     struct bulk_delete *s = r->state;
     if (s->worst.http) {
-        reply_refusal(r, (struct str){0}, &s->worst);
+        if (!request_admits_again(r, &s->worst)) reply_refusal(r, (struct str){0}, &s->worst);
         return;
     }
     struct object **objects = s->objects;
@@ -47,9 +48,11 @@ static void bulk_answer(struct command *c, const struct result *result)
     struct request *r = c->data;
     struct bulk_delete *s = r->state;
     s->in_flight--;
+    if (r->x) request_pass_notes(r, result->notes, str_of(c->name), c->dry_run);
     if (result->http >= 400 && result->http != 404 && !s->worst.http) {
         s->worst = *result;
         s->worst.object = NULL;
+        s->worst.notes = doc_ref(result->notes);
         s->next = s->count; /* send no more commands */
     }
     if (result->revision > s->revision) s->revision = result->revision;

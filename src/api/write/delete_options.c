@@ -1,8 +1,10 @@
 #include "api/write/delete_options.h"
 
+#include "api/admission/admit.h"
 #include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "proto/codec/json.h"
+#include "proto/object/object_fields.h"
 
 static bool options_refuse(struct request *r, const char *field, const char *why)
 {
@@ -56,6 +58,7 @@ static bool options_orphan(struct request *r, struct mp body, struct delete_opti
     if (!param.n && given.type != MP_BOOL) return false;
     bool orphan = param.n ? !str_is(param, "false") && !str_is(param, "0") : given.b;
     o->propagation = orphan ? PROPAGATION_ORPHAN : PROPAGATION_BACKGROUND;
+    o->names_orphans = true;
     o->cascades = !orphan;
     return true;
 }
@@ -131,6 +134,19 @@ bool delete_options_parse(struct request *r, struct delete_options *out)
     return false;
 }
 
+/* Admission sees the options as the client gave them. */
+static void delete_describe(struct request *r, const struct delete_options *o,
+                            const struct command *c)
+{
+    buf_auto struct buf all = BUF_INIT, given = BUF_INIT;
+    command_put_delete_options(c, &all);
+    record_write(&given, FIELD_EDIT(NULL, mp_read_buf(&all),
+                                    FIELD_IF(o->names_orphans, FIELD_REMOVED("propagationPolicy")),
+                                    FIELD_IF(o->names_orphans,
+                                             FIELD_BOOL("orphanDependents", !o->cascades))));
+    admit_describe(r, mp_read_buf(&given));
+}
+
 struct command *delete_command(struct request *r, const struct delete_options *o, istr ns,
                                struct str name)
 {
@@ -143,5 +159,8 @@ struct command *delete_command(struct request *r, const struct delete_options *o
     c->revision = o->revision;
     c->dry_run = o->write.dry_run;
     c->api_version = write_api_version(r);
+    if (r->x && !r->requester && admit_is_needed(r, RULE_DELETE, REVIEW_BOTH))
+        delete_describe(r, o, c);
+    admit_mark_command(r, c);
     return c;
 }

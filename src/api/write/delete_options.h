@@ -8,7 +8,8 @@ struct delete_options {
     struct write_options write;
     int32_t grace_s; /* -1: the object's default */
     enum propagation propagation;
-    bool cascades; /* orphanDependents=false was given */
+    bool names_orphans; /* orphanDependents was given instead of propagationPolicy */
+    bool cascades;      /* It was false. */
     bool has_uid;
     struct uid uid;
     uint64_t revision; /* 0: any */

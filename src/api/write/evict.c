@@ -1,9 +1,11 @@
 /* POST pods/x/eviction: a deletion that respects the pod's disruption budget. Before the pod is
  * deleted, the disruptions that the budget's status allows are reduced by one, on condition that
  * the budget has not changed since it was read. A budget without a status allows nothing. */
+#include "api/admission/admit.h"
 #include "api/server/reply.h"
 #include "api/write/delete_options.h"
 #include "api/write/handlers.h"
+#include "api/write/prepare.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
 #include "proto/object/disruption_budget.h"
@@ -15,6 +17,7 @@ enum { EVICT_TRIES = 20 };
 
 struct eviction {
     struct delete_options options;
+    struct buf doc;     /* the Eviction as posted */
     struct object *pod; /* a reference, or NULL */
     unsigned tries;
 };
@@ -23,6 +26,7 @@ static void eviction_free(void *state)
 {
     struct eviction *e = state;
     object_unref(e->pod);
+    buf_free(&e->doc);
     mem_free(e);
 }
 
@@ -202,20 +206,39 @@ static bool evict_is_harmless(const struct object *pod)
            mp_is(phase, "Succeeded") || mp_is(phase, "Failed");
 }
 
-static void evict_with_pod(struct request *r, struct fetch *f)
+static void evict_pod(struct request *r)
 {
-    struct eviction *e = r->state;
-    if (!f->count) {
+    const struct eviction *e = r->state;
+    if (!e->pod)
         reply_not_found(r);
-        return;
-    }
-    object_unref(e->pod);
-    e->pod = object_ref(f->objects[0]);
-    if (evict_is_harmless(e->pod))
+    else if (evict_is_harmless(e->pod))
         evict_delete(r);
     else
         fetch_start(r, kind_by_key(STR("poddisruptionbudgets.policy")), r->route.ns,
                     (struct str){0}, FRESH_LINEARIZABLE, evict_with_budgets);
+}
+
+/* As in Kubernetes, admission judges the Eviction, and not the deletion that follows from it. */
+static void evict_admitted(struct request *r, struct mp doc)
+{
+    struct eviction *e = r->state;
+    r->admitted = REVIEW_BOTH;
+    if (body_check_path(r, doc) && write_options_parse(r, &e->options.write) &&
+        delete_options_read(r, mp_get(doc, "deleteOptions"), &e->options))
+        evict_pod(r);
+}
+
+static void evict_with_pod(struct request *r, struct fetch *f)
+{
+    struct eviction *e = r->state;
+    const struct admit a = {RULE_CREATE, r->route.name, mp_read_buf(&e->doc),
+                            .dry_run = e->options.write.dry_run};
+    object_unref(e->pod);
+    e->pod = f->count ? object_ref(f->objects[0]) : NULL;
+    if (e->tries)
+        evict_pod(r);
+    else
+        admit_request(r, &a, REVIEW_BOTH, evict_admitted);
 }
 
 static void evict_start(struct request *r)
@@ -232,9 +255,9 @@ void serve_evict(struct request *r)
     if (!body_read(r, type_by_name("policy.v1.Eviction"), false, &body)) return;
     struct mp doc = mp_read_buf(&body);
     struct str kind = mp_str(mp_get(doc, "kind"));
+    prepare_names(doc, (struct str){0}, r->route.ns, &e->doc);
     if (kind.n && !str_is(kind, "Eviction"))
         reply_error(r, 400, NULL, "the object provided is no Eviction");
-    else if (body_check_path(r, doc) && write_options_parse(r, &e->options.write) &&
-             delete_options_read(r, mp_get(doc, "deleteOptions"), &e->options))
+    else if (body_check_path(r, doc) && write_options_parse(r, &e->options.write))
         evict_start(r);
 }

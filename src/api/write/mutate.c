@@ -3,6 +3,7 @@
  * If it has, this starts again, unless the client named a version. */
 #include "api/write/mutate.h"
 
+#include "api/admission/admit.h"
 #include "api/auth/authorize.h"
 #include "api/encoding/seal.h"
 #include "api/server/conversion.h"
@@ -15,6 +16,7 @@
 #include "api/write/ownership.h"
 #include "api/write/pod_security.h"
 #include "api/write/policy_types.h"
+#include "api/write/prepare.h"
 #include "api/write/signer.h"
 #include "base/mem.h"
 #include "proto/codec/json.h"
@@ -22,23 +24,28 @@
 
 enum { MUTATE_TRIES = 20 };
 
+static void attempt_free(struct attempt *a)
+{
+    object_unref(a->sealed);
+    object_unref(a->old);
+    buf_free(&a->old_doc);
+    buf_free(&a->request);
+    buf_free(&a->given_owners);
+    buf_free(&a->next_doc);
+    buf_free(&a->managed);
+    *a = (struct attempt){0};
+}
+
 static void mutation_free(void *state)
 {
     struct mutation *m = state;
+    attempt_free(&m->attempt);
     buf_free(&m->input);
     object_unref(m->final_version);
     object_unref(m->tightened);
     object_unref(m->stored);
     owner_conversions_free(m->conversions);
     mem_free(m);
-}
-
-static void attempt_free(struct attempt *a)
-{
-    object_unref(a->old);
-    buf_free(&a->old_doc);
-    buf_free(&a->next_doc);
-    buf_free(&a->managed);
 }
 
 static void mutate_start(struct request *r);
@@ -131,18 +138,65 @@ static void mutate_take_parts(struct request *r, const struct attempt *a,
         c->body = parts->body;
 }
 
-static struct command *mutate_command(struct request *r, struct attempt *a, struct object *sealed)
+/* --- admission, and the command --- */
+
+/* The read of the current version was linearizable, so this master knows all rules. */
+static void mutate_admit(struct request *r, struct mp doc, enum review_phase phase, admit_fn *then)
+{
+    const struct mutation *m = r->state;
+    const struct admit a = {RULE_UPDATE, r->route.name, doc, m->attempt.sealed,
+                            .dry_run = m->options.dry_run};
+    r->admitted |= phase;
+    admit_request(r, &a, phase, then);
+}
+
+static void mutate_answer_unchanged(struct request *r, struct mp doc)
+{
+    const struct mutation *m = r->state;
+    (void)doc;
+    mutate_answer(r, &(struct result){.http = 200, .object = m->attempt.sealed});
+}
+
+/* An update that changes nothing sends no command, so its validating phase is here. */
+static void mutate_unchanged(struct request *r)
+{
+    const struct mutation *m = r->state;
+    struct mp stored = mp_read_buf(&m->attempt.old_doc);
+    if (m->target == TARGET_SCALE)
+        mutate_answer_unchanged(r, stored);
+    else
+        mutate_admit(r, stored, REVIEW_VALIDATE, mutate_answer_unchanged);
+}
+
+static void mutate_send(struct request *r, struct attempt *a, struct object_parts *parts)
 {
     struct mutation *m = r->state;
+    bool status = m->target == TARGET_STATUS;
+    struct command *c =
+        write_command(r, status ? COMMAND_STATUS : COMMAND_UPDATE, r->route.name, &m->options);
+    mutate_take_parts(r, a, parts, c, a->sealed);
+    if (c->op == COMMAND_UPDATE) policy_types_check(r, c, a->old);
+    c->revision = a->old->revision;
+    c->keeps_generation = r->route.kind->custom &&
+                          mutate_same_content(mp_read_buf(&a->old_doc), mp_read_buf(&a->next_doc));
+    c->merges_finalizers = m->target == TARGET_FINALIZERS;
+    mutate_keep_final_version(m, a->sealed, c);
+    write_send(r, c, a->old, m->stored, mutate_answer);
+}
+
+static void mutate_store(struct request *r, struct mp admitted)
+{
+    struct mutation *m = r->state;
+    struct attempt *a = &m->attempt;
     struct object_parts parts = {0};
-    struct mp whole = mp_read_buf(&a->next_doc);
-    struct mp old = mp_read_buf(&a->old_doc);
+    struct mp whole = mp_read_buf(&a->next_doc), old = mp_read_buf(&a->old_doc);
+    (void)admitted;
     if (!escalation_check(r, old, whole) || !signer_check(r, old, whole) ||
         !node_restriction_check(r, old, whole))
-        return NULL;
+        return;
     if (object_split(r->route.kind, whole, &parts, &a->err)) {
         reply_error(r, 400, NULL, "%s", a->err.text);
-        return NULL;
+        return;
     }
     /* A status that was removed becomes an empty one. */
     if (m->target == TARGET_STATUS && !parts.status && a->old->status.form)
@@ -151,24 +205,56 @@ static struct command *mutate_command(struct request *r, struct attempt *a, stru
     /* Writing an object unchanged moves it into the storage version. */
     bool moves = m->stored && m->target == TARGET_OBJECT &&
                  conversion_is_needed(r->definition->storage, m->stored);
-    if (!moves && mutate_is_same(m, a, &parts) && !seal_is_old(r->api->options.seal_key, sealed)) {
-        doc_unref(parts.body);
-        doc_unref(parts.status);
-        struct result same = {.http = 200, .object = sealed};
-        mutate_answer(r, &same);
-        return NULL;
+    if (moves || !mutate_is_same(m, a, &parts) ||
+        seal_is_old(r->api->options.seal_key, a->sealed)) {
+        mutate_send(r, a, &parts);
+        return;
     }
-    bool status = m->target == TARGET_STATUS;
-    struct command *c =
-        write_command(r, status ? COMMAND_STATUS : COMMAND_UPDATE, r->route.name, &m->options);
-    mutate_take_parts(r, a, &parts, c, sealed);
-    if (c->op == COMMAND_UPDATE) policy_types_check(r, c, a->old);
-    c->revision = a->old->revision;
-    c->keeps_generation = r->route.kind->custom && mutate_same_content(old, whole);
-    c->merges_finalizers = m->target == TARGET_FINALIZERS;
-    mutate_keep_final_version(m, sealed, c);
-    return c;
+    doc_unref(parts.body);
+    doc_unref(parts.status);
+    mutate_unchanged(r);
 }
+
+/* The leader does not have the Scale, so its validating phase is here. */
+static void mutate_validate(struct request *r, struct mp requested)
+{
+    struct mutation *m = r->state;
+    if (!mutate_document(r, &m->attempt, requested)) return;
+    if (m->target == TARGET_SCALE)
+        mutate_admit(r, requested, REVIEW_VALIDATE, mutate_store);
+    else
+        mutate_store(r, requested);
+}
+
+static void mutate_mutated(struct request *r, struct mp doc)
+{
+    struct mutation *m = r->state;
+    buf_auto struct buf named = BUF_INIT;
+    if (!body_check_path(r, doc) || !mutate_check_versions(r, &m->attempt, doc)) return;
+    if (m->target == TARGET_SCALE) {
+        mutate_validate(r, doc);
+        return;
+    }
+    ownership_take_admitted(r, doc, &m->attempt.managed);
+    prepare_metadata(r->route.kind, doc, r->route.name, r->route.ns, &named);
+    mutate_validate(r, mp_read_buf(&named));
+}
+
+static void mutate_requested(struct request *r, const struct attempt *a)
+{
+    const struct mutation *m = r->state;
+    buf_auto struct buf owned = BUF_INIT;
+    struct mp doc = mp_whole(a->request.data, a->request.len);
+    r->admitted = REVIEW_MUTATE;
+    if (!admit_is_needed(r, RULE_UPDATE, REVIEW_MUTATE)) {
+        mutate_validate(r, doc);
+        return;
+    }
+    if (m->target != TARGET_SCALE) ownership_put(doc, &a->managed, &owned);
+    mutate_admit(r, owned.len ? mp_read_buf(&owned) : doc, REVIEW_MUTATE, mutate_mutated);
+}
+
+/* --- attempts --- */
 
 static bool mutate_may_create(const struct request *r)
 {
@@ -211,26 +297,27 @@ static void mutate_reset_warnings(struct request *r)
 static void mutate_attempt(struct request *r, struct object *sealed)
 {
     struct mutation *m = r->state;
-    struct attempt a = {.old = NULL};
-    a.old = seal_open(r->api->options.seal_key, sealed, &a.err);
-    if (!a.old) {
-        reply_error(r, 500, NULL, "%s", a.err.text);
+    struct attempt *a = &m->attempt;
+    object_ref(sealed); /* It may be that of the attempt before. */
+    attempt_free(a);
+    a->sealed = sealed;
+    a->old = seal_open(r->api->options.seal_key, sealed, &a->err);
+    if (!a->old) {
+        reply_error(r, 500, NULL, "%s", a->err.text);
         return;
     }
-    served_put_doc(a.old, r->route.served, &a.old_doc);
+    served_put_doc(a->old, r->route.served, &a->old_doc);
     if (r->route.kind == kind_namespace) {
         struct pod_policy before;
-        pod_policy_read(object_labels(a.old), &before, NULL);
+        pod_policy_read(object_labels(a->old), &before, NULL);
         m->enforced = before.enforce;
     }
-    if (mutate_document(r, &a)) {
-        struct command *c = mutate_command(r, &a, sealed);
-        if (c) write_send(r, c, a.old, m->stored, mutate_answer);
+    if (mutate_request(r, a)) {
+        mutate_requested(r, a);
     } else if (owner_conversions_wait(m->conversions)) {
         mutate_reset_warnings(r);
         owner_conversions_fetch(m->conversions, r, mutate_attempt);
     }
-    attempt_free(&a);
 }
 
 static void mutate_converted(struct request *r, struct conversion *c)
@@ -258,6 +345,7 @@ static void mutate_fetched(struct request *r, struct fetch *f)
 static void mutate_start(struct request *r)
 {
     mutate_reset_warnings(r);
+    r->admitted = 0;
     fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE, mutate_fetched);
 }
 

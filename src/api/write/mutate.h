@@ -8,6 +8,20 @@
 
 enum mutation_how { MUTATE_REPLACE, MUTATE_JSON, MUTATE_MERGE, MUTATE_STRATEGIC, MUTATE_APPLY };
 
+/* One attempt, on the version that was current then. */
+struct attempt {
+    struct object *sealed; /* that version */
+    struct object *old;    /* with its secrets opened */
+    struct buf old_doc;    /* in the stored form */
+    struct buf
+        request; /* what admission judges: the requested object in the stored form, or its Scale */
+    struct buf given_owners; /* the managedFields that the client sent */
+    struct buf next_doc;     /* in the stored form */
+    struct buf managed;      /* the next managedFields; empty: none */
+    bool clears_managed; /* the client sent an empty list of managedFields, which removes them */
+    struct error err;
+};
+
 struct mutation {
     enum mutation_how how;
     enum write_target target;
@@ -15,6 +29,7 @@ struct mutation {
     struct buf input; /* the new document, the patch, or the configuration */
     bool has_version; /* the client named a resourceVersion, so a conflict is final */
     unsigned tries;
+    struct attempt attempt;
     size_t headers; /* length of the answer's headers before the first attempt */
     /* The next version of an object that is being deleted, or NULL. If this removes the last
      * finalizer, it is the answer. Sealed. */
@@ -27,18 +42,10 @@ struct mutation {
     struct owner_conversions *conversions; /* of such a kind, else NULL */
 };
 
-/* One attempt, on the version that was current then. */
-struct attempt {
-    struct object *old;  /* with its secrets opened */
-    struct buf old_doc;  /* in the stored form */
-    struct buf next_doc; /* likewise */
-    struct buf managed;  /* the next managedFields; empty: none */
-    bool clears_managed; /* the client sent an empty list of managedFields, which removes them */
-    struct error err;
-};
-
-/* mutate_document.c: makes and validates next_doc. False: answered, or owner_conversions_wait. */
-bool mutate_document(struct request *r, struct attempt *a);
+/* mutate_document.c: makes a->request. False: answered, or owner_conversions_wait. */
+bool mutate_request(struct request *r, struct attempt *a);
+/* Makes and validates next_doc from the request as the mutating phase has left it. False: answered. */
+bool mutate_document(struct request *r, struct attempt *a, struct mp admitted);
 /* Whether two whole documents are equal apart from their metadata. */
 bool mutate_same_content(struct mp old, struct mp next);
 /* resourceVersion and UID, if given, must be the current ones; false: answered. */

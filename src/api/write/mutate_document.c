@@ -115,18 +115,32 @@ static bool mutate_next_scale(struct request *r, struct attempt *a, const struct
     return mutate_patched(r, a, mp_read_buf(&owned), out);
 }
 
-static bool mutate_scale(struct request *r, struct attempt *a)
+static struct scaled_object mutate_scaled_object(struct request *r, const struct attempt *a)
 {
-    const struct mutation *m = r->state;
-    buf_auto struct buf next = BUF_INIT, whole = BUF_INIT, managed = BUF_INIT;
-    struct mp old = mp_read_buf(&a->old_doc);
-    struct scaled_object o = {mutate_writer(r), old, scale_replicas_path(r->route.served)};
+    return (struct scaled_object){mutate_writer(r), mp_read_buf(&a->old_doc),
+                                  scale_replicas_path(r->route.served)};
+}
+
+static bool mutate_request_scale(struct request *r, struct attempt *a)
+{
+    buf_auto struct buf next = BUF_INIT;
+    const struct scaled_object o = mutate_scaled_object(r, a);
     if (!mutate_next_scale(r, a, &o, &next)) return false;
     struct mp doc = mp_read_buf(&next);
     if (!mutate_ignores_type(r) && !body_check_type(r, doc, "autoscaling/v1", "Scale"))
         return false;
     if (!body_check_named(r, doc) || !body_check_path(r, doc) || !mutate_check_versions(r, a, doc))
         return false;
+    prepare_names(doc, r->route.name, r->route.ns, &a->request);
+    return true;
+}
+
+static bool mutate_scale(struct request *r, struct attempt *a, struct mp doc)
+{
+    const struct mutation *m = r->state;
+    buf_auto struct buf whole = BUF_INIT, managed = BUF_INIT;
+    struct mp old = mp_read_buf(&a->old_doc);
+    struct scaled_object o = mutate_scaled_object(r, a);
     if (scale_apply(r->route.served, old, doc, &whole, &a->err)) return mutate_refuse_scale(r, a);
     if (m->how == MUTATE_APPLY)
         managed_from_scale(&o, mp_read_buf(&a->managed), &managed);
@@ -293,40 +307,46 @@ static void mutate_put_owners(struct attempt *a, struct mp old, struct mp next, 
 }
 
 /* `shown` is the old object and `next` the new one, in the form of the route's version. */
-static bool mutate_object(struct request *r, struct attempt *a, struct mp shown, struct mp next)
+static bool mutate_request_object(struct request *r, struct attempt *a, struct mp shown,
+                                  struct mp next)
 {
-    const struct kind *kind = r->route.kind;
     const struct mutation *m = r->state;
-    struct mp old = mp_read_buf(&a->old_doc);
-    buf_auto struct buf stored = BUF_INIT, named = BUF_INIT, sent = BUF_INIT, whole = BUF_INIT;
-    buf_auto struct buf decided = BUF_INIT;
+    buf_auto struct buf stored = BUF_INIT, named = BUF_INIT;
     struct mp doc = version_to_stored(r->route.served, next, &stored);
     if (!mutate_check_versions(r, a, doc) || !mutate_check_has_version(r, doc)) return false;
-    prepare_metadata(kind, doc, r->route.name, r->route.ns, &named);
-    write_defaults(r, mp_whole(named.data, named.len), old, &sent);
-    doc = mp_whole(sent.data, sent.len);
+    prepare_metadata(r->route.kind, doc, r->route.name, r->route.ns, &named);
+    write_defaults(r, mp_whole(named.data, named.len), mp_read_buf(&a->old_doc), &a->request);
     struct mp given = mp_path(next, "metadata.managedFields");
-    mutate_track(r, a, shown, doc, given);
-    if (owner_conversions_wait(m->conversions)) return false;
-    if (m->target == TARGET_STATUS && prepare_is_signing_request(kind)) {
+    if (m->how != MUTATE_APPLY && given.count) mp_put(&a->given_owners, given);
+    mutate_track(r, a, shown, mp_whole(a->request.data, a->request.len), given);
+    return !owner_conversions_wait(m->conversions);
+}
+
+bool mutate_request(struct request *r, struct attempt *a)
+{
+    const struct mutation *m = r->state;
+    buf_auto struct buf next = BUF_INIT, own = BUF_INIT;
+    if (m->target == TARGET_SCALE) return mutate_request_scale(r, a);
+    struct mp shown = version_from_stored(r->route.served, mp_read_buf(&a->old_doc), &own);
+    return mutate_next(r, a, shown, &next) &&
+           mutate_request_object(r, a, shown, mp_read_buf(&next));
+}
+
+bool mutate_document(struct request *r, struct attempt *a, struct mp admitted)
+{
+    const struct mutation *m = r->state;
+    struct mp old = mp_read_buf(&a->old_doc), doc = admitted;
+    buf_auto struct buf whole = BUF_INIT, decided = BUF_INIT;
+    if (m->target == TARGET_SCALE) return mutate_scale(r, a, doc);
+    if (m->target == TARGET_STATUS && prepare_is_signing_request(r->route.kind)) {
         prepare_condition_times(doc, old, gate_wall_s(r->api->options.gate), &decided);
         doc = mp_whole(decided.data, decided.len);
     }
     mutate_restrict(r, m->target, doc, old, &whole);
     write_adjust(r, &whole, old);
-    if (!write_validate(r, mp_whole(whole.data, whole.len), old)) return false;
     doc = mp_whole(whole.data, whole.len);
+    if (!write_validate(r, doc, old)) return false;
     mutate_keep_token_owners(r, a, old);
-    mutate_put_owners(a, old, doc, m->how == MUTATE_APPLY ? (struct mp){0} : given);
+    mutate_put_owners(a, old, doc, mp_read_buf(&a->given_owners));
     return true;
-}
-
-bool mutate_document(struct request *r, struct attempt *a)
-{
-    const struct mutation *m = r->state;
-    buf_auto struct buf next = BUF_INIT, own = BUF_INIT;
-    struct mp old = mp_read_buf(&a->old_doc);
-    if (m->target == TARGET_SCALE) return mutate_scale(r, a);
-    struct mp shown = version_from_stored(r->route.served, old, &own);
-    return mutate_next(r, a, shown, &next) && mutate_object(r, a, shown, mp_read_buf(&next));
 }

@@ -1,6 +1,8 @@
 #include "api/write/ownership.h"
 
 #include "api/server/reply.h"
+#include "base/arena.h"
+#include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/object/edit.h"
 
@@ -71,8 +73,28 @@ struct writer ownership_writer(struct request *r)
 void ownership_put(struct mp doc, const struct buf *managed, struct buf *out)
 {
     buf_auto struct buf metadata = BUF_INIT;
-    struct edit fields = {"managedFields", buf_str(managed)};
+    struct edit fields = {"managedFields", managed->len ? buf_str(managed) : (struct str){0}};
     edit_map(mp_get(doc, "metadata"), &fields, 1, &metadata);
     struct edit edit = {"metadata", buf_str(&metadata)};
     edit_map(doc, &edit, 1, out);
+}
+
+void ownership_take_admitted(struct request *r, struct mp doc, struct buf *managed)
+{
+    struct mp list = mp_path(doc, "metadata.managedFields");
+    if (mp_same(list, mp_read_buf(managed))) return;
+    struct arena *arena = arena_new();
+    struct managers managers;
+    struct error err = {0};
+    if (list.count && managers_read(arena, list, &managers, &err)) {
+        mem_auto char *text = mem_printf(".metadata.managedFields was in an invalid state after "
+                                         "admission; this could be caused by an outdated mutating "
+                                         "admission controller; please fix your requests: %s",
+                                         err.text);
+        reply_warn(r, str_of(text));
+    } else {
+        buf_clear(managed);
+        if (list.count) mp_put(managed, list);
+    }
+    arena_free(arena);
 }

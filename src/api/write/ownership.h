@@ -13,5 +13,8 @@ bool ownership_check(struct request *r, bool applies);
 struct writer ownership_writer(struct request *r);
 /* Appends the document with these managedFields; an empty buffer removes them. */
 void ownership_put(struct mp doc, const struct buf *managed, struct buf *out);
+/* Replaces `managed` by the managedFields of the admitted document. As in Kubernetes, invalid ones are dropped with a
+ * warning, and those from before stay. */
+void ownership_take_admitted(struct request *r, struct mp doc, struct buf *managed);
 
 #endif

@@ -47,6 +47,16 @@ void prepare_metadata(const struct kind *kind, struct mp doc, struct str name, s
     prepare_put(doc, name, ns, clear ? &data : NULL, out);
 }
 
+void prepare_without_system_fields(struct mp doc, struct buf *out)
+{
+    record_write(out,
+                 FIELD_EDIT(NULL, doc,
+                            FIELD_EDIT("metadata", mp_get(doc, "metadata"), FIELD_REMOVED("uid"),
+                                       FIELD_REMOVED("creationTimestamp"),
+                                       FIELD_REMOVED("deletionTimestamp"),
+                                       FIELD_REMOVED("deletionGracePeriodSeconds"))));
+}
+
 bool prepare_is_signing_request(const struct kind *kind)
 {
     return kind == kind_csr;

@@ -11,6 +11,8 @@ void prepare_metadata(const struct kind *kind, struct mp doc, struct str name, s
                       struct buf *out);
 /* The same for the configuration of an apply, whose manager owns stringData and not data. */
 void prepare_names(struct mp doc, struct str name, struct str ns, struct buf *out);
+/* Appends a new object without the metadata that only the server sets. */
+void prepare_without_system_fields(struct mp doc, struct buf *out);
 /* Appends the new object `doc` with the status that its kind begins with; the kind's actor may add
  * to it. The spec of a CertificateSigningRequest gets the UserInfo `user`. */
 void prepare_new(const struct kind *kind, struct mp doc, struct mp user, struct buf *out);

@@ -1,5 +1,6 @@
 #include "api/write/write.h"
 
+#include "api/admission/admit.h"
 #include "api/encoding/versions.h"
 #include "api/server/conversion.h"
 #include "api/server/legacy_setting.h"
@@ -10,6 +11,7 @@
 #include "proto/defaults/defaults.h"
 #include "proto/validation/validate.h"
 #include "proto/validation/without_effect.h"
+#include "proto/webhook/exemptions.h"
 
 /* By the schema and the rules of its definition. */
 static void write_find_custom_errors(struct request *r, struct mp doc, struct mp old,
@@ -42,20 +44,6 @@ static void write_find_custom_errors(struct request *r, struct mp doc, struct mp
     causes_free(&warnings);
 }
 
-/* As in Kubernetes, a custom object may lack what a mutating webhook fills in. Its metadata and built-in kinds have
- * to be valid as they come, since the core reads them. A leader of an earlier build would store it as it is. */
-static void write_leave_to_webhooks(struct request *r, struct causes *errors)
-{
-    struct gate *gate = r->api->options.gate;
-    bool leaves = !r->route.sub && atomic_load(&gate->changes_reviewed) &&
-                  !atomic_load(&gate->extensions_wait);
-    for (size_t i = 0; leaves && i < errors->count; i++)
-        leaves = !str_starts(str_of(errors->items[i].field), "metadata");
-    causes_free(&r->invalid);
-    r->invalid = leaves ? *errors : (struct causes){0};
-    if (leaves) *errors = (struct causes){0};
-}
-
 void write_find_errors(struct request *r, struct mp doc, struct mp old, struct causes *errors)
 {
     const struct subresource *part = r->route.sub;
@@ -69,7 +57,6 @@ void write_find_errors(struct request *r, struct mp doc, struct mp old, struct c
     else
         validate_document(r->route.kind, doc, old, sub, errors);
     version_rename_fields(r->route.served, errors);
-    if (r->route.kind->custom) write_leave_to_webhooks(r, errors);
 }
 
 /* The pods of a template come later, when nobody looks. */
@@ -96,6 +83,7 @@ void write_warn(struct request *r, struct mp doc)
     if (r->route.kind == kind_pod) return;
     write_warn_template(r, doc);
     without_effect_find(r->route.kind, doc, &causes);
+    exemptions_warn(r->route.kind, doc, &causes);
     for (size_t i = 0; i < causes.count; i++) reply_warn(r, str_of(causes.items[i].message));
     causes_free(&causes);
 }
@@ -143,7 +131,10 @@ struct command *write_command(struct request *r, enum command_op op, struct str 
     struct command *c = command_new(op, kind_identity(r->route.kind), ns, name, r->user);
     c->grace_s = -1;
     c->dry_run = o->dry_run;
-    c->needs_repair = r->invalid.count > 0;
     c->api_version = write_api_version(r);
+    bool creates = op == COMMAND_CREATE || op == COMMAND_BIND;
+    if (admit_is_needed(r, creates ? RULE_CREATE : RULE_UPDATE, REVIEW_VALIDATE))
+        admit_describe(r, (struct mp){0});
+    admit_mark_command(r, c);
     return c;
 }

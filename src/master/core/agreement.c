@@ -108,6 +108,4 @@ void agreement_tick(struct core *core)
     atomic_store(&core->gate.gate.extensions_wait,
                  system_format(core->system) < LOG_FORMAT_EXTENSIONS);
     admission_set_security(core->world->admission, enforce);
-    atomic_store(&core->gate.gate.changes_reviewed, system_reviews_changes(core->system));
-    atomic_store(&core->gate.gate.connections_reviewed, system_reviews_connections(core->system));
 }

@@ -188,7 +188,7 @@ static void client_command_caught_up(void *arg, int status)
 static bool client_command_awaits_read_point(struct client_command *x)
 {
     struct quorum_status q = quorum_status(x->core->quorum);
-    if (!x->c->dry_run || x->c->op == COMMAND_CONNECT || q.leads || !q.leader_id) return false;
+    if (!x->c->dry_run || q.leads || !q.leader_id) return false;
     x->sent = true; /* This keeps client_commands_tick from sending it. */
     x->sent_to = x->core->options.id;
     quorum_read(x->core->quorum, client_command_caught_up, x);

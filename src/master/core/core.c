@@ -193,6 +193,7 @@ static void core_open_actors(struct core *core)
         .legacy_behavior = core->options.legacy_behavior,
         .default_class = core->options.default_class,
         .reviewer = core->options.reviewer,
+        .rule_filter = &core->rule_filter,
         .api_caller = core->options.api_caller,
         .review_ms = core->options.review_ms,
         .hold_clients = core->options.hold_clients ? core->options.hold_clients : HOLD_CLIENTS,

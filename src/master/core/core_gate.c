@@ -227,7 +227,8 @@ void core_gate_init(struct core_gate *g, struct core *core)
                                      .release = replayed_state_release,
                                      .status = core_gate_status,
                                      .metrics = core_metrics_put,
-                                     .usage = usage_request_start}};
+                                     .usage = usage_request_start,
+                                     .rules = &core->rule_filter}};
     list_init(&g->client_commands);
     list_init(&g->awaiting_apply);
     list_init(&g->remote_refused);

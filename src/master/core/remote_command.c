@@ -63,7 +63,7 @@ static void remote_command_reply(struct core *core, const struct remote_command 
 /* Webhooks may take longer than the other master waits for a leader. */
 static bool remote_command_is_reviewed(const struct remote_command *e)
 {
-    return e->command && e->command->review && e->command->review->number;
+    return e->command && e->command->review && e->command->review->ticket.number;
 }
 
 static void remote_command_free(struct remote_command *e)

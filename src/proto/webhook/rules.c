@@ -57,6 +57,26 @@ bool rules_match(struct mp rules, const struct rule_request *r)
     return false;
 }
 
+bool rules_match_kind(struct mp rules, const struct rule_request *r, const struct kind *kind)
+{
+    struct rule_request any = *r;
+    any.group = str_of(kind->group);
+    any.version = (struct str){0};
+    bool matches = rules_match(rules, &any);
+    for (unsigned i = 0; !matches && i < kind->version_count; i++) {
+        if (str_is(any.group, kind->versions[i].group)) continue;
+        any.group = str_of(kind->versions[i].group);
+        matches = rules_match(rules, &any);
+    }
+    return matches;
+}
+
+void rule_request_for_bindings(struct rule_request *r)
+{
+    r->resource = STR("bindings");
+    r->subresource = (struct str){0};
+}
+
 static bool takes_version(struct mp rules, struct rule_request r, const struct kind_version *v)
 {
     r.group = str_of(v->group);

@@ -26,6 +26,10 @@ struct rule_request {
 };
 bool rule_matches(struct mp rule, const struct rule_request *r);
 bool rules_match(struct mp rules, const struct rule_request *r);
+/* The same for the request in any group and version that serves the kind. Those of `r` are not read. */
+bool rules_match_kind(struct mp rules, const struct rule_request *r, const struct kind *kind);
+/* Turns a request for "pods/binding" into one for "bindings", which does the same. */
+void rule_request_for_bindings(struct rule_request *r);
 
 /* The version in which a webhook or policy wants to see the request: with matchPolicy Equivalent, the
  * default, a rule for one version is also for requests in the others. `versions` are those that the kind

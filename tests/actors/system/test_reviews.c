@@ -1,7 +1,8 @@
 /* Commands that webhooks have to see: set aside, changed, refused, or forgotten by whoever was asked. */
 #include "actors/fixture.h"
 
-#include "actors/command/review.h"
+#include "actors/admission/admission.h"
+#include "actors/admission/rule_index.h"
 
 #define GROUP "admissionregistration.k8s.io"
 
@@ -137,12 +138,12 @@ static void a_changed_object_is_checked_after_that(void **state)
     register_webhook(s, "validating", "['configmaps']", "['CREATE']");
     send(s, new_map("m"), &o);
     struct review *r = take(&a);
-    assert_int_equal(r->step, REVIEW_CHANGE);
+    assert_int_equal(r->phase, REVIEW_MUTATE);
     assert_int_equal(r->configuration_count, 1);
     r->changed = true;
     r->body = fixture_doc("{'metadata':{'labels':{'by':'webhook'}},'data':{'a':'2'}}");
     system_reviewed(s->system, r);
-    assert_int_equal(a.held[0]->step, REVIEW_CHECK);
+    assert_int_equal(a.held[0]->phase, REVIEW_VALIDATE);
     assert_true(mp_is(doc_path(a.held[0]->next->body, "data.a"), "2"));
     allow(s, &a);
     fixture_advance(s, 20);
@@ -171,6 +172,13 @@ static void without_an_answer_the_client_gets_a_timeout(void **state)
     fixture_close(s);
 }
 
+/* Another client, whose admission is complete. */
+static struct outcome send_admitted(struct fixture *s, struct command *c)
+{
+    c->admitted = REVIEW_BOTH;
+    return fixture_send(s, c);
+}
+
 static struct command *relabel(const char *value)
 {
     mem_auto char *text =
@@ -187,8 +195,7 @@ static void what_changed_meanwhile_is_shown_again(void **state)
     fixture_create(s, kind_configmap, "{'metadata':{'name':'m'},'data':{'a':'1'}}");
     register_webhook(s, "validating", "['configmaps']", "['UPDATE']");
     send(s, relabel("one"), &o);
-    struct command *c = relabel("two"); /* of a controller: nobody is asked */
-    other = fixture_send(s, c);
+    other = send_admitted(s, relabel("two"));
     assert_int_equal(other.http, 200);
     allow(s, &a);
     assert_false(o.done);
@@ -212,7 +219,7 @@ static void the_client_names_the_version_that_it_replaces(void **state)
     struct command *c = relabel("one");
     c->revision = fixture_get(s, kind_configmap, "m")->revision;
     send(s, c, &o);
-    assert_int_equal(fixture_send(s, relabel("two")).http, 200);
+    assert_int_equal(send_admitted(s, relabel("two")).http, 200);
     allow(s, &a);
     assert_int_equal(o.http, 409);
     assert_int_equal(a.total, 1);
@@ -338,6 +345,264 @@ static void every_client_gets_one_answer(void **state)
     fixture_close(s);
 }
 
+static void refuse_all(struct fixture *s, struct asked *a)
+{
+    while (a->count) {
+        struct review *r = take(a);
+        result_refuse(&r->result, 403, "Forbidden", "admission webhook denied it");
+        system_reviewed(s->system, r);
+    }
+}
+
+static void refuse_for(struct fixture *s, struct asked *a, uint64_t ms)
+{
+    for (uint64_t at = 0; at < ms; at += 50) {
+        fixture_advance(s, 50);
+        refuse_all(s, a);
+    }
+}
+
+static void allow_for(struct fixture *s, struct asked *a, uint64_t ms)
+{
+    for (uint64_t at = 0; at < ms; at += 50) {
+        fixture_advance(s, 50);
+        while (a->count) allow(s, a);
+    }
+}
+
+static bool has_event(struct fixture *s, const char *reason)
+{
+    for (struct actor *e = world_first(s->world, kind_event, NULL); e; e = world_next(e, NULL))
+        if (mp_is(doc_path(e->object->body, "reason"), reason) &&
+            str_ends(mp_str(doc_path(e->object->body, "message")), "admission webhook denied it"))
+            return true;
+    return false;
+}
+
+static void services_under_review_get_addresses_of_their_own(void **state)
+{
+    (void)state;
+    enum { SERVICES = 20 };
+    struct asked a;
+    struct outcome o[SERVICES];
+    struct fixture *s = open_with(&a, 0);
+    register_webhook(s, "validating", "['services']", "['CREATE']");
+    for (unsigned i = 0; i < SERVICES; i++) {
+        mem_auto char *text =
+            mem_printf("{'metadata':{'name':'s%u'},'spec':{'ports':[{'port':80}]}}", i);
+        send(s, fixture_command(COMMAND_CREATE, kind_service, text), &o[i]);
+    }
+    allow_for(s, &a, 100);
+    for (unsigned i = 0; i < SERVICES; i++) assert_int_equal(o[i].http, 201);
+    assert_int_equal(a.total, SERVICES);
+    fixture_close(s);
+}
+
+static void the_removal_of_the_last_finalizer_shows_its_object(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct outcome o;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create(s, kind_configmap, "{'metadata':{'name':'m','finalizers':['a/b']}}");
+    fixture_delete(s, kind_configmap, "m");
+    register_webhook(s, "validating", "['configmaps']", "['UPDATE']");
+    send(s, relabel("one"), &o);
+    assert_true(mp_is(doc_path(a.held[0]->next->body, "metadata.labels.l"), "one"));
+    allow_for(s, &a, 100);
+    assert_true(o.removed);
+    fixture_close(s);
+}
+
+static void a_master_that_missed_a_rule_gets_its_command_back(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct outcome o;
+    struct fixture *s = open_with(&a, 0);
+    register_webhook(s, "mutating", "['configmaps']", "['CREATE']");
+    struct command *c = new_map("m");
+    c->can_restart = true;
+    c->requester = fixture_doc("{'user':{'username':'ann'}}");
+    struct command *admitted = command_copy(c);
+    send(s, c, &o);
+    assert_string_equal(o.reason, REVIEW_REQUIRED);
+    admitted->admitted = REVIEW_MUTATE;
+    send(s, admitted, &o);
+    assert_int_equal(o.http, 201);
+    assert_int_equal(a.total, 0);
+    fixture_close(s);
+}
+
+/* A master of an earlier build sends only the caller that the log keeps. */
+static void a_user_with_shortened_groups_is_not_judged(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct outcome o;
+    struct fixture *s = open_with(&a, 0);
+    register_webhook(s, "validating", "['configmaps']", "['CREATE']");
+    struct command *c = new_map("m");
+    c->client = fixture_doc("{'groups':['a','(3 more)']}");
+    send(s, c, &o);
+    assert_int_equal(o.http, 403);
+    c = new_map("m");
+    c->client = fixture_doc("{'groups':['a','b']}");
+    send(s, c, &o);
+    assert_true(mp_list_has(doc_path(a.held[0]->requester, "user.groups"), STR("b")));
+    allow_for(s, &a, 50);
+    fixture_close(s);
+}
+
+static void the_garbage_collector_backs_off_and_says_why(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    register_webhook(s, "validating", "['configmaps']", "['DELETE']");
+    fixture_create(s, kind_configmap,
+                   "{'metadata':{'name':'m','ownerReferences':[{'apiVersion':'v1','kind':'Secret',"
+                   "'name':'gone','uid':'11111111-2222-4333-8444-555555555555'}]}}");
+    refuse_for(s, &a, 30000);
+    assert_true(fixture_has(s, kind_configmap, "m"));
+    assert_in_range(a.total, 3, 10);
+    assert_true(has_event(s, "FailedDelete"));
+    allow_for(s, &a, 52000);
+    assert_false(fixture_has(s, kind_configmap, "m"));
+    fixture_close(s);
+}
+
+static const char replica_set[] =
+    "{'metadata':{'name':'web'},'spec':{'replicas':%u,'selector':{'matchLabels':{'app':'web'}},"
+    "'template':{'metadata':{'labels':{'app':'web'}},'spec':{'containers':[{'name':'c'}]}}}}";
+
+static void a_refused_scale_down_backs_off(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    mem_auto char *text = mem_printf(replica_set, 1);
+    fixture_create(s, kind_replicaset, text);
+    fixture_advance(s, 200);
+    register_webhook(s, "validating", "['pods']", "['DELETE']");
+    fixture_edit(s, kind_replicaset, "web", "spec.replicas", "0");
+    refuse_for(s, &a, 30000);
+    assert_int_equal(fixture_count_pods(s, NULL, true), 1);
+    assert_in_range(a.total, 3, 10);
+    assert_true(has_event(s, "FailedDelete"));
+    allow_for(s, &a, 52000);
+    assert_int_equal(fixture_count_pods(s, NULL, true), 0);
+    fixture_close(s);
+}
+
+static void a_webhook_gets_the_pods_of_a_controller_in_portions(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    mem_auto char *text = mem_printf(replica_set, 200);
+    register_webhook(s, "mutating", "['pods']", "['CREATE']");
+    fixture_create(s, kind_replicaset, text);
+    fixture_advance(s, 200);
+    assert_int_equal(a.count, 32);
+    assert_true(a.held[0]->generates_name);
+    allow_for(s, &a, 200);
+    assert_int_equal(fixture_count_pods(s, NULL, true), 200);
+    assert_int_equal(a.total, 200);
+    fixture_close(s);
+}
+
+static void the_removal_that_a_node_reports_once_outlasts_refusals(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create_node(s, "n1");
+    fixture_create(s, kind_pod,
+                   "{'metadata':{'name':'p'},'spec':{'nodeName':'n1','containers':[]}}");
+    fixture_delete(s, kind_pod, "p");
+    register_webhook(s, "validating", "['pods']", "['DELETE']");
+    struct command *c = fixture_command_on(COMMAND_CONFIRM_GONE, kind_pod, "p");
+    c->outlasts_refusals = true;
+    system_send(s->system, c);
+    assert_int_equal(mp_i64(doc_path(a.held[0]->requester, "options.gracePeriodSeconds"), -1), 0);
+    refuse_for(s, &a, 5000);
+    assert_true(fixture_has(s, kind_pod, "p"));
+    assert_in_range(a.total, 3, 7);
+    allow_for(s, &a, 7000);
+    assert_false(fixture_has(s, kind_pod, "p"));
+    fixture_close(s);
+}
+
+static void a_review_gets_only_the_policies_that_match(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct outcome o;
+    struct fixture *s = open_with(&a, 0);
+    for (unsigned i = 0; i < 20; i++) {
+        mem_auto char *policy = mem_printf(
+            "{'metadata':{'name':'p%u'},'spec':{'matchConstraints':{'resourceRules':[{'operations':"
+            "['CREATE'],'apiGroups':[''],'apiVersions':['v1'],'resources':['%s']}]}}}",
+            i, i == 7 || i == 8 ? "configmaps" : "secrets");
+        mem_auto char *binding =
+            mem_printf("{'metadata':{'name':'b%u'},'spec':{'policyName':'p%u'}}", i, i);
+        fixture_create(s, kind_by_key(STR("validatingadmissionpolicies." GROUP)), policy);
+        if (i != 8)
+            fixture_create(s, kind_by_key(STR("validatingadmissionpolicybindings." GROUP)),
+                           binding);
+    }
+    send(s, new_map("m"), &o);
+    assert_int_equal(a.held[0]->configuration_count, 2);
+    assert_string_equal(a.held[0]->configurations[0]->id->name, "p7");
+    assert_string_equal(a.held[0]->configurations[1]->id->name, "b7");
+    allow_for(s, &a, 50);
+    fixture_close(s);
+}
+
+static void other_threads_learn_which_requests_no_rule_matches(void **state)
+{
+    (void)state;
+    static struct rule_filter filter;
+    struct asked a = {.reviewer.review = ask};
+    struct fixture *s = fixture_open_as(
+        &fixture_times, &(struct system_options){.reviewer = &a.reviewer, .rule_filter = &filter});
+    const struct rule_target eviction = {kind_pod, STR("eviction"), RULE_CREATE};
+    const struct rule_target binding = {kind_pod, STR("binding"), RULE_CREATE};
+    assert_int_equal(rule_filter_phases(&filter, &eviction), 0);
+    register_webhook(s, "validating", "['pods/eviction']", "['*']");
+    assert_int_equal(rule_filter_phases(&filter, &binding), REVIEW_BOTH); /* It is not known yet. */
+    assert_int_equal(rule_index_phases(admission_rules(s->world->admission), &binding), 0);
+    assert_int_equal(rule_filter_phases(&filter, &binding), 0);
+    assert_int_equal(rule_filter_phases(&filter, &eviction), REVIEW_VALIDATE);
+    fixture_close(s);
+}
+
+static void a_table_of_roles_gets_only_what_has_changed(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    struct role_update first = system_role_update(s->system, 0);
+    fixture_create(s, kind_role, "{'metadata':{'name':'r'}}");
+    fixture_delete(s, kind_role, "r");
+    struct role_update next = system_role_update(s->system, first.revision);
+    assert_true(first.is_whole && !next.is_whole);
+    assert_int_equal(next.count, 2);
+    assert_true(!next.changes[0].is_removal && next.changes[1].is_removal);
+    for (unsigned i = 0; i <= ROLE_JOURNAL_MAX; i++) {
+        mem_auto char *text = mem_printf("{'metadata':{'name':'r%u'}}", i);
+        system_send(s->system, fixture_command(COMMAND_CREATE, kind_role, text));
+    }
+    fixture_advance(s, 50);
+    struct role_update late = system_role_update(s->system, next.revision);
+    assert_true(late.is_whole && late.count > ROLE_JOURNAL_MAX);
+    role_update_free(&first);
+    role_update_free(&next);
+    role_update_free(&late);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -353,6 +618,17 @@ int main(void)
         cmocka_unit_test(large_objects_of_one_kind_leave_room_for_others),
         cmocka_unit_test(a_dead_webhook_for_everything_leaves_ways),
         cmocka_unit_test(every_client_gets_one_answer),
+        cmocka_unit_test(services_under_review_get_addresses_of_their_own),
+        cmocka_unit_test(the_removal_of_the_last_finalizer_shows_its_object),
+        cmocka_unit_test(a_master_that_missed_a_rule_gets_its_command_back),
+        cmocka_unit_test(a_user_with_shortened_groups_is_not_judged),
+        cmocka_unit_test(the_garbage_collector_backs_off_and_says_why),
+        cmocka_unit_test(a_refused_scale_down_backs_off),
+        cmocka_unit_test(a_webhook_gets_the_pods_of_a_controller_in_portions),
+        cmocka_unit_test(the_removal_that_a_node_reports_once_outlasts_refusals),
+        cmocka_unit_test(a_review_gets_only_the_policies_that_match),
+        cmocka_unit_test(other_threads_learn_which_requests_no_rule_matches),
+        cmocka_unit_test(a_table_of_roles_gets_only_what_has_changed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

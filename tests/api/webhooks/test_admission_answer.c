@@ -31,7 +31,7 @@ static const struct example examples[] = {
     {ANSWER("v1", "{\"uid\":\"u\",\"allowed\":true,\"patchType\":\"JSONPatch\"," PATCH "}"), "v1",
      true, NULL},
     {ANSWER("v1", "{\"uid\":\"u\",\"allowed\":true,\"patchType\":\"JSONPatch\"," PATCH "}"), "v1",
-     false, "not supported for this operation"},
+     false, "validating webhook may not return response.patch"},
     {ANSWER("v1", "{\"uid\":\"u\",\"allowed\":true," PATCH "}"), "v1", true, "must come together"},
     {ANSWER("v1beta1", "{\"allowed\":true," PATCH "}"), "v1beta1", true, NULL},
     {ANSWER("v1", "{\"uid\":\"u\",\"allowed\":true,\"patchType\":\"Merge\"," PATCH "}"), "v1", true,

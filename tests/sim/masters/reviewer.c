@@ -9,6 +9,12 @@
 static void reviewer_change(struct review *r)
 {
     static const char yes[] = "\xa3yes"; /* msgpack */
+    if (r->document) {
+        struct doc *given = r->document;
+        r->document = edit_doc(given, "metadata.labels.seen", (struct str){yes, 4});
+        r->changed = true;
+        doc_unref(given);
+    }
     if (!r->next) return;
     r->body = edit_doc(r->next->body, "metadata.labels.seen", (struct str){yes, 4});
     r->changed = true;
@@ -18,10 +24,10 @@ static void reviewer_answer(void *arg)
 {
     struct review *r = arg;
     struct master_process *proc = r->data;
-    struct mp wish = r->next ? mp_get(object_labels(r->next), "wish") : (struct mp){0};
+    struct mp wish = doc_path(r->next ? r->next->body : r->document, "metadata.labels.wish");
     if (mp_is(wish, "refuse"))
         result_refuse(&r->result, 403, "Forbidden", "admission webhook denied the request");
-    else if (r->step == REVIEW_CHANGE)
+    else if (r->phase == REVIEW_MUTATE)
         reviewer_change(r);
     system_reviewed(proc->core.system, r);
     process_wake(proc);

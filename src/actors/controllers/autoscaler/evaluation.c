@@ -153,6 +153,7 @@ static void scale(struct evaluation *e, const struct scale_target *target)
         command_on_version(COMMAND_UPDATE, target->object, c->reconciler.queue.user, e->cause);
     command->body = scale_target_body(target, e->desired);
     command->field_manager = NULL; /* The body has its owners already. */
+    command->subresource = "scale";
     command->done = on_scaled;
     command->data = e;
     system_send(c->reconciler.system, command);

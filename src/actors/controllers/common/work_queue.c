@@ -149,7 +149,7 @@ static void on_answer(struct command *c, const struct result *r)
     if (item->queue->answered && is_decision(r)) item->queue->answered(item, c, r);
     /* An object that exists already, or is gone already, is what the command wanted. */
     bool fine = r->http == 409 || (r->http == 404 && c->op != COMMAND_CREATE);
-    if (r->http >= 400 && !fine) {
+    if ((r->http >= 400 && !fine) || r->is_futile) {
         item->failed = true;
         item->refused |= is_decision(r);
     }

@@ -33,5 +33,7 @@ struct command *daemon_pod_create(const struct daemon_turn *t, const struct doc 
                         FIELD_ARRAY("nodeSelectorTerms", term)));
     body_generate_name(t->controller->reconciler.system,
                        mp_str(doc_path(body, "metadata.generateName")), name, sizeof name);
-    return work_item_create(t->item, kind_pod, t->item->ns, str_of(name), placed);
+    struct command *c = work_item_create(t->item, kind_pod, t->item->ns, str_of(name), placed);
+    c->generates_name = true;
+    return c;
 }

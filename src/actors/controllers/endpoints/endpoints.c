@@ -40,8 +40,12 @@ static void delete_orphans(struct reconciler *r, uint64_t now_ms)
     {
         struct orphaned_endpoints *o = container_of(it, struct orphaned_endpoints, link);
         struct object *endpoints = world_get(r->world, kind_endpoints, o->ns, str_of(o->name));
-        if (endpoints && !world_get(r->world, kind_service, o->ns, str_of(o->name)))
-            system_send(r->system, command_on(COMMAND_DELETE, endpoints, r->queue.user, o->cause));
+        if (endpoints && !world_get(r->world, kind_service, o->ns, str_of(o->name))) {
+            struct command *deletion =
+                command_on(COMMAND_DELETE, endpoints, r->queue.user, o->cause);
+            deletion->outlasts_refusals = true;
+            system_send(r->system, deletion);
+        }
         mem_free(o);
     }
     list_init(&c->orphans);

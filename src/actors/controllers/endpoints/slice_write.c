@@ -62,6 +62,7 @@ static void slice_create(struct slice_job *job, struct doc *body)
     struct command *c = command_new(COMMAND_CREATE, kind_endpointslice, job->owner->id->ns,
                                     str_of(name), job->user);
     c->body = slice_with_trigger_time(body, job->trigger_time);
+    c->generates_name = true;
     job->send(job->ctx, c);
 }
 

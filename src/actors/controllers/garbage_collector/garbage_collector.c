@@ -18,14 +18,26 @@ static struct collector *collector_of(struct subscriber *s)
     return container_of(s, struct collector, subscriber);
 }
 
+/* The refusals of one attempt count once, however many dependents there are. */
+static void owner_back_off(struct collector *c, struct owner *o)
+{
+    if (c->now_ms >= o->backoff_until_ms)
+        o->backoff_until_ms = c->now_ms + command_backoff_ms(++o->refusals);
+    o->next_ms = o->backoff_until_ms;
+    delay_queue_add_at(&c->queue, &o->queue_item, o->next_ms);
+}
+
 static void on_answer(struct command *command, const struct result *r)
 {
     struct pending_command *p = command->data;
     struct collector *c = p->collector;
     map_del(&c->pending, &p->object, sizeof p->object);
     struct owner *o = owners_find(c, &p->owner);
-    if (o && r->http >= 400) delay_queue_add_at(&c->queue, &o->queue_item, c->now_ms + RETRY_MS);
     mem_free(p);
+    if (o && result_calls_for_backoff(r))
+        owner_back_off(c, o);
+    else if (o && r->http >= 400)
+        delay_queue_add_at(&c->queue, &o->queue_item, c->now_ms + RETRY_MS);
 }
 
 static void send(struct collector *c, const struct owner *o, const struct object *object,

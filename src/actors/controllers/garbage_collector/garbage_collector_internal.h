@@ -18,7 +18,9 @@ struct owner {
     bool gone;             /* this process saw its removal */
     bool waits; /* it exists, is being deleted, and has a finalizer that the collector removes */
     uint64_t cause;
-    uint64_t next_ms; /* its dependents are not checked again before it */
+    uint64_t next_ms;  /* its dependents are not checked again before it */
+    uint32_t refusals; /* attempts in which admission has refused a command */
+    uint64_t backoff_until_ms;
 };
 
 struct pending_command { /* in flight; an object has one at most */

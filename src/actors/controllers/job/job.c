@@ -88,6 +88,7 @@ static void send_creates(struct jobs *j, struct work_item *item, const struct jo
         struct command *c = work_item_create(item, kind_pod, item->ns, str_of(name),
                                              docs_intern(&r->world->docs, body));
         c->node = maker.node;
+        c->generates_name = true;
         work_item_send(item, c);
     }
     doc_unref(maker.body);

@@ -46,6 +46,7 @@ static void approval_reconcile(struct reconciler *r, struct work_item *item)
     c->status =
         status_with_condition(status_doc(o->status), "Approved", STR("True"), STR("AutoApproved"),
                               str_of(message), now_s, "lastUpdateTime");
+    c->subresource = "approval";
     work_item_send(item, c);
 }
 

@@ -13,6 +13,23 @@ bool replica_pod_is_busy(const struct replica_controller *c, const struct object
     return map_get(&c->commands, &pod->id->uid, sizeof pod->id->uid) != NULL;
 }
 
+bool replica_backs_off(struct replica_set *s, const struct replica_backoff *b)
+{
+    struct replica_controller *c = s->controller;
+    if (c->now_ms >= b->until_ms) return false;
+    delay_queue_add_at(&c->queue, &s->queue_item, b->until_ms);
+    return true;
+}
+
+static void backoff_note(struct replica_backoff *b, const struct result *r, uint64_t now_ms)
+{
+    if (now_ms < b->until_ms) return;
+    if (result_calls_for_backoff(r))
+        b->until_ms = now_ms + command_backoff_ms(++b->refusals);
+    else if (r->http < 400)
+        b->refusals = 0;
+}
+
 static void on_answer(struct command *command, const struct result *r)
 {
     struct pod_command *p = command->data;
@@ -28,7 +45,11 @@ static void on_answer(struct command *command, const struct result *r)
         recorder_event(replica_recorder(s), s->object, "Normal", "SuccessfulDelete",
                        "Deleted pod: %s", command->name);
     }
-    if (!p->deletes && r->http >= 400) s->may_adopt = true;
+    if (p->deletes && result_calls_for_backoff(r) && s->object)
+        recorder_event(replica_recorder(s), s->object, "Warning", "FailedDelete",
+                       "Error deleting: %s", r->message);
+    backoff_note(p->deletes ? &s->delete_backoff : &s->claim_backoff, r, c->now_ms);
+    if (!p->deletes && (r->http >= 400 || r->is_futile)) s->may_adopt = true;
     if (s->object && r->http < 400)
         delay_queue_add(&c->queue, &s->queue_item);
     else if (s->object)
@@ -86,7 +107,7 @@ static void claim_each(struct replica_set *s, struct map *pods, bool adopt)
 
 void replica_claim_pods(struct replica_set *s)
 {
-    if (s->object->deleted_s || !s->selector) return;
+    if (s->object->deleted_s || !s->selector || replica_backs_off(s, &s->claim_backoff)) return;
     if (s->may_adopt) {
         s->may_adopt = false;
         claim_each(s, &s->ns->orphans, true);

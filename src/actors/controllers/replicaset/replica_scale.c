@@ -6,7 +6,7 @@
 #include "actors/controllers/replicaset/replicaset_internal.h"
 #include "base/mem.h"
 
-enum { EVENTS_PER_BURST = 10, BACKOFF_FIRST_MS = 100, BACKOFF_DOUBLINGS = 9 };
+enum { EVENTS_PER_BURST = 10 };
 
 static int64_t wanted_replicas(const struct replica_set *s)
 {
@@ -25,9 +25,8 @@ static void set_failure(struct replica_set *s, const char *why)
 static void create_failed(struct replica_set *s, const struct result *r)
 {
     struct replica_controller *c = s->controller;
-    if (r->http == 409) return; /* the name was taken: the next one is another */
-    uint32_t doublings = s->failures < BACKOFF_DOUBLINGS ? s->failures : BACKOFF_DOUBLINGS;
-    s->next_create_ms = c->now_ms + ((uint64_t)BACKOFF_FIRST_MS << doublings);
+    if (r->http == 409 && !r->is_futile) return; /* the name was taken: the next one is another */
+    s->next_create_ms = c->now_ms + command_backoff_ms(s->failures);
     if (r->http != 429 && r->http != 503 && r->http != 504) { /* those say nothing about the pod */
         s->failures++;
         set_failure(s, r->message);
@@ -70,6 +69,7 @@ static void create_one(struct replica_set *s, struct str prefix)
     command->cause = s->scale_cause;
     command->body = doc_ref(s->pod_body);
     command->node = s->pod_node;
+    command->generates_name = true;
     command->done = create_done;
     command->data = s;
     s->creating++;
@@ -137,6 +137,7 @@ static void choose_victims(struct replica_set *s, uint64_t extra)
 static unsigned delete_extra(struct replica_set *s, uint64_t extra, unsigned budget)
 {
     struct replica_controller *c = s->controller;
+    if (replica_backs_off(s, &s->delete_backoff)) return 0;
     if (s->victim_at == s->victim_count) choose_victims(s, extra);
     unsigned sent = 0;
     while (sent < extra && sent < budget && s->victim_at < s->victim_count) {

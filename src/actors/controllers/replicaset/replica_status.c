@@ -67,6 +67,8 @@ static void on_answer(struct command *command, const struct result *r)
     struct replica_set *s = command->data;
     struct replica_controller *c = s->controller;
     s->status_in_flight = false;
+    s->status_refusals = result_calls_for_backoff(r) ? s->status_refusals + 1 : 0;
+    if (s->status_refusals) s->next_status_ms = c->now_ms + command_backoff_ms(s->status_refusals);
     if (s->object)
         delay_queue_add_at(&c->queue, &s->queue_item,
                            r->http < 400 ? s->next_status_ms : c->now_ms + 1000);

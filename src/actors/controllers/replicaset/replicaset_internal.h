@@ -46,7 +46,11 @@ struct replica_set {
     uint32_t failures;       /* creates in a row that failed */
     bool tried;              /* a create was answered since this master leads: `failure` is valid */
     char *failure;           /* why pods cannot be created, or NULL */
-    struct uid *victims;     /* pods chosen to be deleted, in this order */
+    struct replica_backoff {
+        uint32_t refusals; /* attempts in a row in which admission has refused a command */
+        uint64_t until_ms;
+    } delete_backoff, claim_backoff;
+    struct uid *victims; /* pods chosen to be deleted, in this order */
     size_t victim_count, victim_at;
     struct doc *template_of; /* the set's body from which pod_body was made */
     struct doc *pod_body;    /* of every new pod, before admission; interned */
@@ -54,7 +58,8 @@ struct replica_set {
 
     /* Writing the status. */
     bool status_in_flight;
-    uint64_t next_status_ms; /* no status write before it */
+    uint32_t status_refusals; /* in a row */
+    uint64_t next_status_ms;  /* no status write before it */
 };
 
 struct replica_namespace {
@@ -120,5 +125,7 @@ void replica_forget_victims(struct replica_set *s);
 
 /* replica_status.c */
 void replica_write_status(struct replica_set *s);
+/* replica_claim.c. True: the set has to wait, and is queued for the end of that. */
+bool replica_backs_off(struct replica_set *s, const struct replica_backoff *b);
 
 #endif

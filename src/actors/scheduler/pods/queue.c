@@ -146,7 +146,12 @@ void queue_retry_at(struct queue *q, struct pending *p, uint64_t due_ms)
     assert(!p->group && !p->assumed);
     p->due_ms = due_ms;
     list_remove(&p->link);
-    list_push(&q->later, &p->link);
+    /* Only a pod that backs off waits longer than one that comes after it. */
+    struct list *next = &q->later;
+    while (next->prev != &q->later &&
+           container_of(next->prev, struct pending, link)->due_ms > due_ms)
+        next = next->prev;
+    list_push(next, &p->link);
 }
 
 struct pending *queue_due(struct queue *q, uint64_t now_ms)

@@ -57,6 +57,7 @@ struct pending {
     istr nominated;       /* the node where other pods go to make room for it; else NULL */
     uint32_t
         nominations_sent; /* commands on their way that write `nominated` into the pod's status */
+    uint32_t refusals;    /* of its bindings, by admission */
     uint64_t due_ms;      /* in queue.later until then */
     uint64_t arrived_ms;  /* when this leader learned of it */
 };

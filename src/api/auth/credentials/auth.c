@@ -15,6 +15,7 @@ struct auth_token {
     unsigned char digest[32]; /* tokens are compared by digest, in constant time */
     istr user;
     unsigned line;
+    char *uid;
     char *groups; /* separated by commas, as in the file */
     bool masters;
 };
@@ -45,6 +46,7 @@ static void auth_add(struct auth *a, const struct token_line *l, unsigned number
     auth_digest(buf_str(token), t->digest);
     t->user = istr_get(buf_str(user));
     t->line = number;
+    t->uid = mem_printf("%.*s", STR_ARGS(buf_str(&l->fields[2])));
     t->groups = mem_strdup(groups->data);
     t->masters = auth_lists_masters(str_of(t->groups));
     if (l->says_more)
@@ -85,7 +87,10 @@ int auth_load(struct auth **out, const char *tokens_file, struct error *err)
 void auth_free(struct auth *a)
 {
     if (!a) return;
-    for (size_t i = 0; i < a->count; i++) mem_free(a->tokens[i].groups);
+    for (size_t i = 0; i < a->count; i++) {
+        mem_free(a->tokens[i].uid);
+        mem_free(a->tokens[i].groups);
+    }
     mem_free(a->tokens);
     mem_free(a);
 }
@@ -104,6 +109,12 @@ istr auth_token_user(const struct auth *a, struct str token)
 {
     const struct auth_token *found = auth_find(a, token);
     return found ? found->user : NULL;
+}
+
+struct str auth_token_uid(const struct auth *a, struct str token)
+{
+    const struct auth_token *found = auth_find(a, token);
+    return str_of(found ? found->uid : NULL);
 }
 
 unsigned auth_token_line(const struct auth *a, struct str token)

@@ -22,6 +22,7 @@ bool auth_takes_certificate(const struct tls_peer *peer, struct str authorizatio
 istr auth_user(const struct auth *a, const struct tls_peer *peer, struct str authorization,
                int64_t now_s, bool *masters);
 istr auth_token_user(const struct auth *a, struct str token); /* of a token in the file, or NULL */
+struct str auth_token_uid(const struct auth *a, struct str token); /* empty if it has none */
 /* The token of an Authorization header; n == 0: it has none. */
 struct str auth_bearer_token(struct str authorization);
 /* Its line in the file, to name it by; 0: it is not there. */

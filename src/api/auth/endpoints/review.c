@@ -2,31 +2,34 @@
  * SubjectAccessReview. Nothing is stored. Those of access are in review_access.c. */
 #include "api/auth/endpoints/review.h"
 
+#include "api/admission/admit.h"
 #include "api/auth/credentials/account_claims.h"
 #include "api/auth/credentials/auth.h"
 #include "api/auth/endpoints/handlers.h"
 #include "api/auth/impersonate.h"
 #include "api/auth/user_info.h"
+#include "api/encoding/versions.h"
 #include "api/server/body.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
 
-struct review {
-    struct buf doc; /* the review as posted */
+struct posted_review {
+    struct buf doc; /* the review as admitted */
+    bool dry_run;
 };
 
-static void review_free(void *state)
+static void posted_review_free(void *state)
 {
-    struct review *v = state;
+    struct posted_review *v = state;
     buf_free(&v->doc);
     mem_free(v);
 }
 
 void review_answer(struct request *r, const struct buf *status)
 {
-    struct review *v = r->state;
+    struct posted_review *v = r->state;
     buf_auto struct buf all = BUF_INIT;
     edit_put(&all, mp_read_buf(&v->doc), "status", buf_str(status));
     reply_doc(r, 201, mp_read_buf(&all));
@@ -34,7 +37,7 @@ void review_answer(struct request *r, const struct buf *status)
 
 struct mp review_spec(const struct request *r)
 {
-    const struct review *v = r->state;
+    const struct posted_review *v = r->state;
     return mp_get(mp_read_buf(&v->doc), "spec");
 }
 
@@ -42,7 +45,7 @@ struct mp review_spec(const struct request *r)
 
 static void answer_user(struct request *r, istr name, const struct account_user *account)
 {
-    const struct review *v = r->state;
+    const struct posted_review *v = r->state;
     struct str token = mp_str(mp_path(mp_read_buf(&v->doc), "spec.token"));
     buf_auto struct buf status = BUF_INIT, user = BUF_INIT, ours = BUF_INIT;
     if (name) {
@@ -66,7 +69,7 @@ static void answer_account(struct request *r, const struct account_user *account
 
 static void answer_token(struct request *r)
 {
-    struct review *v = r->state;
+    struct posted_review *v = r->state;
     struct mp spec = mp_get(mp_read_buf(&v->doc), "spec");
     struct mp audiences = mp_get(spec, "audiences");
     struct str token = mp_str(mp_get(spec, "token"));
@@ -108,36 +111,64 @@ static const struct {
     {"SelfSubjectRulesReview", review_own_rules},
 };
 
-static bool review_read(struct request *r)
+static void review_validated(struct request *r, struct mp doc)
 {
-    struct write_options options;
-    buf_auto struct buf body = BUF_INIT, pruned = BUF_INIT;
-    struct review *v = r->state;
-    if (!write_options_parse(r, &options)) return false;
-    if (!body_read(r, r->route.served->type, false, &body)) return false;
-    struct mp doc = mp_read_buf(&body);
-    if (!body_check_kind(r, doc) || !body_check_path(r, doc)) return false;
-    if (!body_check_structure(r, &options, doc, &pruned)) return false;
-    if (!review_check(r, mp_read_buf(&pruned))) return false;
-    record_write(&v->doc,
-                 FIELD_EDIT(NULL, mp_read_buf(&pruned), FIELD_TEXT("kind", r->route.kind->kind),
-                            FIELD_TEXT("apiVersion", r->route.served->api_version)));
-    return true;
-}
-
-void serve_review(struct request *r)
-{
-    r->state = mem_new(struct review);
-    r->state_free = review_free;
-    if (!accept_plain(http_header(r->x, "Accept"))) { /* a review has no form as a table */
-        reply_error(r, 406, NULL, "only the following media types are accepted: application/json");
-        return;
-    }
-    if (!review_read(r)) return;
+    (void)doc;
     for (size_t i = 0; i < COUNT_OF(reviews); i++)
         if (strcmp(reviews[i].kind, r->route.kind->kind) == 0) {
             reviews[i].answer(r);
             return;
         }
     reply_no_such_method(r);
+}
+
+static void review_admit(struct request *r, struct mp doc, enum review_phase phase, admit_fn *then)
+{
+    const struct posted_review *v = r->state;
+    const struct admit a = {RULE_CREATE, mp_str(mp_path(doc, "metadata.name")), doc,
+                            .dry_run = v->dry_run};
+    admit_request(r, &a, phase, then);
+}
+
+static void review_mutated(struct request *r, struct mp stored)
+{
+    struct posted_review *v = r->state;
+    buf_auto struct buf own = BUF_INIT;
+    struct mp doc = version_from_stored(r->route.served, stored, &own);
+    if (!body_check_path(r, doc) || !review_check(r, doc)) return;
+    record_write(&v->doc, FIELD_EDIT(NULL, doc, FIELD_TEXT("kind", r->route.kind->kind),
+                                     FIELD_TEXT("apiVersion", r->route.served->api_version)));
+    review_admit(r, stored, REVIEW_VALIDATE, review_validated);
+}
+
+static void review_read(struct request *r)
+{
+    struct write_options options;
+    buf_auto struct buf body = BUF_INIT, pruned = BUF_INIT, placed = BUF_INIT, own = BUF_INIT;
+    struct posted_review *v = r->state;
+    if (!write_options_parse(r, &options)) return;
+    if (!body_read(r, r->route.served->type, false, &body)) return;
+    struct mp doc = mp_read_buf(&body);
+    if (!body_check_kind(r, doc) || !body_check_path(r, doc)) return;
+    if (!body_check_structure(r, &options, doc, &pruned)) return;
+    v->dry_run = options.dry_run;
+    doc = mp_read_buf(&pruned);
+    if (r->route.ns.p) {
+        record_write(&placed, FIELD_EDIT(NULL, doc,
+                                         FIELD_EDIT("metadata", mp_get(doc, "metadata"),
+                                                    FIELD_TEXT("namespace", r->route.ns))));
+        doc = mp_read_buf(&placed);
+    }
+    review_admit(r, version_to_stored(r->route.served, doc, &own), REVIEW_MUTATE, review_mutated);
+}
+
+void serve_review(struct request *r)
+{
+    r->state = mem_new(struct posted_review);
+    r->state_free = posted_review_free;
+    if (!accept_plain(http_header(r->x, "Accept"))) { /* a review has no form as a table */
+        reply_error(r, 406, NULL, "only the following media types are accepted: application/json");
+        return;
+    }
+    review_read(r);
 }

@@ -1,5 +1,6 @@
 /* POST serviceaccounts/x/token: issues a bound token, which expires and is not stored in a
  * Secret. */
+#include "api/admission/admit.h"
 #include "api/auth/audit.h"
 #include "api/auth/authorize.h"
 #include "api/auth/credentials/account_claims.h"
@@ -24,7 +25,8 @@ enum { ODD_S = 3607, EXTENDED_S = 365 * 24 * 3600 };
 static const int64_t max_s = (int64_t)1 << 32;
 
 struct token_request {
-    struct buf doc; /* the TokenRequest as posted */
+    struct buf doc; /* the TokenRequest as posted, and later as admitted */
+    bool dry_run;
     struct object *account;
     struct object *pod, *node; /* the pod that it is bound to, and its node; or NULL */
     struct buf answer;
@@ -136,9 +138,7 @@ static void token_issue(struct request *r, const struct object *bound)
     }
     buf_auto struct buf status = BUF_INIT;
     put_status(r, bound, doc, &status);
-    struct record_field spec =
-        FIELD_EDIT("spec", mp_get(doc, "spec"), FIELD_INT("expirationSeconds", seconds_of(doc)));
-    record_write(&t->answer, FIELD_EDIT(NULL, doc, spec, FIELD_VALUE("status", &status)));
+    record_write(&t->answer, FIELD_EDIT(NULL, doc, FIELD_VALUE("status", &status)));
     audit_issued(r, t->account, token_answer);
 }
 
@@ -190,17 +190,11 @@ static void token_bound_found(struct request *r, struct fetch *f)
         token_issue(r, o);
 }
 
-static void token_found(struct request *r, struct fetch *f)
+static void token_validated(struct request *r, struct mp doc)
 {
-    struct token_request *t = r->state;
-    struct mp ref = token_reference(r);
+    struct mp ref = mp_path(doc, "spec.boundObjectRef");
     struct str version = mp_str(mp_get(ref, "apiVersion")), kind = mp_str(mp_get(ref, "kind"));
     struct str name = mp_str(mp_get(ref, "name"));
-    if (!f->count) {
-        reply_not_found(r);
-        return;
-    }
-    t->account = object_ref(f->objects[0]);
     const struct kind *bound = account_bound_kind(version, kind);
     if (ref.type != MP_MAP)
         token_issue(r, NULL);
@@ -212,15 +206,51 @@ static void token_found(struct request *r, struct fetch *f)
                     name.n ? name : STR(""), FRESH_LINEARIZABLE, token_bound_found);
 }
 
-/* Fills in kind and apiVersion, which some clients leave out, and the default audience. */
-static void token_complete(struct mp doc, struct buf *out)
+/* Fills in kind and apiVersion, which some clients leave out, and the default duration. The default audience comes
+ * after the mutating phase, as in Kubernetes. */
+static void token_complete(struct request *r, struct mp doc, bool with_audience)
 {
+    struct token_request *t = r->state;
+    struct buf complete = BUF_INIT;
     struct mp spec = mp_get(doc, "spec");
     struct record_field ours = FIELD_ARRAY("audiences", FIELD_TEXT(NULL, ACCOUNT_ISSUER));
-    record_write(out, FIELD_EDIT(NULL, doc, FIELD_TEXT("kind", TOKEN_KIND),
-                                 FIELD_TEXT("apiVersion", TOKEN_GROUP "/v1"),
-                                 FIELD_EDIT("spec", spec,
-                                            FIELD_IF(!mp_get(spec, "audiences").count, ours))));
+    struct record_field metadata =
+        FIELD_EDIT("metadata", mp_get(doc, "metadata"), FIELD_TEXT("namespace", r->route.ns),
+                   FIELD_IF(with_audience, FIELD_TEXT("name", r->route.name)));
+    record_write(
+        &complete,
+        FIELD_EDIT(NULL, doc, FIELD_TEXT("kind", TOKEN_KIND),
+                   FIELD_TEXT("apiVersion", TOKEN_GROUP "/v1"), metadata,
+                   FIELD_EDIT("spec", spec, FIELD_INT("expirationSeconds", seconds_of(doc)),
+                              FIELD_IF(with_audience && !mp_get(spec, "audiences").count, ours))));
+    buf_free(&t->doc);
+    t->doc = complete;
+}
+
+static void token_admit(struct request *r, enum review_phase phase, admit_fn *then)
+{
+    const struct token_request *t = r->state;
+    const struct admit a = {RULE_CREATE, r->route.name, mp_read_buf(&t->doc),
+                            .dry_run = t->dry_run};
+    admit_request(r, &a, phase, then);
+}
+
+static void token_mutated(struct request *r, struct mp doc)
+{
+    const struct token_request *t = r->state;
+    if (!token_check_duration(r, doc)) return;
+    token_complete(r, doc, true);
+    if (t->account)
+        token_admit(r, REVIEW_VALIDATE, token_validated);
+    else
+        reply_not_found(r);
+}
+
+static void token_found(struct request *r, struct fetch *f)
+{
+    struct token_request *t = r->state;
+    if (f->count) t->account = object_ref(f->objects[0]);
+    token_admit(r, REVIEW_MUTATE, token_mutated);
 }
 
 void serve_token(struct request *r)
@@ -238,8 +268,8 @@ void serve_token(struct request *r)
     if (!body_read(r, r->route.sub->type, false, &body)) return;
     struct mp doc = mp_read_buf(&body);
     if (!body_check_type(r, doc, TOKEN_GROUP "/v1", TOKEN_KIND)) return;
-    token_complete(doc, &t->doc);
-    if (token_check_duration(r, mp_read_buf(&t->doc)))
-        fetch_start(r, kind_serviceaccount, r->route.ns, r->route.name, FRESH_LINEARIZABLE,
-                    token_found);
+    t->dry_run = options.dry_run;
+    token_complete(r, doc, false);
+    fetch_start(r, kind_serviceaccount, r->route.ns, r->route.name, FRESH_LINEARIZABLE,
+                token_found);
 }

@@ -1,0 +1,270 @@
+/* Admission of commands on the leader (command/review.h).
+ *
+ * A client's object has been through the mutating phase on the master that was asked. What is left is the validating
+ * phase, which shows the object with the fields that only the leader can give it, such as the address of a Service.
+ * Deletions, the writes of the cluster itself, and those that a master of an earlier build forwards go through both
+ * phases here.
+ *
+ * A command that waits holds neither its actor nor the batch. If its object changes meanwhile, its admission begins
+ * again. It exists only in this master's memory: a client's command is sent to the next leader, and admitted again. */
+#include "actors/system/command_request.h"
+#include "actors/system/system_internal.h"
+#include "base/mem.h"
+#include "proto/object/edit.h"
+#include "proto/webhook/exemptions.h"
+
+enum { ROUNDS_MAX = 5 };
+
+static unsigned pending_phases(struct system *s, const struct command *c,
+                               struct rule_target *target)
+{
+    struct rule_index *rules = admission_rules(s->admission);
+    if (!s->options.reviewer || !rule_index_has_rules(rules) || !command_request_target(c, target))
+        return 0;
+    unsigned phases = rule_index_phases(rules, target) & ~c->admitted;
+    if (c->review) phases &= ~c->review->phases;
+    if (!phases || c->api_version) return phases;
+    bool is_status = str_is(target->subresource, "status");
+    return exemptions_cover_own_write(c->kind, is_status ? "status" : NULL, c->ns) ? 0 : phases;
+}
+
+const struct command *command_as_admitted(const struct command *c)
+{
+    return c->review && c->review->admitted ? c->review->admitted : c;
+}
+
+static struct command *admitted_copy(struct command_review *v)
+{
+    if (!v->admitted) v->admitted = command_copy(v->command);
+    return v->admitted;
+}
+
+/* Forgets all that earlier reviews have said. */
+static void admission_reset(struct command_review *v)
+{
+    command_free(v->admitted);
+    doc_unref(v->notes);
+    v->admitted = NULL;
+    v->notes = NULL;
+    v->is_mutated = false;
+    v->phases = 0;
+    v->revision = 0;
+}
+
+/* --- answers --- */
+
+static void admission_retry_later(struct system *s, struct command *c)
+{
+    struct command_review *v = c->review;
+    admission_reset(v);
+    v->retry_ms =
+        s->options.host->monotonic_ms(s->options.host) + command_backoff_ms(++v->refusals);
+    struct list *next = &s->refused;
+    while (next->prev != &s->refused &&
+           container_of(next->prev, struct command, link)->review->retry_ms > v->retry_ms)
+        next = next->prev;
+    list_push(next, &c->link);
+}
+
+void command_admissions_retry(struct system *s, uint64_t now_ms)
+{
+    while (!list_empty(&s->refused) &&
+           container_of(s->refused.next, struct command, link)->review->retry_ms <= now_ms)
+        system_go_on(s, container_of(list_shift(&s->refused), struct command, link));
+}
+
+static void admission_apply(struct command_review *v, const struct review *r)
+{
+    struct command *c = v->command;
+    v->phases |= r->phase;
+    if (!r->changed) return;
+    v->is_mutated = true;
+    command_request_apply(admitted_copy(v), r);
+    mem_free(c->name);
+    c->name = mem_strdup(v->admitted->name);
+}
+
+static void admission_report_refusal(struct system *s, const struct command *c,
+                                     const struct result *result)
+{
+    struct refusal_watcher *watcher = s->world->refusal_watcher;
+    if (watcher && s->leads && !c->api_version && result->http != 429 && result->http != 503)
+        watcher->refused(watcher, c, result);
+}
+
+static void admission_reviewed(struct review_ticket *t, struct review *r)
+{
+    struct command_review *v = container_of(t, struct command_review, ticket);
+    struct system *s = v->system;
+    struct command *c = v->command;
+    struct review_lane *lane = review_lane_leave(s, c);
+    command_review_note(v, r->notes);
+    if (r->result.http >= 400) {
+        admission_report_refusal(s, c, &r->result);
+        if (c->outlasts_refusals && s->leads)
+            admission_retry_later(s, c);
+        else
+            command_answer(c, &r->result);
+    } else {
+        admission_apply(v, r);
+        system_go_on(s, c);
+    }
+    review_free(r);
+    review_lane_advance(s, lane);
+}
+
+void command_admissions_abandon(struct system *s)
+{
+    review_lanes_abandon(s);
+    command_refuse_all(&s->refused, 503, "ServiceUnavailable", "the leader changed, try again");
+    list_each_safe(it, &s->reviewed)
+    {
+        struct review_ticket *t = container_of(it, struct review_ticket, link);
+        if (t->done == admission_reviewed)
+            review_cancel(s, t, 503, "ServiceUnavailable", "the leader changed, try again");
+    }
+}
+
+/* --- what is shown --- */
+
+static struct command_review *command_review_of(struct system *s, struct command *c)
+{
+    if (c->review) return c->review;
+    c->review = mem_new(struct command_review);
+    *c->review =
+        (struct command_review){.ticket.done = admission_reviewed, .system = s, .command = c};
+    return c->review;
+}
+
+/* The object that a command asks to create or replace, after the built-in mutations. NULL: these have refused it. */
+static struct object *requested_object(struct system *s, const struct command *c,
+                                       enum rule_operation operation, struct decision *d)
+{
+    const struct actor *a = c->actor;
+    struct doc *given = c->body ? doc_ref(c->body) : doc_empty();
+    struct doc *body = admission_mutate(s->world, a, operation, given, d);
+    doc_unref(given);
+    if (!body) return NULL;
+    if (operation == RULE_CREATE) {
+        struct ident *id = ident_new(c->kind, c->ns, str_of(c->name));
+        struct object *o = object_new(id, body, doc_ref(c->status));
+        o->node = c->kind == kind_pod ? c->node : NULL;
+        return o;
+    }
+    struct object *o = object_next(a->object);
+    doc_unref(o->body);
+    o->body = body;
+    o->revision = a->object->revision;
+    return o;
+}
+
+/* What is validated has to be stored, so the command keeps the addresses and ports that it was given. */
+static void keep_decided_body(struct system *s, struct command *c, const struct decision *d)
+{
+    if (!d->count || (d->events[0].type != EVENT_CREATED && c->op != COMMAND_UPDATE)) return;
+    if (!d->events[0].body) return;
+    struct command *admitted = admitted_copy(c->review);
+    doc_unref(admitted->body);
+    admitted->body = doc_ref(d->events[0].body);
+    admitted->field_manager = NULL;
+    if (!c->dry_run) admission_reserve(s->admission, c, d);
+}
+
+/* Gives the review its objects. `d` gets the refusal, if there is one. False: there is nothing to review. */
+static bool admission_show(struct system *s, struct command *c, struct review *r,
+                           struct decision *d)
+{
+    struct actor *a = c->actor;
+    bool is_current = a->object && (!c->revision || c->revision == a->object->revision);
+    bool is_whole = c->op == COMMAND_CREATE ? !a->object : c->op == COMMAND_UPDATE && is_current;
+    if (r->operation != RULE_CREATE) r->old = object_ref(a->object);
+    if (r->phase == REVIEW_MUTATE && is_whole) {
+        r->next = requested_object(s, c, r->operation, d);
+        return r->next != NULL;
+    }
+    struct command before_quotas = *command_as_admitted(c);
+    before_quotas.skips_quotas = true;
+    decide_command(s->world, a, &before_quotas, batch_time(s), d);
+    if (d->result.http >= 400 || (r->is_own && !d->count)) return false;
+    if (r->operation != RULE_DELETE && !r->document) r->next = decision_last_version(s, a, d);
+    if (r->phase == REVIEW_VALIDATE) keep_decided_body(s, c, d);
+    return true;
+}
+
+/* True: the phase is over, because the command changes nothing. False: the command waits, or has been answered. */
+static bool admission_ask(struct system *s, struct command *c, const struct rule_target *target,
+                          enum review_phase phase)
+{
+    struct command_review *v = command_review_of(s, c);
+    struct review *r = command_request_review(command_as_admitted(c), target, phase);
+    struct decision d = {0};
+    bool shows = admission_show(s, c, r, &d), is_over = !shows && d.result.http < 400;
+    v->revision = r->old ? r->old->revision : 0;
+    if (shows && review_start(s, r, &v->ticket)) {
+        review_lane_enter(s, c);
+        c->actor = NULL; /* It may go meanwhile. */
+    } else {
+        if (!is_over) command_answer(c, shows ? &r->result : &d.result);
+        review_free(r);
+    }
+    decision_release(&d);
+    return is_over;
+}
+
+/* --- the order --- */
+
+/* False: the command has been answered. */
+static bool admission_begin_again(struct command *c)
+{
+    admission_reset(c->review);
+    if (++c->review->rounds <= ROUNDS_MAX) return true;
+    command_refuse(c, 409, "Conflict",
+                   "the object has changed each time while admission webhooks were asked about it; "
+                   "try again");
+    return false;
+}
+
+/* True: the command has been answered, because it lacks what the phases need. */
+static bool admission_refuses_incomplete(struct command *c, unsigned phases)
+{
+    bool is_for_api = c->op == COMMAND_BIND || (phases & REVIEW_MUTATE && c->op != COMMAND_DELETE);
+    if (c->can_restart && (!c->requester || is_for_api))
+        command_refuse(c, 409, REVIEW_REQUIRED, "the admission rules have changed; try again");
+    else if (!command_request_knows_user(c))
+        command_refuse(c, 403, "Forbidden",
+                       "admission cannot check the user, because not all of its groups are known; "
+                       "send the request to a master that has been upgraded");
+    else
+        return false;
+    return true;
+}
+
+bool command_admit(struct system *s, struct command *c)
+{
+    struct rule_target target;
+    if (c->review) {
+        const struct object *now = c->actor->object;
+        admission_release(c);
+        bool is_outdated = c->review->revision && now && now->revision != c->review->revision;
+        if (is_outdated && !admission_begin_again(c)) return false;
+    }
+    unsigned phases = pending_phases(s, c, &target);
+    if (command_as_admitted(c)->is_unvalidated && !(phases & REVIEW_MUTATE)) {
+        /* The master that has forwarded the command knows this reason, and what is invalid. */
+        command_refuse(c, 422, "Unrepaired", "the object is invalid");
+        return false;
+    }
+    if (!phases) return true;
+    if (admission_refuses_incomplete(c, phases) || review_lane_holds(s, c)) return false;
+    return admission_ask(s, c, &target, phases & REVIEW_MUTATE ? REVIEW_MUTATE : REVIEW_VALIDATE);
+}
+
+bool command_stays_admitted(struct system *s, struct command *c, const struct decision *d)
+{
+    const struct command_review *v = c->review;
+    if (c->op != COMMAND_CREATE || !d->count || !(v->phases & REVIEW_VALIDATE) ||
+        doc_equal(d->events[0].body, v->admitted->body))
+        return true;
+    if (admission_begin_again(c)) system_go_on(s, c);
+    return false;
+}

@@ -1,0 +1,206 @@
+/* What mutating webhooks and policies make of the object of a review. */
+#include "api/encoding/scale.h"
+#include "api/encoding/seal.h"
+#include "api/encoding/versions.h"
+#include "api/webhooks/subject.h"
+#include "base/mem.h"
+#include "proto/crd/served.h"
+#include "proto/defaults/defaults.h"
+#include "proto/object/binding.h"
+#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
+#include "proto/patch/patch.h"
+#include "proto/record/record.h"
+#include "proto/schema/schema_prune.h"
+#include "proto/validation/validate.h"
+
+static bool subresource_is(const struct review *r, const char *name)
+{
+    return str_is(istr_str(r->subresource), name);
+}
+
+/* A deletion has no object, and the options of a connection or of a forwarded eviction have been acted on. */
+static bool subject_is_fixed(const struct subject *s)
+{
+    const struct review *r = s->review;
+    return !s->now.len || r->operation == RULE_CONNECT ||
+           (r->is_of_command && subresource_is(r, "eviction"));
+}
+
+static int refuse_change(struct error *err)
+{
+    return error_set(
+        err, E_INVALID,
+        "it attempted to modify the object, which is not supported for this operation");
+}
+
+/* Appends the stored form of a changed object, without unknown fields and with defaults. */
+static int put_decoded(const struct subject *s, const struct kind_version *v, struct mp next,
+                       struct buf *out, struct error *err)
+{
+    buf_auto struct buf pruned = BUF_INIT, own = BUF_INIT;
+    struct causes unknown = {0};
+    if (s->own_kind) return schema_prune(subject_type(s, v), next, out, NULL, err);
+    int rc = served_prune(v, next, false, &pruned, &unknown, err);
+    causes_free(&unknown);
+    if (rc) return rc;
+    struct mp stored = version_to_stored(v, mp_read_buf(&pruned), &own);
+    if (s->review->has_legacy_behavior)
+        defaults_apply_legacy(s->kind, stored, mp_read_buf(&s->old), out);
+    else
+        defaults_apply(s->kind, stored, out);
+    return 0;
+}
+
+/* Compares as a webhook would, for which apiVersion and kind are always there. */
+static bool subject_equals(const struct subject *s, struct mp other)
+{
+    buf_auto struct buf x = BUF_INIT, y = BUF_INIT;
+    const struct edit names[] = {{"apiVersion", {0}}, {"kind", {0}}};
+    edit_map(mp_read_buf(&s->now), names, COUNT_OF(names), &x);
+    edit_map(other, names, COUNT_OF(names), &y);
+    return mp_same(mp_read_buf(&x), mp_read_buf(&y));
+}
+
+int subject_take(struct subject *s, const struct kind_version *v, struct mp next, struct error *err)
+{
+    buf_auto struct buf whole = BUF_INIT;
+    if (subject_is_fixed(s)) return subject_equals(s, next) ? 0 : refuse_change(err);
+    if (next.type != MP_MAP) return error_set(err, E_INVALID, "it does not leave an object");
+    int rc = put_decoded(s, v, next, &whole, err);
+    if (rc || subject_equals(s, mp_read_buf(&whole))) return rc;
+    struct buf before = s->now;
+    s->now = whole;
+    whole = before;
+    s->changed = true;
+    return s->converts ? subject_keep_latest(s, v, err) : 0;
+}
+
+int subject_patch(struct subject *s, const struct kind_version *v, struct mp operations,
+                  struct error *err)
+{
+    buf_auto struct buf shown = BUF_INIT, next = BUF_INIT;
+    if (operations.type == MP_NIL || (operations.type == MP_ARRAY && !operations.count)) return 0;
+    if (!s->now.len) return refuse_change(err);
+    subject_put(s, v, false, &shown);
+    int rc = patch_json(mp_read_buf(&shown), operations, &next, err);
+    return rc ? rc : subject_take(s, v, mp_read_buf(&next), err);
+}
+
+/* --- the object of a command --- */
+
+/* Where a controller has generated the name, a mutation may choose one, or another prefix. */
+static void choose_name(struct review *r, struct mp metadata)
+{
+    enum { PREFIX_MAX = 58, SUFFIX = 5 };
+    struct str name = mp_str(mp_get(metadata, "name"));
+    struct str prefix = mp_str(mp_get(metadata, "generateName"));
+    char *before = r->name;
+    if (!name.n &&
+        mp_same(mp_get(metadata, "generateName"), doc_path(r->next->body, "metadata.generateName")))
+        return;
+    if (prefix.n > PREFIX_MAX) prefix.n = PREFIX_MAX;
+    r->name = name.n ? mem_strndup(name.p, name.n)
+                     : mem_printf("%.*s%s", STR_ARGS(prefix), before + strlen(before) - SUFFIX);
+    mem_free(before);
+}
+
+static int check_identity(const struct review *r, struct mp metadata, struct error *err)
+{
+    struct str name = mp_str(mp_get(metadata, "name")), ns = mp_str(mp_get(metadata, "namespace"));
+    if ((!name.n || str_is(name, r->name)) && (!ns.n || str_eq(ns, istr_str(r->ns)))) return 0;
+    return error_set(err, E_INVALID, "they have changed its name or namespace");
+}
+
+/* Appends the whole object that the command is to store. */
+static int put_stored(const struct subject *s, const struct review *r, struct buf *out,
+                      struct error *err)
+{
+    struct mp doc = mp_read_buf(&s->now);
+    buf_auto struct buf scaled = BUF_INIT;
+    if (s->own_kind) {
+        served_put_doc(r->next, s->used, &scaled);
+        return scale_apply(s->used, mp_read_buf(&scaled), doc, out, err);
+    }
+    record_write(
+        out, FIELD_EDIT(NULL, doc,
+                        FIELD_EDIT("metadata", mp_get(doc, "metadata"), FIELD_TEXT("name", r->name),
+                                   OMIT_EMPTY(FIELD_TEXT("namespace", r->ns)))));
+    return 0;
+}
+
+static void find_errors(const struct subject *s, struct mp doc, struct causes *errors)
+{
+    const struct review *r = s->review;
+    struct mp old = mp_read_buf(&s->old);
+    struct causes warnings = {0};
+    bool is_new_pod = r->kind == kind_pod && old.type == MP_END;
+    if (s->kind->custom) {
+        validate_custom(s->kind, doc, old, r->subresource, errors, &warnings);
+    } else if (r->is_own && old.type == MP_END) {
+        validate_inherited(s->kind, doc, errors);
+        if (is_new_pod) validate_support(s->kind, doc, errors);
+    } else if (is_new_pod) {
+        validate_new_pod(doc, errors);
+    } else {
+        (r->has_legacy_behavior ? validate_legacy : validate_document)(s->kind, doc, old,
+                                                                       r->subresource, errors);
+    }
+    version_rename_fields(s->used, errors);
+    causes_free(&warnings);
+}
+
+/* Frees the errors, and refuses the review if there are any. */
+static int refuse_invalid(const struct subject *s, struct causes *errors, struct review *r,
+                          struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    const struct subresource_kind *k = s->own_kind;
+    if (!errors->count) return 0;
+    causes_put_message(errors, k ? k->group : s->used->group, k ? k->kind : s->kind->kind,
+                       str_of(r->name), &text);
+    causes_free(errors);
+    result_refuse(&r->result, 422, "Invalid", "%s", text.data);
+    return error_set(err, E_INVALID, "the changed object is invalid");
+}
+
+static int store_parts(const struct subject *s, struct review *r, struct error *err)
+{
+    buf_auto struct buf whole = BUF_INIT;
+    struct causes errors = {0};
+    struct object_parts parts = {0};
+    int rc = put_stored(s, r, &whole, err);
+    if (!rc && !s->own_kind) find_errors(s, mp_read_buf(&whole), &errors);
+    if (!rc) rc = refuse_invalid(s, &errors, r, err);
+    if (!rc) rc = object_split(s->kind, mp_read_buf(&whole), &parts, err);
+    if (rc) return rc;
+    if (r->kind == kind_secret) parts.body = seal_close(s->seal_key, parts.body, r->old);
+    struct mp version = doc_path(r->next->body, "apiVersion"); /* proto/crd/conversion.h */
+    r->body = s->own_kind && version.type == MP_STR
+                  ? replace_field(parts.body, FIELD_VALUE("apiVersion", version))
+                  : parts.body;
+    r->status = parts.status;
+    r->node = parts.node.n ? istr_get(parts.node) : NULL;
+    return 0;
+}
+
+int subject_store(struct subject *s, struct review *r, struct error *err)
+{
+    struct mp doc = mp_read_buf(&s->now);
+    struct causes errors = {0};
+    if (!s->changed) return 0;
+    if (r->generates_name) choose_name(r, mp_get(doc, "metadata"));
+    int rc = r->is_of_command ? check_identity(r, mp_get(doc, "metadata"), err) : 0;
+    if (!rc && r->is_of_command && subresource_is(r, "binding")) {
+        binding_validate(doc, str_of(r->name), &errors);
+        rc = refuse_invalid(s, &errors, r, err);
+    }
+    if (!rc && r->next) rc = store_parts(s, r, err);
+    if (rc) return rc;
+    if (r->document) {
+        doc_unref(r->document);
+        r->document = doc_new(doc.raw.p, doc.raw.n);
+    }
+    r->changed = true;
+    return 0;
+}
