@@ -353,6 +353,33 @@
   logship: the first is refused, and the second works
   reason: Kubernetes accepts the first but finds no pod by its address, and documents the second but refuses it
 
+- what: "`metadata.uid` of a new object, as validating webhooks and policies see it"
+  group: deliberate
+  logship: is missing, and the uid in the selector of a new Job is provisional
+  reason: the uid follows from the object's place in the log, and a wrong one would mislead them
+  seen:
+    - {scenario: admission-requests, step: "late for *", path: "body*.object.metadata.uid", actual: <absent>}
+
+- what: a Scale, Binding, Eviction, TokenRequest or review, as webhooks and policies see it
+  group: deliberate
+  logship: has no `managedFields`, and a TokenRequest has no `creationTimestamp` and no fields that are null
+  reason: these objects are not stored, so no field of them has an owner
+  seen:
+    - {scenario: admission-requests, step: "* for the pod", path: "body[1].object.metadata.managedFields", actual: <absent>}
+    - {scenario: admission-requests, step: "* for the pod", path: "body[2].object.metadata.managedFields", actual: <absent>}
+    - {scenario: admission-requests, step: "early for the ReplicaSet", path: "body[1].*bject.metadata.managedFields", actual: <absent>}
+    - {scenario: admission-requests, step: "* for the review", path: "body[0].object.metadata.managedFields", actual: <absent>}
+    - {scenario: admission-requests, step: "* for the token", path: "body*.object.metadata.managedFields", actual: <absent>}
+    - {scenario: admission-requests, step: "late for the token", path: "body*.object.metadata.creationTimestamp", actual: <absent>}
+    - {scenario: admission-requests, step: "* for the token", path: "body*.object.spec.boundObjectRef", actual: <absent>}
+
+- what: the empty `status` of a new object, as mutating webhooks and policies see it
+  group: deliberate
+  logship: may lack fields whose value would be zero, such as `replicas`
+  reason: the server replaces this status afterwards
+  seen:
+    - {scenario: admission-requests, path: "body*.object.status.*", actual: <absent>}
+
 - what: errors in the `service` of a webhook
   group: deliberate
   logship: name the field that is missing

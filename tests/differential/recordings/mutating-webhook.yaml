@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record mutating-webhook`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: bedec082cc35b725
+scenarioDigest: d418b73099cfddf3
 steps:
 
   create MutatingWebhookConfiguration ${namespace}:

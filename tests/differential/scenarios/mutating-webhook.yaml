@@ -27,7 +27,6 @@ steps:
   - get: v1 ConfigMap letter
   - reviews: stamp
     where: {name: letter}
-    omit: body[*].object.metadata.creationTimestamp  # Logship differs: it sets this before the mutation.
   - name: the patch makes the object invalid
     create: {apiVersion: v1, kind: ConfigMap, metadata: {name: broken}}
     refused: true
