@@ -57,6 +57,8 @@ static void admission_retry_later(struct system *s, struct command *c)
 {
     struct command_review *v = c->review;
     admission_reset(v);
+    v->rounds = 0;
+    c->actor = NULL;
     v->retry_ms =
         s->options.host->monotonic_ms(s->options.host) + command_backoff_ms(++v->refusals);
     struct list *next = &s->refused;
@@ -79,6 +81,8 @@ static void admission_apply(struct command_review *v, const struct review *r)
     v->phases |= r->phase;
     if (!r->changed) return;
     v->is_mutated = true;
+    v->phases &=
+        ~(unsigned)REVIEW_VALIDATE; /* The mutating rule may be newer than the validation. */
     command_request_apply(admitted_copy(v), r);
     mem_free(c->name);
     c->name = mem_strdup(v->admitted->name);
@@ -99,6 +103,8 @@ static void admission_reviewed(struct review_ticket *t, struct review *r)
     struct command *c = v->command;
     struct review_lane *lane = review_lane_leave(s, c);
     command_review_note(v, r->notes);
+    /* A webhook chooses its code, and controllers take these two for a lost race, which they repeat at once. */
+    if (!c->api_version && (r->result.http == 404 || r->result.http == 409)) r->result.http = 403;
     if (r->result.http >= 400) {
         admission_report_refusal(s, c, &r->result);
         if (c->outlasts_refusals && s->leads)
@@ -213,11 +219,15 @@ static bool admission_ask(struct system *s, struct command *c, const struct rule
 
 /* --- the order --- */
 
-/* False: the command has been answered. */
+/* False: the command has been answered, or comes again later. */
 static bool admission_begin_again(struct command *c)
 {
     admission_reset(c->review);
     if (++c->review->rounds <= ROUNDS_MAX) return true;
+    if (c->outlasts_refusals) {
+        admission_retry_later(c->review->system, c);
+        return false;
+    }
     command_refuse(c, 409, "Conflict",
                    "the object has changed each time while admission webhooks were asked about it; "
                    "try again");

@@ -99,9 +99,10 @@ static void choose_name(struct review *r, struct mp metadata)
     if (!name.n &&
         mp_same(mp_get(metadata, "generateName"), doc_path(r->next->body, "metadata.generateName")))
         return;
+    size_t suffix_at = strlen(before) > SUFFIX ? strlen(before) - SUFFIX : 0;
     if (prefix.n > PREFIX_MAX) prefix.n = PREFIX_MAX;
     r->name = name.n ? mem_strndup(name.p, name.n)
-                     : mem_printf("%.*s%s", STR_ARGS(prefix), before + strlen(before) - SUFFIX);
+                     : mem_printf("%.*s%s", STR_ARGS(prefix), before + suffix_at);
     mem_free(before);
 }
 
