@@ -10,6 +10,7 @@
 #include "proto/object/condition.h"
 #include "proto/object/disruption_budget.h"
 #include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
 #include "proto/selector/selector.h"
 
@@ -113,6 +114,11 @@ static void evict_update_budget(struct request *r, const struct object *budget)
         command_new(COMMAND_STATUS, budget->id->kind, budget->id->ns, object_name(budget), r->user);
     c->revision = budget->revision;
     c->status = evict_status(r, budget);
+    /* The client needs no right to this write, so admission is told that the API server makes it. */
+    c->requester =
+        RECORD_DOC(FIELD_MAP("user", FIELD_TEXT("username", "system:apiserver"),
+                             FIELD_ARRAY("groups", FIELD_TEXT(NULL, "system:authenticated"),
+                                         FIELD_TEXT(NULL, "system:masters"))));
     request_command(r, c, evict_budget_updated);
 }
 

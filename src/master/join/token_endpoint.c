@@ -1,5 +1,6 @@
 #include "master/join/join_endpoint.h"
 
+#include "api/admission/admit.h"
 #include "api/auth/caller.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
@@ -72,6 +73,8 @@ static void token_made(struct gate_query *q, int status)
                                         str_of(name), r->user);
         c->body = doc_ref(j->body);
         caller_record(r, STR("create"));
+        admit_describe(r, (struct mp){0});
+        c->requester = doc_ref(r->requester);
         request_command(r, c, token_stored);
     }
     request_unref(r);
