@@ -110,6 +110,24 @@ class AdmissionOrder(ClusterTest):
         self.assertEqual((made["metadata"]["name"], made["data"]), ("m", {"a": "1"}))
         self.assertNotIn("managedFields", made["metadata"])
 
+    def test_a_denial_with_the_code_of_a_conflict_is_final(self):
+        self.call("POST", f"{self.core}/configmaps", config_map("old"), 201)
+        server = WebhookServer(self, no=lambda request: {"allowed": False, "status": {"code": 409, "message": "taken"}})
+        self.register("Validating", server.webhook("no", operations=["CREATE", "UPDATE"]))
+        for name in "new", "old":
+            said = self.cluster.kubectl("-n", self.ns, "apply", "--server-side", "--request-timeout=10s", "-f", "-",
+                                        stdin=json.dumps(config_map(name, a="1")), check=False).stderr
+            self.assertIn("denied the request: taken", said)
+            self.assertEqual(sum(request["name"] == name for request in server.requests("no")), 1)
+
+    def test_a_node_that_waited_for_admission_reports_its_status(self):
+        self.forbid("nodes", "CREATE", "true")
+        path = "/api/v1/nodes/" + self.cluster.get("/api/v1/nodes")["items"][0]["metadata"]["name"]
+        self.call("DELETE", path, expect=200)
+        self.cluster.kill([self.cluster.leader()])  # A node registers when it connects.
+        self.cluster.up()
+        eventually(lambda: self.cluster.get(path)["status"]["capacity"])
+
     def test_a_scale_a_binding_and_an_eviction_can_be_patched(self):
         server = WebhookServer(
             self, bind=annotate,

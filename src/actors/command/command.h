@@ -62,7 +62,12 @@ static inline bool result_calls_for_backoff(const struct result *r)
     return r->is_futile ||
            (r->http >= 400 && r->http < 503 && r->http != 404 && r->http != 409 && r->http != 429);
 }
-/* How long to wait after so many such results in a row: from 100 ms up to 51 s. */
+/* Whether a webhook or policy has refused the command. A webhook chooses the code, so that says nothing. */
+static inline bool result_is_denial(const struct result *r)
+{
+    return doc_path(r->notes, "refusedBy").count;
+}
+/* How long to wait after so many refusals in a row: from 100 ms up to 51 s. */
 static inline uint64_t command_backoff_ms(unsigned refusals)
 {
     enum { FIRST_MS = 100, DOUBLINGS_MAX = 9 };

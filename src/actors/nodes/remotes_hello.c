@@ -23,6 +23,9 @@ static void hello_decided(struct command *c, const struct result *result)
 {
     struct remotes *r = c->data;
     struct remote *remote = remote_of(r, istr_of(c->name));
+    /* The node's first status has overtaken a creation that waited for admission, and has found no object. */
+    if (result->http < 400 && c->review && remote->edge)
+        remotes_queue(remote->edge, remote->link, NODE_MESSAGE_RESEND_STATUS);
     if (result->http < 400 || result->http == 409 || !remote->edge) return;
     remotes_disconnect(r, remote, NODE_MESSAGE_REFUSE, result->message);
 }

@@ -77,12 +77,12 @@ static void create_apply_again(struct request *r)
 static void create_answer(struct request *r, const struct result *result)
 {
     struct creation *c = r->state;
-    bool exists = result->http == 409;
+    bool is_denied = result_is_denial(result), exists = result->http == 409 && !is_denied;
     if (exists && c->generates && ++c->tries < CREATE_TRIES)
         create_begin(r);
     else if (exists && c->options.applied)
         create_apply_again(r);
-    else if (result->http == 404 && r->route.ns.p)
+    else if (result->http == 404 && !is_denied && r->route.ns.p)
         reply_missing(r, kind_namespace->resource, r->route.ns); /* nothing else can be missing */
     else if (result->http >= 400)
         reply_refusal(r, str_of(c->name), result);

@@ -76,7 +76,8 @@ static bool mutate_tightens(struct request *r, const struct result *result)
 static void mutate_answer(struct request *r, const struct result *result)
 {
     struct mutation *m = r->state;
-    bool lost_race = result->http == 409 && !m->has_version && ++m->tries < MUTATE_TRIES;
+    bool lost_race = result->http == 409 && !result_is_denial(result) && !m->has_version &&
+                     ++m->tries < MUTATE_TRIES;
     if (lost_race)
         mutate_start(r);
     else if (result->http >= 400)
