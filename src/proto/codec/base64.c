@@ -31,7 +31,8 @@ bool base64_decode_lenient(struct str text, struct buf *out)
     static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     if (base64_decode(text, out)) return true;
     size_t n = text.n, padding = 0;
-    for (; n && memchr("=\r\n", text.p[n - 1], 3); n--) padding += text.p[n - 1] == '=';
+    for (; n && (text.p[n - 1] == '=' || text.p[n - 1] == '\r' || text.p[n - 1] == '\n'); n--)
+        padding += text.p[n - 1] == '=';
     const char *last = n ? memchr(digits, text.p[n - 1], sizeof digits - 1) : NULL;
     if (!last || !padding || padding > 2) return false;
     /* Each padding character stands for two unused bits. */
