@@ -67,8 +67,8 @@ bool halt_holds(struct world *w, const struct object *deployment)
     buf_auto struct buf attempt = BUF_INIT;
     struct str rest =
         mp_str(mp_get(status_condition(deployment->status, "ReplicaFailure"), "message"));
-    struct str name = {0};
-    if (!str_split(&rest, '"', &name) || !str_split(&rest, '"', &name)) return false;
+    struct str before = {0}, name = {0};
+    if (!str_split(&rest, '"', &before) || !str_split(&rest, '"', &name)) return false;
     put_attempt(w, deployment, &attempt);
     return rest.n && memmem(rest.p, rest.n, attempt.data, attempt.len) &&
            world_get(w, kind_replicaset, deployment->id->ns, name);
