@@ -5,7 +5,7 @@
 
 #define GROUP "admissionregistration.k8s.io"
 
-/* The kinds that have rules. A policy acts only through its bindings. */
+/* The kinds of objects that hold admission rules. A policy takes effect only if a binding names it. */
 static const struct source {
     const char *key, *bindings;
     enum review_phase phase;

@@ -19,7 +19,7 @@ struct decision {
 /* Adds an event of this actor, with kind, namespace and name filled in. */
 struct event *decision_event(struct decision *d, const struct actor *a, enum event_type type);
 
-/* Drops the documents of its events. */
+/* Releases the bodies and statuses that the decision's events refer to. */
 void decision_release(struct decision *d);
 
 /* 409: Operation cannot be fulfilled on pods "x": ... */

@@ -87,8 +87,8 @@ struct command_review {
     struct review_ticket ticket;
     struct system *system;
     struct command *command;
-    /* A copy with what admission has changed and allocated, or NULL. It is decided instead of the command, which stays
-     * as its sender made it. */
+    /* A copy of the command with the mutations and the allocated addresses, or NULL if there are none. The leader
+     * decides on this copy, so that the sender gets its own command back with the answer. */
     struct command *admitted;
     bool is_mutated;
     unsigned phases;   /* that are over */

@@ -62,7 +62,8 @@ void command_answer_dry_run(struct system *s, struct command *c, struct decision
 /* Answers a repeated request whose first answer was lost. False: it is a new one. */
 bool command_answer_repeated(struct system *s, struct command *c);
 
-/* system_review.c. Hands the review to the reviewer. False: there is no room, and the caller keeps it, refused. */
+/* system_review.c. Hands the review to the reviewer. Returns false if too many reviews are under way; the caller then
+ * keeps the review, whose result is a 429. */
 bool review_start(struct system *s, struct review *r, struct review_ticket *t);
 /* Gives the ticket this refusal. The reviewer's own answer will be dropped. */
 void review_cancel(struct system *s, struct review_ticket *t, int http, const char *reason,

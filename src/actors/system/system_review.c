@@ -10,7 +10,8 @@ static struct review_load *load_of(struct system *s, const struct kind *kind)
     return &s->review_load_of[kind->index % COUNT_OF(s->review_load_of)];
 }
 
-/* A quarter stays for other kinds, so that a dead webhook does not keep their requests out. */
+/* One kind may use only three quarters of each limit, so that a webhook that does not answer cannot block the requests
+ * for other kinds. */
 static bool review_has_room(struct system *s, const struct kind *kind)
 {
     const struct review_load *all = &s->review_load, *own = load_of(s, kind);

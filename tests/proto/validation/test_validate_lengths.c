@@ -113,8 +113,8 @@ static void look_at_list(const struct list_path *w)
     double whole = seconds_for(w, ITEMS);
     if (whole < MEASURABLE_S) return;
     double part = seconds_for(w, ITEMS / PART);
-    /* Even CPU time grows when other programs share the caches or the core, but it never shrinks. So
-     * the shortest of several times counts, and the first that is short enough settles that. */
+    /* Other programs can inflate a measurement of CPU time, but cannot lower it. So the test takes
+     * the shortest of several samples, and stops at the first one that is within the limit. */
     for (int i = 1; i < SAMPLES && whole > part * GROWTH_MAX; i++) {
         double again = seconds_for(w, ITEMS);
         if (again < whole) whole = again;
