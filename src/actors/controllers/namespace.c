@@ -32,7 +32,8 @@ struct deletion { /* a namespace that is being deleted */
 struct namespace_controller {
     struct reconciler reconciler;
     uint32_t terminating_ms;
-    struct map deletions;      /* name -> struct deletion */
+    struct map deletions; /* name -> struct deletion */
+    struct namespace_sweeps sweeps;
     uint64_t next_defaults_ms; /* when the default namespaces are checked again */
 };
 
@@ -230,9 +231,10 @@ static void namespace_reconcile(struct reconciler *r, struct work_item *item)
     if (!d) d = deletion_begin(r, ns);
     delete_content(r, item, d->ns);
     uint64_t next_ms = r->queue.now_ms + CHECK_AGAIN_MS;
-    bool swept = finalized(ns) || (!waits_for_pods(r, d->ns) &&
-                                   namespace_sweep_is_done(&d->sweep, r->system, d->ns,
-                                                           r->queue.user, r->queue.now_ms));
+    bool swept =
+        finalized(ns) || (!waits_for_pods(r, d->ns) &&
+                          namespace_sweep_is_done(&d->sweep, &controller_of(r)->sweeps, r->system,
+                                                  d->ns, r->queue.user, r->queue.now_ms));
     if (!swept || !world_namespace_empty(r->world, d->ns) || finalized(ns))
         write_status(r, item, d, ns);
     else if (r->queue.now_ms < d->stays_until_ms)

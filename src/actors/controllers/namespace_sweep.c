@@ -7,24 +7,47 @@
 enum {
     SWEEP_AGAIN_MS = 1000,
     SWEEP_FAILED_MS = 5000,
+    SWEEPS_ACTIVE_MAX = 8,
     SWEEP_RESOURCES_MAX = 256, /* of one server */
     SWEEP_DELETIONS_MAX = 64,  /* in one sweep */
 };
 
 struct sweep_round {
     struct system *system;
+    struct namespace_sweeps *all;
     istr ns, user;
     uint64_t began_ms;
-    unsigned calls, deletions;
-    bool abandoned, failed;
+    struct api_call *call; /* the one that is under way, or NULL if the round has ended */
+    struct buf waiting;    /* a stack of the calls that follow: struct api_call * */
+    unsigned deletions;
+    bool failed;
     struct error obstacle; /* code 0: nothing so far */
     struct error before;   /* that of the round before */
 };
 
-static void round_call(struct sweep_round *r, struct api_call *c, void (*done)(struct api_call *c))
+static void round_add_call(struct sweep_round *r, struct api_call *c,
+                           void (*done)(struct api_call *c))
 {
-    r->calls++;
-    api_call_start(r->system, c, done, r);
+    c->done = done;
+    buf_append(&r->waiting, (const void *)&c, sizeof(struct api_call *));
+}
+
+static struct api_call *round_take_call(struct sweep_round *r)
+{
+    if (!r->waiting.len) return NULL;
+    struct api_call *c;
+    r->waiting.len -= sizeof(struct api_call *);
+    memcpy((void *)&c, r->waiting.data + r->waiting.len, sizeof(struct api_call *));
+    return c;
+}
+
+static void round_continue(struct sweep_round *r)
+{
+    r->call = round_take_call(r);
+    if (r->call)
+        api_call_start(r->system, r->call, r->call->done, r);
+    else
+        r->all->active--;
 }
 
 static void round_fail(struct sweep_round *r, const struct object *service, const char *why)
@@ -38,13 +61,13 @@ static void round_answered(struct api_call *c)
 {
     struct sweep_round *r = c->data;
     if (c->err.code && c->status != 404) round_fail(r, c->service, c->err.text);
-    if (--r->calls == 0 && r->abandoned) mem_free(r);
+    round_continue(r);
 }
 
 static void round_listed(struct api_call *c)
 {
     struct sweep_round *r = c->data;
-    struct mp items = c->err.code || r->abandoned ? (struct mp){0} : doc_path(c->answer, "items");
+    struct mp items = c->err.code ? (struct mp){0} : doc_path(c->answer, "items");
     for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
         struct str name = mp_str(mp_path(it.value, "metadata.name"));
         if (!r->obstacle.code) error_set(&r->obstacle, E_BUSY, "%s still has objects", c->path);
@@ -54,7 +77,7 @@ static void round_listed(struct api_call *c)
         mem_free(deletion->path);
         deletion->path = mem_printf("%s/%.*s", c->path, STR_ARGS(name));
         deletion->method = "DELETE";
-        round_call(r, deletion, round_answered);
+        round_add_call(r, deletion, round_answered);
     }
     round_answered(c);
 }
@@ -71,7 +94,7 @@ static bool is_stored(struct mp resource)
 static void round_discovered(struct api_call *c)
 {
     struct sweep_round *r = c->data;
-    struct mp all = r->abandoned ? (struct mp){0} : doc_path(c->answer, "resources");
+    struct mp all = doc_path(c->answer, "resources");
     unsigned count = 0;
     for (struct mp_iter it = mp_items(all); count < SWEEP_RESOURCES_MAX && mp_iter_next(&it);) {
         if (!is_stored(it.value)) continue;
@@ -80,7 +103,7 @@ static void round_discovered(struct api_call *c)
         struct api_call *list = api_call_new(c->service, r->user, rest);
         list->params[0].name = "limit";
         buf_puts(&list->params[0].value, "500");
-        round_call(r, list, round_listed);
+        round_add_call(r, list, round_listed);
         count++;
     }
     round_answered(c);
@@ -93,38 +116,50 @@ static void round_begin(struct sweep_round *r)
         struct object *service = api_call_service(r->system, actor_name(a));
         if (!service || str_ends(actor_name(a), ".metrics.k8s.io")) continue;
         if (api_service_is_available(service))
-            round_call(r, api_call_new(service, r->user, ""), round_discovered);
+            round_add_call(r, api_call_new(service, r->user, ""), round_discovered);
         else
             round_fail(r, service, "its server is not available");
     }
+    r->all->active++;
+    round_continue(r);
 }
 
-bool namespace_sweep_is_done(struct namespace_sweep *s, struct system *system, istr ns, istr user,
-                             uint64_t now_ms)
+bool namespace_sweep_is_done(struct namespace_sweep *s, struct namespace_sweeps *all,
+                             struct system *system, istr ns, istr user, uint64_t now_ms)
 {
     struct sweep_round *r = s->round;
-    if (r && (r->calls || !r->obstacle.code)) return !r->calls;
+    if (r && (r->call || !r->obstacle.code)) return !r->call;
     if (r && now_ms < r->began_ms + (r->failed ? SWEEP_FAILED_MS : SWEEP_AGAIN_MS)) return false;
+    if (all->active == SWEEPS_ACTIVE_MAX) return false;
     if (!r) r = s->round = mem_new(struct sweep_round);
     const struct error before = r->obstacle;
+    buf_free(&r->waiting);
     *r = (struct sweep_round){
-        .system = system, .ns = ns, .user = user, .began_ms = now_ms, .before = before};
+        .system = system, .all = all, .ns = ns, .user = user, .began_ms = now_ms, .before = before};
     round_begin(r);
-    return !r->calls && !r->obstacle.code;
+    return !r->call && !r->obstacle.code;
 }
 
 const char *namespace_sweep_obstacle(const struct namespace_sweep *s)
 {
     if (!s->round) return NULL;
-    const struct error *known = s->round->calls ? &s->round->before : &s->round->obstacle;
+    const struct error *known = s->round->call ? &s->round->before : &s->round->obstacle;
     return known->code ? known->text : NULL;
 }
 
 void namespace_sweep_free(struct namespace_sweep *s)
 {
-    if (s->round && s->round->calls)
-        s->round->abandoned = true;
-    else
-        mem_free(s->round);
+    struct sweep_round *r = s->round;
+    if (!r) return;
+    if (r->call) {
+        r->call->done = NULL;
+        r->all->active--;
+    }
+    for (struct api_call *unsent; (unsent = round_take_call(r));) {
+        unsent->done = NULL;
+        api_call_end(unsent);
+    }
+    buf_free(&r->waiting);
+    mem_free(r);
     s->round = NULL;
 }

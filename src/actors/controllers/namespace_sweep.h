@@ -2,19 +2,27 @@
  *
  * A sweep asks each server for its resources, lists them, and deletes what it finds. The namespace may go after a
  * sweep that found nothing. As in Kubernetes, a server that does not answer holds it; servers of metrics, which store
- * nothing, are not asked. */
+ * nothing, are not asked.
+ *
+ * A sweep makes one call at a time, and only a few sweeps are active at once. Each further call would need a new TLS
+ * connection, so the deletion of many namespaces would overload a server and its node until no call succeeds. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_NAMESPACE_SWEEP_H
 #define LOGSHIP_ACTORS_CONTROLLERS_NAMESPACE_SWEEP_H
 
 #include "actors/system/system.h"
+
+/* What the sweeps of all namespaces share. It is zeroed at first, and outlives them. */
+struct namespace_sweeps {
+    unsigned active;
+};
 
 /* Zeroed at first. */
 struct namespace_sweep {
     struct sweep_round *round; /* the last one, or NULL */
 };
 /* True: nothing is left there. Else it begins a sweep if one is due: ask again later. */
-bool namespace_sweep_is_done(struct namespace_sweep *s, struct system *system, istr ns, istr user,
-                             uint64_t now_ms);
+bool namespace_sweep_is_done(struct namespace_sweep *s, struct namespace_sweeps *all,
+                             struct system *system, istr ns, istr user, uint64_t now_ms);
 /* What holds the namespace, or NULL. */
 const char *namespace_sweep_obstacle(const struct namespace_sweep *s);
 void namespace_sweep_free(struct namespace_sweep *s);

@@ -129,6 +129,10 @@ static void nobody_is_called_until_all_masters_know_aggregated_apis(void **state
     "{'resources':[{'name':'notes','namespaced':true,'verbs':['list','delete']},{'name':'views',"  \
     "'namespaced':true,'verbs':['list']},{'name':'sites','verbs':['list','delete']}]}"
 
+#define TWO_RESOURCES                                                                              \
+    "{'resources':[{'name':'notes','namespaced':true,'verbs':['list','delete']},{'name':'lists','" \
+    "namespaced':true,'verbs':['list','delete']}]}"
+
 static void a_namespace_stays_until_the_servers_have_nothing_in_it(void **state)
 {
     (void)state;
@@ -155,6 +159,34 @@ static void a_namespace_stays_until_the_servers_have_nothing_in_it(void **state)
     answer(s, "GET", NOTES, "{'items':[]}");
     fixture_advance(s, 1000);
     assert_false(fixture_has(s, kind_namespace, "shop"));
+    close_all(s);
+}
+
+/* A server that gets a new TLS connection for every namespace at once times out on all of them, again and again. */
+static void many_deleted_namespaces_do_not_flood_a_server(void **state)
+{
+    (void)state;
+    enum { NAMESPACES = 40 };
+    struct fixture *s = open_with_caller();
+    add_outside_service(s);
+    add_api(s, "ex.com", "v1");
+    answer(s, "GET", API, "{}");
+    char names[NAMESPACES][8];
+    for (int i = 0; i < NAMESPACES; i++) {
+        snprintf(names[i], sizeof names[i], "shop%d", i);
+        mem_auto char *text =
+            mem_printf("{'metadata':{'name':'%s'},'spec':{'finalizers':['kubernetes']}}", names[i]);
+        fixture_create(s, kind_namespace, text);
+        fixture_delete(s, kind_namespace, names[i]);
+    }
+    fixture_advance(s, 500);
+    for (int i = 0; i < 3 * NAMESPACES; i++) {
+        assert_in_range(server.count, 1, 8);
+        mem_auto char *path = mem_strdup(server.calls[0]->path);
+        answer(s, "GET", path, strcmp(path, API) == 0 ? TWO_RESOURCES : "{'items':[]}");
+    }
+    fixture_advance(s, 1000);
+    for (int i = 0; i < NAMESPACES; i++) assert_false(fixture_has(s, kind_namespace, names[i]));
     close_all(s);
 }
 
@@ -213,6 +245,7 @@ int main(void)
         cmocka_unit_test(the_condition_follows_service_endpoints_and_server),
         cmocka_unit_test(nobody_is_called_until_all_masters_know_aggregated_apis),
         cmocka_unit_test(a_namespace_stays_until_the_servers_have_nothing_in_it),
+        cmocka_unit_test(many_deleted_namespaces_do_not_flood_a_server),
         cmocka_unit_test(an_autoscaler_follows_the_metric_of_an_object),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
