@@ -245,10 +245,9 @@ static void call_on_waited(uv_timer_t *timer)
     call_start(c, take_client(c->callee));
 }
 
-int callee_post(struct callees *all, struct callee *to, struct callee_call *c, struct str json,
-                unsigned timeout_ms, struct error *err)
+void callee_post(struct callees *all, struct callee *to, struct callee_call *c, struct str json,
+                 unsigned timeout_ms)
 {
-    (void)err;
     c->target = mem_printf("%s?timeout=%us", to->path, (timeout_ms + 999) / 1000);
     c->url = mem_printf("https://%s%s", to->address, c->target);
     buf_append(&c->question, json.p, json.n);
@@ -264,7 +263,6 @@ int callee_post(struct callees *all, struct callee *to, struct callee_call *c, s
         list_push(&to->waiting, &c->link);
         uv_timer_start(c->timer, call_on_waited, timeout_ms / WAIT_DIVISOR, 0);
     }
-    return 0;
 }
 
 void callee_call_free(struct callee_call *c)

@@ -42,10 +42,10 @@ struct callee_call {
     struct http_client *client; /* NULL: it waits */
     struct http_call *http;
 };
-/* Posts JSON and returns 0; `done` always comes later. timeout_ms is for the whole call, from the wait for a
+/* Posts JSON; `done` always comes later. timeout_ms is for the whole call, from the wait for a
  * connection to the last byte of the answer; after it the call ends with E_TIMEOUT. */
-int callee_post(struct callees *all, struct callee *to, struct callee_call *c, struct str json,
-                unsigned timeout_ms, struct error *err);
+void callee_post(struct callees *all, struct callee *to, struct callee_call *c, struct str json,
+                 unsigned timeout_ms);
 void callee_call_free(struct callee_call *c);
 
 #endif

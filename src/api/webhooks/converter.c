@@ -235,13 +235,16 @@ static void job_ask(struct job *j)
     struct error err = {0};
     struct callees *all = &j->of->callees;
     struct callee *to = callee_get(all, mp_get(job_webhook(j), "clientConfig"), &err);
+    if (!to) {
+        error_wrap(&err, err.code, "failed");
+        job_settle(j, NULL, &err);
+        return;
+    }
     const struct conversion_review review = job_review(j, objects);
     admission_review_uid(j->uid);
     conversion_review_put(&review, &json);
     j->call.done = job_answered;
-    if (to && !callee_post(all, to, &j->call, buf_str(&json), CALL_MS, &err)) return;
-    error_wrap(&err, err.code, "failed");
-    job_settle(j, NULL, &err);
+    callee_post(all, to, &j->call, buf_str(&json), CALL_MS);
 }
 
 static void job_step(struct job *j)

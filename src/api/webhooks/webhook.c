@@ -297,9 +297,9 @@ int webhook_call(struct webhook *h)
         admission_review_uid(h->uid);
         admission_review_put(&v->subject, h->version, version, h->uid, &json);
         h->call.done = call_done;
-        callee_post(&v->w->callees, to, &h->call, buf_str(&json), time_for(h), &err);
+        callee_post(&v->w->callees, to, &h->call, buf_str(&json), time_for(h));
+        return 0;
     }
-    if (!err.code) return 0;
     heed_failure(h, "", &err);
     count_call(h, &err);
     callee_call_free(&h->call);

@@ -20,13 +20,6 @@ struct webhook_probe {
     char *key;
 };
 
-static void probe_end(struct webhook_probe *p)
-{
-    callee_call_free(&p->call);
-    mem_free(p->key);
-    mem_free(p);
-}
-
 static void probe_done(struct callee_call *call, const struct error *err)
 {
     struct webhook_probe *p = container_of(call, struct webhook_probe, call);
@@ -40,7 +33,9 @@ static void probe_done(struct callee_call *call, const struct error *err)
         f->is_unreachable |= !call->status;
     }
     pthread_mutex_unlock(&p->failures->lock);
-    probe_end(p);
+    callee_call_free(&p->call);
+    mem_free(p->key);
+    mem_free(p);
 }
 
 static void probe_start(struct extension_watch *w, struct webhook_failure *f)
@@ -52,8 +47,8 @@ static void probe_start(struct extension_watch *w, struct webhook_failure *f)
     struct webhook_probe *p = mem_new(struct webhook_probe);
     *p = (struct webhook_probe){
         {.done = probe_done, .is_probe = true}, &w->failures, mem_strdup(f->key)};
-    f->is_probed = callee_post(&w->callees, to, &p->call, STR(""), PROBE_MS, &err) == 0;
-    if (!f->is_probed) probe_end(p);
+    f->is_probed = true;
+    callee_post(&w->callees, to, &p->call, STR(""), PROBE_MS);
 }
 
 /* A failure says nothing about a webhook that was changed or deleted since. */

@@ -118,8 +118,7 @@ static void on_done(struct callee_call *c, const struct error *err)
 static void post(struct scene *s, struct asked *a, const char *body, unsigned timeout_ms)
 {
     *a = (struct asked){.call.done = on_done};
-    assert_int_equal(callee_post(&s->callees, s->to, &a->call, str_of(body), timeout_ms, &a->err),
-                     0);
+    callee_post(&s->callees, s->to, &a->call, str_of(body), timeout_ms);
     assert_false(a->done);
 }
 
