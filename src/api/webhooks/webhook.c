@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "base/histogram.h"
 #include "base/mem.h"
-#include "proto/policy/match_conditions.h"
 #include "proto/record/record.h"
 #include "proto/selector/selector.h"
 
@@ -59,10 +58,9 @@ bool webhook_meets_conditions(struct webhook *h)
     struct review_view view = {0};
     struct error err = {0};
     if (!list.count) return true;
-    struct match_conditions *m = match_conditions_compile(list, &err);
+    const struct match_conditions *m = condition_cache_get(&h->of->w->conditions, list);
     const struct policy_input in = review_view_make(&view, h->of, h->version);
     enum match_result match = match_conditions_evaluate(m, &in, &err);
-    match_conditions_free(m);
     review_view_free(&view);
     if (match != MATCH_ERROR) return match == MATCH_YES;
     if (mp_is(mp_get(h->doc, "failurePolicy"), "Ignore")) return false;

@@ -28,6 +28,7 @@ void webhooks_free(struct webhooks *w)
     converter_free(w->converter);
     webhook_metrics_free(w->metrics);
     policy_cache_free(&w->policies);
+    condition_cache_clear(&w->conditions);
     mem_free(w);
 }
 

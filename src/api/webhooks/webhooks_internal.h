@@ -9,6 +9,7 @@
 
 #include "api/webhooks/admission_review.h"
 #include "api/webhooks/callee.h"
+#include "api/webhooks/condition_cache.h"
 #include "api/webhooks/policies.h"
 #include "api/webhooks/webhook_metrics.h"
 #include "api/webhooks/webhooks.h"
@@ -20,6 +21,7 @@ struct webhooks {
     struct converter *converter;
     struct webhook_metrics *metrics;
     struct policy_cache policies;
+    struct condition_cache conditions;
 };
 
 struct webhook {
