@@ -95,12 +95,18 @@ void admission_answer_free(struct admission_answer *a)
     buf_free(&a->text);
 }
 
+/* Of an answer in v1beta1, Kubernetes ignores the uid, the kind, the patchType and the patch of a validating webhook. */
+static bool is_strict(const char *review_version)
+{
+    return strcmp(review_version, "v1") == 0;
+}
+
 static int check_names(struct mp doc, const char *review_version, const char *uid,
                        struct error *err)
 {
     buf_auto struct buf version = BUF_INIT;
     struct str given = mp_str(mp_path(doc, "response.uid"));
-    if (strcmp(review_version, "v1") != 0) return 0; /* v1beta1 never demanded them */
+    if (!is_strict(review_version)) return 0;
     if (!str_is(given, uid))
         return error_set(err, E_INVALID, "expected response.uid=\"%s\", got \"%.*s\"", uid,
                          STR_ARGS(given));
@@ -119,12 +125,12 @@ static int read_patch(struct mp response, const char *review_version, struct adm
     struct mp patch = mp_get(response, "patch"), type = mp_get(response, "patchType");
     buf_auto struct buf json = BUF_INIT;
     bool has = mp_str(patch).n > 0, typed = mp_str(type).n > 0;
-    if (!has && !typed) return 0;
-    bool strict = strcmp(review_version, "v1") == 0; /* v1beta1 did not demand the type */
-    if (has != typed && (strict || typed))
+    bool strict = is_strict(review_version);
+    if (!has && !(strict && typed)) return 0;
+    if (strict && has != typed)
         return error_set(err, E_INVALID,
                          "response.patch and response.patchType must come together");
-    if (mp_str(type).n && !mp_is(type, "JSONPatch"))
+    if (strict && !mp_is(type, "JSONPatch"))
         return error_set(err, E_INVALID,
                          "webhook returned response.patchType of \"%.*s\", must be "
                          "\"JSONPatch\"",
@@ -149,7 +155,7 @@ int admission_answer_read(struct str json, const char *review_version, const cha
         rc = error_set(err, E_INVALID, "webhook response was absent");
     if (!rc) rc = check_names(doc, review_version, uid, err);
     if (!rc && may_patch) rc = read_patch(response, review_version, out, err);
-    if (!rc && !may_patch && mp_str(mp_get(response, "patch")).n)
+    if (!rc && !may_patch && is_strict(review_version) && mp_str(mp_get(response, "patch")).n)
         rc = error_set(err, E_INVALID, "validating webhook may not return response.patch");
     if (rc) return rc;
     struct mp status = mp_get(response, "status");
