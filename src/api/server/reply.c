@@ -265,12 +265,21 @@ void reply_result(struct request *r, int code, const struct result *result)
                                          .kind = r->route.kind->resource});
 }
 
+/* A denial has only the reason and details that its webhook or policy gave, except where kubectl prints the details in
+ * place of the message. */
+static bool reply_needs_details(const struct result *denial)
+{
+    return denial->http == 422 || str_is(str_of(denial->reason), "Invalid");
+}
+
 void reply_refusal(struct request *r, struct str name, const struct result *result)
 {
     struct status s = reply_about_route(
         r, result->http, result->reason && result->reason[0] ? result->reason : NULL);
     if (name.p) s.name = name;
     if (result->http == 422) s.kind = r->route.kind->kind; /* the message names the kind, too */
+    if (result_is_denial(result) && !reply_needs_details(result))
+        s = (struct status){.code = result->http, .reason = s.reason ? s.reason : ""};
     s.message = result->message;
     s.retry_after_s = result->retry_after_s;
     struct cause cause = {result->cause.reason, (char *)result->cause.field,

@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record validating-webhook`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: 51985af57d67eaba
+scenarioDigest: 706dbef05c562824
 steps:
 
   create ValidatingWebhookConfiguration ${namespace}:
@@ -69,6 +69,17 @@ steps:
     body:
       message: 'admission webhook "guard.example.com" denied the request: red is not allowed'
     code: 403
+    warnings: []
+
+  the webhook refuses without a reason:
+    body:
+      apiVersion: v1
+      code: 400
+      kind: Status
+      message: admission webhook "guard.example.com" denied the request without explanation
+      metadata: {}
+      status: Failure
+    code: 400
     warnings: []
 
   the webhook warns:

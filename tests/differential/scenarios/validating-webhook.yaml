@@ -5,6 +5,8 @@ webhooks:
   guard:
     - when: {object.data.color: red}
       response: {allowed: false, status: {code: 403, message: red is not allowed}}
+    - when: {object.data.color: black}
+      response: {allowed: false}
     - when: {object.data.color: pink}
       response: {warnings: [pink is almost red]}
 steps:
@@ -24,6 +26,9 @@ steps:
     dryRun: true
     until: {code: 403}
     compare: body.message
+  - name: the webhook refuses without a reason
+    create: {apiVersion: v1, kind: ConfigMap, metadata: {name: probe}, data: {color: black}}
+    refused: true
   - name: the webhook warns
     create: {apiVersion: v1, kind: ConfigMap, metadata: {name: paint}, data: {color: pink}}
   - patch: v1 ConfigMap paint
