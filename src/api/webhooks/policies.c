@@ -282,7 +282,8 @@ static void mutate(struct reviewing *v, struct policy_use *u, const struct polic
 {
     const struct policy_binding binding = {.name = u->binding_name};
     struct adoption adoption = {v, u->version};
-    const struct mutation_target target = {subject_type(&v->subject, u->version), adopt, &adoption};
+    const struct mutation_target target = {subject_type(&v->subject, u->version), adopt, &adoption,
+                                           v->r->has_legacy_behavior};
     buf_auto struct buf changed = BUF_INIT;
     if (target.type) mutation_apply(u->policy, &binding, in, &target, &changed, result);
 }

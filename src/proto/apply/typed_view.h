@@ -29,7 +29,7 @@ struct typed_view {
 /* Deeper values are leaves: managedFields must not be nested more deeply than a document may be. */
 enum { VIEW_DEPTH_MAX = 40 };
 
-/* The view for people and for mutating policies, which look into references and selectors. */
+/* The view for people and for the legacy behavior of mutating policies, which look into references and selectors. */
 struct typed_view view_root(const struct type *type);
 /* The view for field managers, which own these as a whole. */
 struct typed_view view_root_for_owners(const struct type *type);

@@ -131,6 +131,21 @@ static void what_cannot_be_applied_is_refused(void **state)
     }
 }
 
+static void only_legacy_behavior_merges_a_node_selector(void **state)
+{
+    static const char spec[] = "{'mutations':[" APPLY(
+        "Object{spec: Object.spec{template: Object.spec.template{spec: Object.spec.template.spec{"
+        "nodeSelector: {\\\"k\\\": \\\"v\\\"}}}}}") "]}";
+    struct buf refused buf_auto = BUF_INIT, merged buf_auto = BUF_INIT;
+    struct mutation_target target = deployments();
+    (void)state;
+    mutate(spec, DEPLOYMENT, &target, &refused);
+    assert_non_null(strstr(refused.data, "maps or structs: .spec.template.spec.nodeSelector"));
+    target.has_legacy_behavior = true;
+    mutate(spec, DEPLOYMENT, &target, &merged);
+    assert_non_null(strstr(merged.data, "\"nodeSelector\":{\"k\":\"v\"}"));
+}
+
 static int add_default(void *context, struct mp changed, struct buf *out, struct error *err)
 {
     if (mp_path(changed, "spec.paused").type != MP_END)
@@ -202,6 +217,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(patches_and_configurations_change_objects),
         cmocka_unit_test(what_cannot_be_applied_is_refused),
+        cmocka_unit_test(only_legacy_behavior_merges_a_node_selector),
         cmocka_unit_test(results_are_adopted),
         cmocka_unit_test(both_forms_give_the_same),
     };

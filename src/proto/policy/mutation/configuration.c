@@ -70,9 +70,8 @@ static void put_without_kind(struct mp configuration, struct buf *out)
         out, FIELD_EDIT(NULL, configuration, FIELD_REMOVED("apiVersion"), FIELD_REMOVED("kind")));
 }
 
-int configuration_apply(struct cel_run *run, struct cel_value configuration,
-                        const struct type *type, struct mp object, struct buf *out,
-                        struct buf *wrong)
+int configuration_apply(struct cel_run *run, struct cel_value configuration, struct typed_view root,
+                        struct mp object, struct buf *out, struct buf *wrong)
 {
     struct buf written buf_auto = BUF_INIT, doc buf_auto = BUF_INIT, path buf_auto = BUF_INIT,
                        atomic buf_auto = BUF_INIT;
@@ -88,7 +87,7 @@ int configuration_apply(struct cel_run *run, struct cel_value configuration,
     }
     if (configuration_check_names(run, configuration, wrong)) return E_INVALID;
     put_without_kind(mp_read_buf(&written), &doc);
-    find_atomic(view_root(type), mp_read_buf(&doc), &path, &atomic);
+    find_atomic(root, mp_read_buf(&doc), &path, &atomic);
     if (atomic.len) {
         buf_printf(wrong,
                    "error applying patch: invalid ApplyConfiguration: may not mutate atomic "
@@ -96,6 +95,6 @@ int configuration_apply(struct cel_run *run, struct cel_value configuration,
                    atomic.data);
         return E_INVALID;
     }
-    typed_merge(view_root(type), object, mp_read_buf(&doc), out);
+    typed_merge(root, object, mp_read_buf(&doc), out);
     return 0;
 }

@@ -2,13 +2,12 @@
 #ifndef LOGSHIP_PROTO_POLICY_MUTATION_CONFIGURATION_H
 #define LOGSHIP_PROTO_POLICY_MUTATION_CONFIGURATION_H
 
+#include "proto/apply/typed_view.h"
 #include "proto/cel/run.h"
-#include "proto/schema/schema.h"
 
 /* Appends the object with all fields of the configuration set in it. E_INVALID: `wrong` says why not. */
-int configuration_apply(struct cel_run *run, struct cel_value configuration,
-                        const struct type *type, struct mp object, struct buf *out,
-                        struct buf *wrong);
+int configuration_apply(struct cel_run *run, struct cel_value configuration, struct typed_view root,
+                        struct mp object, struct buf *out, struct buf *wrong);
 
 /* Whether the types of objects within the value are named by their paths: `Object.spec` has `replicas`
  * of the type Object.spec.replicas. The value is one that cel_write can write. */

@@ -66,6 +66,11 @@ static int patch(struct change *c, struct cel_value operations)
     return 0;
 }
 
+static struct typed_view root_of(const struct mutation_target *t)
+{
+    return t->has_legacy_behavior ? view_root(t->type) : view_root_for_owners(t->type);
+}
+
 static int mutate(struct change *c, const struct policy_mutation *m)
 {
     struct cel_value v;
@@ -76,7 +81,7 @@ static int mutate(struct change *c, const struct policy_mutation *m)
     c->out = &changed;
     rc = m->is_patch
              ? patch(c, v)
-             : configuration_apply(c->run.run, v, c->target->type, c->object, c->out, c->wrong);
+             : configuration_apply(c->run.run, v, root_of(c->target), c->object, c->out, c->wrong);
     c->out = out;
     if (rc) return rc;
     if (!c->target->adopt)

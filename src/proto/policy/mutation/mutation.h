@@ -17,6 +17,8 @@ struct mutation_target {
      * before made. NULL: it is taken as it is. */
     int (*adopt)(void *context, struct mp changed, struct buf *out, struct error *err);
     void *context;
+    /* A configuration may change parts of what atomic.tsv lists, as in earlier releases. Kubernetes refuses that. */
+    bool has_legacy_behavior;
 };
 
 /* Applies all mutations to in->object. `out`: gets the changed object; stays empty if it is as before.
