@@ -15,6 +15,8 @@ static const struct {
     {"Pod", "resize", ""},
     {"Pod", "status", "metadata.deletionTimestamp,metadata.ownerReferences,spec"},
     {"PriorityLevelConfiguration", "status", "metadata,spec"},
+    {"ResourceClaim", "status", "metadata,spec"},
+    {"ServiceCIDR", "status", "metadata,spec"},
     {"ValidatingAdmissionPolicy", "status", "metadata,spec"},
     {"VolumeAttachment", "status", "metadata,spec"},
 };

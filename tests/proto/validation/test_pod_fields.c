@@ -281,6 +281,20 @@ static void ephemeral_containers_are_only_added(void **state)
     assert_cause("pods", DEBUGGED(DEBUGGER), POD(GOOD), "spec|FieldValueForbidden|Forbidden: pod");
 }
 
+static void an_ephemeral_container_that_was_stored_without_resources_is_unchanged(void **state)
+{
+    (void)state;
+    buf_auto struct buf old = doc_of(DEBUGGED(
+        "{'name':'d','image':'busybox','targetContainerName':'c','imagePullPolicy':'Always',"
+        "'terminationMessagePath':'/dev/termination-log','terminationMessagePolicy':'File'}"));
+    buf_auto struct buf sent = doc_of(DEBUGGED(DEBUGGER ",{'name':'e','image':'i'}")),
+                        now = BUF_INIT;
+    struct causes causes = {0};
+    defaults_apply(kind_pod, doc_mp(&sent), &now);
+    validate_document(kind_pod, doc_mp(&now), doc_mp(&old), "ephemeralcontainers", &causes);
+    assert_int_equal(causes.count, 0);
+}
+
 static void a_resize_changes_only_cpu_and_memory(void **state)
 {
     (void)state;
@@ -321,6 +335,7 @@ int main(void)
         cmocka_unit_test(mounts_variables_and_searches),
         cmocka_unit_test(new_kinds_of_volumes),
         cmocka_unit_test(ephemeral_containers_are_only_added),
+        cmocka_unit_test(an_ephemeral_container_that_was_stored_without_resources_is_unchanged),
         cmocka_unit_test(a_resize_changes_only_cpu_and_memory),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
