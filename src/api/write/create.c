@@ -151,7 +151,7 @@ static bool create_check(struct request *r, struct mp doc)
     struct creation *c = r->state;
     write_find_errors(r, doc, (struct mp){0}, &c->errors);
     if (!c->errors.count) {
-        write_warn(r, doc);
+        write_warn(r, doc, (struct mp){0});
         return true;
     }
     if (r->route.ns.p)

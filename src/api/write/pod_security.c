@@ -30,13 +30,23 @@ static bool would_violate(const struct pod_standard *s, struct mp pod, struct bu
     return true;
 }
 
-void pod_security_warn(struct request *r, struct mp doc)
+/* The refusal says the same as a warning would. */
+static bool will_be_refused(struct request *r, const struct pod_policy *p, struct mp pod)
+{
+    buf_auto struct buf unused = BUF_INIT;
+    return r->route.kind == kind_pod && !atomic_load(&r->api->options.gate->enforcement_waits) &&
+           would_violate(&p->enforce, pod, &unused);
+}
+
+void pod_security_warn(struct request *r, struct mp doc, struct mp old)
 {
     const struct pod_policy *p = pod_policies_find(r->api->pod_policies, r->route.ns);
     struct mp pod = p ? pod_of(r->route.kind, doc) : (struct mp){0};
     buf_auto struct buf warning = BUF_INIT, note = BUF_INIT;
     if (pod.type != MP_MAP) return;
-    if (would_violate(&p->warn, pod, &warning)) reply_warn(r, buf_str(&warning));
+    if (r->route.kind == kind_pod && !pod_needs_security_check(pod, old)) return;
+    if (would_violate(&p->warn, pod, &warning) && !will_be_refused(r, p, pod))
+        reply_warn(r, buf_str(&warning));
     if (r->audited && would_violate(&p->audit, pod, &note))
         request_annotate(r, "pod-security.kubernetes.io/audit-violations", buf_str(&note));
 }

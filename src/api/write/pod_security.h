@@ -6,7 +6,7 @@
 #include "proto/pod_security/pod_security.h"
 
 /* Of a new or changed pod, or of an object with a template of pods. The audit log gets those for it, too. */
-void pod_security_warn(struct request *r, struct mp doc);
+void pod_security_warn(struct request *r, struct mp doc, struct mp old);
 /* For a pod: tells the audit log which standard its namespace enforces. */
 void pod_security_annotate(struct request *r);
 /* Of pods that were there before their namespace began to enforce this standard. */

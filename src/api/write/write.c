@@ -6,6 +6,9 @@
 #include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/write/pod_security.h"
+#include "base/mem.h"
+#include "net/tls/pki.h"
+#include "proto/codec/base64.h"
 #include "proto/crd/definition.h"
 #include "proto/defaults/adjust.h"
 #include "proto/defaults/defaults.h"
@@ -74,13 +77,28 @@ static void write_warn_template(struct request *r, struct mp doc)
     causes_free(&causes);
 }
 
-void write_warn(struct request *r, struct mp doc)
+/* A server that is given this Secret would fail only when it loads it. */
+static void write_warn_key_pair(struct request *r, struct mp secret)
+{
+    buf_auto struct buf certificate = BUF_INIT, key = BUF_INIT;
+    struct mp data = mp_get(secret, "data");
+    struct error err = {0};
+    if (!mp_is(mp_get(secret, "type"), "kubernetes.io/tls")) return;
+    base64_decode(mp_str(mp_get(data, "tls.crt")), &certificate);
+    base64_decode(mp_str(mp_get(data, "tls.key")), &key);
+    if (!pki_check_pair(buf_str(&certificate), buf_str(&key), &err)) return;
+    mem_auto char *text = mem_printf("tls: %s", err.text);
+    reply_warn(r, str_of(text));
+}
+
+void write_warn(struct request *r, struct mp doc, struct mp old)
 {
     struct causes causes = {0};
-    if (r->route.sub) return;
-    pod_security_warn(r, doc);
+    if (r->route.sub && r->route.sub->target != TARGET_EPHEMERAL_CONTAINERS) return;
+    pod_security_warn(r, doc, old);
     pod_security_annotate(r);
     if (r->route.kind == kind_pod) return;
+    if (r->route.kind == kind_secret) write_warn_key_pair(r, doc);
     write_warn_template(r, doc);
     without_effect_find(r->route.kind, doc, &causes);
     exemptions_warn(r->route.kind, doc, &causes);
@@ -94,7 +112,7 @@ bool write_validate(struct request *r, struct mp doc, struct mp old)
     write_find_errors(r, doc, old, &causes);
     bool good = causes.count == 0;
     if (good)
-        write_warn(r, doc);
+        write_warn(r, doc, old);
     else
         reply_invalid(r, mp_str(mp_path(doc, "metadata.name")), &causes);
     causes_free(&causes);

@@ -15,7 +15,7 @@ void write_adjust(struct request *r, struct buf *doc, struct mp old);
  * it was. */
 void write_find_errors(struct request *r, struct mp doc, struct mp old, struct causes *errors);
 /* Adds a Warning header for each part of a valid document that is stored without effect. */
-void write_warn(struct request *r, struct mp doc);
+void write_warn(struct request *r, struct mp doc, struct mp old);
 /* Finds errors and warns. False: answered with 422. */
 bool write_validate(struct request *r, struct mp doc, struct mp old);
 

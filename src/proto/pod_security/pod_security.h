@@ -28,6 +28,9 @@ void pod_standard_put(const struct pod_standard *s, struct buf *out); /* restric
 /* Is a pod that keeps the standard `a` allowed to break `b`? */
 bool pod_standard_is_stricter(const struct pod_standard *b, const struct pod_standard *a);
 
+/* Whether the pod is new (`old` is MP_END), or has other images or more containers. Nothing else of what the standards
+ * look at can change. */
+bool pod_needs_security_check(struct mp pod, struct mp old);
 /* Whether a pod keeps the standard. Else `out` gets the reasons: "hostPort (container "c" uses hostPort
  * 80), privileged (...)", or without what stands in parentheses if not `detailed`. */
 bool pod_standard_allows(const struct pod_standard *s, struct mp metadata, struct mp spec,

@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record secrets`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: f1a11a8606a00f3c
+scenarioDigest: 17edcde6de24c7f3
 steps:
 
   create Secret login:
@@ -50,6 +50,11 @@ steps:
       status: Failure
     code: 422
     warnings: []
+
+  a TLS Secret without a certificate in it:
+    code: 201
+    warnings:
+    - '299 - "tls: failed to find any PEM data in certificate input"'
 
   change the type:
     body:

@@ -13,8 +13,17 @@ steps:
       spec: {hostPID: true, containers: [{name: app, image: app, securityContext: {privileged: true}}]}
     dryRun: true
     until: {code: 403}
-    omit: warnings  # Logship differs: it also warns of a pod that it refuses.
   - name: a pod that is not restricted
-    create: {apiVersion: v1, kind: Pod, metadata: {name: plain}, spec: {containers: [{name: app, image: app}]}}
-    dryRun: true
+    create:
+      {apiVersion: v1, kind: Pod, metadata: {name: plain}, spec: {schedulerName: nobody, containers: [{name: app, image: app}]}}
     compare: []
+  - {name: a label is not checked, patch: v1 Pod plain, merge: {metadata: {labels: {a: b}}}, compare: []}
+  - {name: a deadline is not checked, patch: v1 Pod plain, merge: {spec: {activeDeadlineSeconds: 600}}, compare: []}
+  - name: another image is checked
+    patch: v1 Pod plain
+    strategic: {spec: {containers: [{name: app, image: other}]}}
+    compare: []
+  - name: an ephemeral container is checked
+    patch: v1 Pod plain/ephemeralcontainers
+    merge: {spec: {ephemeralContainers: [{name: debug, image: tools}]}}
+    compare: body.spec.ephemeralContainers

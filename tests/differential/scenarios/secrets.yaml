@@ -9,6 +9,10 @@ steps:
   - name: a TLS Secret without its key
     create: {apiVersion: v1, kind: Secret, metadata: {name: tls}, type: kubernetes.io/tls, data: {tls.crt: eA==}}
     refused: true
+  - name: a TLS Secret without a certificate in it
+    create: {apiVersion: v1, kind: Secret, metadata: {name: tls}, type: kubernetes.io/tls, data: {tls.crt: eA==, tls.key: ""}}
+    dryRun: true
+    compare: []
   - name: change the type
     patch: v1 Secret login
     merge: {type: example.com/other}
