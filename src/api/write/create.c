@@ -176,7 +176,8 @@ static bool create_document(struct request *r, struct buf *out)
         user_info_put_requester(r, &user);
         write_defaults(r, create_read(&named), (struct mp){0}, &sent);
     }
-    prepare_new(r->route.kind, create_read(&named), create_read(&user), &initial);
+    prepare_new(r->route.kind, create_read(&named), create_read(&user),
+                gate_wall_s(r->api->options.gate), &initial);
     write_defaults(r, create_read(&initial), (struct mp){0}, &whole);
     bool is_adjusted = adjust_write(r->route.kind, create_read(&whole), (struct mp){0}, &adjusted);
     struct mp complete = create_read(is_adjusted ? &adjusted : &whole);

@@ -73,7 +73,8 @@ static void prepare_requester(struct mp spec, struct mp user, struct buf *out)
     edit_map(spec, edits, FIELDS, out);
 }
 
-void prepare_new(const struct kind *kind, struct mp doc, struct mp user, struct buf *out)
+void prepare_new(const struct kind *kind, struct mp doc, struct mp user, int64_t now_s,
+                 struct buf *out)
 {
     buf_auto struct buf status = BUF_INIT, spec = BUF_INIT;
     struct edit edits[] = {{"status", {0}}, {"spec", {0}}};
@@ -85,6 +86,11 @@ void prepare_new(const struct kind *kind, struct mp doc, struct mp user, struct 
     }
     if (kind == kind_service) {
         record_write(&status, RECORD(FIELD_MAP("loadBalancer", FIELD_NONE)));
+        edits[0].value = buf_str(&status);
+    }
+    if (kind == kind_pv) {
+        record_write(&status, RECORD(FIELD_TIME("lastPhaseTransitionTime", now_s),
+                                     FIELD_TEXT("phase", "Pending")));
         edits[0].value = buf_str(&status);
     }
     /* A node is created with its status; other kinds get their first status from their actor. */

@@ -15,7 +15,8 @@ void prepare_names(struct mp doc, struct str name, struct str ns, struct buf *ou
 void prepare_without_system_fields(struct mp doc, struct buf *out);
 /* Appends the new object `doc` with the status that its kind begins with; the kind's actor may add
  * to it. The spec of a CertificateSigningRequest gets the UserInfo `user`. */
-void prepare_new(const struct kind *kind, struct mp doc, struct mp user, struct buf *out);
+void prepare_new(const struct kind *kind, struct mp doc, struct mp user, int64_t now_s,
+                 struct buf *out);
 /* Is it CertificateSigningRequest? */
 bool prepare_is_signing_request(const struct kind *kind);
 /* Appends a CertificateSigningRequest with the times that its conditions lack: of the last update,
