@@ -3,14 +3,19 @@
 #include "api/server/reply.h"
 #include "api/write/delete_options.h"
 #include "api/write/handlers.h"
+#include "base/mem.h"
 
-/* A pod that was removed at once is shown with a grace period of 0. */
-static void delete_reply_removed(struct request *r, const struct object *pod)
+/* The object has the version of its removal, as in the event of a watch. A pod that was removed at once is shown with a
+ * grace period of 0. */
+static void delete_reply_removed(struct request *r, const struct result *result)
 {
-    struct object *o = object_next(pod);
-    o->revision = pod->revision;
-    o->deleted_s = gate_wall_s(r->api->options.gate);
-    o->grace_s = 0;
+    const struct delete_options *options = r->state;
+    struct object *o = object_next(result->object);
+    if (!options->write.dry_run) o->revision = result->revision;
+    if (r->route.kind == kind_pod) {
+        o->deleted_s = gate_wall_s(r->api->options.gate);
+        o->grace_s = 0;
+    }
     object_seal(o);
     reply_object(r, 200, o);
     object_unref(o);
@@ -25,8 +30,8 @@ static void delete_answer(struct request *r, const struct result *result)
     bool shows_object = !result->removed || r->route.kind->delete_returns_object ||
                         (r->route.kind == kind_service && !legacy_setting_is_enabled(r->api));
     if (shows_object && result->object) {
-        if (result->removed && r->route.kind == kind_pod)
-            delete_reply_removed(r, result->object);
+        if (result->removed)
+            delete_reply_removed(r, result);
         else
             reply_object(r, 200, result->object);
         return;
@@ -83,6 +88,9 @@ void serve_delete(struct request *r)
                     delete_if_found);
         return;
     }
+    struct delete_options *kept = r->state = mem_new(struct delete_options);
+    *kept = o;
+    r->state_free = free;
     request_command(r, delete_command(r, &o, ns, r->route.name),
                     o.cascades ? delete_answer_cascading : delete_answer);
 }
