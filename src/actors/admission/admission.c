@@ -6,6 +6,7 @@
 #include "actors/admission/admission_cache.h"
 #include "actors/admission/issuers/account_tokens.h"
 #include "actors/admission/plugins/account_volume.h"
+#include "actors/admission/plugins/node_taint.h"
 #include "actors/admission/plugins/plugin.h"
 #include "actors/admission/quotas/quota.h"
 #include "actors/admission/role_journal.h"
@@ -198,6 +199,15 @@ static struct doc *namespace_with_name_label(const struct actor *a, const struct
     return edit_doc(body, "metadata.labels", buf_str(&labels));
 }
 
+static struct doc *node_with_taint(struct doc *whole)
+{
+    struct mp given = doc_path(whole, "status");
+    struct doc *status = given.type == MP_MAP ? doc_new(given.raw.p, given.raw.n) : NULL;
+    struct doc *tainted = node_taint_new(whole, status);
+    doc_unref(status);
+    return tainted;
+}
+
 struct doc *admission_mutate(struct world *w, const struct actor *a, enum rule_operation operation,
                              struct doc *body, struct decision *out)
 {
@@ -206,6 +216,7 @@ struct doc *admission_mutate(struct world *w, const struct actor *a, enum rule_o
     bool awaits_name = mp_str(doc_path(body, "metadata.generateName")).n && creates &&
                        !mp_str(doc_path(body, "metadata.name")).n;
     if (a->kind == kind_namespace && !awaits_name) return namespace_with_name_label(a, body);
+    if (a->kind == kind_node && creates) return node_with_taint(body);
     if (!creates && !a->object) return doc_ref(body);
     return run_plugins(w, a, NULL, doc_ref(body), creates ? ON_CREATE : ON_UPDATE, out);
 }

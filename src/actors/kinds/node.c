@@ -1,26 +1,9 @@
 /* Nodes: a new one that does not report Ready gets the not-ready taint, so that no pod is placed on
  * it. Node agents report no extended resources ("example.com/gpu"): clients enter them in the
  * capacity, where they stay, and the node offers all of them to pods. */
+#include "actors/admission/plugins/node_taint.h"
 #include "actors/kinds/kinds_internal.h"
-#include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
-
-static const char not_ready[] = "node.kubernetes.io/not-ready";
-
-static bool is_ready(const struct doc *status)
-{
-    return doc_condition_is_true(status, "Ready");
-}
-
-static struct doc *with_not_ready_taint(struct doc *body)
-{
-    struct mp old = doc_path(body, "spec.taints");
-    for (struct mp_iter it = mp_items(old); mp_iter_next(&it);)
-        if (mp_is(mp_get(it.value, "key"), not_ready)) return doc_ref(body);
-    return edit_field(body, FIELD_ARRAY("spec.taints", FIELD_ITEMS_OF(old),
-                                        RECORD(FIELD_TEXT("key", not_ready),
-                                               FIELD_TEXT("effect", "NoSchedule"))));
-}
 
 static struct doc *initial_status(const struct command *c, const struct doc *body)
 {
@@ -95,7 +78,7 @@ void node_decide(struct world *w, const struct actor *a, const struct command *c
         return;
     }
     struct doc *given = c->body ? doc_ref(c->body) : doc_empty();
-    struct doc *body = is_ready(c->status) ? doc_ref(given) : with_not_ready_taint(given);
+    struct doc *body = node_taint_new(given, c->status);
     doc_unref(given);
     object_decide_create(w, a, c, body, initial_status, out);
 }

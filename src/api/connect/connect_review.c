@@ -23,6 +23,17 @@ static struct record_field texts_field(struct request *r, const char *name,
     return OMIT_EMPTY(FIELD_LIST(name, list));
 }
 
+/* Each parameter is a list with commas. Whatever is no number is left for the node to refuse. */
+static struct record_field ports_field(struct request *r, struct record_list *list)
+{
+    struct str text, word;
+    uint64_t port = 0;
+    for (unsigned i = 0; (text = http_param_at(r->x, "ports", i)).p; i++)
+        while (text.n && str_split(&text, ',', &word))
+            if (str_to_u64(word, &port)) record_list_add(list, FIELD_UINT(NULL, port));
+    return OMIT_EMPTY(FIELD_LIST("ports", list));
+}
+
 static void put_options(struct request *r, struct buf *out)
 {
     record_list_auto struct record_list command = {0}, ports = {0};
@@ -32,7 +43,7 @@ static void put_options(struct request *r, struct buf *out)
             : FIELD_GROUP(flag_field(r, "stdin"), flag_field(r, "stdout"), flag_field(r, "stderr"),
                           flag_field(r, "tty"),
                           OMIT_EMPTY(FIELD_TEXT("container", http_param(r->x, "container"))),
-                          texts_field(r, "command", &command), texts_field(r, "ports", &ports));
+                          texts_field(r, "command", &command), ports_field(r, &ports));
     record_write(out, RECORD(options));
 }
 

@@ -5,6 +5,7 @@
 
 #include "api/admission/admit.h"
 #include "api/auth/authorize.h"
+#include "api/encoding/scale.h"
 #include "api/encoding/seal.h"
 #include "api/server/conversion.h"
 #include "api/server/deprecated.h"
@@ -21,6 +22,7 @@
 #include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/crd/served.h"
+#include "proto/record/record.h"
 
 enum { MUTATE_TRIES = 20 };
 
@@ -216,13 +218,25 @@ static void mutate_store(struct request *r, struct mp admitted)
     mutate_unchanged(r);
 }
 
-/* The leader does not have the Scale, so its validating phase is here. */
+/* The leader does not have the Scale, so its validating phase is here. It is shown the Scale that will result, since
+ * of all that was sent only the number is stored. */
+static void mutate_validate_scale(struct request *r, struct mp requested)
+{
+    const struct mutation *m = r->state;
+    buf_auto struct buf present = BUF_INIT, next = BUF_INIT;
+    int64_t replicas = mp_i64(mp_path(requested, "spec.replicas"), 0);
+    scale_put_doc(r->route.served, m->attempt.old, &present);
+    record_write(&next, FIELD_EDIT(NULL, mp_read_buf(&present),
+                                   FIELD_MAP("spec", OMIT_EMPTY(FIELD_INT("replicas", replicas)))));
+    mutate_admit(r, mp_read_buf(&next), REVIEW_VALIDATE, mutate_store);
+}
+
 static void mutate_validate(struct request *r, struct mp requested)
 {
     struct mutation *m = r->state;
     if (!mutate_document(r, &m->attempt, requested)) return;
     if (m->target == TARGET_SCALE)
-        mutate_admit(r, requested, REVIEW_VALIDATE, mutate_store);
+        mutate_validate_scale(r, requested);
     else
         mutate_store(r, requested);
 }

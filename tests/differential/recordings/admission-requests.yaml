@@ -1,6 +1,6 @@
 # Written by `tests/differential/run record admission-requests`. Do not edit.
 kubernetes: v1.34.3
-scenarioDigest: 52f85d651bfc0a05
+scenarioDigest: 761b1da39293655c
 steps:
 
   create ServiceAccount app:
@@ -1154,6 +1154,68 @@ steps:
         - system:authenticated
         uid: u-1
         username: ann
+    code: 200
+    warnings: []
+
+  create Pod two:
+    code: 201
+    warnings: []
+
+  an eviction whose options make it a dry run:
+    body:
+      apiVersion: v1
+      code: 201
+      kind: Status
+      metadata: {}
+      status: Success
+    code: 201
+    warnings: []
+
+  an eviction whose query makes it a dry run:
+    body:
+      apiVersion: v1
+      code: 201
+      kind: Status
+      metadata: {}
+      status: Success
+    code: 201
+    warnings: []
+
+  early for the dry evictions:
+    body:
+    - dryRun: false
+      object:
+        deleteOptions:
+          dryRun:
+          - All
+      options:
+        apiVersion: meta.k8s.io/v1
+        kind: CreateOptions
+    - dryRun: true
+      options:
+        apiVersion: meta.k8s.io/v1
+        dryRun:
+        - All
+        kind: CreateOptions
+    code: 200
+    warnings: []
+
+  late for the dry evictions:
+    body:
+    - dryRun: false
+      object:
+        deleteOptions:
+          dryRun:
+          - All
+      options:
+        apiVersion: meta.k8s.io/v1
+        kind: CreateOptions
+    - dryRun: true
+      options:
+        apiVersion: meta.k8s.io/v1
+        dryRun:
+        - All
+        kind: CreateOptions
     code: 200
     warnings: []
 

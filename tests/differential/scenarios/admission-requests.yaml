@@ -73,6 +73,27 @@ steps:
   - {reviews: late, name: late for the pod, where: {name: one}, count: 4}
 
   - create:
+      apiVersion: v1
+      kind: Pod
+      metadata: {name: two}
+      spec: {schedulerName: nobody, serviceAccountName: app, containers: [{name: main, image: "app:1"}]}
+    compare: []
+  - name: an eviction whose options make it a dry run
+    create: {apiVersion: policy/v1, kind: Eviction, metadata: {name: two}, deleteOptions: {dryRun: [All]}}
+    at: v1 Pod two/eviction
+  - name: an eviction whose query makes it a dry run
+    create: {apiVersion: policy/v1, kind: Eviction, metadata: {name: two}}
+    at: v1 Pod two/eviction
+    dryRun: true
+  - &evictions
+    reviews: early
+    name: early for the dry evictions
+    where: {name: two, subResource: eviction}
+    count: 2
+    compare: ["body[*].dryRun", "body[*].options", "body[*].object.deleteOptions"]
+  - {<<: *evictions, reviews: late, name: late for the dry evictions}
+
+  - create:
       apiVersion: apps/v1
       kind: ReplicaSet
       metadata: {name: web}

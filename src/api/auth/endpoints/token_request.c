@@ -11,7 +11,7 @@
 #include "api/server/request_audit.h"
 #include "base/mem.h"
 #include "net/tls/jwt.h"
-#include "proto/record/record.h"
+#include "proto/object/object_fields.h"
 
 #include <inttypes.h>
 
@@ -206,23 +206,25 @@ static void token_validated(struct request *r, struct mp doc)
                     name.n ? name : STR(""), FRESH_LINEARIZABLE, token_bound_found);
 }
 
-/* Fills in kind and apiVersion, which some clients leave out, and the default duration. The default audience comes
- * after the mutating phase, as in Kubernetes. */
-static void token_complete(struct request *r, struct mp doc, bool with_audience)
+/* Fills in kind and apiVersion, which some clients leave out, and the default duration. The default audience and the
+ * server's own metadata come after the mutating phase, as in Kubernetes. */
+static void token_complete(struct request *r, struct mp doc, bool is_mutated)
 {
     struct token_request *t = r->state;
     struct buf complete = BUF_INIT;
     struct mp spec = mp_get(doc, "spec");
     struct record_field ours = FIELD_ARRAY("audiences", FIELD_TEXT(NULL, ACCOUNT_ISSUER));
-    struct record_field metadata =
-        FIELD_EDIT("metadata", mp_get(doc, "metadata"), FIELD_TEXT("namespace", r->route.ns),
-                   FIELD_IF(with_audience, FIELD_TEXT("name", r->route.name)));
+    struct record_field metadata = FIELD_EDIT(
+        "metadata", mp_get(doc, "metadata"), FIELD_TEXT("namespace", r->route.ns),
+        FIELD_IF(is_mutated, FIELD_TEXT("name", r->route.name)),
+        FIELD_IF(is_mutated, FIELD_TIME("creationTimestamp", gate_wall_s(r->api->options.gate))),
+        FIELD_IF(is_mutated && t->account, FIELD_UID("uid", &t->account->id->uid)));
     record_write(
         &complete,
         FIELD_EDIT(NULL, doc, FIELD_TEXT("kind", TOKEN_KIND),
                    FIELD_TEXT("apiVersion", TOKEN_GROUP "/v1"), metadata,
                    FIELD_EDIT("spec", spec, FIELD_INT("expirationSeconds", seconds_of(doc)),
-                              FIELD_IF(with_audience && !mp_get(spec, "audiences").count, ours))));
+                              FIELD_IF(is_mutated && !mp_get(spec, "audiences").count, ours))));
     buf_free(&t->doc);
     t->doc = complete;
 }
