@@ -37,6 +37,8 @@ def respond(rules: Sequence[Json], request: Json) -> Json:
 
 class Handler(http.server.BaseHTTPRequestHandler):
     server: "AdmissionServer"
+    protocol_version = "HTTP/1.1"  # Connections are kept, because a handshake costs more than a review.
+    disable_nagle_algorithm = True
 
     def do_POST(self) -> None:
         name = self.path.partition("?")[0].strip("/")

@@ -48,12 +48,15 @@ def lists(recorded: list[Json], actual: list[Json], path: str) -> Iterator[tuple
 
 def values(recorded: Json, actual: Json, path: str = "") -> Iterator[tuple[str, Json, Json]]:
     """Yields the path and both values of each difference. Absent, null and empty are all different."""
+    is_scalar = not isinstance(recorded, (dict, list))
+    if recorded == actual and (type(recorded) is type(actual) if is_scalar else field_paths.same(recorded, actual)):
+        return
     if isinstance(recorded, dict) and isinstance(actual, dict):
         for key in sorted(recorded.keys() | actual.keys()):
             yield from values(recorded.get(key, ABSENT), actual.get(key, ABSENT), field_paths.with_key(path, key))
     elif isinstance(recorded, list) and isinstance(actual, list):
         yield from lists(recorded, actual, path)
-    elif type(recorded) is not type(actual) or recorded != actual:
+    else:
         yield path, recorded, actual
 
 

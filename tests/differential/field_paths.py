@@ -61,10 +61,14 @@ def find(root: Json, path: str) -> dict[Place, Json]:
 
 def maps_in(value: Json) -> Iterator[dict[str, Json]]:
     """Yields all maps within a value, the outer ones first."""
-    if isinstance(value, dict):
-        yield value
-    for _, child in children(value):
-        yield from maps_in(child)
+    waiting = [value]
+    while waiting:
+        value = waiting.pop()
+        if isinstance(value, dict):
+            yield value
+            waiting += reversed(value.values())
+        elif isinstance(value, list):
+            waiting += reversed(value)
 
 
 def select(root: Json, keep: Iterable[str], omit: Iterable[str] = ()) -> Json:

@@ -1,5 +1,4 @@
 """Replaces the values that a correct server may choose freely by placeholders, which keep how these values relate."""
-import copy
 import json
 import re
 from collections import Counter
@@ -63,21 +62,32 @@ class Normalizer:
         self.counts: Counter[str] = Counter()
         self.versions: dict[str, list[str]] = {}
         self.pattern = self.compile()
+        self.plain: set[str] = set()  # Texts in which the pattern finds nothing. Most texts come again and again.
 
     def answer(self, answer: Json, keep: Iterable[str], omit: Iterable[str] = (),
                unordered: Iterable[str] = ()) -> Json:
-        answer = copy.deepcopy(answer)
+        return self.render(field_paths.select(self.prepare(answer, unordered), keep, omit), final=True)
+
+    def whole(self, value: Json) -> Json:
+        return self.render(self.prepare(value, ()), final=True)
+
+    def prepare(self, answer: Json, unordered: Iterable[str]) -> Json:
+        """Learns the chosen values, and returns a copy in which no order is left to chance."""
+        answer = json.loads(json.dumps(answer))
         for item in field_paths.maps_in(answer):
+            if all(key.startswith(("f:", "k:", ".")) for key in item):  # Most maps are such parts of managedFields.
+                continue
             self.learn(item)
             prepare_metadata(map_at(item, "metadata"))
             mask_elapsed_times(item)
-        self.pattern = self.compile()
+        if (pattern := self.compile()) != self.pattern:
+            self.pattern, self.plain = pattern, set()
         found = {place: value for path in unordered for place, value in field_paths.find(answer, path).items()}
         inner_first = [found[place] for place in sorted(found, key=len, reverse=True)]
         for items in inner_first + self.lists_in_random_order(answer.get("body")):
             if isinstance(items, list):
                 items.sort(key=self.sort_key)
-        return self.render(field_paths.select(answer, keep, omit), final=True)
+        return answer
 
     def is_literal(self, value: str) -> bool:
         """A value that the scenario itself wrote was not chosen by the server, and must come back unchanged."""
@@ -153,6 +163,10 @@ class Normalizer:
         return "<new version>"
 
     def text(self, text: str, final: bool) -> str:
+        if text in self.plain or not self.pattern.search(text):
+            self.plain.add(text)
+            return text
+
         def replace(found: re.Match[str]) -> str:
             if found.lastgroup and self.is_literal(found[0]):
                 return found[0]
