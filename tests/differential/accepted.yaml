@@ -24,6 +24,7 @@
   logship: get none, since clients can be told to fail on warnings
   seen:
     - {scenario: "*", step: "* Endpoints*", path: "warnings[0]", actual: <absent>}
+    - {scenario: every-kind, step: "v1 endpoints: *", path: "warnings[0]", actual: <absent>}
 
 - what: exec, attach and port-forward with GET, as over the WebSocket protocol `v4.channel.k8s.io`
   group: kept from 1.20
@@ -36,6 +37,7 @@
   logship: answers with a Status
   seen:
     - {scenario: "*", step: "delete Service *", path: body.kind, recorded: Service, actual: Status}
+    - {scenario: every-kind, step: "v1 services: delete", path: "body.*"}
 
 - what: DELETE of a Job without a `propagationPolicy` (`kubectl delete` sends one)
   group: kept from 1.20
@@ -81,6 +83,11 @@
   group: kept from 1.20
   kubernetes: refuses unknown fields
   logship: drops them, as other writes do
+
+- what: an `ApplyConfiguration` of a mutating policy with a value that has one owner, such as a `nodeSelector` or a reference
+  group: kept from 1.20
+  kubernetes: fails; a `JSONPatch` can change such a value
+  logship: is merged into that value, as in earlier releases of Logship
 
 - what: beta versions that are off by default, fields of alpha features, CBOR
   group: deliberate
@@ -240,13 +247,18 @@
 
 - what: the proxy to nodes
   group: deliberate
-  logship: shows the node's own pages, not other ports, and cannot run commands
+  logship: shows the node's own pages, not other ports, and cannot run commands; a node without an address is a 503
   reason: the right to it would be one to every pod of the node
+  seen:
+    - {scenario: every-kind, step: "v1 nodes: * proxy", path: "code", recorded: 500, actual: 503}
 
 - what: "`managedFields` of a status that controllers or nodes write, and of objects that they create"
   group: deliberate
   logship: none; an apply keeps these fields, but has no conflict over such a status
   reason: the log would hold the whole object again for most changes of its status, and equal pods could not share their data
+  seen:
+    - {scenario: every-kind, path: "*.managedFields[manager=kube-apiserver*]", actual: <absent>}
+    - {scenario: every-kind, step: "* flowschemas: *", path: "*.managedFields[manager=api-priority-and-fairness-*]", actual: <absent>}
 
 - what: errors in an Event of `events.k8s.io`
   group: deliberate
@@ -277,21 +289,33 @@
   group: deliberate
   logship: are left out, or are `[]`
   reason: clients read both as the same value
+  seen:
+    - {scenario: every-kind, path: "*", recorded: null, actual: <absent>}
+    - {scenario: every-kind, path: "*.status.conditions", recorded: null, actual: []}
 
 - what: "`metadata.generation` of PodTemplates and CSIDrivers, and of an EndpointSlice whose labels change"
   group: deliberate
   logship: is missing, or stays the same
   reason: these kinds have no `observedGeneration` to compare it with
+  seen:
+    - {scenario: every-kind, step: "* podtemplates: *", path: "*.metadata.generation"}
+    - {scenario: every-kind, step: "* csidrivers: *", path: "*.metadata.generation"}
+    - {scenario: every-kind, step: "* endpointslices: *", path: "*.metadata.generation"}
 
 - what: "`metadata.generation` of a CustomResourceDefinition that is being deleted"
   group: deliberate
   logship: rises by one
   reason: it does so for every other kind, here and in Kubernetes
+  seen:
+    - {scenario: every-kind, step: "* customresourcedefinitions: delete", path: "body.metadata.generation"}
 
 - what: the finalizers of VolumeAttributesClasses and ServiceCIDRs
   group: deliberate
   logship: are not added
   reason: a volume keeps its attributes without the class, and the range of Services is an option of the masters
+  seen:
+    - {scenario: every-kind, step: "* volumeattributesclasses: *", path: "*.metadata.finalizers", actual: <absent>}
+    - {scenario: every-kind, step: "* volumeattributesclasses: delete", path: "body.metadata.deletion*", actual: <absent>}
 
 - what: a write of `[]` or `{}` for a list or map that is already empty
   group: deliberate
@@ -307,6 +331,8 @@
   group: deliberate
   logship: is 0, where Kubernetes leaves it out in `autoscaling/v2`
   reason: the other versions require it, and all share one stored object
+  seen:
+    - {scenario: every-kind, step: "autoscaling/v2 *", path: "*.status.currentReplicas", recorded: <absent>, actual: 0}
 
 - what: server-side apply that leaves an empty object or list in a custom resource
   group: deliberate
@@ -327,6 +353,10 @@
   group: deliberate
   logship: are stored with a `Warning`
   reason: their author would otherwise rely on them
+  seen:
+    - {scenario: every-kind, step: "flowcontrol.*", path: "warnings[0]", recorded: <absent>}
+    - {scenario: every-kind, step: "resource.k8s.io/*", path: "warnings[0]", recorded: <absent>}
+    - {scenario: every-kind, step: "* servicecidrs: *", path: "warnings[0]", recorded: <absent>}
 
 - what: a claim without `storageClassName` in a new cluster
   group: deliberate
@@ -359,10 +389,11 @@
   reason: the uid follows from the object's place in the log, and a wrong one would mislead them
   seen:
     - {scenario: admission-requests, step: "late for *", path: "body*.object.metadata.uid", actual: <absent>}
+    - {scenario: every-kind, step: "*create", path: "validating.object.metadata.uid", actual: <absent>}
 
 - what: a Scale, Binding, Eviction, TokenRequest or review, as webhooks and policies see it
   group: deliberate
-  logship: has no `managedFields`, and a TokenRequest has no `creationTimestamp` and no fields that are null
+  logship: has no `managedFields`, and no fields that are null
   reason: these objects are not stored, so no field of them has an owner
   seen:
     - {scenario: admission-requests, step: "* for the pod", path: "body[1].object.metadata.managedFields", actual: <absent>}
@@ -370,25 +401,37 @@
     - {scenario: admission-requests, step: "early for the ReplicaSet", path: "body[1].*bject.metadata.managedFields", actual: <absent>}
     - {scenario: admission-requests, step: "* for the review", path: "body[0].object.metadata.managedFields", actual: <absent>}
     - {scenario: admission-requests, step: "* for the token", path: "body*.object.metadata.managedFields", actual: <absent>}
-    - {scenario: admission-requests, step: "late for the token", path: "body*.object.metadata.creationTimestamp", actual: <absent>}
     - {scenario: admission-requests, step: "* for the token", path: "body*.object.spec.boundObjectRef", actual: <absent>}
+    - {scenario: every-kind, step: "* scale", path: "*.metadata.managedFields", actual: <absent>}
+    - {scenario: every-kind, step: "v1 bindings: *", path: "*.metadata.managedFields", actual: <absent>}
+    - {scenario: every-kind, step: "*: create binding", path: "*.metadata.managedFields", actual: <absent>}
+    - {scenario: every-kind, step: "*: create eviction", path: "*.metadata.managedFields", actual: <absent>}
+    - {scenario: every-kind, step: "*: create token", path: "*.metadata.managedFields", actual: <absent>}
+    - {scenario: every-kind, step: "*reviews: *", path: "*.metadata.managedFields", actual: <absent>}
 
 - what: the empty `status` of a new object, as mutating webhooks and policies see it
   group: deliberate
-  logship: may lack fields whose value would be zero, such as `replicas`
+  logship: may lack fields that have their zero or default value, such as `replicas` or `phase`
   reason: the server replaces this status afterwards
   seen:
     - {scenario: admission-requests, path: "body*.object.status.*", actual: <absent>}
+    - {scenario: every-kind, step: "*: create", path: "mutating.object.status.*", actual: <absent>}
+    - {scenario: every-kind, step: "*reviews: *", path: "*ing.object.status.*", actual: <absent>}
+    - {scenario: every-kind, step: "*: create token", path: "*ing.object.status.token", actual: <absent>}
 
 - what: errors in the `service` of a webhook
   group: deliberate
   logship: name the field that is missing
   reason: Kubernetes reports a missing `name` at `namespace`, and the reverse
 
-- what: "`managedFields` of a CertificateSigningRequest, and of a binding's `validationActions`"
+- what: "`managedFields` of a CertificateSigningRequest, of a binding's `validationActions` and of an IPAddress's `parentRef`"
   group: deliberate
-  logship: are recorded for the request, where Kubernetes has none; list the actions, but not the list itself
-  reason: a request's `spec` cannot change, and conflicts are about single actions
+  logship: are recorded for the request, where Kubernetes has none; list the actions or fields, but not what holds them
+  reason: a request's `spec` cannot change, and conflicts are about single actions or fields
+  seen:
+    - {scenario: every-kind, step: "* certificatesigningrequests: *", path: "*.metadata.managedFields*"}
+    - {scenario: every-kind, path: "*.f:validationActions[\".\"]", actual: <absent>}
+    - {scenario: every-kind, path: "*.f:parentRef[\".\"]", actual: <absent>}
 
 - what: owners of a custom object's fields, when its conversion webhook fails or their version was removed
   group: deliberate
@@ -404,6 +447,109 @@
   group: deliberate
   logship: has the condition `NamespaceDeletionContentFailure`, not `NamespaceDeletionDiscoveryFailure`
   reason: the request to delete its objects is what fails; the namespace waits either way
+
+- what: the `name` in the admission of a `deletecollection`
+  group: deliberate
+  logship: is that of each object, where Kubernetes leaves it empty
+  reason: a rule that protects an object by its name could otherwise be avoided
+  seen:
+    - {scenario: every-kind, step: "*: try to delete all", path: "*ing.name", recorded: <absent>}
+
+- what: the options in the admission of the deletion of a namespace or CustomResourceDefinition
+  group: deliberate
+  logship: are those that the client sent
+  reason: Kubernetes adds a precondition for its own retries; the uid is in `oldObject`
+  seen:
+    - {scenario: every-kind, step: "* namespaces: delete", path: "*ing.options.preconditions", actual: <absent>}
+    - {scenario: every-kind, step: "* customresourcedefinitions: delete", path: "*ing.options.preconditions", actual: <absent>}
+
+- what: the labels of a new Job and the phase of a new claim, as validating webhooks and policies see them
+  group: deliberate
+  logship: are already there
+  reason: they are shown the object as it will be stored; Kubernetes adds these defaults when it reads the object back
+  seen:
+    - {scenario: every-kind, step: "* jobs: *create", path: "validating.object.*abels*"}
+    - {scenario: every-kind, step: "* persistentvolumeclaims: *create", path: "validating.object.status.phase", recorded: <absent>}
+
+- what: labels and annotations in a write of `namespaces/finalize`, or of the status of a CustomResourceDefinition
+  group: deliberate
+  logship: are ignored, and `finalize` records no field manager
+  reason: a client that sends only the finalizers or the status would otherwise remove them
+  seen:
+    - {scenario: every-kind, step: "v1 namespaces: *", path: "*.metadata.annotations.admitted", recorded: update finalize}
+    - {scenario: every-kind, step: "v1 namespaces: *", path: "*.metadata.labels.through", recorded: finalize}
+    - {scenario: every-kind, step: "* customresourcedefinitions: *", path: "*.metadata.annotations.admitted", actual: apply}
+    - {scenario: every-kind, step: "* customresourcedefinitions: *", path: "*.metadata.labels.through"}
+    - {scenario: every-kind, step: "v1 namespaces: *", path: "*.managedFields[manager=writer,operation=Update,subresource=finalize]", actual: <absent>}
+    - {scenario: every-kind, step: "v1 namespaces: *", path: "*subresource=status].fieldsV1.f:metadata", recorded: <absent>}
+    - {scenario: every-kind, step: "* customresourcedefinitions: update status", path: "body.metadata.resourceVersion"}
+
+- what: the status of a ValidatingAdmissionPolicy or ServiceCIDR
+  group: deliberate
+  logship: is written whatever `--controllers` says; that of a policy comes with the write of its `spec`
+  reason: its author sees at once whether it works
+  seen:
+    - {scenario: every-kind, step: "* validatingadmissionpolicies: *", path: "body.status.*", recorded: <absent>}
+    - {scenario: every-kind, step: "* servicecidrs: *", path: "*.status.conditions", recorded: <absent>}
+    - {scenario: every-kind, step: "* servicecidrs: *", path: "*.fieldsV1.f:status.f:conditions*", actual: <absent>}
+
+- what: "`metadata.generation` of a PriorityClass"
+  group: deliberate
+  logship: rises when the class changes, where Kubernetes keeps it at 1
+  reason: it does so for every other kind that has one
+  seen:
+    - {scenario: every-kind, step: "* priorityclasses: *", path: "*.metadata.generation", recorded: 1, actual: 2}
+
+- what: an access review with metadata, such as an annotation that a webhook has added
+  group: deliberate
+  logship: is answered, where Kubernetes refuses it
+  reason: a webhook that annotates everything must not break `kubectl auth can-i`
+  seen:
+    - {scenario: every-kind, step: "*accessreviews: create", path: "code", recorded: 422, actual: 201}
+    - {scenario: every-kind, step: "*accessreviews: create", path: "body.*"}
+    - {scenario: every-kind, step: "*accessreviews: create", path: "validating", recorded: <absent>}
+
+- what: the answer to a SelfSubjectReview or SelfSubjectRulesReview
+  group: deliberate
+  logship: repeats the request, as those to the other reviews do, and has no `creationTimestamp`
+  reason: clients read only the status
+  seen:
+    - {scenario: every-kind, step: "* selfsubjectreviews: *", path: "body.metadata*"}
+    - {scenario: every-kind, step: "* selfsubjectrulesreviews: *", path: "body.metadata*", recorded: <absent>}
+    - {scenario: every-kind, step: "* selfsubjectrulesreviews: *", path: "body.spec.namespace", recorded: <absent>}
+
+- what: "`spec.metadata` of a ResourceClaimTemplate without labels and annotations"
+  group: deliberate
+  logship: is left out, where Kubernetes has `{}`
+  reason: clients read both as the same value, and the `spec` of stored templates cannot change
+  seen:
+    - {scenario: every-kind, step: "* resourceclaimtemplates: *", path: "*.spec.metadata", actual: <absent>}
+
+- what: the warning about a TLS Secret whose certificate and key are not a pair
+  group: deliberate
+  logship: has its own words
+  reason: those of Kubernetes are the errors of a Go library
+  seen:
+    - {scenario: secrets, path: "warnings[0]", actual: '299 - "tls: there is no certificate in PEM"'}
+
+- what: "`namespaceObject` in `matchConditions`"
+  group: deliberate
+  logship: is the namespace
+  reason: Kubernetes accepts such a condition, but then fails to evaluate it for every request
+
+- what: a mutation of an autoscaler in `autoscaling/v1` that was sent in `v2`
+  group: deliberate
+  logship: keeps its metrics as they are
+  reason: Kubernetes then stores the metrics that `v1` keeps in an annotation twice
+
+- what: labels in a write of the status of a custom resource, ResourceClaim or ServiceCIDR
+  group: deliberate
+  logship: do not get the writer as their manager
+  reason: the write cannot change them, here or in Kubernetes
+  seen:
+    - {scenario: every-kind, step: "* widgets: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}
+    - {scenario: every-kind, step: "* resourceclaims: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}
+    - {scenario: every-kind, step: "* servicecidrs: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}
 
 - what: "`status.terminatingReplicas` of Deployments and ReplicaSets"
   group: newer than the recordings

@@ -10,6 +10,9 @@ from collections.abc import Sequence
 import accepted
 import compare
 import control_plane
+import kind_player
+import kind_recording
+import kind_steps
 import player
 import recordings
 import scenarios
@@ -48,7 +51,7 @@ def run_compare(options: argparse.Namespace) -> bool:
             finished.append(scenario)
     for scenario in finished:
         player.wait_for_cleanup(server, scenario, options.timeout)
-    not_played = set(scenarios.names()) - {scenario.name for scenario in finished}
+    not_played = {*scenarios.names(), kind_steps.NAME} - {scenario.name for scenario in finished}
     stale = known.stale(differences, not_played) if options.dir == scenarios.HERE else []
     show([*stale, f"{len(todo) - failed} passed, {failed + len(stale)} failed"])
     return not failed and not stale
@@ -77,6 +80,21 @@ def run_record(options: argparse.Namespace) -> bool:
         path.unlink()
         show([f"removed {path}, which has no scenario"])
     return not failed
+
+
+def run_record_kinds(options: argparse.Namespace) -> bool:
+    """Plays the samples twice, each time in a new cluster. Kubernetes itself does not keep all of kind_rules."""
+    samples, outcomes = kind_steps.load(), []
+    for _ in range(2):
+        with control_plane.running(controllers=False) as plane:
+            outcomes.append(kind_player.play(plane.server, samples))
+    first, second = outcomes
+    lines = first.problems + second.problems or compare.report(
+        compare.answers(kind_steps.NAME, first.answers, second.answers))
+    if not lines:
+        kind_recording.save(samples, plane.version, first.answers)
+    show(lines or [f"recorded {len(first.answers)} steps with Kubernetes {plane.version}"])
+    return not lines
 
 
 def run_sequences(options: argparse.Namespace) -> bool:
@@ -128,6 +146,8 @@ def parse_arguments(arguments: Sequence[str]) -> argparse.Namespace:
     comparing.set_defaults(run=run_compare)
     commands.add_parser("record", parents=[playing], help="start Kubernetes from PATH and record its answers"
                         ).set_defaults(run=run_record)
+    commands.add_parser("record-kinds", help="record what the webhooks of Kubernetes get for every kind"
+                        ).set_defaults(run=run_record_kinds)
     generating = commands.add_parser("sequences", help="send random writes to a cluster and to Kubernetes, and compare")
     generating.add_argument("manifests", nargs="+", type=pathlib.Path, metavar="FILE", help="such as rendered charts")
     generating.add_argument("--kubeconfig", type=pathlib.Path, required=True, help="of a cluster without controllers")

@@ -53,6 +53,11 @@ def dump(value: Json) -> str:
     return str(yaml.dump(value, Dumper=Dumper, sort_keys=True, allow_unicode=True, width=1_000_000))
 
 
+def dump_line(value: Json) -> str:
+    """Writes a list or map on one line, in the order of its keys."""
+    return str(yaml.dump(value, Dumper=Dumper, sort_keys=False, default_flow_style=True, width=1_000_000))
+
+
 def check_keys(value: Json, where: str, allowed: Mapping[str, Types], required: tuple[str, ...] = ()) -> None:
     """Refuses anything but a map with the allowed keys and their types. The type `object` allows every value."""
     if not isinstance(value, dict):

@@ -1,4 +1,5 @@
 """Logship answers as real Kubernetes did: one test for each scenario in tests/differential."""
+import contextlib
 import functools
 import sys
 import unittest
@@ -9,6 +10,8 @@ sys.path.append(str(HERE.parent / "differential"))
 import accepted  # noqa: E402
 import api_client  # noqa: E402
 import compare  # noqa: E402
+import kind_player  # noqa: E402
+import kind_steps  # noqa: E402
 import player  # noqa: E402
 import recordings  # noqa: E402
 import scenarios  # noqa: E402
@@ -40,15 +43,26 @@ class Differential(unittest.TestCase):
         outcome = player.play(cls.server(master), scenario)
         return compare.answers(name, recorded, outcome.answers), outcome.problems, f"{master}; the leader was {leader}"
 
-    def check(self, name):
-        differences, problems, master = self.play(name)
+    @classmethod
+    @functools.cache
+    def play_kinds(cls):
+        """Like play(), for the samples of all kinds. They need a cluster without controllers."""
+        with contextlib.closing(Cluster("--nodes", "0", "--controllers=" + kind_player.NO_CONTROLLERS)) as cluster:
+            follower = "m2" if cluster.leader() == "m1" else "m1"
+            return *kind_player.check(api_client.read_kubeconfig(cluster.kubeconfig, follower)), follower
+
+    def check(self, differences, problems, master):
         lines = compare.report(self.accepted.unexplained(differences)) + problems
         if lines:
             self.fail("\n".join([f"through {master}", *lines]))
 
+    def test_webhooks_see_every_kind_and_subresource_and_can_annotate_it(self):
+        self.check(*self.play_kinds())
+
     def test_the_accepted_differences_are_all_still_seen(self):
-        differences = [difference for name in NAMES for difference in self.play(name)[0]]
-        stale = self.accepted.stale(differences, not_played=[name for name in NAMES if self.play(name)[1]])
+        played = {kind_steps.NAME: self.play_kinds(), **{name: self.play(name) for name in NAMES}}
+        differences = [difference for found, _, _ in played.values() for difference in found]
+        stale = self.accepted.stale(differences, not_played=[name for name in played if played[name][1]])
         if stale:
             self.fail("\n".join(stale))
 
@@ -70,4 +84,4 @@ class WithoutLegacyBehavior(unittest.TestCase):
 
 
 for each in NAMES:
-    setattr(Differential, "test_" + each.replace("-", "_"), lambda self, name=each: self.check(name))
+    setattr(Differential, "test_" + each.replace("-", "_"), lambda self, name=each: self.check(*self.play(name)))
