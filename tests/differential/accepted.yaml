@@ -551,6 +551,13 @@
     - {scenario: every-kind, step: "* resourceclaims: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}
     - {scenario: every-kind, step: "* servicecidrs: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}
 
+- what: a webhook or policy with a rule that matches [exempt writes](admission.md#exempt-writes)
+  group: deliberate
+  logship: is stored with a `Warning`
+  reason: its author would otherwise rely on it for these writes
+  seen:
+    - {scenario: annotated-controllers, step: create MutatingWebhookConfiguration *, path: "warnings[0]", recorded: <absent>}
+
 - what: "`status.terminatingReplicas` of Deployments and ReplicaSets"
   group: newer than the recordings
   reason: the feature DeploymentReplicaSetTerminatingReplicas is on by default since 1.35
