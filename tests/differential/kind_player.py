@@ -11,9 +11,9 @@ import kind_steps
 from admission_server import AdmissionServer
 from api_client import Client, Server
 from data import Error, Json
-from kind_rules import ANNOTATION, PHASES
+from kind_rules import ANNOTATION, OBJECTS, PHASES
 from kind_steps import NAME, NAMESPACE, Resource, Step
-from normalize import Normalizer, list_at
+from normalize import Normalizer, list_at, map_at
 from player import WAIT_SECONDS, Outcome, headers_of, poll, query_of, summary, wait_for_code
 
 CONFIGURATIONS = "/apis/admissionregistration.k8s.io/v1"
@@ -98,7 +98,7 @@ class KindPlayer:
         normalizer, path = Normalizer(json.dumps(sample)), f"{resource.collection}/{sample['name']}"
         is_stored, stored = "get" in resource.entry["verbs"], None
         settled = {**sample.get("settled", {}), **(sample.get("settledHere", {}) if self.recorded else {})}
-        if is_stored:  # Another version of the kind may have had an object of this name.
+        if settled:  # The object of another version of this kind may not be gone yet.
             wait_for_code(self.client, path, 404, self.seconds)
         for step in kind_steps.steps_of(resource, sample):
             body = step.body
@@ -113,7 +113,8 @@ class KindPlayer:
             if self.recorded is None or name in self.recorded:
                 self.outcome.answers[name] = normalized(normalizer, step, answer, sample.get("omit", []))
             if is_stored and step.operation in ("CREATE", "UPDATE") and not step.keys.get("dryRun"):
-                stored = self.read(path, settled)
+                shows_it = not settled and map_at(answer, "body").get("kind") == resource.entry["kind"]
+                stored = answer["body"] if shows_it else self.read(path, settled)
                 if settled:  # Whether the status has taken a write of its own is not compared.
                     normalizer.whole(stored)
 
@@ -132,8 +133,17 @@ def normalized(normalizer: Normalizer, step: Step, answer: Json, omit: list[str]
     result = {}
     if isinstance(answer["body"], dict):  # Only the answer says whose uid the selector of a new Job has.
         normalizer.learn(answer["body"])
+    known: dict[str, Json] = {}  # Most objects come twice in a step, and normalizing them takes most of the time.
+
+    def once(value: Json) -> Json:
+        if (text := json.dumps(value)) not in known:
+            known[text] = normalizer.whole(value)
+        return known[text]
+
     for phase in filter(answer.get, PHASES):
-        result[phase] = normalizer.whole({key: value for key, value in answer[phase][-1].items() if key != "uid"})
+        review = answer[phase][-1]
+        result[phase] = {**once({key: review[key] for key in review if key not in ("uid", *OBJECTS)}),
+                         **{key: once(review[key]) for key in OBJECTS}}
     # A connection fails after its admission, for lack of a node. Other scenarios compare lists.
     has_body = step.operation != "CONNECT" and "labelSelector" not in step.path
     own = {key: answer[key] for key in ("code", "warnings", "body") if key != "body" or has_body}

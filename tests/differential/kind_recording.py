@@ -6,7 +6,7 @@ import data
 import kind_steps
 from compare import ABSENT
 from data import Error, Json
-from kind_rules import PHASES
+from kind_rules import OBJECTS, PHASES
 
 PATH = kind_steps.SAMPLES.with_name("recording.yaml")
 COMMAND = "tests/differential/run record-kinds"
@@ -35,8 +35,8 @@ def changed(before: Json, patch: Json) -> Json:
 def parts_of(answer: Json) -> Iterator[tuple[str, str, Json]]:
     """Yields the place, kind and value of each part of an answer, in the order in which they came about."""
     for phase in filter(answer.get, PHASES):
-        yield phase, "request", {**answer[phase], "oldObject": None, "object": None}
-    for key in ("oldObject", "object"):
+        yield phase, "request", {**answer[phase], **dict.fromkeys(OBJECTS)}
+    for key in OBJECTS:
         for phase in filter(answer.get, PHASES):
             if answer[phase][key]:
                 yield f"{phase}.{key}", answer[phase][key]["kind"], answer[phase][key]

@@ -9,6 +9,7 @@ from normalize import map_at
 from player import summary
 
 PHASES = ("mutating", "validating")
+OBJECTS = ("oldObject", "object")
 ANNOTATION = "admitted"
 # These and the status may change between the validating phase and the answer.
 LATE_METADATA = ("uid", "resourceVersion", "creationTimestamp")

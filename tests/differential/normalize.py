@@ -84,7 +84,7 @@ class Normalizer:
             self.pattern, self.plain = pattern, set()
         found = {place: value for path in unordered for place, value in field_paths.find(answer, path).items()}
         inner_first = [found[place] for place in sorted(found, key=len, reverse=True)]
-        for items in inner_first + self.lists_in_random_order(answer.get("body")):
+        for items in inner_first + self.lists_in_random_order(map_at(answer, "body")):
             if isinstance(items, list):
                 items.sort(key=self.sort_key)
         return answer
