@@ -95,7 +95,7 @@ void admission_answer_free(struct admission_answer *a)
     buf_free(&a->text);
 }
 
-/* Of an answer in v1beta1, Kubernetes ignores the uid, the kind, the patchType and the patch of a validating webhook. */
+/* In v1beta1, Kubernetes ignores the uid, the kind, the patchType and the patch of a validating webhook. */
 static bool is_strict(const char *review_version)
 {
     return strcmp(review_version, "v1") == 0;
