@@ -187,6 +187,15 @@ class Selection(unittest.TestCase):
         eventually(lambda: len(pods()) == 5)
         eventually(lambda: "Unschedulable" in json.dumps(pods()))
 
+    def test_a_master_is_ready_without_the_controller_of_service_accounts(self):
+        cluster = Cluster("--nodes", 0, masters=1)
+        self.addCleanup(cluster.close)
+        cluster.logship("down", "--dir", cluster.dir)
+        cluster.logship("up", "--dir", cluster.dir, "--detach", "--controllers", "*,-serviceaccount")
+        cluster.kubectl("delete", "serviceaccount", "default")
+        self.assertEqual(cluster.kubectl("get", "--raw", "/readyz").stdout, "ok")
+        self.assertEqual(cluster.get("/api/v1/namespaces/default/serviceaccounts")["items"], [])
+
 
 class Kubectl120(Workloads, ClusterTest):
     find = staticmethod(kubectl_120)

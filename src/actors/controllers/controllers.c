@@ -133,6 +133,11 @@ bool controllers_leave_scheduling(const struct controllers *c)
     return selection_leaves(c->selection, SCHEDULER);
 }
 
+bool controllers_create_accounts(const char *selection)
+{
+    return !controller_duties_left(&serviceaccount_controller, selection);
+}
+
 static bool is_known(struct str name)
 {
     for (unsigned i = 0; i < CONTROLLER_COUNT; i++)

@@ -46,14 +46,15 @@ struct system_options {
     const struct ip_range *service_ranges; /* of the addresses of Services: one of each family */
     unsigned service_range_count;          /* 0: service_range_default */
     bool default_class;                    /* the cluster gets the storage class local-path */
-    const char *legacy_behavior;           /* the setting for a cluster that has none; or NULL */
-    struct reviewer *reviewer;             /* asks admission webhooks; NULL: none are asked */
-    struct rule_filter *rule_filter;       /* is kept current for other threads; or NULL */
-    struct api_caller *api_caller;         /* calls aggregated APIs; NULL: there are none */
-    unsigned review_ms;                    /* for one review; 0: 60,000 */
-    uint32_t reviews_max;                  /* that are under way at a time; 0: 4,096 */
-    size_t batch_bytes;                    /* 0: 1 MiB */
-    uint32_t batch_events;                 /* 0: 16,384 */
+    bool accounts_are_external;      /* no controller of this cluster creates default accounts */
+    const char *legacy_behavior;     /* the setting for a cluster that has none; or NULL */
+    struct reviewer *reviewer;       /* asks admission webhooks; NULL: none are asked */
+    struct rule_filter *rule_filter; /* is kept current for other threads; or NULL */
+    struct api_caller *api_caller;   /* calls aggregated APIs; NULL: there are none */
+    unsigned review_ms;              /* for one review; 0: 60,000 */
+    uint32_t reviews_max;            /* that are under way at a time; 0: 4,096 */
+    size_t batch_bytes;              /* 0: 1 MiB */
+    uint32_t batch_events;           /* 0: 16,384 */
     unsigned hold_clients;  /* so many make the next batch wait for them; 0: it never waits */
     uint32_t catch_up_pods; /* which subscribers get in one turn (world_catch_up); 0: 1,000 */
     uint32_t mailbox_max;   /* 0: 1,024 */

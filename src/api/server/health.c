@@ -139,7 +139,8 @@ static void health_on_core(struct gate_query *a, struct system *s)
     struct readiness *h = container_of(a, struct readiness, query);
     struct str name = STR("default");
     h->bootstrapped = world_get(system_world(s), kind_namespace, NULL, name) &&
-                      world_get(system_world(s), kind_serviceaccount, istr_get(name), name);
+                      (system_get_options(s)->accounts_are_external ||
+                       world_get(system_world(s), kind_serviceaccount, istr_get(name), name));
 }
 
 static void health_not_serving(struct request *r, struct fetch *f)

@@ -192,6 +192,7 @@ static void core_open_actors(struct core *core)
         .service_range_count = core->options.service_range_count,
         .legacy_behavior = core->options.legacy_behavior,
         .default_class = core->options.default_class,
+        .accounts_are_external = !controllers_create_accounts(core->options.controllers),
         .reviewer = core->options.reviewer,
         .rule_filter = &core->rule_filter,
         .api_caller = core->options.api_caller,
