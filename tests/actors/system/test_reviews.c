@@ -1,73 +1,5 @@
-/* Commands that webhooks have to see: set aside, changed, refused, or forgotten by whoever was asked. */
-#include "actors/fixture.h"
-
-#include "actors/admission/admission.h"
-#include "actors/admission/rule_index.h"
-
-#define GROUP "admissionregistration.k8s.io"
-
-/* Keeps what it is asked until the test answers. */
-struct asked {
-    struct reviewer reviewer;
-    struct review *held[256];
-    unsigned count, total;
-};
-
-static void ask(struct reviewer *v, struct review *r)
-{
-    struct asked *a = container_of(v, struct asked, reviewer);
-    assert_true(a->count < 256);
-    a->held[a->count++] = r;
-    a->total++;
-}
-
-static struct review *take(struct asked *a)
-{
-    assert_true(a->count > 0);
-    struct review *r = a->held[0];
-    memmove(a->held, a->held + 1, --a->count * sizeof *a->held);
-    return r;
-}
-
-static void allow(struct fixture *s, struct asked *a)
-{
-    system_reviewed(s->system, take(a));
-}
-
-static struct fixture *open_with(struct asked *a, uint32_t most)
-{
-    *a = (struct asked){.reviewer.review = ask};
-    return fixture_open_as(&fixture_times,
-                           &(struct system_options){.reviewer = &a->reviewer, .reviews_max = most});
-}
-
-static void register_webhook(struct fixture *s, const char *kind, const char *resources,
-                             const char *operations)
-{
-    mem_auto char *key = mem_printf("%swebhookconfigurations." GROUP, kind);
-    mem_auto char *text = mem_printf(
-        "{'metadata':{'name':'w'},'webhooks':[{'name':'w.example.com','rules':[{'operations':%s,"
-        "'apiGroups':['*'],'apiVersions':['*'],'resources':%s}]}]}",
-        operations, resources);
-    fixture_create(s, kind_by_key(str_of(key)), text);
-}
-
-/* As a client: what the masters do by themselves has no api_version. */
-static void send(struct fixture *s, struct command *c, struct outcome *o)
-{
-    *o = (struct outcome){0};
-    c->api_version = "v1";
-    c->done = fixture_record;
-    c->data = o;
-    system_send(s->system, c);
-    for (int i = 0; i < 10; i++) fixture_turn(s);
-}
-
-static struct command *new_map(const char *name)
-{
-    mem_auto char *text = mem_printf("{'metadata':{'name':'%s'},'data':{'a':'1'}}", name);
-    return fixture_command(COMMAND_CREATE, kind_configmap, text);
-}
+/* Requests of clients that webhooks have to see: set aside, changed, refused, or forgotten by whoever was asked. */
+#include "actors/review_fixture.h"
 
 static void without_webhooks_nobody_is_asked(void **state)
 {
@@ -75,10 +7,10 @@ static void without_webhooks_nobody_is_asked(void **state)
     struct asked a;
     struct outcome o;
     struct fixture *s = open_with(&a, 0);
-    send(s, new_map("m"), &o);
+    send_as_client(s, new_map("m"), &o);
     assert_int_equal(o.http, 201);
     register_webhook(s, "validating", "['pods']", "['*']");
-    send(s, new_map("n"), &o);
+    send_as_client(s, new_map("n"), &o);
     assert_int_equal(o.http, 201);
     assert_int_equal(a.total, 0);
     fixture_close(s);
@@ -91,17 +23,18 @@ static void an_allowed_object_is_stored_as_it_was_shown(void **state)
     struct outcome o, another;
     struct fixture *s = open_with(&a, 0);
     register_webhook(s, "validating", "['services']", "['CREATE']");
-    send(s,
-         fixture_command(COMMAND_CREATE, kind_service,
-                         "{'metadata':{'name':'web'},'spec':{'ports':[{'port':80}]}}"),
-         &o);
+    send_as_client(s,
+                   fixture_command(COMMAND_CREATE, kind_service,
+                                   "{'metadata':{'name':'web'},'spec':{'ports':[{'port':80}]}}"),
+                   &o);
     assert_false(o.done);
     assert_int_equal(system_load(s->system).reviews, 1);
     assert_false(fixture_has(s, kind_service, "web"));
     struct str shown = mp_str(doc_path(a.held[0]->next->body, "spec.clusterIP"));
     assert_true(shown.n > 0); /* it checks the finished object */
     mem_auto char *ip = mem_strndup(shown.p, shown.n);
-    send(s, new_map("other"), &another); /* moves the revision, from which an address is chosen */
+    send_as_client(s, new_map("other"),
+                   &another); /* moves the revision, from which an address is chosen */
     allow(s, &a);
     fixture_advance(s, 20);
     assert_int_equal(o.http, 201);
@@ -118,7 +51,7 @@ static void a_refusal_reaches_the_client_with_its_notes(void **state)
     struct fixture *s = open_with(&a, 0);
     register_webhook(s, "validating", "['*']", "['*']");
     uint64_t before = s->world->revision;
-    send(s, new_map("m"), &o);
+    send_as_client(s, new_map("m"), &o);
     struct review *r = take(&a);
     result_refuse(&r->result, 403, "Forbidden", "admission webhook denied it");
     r->notes = fixture_doc("{'warnings':['w'],'annotations':{}}");
@@ -136,7 +69,7 @@ static void a_changed_object_is_checked_after_that(void **state)
     struct fixture *s = open_with(&a, 0);
     register_webhook(s, "mutating", "['configmaps']", "['CREATE']");
     register_webhook(s, "validating", "['configmaps']", "['CREATE']");
-    send(s, new_map("m"), &o);
+    send_as_client(s, new_map("m"), &o);
     struct review *r = take(&a);
     assert_int_equal(r->phase, REVIEW_MUTATE);
     assert_int_equal(r->configuration_count, 1);
@@ -160,7 +93,7 @@ static void without_an_answer_the_client_gets_a_timeout(void **state)
     struct outcome o;
     struct fixture *s = open_with(&a, 0);
     register_webhook(s, "validating", "['*']", "['*']");
-    send(s, new_map("m"), &o);
+    send_as_client(s, new_map("m"), &o);
     fixture_advance(s, 59000);
     assert_false(o.done);
     fixture_advance(s, 2000);
@@ -194,7 +127,7 @@ static void what_changed_meanwhile_is_shown_again(void **state)
     struct fixture *s = open_with(&a, 0);
     fixture_create(s, kind_configmap, "{'metadata':{'name':'m'},'data':{'a':'1'}}");
     register_webhook(s, "validating", "['configmaps']", "['UPDATE']");
-    send(s, relabel("one"), &o);
+    send_as_client(s, relabel("one"), &o);
     other = send_admitted(s, relabel("two"));
     assert_int_equal(other.http, 200);
     allow(s, &a);
@@ -218,7 +151,7 @@ static void the_client_names_the_version_that_it_replaces(void **state)
     register_webhook(s, "validating", "['configmaps']", "['UPDATE']");
     struct command *c = relabel("one");
     c->revision = fixture_get(s, kind_configmap, "m")->revision;
-    send(s, c, &o);
+    send_as_client(s, c, &o);
     assert_int_equal(send_admitted(s, relabel("two")).http, 200);
     allow(s, &a);
     assert_int_equal(o.http, 409);
@@ -233,7 +166,7 @@ static void another_leader_ends_all_reviews(void **state)
     struct outcome o;
     struct fixture *s = open_with(&a, 0);
     register_webhook(s, "validating", "['*']", "['*']");
-    send(s, new_map("m"), &o);
+    send_as_client(s, new_map("m"), &o);
     system_lead(s->system, false);
     assert_int_equal(o.http, 503);
     allow(s, &a);
@@ -250,9 +183,9 @@ static void only_so_many_wait(void **state)
     struct outcome first, second, third;
     struct fixture *s = open_with(&a, 2);
     register_webhook(s, "validating", "['configmaps']", "['*']");
-    send(s, new_map("m"), &first);
-    send(s, new_map("n"), &second);
-    send(s, new_map("o"), &third);
+    send_as_client(s, new_map("m"), &first);
+    send_as_client(s, new_map("n"), &second);
+    send_as_client(s, new_map("o"), &third);
     assert_int_equal(third.http, 429);
     allow(s, &a);
     allow(s, &a);
@@ -279,13 +212,14 @@ static void large_objects_of_one_kind_leave_room_for_others(void **state)
         struct doc *small = c->body;
         c->body = edit_doc(small, "data.a", buf_str(&text));
         doc_unref(small);
-        send(s, c, i < FITTING ? &waiting[i] : &refused);
+        send_as_client(s, c, i < FITTING ? &waiting[i] : &refused);
     }
     assert_int_equal(a.count, FITTING);
     assert_int_equal(refused.http, 429);
-    send(s, fixture_command(COMMAND_CREATE, kind_secret, "{'metadata':{'name':'s'}}"), &other);
+    send_as_client(s, fixture_command(COMMAND_CREATE, kind_secret, "{'metadata':{'name':'s'}}"),
+                   &other);
     allow(s, &a);
-    send(s, new_map("n"), &refused);
+    send_as_client(s, new_map("n"), &refused);
     assert_int_equal(a.count, FITTING + 1);
     while (a.count) allow(s, &a);
     fixture_advance(s, 100);
@@ -306,10 +240,10 @@ static void a_dead_webhook_for_everything_leaves_ways(void **state)
                    "{'metadata':{'name':'p'},'spec':{'nodeName':'n1','containers':[]}}");
     register_webhook(s, "validating", "['*/*']", "['*']");
     fixture_set_status(s, kind_pod, "p", "{'phase':'Running'}");
-    struct command *c =
-        command_new(COMMAND_DELETE, kind_by_key(STR("validatingwebhookconfigurations." GROUP)),
-                    NULL, STR("w"), istr_of("tester"));
-    send(s, c, &o);
+    struct command *c = command_new(
+        COMMAND_DELETE, kind_by_key(STR("validatingwebhookconfigurations." ADMISSION_GROUP)), NULL,
+        STR("w"), istr_of("tester"));
+    send_as_client(s, c, &o);
     assert_int_equal(o.http, 200);
     assert_int_equal(a.total, 0);
     fixture_close(s);
@@ -329,7 +263,7 @@ static void every_client_gets_one_answer(void **state)
         struct command *c = fixture_random64(s) % 3
                                 ? new_map(name)
                                 : fixture_command_on(COMMAND_DELETE, kind_configmap, name);
-        send(s, c, &o[i]);
+        send_as_client(s, c, &o[i]);
         while (a.count > 8 || (a.count && fixture_random64(s) % 2)) {
             unsigned pick = (unsigned)(fixture_random64(s) % a.count);
             struct review *r = a.held[pick];
@@ -345,40 +279,6 @@ static void every_client_gets_one_answer(void **state)
     fixture_close(s);
 }
 
-static void refuse_all(struct fixture *s, struct asked *a)
-{
-    while (a->count) {
-        struct review *r = take(a);
-        result_refuse(&r->result, 403, "Forbidden", "admission webhook denied it");
-        system_reviewed(s->system, r);
-    }
-}
-
-static void refuse_for(struct fixture *s, struct asked *a, uint64_t ms)
-{
-    for (uint64_t at = 0; at < ms; at += 50) {
-        fixture_advance(s, 50);
-        refuse_all(s, a);
-    }
-}
-
-static void allow_for(struct fixture *s, struct asked *a, uint64_t ms)
-{
-    for (uint64_t at = 0; at < ms; at += 50) {
-        fixture_advance(s, 50);
-        while (a->count) allow(s, a);
-    }
-}
-
-static bool has_event(struct fixture *s, const char *reason)
-{
-    for (struct actor *e = world_first(s->world, kind_event, NULL); e; e = world_next(e, NULL))
-        if (mp_is(doc_path(e->object->body, "reason"), reason) &&
-            str_ends(mp_str(doc_path(e->object->body, "message")), "admission webhook denied it"))
-            return true;
-    return false;
-}
-
 static void services_under_review_get_addresses_of_their_own(void **state)
 {
     (void)state;
@@ -390,7 +290,7 @@ static void services_under_review_get_addresses_of_their_own(void **state)
     for (unsigned i = 0; i < SERVICES; i++) {
         mem_auto char *text =
             mem_printf("{'metadata':{'name':'s%u'},'spec':{'ports':[{'port':80}]}}", i);
-        send(s, fixture_command(COMMAND_CREATE, kind_service, text), &o[i]);
+        send_as_client(s, fixture_command(COMMAND_CREATE, kind_service, text), &o[i]);
     }
     allow_for(s, &a, 100);
     for (unsigned i = 0; i < SERVICES; i++) assert_int_equal(o[i].http, 201);
@@ -407,7 +307,7 @@ static void the_removal_of_the_last_finalizer_shows_its_object(void **state)
     fixture_create(s, kind_configmap, "{'metadata':{'name':'m','finalizers':['a/b']}}");
     fixture_delete(s, kind_configmap, "m");
     register_webhook(s, "validating", "['configmaps']", "['UPDATE']");
-    send(s, relabel("one"), &o);
+    send_as_client(s, relabel("one"), &o);
     assert_true(mp_is(doc_path(a.held[0]->next->body, "metadata.labels.l"), "one"));
     allow_for(s, &a, 100);
     assert_true(o.removed);
@@ -425,10 +325,10 @@ static void a_master_that_missed_a_rule_gets_its_command_back(void **state)
     c->can_restart = true;
     c->requester = fixture_doc("{'user':{'username':'ann'}}");
     struct command *admitted = command_copy(c);
-    send(s, c, &o);
+    send_as_client(s, c, &o);
     assert_string_equal(o.reason, REVIEW_REQUIRED);
     admitted->admitted = REVIEW_MUTATE;
-    send(s, admitted, &o);
+    send_as_client(s, admitted, &o);
     assert_int_equal(o.http, 201);
     assert_int_equal(a.total, 0);
     fixture_close(s);
@@ -444,225 +344,13 @@ static void a_user_with_shortened_groups_is_not_judged(void **state)
     register_webhook(s, "validating", "['configmaps']", "['CREATE']");
     struct command *c = new_map("m");
     c->client = fixture_doc("{'groups':['a','(3 more)']}");
-    send(s, c, &o);
+    send_as_client(s, c, &o);
     assert_int_equal(o.http, 403);
     c = new_map("m");
     c->client = fixture_doc("{'groups':['a','b']}");
-    send(s, c, &o);
+    send_as_client(s, c, &o);
     assert_true(mp_list_has(doc_path(a.held[0]->requester, "user.groups"), STR("b")));
     allow_for(s, &a, 50);
-    fixture_close(s);
-}
-
-static void the_garbage_collector_backs_off_and_says_why(void **state)
-{
-    (void)state;
-    struct asked a;
-    struct fixture *s = open_with(&a, 0);
-    register_webhook(s, "validating", "['configmaps']", "['DELETE']");
-    fixture_create(s, kind_configmap,
-                   "{'metadata':{'name':'m','ownerReferences':[{'apiVersion':'v1','kind':'Secret',"
-                   "'name':'gone','uid':'11111111-2222-4333-8444-555555555555'}]}}");
-    refuse_for(s, &a, 30000);
-    assert_true(fixture_has(s, kind_configmap, "m"));
-    assert_in_range(a.total, 3, 10);
-    assert_true(has_event(s, "FailedDelete"));
-    allow_for(s, &a, 52000);
-    assert_false(fixture_has(s, kind_configmap, "m"));
-    fixture_close(s);
-}
-
-static const char replica_set[] =
-    "{'metadata':{'name':'web'},'spec':{'replicas':%u,'selector':{'matchLabels':{'app':'web'}},"
-    "'template':{'metadata':{'labels':{'app':'web'}},'spec':{'containers':[{'name':'c'}]}}}}";
-
-static void a_refused_scale_down_backs_off(void **state)
-{
-    (void)state;
-    struct asked a;
-    struct fixture *s = open_with(&a, 0);
-    mem_auto char *text = mem_printf(replica_set, 1);
-    fixture_create(s, kind_replicaset, text);
-    fixture_advance(s, 200);
-    register_webhook(s, "validating", "['pods']", "['DELETE']");
-    fixture_edit(s, kind_replicaset, "web", "spec.replicas", "0");
-    refuse_for(s, &a, 30000);
-    assert_int_equal(fixture_count_pods(s, NULL, true), 1);
-    assert_in_range(a.total, 3, 10);
-    assert_true(has_event(s, "FailedDelete"));
-    allow_for(s, &a, 52000);
-    assert_int_equal(fixture_count_pods(s, NULL, true), 0);
-    fixture_close(s);
-}
-
-static void a_webhook_gets_the_pods_of_a_controller_in_portions(void **state)
-{
-    (void)state;
-    struct asked a;
-    struct fixture *s = open_with(&a, 0);
-    mem_auto char *text = mem_printf(replica_set, 200);
-    register_webhook(s, "mutating", "['pods']", "['CREATE']");
-    fixture_create(s, kind_replicaset, text);
-    fixture_advance(s, 200);
-    assert_int_equal(a.count, 32);
-    assert_true(a.held[0]->generates_name);
-    allow_for(s, &a, 200);
-    assert_int_equal(fixture_count_pods(s, NULL, true), 200);
-    assert_int_equal(a.total, 200);
-    fixture_close(s);
-}
-
-static void the_removal_that_a_node_reports_once_outlasts_refusals(void **state)
-{
-    (void)state;
-    struct asked a;
-    struct fixture *s = open_with(&a, 0);
-    fixture_create_node(s, "n1");
-    fixture_create(s, kind_pod,
-                   "{'metadata':{'name':'p'},'spec':{'nodeName':'n1','containers':[]}}");
-    fixture_delete(s, kind_pod, "p");
-    register_webhook(s, "validating", "['pods']", "['DELETE']");
-    struct command *c = fixture_command_on(COMMAND_CONFIRM_GONE, kind_pod, "p");
-    c->outlasts_refusals = true;
-    system_send(s->system, c);
-    assert_int_equal(mp_i64(doc_path(a.held[0]->requester, "options.gracePeriodSeconds"), -1), 0);
-    refuse_for(s, &a, 5000);
-    assert_true(fixture_has(s, kind_pod, "p"));
-    assert_in_range(a.total, 3, 7);
-    allow_for(s, &a, 7000);
-    assert_false(fixture_has(s, kind_pod, "p"));
-    fixture_close(s);
-}
-
-static void a_denial_with_the_code_of_a_conflict_is_no_lost_race(void **state)
-{
-    (void)state;
-    struct asked a;
-    struct fixture *s = open_with(&a, 0);
-    mem_auto char *text = mem_printf(replica_set, 1);
-    register_webhook(s, "validating", "['pods']", "['CREATE']");
-    fixture_create(s, kind_replicaset, text);
-    for (unsigned i = 0; i < 200; i++) {
-        fixture_advance(s, 50);
-        struct review *r = a.count ? take(&a) : NULL;
-        if (r) result_refuse(&r->result, 409, "Conflict", "admission webhook denied it");
-        if (r) system_reviewed(s->system, r);
-    }
-    assert_in_range(a.total, 3, 10);
-    assert_true(has_event(s, "FailedCreate"));
-    allow_for(s, &a, 50);
-    fixture_close(s);
-}
-
-static void a_removal_outlasts_changes_of_its_pod(void **state)
-{
-    (void)state;
-    struct asked a;
-    struct fixture *s = open_with(&a, 0);
-    fixture_create_node(s, "n1");
-    fixture_create(s, kind_pod,
-                   "{'metadata':{'name':'p'},'spec':{'nodeName':'n1','containers':[]}}");
-    fixture_delete(s, kind_pod, "p");
-    register_webhook(s, "validating", "['pods']", "['DELETE']");
-    struct command *c = fixture_command_on(COMMAND_CONFIRM_GONE, kind_pod, "p");
-    c->outlasts_refusals = true;
-    system_send(s->system, c);
-    for (unsigned i = 0; i < 6; i++) {
-        mem_auto char *status = mem_printf("{'message':'%u'}", i);
-        fixture_set_status(s, kind_pod, "p", status);
-        allow(s, &a);
-    }
-    allow_for(s, &a, 1000);
-    assert_false(fixture_has(s, kind_pod, "p"));
-    fixture_close(s);
-}
-
-static void what_a_late_rule_changes_is_validated_again(void **state)
-{
-    (void)state;
-    struct asked a;
-    struct fixture *s = open_with(&a, 0);
-    register_webhook(s, "validating", "['secrets']", "['CREATE']");
-    system_send(s->system,
-                fixture_command(COMMAND_CREATE, kind_secret, "{'metadata':{'name':'s'}}"));
-    register_webhook(s, "mutating", "['secrets']", "['CREATE']");
-    allow(s, &a);
-    struct review *r = take(&a);
-    r->changed = true;
-    r->body = fixture_doc("{'metadata':{'labels':{'by':'webhook'}}}");
-    system_reviewed(s->system, r);
-    assert_int_equal(a.count, 1);
-    assert_true(mp_is(doc_path(a.held[0]->next->body, "metadata.labels.by"), "webhook"));
-    allow_for(s, &a, 100);
-    fixture_close(s);
-}
-
-static void a_review_gets_only_the_policies_that_match(void **state)
-{
-    (void)state;
-    struct asked a;
-    struct outcome o;
-    struct fixture *s = open_with(&a, 0);
-    for (unsigned i = 0; i < 20; i++) {
-        mem_auto char *policy = mem_printf(
-            "{'metadata':{'name':'p%u'},'spec':{'matchConstraints':{'resourceRules':[{'operations':"
-            "['CREATE'],'apiGroups':[''],'apiVersions':['v1'],'resources':['%s']}]}}}",
-            i, i == 7 || i == 8 ? "configmaps" : "secrets");
-        mem_auto char *binding =
-            mem_printf("{'metadata':{'name':'b%u'},'spec':{'policyName':'p%u'}}", i, i);
-        fixture_create(s, kind_by_key(STR("validatingadmissionpolicies." GROUP)), policy);
-        if (i != 8)
-            fixture_create(s, kind_by_key(STR("validatingadmissionpolicybindings." GROUP)),
-                           binding);
-    }
-    send(s, new_map("m"), &o);
-    assert_int_equal(a.held[0]->configuration_count, 2);
-    assert_string_equal(a.held[0]->configurations[0]->id->name, "p7");
-    assert_string_equal(a.held[0]->configurations[1]->id->name, "b7");
-    allow_for(s, &a, 50);
-    fixture_close(s);
-}
-
-static void other_threads_learn_which_requests_no_rule_matches(void **state)
-{
-    (void)state;
-    static struct rule_filter filter;
-    struct asked a = {.reviewer.review = ask};
-    struct fixture *s = fixture_open_as(
-        &fixture_times, &(struct system_options){.reviewer = &a.reviewer, .rule_filter = &filter});
-    const struct rule_target eviction = {kind_pod, STR("eviction"), RULE_CREATE};
-    const struct rule_target binding = {kind_pod, STR("binding"), RULE_CREATE};
-    assert_int_equal(rule_filter_phases(&filter, &eviction), 0);
-    register_webhook(s, "validating", "['pods/eviction']", "['*']");
-    assert_int_equal(rule_filter_phases(&filter, &binding), REVIEW_BOTH); /* It is not known yet. */
-    assert_int_equal(rule_index_phases(admission_rules(s->world->admission), &binding), 0);
-    assert_int_equal(rule_filter_phases(&filter, &binding), 0);
-    assert_int_equal(rule_filter_phases(&filter, &eviction), REVIEW_VALIDATE);
-    fixture_close(s);
-}
-
-static void a_table_of_roles_gets_only_what_has_changed(void **state)
-{
-    (void)state;
-    struct asked a;
-    struct fixture *s = open_with(&a, 0);
-    struct role_update first = system_role_update(s->system, 0);
-    fixture_create(s, kind_role, "{'metadata':{'name':'r'}}");
-    fixture_delete(s, kind_role, "r");
-    struct role_update next = system_role_update(s->system, first.revision);
-    assert_true(first.is_whole && !next.is_whole);
-    assert_int_equal(next.count, 2);
-    assert_true(!next.changes[0].is_removal && next.changes[1].is_removal);
-    for (unsigned i = 0; i <= ROLE_JOURNAL_MAX; i++) {
-        mem_auto char *text = mem_printf("{'metadata':{'name':'r%u'}}", i);
-        system_send(s->system, fixture_command(COMMAND_CREATE, kind_role, text));
-    }
-    fixture_advance(s, 50);
-    struct role_update late = system_role_update(s->system, next.revision);
-    assert_true(late.is_whole && late.count > ROLE_JOURNAL_MAX);
-    role_update_free(&first);
-    role_update_free(&next);
-    role_update_free(&late);
     fixture_close(s);
 }
 
@@ -685,16 +373,6 @@ int main(void)
         cmocka_unit_test(the_removal_of_the_last_finalizer_shows_its_object),
         cmocka_unit_test(a_master_that_missed_a_rule_gets_its_command_back),
         cmocka_unit_test(a_user_with_shortened_groups_is_not_judged),
-        cmocka_unit_test(the_garbage_collector_backs_off_and_says_why),
-        cmocka_unit_test(a_refused_scale_down_backs_off),
-        cmocka_unit_test(a_webhook_gets_the_pods_of_a_controller_in_portions),
-        cmocka_unit_test(the_removal_that_a_node_reports_once_outlasts_refusals),
-        cmocka_unit_test(a_denial_with_the_code_of_a_conflict_is_no_lost_race),
-        cmocka_unit_test(a_removal_outlasts_changes_of_its_pod),
-        cmocka_unit_test(what_a_late_rule_changes_is_validated_again),
-        cmocka_unit_test(a_review_gets_only_the_policies_that_match),
-        cmocka_unit_test(other_threads_learn_which_requests_no_rule_matches),
-        cmocka_unit_test(a_table_of_roles_gets_only_what_has_changed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

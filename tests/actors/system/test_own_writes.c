@@ -1,0 +1,168 @@
+/* The admission of what controllers and nodes write, and what they do after a refusal. */
+#include "actors/review_fixture.h"
+
+static bool has_event(struct fixture *s, const char *reason)
+{
+    for (struct actor *e = world_first(s->world, kind_event, NULL); e; e = world_next(e, NULL))
+        if (mp_is(doc_path(e->object->body, "reason"), reason) &&
+            str_ends(mp_str(doc_path(e->object->body, "message")), "admission webhook denied it"))
+            return true;
+    return false;
+}
+
+static const char replica_set[] =
+    "{'metadata':{'name':'web'},'spec':{'replicas':%u,'selector':{'matchLabels':{'app':'web'}},"
+    "'template':{'metadata':{'labels':{'app':'web'}},'spec':{'containers':[{'name':'c'}]}}}}";
+
+static void the_garbage_collector_backs_off_and_says_why(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    register_webhook(s, "validating", "['configmaps']", "['DELETE']");
+    fixture_create(s, kind_configmap,
+                   "{'metadata':{'name':'m','ownerReferences':[{'apiVersion':'v1','kind':'Secret',"
+                   "'name':'gone','uid':'11111111-2222-4333-8444-555555555555'}]}}");
+    refuse_for(s, &a, 30000);
+    assert_true(fixture_has(s, kind_configmap, "m"));
+    assert_in_range(a.total, 3, 10);
+    assert_true(has_event(s, "FailedDelete"));
+    allow_for(s, &a, 52000);
+    assert_false(fixture_has(s, kind_configmap, "m"));
+    fixture_close(s);
+}
+
+static void a_refused_scale_down_backs_off(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    mem_auto char *text = mem_printf(replica_set, 1);
+    fixture_create(s, kind_replicaset, text);
+    fixture_advance(s, 200);
+    register_webhook(s, "validating", "['pods']", "['DELETE']");
+    fixture_edit(s, kind_replicaset, "web", "spec.replicas", "0");
+    refuse_for(s, &a, 30000);
+    assert_int_equal(fixture_count_pods(s, NULL, true), 1);
+    assert_in_range(a.total, 3, 10);
+    assert_true(has_event(s, "FailedDelete"));
+    allow_for(s, &a, 52000);
+    assert_int_equal(fixture_count_pods(s, NULL, true), 0);
+    fixture_close(s);
+}
+
+static void a_webhook_gets_the_pods_of_a_controller_in_portions(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    mem_auto char *text = mem_printf(replica_set, 200);
+    register_webhook(s, "mutating", "['pods']", "['CREATE']");
+    fixture_create(s, kind_replicaset, text);
+    fixture_advance(s, 200);
+    assert_int_equal(a.count, 32);
+    assert_true(a.held[0]->generates_name);
+    allow_for(s, &a, 200);
+    assert_int_equal(fixture_count_pods(s, NULL, true), 200);
+    assert_int_equal(a.total, 200);
+    fixture_close(s);
+}
+
+static void the_removal_that_a_node_reports_once_outlasts_refusals(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create_node(s, "n1");
+    fixture_create(s, kind_pod,
+                   "{'metadata':{'name':'p'},'spec':{'nodeName':'n1','containers':[]}}");
+    fixture_delete(s, kind_pod, "p");
+    register_webhook(s, "validating", "['pods']", "['DELETE']");
+    struct command *c = fixture_command_on(COMMAND_CONFIRM_GONE, kind_pod, "p");
+    c->outlasts_refusals = true;
+    system_send(s->system, c);
+    assert_int_equal(mp_i64(doc_path(a.held[0]->requester, "options.gracePeriodSeconds"), -1), 0);
+    refuse_for(s, &a, 5000);
+    assert_true(fixture_has(s, kind_pod, "p"));
+    assert_in_range(a.total, 3, 7);
+    allow_for(s, &a, 7000);
+    assert_false(fixture_has(s, kind_pod, "p"));
+    fixture_close(s);
+}
+
+static void a_denial_with_the_code_of_a_conflict_is_no_lost_race(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    mem_auto char *text = mem_printf(replica_set, 1);
+    register_webhook(s, "validating", "['pods']", "['CREATE']");
+    fixture_create(s, kind_replicaset, text);
+    for (unsigned i = 0; i < 200; i++) {
+        fixture_advance(s, 50);
+        struct review *r = a.count ? take(&a) : NULL;
+        if (r) result_refuse(&r->result, 409, "Conflict", "admission webhook denied it");
+        if (r) system_reviewed(s->system, r);
+    }
+    assert_in_range(a.total, 3, 10);
+    assert_true(has_event(s, "FailedCreate"));
+    allow_for(s, &a, 50);
+    fixture_close(s);
+}
+
+static void a_removal_outlasts_changes_of_its_pod(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create_node(s, "n1");
+    fixture_create(s, kind_pod,
+                   "{'metadata':{'name':'p'},'spec':{'nodeName':'n1','containers':[]}}");
+    fixture_delete(s, kind_pod, "p");
+    register_webhook(s, "validating", "['pods']", "['DELETE']");
+    struct command *c = fixture_command_on(COMMAND_CONFIRM_GONE, kind_pod, "p");
+    c->outlasts_refusals = true;
+    system_send(s->system, c);
+    for (unsigned i = 0; i < 6; i++) {
+        mem_auto char *status = mem_printf("{'message':'%u'}", i);
+        fixture_set_status(s, kind_pod, "p", status);
+        allow(s, &a);
+    }
+    allow_for(s, &a, 1000);
+    assert_false(fixture_has(s, kind_pod, "p"));
+    fixture_close(s);
+}
+
+static void what_a_late_rule_changes_is_validated_again(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    register_webhook(s, "validating", "['secrets']", "['CREATE']");
+    system_send(s->system,
+                fixture_command(COMMAND_CREATE, kind_secret, "{'metadata':{'name':'s'}}"));
+    register_webhook(s, "mutating", "['secrets']", "['CREATE']");
+    allow(s, &a);
+    struct review *r = take(&a);
+    r->changed = true;
+    r->body = fixture_doc("{'metadata':{'labels':{'by':'webhook'}}}");
+    system_reviewed(s->system, r);
+    assert_int_equal(a.count, 1);
+    assert_true(mp_is(doc_path(a.held[0]->next->body, "metadata.labels.by"), "webhook"));
+    allow_for(s, &a, 100);
+    fixture_close(s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_garbage_collector_backs_off_and_says_why),
+        cmocka_unit_test(a_refused_scale_down_backs_off),
+        cmocka_unit_test(a_webhook_gets_the_pods_of_a_controller_in_portions),
+        cmocka_unit_test(the_removal_that_a_node_reports_once_outlasts_refusals),
+        cmocka_unit_test(a_denial_with_the_code_of_a_conflict_is_no_lost_race),
+        cmocka_unit_test(a_removal_outlasts_changes_of_its_pod),
+        cmocka_unit_test(what_a_late_rule_changes_is_validated_again),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
