@@ -96,6 +96,15 @@ static void admission_report_refusal(struct system *s, const struct command *c,
         watcher->refused(watcher, c, result);
 }
 
+/* A webhook chooses its code. Controllers take some codes for a lost race or for an overloaded master, and then repeat
+ * the write at once, without saying why. */
+static bool refusal_would_mislead(const struct review *r)
+{
+    int http = r->result.http;
+    bool is_denial = doc_path(r->notes, "refusedBy").count;
+    return http == 404 || http == 409 || (is_denial && (http == 429 || http >= 503));
+}
+
 static void admission_reviewed(struct review_ticket *t, struct review *r)
 {
     struct command_review *v = container_of(t, struct command_review, ticket);
@@ -103,8 +112,7 @@ static void admission_reviewed(struct review_ticket *t, struct review *r)
     struct command *c = v->command;
     struct review_lane *lane = review_lane_leave(s, c);
     command_review_note(v, r->notes);
-    /* A webhook chooses its code, and controllers take these two for a lost race, which they repeat at once. */
-    if (!c->api_version && (r->result.http == 404 || r->result.http == 409)) r->result.http = 403;
+    if (!c->api_version && refusal_would_mislead(r)) r->result.http = 403;
     if (r->result.http >= 400) {
         admission_report_refusal(s, c, &r->result);
         if (c->outlasts_refusals && s->leads)

@@ -110,6 +110,31 @@ static void a_denial_with_the_code_of_a_conflict_is_no_lost_race(void **state)
     fixture_close(s);
 }
 
+static void a_denial_with_the_code_of_an_overload_is_a_refusal(void **state)
+{
+    (void)state;
+    static const int codes[] = {429, 503, 504};
+    for (size_t i = 0; i < COUNT_OF(codes); i++) {
+        struct asked a;
+        struct fixture *s = open_with(&a, 0);
+        mem_auto char *text = mem_printf(replica_set, 1);
+        register_webhook(s, "validating", "['pods']", "['CREATE']");
+        fixture_create(s, kind_replicaset, text);
+        for (unsigned step = 0; step < 200; step++) {
+            fixture_advance(s, 50);
+            if (!a.count) continue;
+            struct review *r = take(&a);
+            result_refuse(&r->result, codes[i], "", "admission webhook denied it");
+            r->notes = fixture_doc("{'refusedBy':['webhook w.example.com']}");
+            system_reviewed(s->system, r);
+        }
+        assert_in_range(a.total, 3, 10);
+        assert_true(has_event(s, "FailedCreate"));
+        allow_for(s, &a, 50);
+        fixture_close(s);
+    }
+}
+
 static void a_removal_outlasts_changes_of_its_pod(void **state)
 {
     (void)state;
@@ -161,6 +186,7 @@ int main(void)
         cmocka_unit_test(a_webhook_gets_the_pods_of_a_controller_in_portions),
         cmocka_unit_test(the_removal_that_a_node_reports_once_outlasts_refusals),
         cmocka_unit_test(a_denial_with_the_code_of_a_conflict_is_no_lost_race),
+        cmocka_unit_test(a_denial_with_the_code_of_an_overload_is_a_refusal),
         cmocka_unit_test(a_removal_outlasts_changes_of_its_pod),
         cmocka_unit_test(what_a_late_rule_changes_is_validated_again),
     };
