@@ -178,6 +178,60 @@ static void what_a_late_rule_changes_is_validated_again(void **state)
     fixture_close(s);
 }
 
+static const char service[] =
+    "{'metadata':{'name':'web'},'spec':{'selector':{'app':'web'},'ports':[{'port':80}]}}";
+
+static void a_new_leader_deletes_the_endpoints_that_were_refused(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create(s, kind_service, service);
+    fixture_create(s, kind_endpoints, "{'metadata':{'name':'of-a-user'}}");
+    fixture_advance(s, 200);
+    register_webhook(s, "validating", "['endpoints']", "['DELETE']");
+    fixture_delete(s, kind_service, "web");
+    refuse_for(s, &a, 1000);
+    assert_true(fixture_has(s, kind_endpoints, "web"));
+    system_lead(s->system, false);
+    system_lead(s->system, true);
+    allow_for(s, &a, 1000);
+    assert_false(fixture_has(s, kind_endpoints, "web"));
+    assert_true(fixture_has(s, kind_endpoints, "of-a-user"));
+    fixture_close(s);
+}
+
+static void endpoints_that_are_admitted_after_their_service_go(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    register_webhook(s, "validating", "['endpoints']", "['CREATE']");
+    fixture_create(s, kind_service, service);
+    fixture_advance(s, 200);
+    assert_int_equal(a.count, 1);
+    fixture_delete(s, kind_service, "web");
+    allow_for(s, &a, 1000);
+    assert_false(fixture_has(s, kind_endpoints, "web"));
+    fixture_close(s);
+}
+
+static void a_late_deletion_leaves_a_new_service_its_endpoints(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create(s, kind_service, service);
+    fixture_advance(s, 200);
+    register_webhook(s, "validating", "['endpoints']", "['DELETE']");
+    fixture_delete(s, kind_service, "web");
+    refuse_for(s, &a, 1000);
+    fixture_create(s, kind_service, service);
+    allow_for(s, &a, 5000);
+    assert_true(fixture_has(s, kind_endpoints, "web"));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -189,6 +243,9 @@ int main(void)
         cmocka_unit_test(a_denial_with_the_code_of_an_overload_is_a_refusal),
         cmocka_unit_test(a_removal_outlasts_changes_of_its_pod),
         cmocka_unit_test(what_a_late_rule_changes_is_validated_again),
+        cmocka_unit_test(a_new_leader_deletes_the_endpoints_that_were_refused),
+        cmocka_unit_test(endpoints_that_are_admitted_after_their_service_go),
+        cmocka_unit_test(a_late_deletion_leaves_a_new_service_its_endpoints),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

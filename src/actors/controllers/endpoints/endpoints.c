@@ -2,7 +2,6 @@
  * and as EndpointSlices. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
-#include "base/mem.h"
 
 enum { SERVICES_PER_TURN = 200 };
 
@@ -11,44 +10,17 @@ static struct endpoints_controller *controller_of(struct reconciler *r)
     return container_of(r, struct endpoints_controller, reconciler);
 }
 
-/* The Endpoints of a deleted service are deleted in the next turn: commands must not be sent while
- * a change is being folded. */
-static void orphan_endpoints(struct endpoints_controller *c, const struct object *service,
-                             uint64_t revision)
+static bool has_controllers_label(const struct object *endpoints)
 {
-    const struct reconciler *r = &c->reconciler;
-    if (r->left & LEAVES_ENDPOINTS || !system_leads(r->system) || !service_has_selector(service))
-        return;
-    struct orphaned_endpoints *o = mem_zalloc(sizeof *o + service->id->name_len + 1);
-    o->ns = service->id->ns;
-    o->cause = revision;
-    memcpy(o->name, service->id->name, service->id->name_len);
-    list_push(&c->orphans, &o->link);
+    return mp_is(mp_get(object_labels(endpoints), ENDPOINTS_MANAGER_LABEL), ENDPOINTS_MANAGER);
 }
 
-static void orphans_clear(struct endpoints_controller *c)
+/* Endpoints have no owner, so the garbage collector does not delete them with their Service. */
+static void delete_orphan(struct reconciler *r, struct work_item *item)
 {
-    list_each_safe(it, &c->orphans) mem_free(container_of(it, struct orphaned_endpoints, link));
-    list_init(&c->orphans);
-}
-
-static void delete_orphans(struct reconciler *r, uint64_t now_ms)
-{
-    struct endpoints_controller *c = controller_of(r);
-    (void)now_ms;
-    list_each_safe(it, &c->orphans)
-    {
-        struct orphaned_endpoints *o = container_of(it, struct orphaned_endpoints, link);
-        struct object *endpoints = world_get(r->world, kind_endpoints, o->ns, str_of(o->name));
-        if (endpoints && !world_get(r->world, kind_service, o->ns, str_of(o->name))) {
-            struct command *deletion =
-                command_on(COMMAND_DELETE, endpoints, r->queue.user, o->cause);
-            deletion->outlasts_refusals = true;
-            system_send(r->system, deletion);
-        }
-        mem_free(o);
-    }
-    list_init(&c->orphans);
+    const struct object *o = world_get(r->world, kind_endpoints, item->ns, work_item_name(item));
+    if (o && has_controllers_label(o) && !(r->left & LEAVES_ENDPOINTS))
+        work_item_send(item, command_on(COMMAND_DELETE, o, r->queue.user, item->cause));
 }
 
 /* What the API writes has managedFields; what controllers write has none. */
@@ -84,8 +56,11 @@ static void endpoints_write(struct service *s, struct work_item *item)
 static void endpoints_reconcile(struct reconciler *r, struct work_item *item)
 {
     const struct object *o = world_get(r->world, kind_service, item->ns, work_item_name(item));
-    struct service *s =
-        o ? map_get(&controller_of(r)->services, &o->id->uid, sizeof o->id->uid) : NULL;
+    if (!o) {
+        delete_orphan(r, item);
+        return;
+    }
+    struct service *s = map_get(&controller_of(r)->services, &o->id->uid, sizeof o->id->uid);
     if (!s || o->deleted_s) return;
     if (!(r->left & LEAVES_ENDPOINTS)) endpoints_write(s, item);
     if (!(r->left & LEAVES_SLICES)) service_slices_write(s, item);
@@ -102,7 +77,9 @@ static void endpoints_changed(struct reconciler *r, const struct change *change)
         service_slices_changed(c, change);
     } else if (kind == kind_service) {
         services_service_changed(c, change->before, change->after, change->revision);
-        if (!change->after) orphan_endpoints(c, change->before, change->revision);
+        if (!change->after)
+            work_queue_add(&r->queue, kind_service, change->before->id->ns,
+                           object_name(change->before), change->revision);
     }
     c->change_ms = 0;
 }
@@ -112,10 +89,13 @@ static void endpoints_restored(struct reconciler *r)
     services_restore(controller_of(r));
 }
 
+/* An earlier leader may have left the Endpoints of a deleted Service behind. */
 static void endpoints_add_all(struct reconciler *r)
 {
-    orphans_clear(controller_of(r));
     work_queue_add_all(&r->queue, kind_service);
+    for (struct actor *a = world_first(r->world, kind_endpoints, NULL); a; a = world_next(a, NULL))
+        if (!world_get(r->world, kind_service, a->ns, actor_name(a)))
+            work_queue_add(&r->queue, kind_service, a->ns, actor_name(a), a->object->revision);
 }
 
 static void endpoints_init(struct reconciler *r, const struct controller_times *times)
@@ -123,13 +103,11 @@ static void endpoints_init(struct reconciler *r, const struct controller_times *
     struct endpoints_controller *c = controller_of(r);
     r->queue.pause_ms = times->endpoints_every_ms;
     c->slices_user = istr_of("system:serviceaccount:kube-system:endpointslice-controller");
-    list_init(&c->orphans);
 }
 
 static void endpoints_free(struct reconciler *r)
 {
     services_clear(controller_of(r));
-    orphans_clear(controller_of(r));
 }
 
 static const struct reconciler_type endpoints_type = {
@@ -145,7 +123,6 @@ static const struct reconciler_type endpoints_type = {
     .restored = endpoints_restored,
     .add_all = endpoints_add_all,
     .reconcile = endpoints_reconcile,
-    .turn = delete_orphans,
 };
 
 const struct controller endpoints_controller = {.duties = {"endpoint", "endpointslice"},

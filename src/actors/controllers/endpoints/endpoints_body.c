@@ -46,7 +46,7 @@ struct doc *endpoints_body(const struct service *s, const struct object *old)
     endpoint_list_free(&l);
     struct record_field labels = FIELD_MAP(
         "labels", FIELD_OTHERS(object_labels(s->object)),
-        FIELD_TEXT("endpoints.kubernetes.io/managed-by", "endpoint-controller"),
+        FIELD_TEXT(ENDPOINTS_MANAGER_LABEL, ENDPOINTS_MANAGER),
         service_is_headless(s->object) ? FIELD_TEXT(headless, "") : FIELD_REMOVED(headless));
     struct record_field annotations = FIELD_MAP(
         "annotations", FIELD_OTHERS(doc_path(old ? old->body : NULL, "metadata.annotations")),

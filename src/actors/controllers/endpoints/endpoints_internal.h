@@ -25,13 +25,8 @@ struct service { /* one that selects pods */
 };
 enum { SINCE_ENDPOINTS, SINCE_SLICES };
 
-/* The service was deleted: its Endpoints are deleted in the next turn. */
-struct orphaned_endpoints {
-    struct list link;
-    istr ns;
-    uint64_t cause;
-    char name[];
-};
+#define ENDPOINTS_MANAGER_LABEL "endpoints.kubernetes.io/managed-by"
+#define ENDPOINTS_MANAGER       "endpoint-controller"
 
 enum { LEAVES_ENDPOINTS = 1, LEAVES_SLICES = 2 }; /* in reconciler.left */
 
@@ -41,7 +36,6 @@ struct endpoints_controller {
     struct map services; /* uid -> struct service */
     struct selector_index index;
     struct pod_finder finder;
-    struct list orphans;
     int64_t change_ms; /* the log's time of the change that is being handled, else 0 */
 };
 
