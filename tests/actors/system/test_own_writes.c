@@ -51,6 +51,34 @@ static void a_refused_scale_down_backs_off(void **state)
     fixture_close(s);
 }
 
+static const struct kind *define_cups(struct fixture *s)
+{
+    fixture_create(s, kind_crd,
+                   "{'metadata':{'name':'cups.example.com'},'spec':{'group':'example.com','scope':"
+                   "'Namespaced','names':{'plural':'cups','kind':'Cup'},'versions':[{'name':'v1',"
+                   "'served':true,'storage':true}]}}");
+    fixture_advance(s, 50);
+    return kind_by_key(STR("cups.example.com"));
+}
+
+static void a_refusal_about_a_custom_object_has_its_event(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    register_webhook(s, "validating", "['cups']", "['DELETE']");
+    fixture_create(s, define_cups(s),
+                   "{'metadata':{'name':'c','ownerReferences':[{'apiVersion':'v1','kind':'Secret',"
+                   "'name':'gone','uid':'11111111-2222-4333-8444-555555555555'}]}}");
+    refuse_for(s, &a, 1000);
+    assert_true(has_event(s, "FailedDelete"));
+    const struct doc *event = world_first(s->world, kind_event, NULL)->object->body;
+    assert_true(mp_is(doc_path(event, "involvedObject.kind"), "Cup"));
+    assert_true(mp_is(doc_path(event, "involvedObject.apiVersion"), "example.com/v1"));
+    allow_for(s, &a, 2000);
+    fixture_close(s);
+}
+
 static void a_webhook_gets_the_pods_of_a_controller_in_portions(void **state)
 {
     (void)state;
@@ -237,6 +265,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_garbage_collector_backs_off_and_says_why),
         cmocka_unit_test(a_refused_scale_down_backs_off),
+        cmocka_unit_test(a_refusal_about_a_custom_object_has_its_event),
         cmocka_unit_test(a_webhook_gets_the_pods_of_a_controller_in_portions),
         cmocka_unit_test(the_removal_that_a_node_reports_once_outlasts_refusals),
         cmocka_unit_test(a_denial_with_the_code_of_a_conflict_is_no_lost_race),

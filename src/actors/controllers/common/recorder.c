@@ -48,13 +48,38 @@ void recorder_free(struct recorder *r)
     mem_free(r);
 }
 
+static struct str storage_version(struct mp definition)
+{
+    for (struct mp_iter it = mp_items(mp_get(definition, "versions")); mp_iter_next(&it);)
+        if (mp_bool(mp_get(it.value, "storage"), false)) return mp_str(mp_get(it.value, "name"));
+    return STR("");
+}
+
+/* Appends the API version of the kind, and returns its name. Only its definition has these for a custom kind. */
+static struct str describe_kind(struct world *w, const struct kind *kind, struct buf *api_version)
+{
+    if (!kind->custom) {
+        buf_puts(api_version, kind->versions[0].api_version);
+        return str_of(kind->kind);
+    }
+    const struct object *crd = world_get(w, kind_crd, NULL, str_of(kind->key));
+    struct mp spec = doc_path(crd ? crd->body : NULL, "spec");
+    buf_printf(api_version, "%s/%.*s", kind->group, STR_ARGS(storage_version(spec)));
+    return mp_str(mp_path(spec, "names.kind"));
+}
+
 static struct doc *event_body(const struct recorder *r, const struct recent_event *recent,
                               const struct object *about, const char *type, const char *reason,
                               const char *message, int64_t now_s)
 {
+    buf_auto struct buf api_version = BUF_INIT;
+    struct str kind = describe_kind(system_world(r->system), about->id->kind, &api_version);
     return RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE),
-                      FIELD_MAP("involvedObject", FIELD_IDENTITY(about),
-                                FIELD_TEXT("apiVersion", about->id->kind->versions[0].api_version),
+                      FIELD_MAP("involvedObject", FIELD_TEXT("kind", kind),
+                                OMIT_EMPTY(FIELD_TEXT("namespace", about->id->ns)),
+                                FIELD_TEXT("name", object_name(about)),
+                                FIELD_UID("uid", &about->id->uid),
+                                FIELD_TEXT("apiVersion", buf_str(&api_version)),
                                 FIELD_DIGITS("resourceVersion", about->revision)),
                       FIELD_TEXT("reason", reason), FIELD_TEXT("message", message),
                       FIELD_MAP("source", FIELD_TEXT("component", r->component)),
