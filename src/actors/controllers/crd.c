@@ -76,7 +76,7 @@ static void delete_objects(struct reconciler *r, struct work_item *item, const s
         budget--;
     }
     if (!world_kind_empty(r->world, kind)) {
-        work_item_requeue_at(item, r->queue.now_ms + CHECK_AGAIN_MS);
+        work_item_poll_at(item, r->queue.now_ms + CHECK_AGAIN_MS);
         return;
     }
     struct command *command = command_on_version(COMMAND_UPDATE, crd, r->queue.user, item->cause);

@@ -241,7 +241,7 @@ static void namespace_reconcile(struct reconciler *r, struct work_item *item)
         next_ms = d->stays_until_ms;
     else
         finalize(item, ns);
-    work_item_requeue_at(item, next_ms);
+    work_item_poll_at(item, next_ms);
 }
 
 static void namespace_changed(struct reconciler *r, const struct change *change)

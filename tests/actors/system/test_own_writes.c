@@ -51,6 +51,24 @@ static void a_refused_scale_down_backs_off(void **state)
     fixture_close(s);
 }
 
+static void the_deletion_of_a_namespace_backs_off(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create(s, kind_namespace, "{'metadata':{'name':'x'}}");
+    fixture_create(s, kind_secret, "{'metadata':{'name':'s','namespace':'x'}}");
+    register_webhook(s, "validating", "['secrets']", "['DELETE']");
+    fixture_delete(s, kind_namespace, "x");
+    refuse_for(s, &a, 30000);
+    assert_in_range(a.total, 3, 10);
+    assert_true(status_condition_is_true(fixture_get(s, kind_namespace, "x")->status,
+                                         "NamespaceDeletionContentFailure"));
+    allow_for(s, &a, 65000);
+    assert_false(fixture_has(s, kind_namespace, "x"));
+    fixture_close(s);
+}
+
 static const struct kind *define_cups(struct fixture *s)
 {
     fixture_create(s, kind_crd,
@@ -76,6 +94,21 @@ static void a_refusal_about_a_custom_object_has_its_event(void **state)
     assert_true(mp_is(doc_path(event, "involvedObject.kind"), "Cup"));
     assert_true(mp_is(doc_path(event, "involvedObject.apiVersion"), "example.com/v1"));
     allow_for(s, &a, 2000);
+    fixture_close(s);
+}
+
+static void the_deletion_of_a_definition_backs_off(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create(s, define_cups(s), "{'metadata':{'name':'c'}}");
+    register_webhook(s, "validating", "['cups']", "['DELETE']");
+    fixture_delete(s, kind_crd, "cups.example.com");
+    refuse_for(s, &a, 30000);
+    assert_in_range(a.total, 3, 10);
+    allow_for(s, &a, 65000);
+    assert_false(fixture_has(s, kind_crd, "cups.example.com"));
     fixture_close(s);
 }
 
@@ -265,7 +298,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_garbage_collector_backs_off_and_says_why),
         cmocka_unit_test(a_refused_scale_down_backs_off),
+        cmocka_unit_test(the_deletion_of_a_namespace_backs_off),
         cmocka_unit_test(a_refusal_about_a_custom_object_has_its_event),
+        cmocka_unit_test(the_deletion_of_a_definition_backs_off),
         cmocka_unit_test(a_webhook_gets_the_pods_of_a_controller_in_portions),
         cmocka_unit_test(the_removal_that_a_node_reports_once_outlasts_refusals),
         cmocka_unit_test(a_denial_with_the_code_of_a_conflict_is_no_lost_race),

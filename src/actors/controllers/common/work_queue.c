@@ -183,6 +183,11 @@ void work_item_requeue_at(struct work_item *item, uint64_t due_ms)
     delay_queue_add_at(&item->queue->delays, &item->delay, due_ms);
 }
 
+void work_item_poll_at(struct work_item *item, uint64_t due_ms)
+{
+    if (!work_item_has_sent(item)) work_item_requeue_at(item, due_ms);
+}
+
 struct command *work_item_create(const struct work_item *item, const struct kind *kind, istr ns,
                                  struct str name, struct doc *body)
 {

@@ -85,6 +85,9 @@ static inline bool work_item_has_sent(const struct work_item *item)
 }
 /* The item is due again at this time, even if nothing changes until then. */
 void work_item_requeue_at(struct work_item *item, uint64_t due_ms);
+/* The same, to look again at something that the controller is not told about. Call it after the item's commands: if
+ * there are any, their answers make the item due, and a short interval would undo the pause after a refusal. */
+void work_item_poll_at(struct work_item *item, uint64_t due_ms);
 /* A command that creates the item's object, or another one that belongs to it. Takes the body. */
 struct command *work_item_create(const struct work_item *item, const struct kind *kind, istr ns,
                                  struct str name, struct doc *body);

@@ -128,11 +128,6 @@ static void write_status(struct reconciler *r, struct work_item *item, const str
     work_item_send(item, c);
 }
 
-static void requeue_after(struct reconciler *r, struct work_item *item, uint64_t ms)
-{
-    if (ms) work_item_requeue_at(item, r->queue.now_ms + ms);
-}
-
 static bool has_old_pods(const struct world *w, const struct rollout *rollout)
 {
     for (size_t i = 0; i + 1 < rollout->count; i++)
@@ -163,7 +158,10 @@ static void deployment_reconcile(struct reconciler *r, struct work_item *item)
     if (!o->deleted_s && (rollout.paused || progress_is_complete(&rollout, status)))
         delete_history(r, item, o, &rollout);
     write_status(r, item, o, &rollout, status);
-    requeue_after(r, item, rollout.old_pods ? OLD_PODS_MS : (uint64_t)check_s * 1000);
+    if (rollout.old_pods)
+        work_item_poll_at(item, r->queue.now_ms + OLD_PODS_MS);
+    else if (check_s)
+        work_item_requeue_at(item, r->queue.now_ms + (uint64_t)check_s * 1000);
 }
 
 /* --- Events --- */
