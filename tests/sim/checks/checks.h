@@ -102,6 +102,14 @@ void workloads_check(struct master_process *proc, const struct change *c);
 /* At the end; NULL: each has the pods that its spec asks for. */
 const char *workloads_unfinished(struct sim *s, struct world *w);
 
+/* --- admission_rules.c: webhooks have allowed each write that a rule matches --- */
+void admission_rules_start(struct sim *s);
+void admission_check(struct sim *s, const struct change *c);
+void admission_check_entry_done(struct sim *s);
+/* The number of the entry at which the admission of this update began; the current one if it needed none. Its writer
+ * has known nothing later. */
+uint64_t admission_began_entry(struct sim *s, const struct change *c);
+
 /* --- raft_rules.c: Raft's own invariants --- */
 struct raft_checker;
 void raft_check(struct master_process *proc); /* after every event of a master */

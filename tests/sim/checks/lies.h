@@ -40,7 +40,10 @@ struct sim;
     X(DEFINITION_GONE, "definition-gone") X(DEFINITION_FULL, "definition-full") \
     X(ROLLOUT_SURGE, "rollout-surge") X(ROLLOUT_GAP, "rollout-gap") X(JOB_COUNTED, "job-counted") \
     X(CRON_TWICE, "cron-twice") X(WORKLOAD_SHORT, "workload-short") \
-    X(WEBHOOK_UNSEEN, "webhook-unseen") \
+    X(WEBHOOK_UNSEEN, "webhook-unseen") X(UNADMITTED, "unadmitted") X(ADMITTED_OTHER, "admitted-other") \
+    X(DENIED_WRITE, "denied-write") X(DENIED_CALL, "denied-call") X(WEBHOOK_SKIPPED, "webhook-skipped") \
+    X(EXEMPT_ASKED, "exempt-asked") X(REPLAY_ASKS, "replay-asks") X(NO_BACKOFF, "no-backoff") \
+    X(ENDPOINTS_LEFT, "endpoints-left") \
     X(DROPPED_EARLY, "dropped-early") X(DROP_UNDONE, "drop-undone") X(KEPT_LOST, "kept-lost") \
     X(FORWARD_SILENT, "forward-silent")
 /* clang-format on */

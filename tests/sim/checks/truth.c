@@ -111,6 +111,7 @@ static void truth_changed(struct subscriber *sub, const struct change *c)
         sim_log(s, "  r%llu %s %s %.*s by %.*s", (unsigned long long)c->revision,
                 event_type_name(c->type), o->id->kind->key, (int)o->id->name_len, o->id->name,
                 (int)c->txn->user.n, c->txn->user.p);
+        admission_check(s, c);
         kubernetes_rules_check(proc, c);
         nodes_check(proc, c);
         odd_master_check(s, c);
@@ -157,6 +158,7 @@ static void truth_entry_done(struct subscriber *sub)
     struct sim *s = proc->m->sim;
     const struct world *w = proc->core.world;
     truth_note_past(s, w);
+    admission_check_entry_done(s);
     if (w->drop.revision > s->truth.last_drop) {
         s->truth.last_drop = w->drop.revision;
         retention_check_drop(proc);

@@ -1,4 +1,4 @@
-/* What the workload controllers guarantee, in the profile `workloads`.
+/* What the workload controllers guarantee, in the profiles `workloads` and `admission`.
  *
  * At each event: a Deployment's controller never asks for more pods than maxSurge allows, and never
  * takes away available ones beyond maxUnavailable; no Job counts more successes than there were;
@@ -124,7 +124,7 @@ static void check_rollout(struct sim *s, struct world *w, const struct change *c
 {
     const struct object *d = owner_object(w, c->after, kind_deployment);
     if (!d || !c->before || !str_is(c->txn->user, deployment_user)) return;
-    if (s->counts.entries <= object_history_of(s, d)->binding_since + 1) return;
+    if (admission_began_entry(s, c) <= object_history_of(s, d)->binding_since + 1) return;
     int64_t was = replicas_of(c->before), is = replicas_of(c->after);
     struct rollout r = rollout_of(s, w, d, c);
     struct mp strategy = doc_path(d->body, "spec.strategy");

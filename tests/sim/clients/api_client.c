@@ -1,12 +1,14 @@
 /* HTTP calls of the simulated clients, and their answers. */
 #include "clients/api_client.h"
 
+#include "checks/admission.h"
 #include "proto/codec/json.h"
 
 struct exchange {
     struct sim *sim;
     void (*then)(void *arg, const struct api_answer *a);
     void *arg;
+    char *user; /* NULL: the call acts as nobody else */
     int http;
     struct buf body;
 };
@@ -38,7 +40,9 @@ static void exchange_done(struct http_call *c, const struct error *err)
         e->sim->api_clients->answers++;
         sim_mix(e->sim, "answer", e->body.data, e->body.len);
     }
+    if (e->user) call_answered(e->sim, e->user, a.doc);
     e->then(e->arg, &a);
+    mem_free(e->user);
     buf_free(&e->body);
     mem_free(e);
 }
@@ -73,9 +77,15 @@ void api_client_call(struct api_client *client, const char *method, const char *
     struct exchange *e = mem_new(struct exchange);
     *e = (struct exchange){.sim = client->sim, .then = then, .arg = arg};
     if (!client->http) api_client_reconnect(client);
-    mem_auto char *headers = type ? mem_printf("Content-Type: %s\r\n", type) : NULL;
+    buf_auto struct buf headers = BUF_INIT;
+    if (type) buf_printf(&headers, "Content-Type: %s\r\n", type);
+    if (client->sim->admission && strcmp(method, "GET") != 0) {
+        e->user = call_begin(client->sim, method, target);
+        buf_printf(&headers, "Impersonate-User: %s\r\nImpersonate-Group: system:masters\r\n",
+                   e->user);
+    }
     client->sim->api_clients->calls++;
-    http_call(client->http, method, target, headers, body, body ? strlen(body) : 0,
+    http_call(client->http, method, target, headers.data, body, body ? strlen(body) : 0,
               client->patience_ms, &events, e);
     api_clients_wake(client->sim);
 }
@@ -119,6 +129,11 @@ void api_clients_start(struct sim *s)
     config_map_clients_start(s);
     list_clients_start(s);
     watch_clients_start(s);
+    if (s->admission) {
+        admission_client_start(s);
+        ownership_clients_start(s);
+        custom_clients_start(s);
+    }
     if (s->workloads) {
         workload_clients_start(s);
         return;
@@ -146,8 +161,10 @@ void api_clients_log_summary(struct sim *s)
 
 const char *api_clients_busy(struct sim *s)
 {
-    if (s->workloads) return workload_clients_busy(s);
-    const char *why = ownership_clients_busy(s);
+    const char *why = s->workloads ? workload_clients_busy(s) : NULL;
+    if (s->workloads && !s->admission) return why;
+    if (!why && s->admission) why = admission_client_unfinished(s);
+    if (!why) why = ownership_clients_busy(s);
     if (!why) why = quota_clients_busy(s);
     if (!why) why = custom_clients_busy(s);
     return why;

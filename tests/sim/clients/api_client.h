@@ -10,6 +10,7 @@
  *   custom_clients.c      custom resources, server-side apply
  *   webhook_clients.c     objects that admission webhooks see
  *   workload_clients.c    Deployments and the other workloads, in a profile of their own
+ *   admission_client.c    the rules of webhooks, in the profile `admission`
  *
  * What they see is compared with the committed log (checks/truth.c). */
 #ifndef LOGSHIP_TESTS_SIM_CLIENTS_API_CLIENT_H
@@ -62,7 +63,8 @@ struct api_clients {
     struct quota_clients *quota_clients;       /* NULL: this seed has none */
     struct custom_clients *custom_clients;     /* NULL: this seed has none */
     struct webhook_clients *webhook_clients;   /* NULL: this seed has none */
-    struct workload_clients *workload_clients; /* only in the profile `workloads` */
+    struct workload_clients *workload_clients; /* only in `workloads` and `admission` */
+    struct admission_client *admission_client; /* only in the profile `admission` */
     size_t most_clients, most_watches;         /* expected connections, see checks/bounds.c */
     uint64_t calls, answers, lists_checked, watch_events, bookmarks, expired, pages;
 };
@@ -76,6 +78,8 @@ void quota_clients_start(struct sim *s);
 void custom_clients_start(struct sim *s);
 void webhook_clients_start(struct sim *s);
 void workload_clients_start(struct sim *s);
+void admission_client_start(struct sim *s);
+const char *admission_client_unfinished(struct sim *s);
 const char *workload_clients_busy(struct sim *s);
 const char *ownership_clients_busy(struct sim *s);
 const char *quota_clients_busy(struct sim *s);

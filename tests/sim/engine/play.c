@@ -59,6 +59,7 @@ void sim_play(struct sim *s)
     kubelets_start(s);
     clients_start(s);
     if (s->workloads) workload_rules_start(s);
+    if (s->admission) admission_rules_start(s);
     if (!s->raft_only) api_clients_start(s);
     disk_readers_start(s);
     scrub_checks_start(s);

@@ -47,7 +47,8 @@ bool profile_choose(struct sim *s, const char *name, uint64_t seed)
 {
     if (strcmp(name, "mixed") == 0) name = profile_mixed(seed);
     s->raft_only = strcmp(name, "harass") == 0;
-    s->workloads = strcmp(name, "workloads") == 0;
+    s->admission = strcmp(name, "admission") == 0;
+    s->workloads = s->admission || strcmp(name, "workloads") == 0;
     s->scenario = scenario_find(name);
     return s->raft_only || s->workloads || s->scenario || strcmp(name, "swarm") == 0 ||
            disk_profile_choose(s, name);
@@ -88,6 +89,9 @@ static void profile_workloads(struct sim *s)
     s->profile.think_us = random_between(s, 100 * MS, 500 * MS);
     s->profile.duration_us = random_between(s, 60 * US, 240 * US);
     s->profile.fault_every_us = random_between(s, 2 * US, 20 * US);
+    if (!s->admission) return;
+    s->node_count += 3;          /* for the pods of clients/ownership_clients.c */
+    s->profile.duration_us /= 2; /* It has twice as many clients. */
 }
 
 /* Scenarios have only their own faults. */

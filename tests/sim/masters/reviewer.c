@@ -1,7 +1,7 @@
 /* Whoever answers for admission webhooks. What it says follows from the object alone (its label `wish`), and when
  * it answers from chance: at once, after the leader has changed, later than clients wait for a leader, or never. So
- * the log must not depend on the time of an answer. */
-#include "sim.h"
+ * the log must not depend on the time of an answer. The profile `admission` has other webhooks (webhooks.c). */
+#include "checks/admission.h"
 
 #include "base/mem.h"
 #include "proto/object/edit.h"
@@ -38,6 +38,10 @@ static void reviewer_review(struct reviewer *v, struct review *r)
     struct master_process *proc = container_of(v, struct master_process, reviewer);
     struct sim *s = proc->m->sim;
     s->counts.reviews++;
+    if (s->admission) {
+        sim_webhooks_review(proc, r);
+        return;
+    }
     r->data = proc;
     if (random_chance(s, 20) && !s->faults_over) {
         review_free(r); /* it never answers */
