@@ -275,6 +275,7 @@ static void namespace_add_all(struct reconciler *r)
 static void namespace_init(struct reconciler *r, const struct controller_times *times)
 {
     r->queue.pause_ms = PAUSE_MS;
+    list_init(&controller_of(r)->sweeps.queued);
     controller_of(r)->terminating_ms = times->namespace_terminating_ms;
 }
 

@@ -15,9 +15,10 @@ enum {
 struct sweep_round {
     struct system *system;
     struct namespace_sweeps *all;
+    struct list link; /* in all->queued, until the round begins */
     istr ns, user;
-    uint64_t began_ms;
-    struct api_call *call; /* the one that is under way, or NULL if the round has ended */
+    uint64_t queued_ms;
+    struct api_call *call; /* the one that is under way, or NULL */
     struct buf waiting;    /* a stack of the calls that follow: struct api_call * */
     unsigned deletions;
     bool failed;
@@ -57,11 +58,14 @@ static void round_fail(struct sweep_round *r, const struct object *service, cons
               why);
 }
 
+static void sweeps_begin_queued(struct namespace_sweeps *all);
+
 static void round_answered(struct api_call *c)
 {
     struct sweep_round *r = c->data;
     if (c->err.code && c->status != 404) round_fail(r, c->service, c->err.text);
     round_continue(r);
+    sweeps_begin_queued(r->all);
 }
 
 static void round_listed(struct api_call *c)
@@ -124,26 +128,47 @@ static void round_begin(struct sweep_round *r)
     round_continue(r);
 }
 
+static void sweeps_begin_queued(struct namespace_sweeps *all)
+{
+    while (all->active < SWEEPS_ACTIVE_MAX && !list_empty(&all->queued))
+        round_begin(container_of(list_shift(&all->queued), struct sweep_round, link));
+}
+
+static bool round_has_ended(const struct sweep_round *r)
+{
+    return !r->call && list_empty(&r->link);
+}
+
+static bool round_is_due_again(const struct sweep_round *r, uint64_t now_ms)
+{
+    return round_has_ended(r) && r->obstacle.code &&
+           now_ms >= r->queued_ms + (r->failed ? SWEEP_FAILED_MS : SWEEP_AGAIN_MS);
+}
+
 bool namespace_sweep_is_done(struct namespace_sweep *s, struct namespace_sweeps *all,
                              struct system *system, istr ns, istr user, uint64_t now_ms)
 {
     struct sweep_round *r = s->round;
-    if (r && (r->call || !r->obstacle.code)) return !r->call;
-    if (r && now_ms < r->began_ms + (r->failed ? SWEEP_FAILED_MS : SWEEP_AGAIN_MS)) return false;
-    if (all->active == SWEEPS_ACTIVE_MAX) return false;
-    if (!r) r = s->round = mem_new(struct sweep_round);
-    const struct error before = r->obstacle;
-    buf_free(&r->waiting);
-    *r = (struct sweep_round){
-        .system = system, .all = all, .ns = ns, .user = user, .began_ms = now_ms, .before = before};
-    round_begin(r);
-    return !r->call && !r->obstacle.code;
+    if (!r || round_is_due_again(r, now_ms)) {
+        if (!r) r = s->round = mem_new(struct sweep_round);
+        const struct error before = r->obstacle;
+        buf_free(&r->waiting);
+        *r = (struct sweep_round){.system = system,
+                                  .all = all,
+                                  .ns = ns,
+                                  .user = user,
+                                  .queued_ms = now_ms,
+                                  .before = before};
+        list_push(&all->queued, &r->link);
+    }
+    sweeps_begin_queued(all);
+    return round_has_ended(r) && !r->obstacle.code;
 }
 
 const char *namespace_sweep_obstacle(const struct namespace_sweep *s)
 {
     if (!s->round) return NULL;
-    const struct error *known = s->round->call ? &s->round->before : &s->round->obstacle;
+    const struct error *known = round_has_ended(s->round) ? &s->round->obstacle : &s->round->before;
     return known->code ? known->text : NULL;
 }
 
@@ -151,6 +176,7 @@ void namespace_sweep_free(struct namespace_sweep *s)
 {
     struct sweep_round *r = s->round;
     if (!r) return;
+    list_remove(&r->link);
     if (r->call) {
         r->call->done = NULL;
         r->all->active--;

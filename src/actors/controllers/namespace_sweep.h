@@ -10,10 +10,13 @@
 #define LOGSHIP_ACTORS_CONTROLLERS_NAMESPACE_SWEEP_H
 
 #include "actors/system/system.h"
+#include "base/list.h"
 
-/* What the sweeps of all namespaces share. It is zeroed at first, and outlives them. */
+/* Limits the number of active sweeps. The others wait in the order of their arrival, so that namespaces which cannot be
+ * emptied do not starve the rest. It must outlive the sweeps. */
 struct namespace_sweeps {
     unsigned active;
+    struct list queued; /* The owner calls list_init on it. */
 };
 
 /* Zeroed at first. */

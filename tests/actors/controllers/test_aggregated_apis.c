@@ -18,7 +18,7 @@ static void take_call(struct api_caller *caller, struct api_call *c)
 }
 
 /* Answers the oldest call, which must be this one. `json` NULL: it fails. */
-static void answer(struct fixture *s, const char *method, const char *path, const char *json)
+static void answer_at_once(const char *method, const char *path, const char *json)
 {
     assert_true(server.count > 0);
     struct api_call *c = server.calls[0];
@@ -31,6 +31,11 @@ static void answer(struct fixture *s, const char *method, const char *path, cons
     else
         error_set(&c->err, E_IO, "connection refused");
     api_call_end(c);
+}
+
+static void answer(struct fixture *s, const char *method, const char *path, const char *json)
+{
+    answer_at_once(method, path, json);
     fixture_advance(s, 50);
 }
 
@@ -133,6 +138,14 @@ static void nobody_is_called_until_all_masters_know_aggregated_apis(void **state
     "{'resources':[{'name':'notes','namespaced':true,'verbs':['list','delete']},{'name':'lists','" \
     "namespaced':true,'verbs':['list','delete']}]}"
 
+static void create_and_delete_namespace(struct fixture *s, const char *name)
+{
+    mem_auto char *text =
+        mem_printf("{'metadata':{'name':'%s'},'spec':{'finalizers':['kubernetes']}}", name);
+    fixture_create(s, kind_namespace, text);
+    fixture_delete(s, kind_namespace, name);
+}
+
 static void a_namespace_stays_until_the_servers_have_nothing_in_it(void **state)
 {
     (void)state;
@@ -140,9 +153,7 @@ static void a_namespace_stays_until_the_servers_have_nothing_in_it(void **state)
     add_outside_service(s);
     add_api(s, "ex.com", "v1");
     answer(s, "GET", API, "{}");
-    fixture_create(s, kind_namespace,
-                   "{'metadata':{'name':'shop'},'spec':{'finalizers':['kubernetes']}}");
-    fixture_delete(s, kind_namespace, "shop");
+    create_and_delete_namespace(s, "shop");
     fixture_advance(s, 500);
     answer(s, "GET", API, NULL);
     fixture_advance(s, 6000);
@@ -174,10 +185,7 @@ static void many_deleted_namespaces_do_not_flood_a_server(void **state)
     char names[NAMESPACES][8];
     for (int i = 0; i < NAMESPACES; i++) {
         snprintf(names[i], sizeof names[i], "shop%d", i);
-        mem_auto char *text =
-            mem_printf("{'metadata':{'name':'%s'},'spec':{'finalizers':['kubernetes']}}", names[i]);
-        fixture_create(s, kind_namespace, text);
-        fixture_delete(s, kind_namespace, names[i]);
+        create_and_delete_namespace(s, names[i]);
     }
     fixture_advance(s, 500);
     for (int i = 0; i < 3 * NAMESPACES; i++) {
@@ -187,6 +195,34 @@ static void many_deleted_namespaces_do_not_flood_a_server(void **state)
     }
     fixture_advance(s, 1000);
     for (int i = 0; i < NAMESPACES; i++) assert_false(fixture_has(s, kind_namespace, names[i]));
+    close_all(s);
+}
+
+static void namespaces_that_stay_do_not_hold_up_another(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with_caller();
+    add_outside_service(s);
+    add_api(s, "ex.com", "v1");
+    answer(s, "GET", API, "{}");
+    for (int i = 0; i <= 24; i++) {
+        mem_auto char *name = mem_printf("shop%d", i);
+        create_and_delete_namespace(s, name);
+    }
+    for (int round = 0; round < 12; round++) {
+        fixture_advance(s, 1200);
+        for (unsigned n = server.count; n; n--) {
+            mem_auto char *path = mem_strdup(server.calls[0]->path);
+            answer_at_once("GET", path,
+                           strcmp(path, API) == 0 ? RESOURCES
+                           : strstr(path, "/shop24/")
+                               ? "{'items':[]}"
+                               : "{'items':[{'metadata':{'name':'a','deletionTimestamp':'2026-01-"
+                                 "01T00:00:00Z'}}]}");
+        }
+    }
+    assert_true(fixture_has(s, kind_namespace, "shop0"));
+    assert_false(fixture_has(s, kind_namespace, "shop24"));
     close_all(s);
 }
 
@@ -246,6 +282,7 @@ int main(void)
         cmocka_unit_test(nobody_is_called_until_all_masters_know_aggregated_apis),
         cmocka_unit_test(a_namespace_stays_until_the_servers_have_nothing_in_it),
         cmocka_unit_test(many_deleted_namespaces_do_not_flood_a_server),
+        cmocka_unit_test(namespaces_that_stay_do_not_hold_up_another),
         cmocka_unit_test(an_autoscaler_follows_the_metric_of_an_object),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
