@@ -199,24 +199,23 @@ static struct doc *namespace_with_name_label(const struct actor *a, const struct
     return edit_doc(body, "metadata.labels", buf_str(&labels));
 }
 
-static struct doc *node_with_taint(struct doc *whole)
+static struct doc *node_with_taint(struct doc *body, struct mp given)
 {
-    struct mp given = doc_path(whole, "status");
     struct doc *status = given.type == MP_MAP ? doc_new(given.raw.p, given.raw.n) : NULL;
-    struct doc *tainted = node_taint_new(whole, status);
+    struct doc *tainted = node_taint_new(body, status);
     doc_unref(status);
     return tainted;
 }
 
 struct doc *admission_mutate(struct world *w, const struct actor *a, enum rule_operation operation,
-                             struct doc *body, struct decision *out)
+                             struct doc *body, struct mp status, struct decision *out)
 {
     bool creates = operation == RULE_CREATE;
     if (creates && !namespace_accepts(w, a, out)) return NULL;
     bool awaits_name = mp_str(doc_path(body, "metadata.generateName")).n && creates &&
                        !mp_str(doc_path(body, "metadata.name")).n;
     if (a->kind == kind_namespace && !awaits_name) return namespace_with_name_label(a, body);
-    if (a->kind == kind_node && creates) return node_with_taint(body);
+    if (a->kind == kind_node && creates) return node_with_taint(body, status);
     if (!creates && !a->object) return doc_ref(body);
     return run_plugins(w, a, NULL, doc_ref(body), creates ? ON_CREATE : ON_UPDATE, out);
 }

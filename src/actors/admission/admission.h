@@ -51,7 +51,7 @@ struct doc *admission_update(struct world *w, const struct actor *a, const struc
 /* Runs only the plugins that change an object, which come before mutating webhooks and policies. `body` may be a whole
  * document, and need not be valid. Returns a new reference, or NULL if `out` holds a refusal. */
 struct doc *admission_mutate(struct world *w, const struct actor *a, enum rule_operation operation,
-                             struct doc *body, struct decision *out);
+                             struct doc *body, struct mp status, struct decision *out);
 
 /* A decided command counts against quotas and holds the numbers of its Service until its events are
  * folded, or are known to have failed. */

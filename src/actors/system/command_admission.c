@@ -156,7 +156,7 @@ static struct object *requested_object(struct system *s, const struct command *c
 {
     const struct actor *a = c->actor;
     struct doc *given = c->body ? doc_ref(c->body) : doc_empty();
-    struct doc *body = admission_mutate(s->world, a, operation, given, d);
+    struct doc *body = admission_mutate(s->world, a, operation, given, doc_root(c->status), d);
     doc_unref(given);
     if (!body) return NULL;
     if (operation == RULE_CREATE) {

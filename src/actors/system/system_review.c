@@ -67,7 +67,8 @@ static bool review_run_plugins(struct system *s, struct review *r)
     if (name.n > ACTOR_NAME_MAX)
         return true; /* Validation refuses it, unless a webhook renames it. */
     struct actor *a = world_actor_make(s->world, r->kind, r->ns, name);
-    struct doc *mutated = admission_mutate(s->world, a, r->operation, r->document, &d);
+    struct doc *mutated = admission_mutate(s->world, a, r->operation, r->document,
+                                           doc_path(r->document, "status"), &d);
     world_actor_release(s->world, a);
     if (!mutated) {
         r->result = d.result;
