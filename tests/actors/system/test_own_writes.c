@@ -293,6 +293,129 @@ static void a_late_deletion_leaves_a_new_service_its_endpoints(void **state)
     fixture_close(s);
 }
 
+static const char service_without_selector[] =
+    "{'metadata':{'name':'web'},'spec':{'ports':[{'port':80}]}}";
+
+static void a_deletion_under_review_spares_endpoints_that_a_user_has_changed(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create(s, kind_service, service);
+    fixture_advance(s, 1000);
+    register_webhook(s, "validating", "['endpoints']", "['DELETE']");
+    fixture_delete(s, kind_service, "web");
+    fixture_advance(s, 1000);
+    assert_int_equal(a.count, 1);
+    fixture_create(s, kind_service, service_without_selector);
+    assert_int_equal(
+        fixture_edit(s, kind_endpoints, "web", "metadata.labels", "{'of':'user'}").http, 200);
+    allow_for(s, &a, 2000);
+    assert_true(fixture_has(s, kind_endpoints, "web"));
+    fixture_close(s);
+}
+
+static void endpoints_without_the_label_go_with_their_service(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create(s, kind_service, service);
+    fixture_advance(s, 2000);
+    assert_int_equal(
+        fixture_edit(s, kind_endpoints, "web", "metadata.labels", "{'of':'user'}").http, 200);
+    fixture_delete(s, kind_service, "web");
+    fixture_advance(s, 2000);
+    assert_false(fixture_has(s, kind_endpoints, "web"));
+    fixture_close(s);
+}
+
+static void a_new_service_without_a_selector_inherits_no_endpoints(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create(s, kind_service, service);
+    fixture_advance(s, 2000);
+    register_webhook(s, "validating", "['endpoints']", "['DELETE']");
+    fixture_delete(s, kind_service, "web");
+    refuse_for(s, &a, 1000);
+    fixture_create(s, kind_service, service_without_selector);
+    allow_for(s, &a, 5000);
+    assert_false(fixture_has(s, kind_endpoints, "web"));
+    fixture_close(s);
+}
+
+static long endpoints_attempts(struct fixture *s)
+{
+    static const char metric[] = "workqueue_adds_total{name=\"endpoints\"} ";
+    buf_auto struct buf text = BUF_INIT;
+    controllers_put_metrics(s->controllers, &text);
+    const char *line = strstr(text.data, metric);
+    assert_non_null(line);
+    return strtol(line + strlen(metric), NULL, 10);
+}
+
+static void endpoints_with_a_finalizer_are_deleted_once(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create(s, kind_service, service);
+    fixture_advance(s, 2000);
+    assert_int_equal(
+        fixture_edit(s, kind_endpoints, "web", "metadata.finalizers", "['ex.com/keep']").http, 200);
+    fixture_delete(s, kind_service, "web");
+    fixture_advance(s, 2000);
+    assert_true(fixture_get(s, kind_endpoints, "web")->deleted_s);
+    long attempts = endpoints_attempts(s);
+    fixture_advance(s, 5000);
+    assert_int_equal(endpoints_attempts(s), attempts);
+    fixture_close(s);
+}
+
+static void a_refused_status_does_not_delay_a_rollout_that_recreates(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create_node(s, "n1");
+    fixture_create(
+        s, kind_deployment,
+        "{'metadata':{'name':'web'},'spec':{'replicas':1,'strategy':{'type':'Recreate'},"
+        "'selector':{'matchLabels':{'app':'web'}},'template':{'metadata':{'labels':{'app':'web'}},"
+        "'spec':{'containers':[{'name':'c'}]}}}}");
+    fixture_run(s, 2000);
+    register_webhook(s, "validating", "['deployments/status']", "['UPDATE']");
+    assert_int_equal(
+        fixture_edit(s, kind_deployment, "web", "spec.template.spec.containers", "[{'name':'d'}]")
+            .http,
+        200);
+    refuse_for(s, &a, 18000);
+    assert_in_range(a.total, 1, 20);
+    assert_int_equal(world_count(s->world, kind_replicaset), 1);
+    fixture_run(s, 100); /* The node removes the old pod. */
+    refuse_for(s, &a, 500);
+    assert_int_equal(world_count(s->world, kind_replicaset), 2);
+    fixture_close(s);
+}
+
+static void a_ready_node_is_shown_to_webhooks_without_a_taint(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    struct outcome o;
+    register_webhook(s, "mutating", "['nodes']", "['CREATE']");
+    struct command *c = fixture_command(COMMAND_CREATE, kind_node, "{'metadata':{'name':'n1'}}");
+    c->status = fixture_doc("{'conditions':[{'type':'Ready','status':'True'}]}");
+    send_as_client(s, c, &o);
+    assert_int_equal(a.count, 1);
+    assert_int_equal(doc_path(a.held[0]->next->body, "spec.taints").count, 0);
+    allow_for(s, &a, 100);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -310,6 +433,12 @@ int main(void)
         cmocka_unit_test(a_new_leader_deletes_the_endpoints_that_were_refused),
         cmocka_unit_test(endpoints_that_are_admitted_after_their_service_go),
         cmocka_unit_test(a_late_deletion_leaves_a_new_service_its_endpoints),
+        cmocka_unit_test(a_deletion_under_review_spares_endpoints_that_a_user_has_changed),
+        cmocka_unit_test(endpoints_without_the_label_go_with_their_service),
+        cmocka_unit_test(a_new_service_without_a_selector_inherits_no_endpoints),
+        cmocka_unit_test(endpoints_with_a_finalizer_are_deleted_once),
+        cmocka_unit_test(a_refused_status_does_not_delay_a_rollout_that_recreates),
+        cmocka_unit_test(a_ready_node_is_shown_to_webhooks_without_a_taint),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

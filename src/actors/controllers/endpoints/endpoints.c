@@ -15,12 +15,39 @@ static bool has_controllers_label(const struct object *endpoints)
     return mp_is(mp_get(object_labels(endpoints), ENDPOINTS_MANAGER_LABEL), ENDPOINTS_MANAGER);
 }
 
-/* Endpoints have no owner, so the garbage collector does not delete them with their Service. */
-static void delete_orphan(struct reconciler *r, struct work_item *item)
+/* Endpoints have no owner, so the garbage collector does not delete them with their Service. They are remembered until
+ * they change, because they may lack the controller's label, or a Service without a selector may take the name. */
+static void orphan_remember(struct reconciler *r, const struct object *service)
+{
+    struct map *orphans = &controller_of(r)->orphans;
+    struct object *o = world_get(r->world, kind_endpoints, service->id->ns, object_name(service));
+    if (!o || !service_has_selector(service) || map_get(orphans, &o->id->uid, sizeof o->id->uid))
+        return;
+    map_put(orphans, &o->id->uid, sizeof o->id->uid, object_ref(o));
+}
+
+static void orphan_forget(struct endpoints_controller *c, const struct object *endpoints)
+{
+    if (endpoints)
+        object_unref(map_del(&c->orphans, &endpoints->id->uid, sizeof endpoints->id->uid));
+}
+
+static void orphans_clear(struct endpoints_controller *c)
+{
+    struct object *o;
+    for (size_t i = 0; (o = map_next(&c->orphans, &i));) object_unref(o);
+    map_free(&c->orphans);
+    c->orphans = (struct map){0};
+}
+
+/* The label identifies the orphans that an earlier leader has left, or that were created after their Service went. */
+static void orphan_delete(struct reconciler *r, struct work_item *item, bool has_service)
 {
     const struct object *o = world_get(r->world, kind_endpoints, item->ns, work_item_name(item));
-    if (o && has_controllers_label(o) && !(r->left & LEAVES_ENDPOINTS))
-        work_item_send(item, command_on(COMMAND_DELETE, o, r->queue.user, item->cause));
+    if (!o || o->deleted_s || r->left & LEAVES_ENDPOINTS) return;
+    if (map_get(&controller_of(r)->orphans, &o->id->uid, sizeof o->id->uid) ||
+        (!has_service && has_controllers_label(o)))
+        work_item_send(item, command_on_version(COMMAND_DELETE, o, r->queue.user, item->cause));
 }
 
 /* What the API writes has managedFields; what controllers write has none. */
@@ -34,6 +61,7 @@ static void endpoints_write(struct service *s, struct work_item *item)
     struct reconciler *r = &s->controller->reconciler;
     char since[TIME_TEXT];
     struct object *old = world_get(r->world, kind_endpoints, s->ns, object_name(s->object));
+    orphan_forget(s->controller, old);
     if (service_is_external(s->object)) { /* they are from when it had another type, or a user's */
         if (old && is_of_controller(old))
             work_item_send(item, command_on(COMMAND_DELETE, old, r->queue.user, item->cause));
@@ -56,11 +84,9 @@ static void endpoints_write(struct service *s, struct work_item *item)
 static void endpoints_reconcile(struct reconciler *r, struct work_item *item)
 {
     const struct object *o = world_get(r->world, kind_service, item->ns, work_item_name(item));
-    if (!o) {
-        delete_orphan(r, item);
-        return;
-    }
-    struct service *s = map_get(&controller_of(r)->services, &o->id->uid, sizeof o->id->uid);
+    struct service *s =
+        o ? map_get(&controller_of(r)->services, &o->id->uid, sizeof o->id->uid) : NULL;
+    if (!s) orphan_delete(r, item, o != NULL);
     if (!s || o->deleted_s) return;
     if (!(r->left & LEAVES_ENDPOINTS)) endpoints_write(s, item);
     if (!(r->left & LEAVES_SLICES)) service_slices_write(s, item);
@@ -75,17 +101,22 @@ static void endpoints_changed(struct reconciler *r, const struct change *change)
         services_pod_changed(c, change->before, change->after, change->revision);
     } else if (kind == kind_endpointslice) {
         service_slices_changed(c, change);
+    } else if (kind == kind_endpoints) {
+        orphan_forget(c, change->before);
     } else if (kind == kind_service) {
         services_service_changed(c, change->before, change->after, change->revision);
-        if (!change->after)
+        if (!change->after) {
+            orphan_remember(r, change->before);
             work_queue_add(&r->queue, kind_service, change->before->id->ns,
                            object_name(change->before), change->revision);
+        }
     }
     c->change_ms = 0;
 }
 
 static void endpoints_restored(struct reconciler *r)
 {
+    orphans_clear(controller_of(r));
     services_restore(controller_of(r));
 }
 
@@ -108,6 +139,7 @@ static void endpoints_init(struct reconciler *r, const struct controller_times *
 static void endpoints_free(struct reconciler *r)
 {
     services_clear(controller_of(r));
+    orphans_clear(controller_of(r));
 }
 
 static const struct reconciler_type endpoints_type = {

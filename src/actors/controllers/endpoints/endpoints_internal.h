@@ -36,7 +36,8 @@ struct endpoints_controller {
     struct map services; /* uid -> struct service */
     struct selector_index index;
     struct pod_finder finder;
-    int64_t change_ms; /* the log's time of the change that is being handled, else 0 */
+    struct map orphans; /* uid -> a reference to Endpoints whose Service was deleted */
+    int64_t change_ms;  /* the log's time of the change that is being handled, else 0 */
 };
 
 /* service_index.c */
