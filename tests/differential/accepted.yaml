@@ -84,7 +84,7 @@
   kubernetes: refuses unknown fields
   logship: drops them, as other writes do
 
-- what: an `ApplyConfiguration` of a mutating policy with a value that has one owner, such as a `nodeSelector` or a reference
+- what: an `ApplyConfiguration` of a mutating policy with an atomic value, such as a `nodeSelector` or a reference
   group: kept from 1.20
   kubernetes: fails; a `JSONPatch` can change such a value
   logship: is merged into that value, as in earlier releases of Logship
