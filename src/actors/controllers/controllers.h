@@ -75,7 +75,7 @@ void controllers_stop(struct controllers *c);
 void controllers_free(struct controllers *c); /* stops them, too; before the world is freed */
 /* "-scheduler" is in the selection: somebody else places the pods. */
 bool controllers_leave_scheduling(const struct controllers *c);
-/* Whether the controller that gives each namespace its default service account is in the selection. */
+/* Returns whether this --controllers list runs the controller that creates default service accounts. */
 bool controllers_create_accounts(const char *selection);
 /* The first name in the selection that is no controller's, or {0}. Then the names that there are are
  * appended to `known`. */

@@ -29,7 +29,8 @@ struct typed_view {
 /* Deeper values are leaves: managedFields must not be nested more deeply than a document may be. */
 enum { VIEW_DEPTH_MAX = 40 };
 
-/* The view for people and for the legacy behavior of mutating policies, which look into references and selectors. */
+/* In this view, references and selectors have separate fields. It is used for output that people read, and by mutating
+ * policies while legacy behavior is enabled. */
 struct typed_view view_root(const struct type *type);
 /* The view for field managers, which own these as a whole. */
 struct typed_view view_root_for_owners(const struct type *type);

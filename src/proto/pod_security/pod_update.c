@@ -1,4 +1,4 @@
-/* Which writes of a pod the standards are about. */
+/* Decides which writes of a pod are checked against the Pod Security Standards. */
 #include "proto/pod_security/pod_security.h"
 
 #include "base/mem.h"

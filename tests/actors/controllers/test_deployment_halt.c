@@ -63,7 +63,7 @@ static void a_policy_halts_the_rollout_until_its_binding_goes(void **state)
     mutate_for(s, &a, "policy p", 3000);
     assert_halted(s, "policy p", 1);
 
-    /* A change of the policy earns one more attempt, and a change of its labels none. */
+    /* The controller tries once more when the policy's spec changes, but not when only its labels do. */
     assert_int_equal(fixture_edit(s, POLICIES, "p", "metadata.labels", "{'a':'b'}").http, 200);
     mutate_for(s, &a, "policy p", 1000);
     assert_int_equal(world_count(s->world, kind_replicaset), 1);

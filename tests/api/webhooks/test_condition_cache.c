@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "proto/record/record.h"
 
-/* Returns the conditions of a list in a buffer of its own, which hold only for the number 0. */
+/* Gets the condition "NUMBER == 0" from the cache. Its text is freed afterwards, so the cache must have copied it. */
 static const struct match_conditions *conditions_for(struct condition_cache *cache, unsigned number)
 {
     buf_auto struct buf list = BUF_INIT;

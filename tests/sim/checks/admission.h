@@ -3,7 +3,7 @@
  *
  *   clients/admission_client.c  creates and deletes the rules, Services and autoscalers
  *   masters/webhooks.c          answers the reviews, slowly, with refusals or not at all
- *   checks/webhook_rules.c      the rules, and which of them are stored
+ *   checks/webhook_rules.c      defines the webhook rules, and tracks which of them exist in the cluster
  *   checks/verdicts.c           all that the webhooks have answered
  *   checks/admission_rules.c    compares the log with these answers */
 #ifndef LOGSHIP_TESTS_SIM_CHECKS_ADMISSION_H

@@ -161,7 +161,7 @@ static void check_write(struct sim *s, const struct logged_write *l)
     if (write_is_exempt(&w)) return;
     for (enum review_phase phase = REVIEW_MUTATE; phase <= REVIEW_VALIDATE; phase++) {
         if (needs_phase(s, &w, l->entry, phase)) check_phase(s, l, &w, phase);
-        /* No client names a node, so the scheduler has placed this pod without a binding. */
+        /* The simulated clients never set nodeName, so a pod that is created with a node has skipped its binding. */
         struct write binding = {w.user, w.kind, w.ns, w.name, "binding", RULE_CREATE};
         if (call && !l->before && l->after->node && needs_phase(s, &binding, l->entry, phase))
             sim_fail(s, "no webhook has seen the binding in %s", write_describe(&w));

@@ -1,6 +1,6 @@
-/* Whoever answers for admission webhooks. What it says follows from the object alone (its label `wish`), and when
- * it answers from chance: at once, after the leader has changed, later than clients wait for a leader, or never. So
- * the log must not depend on the time of an answer. The profile `admission` has other webhooks (webhooks.c). */
+/* Simulates admission webhooks. The answer depends only on the object's label `wish`. Its delay is random: it comes at
+ * once, after the leader has changed, after clients have stopped waiting, or never. This checks that the log does not
+ * depend on when an answer arrives. The profile `admission` has other webhooks (webhooks.c). */
 #include "checks/admission.h"
 
 #include "base/mem.h"

@@ -23,8 +23,8 @@ static bool is_key(const struct review *r)
     return r->kind == kind_configmap && r->name[0] == 'k' && r->name[1] >= '0' && r->name[1] <= '9';
 }
 
-/* What is created gets a number of its own. An update gets the same label each time, or controllers that undo the label
- * would never come to rest. */
+/* Returns the mutated object. A creation gets a unique number. An update always gets the same label, because a new
+ * value each time would make controllers update the object without end. */
 static struct doc *marked(struct sim *s, const struct review *r, const struct doc *given)
 {
     if (r->operation == RULE_UPDATE)
