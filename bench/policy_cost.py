@@ -20,7 +20,7 @@ Creation = tuple[str, Json]  # The path of a collection, and the object that is 
 
 def creation(api_version: str, kind: str, collection: str, name: str, **fields: object) -> Creation:
     prefix = "/api/" if api_version == "v1" else "/apis/"
-    body = {"apiVersion": api_version, "kind": kind, "metadata": {"name": name}, **fields}
+    body: Json = {"apiVersion": api_version, "kind": kind, "metadata": {"name": name}, **fields}
     return f"{prefix}{api_version}/{collection}", body
 
 
