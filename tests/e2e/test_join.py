@@ -224,7 +224,7 @@ class Masters(MachinesTest):
         self.assert_refused(c.set_up("join", for_c, check=False), "works once")
         c.set_up("join", b.token("--master"))
         eventually(lambda: set(masters_of(a)) == {"m2", "m4", "m5"})
-        eventually(lambda: b.admin("status", check=False).returncode == 0)
+        until_well(b)
 
         # Two of three are lost, and there is no backup.
         self.assertEqual(b.call("POST", "/api/v1/namespaces", {"metadata": {"name": "kept"}})[0], 201)

@@ -5,7 +5,8 @@ import subprocess
 import threading
 import unittest
 
-from cluster import LOGSHIP, STEADY_ELECTION_MS, eventually
+from advice import until_well
+from cluster import STEADY_ELECTION_MS, eventually
 from fake_clock import FAKETIME
 from machines import Machines, join_lines, tls_of
 
@@ -161,8 +162,7 @@ class Years(unittest.TestCase):
             node.start("node", later)
             eventually(lambda: all(lasts(f, days + 300) for f in files))
         self.assertTrue(lasts(master.config / "ca.crt", 6000) and lasts(node.config / "node-ca.crt", 6000))
-        eventually(lambda: subprocess.run([*later, LOGSHIP, "status", "--kubeconfig", master.kubeconfig],
-                                          capture_output=True).returncode == 0)
+        until_well(master, prefix=later)
 
         # The clocks were wrong, and are set right.
         master.kill()
