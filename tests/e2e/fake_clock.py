@@ -4,6 +4,13 @@ import glob
 FAKETIME = next(iter(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")), None)
 
 
+def wall_clock_ahead(offset):
+    """The variables that move only a process's wall clock, by an offset such as "+3600" (seconds) or "+250d"."""
+    # Without the last variable, libfaketime ends each timed wait for a condition at once, and threads spin.
+    return {"LD_PRELOAD": FAKETIME, "FAKETIME": offset, "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+            "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
+
+
 class FakeClock:
     """Moves both the wall clock and the monotonic clock of each command that begins with `prefix`."""
 

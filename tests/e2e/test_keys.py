@@ -7,7 +7,7 @@ import unittest
 
 from advice import until_well
 from cluster import STEADY_ELECTION_MS, eventually
-from fake_clock import FAKETIME
+from fake_clock import FAKETIME, wall_clock_ahead
 from machines import Machines, join_lines, tls_of
 
 DEFAULT = "/api/v1/namespaces/default"
@@ -155,7 +155,7 @@ class Years(unittest.TestCase):
         files = [master.config / "master.pem", master.config / "admin.conf.pem", node.config / "node.pem"]
         for days in (250, 3000):  # in the last third of the certificates; after their end, and in that of the CA
             self.assertEqual([f for f in files if lasts(f, days + 300)], [])
-            later = ["env", f"LD_PRELOAD={FAKETIME}", f"FAKETIME=+{days}d", "DONT_FAKE_MONOTONIC=1"]
+            later = ["env", *(f"{name}={value}" for name, value in wall_clock_ahead(f"+{days}d").items())]
             master.kill()
             node.kill()
             master.start("master", later)

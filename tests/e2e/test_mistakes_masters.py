@@ -10,9 +10,9 @@ import unittest
 
 from advice import advised, until_well
 from cluster import LOGSHIP, QUICK_ELECTIONS, Cluster, config_map, eventually
-from fake_clock import FAKETIME
+from fake_clock import FAKETIME, wall_clock_ahead
 
-AN_HOUR_AHEAD = {"LD_PRELOAD": FAKETIME, "FAKETIME": "+3600", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+AN_HOUR_AHEAD = wall_clock_ahead("+3600")
 
 
 class Story(unittest.TestCase):
