@@ -10,6 +10,7 @@ SLOWEST = 20
 OUTPUT_LINES = 150
 CAUSE = re.compile(r"^(?:[\w.]*(?:Error|Exception|Expired)\b|\[ +(?:ERROR|LINE) +\]"
                    r"|SUMMARY: |\S+ (?:runtime )?error: ).*", re.MULTILINE)
+TEST_FRAME = re.compile(r'^  File "[^"]*/(test_\w+\.py)", line (\d+), in test_\w+$', re.MULTILINE)
 CAUSE_LINES, CAUSE_WIDTH = 3, 500
 RECORDED_FROM_SECONDS = 3.0
 
@@ -42,8 +43,11 @@ def failure(result: Result, log: str) -> str:
 
 
 def verdicts(result: Result) -> list[str]:
-    """The failed cases and their error messages, which are repeated because CI may show only the last lines."""
-    causes = CAUSE.findall(result.output)[-CAUSE_LINES:] if result.counts.failed else []
+    """The failed cases with their lines and error messages, repeated because CI may show only the last lines."""
+    if not result.counts.failed:
+        return []
+    places = [f"at {file}:{number}" for file, number in TEST_FRAME.findall(result.output)]
+    causes = [*places[-CAUSE_LINES:], *CAUSE.findall(result.output)[-CAUSE_LINES:]]
     return [*(f"FAILED {result.job.name}: {case}" for case in result.counts.failed),
             *(f"    {cause[:CAUSE_WIDTH]}" for cause in causes)]
 

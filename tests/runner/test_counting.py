@@ -54,10 +54,12 @@ class Output(unittest.TestCase):
         self.assertEqual(report.summary(results, 7).splitlines()[-1], "6 passed, 3 failed, 3 skipped in 7 s")
 
     def test_the_summary_repeats_why_a_test_failed(self):
-        output = "Traceback (most recent call last):\n  File x\nAssertionError: 1 != 2\n[  FAILED  ] bad\n"
+        output = ('Traceback (most recent call last):\n  File "/e2e/test_join.py", line 7, in test_bad\n'
+                  '  File "/e2e/cluster.py", line 9, in eventually\nAssertionError: 1 != 2\n[  FAILED  ] bad\n')
         results = [Result(Job("a", ()), Counts(failed=["bad"]), seconds=1, output=output),
                    Result(Job("b", ()), Counts(1), seconds=1, output="OSError: intended\n")]
-        self.assertEqual(report.summary(results, 7).splitlines()[:-1], ["FAILED a: bad", "    AssertionError: 1 != 2"])
+        self.assertEqual(report.summary(results, 7).splitlines()[:-1],
+                         ["FAILED a: bad", "    at test_join.py:7", "    AssertionError: 1 != 2"])
 
 
 class PythonTests(unittest.TestCase):
