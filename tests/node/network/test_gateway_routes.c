@@ -1,6 +1,7 @@
 /* HTTPRoutes through HAProxy (as root, if it is installed): random routes and requests, compared with the
  * standard's rules of precedence. Each rule answers with a redirect that names it. */
 #include "node/host/exec.h"
+#include "node/host/paths.h"
 #include "node/network/ingress/haproxy.h"
 #include "node/network/ingress/routes.h"
 #include "node/network/view_helper.h"
@@ -8,8 +9,10 @@
 
 #include <arpa/inet.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 enum { ROUTES = 10, REQUESTS = 150, ROUNDS = 3 };
@@ -373,15 +376,22 @@ static void refused_configurations_stay_errors(void **state)
     view_free(v);
 }
 
+static void assert_no_proxy_listens(void)
+{
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(80)};
+    inet_pton(AF_INET, "127.0.78.1", &at.sin_addr);
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(connect(fd, (struct sockaddr *)&at, sizeof at), -1);
+    close(fd);
+}
+
 static void a_proxy_stops_also_while_it_loads(void **state)
 {
     (void)state;
     if (!can_run()) skip();
     struct view *v = view_new(istr_of("n1"));
     struct routes *one = routes_new(v), *other = routes_new(v);
-    struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(80)};
     struct error err = {0};
-    inet_pton(AF_INET, "127.0.78.1", &at.sin_addr);
     buf_puts(&other->exact, "a/ 0.0.0.0_0\n");
     for (int i = 0; i < 5; i++) {
         if (haproxy_serve(&(struct haproxy){.self = &self}, one, NULL, &err))
@@ -389,12 +399,42 @@ static void a_proxy_stops_also_while_it_loads(void **state)
         if (haproxy_serve(&(struct haproxy){.self = &self}, other, NULL, &err))
             fail_msg("%s", err.text);
         haproxy_stop(self.device);
-        int fd = socket(AF_INET, SOCK_STREAM, 0);
-        assert_int_equal(connect(fd, (struct sockaddr *)&at, sizeof at), -1);
-        close(fd);
+        assert_no_proxy_listens();
     }
     routes_free(one);
     routes_free(other);
+    view_free(v);
+}
+
+/* A signal during a reload can end HAProxy's master process at once. Its worker then still has the ports. */
+static void stopping_waits_for_a_worker_that_outlives_its_master(void **state)
+{
+    (void)state;
+    if (!can_run()) skip();
+    struct view *v = view_new(istr_of("n1"));
+    struct routes *r = routes_new(v);
+    struct error err = {0};
+    struct buf buf_auto text = BUF_INIT;
+    mem_auto char *pid_file = mem_printf("/run/logship/%s-ingress/pid", self.device);
+    char answer[8];
+    if (haproxy_serve(&(struct haproxy){.self = &self}, r, NULL, &err)) fail_msg("%s", err.text);
+    ask(&(struct asked){.host = "a", .path = "/", .method = "GET"}, answer); /* The worker runs. */
+    assert_int_equal(path_read(pid_file, &text, NULL), 0);
+    pid_t master = (pid_t)strtol(text.data, NULL, 10);
+    assert_true(master > 1);
+    assert_int_equal(kill(-master, SIGSTOP), 0);
+    pid_t child = fork();
+    if (!child) {
+        poll(NULL, 0, 100);
+        kill(master, SIGKILL);
+        poll(NULL, 0, 400);
+        kill(-master, SIGCONT);
+        _exit(0);
+    }
+    haproxy_stop(self.device);
+    assert_no_proxy_listens();
+    assert_int_equal(waitpid(child, NULL, 0), child);
+    routes_free(r);
     view_free(v);
 }
 
@@ -409,11 +449,13 @@ static void requests_get_the_most_precise_rule(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(grants_are_found),
-                                       cmocka_unit_test(matches_have_any_conditions),
-                                       cmocka_unit_test(backends_get_their_protocol),
-                                       cmocka_unit_test(refused_configurations_stay_errors),
-                                       cmocka_unit_test(a_proxy_stops_also_while_it_loads),
-                                       cmocka_unit_test(requests_get_the_most_precise_rule)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(grants_are_found),
+        cmocka_unit_test(matches_have_any_conditions),
+        cmocka_unit_test(backends_get_their_protocol),
+        cmocka_unit_test(refused_configurations_stay_errors),
+        cmocka_unit_test(a_proxy_stops_also_while_it_loads),
+        cmocka_unit_test(stopping_waits_for_a_worker_that_outlives_its_master),
+        cmocka_unit_test(requests_get_the_most_precise_rule)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -188,11 +188,17 @@ int haproxy_try(const struct haproxy *h, const struct routes *r, struct error *e
 void haproxy_stop(const char *device)
 {
     mem_auto char *dir = proxy_dir(device);
-    pid_t pid;
-    /* While HAProxy loads a new configuration, it misses the signal. */
+    pid_t pid, master = 0;
+    /* While HAProxy loads a new configuration, it may miss the signal. */
     for (int i = 0; i < TRIES && ((pid = proxy_pid(dir)) || proxy_starts(dir)); i++) {
-        if (pid) kill(pid, SIGTERM);
+        if (pid) {
+            kill(pid, SIGTERM);
+            master = pid;
+        }
         poll(NULL, 0, WAIT_MS);
     }
+    /* The signal can also end the master process without its workers, which have the ports. They are in its process
+     * group. */
+    for (int i = 0; master && i < TRIES && kill(-master, SIGTERM) == 0; i++) poll(NULL, 0, WAIT_MS);
     path_remove_tree(dir);
 }
