@@ -292,6 +292,12 @@ class Masters(Story):
             self.assertEqual(status, 1, said)
             self.assertIn("/nowhere/file: No such file", said, option)
 
+    def test_settings_with_too_many_masters_are_refused(self):
+        folder = self.folder()
+        (folder / "cluster").write_text(f"id={'0' * 36}\nmasters=8\napi-port=6443\n")
+        status, said = run("master", "add", "--dir", folder)
+        self.assertEqual((status, "masters is more than 7" in said), (1, True), said)
+
     def test_files_without_an_end_are_refused(self):
         c = self.cluster()
         huge = c.dir / "huge"

@@ -115,6 +115,9 @@ static int settings_read(struct cluster_dir *d, struct error *err)
         struct str name;
         if (str_split(&line, '=', &name) && line.p) settings_line(&d->settings, name, line);
     }
+    if (d->settings.masters > CLUSTER_MASTERS_MAX)
+        return error_set(err, E_CORRUPT, "%s is damaged: masters is more than %d", path,
+                         CLUSTER_MASTERS_MAX);
     if (strlen(d->settings.id) == 36 && d->settings.masters && d->settings.api_port) return 0;
     return error_set(err, E_CORRUPT, "%s is damaged: the id, masters or api-port is missing", path);
 }
