@@ -111,7 +111,8 @@ static void bench_find_masters(const struct cluster_dir *d, struct bench_target 
     struct control_plane *all = &out->control_plane;
     struct cluster_status status = {0};
     struct processes p;
-    cluster_status_get(d, &status);
+    cluster_client_auto struct cluster_client client = {.dir = d};
+    cluster_status_get(&client, &status);
     processes_read(d, &p);
     unsigned k = status.leader[0] == 'm' ? (unsigned)strtoul(status.leader + 1, NULL, 10) : 1;
     out->address = cluster_api_address(d, k);

@@ -7,6 +7,8 @@
 
 #include <stdio.h>
 
+enum { STATUS_CALL_MS = 2000, NODES_CALL_MS = 10000 };
+
 struct tls_config *cluster_admin_tls(const struct cluster_dir *d, struct error *err)
 {
     static struct tls_config *tls;
@@ -16,10 +18,24 @@ struct tls_config *cluster_admin_tls(const struct cluster_dir *d, struct error *
     return tls_config_load(&tls, cert, key, ca, TLS_PEER_REQUIRED, err) ? NULL : tls;
 }
 
-static bool status_ready(const char *address, struct tls_config *tls)
+void cluster_client_free(struct cluster_client *c)
 {
-    buf_auto struct buf body = BUF_INIT;
-    return http_fetch(address, tls, "GET", "/readyz", NULL, NULL, 0, 2000, &body, NULL) == 200;
+    for (size_t i = 0; i < COUNT_OF(c->masters); i++) http_fetcher_free(c->masters[i]);
+}
+
+/* Returns the HTTP status of the master in slot k, or E_*. */
+static int master_get(struct cluster_client *c, unsigned k, const char *path, unsigned timeout_ms,
+                      struct buf *body)
+{
+    struct error err = {0};
+    struct http_fetcher **master = &c->masters[k - 1];
+    struct tls_config *tls = cluster_admin_tls(c->dir, &err);
+    if (!tls) return err.code;
+    if (!*master) {
+        mem_auto char *address = cluster_api_address(c->dir, k);
+        *master = http_fetcher_new(address, tls);
+    }
+    return http_fetcher_call(*master, "GET", path, NULL, NULL, 0, timeout_ms, body, NULL);
 }
 
 /* Among those that run and have said it. */
@@ -55,53 +71,37 @@ static int status_parse(const struct buf *json, struct cluster_status *out)
     return 0;
 }
 
-int cluster_status_get(const struct cluster_dir *d, struct cluster_status *out)
+int cluster_status_get(struct cluster_client *c, struct cluster_status *out)
 {
-    struct error err = {0};
-    struct tls_config *tls = cluster_admin_tls(d, &err);
-    if (!tls) return err.code;
-    for (unsigned k = 1; k <= d->settings.masters; k++) {
-        if (!cluster_has_master(d, k)) continue;
-        mem_auto char *address = cluster_api_address(d, k);
+    for (unsigned k = 1; k <= c->dir->settings.masters; k++) {
+        if (!cluster_has_master(c->dir, k)) continue;
         buf_auto struct buf body = BUF_INIT;
-        int http =
-            http_fetch(address, tls, "GET", "/logship/status", NULL, NULL, 0, 2000, &body, &err);
-        if (http != 200) continue;
-        out->ready = status_ready(address, tls);
+        if (master_get(c, k, "/logship/status", STATUS_CALL_MS, &body) != 200) continue;
+        out->ready = master_get(c, k, "/readyz", STATUS_CALL_MS, NULL) == 200;
         return status_parse(&body, out);
     }
     return E_TIMEOUT;
 }
 
-static bool master_get(const struct cluster_dir *d, unsigned k, const char *path, struct buf *body)
+bool cluster_master_answers(struct cluster_client *c, unsigned k)
 {
-    mem_auto char *address = cluster_api_address(d, k);
-    struct tls_config *tls = cluster_admin_tls(d, NULL);
-    return tls && http_fetch(address, tls, "GET", path, NULL, NULL, 0, 2000, body, NULL) > 0;
+    return master_get(c, k, "/livez", STATUS_CALL_MS, NULL) > 0;
 }
 
-bool cluster_master_answers(const struct cluster_dir *d, unsigned k)
+bool cluster_master_has_started(struct cluster_client *c, unsigned k)
 {
     buf_auto struct buf body = BUF_INIT;
-    return master_get(d, k, "/livez", &body);
+    return master_get(c, k, "/readyz", STATUS_CALL_MS, &body) > 0 &&
+           !(body.len && strstr(body.data, KEY_WAITS_TEXT));
 }
 
-bool cluster_master_has_started(const struct cluster_dir *d, unsigned k)
+int cluster_nodes_list(struct cluster_client *c, const char *path, struct buf *packed)
 {
-    buf_auto struct buf body = BUF_INIT;
-    return master_get(d, k, "/readyz", &body) && !(body.len && strstr(body.data, KEY_WAITS_TEXT));
-}
-
-int cluster_nodes_list(const struct cluster_dir *d, const char *path, struct buf *packed)
-{
-    struct error err = {0};
-    struct tls_config *tls = cluster_admin_tls(d, &err);
-    for (unsigned k = 1; tls && k <= d->settings.masters; k++) {
-        if (!cluster_has_master(d, k)) continue;
-        mem_auto char *address = cluster_api_address(d, k);
+    for (unsigned k = 1; k <= c->dir->settings.masters; k++) {
+        if (!cluster_has_master(c->dir, k)) continue;
         buf_auto struct buf body = BUF_INIT;
-        int http = http_fetch(address, tls, "GET", path, NULL, NULL, 0, 10000, &body, &err);
-        if (http == 200) return json_parse(body.data, body.len, packed, NULL);
+        if (master_get(c, k, path, NODES_CALL_MS, &body) == 200)
+            return json_parse(body.data, body.len, packed, NULL);
     }
     return E_TIMEOUT;
 }

@@ -41,15 +41,16 @@ static void tell_ended(const struct cluster_dir *d, const char *name)
 }
 
 /* The cluster works without a few masters, but a master that ends at its start needs help. */
-static void look_for_ended_masters(const struct cluster_dir *d, const struct processes *p)
+static void look_for_ended_masters(struct cluster_client *c, const struct processes *p)
 {
     enum { MOST_MS = 15000 };
+    const struct cluster_dir *d = c->dir;
     uint64_t until_ms = clock_now_ms() + MOST_MS;
     for (unsigned k = 1; k <= d->settings.masters; k++) {
         mem_auto char *name = mem_printf("m%llu", cluster_master(d, k));
         pid_t pid = processes_find(p, name);
         if (!pid || !cluster_has_master(d, k)) continue; /* not started: that was said before */
-        while (process_alive(pid) && !cluster_master_has_started(d, k) && clock_now_ms() < until_ms)
+        while (process_alive(pid) && !cluster_master_has_started(c, k) && clock_now_ms() < until_ms)
             nanosleep(&(struct timespec){0, 50000000}, NULL);
         if (!process_alive(pid)) tell_ended(d, name);
     }
@@ -57,16 +58,17 @@ static void look_for_ended_masters(const struct cluster_dir *d, const struct pro
 
 int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p, struct error *err)
 {
+    cluster_client_auto struct cluster_client client = {.dir = d};
     for (int tries = 0; tries < 600; tries++) {
         struct cluster_status status;
-        if (cluster_status_get(d, &status) == 0 && status.ready && status.leader[0]) {
+        if (cluster_status_get(&client, &status) == 0 && status.ready && status.leader[0]) {
             printf("  the API answers, %s leads (term %llu, revision %llu)\n", status.leader,
                    status.term, status.revision);
             if (status.builds[0])
                 printf("  the masters run different builds: %s\n"
                        "       Stop and start them one after the other to complete the upgrade\n",
                        status.builds);
-            look_for_ended_masters(d, p);
+            look_for_ended_masters(&client, p);
             return 0;
         }
         unsigned alive = 0;
@@ -75,7 +77,7 @@ int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p,
             alive += cluster_has_master(d, k) && process_alive(processes_find(p, name));
         }
         if (alive * 2 <= cluster_master_count(d)) {
-            look_for_ended_masters(d, p);
+            look_for_ended_masters(&client, p);
             return error_set(err, E_IO,
                              "too few masters are running to elect a leader; see %s/logs/m1.log "
                              "and the logs beside it%s",
@@ -131,7 +133,7 @@ static void look_for(struct nodes_wait *w, const char *node, const char *process
     w->some_may_come = w->some_may_come || process_alive(processes_find(p, process));
 }
 
-static void look(struct nodes_wait *w)
+static void look(struct nodes_wait *w, struct cluster_client *c)
 {
     buf_auto struct buf list = BUF_INIT, path = BUF_INIT;
     struct arena *memory = arena_new();
@@ -140,7 +142,7 @@ static void look(struct nodes_wait *w)
     w->some_may_come = false;
     buf_clear(&w->missing);
     awaited_nodes_put_path(&w->d->settings, &path);
-    if (!cluster_nodes_list(w->d, path.data, &list)) see_nodes(w, mp_read_buf(&list), memory);
+    if (!cluster_nodes_list(c, path.data, &list)) see_nodes(w, mp_read_buf(&list), memory);
     for (unsigned k = 1; k <= w->d->settings.nodes; k++) {
         char name[32];
         snprintf(name, sizeof name, "n%u", k);
@@ -158,11 +160,12 @@ static void look(struct nodes_wait *w)
 void cluster_wait_nodes(const struct cluster_dir *d, const struct nodes_started *started)
 {
     enum { MOST_MS = 30000, PAUSE_MS = 50 };
+    cluster_client_auto struct cluster_client client = {.dir = d};
     struct nodes_wait w = {.d = d, .started = started};
     uint64_t began = clock_now_ms();
     if (!d->settings.nodes && !d->settings.sim_nodes) return;
     for (uint64_t from = began;; from = clock_now_ms()) {
-        look(&w);
+        look(&w, &client);
         uint64_t now = clock_now_ms(), pause = now - from > PAUSE_MS ? now - from : PAUSE_MS;
         if (!w.count || !w.some_may_come || now + pause > began + MOST_MS) break;
         nanosleep(&(struct timespec){(time_t)(pause / 1000), (long)(pause % 1000) * 1000000}, NULL);

@@ -214,12 +214,13 @@ static int local_removed(const char *dir, unsigned long long id, struct error *e
 static int local_ask_another(struct masters_args *w, struct error *err)
 {
     struct cluster_dir d;
+    cluster_client_auto struct cluster_client client = {.dir = &d};
     int rc = cluster_dir_open(&d, w->dir, NULL, err);
     for (unsigned k = 1; !rc && k <= d.settings.masters; k++) {
         mem_auto char *name = mem_printf("m%llu", cluster_master(&d, k));
         if (!cluster_has_master(&d, k) || (w->name && !strcmp(name, w->name))) continue;
         w->access.context = mem_printf("m%u", k);
-        if (cluster_master_answers(&d, k)) break;
+        if (cluster_master_answers(&client, k)) break;
     }
     return rc;
 }

@@ -1,4 +1,4 @@
-/* One blocking call, for command-line tools. */
+/* Blocking calls, for command-line tools. */
 #include "base/buf.h"
 #include "base/mem.h"
 #include "net/http_client/http_client.h"
@@ -6,8 +6,14 @@
 #include <assert.h>
 #include <uv.h>
 
-struct http_fetched {
+struct http_fetcher {
     uv_loop_t loop;
+    int loop_error;             /* from uv_loop_init */
+    struct http_client *client; /* NULL if there is no loop */
+};
+
+struct http_fetched {
+    uv_loop_t *loop;
     int status;
     struct buf *out;
     struct error err;
@@ -29,24 +35,50 @@ static void fetch_on_done(struct http_call *c, const struct error *err)
 {
     struct http_fetched *f = http_call_data(c);
     f->err = *err;
-    uv_stop(&f->loop);
+    uv_stop(f->loop);
+}
+
+struct http_fetcher *http_fetcher_new(const char *address, struct tls_config *tls)
+{
+    struct http_fetcher *fetcher = mem_new(struct http_fetcher);
+    fetcher->loop_error = uv_loop_init(&fetcher->loop);
+    if (!fetcher->loop_error) fetcher->client = http_client_new(&fetcher->loop, address, tls);
+    return fetcher;
+}
+
+void http_fetcher_free(struct http_fetcher *fetcher)
+{
+    if (fetcher && fetcher->client) {
+        http_client_close(fetcher->client);
+        uv_run(&fetcher->loop, UV_RUN_DEFAULT);
+        int busy = uv_loop_close(&fetcher->loop);
+        assert(busy == 0);
+    }
+    mem_free(fetcher);
+}
+
+int http_fetcher_call(struct http_fetcher *fetcher, const char *method, const char *target,
+                      const char *headers, const void *body, size_t n, unsigned timeout_ms,
+                      struct buf *out, struct error *err)
+{
+    static const struct http_call_events events = {
+        .status = fetch_on_status, .body = fetch_on_body, .done = fetch_on_done};
+    struct http_fetched f = {.loop = &fetcher->loop, .out = out};
+    if (!fetcher->client)
+        return error_set(err, E_IO, "event loop: %s", uv_strerror(fetcher->loop_error));
+    /* The loop has not run since the last call, and the timeout counts from the loop's time. */
+    uv_update_time(&fetcher->loop);
+    http_call(fetcher->client, method, target, headers, body, n, timeout_ms, &events, &f);
+    uv_run(&fetcher->loop, UV_RUN_DEFAULT);
+    return f.err.code ? error_set(err, f.err.code, "%s", f.err.text) : f.status;
 }
 
 int http_fetch(const char *address, struct tls_config *tls, const char *method, const char *target,
                const char *headers, const void *body, size_t n, unsigned timeout_ms,
                struct buf *out, struct error *err)
 {
-    static const struct http_call_events events = {
-        .status = fetch_on_status, .body = fetch_on_body, .done = fetch_on_done};
-    struct http_fetched f = {.out = out};
-    int failed = uv_loop_init(&f.loop);
-    if (failed) return error_set(err, E_IO, "event loop: %s", uv_strerror(failed));
-    struct http_client *hc = http_client_new(&f.loop, address, tls);
-    http_call(hc, method, target, headers, body, n, timeout_ms, &events, &f);
-    uv_run(&f.loop, UV_RUN_DEFAULT);
-    http_client_close(hc);
-    uv_run(&f.loop, UV_RUN_DEFAULT);
-    int busy = uv_loop_close(&f.loop);
-    assert(busy == 0);
-    return f.err.code ? error_set(err, f.err.code, "%s", f.err.text) : f.status;
+    struct http_fetcher *fetcher = http_fetcher_new(address, tls);
+    int status = http_fetcher_call(fetcher, method, target, headers, body, n, timeout_ms, out, err);
+    http_fetcher_free(fetcher);
+    return status;
 }

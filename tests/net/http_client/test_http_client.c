@@ -306,7 +306,10 @@ static void shore_handle(void *ctx, struct http_exchange *x)
     const struct tls_peer *peer = http_peer(x);
     struct str body = http_body(x);
     buf_auto struct buf text = BUF_INIT;
-    buf_printf(&text, "%s:%zu", peer->common_name, body.n);
+    if (str_is(http_method(x), "OPTIONS"))
+        buf_puts(&text, http_peer_address(x));
+    else
+        buf_printf(&text, "%s:%zu", peer->common_name, body.n);
     http_reply(x, 200, "text/plain", NULL, text.data, text.len);
 }
 
@@ -376,6 +379,31 @@ static void fetch_checks_the_name_and_shows_a_certificate(void **state)
     shore_end(&shore);
 }
 
+static void a_fetcher_keeps_its_connection(void **state)
+{
+    (void)state;
+    enum { TIMEOUT_MS = 1000 };
+    struct shore shore;
+    shore_start(&shore);
+    char address[32];
+    snprintf(address, sizeof address, "127.0.0.1%s",
+             strrchr(http_server_address(shore.server), ':'));
+    struct tls_config *alice = fixture_tls("alice", TLS_PEER_REQUIRED);
+    struct http_fetcher *fetcher = http_fetcher_new(address, alice);
+    buf_auto struct buf first_port = BUF_INIT, second_port = BUF_INIT;
+    assert_int_equal(
+        http_fetcher_call(fetcher, "OPTIONS", "/", NULL, NULL, 0, 5000, &first_port, NULL), 200);
+    uv_sleep(TIMEOUT_MS + 50); /* The pause between two calls does not count against the second. */
+    assert_int_equal(
+        http_fetcher_call(fetcher, "OPTIONS", "/", NULL, NULL, 0, TIMEOUT_MS, &second_port, NULL),
+        200);
+    assert_string_equal(second_port.data, first_port.data);
+    shore_end(&shore);
+    assert_true(http_fetcher_call(fetcher, "GET", "/", NULL, NULL, 0, 5000, NULL, NULL) < 0);
+    http_fetcher_free(fetcher);
+    tls_config_free(alice);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -389,6 +417,7 @@ int main(void)
         cmocka_unit_test(a_paused_call_is_not_read),
         cmocka_unit_test(a_target_with_a_line_break_is_refused),
         cmocka_unit_test(fetch_checks_the_name_and_shows_a_certificate),
+        cmocka_unit_test(a_fetcher_keeps_its_connection),
     };
     return cmocka_run_group_tests(tests, fixture_pki, fixture_pki_remove);
 }
