@@ -168,7 +168,7 @@ static void endpoints_follow_their_pods(void **state)
     fixture_close(s);
 }
 
-static void endpoints_without_a_selector_are_left_alone(void **state)
+static void endpoints_of_a_user_last_as_long_as_their_service(void **state)
 {
     (void)state;
     struct fixture *s = fixture_open(&fixture_times);
@@ -179,7 +179,7 @@ static void endpoints_without_a_selector_are_left_alone(void **state)
     assert_true(mp_is(mp_get(mp_at(mp_get(subset(s), "addresses"), 0), "ip"), "1.2.3.4"));
     fixture_delete(s, kind_service, "web");
     fixture_advance(s, 500);
-    assert_non_null(fixture_get(s, kind_endpoints, "web"));
+    assert_null(fixture_get(s, kind_endpoints, "web"));
     fixture_close(s);
 }
 
@@ -246,7 +246,7 @@ int main(void)
         cmocka_unit_test(an_external_name_has_no_endpoints),
         cmocka_unit_test(an_external_name_keeps_endpoints_of_users),
         cmocka_unit_test(endpoints_follow_their_pods),
-        cmocka_unit_test(endpoints_without_a_selector_are_left_alone),
+        cmocka_unit_test(endpoints_of_a_user_last_as_long_as_their_service),
         cmocka_unit_test(endpoints_contain_a_thousand_addresses),
         cmocka_unit_test(a_service_can_publish_pods_in_any_state),
     };

@@ -346,6 +346,27 @@ static void a_new_service_without_a_selector_inherits_no_endpoints(void **state)
     fixture_close(s);
 }
 
+/* The user applies the same manifest again, which changes nothing in the Endpoints that still exist. */
+static void a_late_deletion_leaves_a_new_service_the_endpoints_of_a_user(void **state)
+{
+    (void)state;
+    struct asked a;
+    struct fixture *s = open_with(&a, 0);
+    fixture_create(s, kind_service, service_without_selector);
+    fixture_create(s, kind_endpoints,
+                   "{'metadata':{'name':'web','managedFields':[{'manager':'kubectl','operation':"
+                   "'Update','apiVersion':'v1','fieldsType':'FieldsV1','fieldsV1':{'f:subsets':{}}}"
+                   "]},'subsets':[{'addresses':[{'ip':'10.1.1.1'}],'ports':[{'port':80}]}]}");
+    fixture_advance(s, 2000);
+    register_webhook(s, "validating", "['endpoints']", "['DELETE']");
+    fixture_delete(s, kind_service, "web");
+    refuse_for(s, &a, 1000);
+    fixture_create(s, kind_service, service_without_selector);
+    allow_for(s, &a, 5000);
+    assert_true(fixture_has(s, kind_endpoints, "web"));
+    fixture_close(s);
+}
+
 static long endpoints_attempts(struct fixture *s)
 {
     static const char metric[] = "workqueue_adds_total{name=\"endpoints\"} ";
@@ -436,6 +457,7 @@ int main(void)
         cmocka_unit_test(a_deletion_under_review_spares_endpoints_that_a_user_has_changed),
         cmocka_unit_test(endpoints_without_the_label_go_with_their_service),
         cmocka_unit_test(a_new_service_without_a_selector_inherits_no_endpoints),
+        cmocka_unit_test(a_late_deletion_leaves_a_new_service_the_endpoints_of_a_user),
         cmocka_unit_test(endpoints_with_a_finalizer_are_deleted_once),
         cmocka_unit_test(a_refused_status_does_not_delay_a_rollout_that_recreates),
         cmocka_unit_test(a_ready_node_is_shown_to_webhooks_without_a_taint),

@@ -15,14 +15,19 @@ static bool has_controllers_label(const struct object *endpoints)
     return mp_is(mp_get(object_labels(endpoints), ENDPOINTS_MANAGER_LABEL), ENDPOINTS_MANAGER);
 }
 
+/* What the API writes has managedFields; what controllers write has none. */
+static bool is_of_controller(const struct object *endpoints)
+{
+    return !doc_path(endpoints->body, "metadata.managedFields").count;
+}
+
 /* Endpoints have no owner, so the garbage collector does not delete them with their Service. They are remembered until
  * they change, because they may lack the controller's label, or a Service without a selector may take the name. */
 static void orphan_remember(struct reconciler *r, const struct object *service)
 {
     struct map *orphans = &controller_of(r)->orphans;
     struct object *o = world_get(r->world, kind_endpoints, service->id->ns, object_name(service));
-    if (!o || !service_has_selector(service) || map_get(orphans, &o->id->uid, sizeof o->id->uid))
-        return;
+    if (!o || map_get(orphans, &o->id->uid, sizeof o->id->uid)) return;
     map_put(orphans, &o->id->uid, sizeof o->id->uid, object_ref(o));
 }
 
@@ -45,15 +50,11 @@ static void orphan_delete(struct reconciler *r, struct work_item *item, bool has
 {
     const struct object *o = world_get(r->world, kind_endpoints, item->ns, work_item_name(item));
     if (!o || o->deleted_s || r->left & LEAVES_ENDPOINTS) return;
+    /* A user who has created the Service again may have applied the same Endpoints, which changed nothing. */
+    if (has_service && !has_controllers_label(o) && !is_of_controller(o)) return;
     if (map_get(&controller_of(r)->orphans, &o->id->uid, sizeof o->id->uid) ||
         (!has_service && has_controllers_label(o)))
         work_item_send(item, command_on_version(COMMAND_DELETE, o, r->queue.user, item->cause));
-}
-
-/* What the API writes has managedFields; what controllers write has none. */
-static bool is_of_controller(const struct object *endpoints)
-{
-    return !doc_path(endpoints->body, "metadata.managedFields").count;
 }
 
 static void endpoints_write(struct service *s, struct work_item *item)
