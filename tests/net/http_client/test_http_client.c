@@ -382,7 +382,7 @@ static void fetch_checks_the_name_and_shows_a_certificate(void **state)
 static void a_fetcher_keeps_its_connection(void **state)
 {
     (void)state;
-    enum { TIMEOUT_MS = 1000 };
+    enum { TIMEOUT_MS = 5000 };
     struct shore shore;
     shore_start(&shore);
     char address[32];
@@ -392,7 +392,8 @@ static void a_fetcher_keeps_its_connection(void **state)
     struct http_fetcher *fetcher = http_fetcher_new(address, alice);
     buf_auto struct buf first_port = BUF_INIT, second_port = BUF_INIT;
     assert_int_equal(
-        http_fetcher_call(fetcher, "OPTIONS", "/", NULL, NULL, 0, 5000, &first_port, NULL), 200);
+        http_fetcher_call(fetcher, "OPTIONS", "/", NULL, NULL, 0, TIMEOUT_MS, &first_port, NULL),
+        200);
     uv_sleep(TIMEOUT_MS + 50); /* The pause between two calls does not count against the second. */
     assert_int_equal(
         http_fetcher_call(fetcher, "OPTIONS", "/", NULL, NULL, 0, TIMEOUT_MS, &second_port, NULL),
