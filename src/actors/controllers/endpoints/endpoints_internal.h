@@ -47,7 +47,6 @@ void services_service_changed(struct endpoints_controller *c, const struct objec
                               struct object *after, uint64_t revision);
 void services_restore(struct endpoints_controller *c); /* rebuilds the index from the world */
 void services_clear(struct endpoints_controller *c);
-bool service_has_selector(const struct object *service); /* else its Endpoints are the user's */
 bool service_is_headless(const struct object *service);
 /* A name for another host. It gets no endpoints, whatever it selects; those that users write stay. */
 bool service_is_external(const struct object *service);

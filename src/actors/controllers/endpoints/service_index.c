@@ -118,7 +118,8 @@ bool service_is_external(const struct object *service)
     return mp_is(doc_path(service->body, "spec.type"), "ExternalName");
 }
 
-bool service_has_selector(const struct object *service)
+/* The controller manages only Services with a selector. Users write the Endpoints of the others. */
+static bool service_has_selector(const struct object *service)
 {
     struct mp selector = service ? doc_path(service->body, "spec.selector") : (struct mp){0};
     return selector.type == MP_MAP && selector.count;
