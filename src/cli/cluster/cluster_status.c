@@ -23,7 +23,7 @@ void cluster_client_free(struct cluster_client *c)
     for (size_t i = 0; i < COUNT_OF(c->masters); i++) http_fetcher_free(c->masters[i]);
 }
 
-/* Returns the HTTP status of the master in slot k, or E_*. */
+/* Sends a GET request to the k-th master. Returns the HTTP status code, or a negative E_* code on failure. */
 static int master_get(struct cluster_client *c, unsigned k, const char *path, unsigned timeout_ms,
                       struct buf *body)
 {

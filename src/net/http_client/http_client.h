@@ -67,8 +67,8 @@ int http_fetch(const char *address, struct tls_config *tls, const char *method, 
                const char *headers, const void *body, size_t n, unsigned timeout_ms,
                struct buf *out, struct error *err);
 
-/* Makes such calls over one connection, which it opens when needed. A tool that polls a server saves a TLS handshake
- * for each call that way. `tls` must outlive the fetcher. */
+/* A fetcher makes blocking calls like http_fetch, but keeps its connection open between them, so that a tool that
+ * polls a server needs only one TLS handshake. `tls` must outlive the fetcher. */
 struct http_fetcher;
 struct http_fetcher *http_fetcher_new(const char *address, struct tls_config *tls);
 void http_fetcher_free(struct http_fetcher *fetcher); /* The argument may be NULL. */

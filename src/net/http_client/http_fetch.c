@@ -1,4 +1,4 @@
-/* Blocking calls, for command-line tools. */
+/* Blocking HTTP calls for command-line tools: each runs a private event loop until the response is complete. */
 #include "base/buf.h"
 #include "base/mem.h"
 #include "net/http_client/http_client.h"
@@ -66,7 +66,7 @@ int http_fetcher_call(struct http_fetcher *fetcher, const char *method, const ch
     struct http_fetched f = {.loop = &fetcher->loop, .out = out};
     if (!fetcher->client)
         return error_set(err, E_IO, "event loop: %s", uv_strerror(fetcher->loop_error));
-    /* The loop has not run since the last call, and the timeout counts from the loop's time. */
+    /* libuv measures timeouts from the loop's cached time, which has not advanced since the last call. */
     uv_update_time(&fetcher->loop);
     http_call(fetcher->client, method, target, headers, body, n, timeout_ms, &events, &f);
     uv_run(&fetcher->loop, UV_RUN_DEFAULT);

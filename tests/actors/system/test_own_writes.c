@@ -346,7 +346,7 @@ static void a_new_service_without_a_selector_inherits_no_endpoints(void **state)
     fixture_close(s);
 }
 
-/* The user applies the same manifest again, which changes nothing in the Endpoints that still exist. */
+/* A user deletes a Service and applies its manifest again before the controller has deleted the Endpoints. */
 static void a_late_deletion_leaves_a_new_service_the_endpoints_of_a_user(void **state)
 {
     (void)state;

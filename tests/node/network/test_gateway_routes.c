@@ -406,7 +406,8 @@ static void a_proxy_stops_also_while_it_loads(void **state)
     view_free(v);
 }
 
-/* A signal during a reload can end HAProxy's master process at once. Its worker then still has the ports. */
+/* HAProxy's master process can exit before its worker, which keeps listening. The test forces that order by
+ * pausing both processes, killing the master, and resuming the worker later. */
 static void stopping_waits_for_a_worker_that_outlives_its_master(void **state)
 {
     (void)state;

@@ -15,7 +15,7 @@ static bool has_controllers_label(const struct object *endpoints)
     return mp_is(mp_get(object_labels(endpoints), ENDPOINTS_MANAGER_LABEL), ENDPOINTS_MANAGER);
 }
 
-/* What the API writes has managedFields; what controllers write has none. */
+/* Stored Endpoints have managedFields only if a client has written them through the API. */
 static bool is_of_controller(const struct object *endpoints)
 {
     return !doc_path(endpoints->body, "metadata.managedFields").count;
@@ -50,7 +50,8 @@ static void orphan_delete(struct reconciler *r, struct work_item *item, bool has
 {
     const struct object *o = world_get(r->world, kind_endpoints, item->ns, work_item_name(item));
     if (!o || o->deleted_s || r->left & LEAVES_ENDPOINTS) return;
-    /* A user who has created the Service again may have applied the same Endpoints, which changed nothing. */
+    /* A user's Endpoints stay if the Service has been created again meanwhile. Applying an unchanged manifest writes
+     * nothing, so the controller cannot tell whether the user still wants them. */
     if (has_service && !has_controllers_label(o) && !is_of_controller(o)) return;
     if (map_get(&controller_of(r)->orphans, &o->id->uid, sizeof o->id->uid) ||
         (!has_service && has_controllers_label(o)))

@@ -189,7 +189,7 @@ void haproxy_stop(const char *device)
 {
     mem_auto char *dir = proxy_dir(device);
     pid_t pid, master = 0;
-    /* While HAProxy loads a new configuration, it may miss the signal. */
+    /* SIGTERM is repeated, because HAProxy may miss it while it reloads its configuration. */
     for (int i = 0; i < TRIES && ((pid = proxy_pid(dir)) || proxy_starts(dir)); i++) {
         if (pid) {
             kill(pid, SIGTERM);
@@ -197,8 +197,8 @@ void haproxy_stop(const char *device)
         }
         poll(NULL, 0, WAIT_MS);
     }
-    /* The signal can also end the master process without its workers, which have the ports. They are in its process
-     * group. */
+    /* During a reload, HAProxy's master process can also exit before its workers, which keep listening on the ports.
+     * The workers are in its process group, so this loop signals the group until it is empty. */
     for (int i = 0; master && i < TRIES && kill(-master, SIGTERM) == 0; i++) poll(NULL, 0, WAIT_MS);
     path_remove_tree(dir);
 }
