@@ -7,7 +7,8 @@ became). A part is {"salt": HEX, "text": JSON}, or {"hash": HEX} once it was bla
     hash  = BLAKE2b-256(salt + text)
     chain = BLAKE2b-256(chain before + "REVISION TIME\\n" + hash of event + hash of content), from 32 zero bytes on
 
-The last line is a signed head of the log (docs/operations.md) with the number of events and their last chain value.
+The last line is a signed head of the log with the number of events and their last chain value
+(docs/operations/verify.md).
 """
 
 import argparse

@@ -1,4 +1,6 @@
-"""How many bytes the log of a master takes for what clusters do all day. Prints the figures of docs/install.md."""
+"""How many bytes the log of a master takes for what clusters do all day.
+
+Prints the figures of docs/operations/retention.md."""
 import itertools
 
 from cluster import eventually

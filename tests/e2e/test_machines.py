@@ -1,4 +1,4 @@
-"""A cluster's life on machines with systemd, from the Debian package and by the commands of docs/install.md.
+"""A cluster's life on machines with systemd, from the Debian package and by the commands of docs/operations.
 
 HOSTS=5 takes more than three, and also measures how the log grows."""
 import base64

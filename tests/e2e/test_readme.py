@@ -62,9 +62,9 @@ class Commands(unittest.TestCase):
     def test_keys_of_an_installation(self):
         """Python 3.13 checks certificates as strictly as this option does."""
         with tempfile.TemporaryDirectory() as folder:
-            lines = commands("docs/install.md", "## Masters by hand")
-            end = next(i for i, line in enumerate(lines) if line.startswith("MASTER_OPTIONS"))
-            subprocess.run(["bash", "-euc", "\n".join(lines[:end])], cwd=folder, check=True, capture_output=True)
+            page = (TOP / "docs/operations/install-by-hand.md").read_text()
+            script = re.search(r"^## Create the keys\n.*?^```sh\n(.*?)^```$", page, re.M | re.S)[1]
+            subprocess.run(["bash", "-euc", script], cwd=folder, check=True, capture_output=True)
             names = ["m1.crt", "m2.crt", "m3.crt", "admin.crt"]
             subprocess.run(["openssl", "verify", "-x509_strict", "-CAfile", "ca.crt", *names], cwd=folder, check=True)
 
