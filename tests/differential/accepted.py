@@ -11,14 +11,14 @@ from data import Error, Json
 
 HERE = pathlib.Path(__file__).resolve().parent
 LIST = HERE / "accepted.yaml"
-PAGE = HERE.parent.parent / "docs" / "api.md"
+PAGE = HERE.parent.parent / "docs" / "reference" / "differences.md"
 # The keys that the entries of each group need.
 GROUPS = {"kept from 1.20": ("kubernetes", "logship"),
           "deliberate": ("logship", "reason"),
           "newer than the recordings": ("reason", "seen")}
 # The columns of each table in the docs. The last group has no table, because it does not differ from 1.36.
-TABLES = {"kept from 1.20": {"what": "what", "kubernetes": "Kubernetes 1.36, and `disabled`", "logship": "`enabled`"},
-          "deliberate": {"what": "what", "logship": "here", "reason": "why"}}
+TABLES = {"kept from 1.20": {"what": "Case", "kubernetes": "Kubernetes 1.36 and `disabled`", "logship": "`enabled`"},
+          "deliberate": {"what": "Case", "logship": "In Logship", "reason": "Reason"}}
 
 
 def glob(pattern: str, text: str) -> bool:

@@ -1,400 +1,399 @@
 # Every accepted difference between Logship and Kubernetes. README.md explains the keys.
-# After a change, `tests/differential/run docs` renews the tables in docs/api.md.
+# After a change, `tests/differential/run docs` regenerates the tables in docs/reference/differences.md.
 
-- what: group versions and kinds that were removed since 1.20, such as `batch/v1beta1` and PodSecurityPolicies
+- what: API versions and kinds removed since 1.20, such as `batch/v1beta1` and PodSecurityPolicy
   group: kept from 1.20
-  kubernetes: are not served
-  logship: are served
+  kubernetes: Not served
+  logship: Served
   seen:
     - {scenario: legacy-behavior, step: "GET /apis/*", path: code, recorded: 404, actual: 200}
     - {scenario: legacy-behavior, step: get APIService v1beta1.batch, path: "*"}
     - {scenario: legacy-behavior, step: GET /apis/batch, path: "body.versions[*]", recorded: <absent>}
 
-- what: discovery in its older form
+- what: Non-aggregated discovery
   group: kept from 1.20
-  kubernetes: prefers `autoscaling/v2` and the `v1` of `batch`, `discovery.k8s.io` and `policy`; has singular names
-  logship: prefers the versions of 1.20, and has no singular names for built-in kinds
+  kubernetes: Prefers `autoscaling/v2` and `v1` of `batch`, `discovery.k8s.io` and `policy`; has singular names
+  logship: Prefers the versions of 1.20; built-in kinds have no singular names
   seen:
     - {scenario: legacy-behavior, step: GET /apis/batch, path: "body.preferredVersion.*"}
     - {scenario: legacy-behavior, step: GET /apis/policy/v1, path: "*.singularName"}
 
-- what: requests for Endpoints
+- what: Requests for Endpoints
   group: kept from 1.20
-  kubernetes: get a `Warning` that they are deprecated
-  logship: get none, since clients can be told to fail on warnings
+  kubernetes: Deprecation `Warning`
+  logship: No warning, because clients can be configured to fail on warnings
   seen:
     - {scenario: "*", step: "* Endpoints*", path: "warnings[0]", actual: <absent>}
     - {scenario: every-kind, step: "v1 endpoints: *", path: "warnings[0]", actual: <absent>}
 
-- what: exec, attach and port-forward with GET, as over the WebSocket protocol `v4.channel.k8s.io`
+- what: Exec, attach and port-forward with GET, as in `v4.channel.k8s.io`
   group: kept from 1.20
-  kubernetes: need the permissions `get` and `create`
-  logship: need only `get`, except over the newer protocols that kubectl uses
+  kubernetes: Require `get` and `create`
+  logship: Require only `get`, except with kubectl's newer protocols
 
 - what: DELETE of a Service
   group: kept from 1.20
-  kubernetes: answers with the Service
-  logship: answers with a Status
+  kubernetes: Returns the Service
+  logship: Returns a Status
   seen:
     - {scenario: "*", step: "delete Service *", path: body.kind, recorded: Service, actual: Status}
     - {scenario: every-kind, step: "v1 services: delete", path: "body.*"}
 
-- what: DELETE of a Job without a `propagationPolicy` (`kubectl delete` sends one)
+- what: DELETE of a Job without `propagationPolicy` (kubectl sends one)
   group: kept from 1.20
-  kubernetes: leaves its pods, and says so in a `Warning`
-  logship: deletes its pods, as earlier releases of Logship did
+  kubernetes: Orphans its pods, with a `Warning`
+  logship: Deletes its pods
   seen:
     - {scenario: legacy-behavior, step: delete Job report, path: "*"}
 
-- what: service accounts
+- what: Service account token Secrets
   group: kept from 1.20
-  kubernetes: have no token Secret
-  logship: have one, and a table column for it. It takes no room in a quota, whose `status.used` shows it only while room is left
+  kubernetes: Not generated
+  logship: Generated, with a table column; they consume no quota, and appear in `status.used` only while quota remains
 
-- what: pod templates with `hostNetwork`
+- what: Pod templates with `hostNetwork`
   group: kept from 1.20
-  kubernetes: stay as they are; only pods get a default `hostPort`
-  logship: get the default `hostPort` too
+  kubernetes: Unchanged; only pods get a default `hostPort`
+  logship: Also get a default `hostPort`
   seen:
     - {scenario: legacy-behavior, step: host ports in a template, path: "*.hostPort", recorded: <absent>}
 
-- what: pods with a seccomp or AppArmor profile
+- what: Pods with a seccomp or AppArmor profile
   group: kept from 1.20
-  kubernetes: have only the field
-  logship: also get the annotation that came before the field
+  kubernetes: Have only the field
+  logship: Also get the older annotation
   seen:
     - {scenario: legacy-behavior, step: host ports and profiles in a pod, path: body.metadata.annotations}
 
-- what: the status that a client writes into a Job without `managedBy`
+- what: Client-written status of a Job without `managedBy`
   group: kept from 1.20
-  kubernetes: must be consistent; for example, `Complete` needs `SuccessCriteriaMet`
-  logship: may be one that the Job controller of 1.20 writes
+  kubernetes: Must be consistent; for example, `Complete` needs `SuccessCriteriaMet`
+  logship: May be what the Job controller of 1.20 writes
   seen:
     - {scenario: legacy-behavior, step: the status of an older Job controller, path: "*"}
 
-- what: an Event of `events.k8s.io/v1`
+- what: Updates of an `events.k8s.io/v1` Event
   group: kept from 1.20
-  kubernetes: only its series and metadata can change
-  logship: all of it can change
+  kubernetes: Only series and metadata can change
+  logship: Any field can change
   seen:
     - {scenario: legacy-behavior, step: change the reason of the event, path: "*"}
 
-- what: server-side apply of a custom resource whose schema has an int-or-string field
+- what: Server-side apply of a custom resource whose schema has an int-or-string field
   group: kept from 1.20
-  kubernetes: refuses unknown fields
-  logship: drops them, as other writes do
+  kubernetes: Rejects unknown fields
+  logship: Drops them, as other writes do
 
-- what: an `ApplyConfiguration` of a mutating policy with an atomic value, such as a `nodeSelector` or a reference
+- what: A mutating policy's `ApplyConfiguration` on an atomic value, such as `nodeSelector`
   group: kept from 1.20
-  kubernetes: fails; a `JSONPatch` can change such a value
-  logship: is merged into that value, as in earlier releases of Logship
+  kubernetes: Fails; use a `JSONPatch`
+  logship: Merges into the value
 
-- what: beta versions that are off by default, fields of alpha features, CBOR
+- what: Off-by-default beta APIs (such as StorageVersionMigration), alpha fields, CBOR
   group: deliberate
-  logship: unknown
-  reason: as in a cluster without them; StorageVersionMigration is one
+  logship: Not recognized
+  reason: Matches a cluster that has them disabled
 
-- what: errors in a definition's schema, columns and subresources
+- what: Errors in a CRD's schema, columns and subresources
   group: deliberate
-  logship: name the version instead of a path such as `spec.validation`, and show a rule's expression instead of the whole rule
-  reason: that is what the user wrote
+  logship: Name the version instead of `spec.validation`, and show only a rule's expression
+  reason: Matches what the user wrote
 
-- what: the deprecated seccomp annotations of a pod
+- what: Deprecated seccomp annotations on a pod
   group: deliberate
-  logship: set the field `seccompProfile`
-  reason: Kubernetes ignores them, so the pod would run with less protection than its author asked for
+  logship: Set `seccompProfile`
+  reason: Ignoring them, as Kubernetes does, would weaken the requested protection
 
-- what: a deleted namespace
+- what: Namespace deletion
   group: deliberate
   logship: >-
-    is emptied at once; [pods go first](scheduling.md#controllers), but one that only waits for a finalizer holds the
-    rest back for a minute
-  reason: its owner may wait for the deletion of another object
+    Starts immediately with [the pods](../concepts/workloads.md#other-controllers); a pod waiting only for a finalizer
+    delays the rest by a minute
+  reason: The finalizer's owner may be waiting for another object's deletion
 
-- what: an object that breaks a newer rule
+- what: An object that violates a newer rule
   group: deliberate
-  logship: its metadata can be changed even if the rule is at the root, or cannot be evaluated
-  reason: earlier releases stored such objects, which must be able to lose their finalizers
+  logship: Its metadata can change, even if the rule is at the root or cannot be evaluated
+  reason: Stored objects must be able to lose their finalizers
 
-- what: a stored object of a built-in kind that breaks a rule
+- what: A stored built-in object that is invalid
   group: deliberate
-  logship: "[can be changed](#invalid-objects) as long as the update adds no mistake"
-  reason: Kubernetes makes this exception rule by rule; earlier releases accepted more
+  logship: "[Can be updated](api.md#validation) if the update adds no error; Kubernetes decides per rule"
+  reason: Objects stored under looser validation must keep working
 
 - what: >-
-    a negative amount or no name in a LimitRange, a variable twice in an admission policy, a webhook's URL with `HTTPS://`, a node's
-    pod range that overlaps another's
+    Negative or unnamed LimitRange amounts, duplicate policy variables, `HTTPS://` webhook URLs, overlapping pod CIDRs
   group: deliberate
-  logship: refused
-  reason: Kubernetes stores them, but they are typing errors, and the refusal says what to write
+  logship: Rejected with a suggested fix; Kubernetes stores them
+  reason: They are typing errors
 
-- what: "an autoscaler's `policies: []`"
+- what: "An autoscaler's `policies: []`"
   group: deliberate
-  logship: gets the default policies, where Kubernetes refuses it
-  reason: an empty list is the same as none everywhere, as it is in protobuf
+  logship: Gets the defaults; Kubernetes rejects it
+  reason: An empty list always equals an absent one, as in protobuf
 
 - what: >-
-    the syntax of a node's annotations `scheduler.alpha.kubernetes.io/*`, of its `configSource` and `declaredFeatures`, of
-    device health in a pod's status, and of `fieldRef` in a policy's status
+    Syntax of a node's `scheduler.alpha.kubernetes.io/*` annotations, `configSource` and `declaredFeatures`, pod device
+    health, and `fieldRef` in policy status
   group: deliberate
-  logship: is not checked
-  reason: nothing here reads them
+  logship: Not validated
+  reason: Logship does not read them
 
-- what: the Lease of a node in `kube-node-lease`
+- what: A node's Lease
   group: deliberate
-  logship: a read shows the last heartbeat; a watch does not
-  reason: heartbeats are not in the log
+  logship: Reads show the last heartbeat; watches do not
+  reason: Heartbeats are not in the log
 
-- what: a missing service account or priority class
+- what: A missing ServiceAccount or PriorityClass
   group: deliberate
-  logship: is reported after validation
-  reason: only the leader knows; the request is refused either way
+  logship: Reported after validation
+  reason: Only the leader can check; the request fails either way
 
-- what: errors that show a Go structure, a diff of two, or a Go parser's complaint
+- what: Errors that show Go structures, diffs or parser messages
   group: deliberate
-  logship: show the JSON that was sent, or name the field
-  reason: that is what the user wrote
+  logship: Show the submitted JSON or name the field
+  reason: Matches what the user wrote
 
-- what: the causes of a refusal, where a mistake breaks several rules
+- what: Causes of a validation error
   group: deliberate
   logship: >-
-    may be more, fewer or of another type: a missing `roleRef` is one cause, and the mounts of an invalid volume are none.
-    A node's taints are at `spec.taints`, not `metadata.taints`
-  reason: each part is checked by itself; the request is refused either way
+    May differ in number, type (missing `roleRef`, mounts of invalid volumes) or path (`spec.taints`, not
+    `metadata.taints`)
+  reason: Parts are validated independently; the request fails either way
   seen:  # Kubernetes lists the same cause twice.
     - scenario: garbage-collection
       step: add a finalizer during the deletion
       path: body.details.causes[1]
       actual: <absent>
 
-- what: "`Warning`s of advice, such as on a repeated variable or `memory: 100m`"
+- what: "Advisory warnings, such as for a duplicate variable or `memory: 100m`"
   group: deliberate
-  logship: none
-  reason: a `Warning` here says that something has no effect, or is deprecated
+  logship: Not sent
+  reason: Warnings are reserved for ineffective or deprecated settings
   seen:
     - {scenario: stateful-set-template, step: create StatefulSet db, path: "warnings[0]", actual: <absent>}
     - {scenario: template-validation, step: the same in a preferred node affinity, path: "warnings[0]", actual: <absent>}
     - {scenario: kind-validation, step: a volume, path: "warnings[0]", actual: <absent>}
     - {scenario: kind-validation, step: a claim with the annotation of a class, path: "warnings[0]", actual: <absent>}
 
-- what: "admission policies: expressions whose type is only known when they run"
+- what: Policy expressions whose type is known only at run time
   group: deliberate
-  logship: are accepted
-  reason: a wrong type is then a failure under `failurePolicy`
+  logship: Accepted
+  reason: A wrong type is handled by `failurePolicy`
 
-- what: ResourceSlices and ResourceClaims
+- what: Amounts in the `requestPolicy` of ResourceSlices and ResourceClaims
   group: deliberate
-  logship: the amounts in `requestPolicy` are not compared
-  reason: "[no device is allocated](unsupported.md#kinds-on-which-nothing-acts)"
+  logship: Not compared
+  reason: "[Devices are not allocated](unsupported.md#kinds-without-effect)"
   seen:
     - {scenario: quota-updates, step: create ResourceClaim many, path: "warnings[0]", recorded: <absent>}
 
-- what: protobuf
+- what: Protobuf responses
   group: deliberate
-  logship: only for clients that accept nothing else; their lists need `limit` beyond 16 MiB of JSON
-  reason: it is made from JSON, which costs the master less and which the Go client accepts, too
+  logship: Sent only to clients that accept nothing else; [large lists](limits.md#api-requests) need `limit`
+  reason: JSON is cheaper for the master, and the Go client accepts it
 
-- what: a watch of tables with `sendInitialEvents`
+- what: A table watch with `sendInitialEvents`
   group: deliberate
-  logship: its bookmarks have no row that marks the end of the initial events
-  reason: informers watch objects or their metadata
+  logship: No bookmark row marks the end of the initial events
+  reason: Informers watch objects or metadata
 
 - what: OpenAPI
   group: deliberate
-  logship: has no paths of discovery, `exec`, `attach`, `portforward` and `proxy`; descriptions are our own
-  reason: clients have these built in
+  logship: Omits discovery, `exec`, `attach`, `portforward` and `proxy` paths; descriptions differ
+  reason: Clients have these paths built in
 
-- what: the column `ParamRef` of a policy's binding that has a selector
+- what: The `ParamRef` column of a policy binding with a selector
   group: deliberate
-  logship: shows the namespace and the selector, as in `*/app=web`
+  logship: Shows namespace and selector, as in `*/app=web`
   reason: Kubernetes prints a Go structure
   seen:
     - {scenario: table-cells, step: "get ValidatingAdmissionPolicyBinding *", path: "body.rows[0].cells[2]"}
 
-- what: a pod whose owner selects it by `topology.kubernetes.io/zone` or `region`
+- what: A pod that its owner selects by `topology.kubernetes.io/zone` or `region`
   group: deliberate
-  logship: keeps its own value of that label, instead of getting its node's
-  reason: the owner would otherwise release the pod and create another, without end
+  logship: Keeps its own label value instead of its node's
+  reason: The owner would otherwise replace the pod endlessly
 
 - what: >-
-    the Leases `apiserver-*`, the ConfigMap `kube-apiserver-legacy-service-account-token-tracking`, and the
-    annotations `node.alpha.kubernetes.io/ttl` and `apf.kubernetes.io/autoupdate-spec`
+    `apiserver-*` Leases, ConfigMap `kube-apiserver-legacy-service-account-token-tracking`, annotations
+    `node.alpha.kubernetes.io/ttl` and `apf.kubernetes.io/autoupdate-spec`
   group: deliberate
-  logship: absent
-  reason: they keep the state of parts of kube-apiserver and kube-controller-manager that Logship does not have
+  logship: Absent
+  reason: They belong to components that Logship does not have
 
-- what: many similar Events of one object
+- what: Many similar Events for one object
   group: deliberate
-  logship: stay separate
-  reason: Kubernetes combines them into one that keeps only the last message
+  logship: Kept separate
+  reason: Kubernetes merges them and keeps only the last message
 
-- what: descriptions of table columns
+- what: Descriptions of table columns
   group: deliberate
-  logship: are our own
-  reason: they are help texts, which `kubectl get` does not print
+  logship: Worded differently
+  reason: They are help texts that `kubectl get` does not print
   seen:
     - {scenario: "*", path: "body.columnDefinitions[*].description"}
 
 - what: "`/statusz`, `/flagz`, `/metrics/slis`, `/logs`"
   group: deliberate
-  logship: not served
-  reason: "they show the insides of kube-apiserver: see [`logship status`](operations.md)"
+  logship: Not served; use [`logship status`](../operations/troubleshooting.md)
+  reason: They expose kube-apiserver internals
 
-- what: requests through the proxies to pods and services
+- what: Pod and Service proxies
   group: deliberate
-  logship: bodies up to 3 MiB; links in compressed HTML pages stay as they are
-  reason: memory for requests is bounded
+  logship: Request bodies are [limited](limits.md#api-requests); links in compressed HTML are not rewritten
+  reason: Request memory is bounded
 
-- what: the proxy to nodes
+- what: Node proxy
   group: deliberate
-  logship: shows the node's own pages, not other ports, and cannot run commands; a node without an address is a 503
-  reason: the right to it would be one to every pod of the node
+  logship: Serves only the node's own endpoints and runs no commands; 503 if the node has no address
+  reason: The permission would otherwise expose every pod on the node
   seen:
     - {scenario: every-kind, step: "v1 nodes: * proxy", path: "code", recorded: 500, actual: 503}
 
-- what: "`managedFields` of a status that controllers or nodes write, and of objects that they create"
+- what: "`managedFields` of statuses written, and objects created, by controllers and nodes"
   group: deliberate
-  logship: none; an apply keeps these fields, but has no conflict over such a status
-  reason: the log would hold the whole object again for most changes of its status, and equal pods could not share their data
+  logship: Not recorded; an apply keeps these fields and never conflicts with such a status
+  reason: Most status changes would log the whole object, and identical pods could not share data
   seen:
     - {scenario: every-kind, path: "*.managedFields[manager=kube-apiserver*]", actual: <absent>}
     - {scenario: every-kind, step: "* flowschemas: *", path: "*.managedFields[manager=api-priority-and-fairness-*]", actual: <absent>}
 
-- what: errors in an Event of `events.k8s.io`
+- what: Errors in an `events.k8s.io` Event
   group: deliberate
-  logship: name the fields of that group, such as `regarding`, not those of the core group
-  reason: that is what the user wrote
+  logship: Use that group's field names, such as `regarding`
+  reason: Matches what the user wrote
   seen:
     - {scenario: node-events, step: in another namespace, path: "body.details.*"}
     - {scenario: node-events, step: in another namespace, path: body.message}
 
-- what: a write that removes all `managedFields` of a token Secret
+- what: Clearing a token Secret's `managedFields`
   group: deliberate
-  logship: keeps them, with a `Warning`
-  reason: they tell the Secrets of clients from generated ones, which count against no quota
+  logship: Ignored, with a `Warning`
+  reason: They distinguish clients' Secrets from generated ones, which consume no quota
 
-- what: an owner reference with the uid of an object, but another name
+- what: An owner reference with a valid uid but the wrong name
   group: deliberate
-  logship: refers to that object, so the dependent stays
-  reason: earlier releases kept such dependents, and an upgrade must not delete them
+  logship: Resolves by uid, so the dependent is kept
+  reason: An upgrade must not delete existing dependents
 
-- what: a write of the scale that keeps the number of replicas
+- what: A scale write that keeps the replica count
   group: deliberate
-  logship: changes no owner
-  reason: >-
-    Kubernetes splits the entry of an updating manager into two with the same name, and loses one of them at the next
-    write
+  logship: Changes no field owner
+  reason: Kubernetes splits the manager's entry in two and later loses one
 
-- what: empty fields that Kubernetes writes as `null`, such as the `rules` of a role without any
+- what: Empty fields that Kubernetes returns as `null`, such as a role's `rules`
   group: deliberate
-  logship: are left out, or are `[]`
-  reason: clients read both as the same value
+  logship: Omitted, or `[]`
+  reason: Clients treat them identically
   seen:
     - {scenario: every-kind, path: "*", recorded: null, actual: <absent>}
     - {scenario: every-kind, path: "*.status.conditions", recorded: null, actual: []}
 
-- what: "`metadata.generation` of PodTemplates and CSIDrivers, and of an EndpointSlice whose labels change"
+- what: "`metadata.generation` of PodTemplates, CSIDrivers and relabeled EndpointSlices"
   group: deliberate
-  logship: is missing, or stays the same
-  reason: these kinds have no `observedGeneration` to compare it with
+  logship: Missing or unchanged
+  reason: These kinds have no `observedGeneration`
   seen:
     - {scenario: every-kind, step: "* podtemplates: *", path: "*.metadata.generation"}
     - {scenario: every-kind, step: "* csidrivers: *", path: "*.metadata.generation"}
     - {scenario: every-kind, step: "* endpointslices: *", path: "*.metadata.generation"}
 
-- what: "`metadata.generation` of a CustomResourceDefinition that is being deleted"
+- what: "`metadata.generation` of a CRD being deleted"
   group: deliberate
-  logship: rises by one
-  reason: it does so for every other kind, here and in Kubernetes
+  logship: Increases by one
+  reason: Consistent with all other kinds
   seen:
     - {scenario: every-kind, step: "* customresourcedefinitions: delete", path: "body.metadata.generation"}
 
-- what: the finalizers of VolumeAttributesClasses and ServiceCIDRs
+- what: Finalizers of VolumeAttributesClasses and ServiceCIDRs
   group: deliberate
-  logship: are not added
-  reason: a volume keeps its attributes without the class, and the range of Services is an option of the masters
+  logship: Not added
+  reason: Volumes keep their attributes without the class, and the Service range is a master option
   seen:
     - {scenario: every-kind, step: "* volumeattributesclasses: *", path: "*.metadata.finalizers", actual: <absent>}
     - {scenario: every-kind, step: "* volumeattributesclasses: delete", path: "body.metadata.deletion*", actual: <absent>}
 
-- what: a write of `[]` or `{}` for a list or map that is already empty
+- what: Writing `[]` or `{}` to an already empty field
   group: deliberate
-  logship: is no change, so it has no conflict, takes the field from no owner and keeps the generation
-  reason: Kubernetes stores it as `null` or not at all, and then finds a change in every such write
+  logship: A no-op, with no conflict, ownership change or new generation
+  reason: Kubernetes stores `null` or nothing, and so sees a change every time
 
-- what: server-side apply of a malformed quantity or base64 text
+- what: Server-side apply of a malformed quantity or base64 value
   group: deliberate
-  logship: is refused with 400, as other writes are, and before any conflict
-  reason: Kubernetes answers 500, which makes clients retry
+  logship: Rejected with 400, before any conflict
+  reason: Kubernetes returns 500, which makes clients retry
 
 - what: "`status.currentReplicas` of an autoscaler without pods"
   group: deliberate
-  logship: is 0, where Kubernetes leaves it out in `autoscaling/v2`
-  reason: the other versions require it, and all share one stored object
+  logship: 0; Kubernetes omits it in `autoscaling/v2`
+  reason: The other versions require it and share the stored object
   seen:
     - {scenario: every-kind, step: "autoscaling/v2 *", path: "*.status.currentReplicas", recorded: <absent>, actual: 0}
 
-- what: server-side apply that leaves an empty object or list in a custom resource
+- what: Server-side apply that leaves an empty object or list in a custom resource
   group: deliberate
-  logship: stores it as empty
-  reason: Kubernetes makes it `null`, and then refuses its own result as invalid
+  logship: Stored as empty
+  reason: Kubernetes makes it `null` and then rejects its own result
 
-- what: server-side apply that replaces an empty object without an owner, such as the default `emptyDir` of a volume
+- what: Server-side apply that replaces an unowned empty object, such as a default `emptyDir`
   group: deliberate
-  logship: removes it, where Kubernetes keeps both
-  reason: earlier releases stored no owner for an applied `{}`
+  logship: Removes it; Kubernetes keeps both
+  reason: Stored objects may lack an owner for an applied `{}`
 
-- what: pods with a field that nodes cannot honor, such as a volume of a cloud's built-in driver
+- what: Pod fields that nodes cannot honor
   group: deliberate
-  logship: "[are refused](unsupported.md#pods); templates and persistent volumes with such a field get a `Warning`"
-  reason: the pod would never start, or would run without what it asks for
+  logship: "[Pods are rejected](pod-fields.md); templates and PersistentVolumes get a `Warning`"
+  reason: The pod would never start, or would run without the feature
 
-- what: settings without effect here, such as the annotations of another Ingress controller
+- what: Settings without effect, such as another Ingress controller's annotations
   group: deliberate
-  logship: are stored with a `Warning`
-  reason: their author would otherwise rely on them
+  logship: Stored with a `Warning`
+  reason: Users would otherwise rely on them
   seen:
     - {scenario: every-kind, step: "flowcontrol.*", path: "warnings[0]", recorded: <absent>}
     - {scenario: every-kind, step: "resource.k8s.io/*", path: "warnings[0]", recorded: <absent>}
     - {scenario: every-kind, step: "* servicecidrs: *", path: "warnings[0]", recorded: <absent>}
 
-- what: a claim without `storageClassName` in a new cluster
+- what: A claim without `storageClassName` in a new cluster
   group: deliberate
-  logship: gets the default class [`local-path`](volumes.md#local-directories), which a later update must keep
-  reason: claims work without a storage driver; Kubernetes does the same once a default class is installed
+  logship: Gets the default class [`local-path`](../concepts/volumes.md), which updates must keep
+  reason: Claims work without a driver, as in Kubernetes with a default class
 
-- what: the `inlineVolumeSpec` of a VolumeAttachment
+- what: A VolumeAttachment's `inlineVolumeSpec`
   group: deliberate
-  logship: gets the default `volumeMode` and reclaim policy of a persistent volume
-  reason: they are the values that their absence stands for, and stored attachments, which cannot change, have them
+  logship: Gets the default `volumeMode` and reclaim policy
+  reason: These are the implied values, and stored attachments, which are immutable, have them
 
-- what: a new pod that fits on a node
+- what: A new pod that fits on a node
   group: deliberate
-  logship: "[is placed at once](scheduling.md#scheduler): the answer and the first event of a watch have its node"
-  reason: it takes one write instead of two
+  logship: >-
+    [Placed immediately](../concepts/scheduling.md#immediate-placement); the response and first watch event name the
+    node
+  reason: One write instead of two
 
-- what: a list with `limit` and `resourceVersion=0`
+- what: A list with `limit` and `resourceVersion=0`
   group: deliberate
-  logship: comes in pages, where Kubernetes ignores the limit
-  reason: the API allows both, and clients follow `continue`
+  logship: Paginated; Kubernetes ignores the limit
+  reason: The API allows both, and clients follow `continue`
 
-- what: the field selectors `status.podIPs` of pods and `status.replicas` of ReplicaSets
+- what: Field selectors `status.podIPs` (pods) and `status.replicas` (ReplicaSets)
   group: deliberate
-  logship: the first is refused, and the second works
-  reason: Kubernetes accepts the first but finds no pod by its address, and documents the second but refuses it
+  logship: The first is rejected; the second works
+  reason: In Kubernetes, the first matches no address and the second is documented but rejected
 
-- what: "`metadata.uid` of a new object, as validating webhooks and policies see it"
+- what: A new object's `metadata.uid` in validating admission
   group: deliberate
-  logship: is missing, and the uid in the selector of a new Job is provisional
-  reason: the uid follows from the object's place in the log, and a wrong one would mislead them
+  logship: Missing; the uid in a new Job's selector is provisional
+  reason: The uid derives from the log position, and a guess would mislead
   seen:
     - {scenario: admission-requests, step: "late for *", path: "body*.object.metadata.uid", actual: <absent>}
     - {scenario: every-kind, step: "*create", path: "validating.object.metadata.uid", actual: <absent>}
 
-- what: a Scale, Binding, Eviction, TokenRequest or review, as webhooks and policies see it
+- what: A Scale, Binding, Eviction, TokenRequest or review in admission
   group: deliberate
-  logship: has no `managedFields`, and no fields that are null
-  reason: these objects are not stored, so no field of them has an owner
+  logship: Has no `managedFields` or null fields
+  reason: These objects are not stored, so their fields have no owners
   seen:
     - {scenario: admission-requests, step: "* for the pod", path: "body[1].object.metadata.managedFields", actual: <absent>}
     - {scenario: admission-requests, step: "* for the pod", path: "body[2].object.metadata.managedFields", actual: <absent>}
@@ -409,72 +408,72 @@
     - {scenario: every-kind, step: "*: create token", path: "*.metadata.managedFields", actual: <absent>}
     - {scenario: every-kind, step: "*reviews: *", path: "*.metadata.managedFields", actual: <absent>}
 
-- what: the empty `status` of a new object, as mutating webhooks and policies see it
+- what: A new object's empty `status` in mutating admission
   group: deliberate
-  logship: may lack fields that have their zero or default value, such as `replicas` or `phase`
-  reason: the server replaces this status afterwards
+  logship: May lack zero or default fields, such as `replicas` or `phase`
+  reason: The server replaces this status afterwards
   seen:
     - {scenario: admission-requests, path: "body*.object.status.*", actual: <absent>}
     - {scenario: every-kind, step: "*: create", path: "mutating.object.status.*", actual: <absent>}
     - {scenario: every-kind, step: "*reviews: *", path: "*ing.object.status.*", actual: <absent>}
     - {scenario: every-kind, step: "*: create token", path: "*ing.object.status.token", actual: <absent>}
 
-- what: errors in the `service` of a webhook
+- what: Errors in a webhook's `service`
   group: deliberate
-  logship: name the field that is missing
-  reason: Kubernetes reports a missing `name` at `namespace`, and the reverse
+  logship: Name the missing field
+  reason: Kubernetes swaps `name` and `namespace`
 
-- what: "`managedFields` of a CertificateSigningRequest, of a binding's `validationActions` and of an IPAddress's `parentRef`"
+- what: "`managedFields` of a CertificateSigningRequest, a binding's `validationActions` and an IPAddress's `parentRef`"
   group: deliberate
-  logship: are recorded for the request, where Kubernetes has none; list the actions or fields, but not what holds them
-  reason: a request's `spec` cannot change, and conflicts are about single actions or fields
+  logship: Recorded for the request, unlike in Kubernetes; the other two list their members but not the parent
+  reason: A request's `spec` is immutable, and conflicts concern single members
   seen:
     - {scenario: every-kind, step: "* certificatesigningrequests: *", path: "*.metadata.managedFields*"}
     - {scenario: every-kind, path: "*.f:validationActions[\".\"]", actual: <absent>}
     - {scenario: every-kind, path: "*.f:parentRef[\".\"]", actual: <absent>}
 
-- what: owners of a custom object's fields, when its conversion webhook fails or their version was removed
+- what: A custom resource's field owners after failed conversion or removal of their version
   group: deliberate
-  logship: are kept, and server-side apply goes on working
-  reason: Kubernetes drops all owners in the first case, and answers an apply with 500 in the second
+  logship: Kept, and server-side apply still works
+  reason: Kubernetes drops all owners or returns 500, respectively
 
-- what: a dependent whose owner is an object of an [aggregated API](extending.md#details)
+- what: A dependent of an object in an [aggregated API](../concepts/extending.md#aggregated-apis)
   group: deliberate
-  logship: stays when the owner is gone
-  reason: the garbage collector deletes only on the evidence of the log, which does not have such objects
+  logship: Kept after its owner is deleted
+  reason: The garbage collector relies on the log, which lacks such objects
 
-- what: a deleted namespace that waits for an aggregated API which is down
+- what: A terminating namespace blocked by an unavailable aggregated API
   group: deliberate
-  logship: has the condition `NamespaceDeletionContentFailure`, not `NamespaceDeletionDiscoveryFailure`
-  reason: the request to delete its objects is what fails; the namespace waits either way
+  logship: Has `NamespaceDeletionContentFailure`, not `NamespaceDeletionDiscoveryFailure`
+  reason: The delete request is what fails; the namespace waits either way
 
-- what: the `name` in the admission of a `deletecollection`
+- what: "`name` in the admission of a `deletecollection`"
   group: deliberate
-  logship: is that of each object, where Kubernetes leaves it empty
-  reason: a rule that protects an object by its name could otherwise be avoided
+  logship: Each object's name; empty in Kubernetes
+  reason: Rules that protect an object by name could otherwise be bypassed
   seen:
     - {scenario: every-kind, step: "*: try to delete all", path: "*ing.name", recorded: <absent>}
 
-- what: the options in the admission of the deletion of a namespace or CustomResourceDefinition
+- what: Admission options when a namespace or CRD is deleted
   group: deliberate
-  logship: are those that the client sent
+  logship: As the client sent them
   reason: Kubernetes adds a precondition for its own retries; the uid is in `oldObject`
   seen:
     - {scenario: every-kind, step: "* namespaces: delete", path: "*ing.options.preconditions", actual: <absent>}
     - {scenario: every-kind, step: "* customresourcedefinitions: delete", path: "*ing.options.preconditions", actual: <absent>}
 
-- what: the labels of a new Job and the phase of a new claim, as validating webhooks and policies see them
+- what: A new Job's labels and a new claim's phase in validating admission
   group: deliberate
-  logship: are already there
-  reason: they are shown the object as it will be stored; Kubernetes adds these defaults when it reads the object back
+  logship: Already set
+  reason: Admission sees the object as it will be stored; Kubernetes adds these on read
   seen:
     - {scenario: every-kind, step: "* jobs: *create", path: "validating.object.*abels*"}
     - {scenario: every-kind, step: "* persistentvolumeclaims: *create", path: "validating.object.status.phase", recorded: <absent>}
 
-- what: labels and annotations in a write of `namespaces/finalize`, or of the status of a CustomResourceDefinition
+- what: Labels and annotations written through `namespaces/finalize` or a CRD's status
   group: deliberate
-  logship: are ignored, and `finalize` records no field manager
-  reason: a client that sends only the finalizers or the status would otherwise remove them
+  logship: Ignored; `finalize` records no field manager
+  reason: A client that sends only finalizers or status would otherwise remove them
   seen:
     - {scenario: every-kind, step: "v1 namespaces: *", path: "*.metadata.annotations.admitted", recorded: update finalize}
     - {scenario: every-kind, step: "v1 namespaces: *", path: "*.metadata.labels.through", recorded: finalize}
@@ -484,10 +483,10 @@
     - {scenario: every-kind, step: "v1 namespaces: *", path: "*subresource=status].fieldsV1.f:metadata", recorded: <absent>}
     - {scenario: every-kind, step: "* customresourcedefinitions: update status", path: "body.metadata.resourceVersion"}
 
-- what: the status of a ValidatingAdmissionPolicy or ServiceCIDR
+- what: Status of a ValidatingAdmissionPolicy or ServiceCIDR
   group: deliberate
-  logship: is written whatever `--controllers` says; that of a policy comes with the write of its `spec`
-  reason: its author sees at once whether it works
+  logship: Written regardless of `--controllers`; for a policy, together with its `spec`
+  reason: The author sees immediately whether it works
   seen:
     - {scenario: every-kind, step: "* validatingadmissionpolicies: *", path: "body.status.*", recorded: <absent>}
     - {scenario: every-kind, step: "* servicecidrs: *", path: "*.status.conditions", recorded: <absent>}
@@ -495,66 +494,66 @@
 
 - what: "`metadata.generation` of a PriorityClass"
   group: deliberate
-  logship: rises when the class changes, where Kubernetes keeps it at 1
-  reason: it does so for every other kind that has one
+  logship: Increases on change; stays 1 in Kubernetes
+  reason: Consistent with all other kinds
   seen:
     - {scenario: every-kind, step: "* priorityclasses: *", path: "*.metadata.generation", recorded: 1, actual: 2}
 
-- what: an access review with metadata, such as an annotation that a webhook has added
+- what: An access review with metadata
   group: deliberate
-  logship: is answered, where Kubernetes refuses it
-  reason: a webhook that annotates everything must not break `kubectl auth can-i`
+  logship: Accepted; Kubernetes rejects it
+  reason: A webhook that annotates everything must not break `kubectl auth can-i`
   seen:
     - {scenario: every-kind, step: "*accessreviews: create", path: "code", recorded: 422, actual: 201}
     - {scenario: every-kind, step: "*accessreviews: create", path: "body.*"}
     - {scenario: every-kind, step: "*accessreviews: create", path: "validating", recorded: <absent>}
 
-- what: the answer to a SelfSubjectReview or SelfSubjectRulesReview
+- what: Response to a SelfSubjectReview or SelfSubjectRulesReview
   group: deliberate
-  logship: repeats the request, as those to the other reviews do, and has no `creationTimestamp`
-  reason: clients read only the status
+  logship: Echoes the request like other reviews, without `creationTimestamp`
+  reason: Clients read only the status
   seen:
     - {scenario: every-kind, step: "* selfsubjectreviews: *", path: "body.metadata*"}
     - {scenario: every-kind, step: "* selfsubjectrulesreviews: *", path: "body.metadata*", recorded: <absent>}
     - {scenario: every-kind, step: "* selfsubjectrulesreviews: *", path: "body.spec.namespace", recorded: <absent>}
 
-- what: "`spec.metadata` of a ResourceClaimTemplate without labels and annotations"
+- what: Empty `spec.metadata` of a ResourceClaimTemplate
   group: deliberate
-  logship: is left out, where Kubernetes has `{}`
-  reason: clients read both as the same value, and the `spec` of stored templates cannot change
+  logship: Omitted; Kubernetes has `{}`
+  reason: Clients treat both identically, and stored specs are immutable
   seen:
     - {scenario: every-kind, step: "* resourceclaimtemplates: *", path: "*.spec.metadata", actual: <absent>}
 
-- what: the warning about a TLS Secret whose certificate and key are not a pair
+- what: Warning about a TLS Secret with a mismatched certificate and key
   group: deliberate
-  logship: has its own words
-  reason: those of Kubernetes are the errors of a Go library
+  logship: Worded differently
+  reason: Kubernetes quotes a Go library's errors
   seen:
     - {scenario: secrets, path: "warnings[0]", actual: '299 - "tls: there is no certificate in PEM"'}
 
 - what: "`namespaceObject` in `matchConditions`"
   group: deliberate
-  logship: is the namespace
-  reason: Kubernetes accepts such a condition, but then fails to evaluate it for every request
+  logship: Evaluates to the namespace
+  reason: Kubernetes accepts the condition but always fails to evaluate it
 
-- what: a mutation of an autoscaler in `autoscaling/v1` that was sent in `v2`
+- what: An `autoscaling/v1` mutation of an autoscaler sent as `v2`
   group: deliberate
-  logship: keeps its metrics as they are
-  reason: Kubernetes then stores the metrics that `v1` keeps in an annotation twice
+  logship: Leaves its metrics unchanged
+  reason: Kubernetes duplicates the metrics that `v1` keeps in an annotation
 
-- what: labels in a write of the status of a custom resource, ResourceClaim or ServiceCIDR
+- what: Labels in a status write of a custom resource, ResourceClaim or ServiceCIDR
   group: deliberate
-  logship: do not get the writer as their manager
-  reason: the write cannot change them, here or in Kubernetes
+  logship: Not attributed to the writer
+  reason: The write cannot change them, in Kubernetes either
   seen:
     - {scenario: every-kind, step: "* widgets: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}
     - {scenario: every-kind, step: "* resourceclaims: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}
     - {scenario: every-kind, step: "* servicecidrs: *", path: "*subresource=status].fieldsV1.f:metadata", actual: <absent>}
 
-- what: a webhook or policy with a rule that matches [exempt writes](admission.md#exempt-writes)
+- what: A webhook or policy rule that matches [exempt writes](../concepts/admission.md#exempt-writes)
   group: deliberate
-  logship: is stored with a `Warning`
-  reason: its author would otherwise rely on it for these writes
+  logship: Stored with a `Warning`
+  reason: The author would otherwise rely on it for these writes
   seen:
     - {scenario: annotated-controllers, step: create MutatingWebhookConfiguration *, path: "warnings[0]", recorded: <absent>}
 

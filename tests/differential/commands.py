@@ -157,7 +157,7 @@ def parse_arguments(arguments: Sequence[str]) -> argparse.Namespace:
     generating.add_argument("--count", type=int, default=1000, help="of sequences (default: %(default)s)")
     generating.set_defaults(run=run_sequences)
     commands.add_parser("serve", help="run that Kubernetes until Ctrl-C, to try requests").set_defaults(run=run_serve)
-    commands.add_parser("docs", help="write the accepted differences into docs/api.md").set_defaults(run=run_docs)
+    commands.add_parser("docs", help="regenerate docs/reference/differences.md").set_defaults(run=run_docs)
     return parser.parse_args(arguments)
 
 

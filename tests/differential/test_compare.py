@@ -103,8 +103,8 @@ class AcceptedDifferences(unittest.TestCase):
         first, second = (f"<!-- Generated from tests/differential/accepted.yaml: {group} -->\n\n"
                          for group in accepted.TABLES)
         self.assertEqual(listing().page(f"{first}| old |\n\n{second}| old |\n\n| other |\n"),
-                         f"{first}| what | Kubernetes 1.36, and `disabled` | `enabled` |\n|---|---|---|\n\n"
-                         f"{second}| what | here | why |\n|---|---|---|\n| a \\| b | c | d |\n\n| other |\n")
+                         f"{first}| Case | Kubernetes 1.36 and `disabled` | `enabled` |\n|---|---|---|\n\n"
+                         f"{second}| Case | In Logship | Reason |\n|---|---|---|\n| a \\| b | c | d |\n\n| other |\n")
         with self.assertRaisesRegex(Error, "needs this line"):
             listing().page(first)
 
