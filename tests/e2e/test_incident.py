@@ -1,4 +1,4 @@
-"""A staged incident, and `kubectl past`: each question of docs/past.md has one command and its answer."""
+"""A staged incident, and `kubectl past`: each question about it has one command and its answer."""
 import base64
 import json
 import os
@@ -125,7 +125,7 @@ class Incident(ClusterTest):
     def items(self, *args, **kwargs):
         return json.loads(self.past(*args, "-o", "json", **kwargs))["items"]
 
-    # The questions, in the order of docs/past.md.
+    # The questions.
 
     def test_who_changed_the_url(self):
         out = self.past("changes", "cm/web-config", "-n", "payments")
