@@ -87,11 +87,12 @@ function(add_module name)
 endfunction()
 
 add_module(base PkgConfig::XXHASH PkgConfig::SODIUM Threads::Threads)
-add_module(proto module_base PkgConfig::MSGPACK PkgConfig::SIMDJSON PkgConfig::YAML PkgConfig::RE2 m)
+add_module(proto module_base PkgConfig::MSGPACK PkgConfig::SIMDJSON PkgConfig::YAML m)
+add_module(kube module_proto PkgConfig::RE2)
 add_module(net module_proto PkgConfig::UV PkgConfig::OPENSSL PkgConfig::NGHTTP2 -lhttp_parser)
 add_module(store module_proto PkgConfig::LMDB)
 add_module(raft module_store module_net PkgConfig::RAFT)
-add_module(actors module_proto)
+add_module(actors module_kube)
 add_module(api module_actors module_net PkgConfig::ZLIB)
 add_module(node module_net module_actors PkgConfig::PROTOBUF_C PkgConfig::ZLIB PkgConfig::MNL)
 add_module(master module_api module_node module_actors module_raft module_store module_net)
@@ -99,7 +100,7 @@ add_module(cli module_master module_node)
 
 # With sanitizers, optimizing takes three times as long as compiling. It pays only where tests spend most of their time.
 if(LOGSHIP_SANITIZE OR LOGSHIP_SANITIZE_THREADS)
-  foreach(module base proto store)
+  foreach(module base proto kube store)
     target_compile_options(module_${module} PRIVATE -O1)
   endforeach()
 endif()
@@ -107,8 +108,8 @@ endif()
 # large folders where tests spend less time, clang does both as it does without optimization. The checks stay the same.
 if(LOGSHIP_SANITIZE AND LOGSHIP_GROUP_SOURCES AND CMAKE_C_COMPILER_ID STREQUAL Clang)
   file(STRINGS ${CMAKE_BINARY_DIR}/groups.txt groups
-       REGEX "^proto-(apply|cel|conversion|defaults|openapi|pod_security|policy|protobuf|table|validation)-")
-  list(TRANSFORM groups REPLACE "^([^ ]+) .*" "${CMAKE_BINARY_DIR}/CMakeFiles/module_proto.dir/Unity/unity_\\1_c.c")
+       REGEX "^kube-(admission-po[a-z_]+|apply|cel|conversion|defaults|openapi|protobuf|table|validation)-")
+  list(TRANSFORM groups REPLACE "^([^ ]+) .*" "${CMAKE_BINARY_DIR}/CMakeFiles/module_kube.dir/Unity/unity_\\1_c.c")
   set_source_files_properties(${groups} PROPERTIES
                               COMPILE_FLAGS "-mllvm -fast-isel -mllvm -regalloc=fast -mllvm -optimize-regalloc=0")
 endif()
@@ -131,7 +132,11 @@ add_custom_command(
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/schemagen.py
           ${CMAKE_SOURCE_DIR}/src/proto/schema ${CMAKE_BINARY_DIR}/gen/schema_tables.c
   DEPENDS tools/schemagen.py tools/custom_kinds.py ${schema_inputs})
-target_sources(module_proto PRIVATE ${CMAKE_BINARY_DIR}/gen/schema_tables.c)
+# src/proto reads these tables, and they point to functions of src/kube. So they are part of neither library, and are
+# linked into every program that uses src/kube.
+add_library(schema_tables OBJECT ${CMAKE_BINARY_DIR}/gen/schema_tables.c)
+target_link_libraries(module_kube INTERFACE $<TARGET_OBJECTS:schema_tables>)
+add_dependencies(module_kube schema_tables)
 
 # The messages of the Container Runtime Interface and the Container Storage Interface, which the node agent speaks.
 foreach(interface cri csi)

@@ -3,8 +3,8 @@
  *
  *   bench_cel [ROUNDS]     default: 2000 rounds
  *   bench_cel definition   prints the schema, the rules and the object for custom_rules.py */
-#include "proto/cel/cel.h"
-#include "proto/cel/schema_type.h"
+#include "kube/cel/cel.h"
+#include "kube/cel/schema_type.h"
 #include "proto/codec/json.h"
 
 #include <stdio.h>

@@ -5,10 +5,10 @@
  *   bench_create [ROUNDS] */
 #include "api/write/ownership.h"
 #include "api/write/prepare.h"
+#include "kube/defaults/defaults.h"
+#include "kube/validation/validate.h"
 #include "proto/codec/json.h"
-#include "proto/defaults/defaults.h"
 #include "proto/schema/schema_prune.h"
-#include "proto/validation/validate.h"
 
 #include <sodium.h>
 #include <stdio.h>

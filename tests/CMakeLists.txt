@@ -11,7 +11,7 @@ if(LOGSHIP_FUZZ)
 endif()
 
 add_library(time_zones OBJECT time_zones.c)
-target_link_libraries(time_zones PUBLIC module_proto)
+target_link_libraries(time_zones PUBLIC module_kube)
 link_libraries(time_zones)
 
 add_custom_target(unit_tests)
@@ -57,7 +57,7 @@ ${rows}    {0},
 ")
   add_test_program(${module}_tests ${module} ${joined} ${table} run_joined.c)
 endfunction()
-foreach(module base proto store raft net actors api node master cli)
+foreach(module base proto kube store raft net actors api node master cli)
   add_unit_tests(${module})
 endforeach()
 
@@ -72,8 +72,8 @@ add_dependencies(node_csi_faults csi-test-driver)
 add_dependencies(node_csi_volumes csi-test-driver)
 
 # Tables of cases for CEL; the program also takes those of others.
-add_executable(cel_table proto/cel/table.c proto/cel/table_schema.c proto/cel/table_specification.c proto/cel/table_value.c)
-target_link_libraries(cel_table PRIVATE module_proto)
+add_executable(cel_table kube/cel/table.c kube/cel/table_schema.c kube/cel/table_specification.c kube/cel/table_value.c)
+target_link_libraries(cel_table PRIVATE module_kube)
 set_target_properties(cel_table PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_dependencies(unit_tests cel_table)
 

@@ -2,7 +2,7 @@
 """Holds the folders of src/ to their order: a file uses only its own folder and lower ones.
 
 tests/layers.py [BUILD]: checks includes; with a build folder also which functions the object files call, since
-a shared private header can hide a circle, and that those of proto do no I/O.
+a shared private header can hide a circle, and that the pure modules do no I/O.
 """
 
 import collections
@@ -18,6 +18,7 @@ SRC = TOP / "src"
 MODULES = [
     ["base"],
     ["proto"],
+    ["kube"],
     ["net", "store"],
     ["raft", "actors"],
     ["api", "node"],
@@ -35,6 +36,10 @@ FOLDERS = {
         "object",
         "log",
         "node",
+        "past",
+    ],
+
+    "kube": [
         "selector",
         "aggregation",
         "protobuf",
@@ -42,22 +47,21 @@ FOLDERS = {
         "structural",
         "cel",
         "cel/rules",
-        "policy",
+        "admission/policy",
         "crd",
         "defaults",
-        "pod_security",
+        "admission/pod_security",
         "validation",
         "validation/rules",
         "table",
         "conversion",
         "openapi",
         "apply",
-        "past",
-        "policy/mutation",
-        "policy/types",
+        "admission/policy/mutation",
+        "admission/policy/types",
         "gateway",
         "network",
-        "webhook",
+        "admission/webhook",
     ],
 
     "net": [
@@ -239,6 +243,7 @@ FOLDERS = {
     ],
 }
 
+PURE = ("proto/", "kube/")
 # Functions that reach files, sockets, clocks or the environment: our own, libuv's and the C library's.
 INPUT_OUTPUT = re.compile(
     r"(zone_)?files_.*|text_file_.*|trace_.*|uv_.*|(__)?("
@@ -277,7 +282,7 @@ def object_files(build: pathlib.Path) -> dict[str, str]:
 
 
 def calls(build: pathlib.Path) -> list[Use]:
-    """Each function or variable that an object file takes from another. Exits if proto does I/O."""
+    """Each function or variable that an object file takes from another. Exits if a pure module does I/O."""
     objects = object_files(build)
     if not objects:
         sys.exit(f"{build} holds no object files")
@@ -294,8 +299,8 @@ def calls(build: pathlib.Path) -> list[Use]:
                 sys.exit(f"{symbol} is defined in src/{defined[symbol]} and in src/{objects[path]}: rename one")
             defined[symbol] = objects[path]
     for user, symbol in wanted:
-        if user.startswith("proto/") and INPUT_OUTPUT.fullmatch(symbol):
-            sys.exit(f"src/{user} calls {symbol}, but proto does no I/O: let its caller do that")
+        if user.startswith(PURE) and INPUT_OUTPUT.fullmatch(symbol):
+            sys.exit(f"src/{user} calls {symbol}, but its module does no I/O: let its caller do that")
     return [Use(user, defined[symbol], f"calls {symbol}") for user, symbol in wanted if symbol in defined]
 
 

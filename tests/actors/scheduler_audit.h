@@ -5,8 +5,8 @@
 
 #include "actors/fixture.h"
 #include "actors/scheduler/scheduler_internal.h"
+#include "kube/selector/selector.h"
 #include "proto/object/pod.h"
-#include "proto/selector/selector.h"
 
 static inline void audit_fill(struct placer *fresh, struct scheduler *s, struct world *w)
 {

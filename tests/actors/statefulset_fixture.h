@@ -4,7 +4,7 @@
 
 #include "actors/fixture.h"
 
-#include "proto/defaults/defaults.h"
+#include "kube/defaults/defaults.h"
 
 /* A set; `spec` gets the fields that differ from the defaults, each with a comma after it. */
 static inline void create_set(struct fixture *s, int replicas, const char *spec)

@@ -1,9 +1,9 @@
 /* Input: a byte that selects a kind, then JSON. Pruning, defaults and validation either refuse the
  * object or leave a valid document. Applying the defaults a second time changes nothing. */
+#include "kube/defaults/defaults.h"
+#include "kube/validation/validate.h"
 #include "proto/codec/json.h"
-#include "proto/defaults/defaults.h"
 #include "proto/schema/schema_prune.h"
-#include "proto/validation/validate.h"
 
 #include <assert.h>
 

@@ -1,8 +1,8 @@
 /* What the server of an aggregated API says of itself: whatever it is, the masters' documents stay well-formed. */
-#include "proto/aggregation/api_service.h"
+#include "kube/aggregation/api_service.h"
+#include "kube/openapi/openapi_foreign.h"
+#include "kube/openapi/openapi_protobuf.h"
 #include "proto/codec/json.h"
-#include "proto/openapi/openapi_foreign.h"
-#include "proto/openapi/openapi_protobuf.h"
 
 #include <assert.h>
 

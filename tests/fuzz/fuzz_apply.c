@@ -1,6 +1,6 @@
 /* Input: a line with a type, a line with the live object (JSON, or empty), then the applied
  * configuration. A server-side apply, forced or not, returns a valid document or an error. */
-#include "proto/apply/apply.h"
+#include "kube/apply/apply.h"
 #include "proto/codec/json.h"
 #include "proto/schema/schema_prune.h"
 

@@ -1,11 +1,11 @@
 /* Input: a CEL expression, a zero byte, the schema of `self`, another one, and `self` (both JSON; both
  * may be missing). Whatever it is, compiling and evaluating end soon and within their memory, and the same
  * evaluation gives the same again. */
-#include "proto/cel/cel.h"
-#include "proto/cel/equality.h"
-#include "proto/cel/rules/rules.h"
-#include "proto/cel/schema_type.h"
-#include "proto/cel/write.h"
+#include "kube/cel/cel.h"
+#include "kube/cel/equality.h"
+#include "kube/cel/rules/rules.h"
+#include "kube/cel/schema_type.h"
+#include "kube/cel/write.h"
 #include "proto/codec/json.h"
 
 #include <assert.h>

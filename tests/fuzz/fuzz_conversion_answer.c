@@ -1,7 +1,7 @@
 /* What a conversion webhook answers: if it is accepted, the object is still the same one, in the wanted version. */
+#include "kube/crd/conversion.h"
+#include "kube/crd/served.h"
 #include "proto/codec/json.h"
-#include "proto/crd/conversion.h"
-#include "proto/crd/served.h"
 
 #include <assert.h>
 

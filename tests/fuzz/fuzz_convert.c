@@ -1,9 +1,9 @@
 /* Input: a byte that selects a version other than the stored one, then JSON. What the schema of
  * this version accepts is converted to a valid stored document and back to a valid one, and a
  * second round trip changes nothing. */
+#include "kube/conversion/convert.h"
+#include "kube/defaults/defaults.h"
 #include "proto/codec/json.h"
-#include "proto/conversion/convert.h"
-#include "proto/defaults/defaults.h"
 #include "proto/schema/schema_prune.h"
 
 #include <assert.h>

@@ -1,6 +1,6 @@
 /* Input: a line with a document, then another one. A document does not differ from itself, and every difference has a
  * path and a value. */
-#include "proto/apply/difference.h"
+#include "kube/apply/difference.h"
 #include "proto/codec/json.h"
 
 #include <assert.h>

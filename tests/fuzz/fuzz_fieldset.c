@@ -1,6 +1,6 @@
 /* Input: two lines of JSON, each a FieldsV1. A set stays equal when it is written and read again,
  * and union, intersection and difference follow the laws of sets. */
-#include "proto/apply/fieldset.h"
+#include "kube/apply/fieldset.h"
 #include "proto/codec/json.h"
 
 #include <assert.h>

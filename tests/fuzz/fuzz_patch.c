@@ -1,7 +1,7 @@
 /* Input: a line with the type of the patch (j: JSON, m: merge, s: strategic merge), a line with
  * the target, then the patch. The result is a valid document or an error. */
+#include "kube/patch/patch.h"
 #include "proto/codec/json.h"
-#include "proto/patch/patch.h"
 
 #include <assert.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* Input: a protobuf body. The result is a valid document or an error. */
-#include "proto/protobuf/protobuf.h"
+#include "kube/protobuf/protobuf.h"
 
 #include "proto/codec/mp.h"
 

@@ -1,7 +1,7 @@
 /* Input: a label or field selector. A label selector that parses has a text form that parses to
  * the same text. */
-#include "proto/selector/field_selector.h"
-#include "proto/selector/selector.h"
+#include "kube/selector/field_selector.h"
+#include "kube/selector/selector.h"
 
 #include <assert.h>
 #include <stdint.h>

@@ -2,11 +2,11 @@
  * JSONPath. Pruning and defaulting leave valid documents and change nothing the second time. An
  * accepted schema can be served. */
 #include "base/arena.h"
+#include "kube/crd/definition_type.h"
+#include "kube/crd/jsonpath.h"
+#include "kube/validation/rules/rules_crd_schema.h"
+#include "kube/validation/structural_validate.h"
 #include "proto/codec/json.h"
-#include "proto/crd/definition_type.h"
-#include "proto/crd/jsonpath.h"
-#include "proto/validation/rules/rules_crd_schema.h"
-#include "proto/validation/structural_validate.h"
 
 #include <assert.h>
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from job import TOP, Job, Kind, read_table
 from steps import RELEASE_FOLDER_IDLE
 
-MODULES = "base", "proto", "store", "raft", "net", "actors", "api", "node", "master", "cli"
+MODULES = "base", "proto", "kube", "store", "raft", "net", "actors", "api", "node", "master", "cli"
 BUILD_FOLDERS = {"release": "build", "sanitized": "build/sanitized", "threads": "build/threads"}
 PYTHON_TESTS = sys.executable, "tests/runner/python_tests.py"
 FIXED_SEED = "1"
@@ -63,7 +63,7 @@ def c_unit_jobs(build: str) -> Iterator[Job]:
             yield Job(f"{group}/{module}/{topic}", (f"{TOP}/{folder}/tests/{target}", *arguments),
                       Kind.REAL_TIME if has & {"root", "real-time"} else Kind.COMPUTE,
                       (f"{build}:{target}", *needs_of(f"unit/{module}/{topic}")), quick=quick, full=not quick)
-    yield Job(f"{group}/proto/cel_table", (f"{folder}/tests/cel_table", "tests/proto/cel/cases.tsv"),
+    yield Job(f"{group}/kube/cel_table", (f"{folder}/tests/cel_table", "tests/kube/cel/cases.tsv"),
               needs=(f"{build}:cel_table",), quick=quick, full=not quick)
 
 

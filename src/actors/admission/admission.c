@@ -13,7 +13,7 @@
 #include "actors/admission/rule_index.h"
 #include "actors/world/legacy.h"
 #include "base/mem.h"
-#include "proto/defaults/defaults.h"
+#include "kube/defaults/defaults.h"
 #include "proto/object/edit.h"
 #include "proto/object/namespace_labels.h"
 #include "proto/object/pod_resize.h"

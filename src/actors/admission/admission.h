@@ -11,7 +11,7 @@
 #define LOGSHIP_ACTORS_ADMISSION_ADMISSION_H
 
 #include "actors/command/decision.h"
-#include "proto/webhook/rules.h"
+#include "kube/admission/webhook/rules.h"
 
 struct admission;
 struct ip_range;

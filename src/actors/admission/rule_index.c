@@ -1,7 +1,7 @@
 #include "actors/admission/rule_index.h"
 
 #include "base/mem.h"
-#include "proto/webhook/exemptions.h"
+#include "kube/admission/webhook/exemptions.h"
 
 #define GROUP "admissionregistration.k8s.io"
 

@@ -11,7 +11,7 @@
 #define LOGSHIP_ACTORS_COMMAND_REVIEW_H
 
 #include "actors/command/command.h"
-#include "proto/webhook/rules.h"
+#include "kube/admission/webhook/rules.h"
 
 /* The reason with which the leader returns a command that a rule matches, if the master that was asked did not know
  * that rule yet. That master then serves the request again. */

@@ -4,7 +4,7 @@
 #include "actors/controllers/common/reconciler.h"
 #include "actors/system/api_call.h"
 #include "base/mem.h"
-#include "proto/aggregation/api_service.h"
+#include "kube/aggregation/api_service.h"
 #include "proto/object/condition.h"
 
 enum {

@@ -8,7 +8,7 @@
 #include "actors/controllers/common/tally.h"
 #include "actors/world/legacy.h"
 #include "base/mem.h"
-#include "proto/aggregation/api_service.h"
+#include "kube/aggregation/api_service.h"
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
 

@@ -4,7 +4,7 @@
 #include "actors/admission/issuers/account_tokens.h"
 #include "actors/system/api_call.h"
 #include "base/mem.h"
-#include "proto/aggregation/api_service.h"
+#include "kube/aggregation/api_service.h"
 #include "proto/object/object_fields.h"
 
 static struct doc *client_ca(const struct bootstrap_facts *f, unsigned number)

@@ -2,7 +2,7 @@
 
 #include "actors/system/api_call.h"
 #include "base/mem.h"
-#include "proto/aggregation/api_service.h"
+#include "kube/aggregation/api_service.h"
 
 enum {
     SWEEP_AGAIN_MS = 1000,

@@ -11,9 +11,9 @@
 #include "actors/volumes/claims.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "kube/selector/selector.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
-#include "proto/selector/selector.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 #include "actors/kinds/field_owners.h"
 
-#include "proto/apply/managed.h"
+#include "kube/apply/managed.h"
 #include "proto/object/edit.h"
 
 #define MANAGED_FIELDS "metadata.managedFields"

@@ -58,7 +58,7 @@ void object_decide_create(struct world *w, const struct actor *a, const struct c
 
 static bool is_spec(struct str key)
 {
-    return !str_is(key, "metadata") && !str_is(key, "apiVersion"); /* proto/crd/conversion.h */
+    return !str_is(key, "metadata") && !str_is(key, "apiVersion"); /* kube/crd/conversion.h */
 }
 
 /* Whether anything but metadata differs: then the generation grows. */

@@ -4,10 +4,10 @@
 #include "actors/kinds/kinds_internal.h"
 #include "actors/kinds/pod_topology.h"
 #include "base/mem.h"
+#include "kube/patch/patch.h"
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
-#include "proto/patch/patch.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 #include "actors/system/api_call.h"
 
 #include "base/mem.h"
-#include "proto/aggregation/api_service.h"
+#include "kube/aggregation/api_service.h"
 
 bool api_calls_possible(const struct system *s)
 {

@@ -10,8 +10,8 @@
 #include "actors/system/command_request.h"
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
+#include "kube/admission/webhook/exemptions.h"
 #include "proto/object/edit.h"
-#include "proto/webhook/exemptions.h"
 
 enum { ROUNDS_MAX = 5 };
 

@@ -1,12 +1,12 @@
 #include "actors/volumes/claims.h"
 
+#include "kube/selector/affinity.h"
+#include "kube/selector/selector.h"
 #include "proto/node/kubelet.h"
 #include "proto/node/local_path.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/quantity.h"
-#include "proto/selector/affinity.h"
-#include "proto/selector/selector.h"
 
 struct str object_annotation(const struct object *o, const char *key)
 {

@@ -1,7 +1,7 @@
 #include "actors/volumes/volume_index.h"
 
 #include "base/mem.h"
-#include "proto/selector/selector.h"
+#include "kube/selector/selector.h"
 
 #include <stdio.h>
 #include <xxhash.h>

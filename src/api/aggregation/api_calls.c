@@ -1,8 +1,8 @@
 #include "api/aggregation/api_calls.h"
 
 #include "base/mem.h"
+#include "kube/aggregation/api_service.h"
 #include "net/http_client/http_client.h"
-#include "proto/aggregation/api_service.h"
 #include "proto/codec/json.h"
 
 struct making {

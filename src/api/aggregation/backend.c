@@ -2,9 +2,9 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "kube/aggregation/api_service.h"
 #include "net/http_client/http_client.h"
 #include "net/tls/derived_ca.h"
-#include "proto/aggregation/api_service.h"
 #include "proto/codec/base64.h"
 
 #include <uv.h>

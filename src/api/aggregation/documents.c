@@ -5,9 +5,9 @@
 #include "actors/system/api_call.h"
 #include "api/aggregation/backend.h"
 #include "base/mem.h"
-#include "proto/aggregation/api_service.h"
+#include "kube/aggregation/api_service.h"
+#include "kube/openapi/openapi_foreign.h"
 #include "proto/codec/json.h"
-#include "proto/openapi/openapi_foreign.h"
 
 #include <xxhash.h>
 

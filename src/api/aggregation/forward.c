@@ -5,9 +5,9 @@
 #include "api/auth/user_info.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
+#include "kube/aggregation/api_service.h"
 #include "net/http_client/http_client.h"
 #include "net/http_forward/http_forward.h"
-#include "proto/aggregation/api_service.h"
 
 enum { SHORT_MS = 60 * 1000, LONG_MS = 4 * 3600 * 1000 };
 

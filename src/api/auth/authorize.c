@@ -6,9 +6,9 @@
 #include "api/routing/verbs.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
-#include "proto/crd/definition.h"
+#include "kube/crd/definition.h"
+#include "kube/selector/field_selector.h"
 #include "proto/node/local_path.h"
-#include "proto/selector/field_selector.h"
 
 #include <ctype.h>
 

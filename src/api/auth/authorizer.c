@@ -4,7 +4,7 @@
 #include "api/auth/nodes/node_rights.h"
 #include "api/server/core_access.h"
 #include "base/mem.h"
-#include "proto/gateway/gateway.h"
+#include "kube/gateway/gateway.h"
 
 struct authorizer {
     struct api *api;

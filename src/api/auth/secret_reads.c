@@ -2,7 +2,7 @@
 
 #include "api/auth/audit.h"
 #include "api/routing/verbs.h"
-#include "proto/selector/field_selector.h"
+#include "kube/selector/field_selector.h"
 
 /* Patches and dry runs of deletions count as reads: they return the values, and may write nothing to the log. */
 static bool shows_secrets(struct request *r, uint32_t verb)

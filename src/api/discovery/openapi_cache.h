@@ -7,7 +7,7 @@
 #define LOGSHIP_API_DISCOVERY_OPENAPI_CACHE_H
 
 #include "base/digest.h"
-#include "proto/openapi/openapi.h"
+#include "kube/openapi/openapi.h"
 
 #include <stdatomic.h>
 

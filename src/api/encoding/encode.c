@@ -5,11 +5,11 @@
 #include "api/encoding/seal.h"
 #include "api/encoding/versions.h"
 #include "base/mem.h"
+#include "kube/crd/served.h"
+#include "kube/table/table.h"
 #include "proto/codec/json.h"
-#include "proto/crd/served.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
-#include "proto/table/table.h"
 
 static const char *encode_meta_version(const struct encoder *e)
 {

@@ -1,9 +1,9 @@
 #include "api/encoding/scale.h"
 
-#include "proto/crd/served.h"
+#include "kube/crd/served.h"
+#include "kube/selector/selector.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
-#include "proto/selector/selector.h"
 
 #include <inttypes.h>
 

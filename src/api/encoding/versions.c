@@ -1,7 +1,7 @@
 #include "api/encoding/versions.h"
 
 #include "base/mem.h"
-#include "proto/defaults/defaults.h"
+#include "kube/defaults/defaults.h"
 
 struct mp version_to_stored(const struct kind_version *v, struct mp doc, struct buf *own)
 {

@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_API_ENCODING_VERSIONS_H
 #define LOGSHIP_API_ENCODING_VERSIONS_H
 
-#include "proto/conversion/convert.h"
+#include "kube/conversion/convert.h"
 #include "proto/schema/causes.h"
 
 /* The stored form, with the version's own defaults. Points into `doc` or `own`. */

@@ -2,7 +2,7 @@
 #include "api/network/network_feed.h"
 
 #include "base/mem.h"
-#include "proto/network/network_record.h"
+#include "kube/network/network_record.h"
 
 enum {
     GATHER_MS = 20,          /* changes are told at most so often */

@@ -1,6 +1,6 @@
 /* Tells nodes of the cluster's network: GET /logship/network?since=REVISION&kinds=pods
  *
- * The answer is a stream of records (proto/network/network_record.h) that does not end. Pods are a
+ * The answer is a stream of records (kube/network/network_record.h) that does not end. Pods are a
  * stream of their own, `kinds=pods`, as nodes need them only while there are network policies. The
  * header Logship-Network says how the stream begins: "whole" with all that there is, "changes" with
  * what has changed since that revision; Logship-Revision says which revision this master knows. Then

@@ -6,7 +6,7 @@
 #include "api/network/handlers.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
-#include "proto/network/network_record.h"
+#include "kube/network/network_record.h"
 
 #include <inttypes.h>
 #include <sodium.h>

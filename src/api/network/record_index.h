@@ -1,4 +1,4 @@
-/* The newest record of each object that nodes have to know (proto/network/network_record.h), in the
+/* The newest record of each object that nodes have to know (kube/network/network_record.h), in the
  * order of their last changes. A reader who has everything up to some revision gets each object that
  * has changed since once, however often it changed; so slow readers cost no memory.
  *

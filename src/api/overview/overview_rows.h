@@ -15,7 +15,7 @@
 #define LOGSHIP_API_OVERVIEW_OVERVIEW_ROWS_H
 
 #include "base/arena.h"
-#include "proto/table/table.h"
+#include "kube/table/table.h"
 
 enum overview_part { PART_NODES, PART_WORKLOADS, PART_SERVICES, PART_PODS, OVERVIEW_PARTS };
 

@@ -1,8 +1,8 @@
 #include "api/read/filter.h"
 
 #include "api/server/reply.h"
-#include "proto/crd/definition.h"
-#include "proto/structural/structural.h"
+#include "kube/crd/definition.h"
+#include "kube/structural/structural.h"
 
 static const struct structural *filter_schema_of(const struct structural *s, struct str name)
 {

@@ -2,8 +2,8 @@
 #ifndef LOGSHIP_API_READ_FILTER_H
 #define LOGSHIP_API_READ_FILTER_H
 
-#include "proto/selector/field_selector.h"
-#include "proto/selector/selector.h"
+#include "kube/selector/field_selector.h"
+#include "kube/selector/selector.h"
 
 struct request;
 

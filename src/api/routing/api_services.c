@@ -2,7 +2,7 @@
 
 #include "actors/system/gate.h"
 #include "base/mem.h"
-#include "proto/aggregation/api_service.h"
+#include "kube/aggregation/api_service.h"
 
 struct api_services {
     const struct gate *gate;

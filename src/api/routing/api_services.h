@@ -1,5 +1,5 @@
 /* The aggregated APIs that this instance of the API passes on: the APIServices with a server of their own
- * (proto/aggregation/api_service.h), and what these servers have said of themselves.
+ * (kube/aggregation/api_service.h), and what these servers have said of themselves.
  *
  * Belongs to the instance's thread, and follows the feed as definitions.h does. Every function that only reads takes
  * NULL for an empty table. */

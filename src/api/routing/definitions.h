@@ -6,7 +6,7 @@
 #ifndef LOGSHIP_API_ROUTING_DEFINITIONS_H
 #define LOGSHIP_API_ROUTING_DEFINITIONS_H
 
-#include "proto/crd/definition.h"
+#include "kube/crd/definition.h"
 
 struct definitions;
 struct feed_batch;

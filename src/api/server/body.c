@@ -3,10 +3,10 @@
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
 #include "base/mem.h"
+#include "kube/crd/served.h"
+#include "kube/protobuf/protobuf.h"
 #include "proto/codec/json.h"
 #include "proto/codec/yaml.h"
-#include "proto/crd/served.h"
-#include "proto/protobuf/protobuf.h"
 #include "proto/record/record.h"
 
 /* Other faults of a body are unknown fields. */

@@ -1,9 +1,9 @@
-/* Requests for custom kinds whose versions a webhook converts (proto/crd/conversion.h). The core stores what it gets;
+/* Requests for custom kinds whose versions a webhook converts (kube/crd/conversion.h). The core stores what it gets;
  * the edge converts whatever it reads into the client's version, and whatever it writes into the storage version. */
 #ifndef LOGSHIP_API_SERVER_CONVERSION_H
 #define LOGSHIP_API_SERVER_CONVERSION_H
 
-#include "proto/crd/conversion.h"
+#include "kube/crd/conversion.h"
 
 struct request;
 

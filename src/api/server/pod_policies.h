@@ -1,11 +1,11 @@
-/* What namespaces ask of their pods (proto/pod_security), for warnings: the core refuses pods itself.
+/* What namespaces ask of their pods (kube/admission/pod_security), for warnings: the core refuses pods itself.
  *
  * Belongs to the API's thread. The table follows the feed, so it may be a moment late. */
 #ifndef LOGSHIP_API_SERVER_POD_POLICIES_H
 #define LOGSHIP_API_SERVER_POD_POLICIES_H
 
 #include "api/server/api_internal.h"
-#include "proto/pod_security/pod_security.h"
+#include "kube/admission/pod_security/pod_security.h"
 
 struct feed_batch;
 

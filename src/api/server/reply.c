@@ -5,10 +5,10 @@
 #include "api/server/conversion.h"
 #include "api/server/request_audit.h"
 #include "base/mem.h"
+#include "kube/protobuf/protobuf.h"
 #include "proto/codec/json.h"
 #include "proto/codec/json_indent.h"
 #include "proto/codec/yaml_write.h"
-#include "proto/protobuf/protobuf.h"
 
 #include <inttypes.h>
 

@@ -2,8 +2,8 @@
  * event is encoded once for all watches that need it in the same form. */
 #include "api/watch/watch.h"
 
+#include "kube/protobuf/protobuf.h"
 #include "proto/codec/json.h"
-#include "proto/protobuf/protobuf.h"
 
 /* These are compared by address. */
 static const char type_added[] = "ADDED", type_modified[] = "MODIFIED", type_deleted[] = "DELETED";

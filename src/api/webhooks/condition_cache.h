@@ -3,7 +3,7 @@
 #define LOGSHIP_API_WEBHOOKS_CONDITION_CACHE_H
 
 #include "base/map.h"
-#include "proto/policy/match_conditions.h"
+#include "kube/admission/policy/match_conditions.h"
 
 enum { CONDITION_CACHE_MAX = 1024 };
 

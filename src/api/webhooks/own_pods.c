@@ -4,7 +4,7 @@
 #include "api/webhooks/webhooks_internal.h"
 
 #include "base/mem.h"
-#include "proto/selector/selector.h"
+#include "kube/selector/selector.h"
 
 struct own_pods {
     struct gate_query query;

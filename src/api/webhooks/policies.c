@@ -5,9 +5,9 @@
 #include "api/encoding/versions.h"
 #include "api/webhooks/webhooks_internal.h"
 #include "base/mem.h"
-#include "proto/crd/served.h"
+#include "kube/admission/policy/mutation/mutation.h"
+#include "kube/crd/served.h"
 #include "proto/object/edit.h"
-#include "proto/policy/mutation/mutation.h"
 #include "proto/record/record.h"
 
 /* --- compiled policies --- */

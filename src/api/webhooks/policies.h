@@ -1,4 +1,4 @@
-/* Admission policies that a review is for (proto/policy): the first to be heard, before any webhook.
+/* Admission policies that a review is for (kube/admission/policy): the first to be heard, before any webhook.
  *
  *   policies.c          which policies and bindings match, and what follows from them
  *   policy_params.c     their parameters, which are objects of any kind
@@ -9,8 +9,8 @@
 
 #include "actors/system/gate.h"
 #include "base/map.h"
-#include "proto/crd/definition.h"
-#include "proto/policy/policy.h"
+#include "kube/admission/policy/policy.h"
+#include "kube/crd/definition.h"
 
 struct rbac;
 struct reviewing;

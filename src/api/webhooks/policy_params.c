@@ -1,7 +1,7 @@
 #include "api/webhooks/policies.h"
 
 #include "base/mem.h"
-#include "proto/selector/selector.h"
+#include "kube/selector/selector.h"
 
 static struct object *find_definition(struct world *w, struct str group, struct str kind)
 {

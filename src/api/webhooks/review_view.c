@@ -1,5 +1,5 @@
 #include "api/webhooks/webhooks_internal.h"
-#include "proto/crd/served.h"
+#include "kube/crd/served.h"
 
 void review_view_free(struct review_view *w)
 {

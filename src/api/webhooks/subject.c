@@ -4,9 +4,9 @@
 #include "api/encoding/seal.h"
 #include "api/encoding/versions.h"
 #include "base/mem.h"
-#include "proto/crd/conversion.h"
-#include "proto/crd/served.h"
-#include "proto/defaults/defaults.h"
+#include "kube/crd/conversion.h"
+#include "kube/crd/served.h"
+#include "kube/defaults/defaults.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema_prune.h"
 

@@ -4,7 +4,7 @@
 #define LOGSHIP_API_WEBHOOKS_SUBJECT_H
 
 #include "actors/command/review.h"
-#include "proto/crd/definition.h"
+#include "kube/crd/definition.h"
 
 struct seal_keys;
 

@@ -4,15 +4,15 @@
 #include "api/encoding/versions.h"
 #include "api/webhooks/subject.h"
 #include "base/mem.h"
-#include "proto/crd/served.h"
-#include "proto/defaults/defaults.h"
+#include "kube/crd/served.h"
+#include "kube/defaults/defaults.h"
+#include "kube/patch/patch.h"
+#include "kube/validation/validate.h"
 #include "proto/object/binding.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
-#include "proto/patch/patch.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema_prune.h"
-#include "proto/validation/validate.h"
 
 static bool subresource_is(const struct review *r, const char *name)
 {
@@ -176,7 +176,7 @@ static int store_parts(const struct subject *s, struct review *r, struct error *
     if (!rc) rc = object_split(s->kind, mp_read_buf(&whole), &parts, err);
     if (rc) return rc;
     if (r->kind == kind_secret) parts.body = seal_close(s->seal_key, parts.body, r->old);
-    struct mp version = doc_path(r->next->body, "apiVersion"); /* proto/crd/conversion.h */
+    struct mp version = doc_path(r->next->body, "apiVersion"); /* kube/crd/conversion.h */
     r->body = s->own_kind && version.type == MP_STR
                   ? replace_field(parts.body, FIELD_VALUE("apiVersion", version))
                   : parts.body;

@@ -5,8 +5,8 @@
 #include "base/clock.h"
 #include "base/histogram.h"
 #include "base/mem.h"
+#include "kube/selector/selector.h"
 #include "proto/record/record.h"
-#include "proto/selector/selector.h"
 
 #include <uv.h>
 

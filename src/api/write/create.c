@@ -17,7 +17,7 @@
 #include "api/write/prepare.h"
 #include "api/write/signer.h"
 #include "base/mem.h"
-#include "proto/defaults/adjust.h"
+#include "kube/defaults/adjust.h"
 #include "proto/scalar/names.h"
 
 #include <sodium.h>

@@ -7,12 +7,12 @@
 #include "api/write/handlers.h"
 #include "api/write/prepare.h"
 #include "base/mem.h"
+#include "kube/selector/selector.h"
 #include "proto/object/condition.h"
 #include "proto/object/disruption_budget.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
-#include "proto/selector/selector.h"
 
 enum { EVICT_TRIES = 20 };
 

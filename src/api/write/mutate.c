@@ -20,8 +20,8 @@
 #include "api/write/prepare.h"
 #include "api/write/signer.h"
 #include "base/mem.h"
+#include "kube/crd/served.h"
 #include "proto/codec/json.h"
-#include "proto/crd/served.h"
 #include "proto/record/record.h"
 
 enum { MUTATE_TRIES = 20 };

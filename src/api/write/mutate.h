@@ -4,7 +4,7 @@
 
 #include "api/write/owner_conversions.h"
 #include "api/write/write.h"
-#include "proto/pod_security/pod_security.h"
+#include "kube/admission/pod_security/pod_security.h"
 
 enum mutation_how { MUTATE_REPLACE, MUTATE_JSON, MUTATE_MERGE, MUTATE_STRATEGIC, MUTATE_APPLY };
 

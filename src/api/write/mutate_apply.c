@@ -5,10 +5,10 @@
 #include "api/write/mutate.h"
 #include "api/write/prepare.h"
 
-#include "proto/apply/apply.h"
-#include "proto/apply/managed_scale.h"
-#include "proto/crd/definition.h"
-#include "proto/structural/structural.h"
+#include "kube/apply/apply.h"
+#include "kube/apply/managed_scale.h"
+#include "kube/crd/definition.h"
+#include "kube/structural/structural.h"
 
 static bool apply_check(struct request *r, struct mp doc)
 {

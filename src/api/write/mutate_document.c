@@ -7,11 +7,11 @@
 #include "api/write/mutate.h"
 #include "api/write/ownership.h"
 #include "api/write/prepare.h"
-#include "proto/apply/managed_resets.h"
-#include "proto/apply/managed_scale.h"
+#include "kube/apply/managed_resets.h"
+#include "kube/apply/managed_scale.h"
+#include "kube/patch/patch.h"
 #include "proto/object/edit.h"
 #include "proto/object/pod_resize.h"
-#include "proto/patch/patch.h"
 
 static bool mutate_patched(struct request *r, struct attempt *a, struct mp target, struct buf *out)
 {

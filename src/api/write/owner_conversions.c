@@ -2,7 +2,7 @@
 
 #include "api/server/conversion.h"
 #include "base/mem.h"
-#include "proto/crd/served.h"
+#include "kube/crd/served.h"
 
 /* An apply needs four conversions for each other version that has managers, and an update two. */
 enum { CONVERSIONS_MAX = 32 };

@@ -7,7 +7,7 @@
 #define LOGSHIP_API_WRITE_OWNER_CONVERSIONS_H
 
 #include "api/server/request.h"
-#include "proto/apply/managed.h"
+#include "kube/apply/managed.h"
 
 struct owner_conversions;
 

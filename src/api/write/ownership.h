@@ -3,7 +3,7 @@
 #define LOGSHIP_API_WRITE_OWNERSHIP_H
 
 #include "api/server/request.h"
-#include "proto/apply/managed.h"
+#include "kube/apply/managed.h"
 
 /* ?fieldManager must be a valid name. An apply needs it, and only an apply may have ?force. False:
  * answered. */

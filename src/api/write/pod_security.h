@@ -3,7 +3,7 @@
 #define LOGSHIP_API_WRITE_POD_SECURITY_H
 
 #include "api/server/request.h"
-#include "proto/pod_security/pod_security.h"
+#include "kube/admission/pod_security/pod_security.h"
 
 /* Of a new or changed pod, or of an object with a template of pods. The audit log gets those for it, too. */
 void pod_security_warn(struct request *r, struct mp doc, struct mp old);

@@ -2,8 +2,8 @@
 
 #include "api/routing/definitions.h"
 #include "api/server/api_internal.h"
+#include "kube/admission/policy/types/type_check.h"
 #include "proto/object/object_fields.h"
-#include "proto/policy/types/type_check.h"
 
 static const struct kind_version *find_custom(void *context, struct str group, struct str version,
                                               struct str name, bool by_kind)

@@ -7,14 +7,14 @@
 #include "api/server/reply.h"
 #include "api/write/pod_security.h"
 #include "base/mem.h"
+#include "kube/admission/webhook/exemptions.h"
+#include "kube/crd/definition.h"
+#include "kube/defaults/adjust.h"
+#include "kube/defaults/defaults.h"
+#include "kube/validation/validate.h"
+#include "kube/validation/without_effect.h"
 #include "net/tls/pki.h"
 #include "proto/codec/base64.h"
-#include "proto/crd/definition.h"
-#include "proto/defaults/adjust.h"
-#include "proto/defaults/defaults.h"
-#include "proto/validation/validate.h"
-#include "proto/validation/without_effect.h"
-#include "proto/webhook/exemptions.h"
 
 /* By the schema and the rules of its definition. */
 static void write_find_custom_errors(struct request *r, struct mp doc, struct mp old,

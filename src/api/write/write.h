@@ -8,7 +8,7 @@
 
 /* Appends the document with the defaults that this cluster gives. `old` is the stored document, or MP_END. */
 void write_defaults(struct request *r, struct mp doc, struct mp old, struct buf *out);
-/* Adjusts a document with its defaults to what the write means (proto/defaults/adjust.h): values
+/* Adjusts a document with its defaults to what the write means (kube/defaults/adjust.h): values
  * that the cluster has filled in stay, for example. `old` is the stored document. */
 void write_adjust(struct request *r, struct buf *doc, struct mp old);
 /* Collects what is invalid, in the fields of the route's version. Warns of what an update leaves as

@@ -5,12 +5,12 @@
 #include "base/arena.h"
 #include "base/mem.h"
 #include "cli/options/print.h"
+#include "kube/admission/pod_security/pod_security.h"
+#include "kube/aggregation/api_service.h"
+#include "kube/cel/rules/rules.h"
+#include "kube/crd/definition.h"
+#include "kube/validation/structural_validate.h"
 #include "net/http_client/http_client.h"
-#include "proto/aggregation/api_service.h"
-#include "proto/cel/rules/rules.h"
-#include "proto/crd/definition.h"
-#include "proto/pod_security/pod_security.h"
-#include "proto/validation/structural_validate.h"
 
 #include <stdio.h>
 

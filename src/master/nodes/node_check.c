@@ -1,11 +1,11 @@
 #include "master/nodes/node_check.h"
 
 #include "base/mem.h"
-#include "proto/defaults/defaults.h"
+#include "kube/defaults/defaults.h"
+#include "kube/validation/validate.h"
 #include "proto/object/object.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema_prune.h"
-#include "proto/validation/validate.h"
 
 #define RESTRICTED "node-restriction.kubernetes.io"
 

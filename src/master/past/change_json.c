@@ -2,8 +2,8 @@
 
 #include "api/encoding/seal.h"
 #include "base/mem.h"
+#include "kube/apply/difference.h"
 #include "master/history/event_line.h"
-#include "proto/apply/difference.h"
 #include "proto/log/erasure.h"
 #include "proto/object/edit.h"
 

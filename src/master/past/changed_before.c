@@ -2,10 +2,10 @@
 
 #include "actors/nodes/pod_references.h"
 #include "base/mem.h"
+#include "kube/selector/selector.h"
 #include "master/past/cause.h"
 #include "master/past/sentence.h"
 #include "proto/object/pod.h"
-#include "proto/selector/selector.h"
 
 #include <stdlib.h>
 

@@ -2,8 +2,8 @@
 
 #include "api/encoding/seal.h"
 #include "api/encoding/versions.h"
-#include "proto/crd/conversion.h"
-#include "proto/crd/served.h"
+#include "kube/crd/conversion.h"
+#include "kube/crd/served.h"
 #include "proto/log/erased_entry.h"
 #include "proto/record/record.h"
 

@@ -1,7 +1,7 @@
 #include "master/past/sentence.h"
 
 #include "base/mem.h"
-#include "proto/apply/difference.h"
+#include "kube/apply/difference.h"
 #include "proto/codec/json.h"
 
 /* --- who --- */

@@ -3,8 +3,8 @@
 #include "actors/system/system.h"
 #include "api/server/advice.h"
 #include "base/mem.h"
+#include "kube/aggregation/api_service.h"
 #include "master/core.h"
-#include "proto/aggregation/api_service.h"
 #include "proto/object/condition.h"
 
 #include <stdlib.h>

@@ -3,11 +3,11 @@
 #include "actors/world/world_edit.h"
 #include "api/encoding/versions.h"
 #include "base/mem.h"
-#include "proto/defaults/defaults.h"
+#include "kube/defaults/defaults.h"
+#include "kube/patch/patch.h"
+#include "kube/validation/validate.h"
 #include "proto/object/edit.h"
-#include "proto/patch/patch.h"
 #include "proto/schema/schema_prune.h"
-#include "proto/validation/validate.h"
 
 #define ADMISSION ".admissionregistration.k8s.io"
 

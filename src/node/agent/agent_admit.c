@@ -4,13 +4,13 @@
 
 #include "actors/scheduler/pods/host_ports.h"
 #include "actors/scheduler/pods/resources.h"
+#include "kube/selector/affinity.h"
+#include "kube/selector/taints.h"
 #include "node/api/node_api.h"
 #include "node/runtime/config.h"
 #include "proto/object/pod.h"
 #include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
-#include "proto/selector/affinity.h"
-#include "proto/selector/taints.h"
 
 #include <stdio.h>
 

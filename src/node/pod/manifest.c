@@ -1,12 +1,12 @@
 #include "node/pod/manifest.h"
 
 #include "base/mem.h"
+#include "kube/defaults/defaults.h"
+#include "kube/validation/validate.h"
 #include "proto/codec/json.h"
 #include "proto/codec/yaml.h"
-#include "proto/defaults/defaults.h"
 #include "proto/object/edit.h"
 #include "proto/schema/schema_prune.h"
-#include "proto/validation/validate.h"
 
 #include <stdio.h>
 

@@ -2,8 +2,8 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "kube/validation/checker.h"
 #include "node/pod/pod_services.h"
-#include "proto/validation/checker.h"
 
 /* An environment in the making. Services can bring ten thousands of variables, so the places of the
  * names are kept: name -> index + 1. */

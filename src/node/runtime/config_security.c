@@ -2,7 +2,7 @@
 #include "node/runtime/config_internal.h"
 
 #include "base/mem.h"
-#include "proto/validation/checker.h"
+#include "kube/validation/checker.h"
 
 #include <ctype.h>
 

@@ -1,12 +1,12 @@
 /* From a claim to its persistent volume, as the masters know them. */
 #include "base/mem.h"
+#include "kube/selector/affinity.h"
 #include "node/api/api_calls.h"
 #include "node/host/mounts.h"
 #include "node/volumes/volumes_internal.h"
 #include "proto/node/local_path.h"
 #include "proto/object/pod.h"
 #include "proto/scalar/names.h"
-#include "proto/selector/affinity.h"
 
 #include <sys/stat.h>
 

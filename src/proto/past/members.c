@@ -2,7 +2,7 @@
 
 #include "base/arena.h"
 #include "base/mem.h"
-#include "proto/apply/difference.h"
+#include "kube/apply/difference.h"
 #include "proto/codec/json.h"
 
 struct typed_view members_root(const struct type *type)

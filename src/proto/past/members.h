@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_PROTO_PAST_MEMBERS_H
 #define LOGSHIP_PROTO_PAST_MEMBERS_H
 
-#include "proto/apply/typed_view.h"
+#include "kube/apply/typed_view.h"
 #include "proto/codec/lookup.h"
 
 enum members_shape { MEMBERS_NONE, MEMBERS_OF_MAP, MEMBERS_OF_LIST };

@@ -1,8 +1,8 @@
 #include "proto/past/predicate.h"
 
 #include "base/mem.h"
+#include "kube/crd/jsonpath.h"
 #include "proto/codec/json.h"
-#include "proto/crd/jsonpath.h"
 #include "proto/object/condition.h"
 #include "proto/scalar/quantity.h"
 

@@ -3,7 +3,7 @@
 #define LOGSHIP_TESTS_ACTORS_CONTROLLERS_DEPLOYMENT_FIXTURE_H
 
 #include "actors/fixture.h"
-#include "proto/defaults/defaults.h"
+#include "kube/defaults/defaults.h"
 
 /* Creates the deployment "web" with this image; `spec` has more fields: "'replicas':3". */
 static inline void deploy(struct fixture *s, const char *image, const char *spec)

@@ -1,8 +1,8 @@
 /* Daemon sets, with the real scheduler. */
 #include "actors/scheduler_fixture.h"
 
-#include "proto/defaults/adjust.h"
-#include "proto/defaults/defaults.h"
+#include "kube/defaults/adjust.h"
+#include "kube/defaults/defaults.h"
 
 /* A set; `spec` gets the fields that differ from the defaults, each with a comma after it; `pod`
  * likewise those of the pods' spec. */

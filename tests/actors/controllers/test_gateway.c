@@ -1,7 +1,7 @@
 /* The statuses of GatewayClasses, Gateways and HTTPRoutes, and the definitions and class of every cluster. */
 #include "actors/account_tokens.h"
 
-#include "proto/gateway/gateway.h"
+#include "kube/gateway/gateway.h"
 
 static const char proxy[] =
     "{'metadata':{'name':'n1','labels':{'node-restriction.kubernetes.io/"

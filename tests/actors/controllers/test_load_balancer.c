@@ -1,7 +1,7 @@
 /* Services of type LoadBalancer get addresses of the pool, each its own. */
 #include "actors/controllers/load_balancer/address_pool.h"
 #include "actors/fixture.h"
-#include "proto/network/network_record.h"
+#include "kube/network/network_record.h"
 
 #define SERVICE(name, more)                                                                        \
     "{'metadata':{'name':'" name "'},'spec':{'type':'LoadBalancer','ports':[{'port':80}]" more "}" \

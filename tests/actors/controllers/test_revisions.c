@@ -2,8 +2,8 @@
 #include "actors/fixture.h"
 
 #include "actors/controllers/common/pod_template.h"
-#include "proto/defaults/defaults.h"
-#include "proto/patch/patch.h"
+#include "kube/defaults/defaults.h"
+#include "kube/patch/patch.h"
 
 static void create_set(struct fixture *s, const char *spec)
 {

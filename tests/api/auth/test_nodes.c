@@ -1,6 +1,6 @@
 /* Nodes as clients of the API: their tokens, what they may read, and what they may write. */
 #include "api/local_roles.h"
-#include "proto/network/network_record.h"
+#include "kube/network/network_record.h"
 #include "proto/scalar/timefmt.h"
 
 #include "api/auth/credentials/account_claims.h"

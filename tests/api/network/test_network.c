@@ -1,7 +1,7 @@
 /* GET /logship/network: what nodes are told, from the beginning, from a revision, and live. */
 #include "api/local_http.h"
 
-#include "proto/network/network_record.h"
+#include "kube/network/network_record.h"
 
 #define NETWORK  "/logship/network"
 #define SERVICES "/api/v1/namespaces/default/services"

@@ -9,7 +9,7 @@
 
 #include "api/network/record_index.h"
 #include "base/mem.h"
-#include "proto/network/network_record.h"
+#include "kube/network/network_record.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
 #include "api/read/continue_token.h"
 #include "api/read/snapshot.h"
 #include "api/server/api_internal.h"
-#include "proto/protobuf/protobuf.h"
+#include "kube/protobuf/protobuf.h"
 
 static struct mp next_page(struct local_cluster *c, const char *query, struct mp doc)
 {

@@ -4,13 +4,13 @@
 #define LOGSHIP_TESTS_NODE_CSI_CSI_SCENE_H
 
 #include "base/clock.h"
+#include "kube/patch/patch.h"
 #include "node/api/node_api.h"
 #include "node/csi/csi.h"
 #include "node/host/mounts.h"
 #include "node/host/paths.h"
 #include "node/volumes/scene.h"
 #include "proto/node/csi_names.h"
-#include "proto/patch/patch.h"
 
 #include <limits.h>
 #include <pthread.h>

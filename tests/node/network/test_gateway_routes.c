@@ -1,11 +1,11 @@
 /* HTTPRoutes through HAProxy (as root, if it is installed): random routes and requests, compared with the
  * standard's rules of precedence. Each rule answers with a redirect that names it. */
+#include "kube/gateway/gateway.h"
 #include "node/host/exec.h"
 #include "node/host/paths.h"
 #include "node/network/ingress/haproxy.h"
 #include "node/network/ingress/routes.h"
 #include "node/network/view_helper.h"
-#include "proto/gateway/gateway.h"
 
 #include <arpa/inet.h>
 #include <poll.h>

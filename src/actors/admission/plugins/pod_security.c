@@ -1,5 +1,5 @@
 /* PodSecurity: a pod must keep the standard that its namespace enforces. */
-#include "proto/pod_security/pod_security.h"
+#include "kube/admission/pod_security/pod_security.h"
 #include "actors/admission/plugins/plugin.h"
 
 bool admit_pod_security(struct admission_request *r)

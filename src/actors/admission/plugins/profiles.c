@@ -2,7 +2,7 @@
  * the field. Only with legacy behavior does a pod with the field also get the annotation. */
 #include "actors/admission/plugins/plugin.h"
 #include "base/mem.h"
-#include "proto/defaults/seccomp.h"
+#include "kube/defaults/seccomp.h"
 #include "proto/record/record.h"
 
 struct added_annotations {

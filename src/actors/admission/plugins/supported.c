@@ -2,7 +2,7 @@
  * rules.tsv says what that is. The pods of clients are checked before they come here; this is for
  * those of controllers, and for ephemeral containers. */
 #include "actors/admission/plugins/plugin.h"
-#include "proto/validation/validate.h"
+#include "kube/validation/validate.h"
 
 #include <stdio.h>
 

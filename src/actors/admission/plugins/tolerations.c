@@ -1,7 +1,7 @@
-/* DefaultTolerationSeconds, for new pods; proto/defaults/adjust.c handles updates. */
+/* DefaultTolerationSeconds, for new pods; kube/defaults/adjust.c handles updates. */
 #include "actors/admission/plugins/plugin.h"
 
-#include "proto/defaults/tolerations.h"
+#include "kube/defaults/tolerations.h"
 
 bool admit_tolerations(struct admission_request *r)
 {

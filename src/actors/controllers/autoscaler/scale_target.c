@@ -1,7 +1,7 @@
 #include "actors/controllers/autoscaler/scale_target.h"
 
 #include "actors/controllers/common/commands.h"
-#include "proto/apply/managed_scale.h"
+#include "kube/apply/managed_scale.h"
 #include "proto/object/edit.h"
 
 #include <stdio.h>

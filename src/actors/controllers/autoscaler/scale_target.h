@@ -3,7 +3,7 @@
 #define LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_SCALE_TARGET_H
 
 #include "actors/world/world.h"
-#include "proto/selector/selector.h"
+#include "kube/selector/selector.h"
 
 struct scale_target {
     const struct object *object; /* the world's version */

@@ -1,7 +1,7 @@
 #include "actors/controllers/common/checked_create.h"
 
-#include "proto/defaults/defaults.h"
-#include "proto/validation/validate.h"
+#include "kube/defaults/defaults.h"
+#include "kube/validation/validate.h"
 
 struct command *checked_create(const struct work_item *item, const struct kind *kind,
                                struct mp whole, struct buf *why)

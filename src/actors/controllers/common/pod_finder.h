@@ -8,7 +8,7 @@
 
 #include "actors/world/world.h"
 #include "base/map.h"
-#include "proto/selector/selector.h"
+#include "kube/selector/selector.h"
 
 enum {
     POD_FINDER_MANY_PODS = 128, /* A namespace with fewer pods is always scanned. */

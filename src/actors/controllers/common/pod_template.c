@@ -1,6 +1,6 @@
 #include "actors/controllers/common/pod_template.h"
 
-#include "proto/defaults/defaults.h"
+#include "kube/defaults/defaults.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/names.h"
 #include "proto/schema/schema_plain.h"

@@ -2,7 +2,7 @@
 
 #include "actors/controllers/common/controller.h"
 #include "base/mem.h"
-#include "proto/network/network_record.h"
+#include "kube/network/network_record.h"
 #include "proto/object/condition.h"
 
 static bool node_serves(const struct object *node)

@@ -9,8 +9,8 @@
 
 #include "base/list.h"
 #include "base/map.h"
+#include "kube/selector/selector.h"
 #include "proto/object/object.h"
-#include "proto/selector/selector.h"
 
 /* Many selectors may share a label such as tier=web. Once this many are filed under it, further ones are
  * filed under another label that they require. */

@@ -8,7 +8,7 @@
 #include "actors/controllers/cronjob/cron_runs.h"
 #include "actors/controllers/cronjob/cronjob_internal.h"
 #include "base/mem.h"
-#include "proto/defaults/defaults.h"
+#include "kube/defaults/defaults.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
 

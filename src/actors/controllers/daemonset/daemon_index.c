@@ -1,7 +1,7 @@
 /* Which nodes exist, and which pods of each set are meant for them. */
 #include "actors/controllers/daemonset/daemonset_internal.h"
 #include "base/mem.h"
-#include "proto/selector/affinity.h"
+#include "kube/selector/affinity.h"
 
 #include <assert.h>
 

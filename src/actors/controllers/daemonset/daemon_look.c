@@ -3,7 +3,7 @@
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/daemonset/daemonset_internal.h"
 #include "base/mem.h"
-#include "proto/defaults/adjust.h"
+#include "kube/defaults/adjust.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pod_template.h"
 #include "actors/controllers/daemonset/daemonset_internal.h"
-#include "proto/defaults/adjust.h"
+#include "kube/defaults/adjust.h"
 #include "proto/object/object_fields.h"
 
 /* Pods have the number of the template's generation, too: they keep it when their revision is

@@ -1,7 +1,7 @@
 #include "actors/controllers/daemonset/daemonset_internal.h"
+#include "kube/selector/affinity.h"
+#include "kube/selector/taints.h"
 #include "proto/record/record.h"
-#include "proto/selector/affinity.h"
-#include "proto/selector/taints.h"
 
 /* A daemon set's pods stay on a node in trouble, for as long as the node exists. */
 static const struct automatic_toleration {

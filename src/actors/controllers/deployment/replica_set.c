@@ -2,9 +2,9 @@
  * read: `kubectl rollout history` and `undo` find the revisions in the annotations. */
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/deployment/deployment_internal.h"
+#include "kube/patch/patch.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
-#include "proto/patch/patch.h"
 
 enum { HISTORY_MAX_LEN = 2000 };
 

@@ -1,5 +1,5 @@
 /* Gateway API: writes the statuses of GatewayClasses, Gateways and HTTPRoutes with our controller's
- * name, and makes the GatewayClass `logship`. The rules are in proto/gateway; the nodes that are
+ * name, and makes the GatewayClass `logship`. The rules are in kube/gateway; the nodes that are
  * proxies follow them, too (node/network/ingress). */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/gateway/gateway_internal.h"

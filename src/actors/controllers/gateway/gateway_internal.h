@@ -6,7 +6,7 @@
 #include "actors/controllers/common/proxy_nodes.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/tally.h"
-#include "proto/gateway/gateway.h"
+#include "kube/gateway/gateway.h"
 #include "proto/object/object_fields.h"
 
 struct gateway_controller {

@@ -2,7 +2,7 @@
 #include "actors/controllers/ingress/ingress_internal.h"
 #include "actors/controllers/ingress/warnings.h"
 #include "base/mem.h"
-#include "proto/network/network_record.h"
+#include "kube/network/network_record.h"
 
 enum { SETTLE_MS = 20 * 1000 }; /* what an Ingress names may be made after it */
 

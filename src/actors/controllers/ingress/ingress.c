@@ -9,8 +9,8 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/ingress/ingress_internal.h"
 #include "base/mem.h"
-#include "proto/apply/managed.h"
-#include "proto/network/network_record.h"
+#include "kube/apply/managed.h"
+#include "kube/network/network_record.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
 

@@ -6,7 +6,7 @@
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
 #include "actors/controllers/load_balancer/address_pool.h"
-#include "proto/network/network_record.h"
+#include "kube/network/network_record.h"
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
 

@@ -1,8 +1,8 @@
 /* From a node's conditions to its taints, and from its taints to how long pods may stay. Pure. */
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
+#include "kube/selector/taints.h"
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
-#include "proto/selector/taints.h"
 
 #define TAINT(name) "node.kubernetes.io/" name
 

@@ -4,8 +4,8 @@
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
 #include "actors/volumes/drivers.h"
 #include "base/mem.h"
+#include "kube/selector/taints.h"
 #include "proto/object/condition.h"
-#include "proto/selector/taints.h"
 
 enum { RETRY_MS = 1000 };
 

@@ -10,7 +10,7 @@
 #include "actors/controllers/common/delay_queue.h"
 #include "actors/controllers/common/recorder.h"
 #include "actors/controllers/common/selector_index.h"
-#include "proto/selector/selector.h"
+#include "kube/selector/selector.h"
 
 /* A ReplicaSet or ReplicationController and the pods that name it as their controller. Without an
  * object only these pods are known: the set was deleted, and the garbage collector deletes them. */

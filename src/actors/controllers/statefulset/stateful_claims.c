@@ -2,8 +2,8 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/statefulset/statefulset_internal.h"
+#include "kube/patch/patch.h"
 #include "proto/object/edit.h"
-#include "proto/patch/patch.h"
 
 #include <stdio.h>
 

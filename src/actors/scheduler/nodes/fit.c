@@ -1,9 +1,9 @@
 #include "actors/scheduler/nodes/fit.h"
 
 #include "actors/scheduler/pods/volumes.h"
+#include "kube/selector/affinity.h"
+#include "kube/selector/taints.h"
 #include "proto/object/condition.h"
-#include "proto/selector/affinity.h"
-#include "proto/selector/taints.h"
 
 bool fit_room(const struct node_table *t, const struct node_row *row, const struct pod_view *p)
 {

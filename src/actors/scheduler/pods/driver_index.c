@@ -2,10 +2,10 @@
 
 #include "actors/volumes/claims.h"
 #include "base/mem.h"
+#include "kube/selector/selector.h"
 #include "proto/node/kubelet.h"
 #include "proto/object/pod.h"
 #include "proto/scalar/quantity.h"
-#include "proto/selector/selector.h"
 
 /* An entry of any of the maps. It is there as long as `count` is not 0. */
 struct tally {

@@ -6,8 +6,8 @@
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_POD_RULES_H
 #define LOGSHIP_ACTORS_SCHEDULER_PODS_POD_RULES_H
 
+#include "kube/selector/selector.h"
 #include "proto/object/object.h"
-#include "proto/selector/selector.h"
 
 /* The pods with these labels in these namespaces. */
 struct peers {

@@ -2,9 +2,9 @@
 
 #include "actors/scheduler/pods/volumes.h"
 #include "base/mem.h"
+#include "kube/selector/affinity.h"
 #include "proto/object/pod.h"
 #include "proto/object/pod_resize.h"
-#include "proto/selector/affinity.h"
 
 struct doc_view {
     struct doc_view *next; /* for another namespace, or for other requests */

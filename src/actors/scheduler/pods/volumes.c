@@ -4,8 +4,8 @@
 #include "actors/scheduler/pods/queue.h"
 #include "actors/volumes/claim_users.h"
 #include "base/mem.h"
+#include "kube/selector/affinity.h"
 #include "proto/object/pod.h"
-#include "proto/selector/affinity.h"
 
 bool volumes_claimed(struct mp pod_spec)
 {

@@ -3,8 +3,8 @@
 #include "actors/scheduler/pods/volumes.h"
 #include "actors/scheduler/ranking/reasons.h"
 #include "base/mem.h"
-#include "proto/selector/affinity.h"
-#include "proto/selector/taints.h"
+#include "kube/selector/affinity.h"
+#include "kube/selector/taints.h"
 
 /* A node can lack several resources: each counts as a reason. */
 static bool reasons_resources(struct reasons *r, const struct node_table *t,

@@ -1,8 +1,8 @@
 #include "actors/scheduler/topology/counted_nodes.h"
 
 #include "base/mem.h"
-#include "proto/selector/affinity.h"
-#include "proto/selector/taints.h"
+#include "kube/selector/affinity.h"
+#include "kube/selector/taints.h"
 
 /* --- what decides it --- */
 

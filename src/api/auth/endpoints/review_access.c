@@ -3,8 +3,8 @@
 #include "api/auth/authorize.h"
 #include "api/auth/endpoints/review.h"
 #include "api/server/reply.h"
+#include "kube/selector/field_selector.h"
 #include "proto/record/record.h"
-#include "proto/selector/field_selector.h"
 
 /* --- SubjectAccessReview and the like --- */
 

@@ -2,8 +2,8 @@
 
 #include "actors/nodes/pod_references.h"
 #include "base/mem.h"
-#include "proto/gateway/gateway.h"
-#include "proto/network/network_record.h"
+#include "kube/gateway/gateway.h"
+#include "kube/network/network_record.h"
 #include "proto/object/pod.h"
 
 struct node_pods {

@@ -2,7 +2,7 @@
 #ifndef LOGSHIP_CLI_PAST_TEXT_NOISE_H
 #define LOGSHIP_CLI_PAST_TEXT_NOISE_H
 
-#include "proto/apply/difference.h"
+#include "kube/apply/difference.h"
 
 /* Kept by the cluster, the object's own name, or kubectl's copy of what was applied. */
 bool field_is_noise(const struct difference *d);

@@ -1,9 +1,9 @@
 /* Could a change of something other than the workload do the harm: of its configuration, of a rule for pods, of a
  * node or of a policy? */
 #include "base/mem.h"
+#include "kube/selector/taints.h"
 #include "master/incident/causes/clue.h"
 #include "proto/scalar/quantity.h"
-#include "proto/selector/taints.h"
 
 /* --- ConfigMaps and Secrets --- */
 

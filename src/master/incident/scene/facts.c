@@ -3,10 +3,10 @@
 #include "actors/nodes/pod_references.h"
 #include "api/encoding/seal.h"
 #include "base/mem.h"
+#include "kube/selector/affinity.h"
+#include "kube/selector/selector.h"
+#include "kube/selector/taints.h"
 #include "proto/object/pod.h"
-#include "proto/selector/affinity.h"
-#include "proto/selector/selector.h"
-#include "proto/selector/taints.h"
 
 #include <ctype.h>
 

@@ -2,8 +2,8 @@
 #ifndef LOGSHIP_MASTER_INCIDENT_SCENE_FACTS_H
 #define LOGSHIP_MASTER_INCIDENT_SCENE_FACTS_H
 
+#include "kube/apply/difference.h"
 #include "master/incident/scene/scene.h"
-#include "proto/apply/difference.h"
 
 bool text_has(struct str text, const char *part);
 bool text_has_any(struct str text, const char *words); /* which spaces separate */

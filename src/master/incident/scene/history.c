@@ -1,6 +1,6 @@
 /* The versions of one object of a scene. */
+#include "kube/apply/difference.h"
 #include "master/incident/scene/facts.h"
-#include "proto/apply/difference.h"
 
 /* An object is followed through so many blocks at most, and so many count as one more lookup: those of its status may
  * be thousands. */

@@ -2,8 +2,8 @@
 #ifndef LOGSHIP_NODE_NETWORK_INGRESS_GATEWAY_INTERNAL_H
 #define LOGSHIP_NODE_NETWORK_INGRESS_GATEWAY_INTERNAL_H
 
+#include "kube/gateway/gateway.h"
 #include "node/network/ingress/routes.h"
-#include "proto/gateway/gateway.h"
 
 /* A path of a host that an Ingress has won against all other Ingresses. */
 struct ingress_claim {

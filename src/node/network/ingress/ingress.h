@@ -7,7 +7,7 @@
  * changes, and that loses no request. It outlives the agent.
  *
  *   routes.c           from the view to the entries; pure
- *   gateway_*.c        the same for Gateways and HTTPRoutes, by the rules of proto/gateway
+ *   gateway_*.c        the same for Gateways and HTTPRoutes, by the rules of kube/gateway
  *   haproxy_config.c   the configuration; pure
  *   certificates.c     reads Secrets, and leaves out those that HAProxy refuses
  *   certificate_lists.c  which certificate a host gets; pure

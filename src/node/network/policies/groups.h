@@ -4,8 +4,8 @@
 #ifndef LOGSHIP_NODE_NETWORK_POLICIES_GROUPS_H
 #define LOGSHIP_NODE_NETWORK_POLICIES_GROUPS_H
 
+#include "kube/selector/selector.h"
 #include "node/network/view/view.h"
-#include "proto/selector/selector.h"
 
 /* The keys, appended to `out`. A missing selector of namespaces: only `ns`. A missing selector of
  * pods: all. Several keys of one sort, one after the other, are the key of their union. */

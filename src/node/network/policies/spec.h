@@ -3,10 +3,10 @@
 #define LOGSHIP_NODE_NETWORK_POLICIES_SPEC_H
 
 #include "base/str.h"
+#include "kube/selector/selector.h"
 #include "node/network/view/view_object.h"
 #include "proto/codec/mp.h"
 #include "proto/scalar/address.h"
-#include "proto/selector/selector.h"
 
 enum policy_direction { INGRESS, EGRESS, DIRECTIONS };
 

@@ -1,6 +1,6 @@
 /* What this node knows of the cluster's network: nodes, namespaces, services with their endpoints,
  * network policies and, while there are policies, pods. It is made from the masters' records
- * (proto/network/network_record.h) and outlives their absence.
+ * (kube/network/network_record.h) and outlives their absence.
  *
  * The users of the view (services, DNS, policies, routes) read it in place and are told what
  * changes. They run on the network's thread, like everything here. Pure: no I/O.
@@ -12,8 +12,8 @@
 
 #include "base/list.h"
 #include "base/map.h"
-#include "proto/network/network_record.h"
-#include "proto/network/service_spec.h"
+#include "kube/network/network_record.h"
+#include "kube/network/service_spec.h"
 
 enum view_part { VIEW_CLUSTER, VIEW_PODS, VIEW_PARTS };
 

@@ -3,8 +3,8 @@
 #include "actors/scheduler_fixture.h"
 
 #include "actors/scheduler/ranking/explain.h"
-#include "proto/selector/affinity.h"
-#include "proto/selector/taints.h"
+#include "kube/selector/affinity.h"
+#include "kube/selector/taints.h"
 
 #define ROOM                                                                                       \
     "'cpu':'4','memory':'8Gi','ephemeral-storage':'10Gi','pods':'110','example.com/gpu':'2'"

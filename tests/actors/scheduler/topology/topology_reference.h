@@ -4,8 +4,8 @@
 #define LOGSHIP_TESTS_ACTORS_SCHEDULER_TOPOLOGY_REFERENCE_H
 
 #include "actors/scheduler_fixture.h"
-#include "proto/selector/affinity.h"
-#include "proto/selector/taints.h"
+#include "kube/selector/affinity.h"
+#include "kube/selector/taints.h"
 
 enum { REF_NODES = 32, REF_PODS = 400, REF_NAMESPACES = 4 };
 

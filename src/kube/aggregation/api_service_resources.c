@@ -1,0 +1,99 @@
+/* From an APIResourceList, which every server has, to the form of aggregated discovery. The list comes from
+ * outside: only texts are taken from it, so that one server cannot spoil the discovery of all. */
+#include "kube/aggregation/api_service.h"
+
+#include "base/mem.h"
+#include "proto/record/record.h"
+
+#include <stdlib.h>
+
+struct entry {
+    struct str resource, sub; /* sub.n == 0: the resource itself */
+    struct mp doc;
+};
+
+/* A resource comes before its subresources. */
+static int entry_compare(const void *a, const void *b)
+{
+    const struct entry *l = a, *r = b;
+    int order = str_cmp(l->resource, r->resource);
+    return order ? order : str_cmp(l->sub, r->sub);
+}
+
+static void read_texts(struct mp doc, const char *key, struct record_list *out)
+{
+    for (struct mp_iter it = mp_items(mp_get(doc, key)); mp_iter_next(&it);)
+        record_list_add(out, FIELD_TEXT(NULL, it.value));
+}
+
+/* The fields that resources and subresources share, as a map. */
+static void put_shared(struct mp doc, struct str group, struct str version, struct buf *out)
+{
+    record_list_auto struct record_list verbs = {0};
+    if (mp_str(mp_get(doc, "version")).n) {
+        group = mp_str(mp_get(doc, "group"));
+        version = mp_str(mp_get(doc, "version"));
+    }
+    read_texts(doc, "verbs", &verbs);
+    record_write(out, RECORD(FIELD_MAP("responseKind", FIELD_TEXT("group", group),
+                                       FIELD_TEXT("version", version),
+                                       FIELD_TEXT("kind", mp_get(doc, "kind"))),
+                             FIELD_LIST("verbs", &verbs)));
+}
+
+static void add_subresource(struct record_list *subs, const struct entry *e, struct str group,
+                            struct str version)
+{
+    buf_auto struct buf shared = BUF_INIT;
+    put_shared(e->doc, group, version, &shared);
+    record_list_add(subs, RECORD(FIELD_TEXT("subresource", e->sub), FIELD_ITEMS_OF(&shared)));
+}
+
+/* Adapters for metrics list subresources alone, like "pods/requests". Their resource has no kind. */
+static void add_resource(struct record_list *out, const struct entry *e, struct str group,
+                         struct str version, const struct record_list *subs)
+{
+    record_list_auto struct record_list short_names = {0}, categories = {0};
+    buf_auto struct buf shared = BUF_INIT;
+    struct mp own = e->sub.n ? (struct mp){0} : e->doc;
+    const char *scope = mp_bool(mp_get(e->doc, "namespaced"), false) ? "Namespaced" : "Cluster";
+    if (e->sub.n) group = version = STR("");
+    put_shared(own, group, version, &shared);
+    read_texts(own, "shortNames", &short_names);
+    read_texts(own, "categories", &categories);
+    record_list_add(out, RECORD(FIELD_TEXT("resource", e->resource), FIELD_ITEMS_OF(&shared),
+                                FIELD_TEXT("scope", scope),
+                                FIELD_TEXT("singularResource", mp_get(own, "singularName")),
+                                FIELD_LIST("shortNames", &short_names),
+                                FIELD_LIST("categories", &categories),
+                                FIELD_LIST("subresources", subs)));
+}
+
+static size_t read_entries(struct mp resources, struct entry *all)
+{
+    size_t count = 0;
+    for (struct mp_iter it = mp_items(resources); mp_iter_next(&it);) {
+        struct entry e = {.sub = mp_str(mp_get(it.value, "name")), .doc = it.value};
+        if (e.sub.n && str_split(&e.sub, '/', &e.resource) && e.resource.n) all[count++] = e;
+    }
+    qsort(all, count, sizeof *all, entry_compare);
+    return count;
+}
+
+void api_service_put_resources(struct mp list, struct str group, struct str version,
+                               struct buf *json)
+{
+    struct mp resources = mp_get(list, "resources");
+    if (resources.type != MP_ARRAY) resources = (struct mp){0};
+    mem_auto struct entry *all = mem_alloc((resources.count + 1UL) * sizeof *all);
+    size_t count = read_entries(resources, all);
+    record_list_auto struct record_list out = {0};
+    for (size_t i = 0; i < count;) {
+        const struct entry *first = &all[i];
+        record_list_auto struct record_list subs = {0};
+        for (; i < count && str_eq(all[i].resource, first->resource); i++)
+            if (all[i].sub.n) add_subresource(&subs, &all[i], group, version);
+        add_resource(&out, first, group, version, &subs);
+    }
+    record_write_json(json, FIELD_LIST(NULL, &out));
+}

@@ -1,0 +1,145 @@
+#include "kube/apply/apply_prune.h"
+
+#include "kube/apply/apply_unowned.h"
+#include "kube/apply/arena_copy.h"
+#include "kube/apply/managed_versions.h"
+
+/* An object as a certain version has it. */
+struct versioned {
+    const struct kind_version *version; /* NULL: the kind has only one */
+    struct mp doc;
+};
+
+static const struct type *prune_type(const struct prune *p, const struct kind_version *v)
+{
+    return v ? v->type : p->apply->writer.type;
+}
+
+static struct versioned prune_convert(const struct prune *p, struct versioned from,
+                                      const struct kind_version *to)
+{
+    return (struct versioned){
+        to, version_convert(p->arena, &p->apply->writer, from.version, to, from.doc)};
+}
+
+/* Returns the fields of those managers that have this version. Uniting halves copies each field a logarithmic
+ * number of times; adding one manager after the other would copy it once for each. */
+static struct fieldset prune_unite(const struct prune *p, const struct kind_version *version,
+                                   const struct manager *managers, uint32_t count)
+{
+    if (count <= 1) {
+        bool fits = count && version_by_name(&p->apply->writer, managers->api_version) == version;
+        return fits ? managers->fields : (struct fieldset){0};
+    }
+    uint32_t half = count / 2;
+    struct fieldset first = prune_unite(p, version, managers, half);
+    struct fieldset second = prune_unite(p, version, managers + half, count - half);
+    return fieldset_combine(p->arena, FIELDSET_UNION, &first, &second);
+}
+
+/* Returns the fields that have an owner in this version, and the objects around them. */
+static struct fieldset prune_owned(const struct prune *p, const struct kind_version *version,
+                                   const struct fieldset *also)
+{
+    const struct writer *w = &p->apply->writer;
+    struct fieldset owned = {0};
+    if (version == w->served) owned = fieldset_combine(p->arena, FIELDSET_UNION, p->config, also);
+    struct fieldset managed = prune_unite(p, version, p->managers->items, p->managers->count);
+    owned = fieldset_combine(p->arena, FIELDSET_UNION, &owned, &managed);
+    return typed_with_parents(p->arena, prune_type(p, version), &owned);
+}
+
+static struct fieldset prune_fields(const struct prune *p, struct versioned of)
+{
+    struct fieldset fields = typed_fields_stored(p->arena, prune_type(p, of.version), of.doc);
+    return typed_with_parents(p->arena, prune_type(p, of.version), &fields);
+}
+
+/* Returns the fields of `whole` that `rest` lacks, in the version of `whole`. */
+static struct fieldset prune_missing(const struct prune *p, struct versioned whole,
+                                     struct versioned rest)
+{
+    struct fieldset all = prune_fields(p, whole);
+    struct fieldset left = prune_fields(p, prune_convert(p, rest, whole.version));
+    return fieldset_combine(p->arena, FIELDSET_DIFFERENCE, &all, &left);
+}
+
+/* In a custom resource, Kubernetes also leaves null for a collection that was emptied, and then
+ * refuses its own result as invalid. Here the collection stays empty. */
+static struct versioned prune_remove(const struct prune *p, struct versioned from,
+                                     const struct fieldset *set)
+{
+    buf_auto struct buf left = BUF_INIT;
+    bool custom = from.version && from.version->kind->custom;
+    typed_remove(prune_type(p, from.version), from.doc, set,
+                 custom ? EMPTIED_STAYS : EMPTIED_IS_NULL, &left);
+    return (struct versioned){from.version, arena_copy_document(p->arena, &left)};
+}
+
+/* Gives `rest` back the fields of `whole` that have an owner in the version of `whole`. */
+static struct versioned prune_restore_owned(const struct prune *p, struct versioned whole,
+                                            struct versioned rest, const struct fieldset *also)
+{
+    struct fieldset owned = prune_owned(p, whole.version, also);
+    struct fieldset missing = prune_missing(p, whole, rest);
+    missing = fieldset_combine(p->arena, FIELDSET_DIFFERENCE, &missing, &owned);
+    return prune_remove(p, whole, &missing);
+}
+
+/* Returns the version of this manager, or NULL if it is unknown or an earlier manager has it too. */
+static const struct kind_version *prune_new_version(const struct prune *p, uint32_t index)
+{
+    const struct manager *all = p->managers->items;
+    for (uint32_t i = 0; i < index; i++)
+        if (str_eq(all[i].api_version, all[index].api_version)) return NULL;
+    return version_by_name(&p->apply->writer, all[index].api_version);
+}
+
+/* Removes all of the last configuration, and restores what is owned, version by version. */
+static struct versioned prune_keep_owned(const struct prune *p, struct versioned merged,
+                                         struct versioned as_before, const struct fieldset *last)
+{
+    struct fieldset of_cluster = unowned_of_cluster(p, merged.doc);
+    struct versioned rest = prune_remove(p, as_before, last);
+    rest = prune_restore_owned(p, as_before, rest, &of_cluster);
+    for (uint32_t i = 0; i < p->managers->count; i++) {
+        const struct kind_version *other = prune_new_version(p, i);
+        if (other && other != as_before.version)
+            rest = prune_restore_owned(p, prune_convert(p, merged, other), rest, &of_cluster);
+    }
+    return rest;
+}
+
+/* Returns the fields that may be removed: those of the last configuration and the objects around them. */
+static struct fieldset prune_candidates(const struct prune *p, const struct kind_version *version)
+{
+    struct fieldset last = *p->last;
+    if (version == p->apply->writer.served) {
+        struct fieldset replaced = unowned_replaced(p);
+        last = fieldset_combine(p->arena, FIELDSET_UNION, &last, &replaced);
+    }
+    return typed_with_parents(p->arena, prune_type(p, version), &last);
+}
+
+/* Most applies drop no field, and need none of the further work. */
+static bool prune_is_needed(const struct prune *p, const struct kind_version *version,
+                            const struct fieldset *last)
+{
+    struct fieldset owned = prune_owned(p, version, &(struct fieldset){0});
+    return fieldset_combine(p->arena, FIELDSET_DIFFERENCE, last, &owned).count;
+}
+
+struct mp apply_prune(const struct prune *p, struct mp merged)
+{
+    const struct writer *w = &p->apply->writer;
+    const struct kind_version *version = version_by_name(w, p->last_version);
+    if (fieldset_empty(p->last) || (w->served && !version)) return merged;
+    struct fieldset last = prune_candidates(p, version);
+    if (!prune_is_needed(p, version, &last)) return merged;
+    struct versioned whole = {w->served, merged}, as_before = prune_convert(p, whole, version);
+    struct fieldset unowned =
+        prune_missing(p, as_before, prune_keep_owned(p, whole, as_before, &last));
+    struct fieldset dropped = fieldset_combine(p->arena, FIELDSET_INTERSECTION, &unowned, &last);
+    if (fieldset_empty(&dropped)) return merged;
+    return prune_convert(p, prune_remove(p, as_before, &dropped), w->served).doc;
+}

@@ -1,0 +1,170 @@
+/* Building, combining and searching field sets. */
+#include "kube/apply/fieldset.h"
+
+#include "kube/apply/arena_copy.h"
+
+#include <stdlib.h>
+
+static int step_order(struct step a, struct step b)
+{
+    /* Fields, keys, values, indexes: the order of Kubernetes, except among keys. */
+    static const char rank[256] = {['f'] = 0, ['k'] = 1, ['v'] = 2, ['i'] = 3};
+    int order = rank[(unsigned char)a.kind] - rank[(unsigned char)b.kind];
+    return order ? order : str_cmp(a.text, b.text);
+}
+
+struct fieldset_node *fieldset_add(struct arena *a, struct fieldset *s, struct step step)
+{
+    s->nodes = arena_grow_array(a, s->nodes, sizeof *s->nodes, s->count, &s->cap);
+    struct fieldset_node *node = &s->nodes[s->count++];
+    *node = (struct fieldset_node){.step = step};
+    return node;
+}
+
+static int node_order(const void *x, const void *y)
+{
+    const struct fieldset_node *a = x, *b = y;
+    return step_order(a->step, b->step);
+}
+
+/* Most sets have few nodes, nearly in order: insertion sort is faster there. */
+static void fieldset_sort(struct fieldset *s)
+{
+    enum { FEW = 24 };
+    if (s->count > FEW) {
+        qsort(s->nodes, s->count, sizeof *s->nodes, node_order);
+        return;
+    }
+    for (uint32_t i = 1; i < s->count; i++) {
+        struct fieldset_node node = s->nodes[i];
+        uint32_t at = i;
+        for (; at && step_order(node.step, s->nodes[at - 1].step) < 0; at--)
+            s->nodes[at] = s->nodes[at - 1];
+        s->nodes[at] = node;
+    }
+}
+
+void fieldset_finish(struct arena *a, struct fieldset *s)
+{
+    uint32_t kept = 0;
+    fieldset_sort(s);
+    for (uint32_t i = 0; i < s->count; i++) {
+        struct fieldset_node node = s->nodes[i];
+        fieldset_finish(a, &node.children);
+        if (!node.marks && !node.children.count) continue;
+        struct fieldset_node *last = kept ? &s->nodes[kept - 1] : NULL;
+        if (last && step_order(last->step, node.step) == 0) {
+            last->marks |= node.marks;
+            last->children = fieldset_combine(a, FIELDSET_UNION, &last->children, &node.children);
+        } else {
+            s->nodes[kept++] = node;
+        }
+    }
+    s->count = kept;
+}
+
+struct fieldset fieldset_of_path(struct arena *a, struct str path)
+{
+    struct fieldset out = {0}, *level = &out;
+    struct fieldset_node *last = NULL;
+    for (struct str name; str_split(&path, '.', &name); level = &last->children)
+        last = fieldset_add(a, level, (struct step){STEP_FIELD, name});
+    if (last) last->marks = FIELDSET_MEMBER;
+    return out;
+}
+
+static uint8_t combine_marks(enum fieldset_op op, uint8_t x, uint8_t y)
+{
+    if (op == FIELDSET_UNION) return x | y;
+    if (op == FIELDSET_INTERSECTION) return y ? x : 0;
+    return y ? 0 : x;
+}
+
+static void combine_add(struct arena *a, struct fieldset *out, struct fieldset_node node)
+{
+    if (node.marks || node.children.count) *fieldset_add(a, out, node.step) = node;
+}
+
+struct fieldset fieldset_combine(struct arena *a, enum fieldset_op op, const struct fieldset *x,
+                                 const struct fieldset *y)
+{
+    bool keep_x = op != FIELDSET_INTERSECTION, keep_y = op == FIELDSET_UNION;
+    struct fieldset out = {0};
+    if (!y->count && keep_x) return *x;
+    if (!x->count && keep_y) return *y;
+    uint32_t i = 0, j = 0;
+    while (i < x->count || j < y->count) {
+        int order = i == x->count   ? 1
+                    : j == y->count ? -1
+                                    : step_order(x->nodes[i].step, y->nodes[j].step);
+        if (order < 0) {
+            if (keep_x) combine_add(a, &out, x->nodes[i]);
+            i++;
+        } else if (order > 0) {
+            if (keep_y) combine_add(a, &out, y->nodes[j]);
+            j++;
+        } else {
+            struct fieldset_node node = x->nodes[i];
+            node.marks = combine_marks(op, node.marks, y->nodes[j].marks);
+            node.children = fieldset_combine(a, op, &x->nodes[i].children, &y->nodes[j].children);
+            combine_add(a, &out, node);
+            i++;
+            j++;
+        }
+    }
+    return out;
+}
+
+struct fieldset fieldset_without(struct arena *a, const struct fieldset *x,
+                                 const struct fieldset *y)
+{
+    struct fieldset out = {0};
+    if (!y->count) return *x;
+    for (uint32_t i = 0; i < x->count; i++) {
+        struct fieldset_node node = x->nodes[i];
+        const struct fieldset_node *other = fieldset_find(y, node.step);
+        if (other && other->marks) continue;
+        if (other) node.children = fieldset_without(a, &node.children, &other->children);
+        combine_add(a, &out, node);
+    }
+    return out;
+}
+
+struct fieldset fieldset_select(struct arena *a, const struct fieldset *s, uint8_t marks)
+{
+    struct fieldset out = {0};
+    for (uint32_t i = 0; i < s->count; i++) {
+        struct fieldset_node node = s->nodes[i];
+        node.marks = node.marks & marks ? FIELDSET_MEMBER : 0;
+        node.children = fieldset_select(a, &node.children, marks);
+        combine_add(a, &out, node);
+    }
+    return out;
+}
+
+bool fieldset_equal(const struct fieldset *x, const struct fieldset *y)
+{
+    if (x->count != y->count) return false;
+    for (uint32_t i = 0; i < x->count; i++) {
+        const struct fieldset_node *a = &x->nodes[i], *b = &y->nodes[i];
+        if (step_order(a->step, b->step) || !a->marks != !b->marks ||
+            !fieldset_equal(&a->children, &b->children))
+            return false;
+    }
+    return true;
+}
+
+const struct fieldset_node *fieldset_find(const struct fieldset *s, struct step step)
+{
+    uint32_t low = 0, high = s->count;
+    while (low < high) {
+        uint32_t middle = (low + high) / 2;
+        int order = step_order(step, s->nodes[middle].step);
+        if (order == 0) return &s->nodes[middle];
+        if (order < 0)
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    return NULL;
+}

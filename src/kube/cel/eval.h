@@ -1,0 +1,18 @@
+/* Runs the tree of an expression. */
+#ifndef LOGSHIP_KUBE_CEL_EVAL_H
+#define LOGSHIP_KUBE_CEL_EVAL_H
+
+#include "kube/cel/node.h"
+#include "kube/cel/run.h"
+
+struct cel_value cel_eval(struct cel_run *run, const struct cel_node *n);
+struct cel_value cel_eval_macro(struct cel_run *run, const struct cel_node *n);
+
+/* A variable with fields and indexes behind it. As an index or a branch of `?:` it costs nothing. */
+static inline bool cel_is_path(const struct cel_node *n)
+{
+    return n->op == CEL_OP_VARIABLE || n->op == CEL_OP_LOCAL ||
+           ((n->op == CEL_OP_SELECT || n->op == CEL_OP_INDEX) && !n->is_test && !n->optional);
+}
+
+#endif

@@ -1,0 +1,148 @@
+/* Reads the tables of all libraries once, when the first expression is compiled. */
+#include "kube/cel/function.h"
+
+#include "base/mem.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdlib.h>
+
+static const struct cel_function_row *const libraries[] = {
+    cel_library_operators, cel_library_convert,  cel_library_strings,    cel_library_time,
+    cel_library_lists,     cel_library_sets,     cel_library_optional,   cel_library_regex,
+    cel_library_url,       cel_library_quantity, cel_library_semver,     cel_library_network,
+    cel_library_names,     cel_library_print,    cel_library_authorizer, NULL,
+};
+
+static pthread_once_t once = PTHREAD_ONCE_INIT;
+static struct arena *memory __attribute__((used)); /* lives as long as the process */
+static struct cel_overload *all;                   /* sorted by name */
+static size_t all_count;
+
+static const struct {
+    const char *name;
+    enum cel_kind kind;
+} words[] = {
+    {"null", CEL_NULL},
+    {"bool", CEL_BOOL},
+    {"int", CEL_INT},
+    {"uint", CEL_UINT},
+    {"double", CEL_DOUBLE},
+    {"string", CEL_STRING},
+    {"bytes", CEL_BYTES},
+    {"timestamp", CEL_TIMESTAMP},
+    {"duration", CEL_DURATION},
+    {"list", CEL_LIST},
+    {"map", CEL_MAP},
+    {"type", CEL_TYPE},
+    {"optional", CEL_OPTIONAL},
+    {"ip", CEL_IP},
+    {"cidr", CEL_CIDR},
+    {"quantity", CEL_QUANTITY},
+    {"url", CEL_URL},
+    {"semver", CEL_SEMVER},
+    {"format", CEL_FORMAT},
+    {"dyn", CEL_DYN},
+    {"authorizer", CEL_AUTHORIZER},
+    {"path_check", CEL_PATH_CHECK},
+    {"group_check", CEL_GROUP_CHECK},
+    {"resource_check", CEL_RESOURCE_CHECK},
+    {"decision", CEL_DECISION},
+};
+
+static bool take(const char **at, char c)
+{
+    if (**at != c) return false;
+    *at += 1 + ((*at)[1] == ' ');
+    return true;
+}
+
+/* A type in a signature: "map(A, int)". */
+static const struct cel_type *read_type(struct arena *a, const char **at)
+{
+    size_t n = strcspn(*at, ".,() ");
+    struct str word = {*at, n};
+    enum cel_kind kind = CEL_VARIABLE;
+    *at += n;
+    for (size_t i = 0; i < COUNT_OF(words); i++)
+        if (str_is(word, words[i].name)) kind = words[i].kind;
+    if (kind == CEL_VARIABLE) {
+        assert(n == 1 && (*word.p == 'A' || *word.p == 'B'));
+        struct cel_type *t = arena_new_of(a, struct cel_type);
+        t->kind = CEL_VARIABLE;
+        t->variable = (uint32_t)(*word.p - 'A');
+        return t;
+    }
+    if (!take(at, '(')) return cel_type_of(kind);
+    const struct cel_type *item = read_type(a, at), *key = NULL;
+    if (take(at, ',')) {
+        key = item;
+        item = read_type(a, at);
+    }
+    assert(**at == ')');
+    ++*at;
+    return key ? cel_type_map(a, key, item) : cel_type_with(a, kind, item);
+}
+
+static void add_param(struct cel_overload *o, const struct cel_type *t)
+{
+    assert(o->count < CEL_ARGS_MAX);
+    o->kinds[o->count] = t->kind == CEL_VARIABLE ? CEL_DYN : t->kind;
+    o->params[o->count++] = t;
+}
+
+static struct cel_overload read_row(struct arena *a, const struct cel_function_row *row)
+{
+    struct cel_overload o = {.row = row, .name = str_of(row->name)};
+    const char *at = row->signature;
+    if (*at != '(') {
+        o.has_receiver = true;
+        add_param(&o, read_type(a, &at));
+        take(&at, '.');
+    }
+    take(&at, '(');
+    while (*at != ')') {
+        add_param(&o, read_type(a, &at));
+        take(&at, ',');
+    }
+    take(&at, ')');
+    o.result = read_type(a, &at);
+    assert(!*at);
+    return o;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    const struct cel_overload *x = a, *y = b;
+    int order = str_cmp(x->name, y->name);
+    return order ? order : (x->row > y->row) - (x->row < y->row);
+}
+
+static void read_libraries(void)
+{
+    struct arena *a = memory = arena_new();
+    size_t count = 0;
+    for (const struct cel_function_row *const *l = libraries; *l; l++)
+        for (const struct cel_function_row *row = *l; row->name; row++) count++;
+    all = arena_array(a, struct cel_overload, count);
+    for (const struct cel_function_row *const *l = libraries; *l; l++)
+        for (const struct cel_function_row *row = *l; row->name; row++)
+            all[all_count++] = read_row(a, row);
+    qsort(all, all_count, sizeof *all, by_name);
+}
+
+const struct cel_overload *cel_overloads(struct str name, uint32_t *count)
+{
+    (void)pthread_once(&once, read_libraries);
+    size_t low = 0, high = all_count;
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        if (str_cmp(all[middle].name, name) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    for (*count = 0; low + *count < all_count && str_eq(all[low + *count].name, name);) ++*count;
+    return *count ? &all[low] : NULL;
+}

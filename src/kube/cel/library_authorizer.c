@@ -1,0 +1,118 @@
+/* Each call gives a copy of what is asked with one part more. */
+#include "kube/cel/authorizer.h"
+#include "kube/cel/function.h"
+
+/* A copy of what is asked so far, with another text in the member at this offset. */
+static struct cel_value with(struct cel_run *run, struct cel_value so_far, enum cel_kind kind,
+                             size_t member, struct cel_value text)
+{
+    struct cel_access *copy = cel_new(run, struct cel_access, 1);
+    if (!copy) return cel_null();
+    if (so_far.access) *copy = *so_far.access;
+    *(struct str *)((char *)copy + member) = text.s;
+    return cel_access_value(kind, copy);
+}
+#define WITH(kind, member) with(run, args[0], (kind), offsetof(struct cel_access, member), args[1])
+
+static struct cel_value access_path(CEL_CALL)
+{
+    return WITH(CEL_PATH_CHECK, path);
+}
+
+static struct cel_value access_group(CEL_CALL)
+{
+    return WITH(CEL_GROUP_CHECK, group);
+}
+
+static struct cel_value access_account(CEL_CALL)
+{
+    struct cel_value v = WITH(CEL_AUTHORIZER, account_namespace);
+    if (run->stopped) return v;
+    return with(run, v, CEL_AUTHORIZER, offsetof(struct cel_access, account_name), args[2]);
+}
+
+static struct cel_value access_resource(CEL_CALL)
+{
+    return WITH(CEL_RESOURCE_CHECK, resource);
+}
+
+static struct cel_value access_subresource(CEL_CALL)
+{
+    return WITH(CEL_RESOURCE_CHECK, subresource);
+}
+
+static struct cel_value access_namespace(CEL_CALL)
+{
+    return WITH(CEL_RESOURCE_CHECK, namespace);
+}
+
+static struct cel_value access_name(CEL_CALL)
+{
+    return WITH(CEL_RESOURCE_CHECK, name);
+}
+
+static struct cel_value access_field_selector(CEL_CALL)
+{
+    return WITH(CEL_RESOURCE_CHECK, field_selector);
+}
+
+static struct cel_value access_label_selector(CEL_CALL)
+{
+    return WITH(CEL_RESOURCE_CHECK, label_selector);
+}
+
+static struct cel_value access_check(CEL_CALL)
+{
+    struct cel_value asked = WITH(args[0].kind, verb);
+    struct cel_decision *decision = cel_new(run, struct cel_decision, 1);
+    if (!decision) return cel_null();
+    if (!run->authorizer) return cel_fail(run, "there is no authorizer");
+    *decision = run->authorizer->decide(run->authorizer->context, asked.access);
+    return (struct cel_value){.kind = CEL_DECISION, .decision = decision};
+}
+
+static struct cel_value decision_allowed(CEL_CALL)
+{
+    return cel_bool(args[0].decision->allowed);
+}
+
+static struct cel_value decision_reason(CEL_CALL)
+{
+    return cel_string(args[0].decision->reason);
+}
+
+static struct cel_value decision_errored(CEL_CALL)
+{
+    return cel_bool(args[0].decision->error.n);
+}
+
+static struct cel_value decision_error(CEL_CALL)
+{
+    return cel_string(args[0].decision->error);
+}
+
+#define PART(name, function)                                                                       \
+    {                                                                                              \
+        name, "resource_check.(string) resource_check", function, CEL_COST_ONE, 27                 \
+    }
+
+const struct cel_function_row cel_library_authorizer[] = {
+    {"path", "authorizer.(string) path_check", access_path, CEL_COST_ONE, 27},
+    {"group", "authorizer.(string) group_check", access_group, CEL_COST_ONE, 27},
+    {"serviceAccount", "authorizer.(string, string) authorizer", access_account, CEL_COST_ONE, 27},
+    {"resource", "group_check.(string) resource_check", access_resource, CEL_COST_ONE, 27},
+    PART("subresource", access_subresource),
+    PART("namespace", access_namespace),
+    PART("name", access_name),
+    {"fieldSelector", "resource_check.(string) resource_check", access_field_selector,
+     CEL_COST_SELECTOR, 31},
+    {"labelSelector", "resource_check.(string) resource_check", access_label_selector,
+     CEL_COST_SELECTOR, 31},
+    {"check", "path_check.(string) decision", access_check, CEL_COST_ACCESS, 27},
+    {"check", "resource_check.(string) decision", access_check, CEL_COST_ACCESS, 27},
+    {"allowed", "decision.() bool", decision_allowed, CEL_COST_ONE, 27},
+    {"reason", "decision.() string", decision_reason, CEL_COST_ONE, 27},
+    {"errored", "decision.() bool", decision_errored, CEL_COST_ONE, 27},
+    {"error", "decision.() string", decision_error, CEL_COST_ONE, 27},
+    {0},
+};

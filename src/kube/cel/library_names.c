@@ -1,0 +1,135 @@
+/* The formats of names and values in Kubernetes, with its messages. */
+#include "base/mem.h"
+#include "kube/cel/container.h"
+#include "kube/cel/function.h"
+#include "kube/cel/url.h"
+#include "kube/structural/structural.h"
+#include "proto/scalar/names.h"
+
+struct cel_format_rule {
+    const char *name;
+    /* NULL, or what is wrong, a message on each line. */
+    const char *(*check)(struct str s);
+    bool is_prefix; /* more will follow: a hyphen may stand at the end */
+};
+
+static const char *check_uri(struct str s)
+{
+    struct cel_url u;
+    return cel_url_parse(s, &u);
+}
+
+static bool has_format(struct str s, const char *name)
+{
+    return structural_format_matches(structural_format(str_of(name)), s);
+}
+
+static const char *check_uuid(struct str s)
+{
+    return has_format(s, "uuid") ? NULL : "does not match the UUID format";
+}
+
+static const char *check_byte(struct str s)
+{
+    return has_format(s, "byte") ? NULL : "invalid base64";
+}
+
+static const char *check_date(struct str s)
+{
+    return has_format(s, "date") ? NULL : "invalid date";
+}
+
+static const char *check_date_time(struct str s)
+{
+    return has_format(s, "datetime") ? NULL : "invalid datetime";
+}
+
+static const struct cel_format_rule rules[] = {
+    {"dns1123Label", name_check_dns_label, false},
+    {"dns1123Subdomain", name_check_dns_subdomain, false},
+    {"dns1035Label", name_check_dns_1035, false},
+    {"dns1123LabelPrefix", name_check_dns_label, true},
+    {"dns1123SubdomainPrefix", name_check_dns_subdomain, true},
+    {"dns1035LabelPrefix", name_check_dns_1035, true},
+    {"qualifiedName", name_check_qualified, false},
+    {"labelValue", name_check_label_value, false},
+    {"uri", check_uri, false},
+    {"uuid", check_uuid, false},
+    {"byte", check_byte, false},
+    {"date", check_date, false},
+    {"datetime", check_date_time, false},
+};
+
+static struct cel_value rule(unsigned i)
+{
+    return (struct cel_value){.kind = CEL_FORMAT, .format = &rules[i]};
+}
+
+#define RULE(i)                                                                                    \
+    static struct cel_value format_##i(CEL_CALL)                                                   \
+    {                                                                                              \
+        (void)args;                                                                                \
+        return rule(i);                                                                            \
+    }
+RULE(0)
+RULE(1)
+RULE(2)
+RULE(3)
+RULE(4)
+RULE(5)
+RULE(6)
+RULE(7)
+RULE(8)
+RULE(9)
+RULE(10)
+RULE(11)
+RULE(12)
+
+static struct cel_value format_named(CEL_CALL)
+{
+    for (unsigned i = 0; i < COUNT_OF(rules); i++)
+        if (str_is(args[0].s, rules[i].name)) return cel_some(run, rule(i));
+    return cel_none();
+}
+
+/* An optional list of messages. */
+static struct cel_value format_validate(CEL_CALL)
+{
+    const struct cel_format_rule *r = args[0].format;
+    struct cel_value text = args[1];
+    struct cel_builder messages = {0};
+    struct str all, line;
+    if (r->is_prefix && text.s.n > 1 && text.s.p[text.s.n - 1] == '-') {
+        text = cel_copy_text(run, text.s);
+        if (text.s.n) ((char *)text.s.p)[text.s.n - 1] = 'a'; /* the copy is our own */
+    }
+    all = str_of(r->check(text.s));
+    while (str_split(&all, '\n', &line)) cel_add(run, &messages, cel_copy_text(run, line));
+    if (!messages.count) return cel_none();
+    return cel_some(run, cel_list(messages.items, messages.count));
+}
+
+#define FORMAT(name, i)                                                                            \
+    {                                                                                              \
+        "format." name, "() format", format_##i, CEL_COST_ONE, 31                                  \
+    }
+
+const struct cel_function_row cel_library_names[] = {
+    FORMAT("dns1123Label", 0),
+    FORMAT("dns1123Subdomain", 1),
+    FORMAT("dns1035Label", 2),
+    FORMAT("dns1123LabelPrefix", 3),
+    FORMAT("dns1123SubdomainPrefix", 4),
+    FORMAT("dns1035LabelPrefix", 5),
+    FORMAT("qualifiedName", 6),
+    FORMAT("labelValue", 7),
+    FORMAT("uri", 8),
+    FORMAT("uuid", 9),
+    FORMAT("byte", 10),
+    FORMAT("date", 11),
+    FORMAT("datetime", 12),
+    {"format.named", "(string) optional(format)", format_named, CEL_COST_ONE, 31},
+    {"validate", "format.(string) optional(list(string))", format_validate, CEL_COST_FORMAT_RULE,
+     31},
+    {0},
+};

@@ -1,0 +1,289 @@
+/* Operators, and functions that take any value. */
+#include "kube/cel/container.h"
+#include "kube/cel/equality.h"
+#include "kube/cel/function.h"
+#include "kube/cel/library_lists.h"
+#include "kube/cel/time.h"
+
+#include <math.h>
+
+#define OVERFLOW_INT  "integer overflow"
+#define OVERFLOW_UINT "unsigned integer overflow"
+#define OVERFLOW_TIME "timestamp overflow"
+#define OVERFLOW_SPAN "duration overflow"
+
+static struct cel_value equal(CEL_CALL)
+{
+    return cel_bool(cel_equal(run, args[0], args[1]));
+}
+
+static struct cel_value not_equal(CEL_CALL)
+{
+    return cel_bool(!cel_equal(run, args[0], args[1]));
+}
+
+static struct cel_value less(CEL_CALL)
+{
+    return cel_bool(cel_compare(args[0], args[1]) == -1);
+}
+
+static struct cel_value less_equal(CEL_CALL)
+{
+    int order = cel_compare(args[0], args[1]);
+    return cel_bool(order == -1 || order == 0);
+}
+
+static struct cel_value greater(CEL_CALL)
+{
+    return cel_bool(cel_compare(args[0], args[1]) == 1);
+}
+
+static struct cel_value greater_equal(CEL_CALL)
+{
+    int order = cel_compare(args[0], args[1]);
+    return cel_bool(order == 1 || order == 0);
+}
+
+static struct cel_value in_list(CEL_CALL)
+{
+    return cel_bool(cel_contains(run, args[1], args[0]));
+}
+
+static struct cel_value in_map(CEL_CALL)
+{
+    struct cel_value found;
+    return cel_bool(cel_find(run, args[1], args[0], &found));
+}
+
+static struct cel_value not(CEL_CALL)
+{
+    return cel_bool(!args[0].b);
+}
+
+static struct cel_value negate(CEL_CALL)
+{
+    if (args[0].kind == CEL_DOUBLE) return cel_double(-args[0].d);
+    if (args[0].i == INT64_MIN) return cel_fail(run, OVERFLOW_INT);
+    return cel_int(-args[0].i);
+}
+
+static struct cel_value add_int(CEL_CALL)
+{
+    struct cel_value r = args[0]; /* also of durations */
+    if (!__builtin_add_overflow(args[0].i, args[1].i, &r.i)) return r;
+    return cel_fail(run, r.kind == CEL_INT ? OVERFLOW_INT : OVERFLOW_SPAN);
+}
+
+static struct cel_value subtract_int(CEL_CALL)
+{
+    struct cel_value r = args[0];
+    if (!__builtin_sub_overflow(args[0].i, args[1].i, &r.i)) return r;
+    return cel_fail(run, r.kind == CEL_INT ? OVERFLOW_INT : OVERFLOW_SPAN);
+}
+
+static struct cel_value multiply_int(CEL_CALL)
+{
+    int64_t r;
+    if (__builtin_mul_overflow(args[0].i, args[1].i, &r)) return cel_fail(run, OVERFLOW_INT);
+    return cel_int(r);
+}
+
+static struct cel_value divide_int(CEL_CALL)
+{
+    if (!args[1].i) return cel_fail(run, "division by zero");
+    if (args[0].i == INT64_MIN && args[1].i == -1) return cel_fail(run, OVERFLOW_INT);
+    return cel_int(args[0].i / args[1].i);
+}
+
+static struct cel_value modulo_int(CEL_CALL)
+{
+    if (!args[1].i) return cel_fail(run, "modulus by zero");
+    if (args[0].i == INT64_MIN && args[1].i == -1) return cel_fail(run, OVERFLOW_INT);
+    return cel_int(args[0].i % args[1].i);
+}
+
+static struct cel_value add_uint(CEL_CALL)
+{
+    uint64_t r;
+    if (__builtin_add_overflow(args[0].u, args[1].u, &r)) return cel_fail(run, OVERFLOW_UINT);
+    return cel_uint(r);
+}
+
+static struct cel_value subtract_uint(CEL_CALL)
+{
+    uint64_t r;
+    if (__builtin_sub_overflow(args[0].u, args[1].u, &r)) return cel_fail(run, OVERFLOW_UINT);
+    return cel_uint(r);
+}
+
+static struct cel_value multiply_uint(CEL_CALL)
+{
+    uint64_t r;
+    if (__builtin_mul_overflow(args[0].u, args[1].u, &r)) return cel_fail(run, OVERFLOW_UINT);
+    return cel_uint(r);
+}
+
+static struct cel_value divide_uint(CEL_CALL)
+{
+    return args[1].u ? cel_uint(args[0].u / args[1].u) : cel_fail(run, "division by zero");
+}
+
+static struct cel_value modulo_uint(CEL_CALL)
+{
+    return args[1].u ? cel_uint(args[0].u % args[1].u) : cel_fail(run, "modulus by zero");
+}
+
+static struct cel_value add_double(CEL_CALL)
+{
+    return cel_double(args[0].d + args[1].d);
+}
+
+static struct cel_value subtract_double(CEL_CALL)
+{
+    return cel_double(args[0].d - args[1].d);
+}
+
+static struct cel_value multiply_double(CEL_CALL)
+{
+    return cel_double(args[0].d * args[1].d);
+}
+
+static struct cel_value divide_double(CEL_CALL)
+{
+    return cel_double(args[0].d / args[1].d); /* by zero: infinite, as IEEE 754 has it */
+}
+
+static struct cel_value add_text(CEL_CALL)
+{
+    size_t n = args[0].s.n + args[1].s.n;
+    char *text = cel_alloc(run, n + 1, 1);
+    struct cel_value r = args[0];
+    if (!text) return r;
+    if (args[0].s.n) memcpy(text, args[0].s.p, args[0].s.n);
+    if (args[1].s.n) memcpy(text + args[0].s.n, args[1].s.p, args[1].s.n);
+    r.s = (struct str){text, n};
+    return r;
+}
+
+static struct cel_value shift_time(struct cel_run *run, struct cel_value time, int64_t ns)
+{
+    int64_t seconds = ns / 1000000000, rest = ns % 1000000000 + time.time.ns;
+    time.time.unix_s += seconds + rest / 1000000000 - (rest < 0);
+    time.time.ns = (int32_t)((rest + 1000000000) % 1000000000);
+    if (time.time.unix_s < CEL_TIME_MIN || time.time.unix_s > CEL_TIME_MAX)
+        return cel_fail(run, OVERFLOW_TIME);
+    return time;
+}
+
+static struct cel_value add_time(CEL_CALL)
+{
+    bool first = args[0].kind == CEL_TIMESTAMP;
+    return shift_time(run, args[!first], args[first].i);
+}
+
+static struct cel_value subtract_duration(CEL_CALL)
+{
+    if (args[1].i == INT64_MIN) return cel_fail(run, OVERFLOW_SPAN);
+    return shift_time(run, args[0], -args[1].i);
+}
+
+static struct cel_value subtract_time(CEL_CALL)
+{
+    int64_t ns;
+    if (__builtin_mul_overflow(args[0].time.unix_s - args[1].time.unix_s, (int64_t)1000000000,
+                               &ns) ||
+        __builtin_add_overflow(ns, (int64_t)args[0].time.ns - args[1].time.ns, &ns))
+        return cel_fail(run, OVERFLOW_SPAN);
+    return cel_duration(ns);
+}
+
+static struct cel_value size(CEL_CALL)
+{
+    return cel_int((int64_t)cel_size(args[0]));
+}
+
+static struct cel_value type_of_value(CEL_CALL)
+{
+    /* The type with its fields tells one kind of object from another. */
+    const struct cel_type *type = cel_type_of(args[0].kind);
+    return (struct cel_value){.kind = CEL_TYPE, .type = type};
+}
+
+#define ORDERED(type)                                                                              \
+    {"_<_", "(" type ", " type ") bool", less, CEL_COST_ONE, 0},                                   \
+        {"_<=_", "(" type ", " type ") bool", less_equal, CEL_COST_ONE, 0},                        \
+        {"_>_", "(" type ", " type ") bool", greater, CEL_COST_ONE, 0},                            \
+    {                                                                                              \
+        "_>=_", "(" type ", " type ") bool", greater_equal, CEL_COST_ONE, 0                        \
+    }
+#define ORDERED_TEXT(type)                                                                         \
+    {"_<_", "(" type ", " type ") bool", less, CEL_COST_ORDER, 0},                                 \
+        {"_<=_", "(" type ", " type ") bool", less_equal, CEL_COST_ORDER, 0},                      \
+        {"_>_", "(" type ", " type ") bool", greater, CEL_COST_ORDER, 0},                          \
+    {                                                                                              \
+        "_>=_", "(" type ", " type ") bool", greater_equal, CEL_COST_ORDER, 0                      \
+    }
+#define ORDERED_MIXED(a, b)                                                                        \
+    {"_<_", "(" a ", " b ") bool", less, CEL_COST_ONE, 28},                                        \
+        {"_<=_", "(" a ", " b ") bool", less_equal, CEL_COST_ONE, 28},                             \
+        {"_>_", "(" a ", " b ") bool", greater, CEL_COST_ONE, 28},                                 \
+    {                                                                                              \
+        "_>=_", "(" a ", " b ") bool", greater_equal, CEL_COST_ONE, 28                             \
+    }
+
+const struct cel_function_row cel_library_operators[] = {
+    {"_==_", "(A, A) bool", equal, CEL_COST_EQUAL, 0},
+    {"_!=_", "(A, A) bool", not_equal, CEL_COST_EQUAL, 0},
+    ORDERED("bool"),
+    ORDERED("int"),
+    ORDERED("uint"),
+    ORDERED("double"),
+    ORDERED_TEXT("string"),
+    ORDERED_TEXT("bytes"),
+    ORDERED("timestamp"),
+    ORDERED("duration"),
+    ORDERED_MIXED("int", "uint"),
+    ORDERED_MIXED("int", "double"),
+    ORDERED_MIXED("uint", "int"),
+    ORDERED_MIXED("uint", "double"),
+    ORDERED_MIXED("double", "int"),
+    ORDERED_MIXED("double", "uint"),
+    {"@in", "(A, list(A)) bool", in_list, CEL_COST_IN_LIST, 0},
+    {"@in", "(A, map(A, B)) bool", in_map, CEL_COST_ONE, 0},
+    {"!_", "(bool) bool", not, CEL_COST_ONE, 0},
+    {"-_", "(int) int", negate, CEL_COST_ONE, 0},
+    {"-_", "(double) double", negate, CEL_COST_ONE, 0},
+    {"_+_", "(int, int) int", add_int, CEL_COST_ONE, 0},
+    {"_+_", "(uint, uint) uint", add_uint, CEL_COST_ONE, 0},
+    {"_+_", "(double, double) double", add_double, CEL_COST_ONE, 0},
+    {"_+_", "(string, string) string", add_text, CEL_COST_ADD_TEXT, 0},
+    {"_+_", "(bytes, bytes) bytes", add_text, CEL_COST_ADD_TEXT, 0},
+    {"_+_", "(list(A), list(A)) list(A)", cel_list_add, CEL_COST_ADD_LIST, 0},
+    {"_+_", "(timestamp, duration) timestamp", add_time, CEL_COST_ONE, 0},
+    {"_+_", "(duration, timestamp) timestamp", add_time, CEL_COST_ONE, 0},
+    {"_+_", "(duration, duration) duration", add_int, CEL_COST_ONE, 0},
+    {"_-_", "(int, int) int", subtract_int, CEL_COST_ONE, 0},
+    {"_-_", "(uint, uint) uint", subtract_uint, CEL_COST_ONE, 0},
+    {"_-_", "(double, double) double", subtract_double, CEL_COST_ONE, 0},
+    {"_-_", "(timestamp, timestamp) duration", subtract_time, CEL_COST_ONE, 0},
+    {"_-_", "(timestamp, duration) timestamp", subtract_duration, CEL_COST_ONE, 0},
+    {"_-_", "(duration, duration) duration", subtract_int, CEL_COST_ONE, 0},
+    {"_*_", "(int, int) int", multiply_int, CEL_COST_ONE, 0},
+    {"_*_", "(uint, uint) uint", multiply_uint, CEL_COST_ONE, 0},
+    {"_*_", "(double, double) double", multiply_double, CEL_COST_ONE, 0},
+    {"_/_", "(int, int) int", divide_int, CEL_COST_ONE, 0},
+    {"_/_", "(uint, uint) uint", divide_uint, CEL_COST_ONE, 0},
+    {"_/_", "(double, double) double", divide_double, CEL_COST_ONE, 0},
+    {"_%_", "(int, int) int", modulo_int, CEL_COST_ONE, 0},
+    {"_%_", "(uint, uint) uint", modulo_uint, CEL_COST_ONE, 0},
+    {"size", "(string) int", size, CEL_COST_ONE, 0},
+    {"size", "(bytes) int", size, CEL_COST_ONE, 0},
+    {"size", "(list(A)) int", size, CEL_COST_ONE, 0},
+    {"size", "(map(A, B)) int", size, CEL_COST_ONE, 0},
+    {"size", "string.() int", size, CEL_COST_ONE, 0},
+    {"size", "bytes.() int", size, CEL_COST_ONE, 0},
+    {"size", "list(A).() int", size, CEL_COST_ONE, 0},
+    {"size", "map(A, B).() int", size, CEL_COST_ONE, 0},
+    {"type", "(A) type(A)", type_of_value, CEL_COST_ONE, 0},
+    {0},
+};

@@ -1,0 +1,42 @@
+/* Lists as sets: neither order nor repeated items count. */
+#include "kube/cel/container.h"
+#include "kube/cel/equality.h"
+#include "kube/cel/function.h"
+
+/* Whether all items of the second list are in the first (all), or any. */
+static bool covers(struct cel_run *run, struct cel_value list, struct cel_value part, bool all)
+{
+    struct cel_builder items = {0};
+    struct cel_index *index = cel_index_new(run, list.count);
+    if (!index) return false;
+    for (struct cel_iter it = cel_items(list); cel_next(run, &it);) {
+        cel_add(run, &items, it.value);
+        if (!run->stopped) cel_index_add(run, index, items.items, 1, items.count - 1);
+    }
+    for (struct cel_iter it = cel_items(part); cel_next(run, &it);)
+        if ((cel_index_find(run, index, items.items, 1, it.value) != UINT32_MAX) != all)
+            return !all;
+    return all;
+}
+
+static struct cel_value sets_contains(CEL_CALL)
+{
+    return cel_bool(covers(run, args[0], args[1], true));
+}
+
+static struct cel_value sets_equivalent(CEL_CALL)
+{
+    return cel_bool(covers(run, args[0], args[1], true) && covers(run, args[1], args[0], true));
+}
+
+static struct cel_value sets_intersects(CEL_CALL)
+{
+    return cel_bool(covers(run, args[0], args[1], false));
+}
+
+const struct cel_function_row cel_library_sets[] = {
+    {"sets.contains", "(list(A), list(A)) bool", sets_contains, CEL_COST_SETS, 29},
+    {"sets.equivalent", "(list(A), list(A)) bool", sets_equivalent, CEL_COST_SETS_BOTH, 29},
+    {"sets.intersects", "(list(A), list(A)) bool", sets_intersects, CEL_COST_SETS, 29},
+    {0},
+};

@@ -1,0 +1,251 @@
+/* Texts, by characters. Results are measured before they are written: a replacement can be far
+ * longer than what it is made from. */
+#include "kube/cel/container.h"
+#include "kube/cel/function.h"
+#include "kube/cel/text.h"
+#include "kube/cel/utf8.h"
+
+static struct str part(struct str s, size_t start, size_t end)
+{
+    return (struct str){s.p + start, end - start};
+}
+
+/* The byte at which `what` begins, from `at` on; SIZE_MAX: nowhere. */
+static size_t find(struct str s, size_t at, struct str what)
+{
+    if (!what.n) return at;
+    const char *hit = s.n > at ? memmem(s.p + at, s.n - at, what.p, what.n) : NULL;
+    return hit ? (size_t)(hit - s.p) : SIZE_MAX;
+}
+
+static struct cel_value string_contains(CEL_CALL)
+{
+    return cel_bool(find(args[0].s, 0, args[1].s) != SIZE_MAX);
+}
+
+static struct cel_value string_starts_with(CEL_CALL)
+{
+    struct str s = args[0].s, head = args[1].s;
+    return cel_bool(s.n >= head.n && str_eq(part(s, 0, head.n), head));
+}
+
+static struct cel_value string_ends_with(CEL_CALL)
+{
+    struct str s = args[0].s, tail = args[1].s;
+    return cel_bool(s.n >= tail.n && str_eq(part(s, s.n - tail.n, s.n), tail));
+}
+
+static struct cel_value string_char_at(CEL_CALL)
+{
+    int64_t i = args[1].i, length = (int64_t)utf8_count(args[0].s);
+    if (i < 0 || i > length) return cel_fail(run, "index out of range: %lld", (long long)i);
+    size_t at = utf8_offset(args[0].s, (size_t)i);
+    return cel_string(part(args[0].s, at, i == length ? at : at + utf8_width(args[0].s.p[at])));
+}
+
+static struct cel_value index_at(struct str s, size_t byte)
+{
+    return cel_int(byte == SIZE_MAX ? -1 : (int64_t)utf8_count(part(s, 0, byte)));
+}
+
+static struct cel_value string_index(CEL_CALL)
+{
+    int64_t start = count > 2 ? args[2].i : 0;
+    if (start < 0) return cel_fail(run, "index out of range: %lld", (long long)start);
+    if (start > (int64_t)utf8_count(args[0].s)) return cel_int(args[1].s.n ? -1 : start);
+    return index_at(args[0].s, find(args[0].s, utf8_offset(args[0].s, (size_t)start), args[1].s));
+}
+
+static struct cel_value string_last_index(CEL_CALL)
+{
+    struct str s = args[0].s, what = args[1].s;
+    int64_t length = (int64_t)utf8_count(s), start = count > 2 ? args[2].i : length;
+    size_t last = SIZE_MAX;
+    if (start < 0) return cel_fail(run, "index out of range: %lld", (long long)start);
+    if (start > length) return cel_int(-1);
+    size_t limit = utf8_offset(s, (size_t)start);
+    if (!what.n) return cel_int(start);
+    for (size_t at = find(s, 0, what); at <= limit && cel_work(run, 1); at = find(s, at + 1, what))
+        last = at;
+    return index_at(s, last);
+}
+
+static struct cel_value string_substring(CEL_CALL)
+{
+    int64_t length = (int64_t)utf8_count(args[0].s), start = args[1].i;
+    int64_t end = count > 2 ? args[2].i : length;
+    if (start > end)
+        return cel_fail(run, "invalid substring range. start: %lld, end: %lld", (long long)start,
+                        (long long)end);
+    if (start < 0 || start > length)
+        return cel_fail(run, "index out of range: %lld", (long long)start);
+    if (end > length) return cel_fail(run, "index out of range: %lld", (long long)end);
+    return cel_string(part(args[0].s, utf8_offset(args[0].s, (size_t)start),
+                           utf8_offset(args[0].s, (size_t)end)));
+}
+
+/* Letters beyond ASCII stay as they are. */
+static struct cel_value change_case(struct cel_run *run, struct str s, char first)
+{
+    struct cel_value copy = cel_copy_text(run, s);
+    char *text = (char *)copy.s.p; /* it was made just now */
+    for (size_t i = 0; i < copy.s.n; i++)
+        if (text[i] >= first && text[i] < first + 26) text[i] ^= 0x20;
+    return copy;
+}
+
+static struct cel_value string_lower(CEL_CALL)
+{
+    return change_case(run, args[0].s, 'A');
+}
+
+static struct cel_value string_upper(CEL_CALL)
+{
+    return change_case(run, args[0].s, 'a');
+}
+
+static bool is_space(uint32_t c)
+{
+    return c == ' ' || (c >= 9 && c <= 13) || c == 0x85 || c == 0xa0 || c == 0x1680 ||
+           (c >= 0x2000 && c <= 0x200a) || c == 0x2028 || c == 0x2029 || c == 0x202f ||
+           c == 0x205f || c == 0x3000;
+}
+
+static struct cel_value string_trim(CEL_CALL)
+{
+    struct str s = args[0].s;
+    size_t start = 0, end = 0;
+    while (start < s.n && is_space(utf8_get(s, start))) start += utf8_width(s.p[start]);
+    for (size_t i = end = start; i < s.n; i += utf8_width(s.p[i]))
+        if (!is_space(utf8_get(s, i))) end = i + utf8_width(s.p[i]);
+    return cel_string(part(s, start, end));
+}
+
+/* Where the next piece ends: before `separator`, or after one character if that is empty. */
+static size_t next_cut(struct str s, size_t at, struct str separator)
+{
+    if (separator.n) return find(s, at, separator);
+    size_t next = at + (at < s.n ? utf8_width(s.p[at]) : 0);
+    return next < s.n ? next : SIZE_MAX;
+}
+
+static struct cel_value string_split(CEL_CALL)
+{
+    struct str s = args[0].s, separator = args[1].s;
+    int64_t limit = count > 2 ? args[2].i : -1;
+    struct cel_builder pieces = {0};
+    size_t at = 0, cut;
+    if (limit == 0 || (!s.n && !separator.n)) return cel_list(NULL, 0);
+    while (pieces.count + 1 != limit && (cut = next_cut(s, at, separator)) != SIZE_MAX) {
+        cel_add(run, &pieces, cel_string(part(s, at, cut)));
+        if (run->stopped) break;
+        at = cut + separator.n;
+    }
+    cel_add(run, &pieces, cel_string(part(s, at, s.n)));
+    return cel_list(pieces.items, pieces.count);
+}
+
+/* Where the next piece that is replaced begins; an empty one stands before each character and at the
+ * end. */
+static size_t next_hit(struct str s, size_t at, struct str from, bool first)
+{
+    if (from.n) return find(s, at, from);
+    if (first) return 0;
+    return at < s.n ? at + utf8_width(s.p[at]) : SIZE_MAX;
+}
+
+static struct cel_value string_replace(CEL_CALL)
+{
+    struct str s = args[0].s, from = args[1].s, to = args[2].s;
+    uint64_t limit = count > 3 && args[3].i >= 0 ? args[3].u : UINT64_MAX, hits = 0;
+    for (size_t at = 0; hits < limit; hits++) {
+        size_t hit = next_hit(s, at, from, hits == 0);
+        if (hit == SIZE_MAX) break;
+        at = hit + from.n;
+    }
+    if (!hits) return args[0];
+    size_t rest = s.n - hits * from.n;
+    if (to.n && hits > (CEL_MEMORY_MAX - rest) / to.n) {
+        cel_alloc(run, CEL_MEMORY_MAX, 2); /* stops the evaluation */
+        return cel_null();
+    }
+    char *text = cel_alloc(run, rest + hits * to.n + 1, 1), *end = text;
+    for (size_t at = 0, copied = 0, n = 0; text && n < hits; n++) {
+        size_t hit = next_hit(s, at, from, n == 0);
+        end = mempcpy(end, s.p + copied, hit - copied);
+        end = to.n ? mempcpy(end, to.p, to.n) : end;
+        at = hit + from.n;
+        copied = at;
+        if (n + 1 == hits) end = mempcpy(end, s.p + copied, s.n - copied);
+    }
+    return cel_string((struct str){text, (size_t)(end - text)});
+}
+
+static struct cel_value list_join(CEL_CALL)
+{
+    struct str separator = count > 1 ? args[1].s : (struct str){0};
+    size_t n = 0;
+    for (struct cel_iter it = cel_items(args[0]); cel_next(run, &it);) {
+        if (it.value.kind != CEL_STRING) return cel_fail(run, "no such overload");
+        n += it.value.s.n + (it.i > 1 ? separator.n : 0);
+    }
+    char *text = cel_alloc(run, n + 1, 1), *end = text;
+    for (struct cel_iter it = cel_items(args[0]); text && cel_next(run, &it);) {
+        if (it.i > 1 && separator.n) end = mempcpy(end, separator.p, separator.n);
+        if (it.value.s.n) end = mempcpy(end, it.value.s.p, it.value.s.n);
+    }
+    return cel_string((struct str){text, (size_t)(end - text)});
+}
+
+static struct cel_value string_quote(CEL_CALL)
+{
+    static const char special[] = "\a\b\f\n\r\t\v\\\"", letters[] = "abfnrtv\\\"";
+    struct buf text buf_auto = BUF_INIT;
+    buf_putc(&text, '"');
+    for (size_t i = 0; i < args[0].s.n; i++) {
+        const char *c = memchr(special, args[0].s.p[i], sizeof special - 1);
+        if (c) buf_putc(&text, '\\');
+        buf_putc(&text, c ? letters[c - special] : args[0].s.p[i]);
+    }
+    buf_putc(&text, '"');
+    return cel_text_take(run, &text);
+}
+
+/* For a step of a JSON pointer. */
+static struct cel_value string_escape_key(CEL_CALL)
+{
+    struct buf text buf_auto = BUF_INIT;
+    for (size_t i = 0; i < args[0].s.n; i++) {
+        char c = args[0].s.p[i];
+        if (c == '~' || c == '/')
+            buf_puts(&text, c == '~' ? "~0" : "~1");
+        else
+            buf_putc(&text, c);
+    }
+    return cel_text_take(run, &text);
+}
+
+const struct cel_function_row cel_library_strings[] = {
+    {"contains", "string.(string) bool", string_contains, CEL_COST_CONTAINS, 0},
+    {"startsWith", "string.(string) bool", string_starts_with, CEL_COST_PREFIX, 0},
+    {"endsWith", "string.(string) bool", string_ends_with, CEL_COST_PREFIX, 0},
+    {"charAt", "string.(int) string", string_char_at, CEL_COST_ONE, 0},
+    {"indexOf", "string.(string) int", string_index, CEL_COST_TRAVERSE, 0},
+    {"indexOf", "string.(string, int) int", string_index, CEL_COST_TRAVERSE, 0},
+    {"lastIndexOf", "string.(string) int", string_last_index, CEL_COST_TRAVERSE, 0},
+    {"lastIndexOf", "string.(string, int) int", string_last_index, CEL_COST_TRAVERSE, 0},
+    {"lowerAscii", "string.() string", string_lower, CEL_COST_TEXT, 0},
+    {"upperAscii", "string.() string", string_upper, CEL_COST_TEXT, 0},
+    {"replace", "string.(string, string) string", string_replace, CEL_COST_REPLACE, 0},
+    {"replace", "string.(string, string, int) string", string_replace, CEL_COST_REPLACE, 0},
+    {"split", "string.(string) list(string)", string_split, CEL_COST_SPLIT, 0},
+    {"split", "string.(string, int) list(string)", string_split, CEL_COST_SPLIT, 0},
+    {"substring", "string.(int) string", string_substring, CEL_COST_TEXT, 0},
+    {"substring", "string.(int, int) string", string_substring, CEL_COST_TEXT, 0},
+    {"trim", "string.() string", string_trim, CEL_COST_TEXT, 0},
+    {"join", "list(string).() string", list_join, CEL_COST_JOIN, 0},
+    {"join", "list(string).(string) string", list_join, CEL_COST_JOIN, 0},
+    {"strings.quote", "(string) string", string_quote, CEL_COST_QUOTE, 29},
+    {"jsonpatch.escapeKey", "(string) string", string_escape_key, CEL_COST_TEXT, CEL_SINCE_CHANGES},
+    {0},
+};

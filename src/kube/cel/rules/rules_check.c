@@ -1,0 +1,289 @@
+/* Checks the rules of an object, from the root down. */
+#include "base/text_file.h"
+#include "kube/cel/rules/rules_internal.h"
+#include "kube/structural/previous.h"
+#include "proto/codec/lookup.h"
+#include "proto/schema/field_path.h"
+
+enum { MESSAGE_MAX = 5120 };
+
+/* A value on the way from the root, with the one before the update. */
+struct level {
+    struct level *above;
+    struct mp value, old; /* old: MP_END if there is none */
+    enum { NOT_COMPARED, SAME, CHANGED } state;
+};
+
+struct checker {
+    struct cel_run *run;
+    struct buf path;
+    struct causes *errors, *warnings;
+    bool ended; /* no budget is left */
+};
+
+static void check_level(struct checker *c, const struct cel_rules *r, struct level *at);
+
+/* Of the metadata rules see only the name, which cannot change. So an object that breaks a rule at its root
+ * can still get labels, and lose its finalizers. */
+static bool same_but_for_metadata(struct mp object, struct mp old)
+{
+    if (object.type != MP_MAP || old.type != MP_MAP) return mp_same(object, old);
+    struct lookup lookup_auto before = lookup_map(old);
+    for (struct mp_iter it = mp_items(object); mp_iter_next(&it);)
+        if (!str_is(it.key, "metadata") && !mp_same(it.value, lookup_value(&before, it.key)))
+            return false;
+    return object.count == old.count;
+}
+
+static bool is_same(const struct level *at)
+{
+    if (at->old.type == MP_END) return false;
+    return at->above ? mp_same(at->value, at->old) : same_but_for_metadata(at->value, at->old);
+}
+
+/* The value did not change, or lies in one that did not. */
+static bool is_unchanged(struct level *at)
+{
+    for (; at; at = at->above) {
+        if (at->state == NOT_COMPARED) at->state = is_same(at) ? SAME : CHANGED;
+        if (at->state == SAME) return true;
+    }
+    return false;
+}
+
+/* As errors name it. The object as a whole has no name. */
+static const char *field_name(const struct checker *c)
+{
+    return c->path.len ? c->path.data : "<nil>";
+}
+
+/* The object's own version and kind are always checked. */
+static bool is_identity(const struct checker *c)
+{
+    return strcmp(path_text(&c->path), "apiVersion") == 0 ||
+           strcmp(path_text(&c->path), "kind") == 0;
+}
+
+/* Where a broken rule is reported: one that was broken before is only a warning. */
+static struct causes *causes_for(struct checker *c, const struct cel_rule *r, struct level *at)
+{
+    bool shielded = !r->uses_old && !c->ended && !is_identity(c) && is_unchanged(at);
+    return shielded ? c->warnings : c->errors;
+}
+
+static bool is_usable(struct cel_value message)
+{
+    struct str s = message.s;
+    if (message.kind != CEL_STRING || s.n > MESSAGE_MAX) return false;
+    for (size_t i = 0; i < s.n; i++)
+        if (s.p[i] == '\n') return false;
+    for (size_t i = 0; i < s.n; i++)
+        if (s.p[i] != ' ' && s.p[i] != '\t') return true;
+    return false;
+}
+
+/* The rule's own message, or "failed rule: ...". */
+static void put_message(struct checker *c, const struct cel_rule *r, const struct cel_value *values,
+                        struct buf *out)
+{
+    if (r->message_expression) {
+        struct cel_value v = cel_evaluate(c->run, r->message_expression, values, CEL_COST_CALL);
+        if (is_usable(v)) {
+            struct str text = text_trim(v.s);
+            buf_append(out, text.p, text.n);
+            return;
+        }
+    }
+    if (!r->message.n) buf_puts(out, "failed rule: ");
+    buf_append(out, r->message.n ? r->message.p : r->text.p,
+               r->message.n ? r->message.n : r->text.n);
+}
+
+/* "Invalid value: 3: must be even". Some reasons leave out the value, and a duplicate the message. */
+static void put_error(struct checker *c, const struct cel_rule *r, struct mp value,
+                      const struct cel_value *values, struct buf *out)
+{
+    static const struct {
+        const char *reason, *text;
+        bool shows_value, shows_message;
+    } reasons[] = {{"FieldValueInvalid", "Invalid value", true, true},
+                   {"FieldValueDuplicate", "Duplicate value", true, false},
+                   {"FieldValueForbidden", "Forbidden", false, true},
+                   {"FieldValueRequired", "Required value", false, true}};
+    unsigned i = 0;
+    while (strcmp(reasons[i].reason, r->reason) != 0) i++;
+    buf_puts(out, reasons[i].text);
+    if (reasons[i].shows_value && value.type != MP_MAP && value.type != MP_ARRAY) {
+        buf_puts(out, ": ");
+        causes_put_value(c->errors, value, out);
+    }
+    if (!reasons[i].shows_message) return;
+    buf_puts(out, ": ");
+    put_message(c, r, values, out);
+}
+
+static void report_failed(struct checker *c, const struct cel_rule *r, struct level *at,
+                          const struct cel_value *values)
+{
+    struct buf text buf_auto = BUF_INIT;
+    struct causes *causes = causes_for(c, r, at);
+    put_error(c, r, at->value, values, &text);
+    size_t mark = c->path.len;
+    if (r->field_path.n) path_field(&c->path, r->field_path);
+    causes_add(causes, r->reason, field_name(c), "%s", text.data);
+    path_cut(&c->path, mark);
+}
+
+/* A rule that could not be evaluated shows no value, only its type. */
+static const char *type_name(const struct cel_rules *node)
+{
+    static const char *const names[] = {
+        [STRUCTURAL_ANY] = "",
+        [STRUCTURAL_OBJECT] = "object",
+        [STRUCTURAL_ARRAY] = "array",
+        [STRUCTURAL_STRING] = "string",
+        [STRUCTURAL_INTEGER] = "integer",
+        [STRUCTURAL_NUMBER] = "number",
+        [STRUCTURAL_BOOLEAN] = "boolean",
+        [STRUCTURAL_INT_OR_STRING] = "",
+    };
+    return names[node->schema->type];
+}
+
+/* The rule gave an error instead of an answer. */
+static void report_error(struct checker *c, const struct cel_rule *r, const struct cel_rules *node,
+                         struct level *at, struct str why)
+{
+    struct str rule = r->message.n ? r->message : r->text;
+    const char *format = "Invalid value: \"%s\": %.*s evaluating rule: %.*s";
+    if (c->run->stopped) {
+        c->ended = true;
+        format =
+            "Invalid value: \"%s\": '%.*s': no further validation rules will be run due to call "
+            "cost exceeds limit for rule: %.*s";
+    } else if (str_starts(why, "no such overload")) {
+        format =
+            "Invalid value: \"%s\": '%.*s': call arguments did not match a supported operator, "
+            "function or macro signature for rule: %.*s";
+    }
+    causes_add(causes_for(c, r, at), "FieldValueInvalid", field_name(c), format, type_name(node),
+               (int)why.n, why.p, (int)rule.n, rule.p);
+}
+
+static void check_rule(struct checker *c, const struct cel_rules *node, const struct cel_rule *r,
+                       struct level *at)
+{
+    bool has_old = at->old.type != MP_END && at->old.type != MP_NIL;
+    if (!r->condition || (r->uses_old && !has_old && !r->optional_old)) return;
+    if (c->run->total >= CEL_COST_OBJECT) {
+        c->ended = true;
+        causes_add(c->errors, "FieldValueInvalid", field_name(c),
+                   "Invalid value: \"%s\": validation failed due to running out of cost budget, no "
+                   "further validation rules will be run",
+                   type_name(node));
+        return;
+    }
+    struct cel_value values[RULE_VARIABLES] = {cel_read(c->run, at->value, node->type)};
+    if (has_old) values[RULE_OLD_SELF] = cel_read(c->run, at->old, node->type);
+    if (r->optional_old)
+        values[RULE_OLD_SELF] = has_old ? cel_some(c->run, values[RULE_OLD_SELF]) : cel_none();
+    struct cel_value v = cel_evaluate(c->run, r->condition, values, CEL_COST_CALL);
+    if (cel_is_error(v)) {
+        report_error(c, r, node, at, v.s);
+    } else if (!cel_is_true(v)) {
+        report_failed(c, r, at, values);
+    }
+}
+
+static void check_items(struct checker *c, const struct cel_rules *r, struct level *at)
+{
+    struct previous old;
+    unsigned i = 0;
+    previous_begin(&old, r->schema, at->old);
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it); i++) {
+        struct level below = {.above = at, .value = it.value, .old = previous_of(&old, &it)};
+        size_t mark = path_index(&c->path, i);
+        check_level(c, r->items, &below);
+        path_cut(&c->path, mark);
+    }
+    previous_end(&old);
+}
+
+static void check_fields(struct checker *c, const struct cel_rules *r, struct level *at)
+{
+    for (uint32_t i = 0; i < r->field_count; i++) {
+        struct str name = r->fields[i].name;
+        struct level below = {
+            .above = at, .value = mp_get_str(at->value, name), .old = mp_get_str(at->old, name)};
+        size_t mark = path_field(&c->path, name);
+        check_level(c, r->fields[i].rules, &below);
+        path_cut(&c->path, mark);
+    }
+}
+
+static void check_values(struct checker *c, const struct cel_rules *r, struct level *at)
+{
+    struct previous old;
+    previous_begin(&old, r->schema, at->old);
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+        if (structural_property(r->schema, it.key)) continue;
+        struct level below = {.above = at, .value = it.value, .old = previous_of(&old, &it)};
+        size_t mark = path_key(&c->path, it.key);
+        check_level(c, r->additional, &below);
+        path_cut(&c->path, mark);
+    }
+    previous_end(&old);
+}
+
+static void check_level(struct checker *c, const struct cel_rules *r, struct level *at)
+{
+    if (at->value.type == MP_END || at->value.type == MP_NIL) return;
+    for (uint32_t i = 0; i < r->rule_count && !c->ended; i++) check_rule(c, r, &r->rules[i], at);
+    if (c->ended) return;
+    if (at->value.type == MP_ARRAY && r->items) check_items(c, r, at);
+    if (at->value.type != MP_MAP) return;
+    check_fields(c, r, at);
+    if (r->additional) check_values(c, r, at);
+}
+
+void cel_rules_check(const struct cel_rules *rules, struct mp object, struct mp old,
+                     struct causes *errors, struct causes *warnings)
+{
+    struct checker c = {
+        .run = cel_run_new(CEL_COST_OBJECT), .errors = errors, .warnings = warnings};
+    struct level root = {.value = object, .old = old};
+    if (rules) check_level(&c, rules, &root);
+    cel_run_free(c.run);
+    buf_free(&c.path);
+}
+
+static void check_defaults(struct checker *c, const struct cel_rules *r, const char *step)
+{
+    if (!r || c->ended) return;
+    size_t mark = *step ? path_field(&c->path, str_of(step)) : c->path.len;
+    size_t here = c->path.len;
+    if (r->schema->default_value.type > MP_NIL) {
+        buf_auto struct buf filled = BUF_INIT;
+        structural_default(r->schema, r->schema->default_value, &filled);
+        path_field(&c->path, STR("default"));
+        check_level(c, r, &(struct level){.value = mp_read_buf(&filled)});
+        path_cut(&c->path, here);
+    }
+    for (uint32_t i = 0; i < r->field_count; i++) {
+        path_field(&c->path, STR("properties"));
+        path_key(&c->path, r->fields[i].name);
+        check_defaults(c, r->fields[i].rules, "");
+        path_cut(&c->path, here);
+    }
+    check_defaults(c, r->items, "items");
+    check_defaults(c, r->additional, "additionalProperties");
+    path_cut(&c->path, mark);
+}
+
+void cel_rules_check_defaults(const struct cel_rules *rules, const char *path, struct causes *wrong)
+{
+    struct checker c = {.run = cel_run_new(CEL_COST_OBJECT), .errors = wrong, .warnings = wrong};
+    check_defaults(&c, rules, path);
+    cel_run_free(c.run);
+    buf_free(&c.path);
+}

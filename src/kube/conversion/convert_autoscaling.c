@@ -1,0 +1,258 @@
+/* HorizontalPodAutoscalers: autoscaling/v1 has one metric, the CPU utilization. It keeps whatever
+ * else the stored form has as JSON in annotations. autoscaling/v2beta1 keeps only the behavior
+ * there. */
+#include "base/mem.h"
+#include "kube/conversion/convert.h"
+#include "proto/codec/json.h"
+#include "proto/record/record.h"
+#include "proto/schema/schema_prune.h"
+#include "proto/schema/schema_tables.h"
+
+#define ANNOTATION_PREFIX "autoscaling.alpha.kubernetes.io/"
+
+/* A part of the stored form that older versions keep in an annotation. */
+static const struct saved_part {
+    const char *key, *part, *field; /* the annotation; spec or status; the field in it */
+    const char *type, *stored;      /* the value's type in the annotation, and as stored */
+    bool list, capitals;            /* capitals: its field names begin with a capital letter */
+} saved_parts[] = {
+    {ANNOTATION_PREFIX "behavior", "spec", "behavior",
+     "autoscaling.v2.HorizontalPodAutoscalerBehavior",
+     "autoscaling.v2.HorizontalPodAutoscalerBehavior", false, true},
+    {ANNOTATION_PREFIX "metrics", "spec", "metrics", "autoscaling.v2beta1.MetricSpec",
+     "autoscaling.v2.MetricSpec", true, false},
+    {ANNOTATION_PREFIX "current-metrics", "status", "currentMetrics",
+     "autoscaling.v2beta1.MetricStatus", "autoscaling.v2.MetricStatus", true, false},
+    {ANNOTATION_PREFIX "conditions", "status", "conditions",
+     "autoscaling.v2.HorizontalPodAutoscalerCondition",
+     "autoscaling.v2.HorizontalPodAutoscalerCondition", true, false},
+};
+enum { SAVED_BEHAVIOR = 1, SAVED_ALL = COUNT_OF(saved_parts) };
+
+/* Where CPU utilization is: a field of its own in autoscaling/v1, a metric in the stored form. */
+static const struct cpu_target {
+    const char *part, *field;     /* in autoscaling/v1 */
+    const char *metrics, *values; /* in the stored form */
+} cpu_targets[] = {
+    {"spec", "targetCPUUtilizationPercentage", "metrics", "target"},
+    {"status", "currentCPUUtilizationPercentage", "currentMetrics", "current"},
+};
+
+static struct mp cpu_utilization(const struct cpu_target *s, struct mp metric)
+{
+    struct mp resource = mp_get(metric, "resource");
+    bool cpu = mp_is(mp_get(metric, "type"), "Resource") && mp_is(mp_get(resource, "name"), "cpu");
+    return cpu ? mp_get(mp_get(resource, s->values), "averageUtilization") : (struct mp){0};
+}
+
+static const struct cpu_target *cpu_target_in(struct str part)
+{
+    return str_is(part, cpu_targets[0].part) ? &cpu_targets[0] : &cpu_targets[1];
+}
+
+/* ---- to the stored form */
+
+/* Reads an annotation's text as a value of the stored form. False: the text is not valid, and the
+ * annotation stays as it is. */
+static bool saved_part_read(const struct saved_part *n, struct str text, struct buf *out)
+{
+    const struct type *type = type_by_name(n->type), *stored = type_by_name(n->stored);
+    buf_auto struct buf value = BUF_INIT, small = BUF_INIT;
+    if (json_parse(text.p, text.n, &value, NULL)) return false;
+    struct mp v = mp_read_buf(&value);
+    if (n->capitals) {
+        convert_key_case(v, false, &small);
+        v = mp_read_buf(&small);
+    }
+    if (v.type != (n->list ? MP_ARRAY : MP_MAP)) return false;
+    if (n->list) mp_put_array(out, v.count);
+    struct mp_iter it = mp_items(v);
+    while (!n->list || mp_iter_next(&it)) {
+        buf_auto struct buf admitted = BUF_INIT;
+        if (schema_prune(type, n->list ? it.value : v, &admitted, NULL, NULL)) return false;
+        convert_value_to(type, stored, mp_read_buf(&admitted), out);
+        if (!n->list) break;
+    }
+    return true;
+}
+
+/* The metrics from the annotation, and the CPU utilization after them. */
+static uint32_t cpu_target_put_metrics(const struct cpu_target *s, struct mp utilization,
+                                       const struct buf *saved, struct buf *out)
+{
+    struct mp list = mp_read_buf(saved);
+    uint32_t count = list.type == MP_ARRAY ? list.count : 0;
+    bool has = utilization.type != MP_END;
+    if (!count && !has) return 0;
+    mp_put_z(out, s->metrics);
+    struct record_field cpu =
+        RECORD(FIELD_TEXT("type", "Resource"),
+               FIELD_MAP("resource", FIELD_TEXT("name", "cpu"),
+                         FIELD_MAP(s->values, FIELD_VALUE("averageUtilization", utilization))));
+    record_write(out, FIELD_ARRAY(NULL, FIELD_ITEMS_OF(list), FIELD_IF(has, cpu)));
+    return 1;
+}
+
+/* Appends spec or status, completed from the annotations. */
+static void part_put_stored(struct str name, struct mp part, const struct buf *saved,
+                            unsigned known, struct buf *out)
+{
+    const struct cpu_target *s = cpu_target_in(name);
+    size_t mark = mp_begin(out);
+    uint32_t count = convert_put_except(part, CONVERT_KEYS(s->field), out);
+    for (unsigned i = 0; i < known; i++) {
+        bool metrics = !strcmp(saved_parts[i].field, s->metrics);
+        if (!str_is(name, saved_parts[i].part)) continue;
+        if (metrics) {
+            count += cpu_target_put_metrics(s, mp_get(part, s->field), &saved[i], out);
+        } else if (saved[i].len) {
+            mp_put_z(out, saved_parts[i].field);
+            mp_put_raw(out, buf_str(&saved[i]));
+            count++;
+        }
+    }
+    mp_end_map(out, mark, count);
+}
+
+/* ---- from the stored form */
+
+/* Appends the list without the CPU utilization, which has a field of its own. */
+static void saved_part_put_list(const struct saved_part *n, struct mp list, struct buf *out)
+{
+    const struct type *type = type_by_name(n->type), *stored = type_by_name(n->stored);
+    const struct cpu_target *s = cpu_target_in(str_of(n->part));
+    bool metrics = !strcmp(n->field, s->metrics);
+    uint32_t count = 0;
+    size_t mark = mp_begin(out);
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+        if (metrics && cpu_utilization(s, it.value).type != MP_END) continue;
+        convert_value_from(type, stored, it.value, out);
+        count++;
+    }
+    mp_end_array(out, mark, count);
+}
+
+static bool saved_part_write(const struct saved_part *n, struct mp object, struct buf *json)
+{
+    buf_auto struct buf value = BUF_INIT;
+    struct mp v = mp_get(mp_get(object, n->part), n->field);
+    if (v.type == MP_END) return false;
+    if (n->list)
+        saved_part_put_list(n, v, &value);
+    else
+        convert_key_case(v, n->capitals, &value);
+    struct mp kept = mp_read_buf(&value);
+    if (!kept.count) return false;
+    json_write(kept, json);
+    return true;
+}
+
+static void part_put_version(struct str name, struct mp part, unsigned known, struct buf *out)
+{
+    const struct cpu_target *s = cpu_target_in(name);
+    uint32_t count = 0;
+    size_t mark = mp_begin(out);
+    struct mp utilization = {0};
+    for (struct mp_iter it = mp_items(part); mp_iter_next(&it);) {
+        bool saved = false;
+        for (unsigned i = 0; i < known; i++)
+            saved |= str_is(name, saved_parts[i].part) && str_is(it.key, saved_parts[i].field);
+        if (saved) continue;
+        mp_put_str(out, it.key);
+        mp_put(out, it.value);
+        count++;
+    }
+    struct mp metrics = mp_get(part, s->metrics);
+    for (struct mp_iter it = mp_items(metrics); known == SAVED_ALL && mp_iter_next(&it);)
+        if (cpu_utilization(s, it.value).type != MP_END) utilization = cpu_utilization(s, it.value);
+    if (utilization.type != MP_END) {
+        mp_put_z(out, s->field);
+        mp_put(out, utilization);
+        count++;
+    }
+    mp_end_map(out, mark, count);
+}
+
+/* ---- both directions */
+
+/* Appends the annotations. Those that hold parts of the object are dropped in the stored form, and
+ * added in the others. */
+static uint32_t annotations_put(enum conversion how, struct mp object, const struct buf *saved,
+                                unsigned known, struct buf *out)
+{
+    struct mp given = mp_get(mp_get(object, "metadata"), "annotations");
+    uint32_t count = 0;
+    size_t start = out->len;
+    mp_put_z(out, "annotations");
+    size_t mark = mp_begin(out);
+    for (struct mp_iter it = mp_items(given); mp_iter_next(&it);) {
+        bool kept = true;
+        for (unsigned i = 0; i < known; i++)
+            kept &= !saved[i].len || !str_is(it.key, saved_parts[i].key);
+        if (!kept) continue;
+        mp_put_str(out, it.key);
+        mp_put(out, it.value);
+        count++;
+    }
+    for (unsigned i = 0; how == FROM_STORED && i < known; i++) {
+        if (!saved[i].len) continue;
+        mp_put_z(out, saved_parts[i].key);
+        mp_put_str(out, buf_str(&saved[i]));
+        count++;
+    }
+    mp_end_map(out, mark, count);
+    if (!count) out->len = start;
+    return count > 0;
+}
+
+static void autoscaler_put_metadata(enum conversion how, struct mp object, const struct buf *saved,
+                                    unsigned known, struct buf *out)
+{
+    size_t mark = mp_begin(out);
+    uint32_t count =
+        convert_put_except(mp_get(object, "metadata"), CONVERT_KEYS("annotations"), out);
+    count += annotations_put(how, object, saved, known, out);
+    mp_end_map(out, mark, count);
+}
+
+static void autoscaler_convert(enum conversion how, struct mp object, unsigned known,
+                               struct buf *out)
+{
+    struct buf saved[SAVED_ALL] = {0};
+    struct mp annotations = mp_path(object, "metadata.annotations");
+    for (unsigned i = 0; i < known; i++) {
+        struct str text = mp_str(mp_get(annotations, saved_parts[i].key));
+        bool good = how == FROM_STORED
+                        ? saved_part_write(&saved_parts[i], object, &saved[i])
+                        : text.n && saved_part_read(&saved_parts[i], text, &saved[i]);
+        if (!good) buf_clear(&saved[i]);
+    }
+    uint32_t count = 0;
+    size_t mark = mp_begin(out);
+    for (struct mp_iter it = mp_items(object); mp_iter_next(&it); count++) {
+        bool part = str_is(it.key, "spec") || str_is(it.key, "status");
+        mp_put_str(out, it.key);
+        if (str_is(it.key, "metadata"))
+            autoscaler_put_metadata(how, object, saved, known, out);
+        else if (!part)
+            mp_put(out, it.value);
+        else if (how == TO_STORED)
+            part_put_stored(it.key, it.value, saved, known, out);
+        else
+            part_put_version(it.key, it.value, known, out);
+    }
+    mp_end_map(out, mark, count);
+    for (unsigned i = 0; i < known; i++) buf_free(&saved[i]);
+}
+
+convert_fn convert_autoscaler;
+void convert_autoscaler(enum conversion how, struct mp object, struct buf *out)
+{
+    autoscaler_convert(how, object, SAVED_ALL, out);
+}
+
+convert_fn convert_autoscaler_behavior;
+void convert_autoscaler_behavior(enum conversion how, struct mp object, struct buf *out)
+{
+    autoscaler_convert(how, object, SAVED_BEHAVIOR, out);
+}

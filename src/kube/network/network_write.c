@@ -1,0 +1,309 @@
+/* From an object of the API to the record that tells nodes about it. */
+#include "kube/network/network_record.h"
+
+#include "base/map.h"
+#include "kube/gateway/gateway.h"
+#include "kube/network/service_spec.h"
+#include "proto/node/kubelet.h"
+#include "proto/object/condition.h"
+#include "proto/object/namespace_labels.h"
+#include "proto/object/pod.h"
+#include "proto/record/layout.h"
+
+#include <netinet/in.h>
+
+/* The texts `field` of the items, as an array that lives as long as `list`. */
+static struct mp texts_of(struct mp items, const char *field, struct record_list *list)
+{
+    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
+        record_list_add(list, FIELD_TEXT(NULL, field ? mp_get(it.value, field) : it.value));
+    return record_list_end(list);
+}
+
+struct str ingress_class_of(const struct object *ingress)
+{
+    struct str name = mp_str(doc_path(ingress->body, "spec.ingressClassName"));
+    struct mp annotations = doc_path(ingress->body, "metadata.annotations");
+    return name.n ? name : mp_str(mp_get(annotations, "kubernetes.io/ingress.class"));
+}
+
+bool node_is_ingress_proxy(const struct object *node)
+{
+    return mp_is(mp_get(object_labels(node), INGRESS_NODE_LABEL), "true");
+}
+
+static void put_node(const struct object *o, struct buf *out)
+{
+    record_list_auto struct record_list addresses = {0}, ranges = {0};
+    for (struct mp_iter it = mp_items(status_path(o->status, "addresses")); mp_iter_next(&it);) {
+        struct mp type = mp_get(it.value, "type");
+        if (mp_is(type, "InternalIP") || mp_is(type, "ExternalIP"))
+            record_list_add(&addresses, FIELD_TEXT(NULL, mp_get(it.value, "address")));
+    }
+    struct network_node node = {
+        .addresses = record_list_end(&addresses),
+        .ranges = texts_of(doc_path(o->body, "spec.podCIDRs"), NULL, &ranges),
+        .zone = mp_str(mp_get(object_labels(o), "topology.kubernetes.io/zone")),
+        .is_proxy = node_is_ingress_proxy(o),
+        .is_ready = status_condition_is_true(o->status, "Ready"),
+        .is_kubelet = node_runs_kubelet(o),
+    };
+    record_write(out, FIELD_STRUCT(NULL, &network_node_layout, &node));
+}
+
+static void put_class(const struct object *o, struct buf *out)
+{
+    struct mp annotations = doc_path(o->body, "metadata.annotations");
+    struct network_class class = {
+        .ours = mp_is(doc_path(o->body, "spec.controller"), INGRESS_CONTROLLER),
+        .is_default =
+            mp_is(mp_get(annotations, "ingressclass.kubernetes.io/is-default-class"), "true"),
+    };
+    record_write(out, FIELD_STRUCT(NULL, &network_class_layout, &class));
+}
+
+static void put_namespace(const struct object *o, struct buf *out)
+{
+    buf_auto struct buf labels = BUF_INIT;
+    namespace_labels_put(object_name(o), object_labels(o), &labels);
+    struct network_document d = {.map = mp_read_buf(&labels)};
+    record_write(out, FIELD_STRUCT(NULL, &network_map_layout, &d));
+}
+
+static struct network_document document_of(const struct object *o)
+{
+    return (struct network_document){
+        .map = doc_path(o->body, "spec"),
+        .origin = {o->id->uid, o->id->created_revision, o->id->created_s}};
+}
+
+static void put_policy(const struct object *o, struct buf *out)
+{
+    struct network_document d = document_of(o);
+    record_write(out, FIELD_STRUCT(NULL, &network_policy_layout, &d));
+}
+
+static void put_ingress(const struct object *o, struct buf *out)
+{
+    struct network_document d = document_of(o);
+    d.class = ingress_class_of(o);
+    record_write(out, FIELD_STRUCT(NULL, &network_ingress_layout, &d));
+}
+
+static void put_gateway(const struct object *o, struct buf *out)
+{
+    struct network_document d = document_of(o);
+    record_write(out, FIELD_STRUCT(NULL, &network_gateway_layout, &d));
+}
+
+static uint8_t protocol_number(struct str name)
+{
+    if (str_is(name, "UDP")) return IPPROTO_UDP;
+    return str_is(name, "SCTP") ? IPPROTO_SCTP : IPPROTO_TCP;
+}
+
+static struct network_port port_of(struct mp port, const char *number)
+{
+    return (struct network_port){.name = mp_str(mp_get(port, "name")),
+                                 .protocol = protocol_number(mp_str(mp_get(port, "protocol"))),
+                                 .port = mp_i64(mp_get(port, number), 0)};
+}
+
+static void put_service(const struct object *o, struct buf *out)
+{
+    buf_auto struct buf spec = BUF_INIT;
+    record_list_auto struct record_list ports = {0};
+    service_spec_write(doc_path(o->body, "spec"), &spec);
+    for (struct mp_iter it = mp_items(doc_path(o->body, "spec.ports")); mp_iter_next(&it);) {
+        struct network_port port = port_of(it.value, "port");
+        port.node_port = (uint16_t)mp_i64(mp_get(it.value, "nodePort"), 0);
+        port.h2c = mp_is(mp_get(it.value, "appProtocol"), "kubernetes.io/h2c");
+        record_list_add(&ports, FIELD_STRUCT(NULL, &network_service_port_layout, &port));
+    }
+    struct network_service service = {
+        .spec = mp_whole(spec.data, spec.len),
+        .ports = record_list_end(&ports),
+        .balancers = status_path(o->status, "loadBalancer.ingress"),
+        .announced = status_condition_is_true(o->status, LOAD_BALANCER_CONDITION),
+    };
+    record_write(out, FIELD_STRUCT(NULL, &network_service_layout, &service));
+}
+
+/* --- slices --- */
+
+struct node_names {
+    struct map indices; /* name -> index + 1 */
+    struct record_list names;
+};
+
+static uint32_t node_index(struct node_names *n, struct str name)
+{
+    if (!name.n) return NETWORK_NO_NODE;
+    uintptr_t known = (uintptr_t)map_get(&n->indices, name.p, name.n);
+    if (known) return (uint32_t)known - 1;
+    if (n->names.count == NETWORK_NO_NODE) return NETWORK_NO_NODE;
+    record_list_add(&n->names, FIELD_TEXT(NULL, name));
+    map_put(&n->indices, name.p, name.n, (void *)(uintptr_t)n->names.count); // NOLINT
+    return n->names.count - 1;
+}
+
+static uint8_t endpoint_flags(struct mp conditions)
+{
+    bool ready = mp_bool(mp_get(conditions, "ready"), true);
+    bool serving = mp_bool(mp_get(conditions, "serving"), ready);
+    bool terminating = mp_bool(mp_get(conditions, "terminating"), false);
+    return (uint8_t)((ready ? ENDPOINT_READY : 0) | (serving ? ENDPOINT_SERVING : 0) |
+                     (terminating ? ENDPOINT_TERMINATING : 0));
+}
+
+static void add_facts(struct record_list *facts, uint32_t index, struct mp endpoint)
+{
+    struct str hostname = mp_str(mp_get(endpoint, "hostname"));
+    struct mp zones = mp_path(endpoint, "hints.forZones");
+    struct mp nodes = mp_path(endpoint, "hints.forNodes");
+    if (!hostname.n && zones.type != MP_ARRAY && nodes.type != MP_ARRAY) return;
+    record_list_auto struct record_list zone_names = {0}, node_names = {0};
+    struct network_endpoint e = {.index = index,
+                                 .hostname = hostname,
+                                 .zones = texts_of(zones, "name", &zone_names),
+                                 .nodes = texts_of(nodes, "name", &node_names)};
+    record_list_add(facts, FIELD_STRUCT(NULL, &network_fact_layout, &e));
+}
+
+static void put_slice(const struct object *o, struct buf *out)
+{
+    struct node_names nodes = {0};
+    buf_auto struct buf packed = BUF_INIT;
+    record_list_auto struct record_list ports = {0}, facts = {0};
+    uint8_t ip_size = mp_is(doc_path(o->body, "addressType"), "IPv6") ? 16 : 4;
+    uint32_t count = 0;
+    for (struct mp_iter it = mp_items(doc_path(o->body, "ports")); mp_iter_next(&it);) {
+        struct network_port port = port_of(it.value, "port");
+        record_list_add(&ports, FIELD_STRUCT(NULL, &network_port_layout, &port));
+    }
+    for (struct mp_iter it = mp_items(doc_path(o->body, "endpoints")); mp_iter_next(&it);) {
+        struct ip ip;
+        struct str address = mp_str(mp_at(mp_get(it.value, "addresses"), 0));
+        if (!ip_parse(address, &ip) || ip.size != ip_size) continue;
+        uint32_t node = node_index(&nodes, mp_str(mp_get(it.value, "nodeName")));
+        buf_append(&packed, ip.bytes, ip.size);
+        buf_putc(&packed, (char)(node >> 8));
+        buf_putc(&packed, (char)node);
+        buf_putc(&packed, (char)endpoint_flags(mp_get(it.value, "conditions")));
+        add_facts(&facts, count++, it.value);
+    }
+    struct network_slice slice = {
+        .service = mp_str(mp_get(object_labels(o), "kubernetes.io/service-name")),
+        .ip_size = ip_size,
+        .ports = record_list_end(&ports),
+        .node_names = record_list_end(&nodes.names),
+        .packed = buf_str(&packed),
+        .fact_list = record_list_end(&facts),
+    };
+    record_write(out, FIELD_STRUCT(NULL, &network_slice_layout, &slice));
+    map_free(&nodes.indices);
+    record_list_free(&nodes.names);
+}
+
+/* --- pods --- */
+
+static void add_named_ports(struct record_list *ports, struct mp containers)
+{
+    for (struct mp_iter c = mp_items(containers); mp_iter_next(&c);)
+        for (struct mp_iter p = mp_items(mp_get(c.value, "ports")); mp_iter_next(&p);) {
+            struct network_port port = port_of(p.value, "containerPort");
+            if (port.name.n)
+                record_list_add(ports, FIELD_STRUCT(NULL, &network_port_layout, &port));
+        }
+}
+
+static void put_pod(const struct object *o, struct buf *out)
+{
+    buf_auto struct buf ips = BUF_INIT;
+    record_list_auto struct record_list addresses = {0}, ports = {0};
+    struct mp spec = doc_path(o->body, "spec");
+    status_fill(o->status, status_path(o->status, "podIPs"), &ips);
+    add_named_ports(&ports, mp_get(spec, "initContainers"));
+    add_named_ports(&ports, mp_get(spec, "containers"));
+    struct network_pod pod = {.labels = object_labels(o),
+                              .addresses = texts_of(mp_read_buf(&ips), "ip", &addresses),
+                              .node = istr_str(o->node),
+                              .ports = record_list_end(&ports)};
+    record_write(out, FIELD_STRUCT(NULL, &network_pod_layout, &pod));
+}
+
+/* --- all --- */
+
+static const struct {
+    const struct kind *const *kind; /* NULL: of the Gateway API */
+    void (*put)(const struct object *o, struct buf *out);
+} writers[NETWORK_TYPES] = {
+    [NETWORK_NODE] = {&kind_node, put_node},
+    [NETWORK_NAMESPACE] = {&kind_namespace, put_namespace},
+    [NETWORK_SERVICE] = {&kind_service, put_service},
+    [NETWORK_SLICE] = {&kind_endpointslice, put_slice},
+    [NETWORK_POLICY] = {&kind_networkpolicy, put_policy},
+    [NETWORK_POD] = {&kind_pod, put_pod},
+    [NETWORK_INGRESS] = {&kind_ingress, put_ingress},
+    [NETWORK_CLASS] = {&kind_ingressclass, put_class},
+    [NETWORK_GATEWAY_CLASS] = {NULL, put_gateway},
+    [NETWORK_GATEWAY] = {NULL, put_gateway},
+    [NETWORK_ROUTE] = {NULL, put_gateway},
+    [NETWORK_GRANT] = {NULL, put_gateway},
+};
+
+enum network_type network_type_of(const struct kind *kind)
+{
+    for (enum network_type type = NETWORK_NODE; type < NETWORK_TYPES; type++)
+        if (writers[type].kind && *writers[type].kind == kind) return type;
+    enum gateway_kind gateway = gateway_kind_of(kind);
+    return gateway < GATEWAY_KINDS ? NETWORK_GATEWAY_CLASS + gateway : 0;
+}
+
+const struct kind *network_kind_of(enum network_type type)
+{
+    if (type >= NETWORK_GATEWAY_CLASS && type <= NETWORK_GRANT)
+        return gateway_kind((enum gateway_kind)(type - NETWORK_GATEWAY_CLASS));
+    return type < NETWORK_TYPES && writers[type].kind ? *writers[type].kind : NULL;
+}
+
+/* The slices that name the nodes' DNS servers are for kube-proxy: each node of ours asks its own server. */
+static bool slice_concerns_nodes(const struct object *o)
+{
+    struct mp manager = mp_get(object_labels(o), "endpointslice.kubernetes.io/managed-by");
+    return !mp_is(doc_path(o->body, "addressType"), "FQDN") && !mp_is(manager, NODE_DNS_MANAGER);
+}
+
+static bool concerns_nodes(enum network_type type, const struct object *o)
+{
+    if (type == NETWORK_SLICE) return slice_concerns_nodes(o);
+    if (type != NETWORK_POD) return true;
+    return o->node && !pod_is_finished(o) && status_path(o->status, "podIPs").type == MP_ARRAY &&
+           !mp_bool(doc_path(o->body, "spec.hostNetwork"), false);
+}
+
+static void put_framed(struct buf *out, struct record_field record)
+{
+    buf_append(out, "\0\0\0\0", 4);
+    size_t from = out->len;
+    record_write(out, record);
+    size_t n = out->len - from;
+    for (int i = 1; i <= 4; i++, n >>= 8) out->data[from - (size_t)i] = (char)n;
+}
+
+void network_record_write(const struct ident *id, const struct object *o, struct buf *out)
+{
+    enum network_type type = network_type_of(id->kind);
+    buf_auto struct buf body = BUF_INIT;
+    if (o && type && concerns_nodes(type, o)) writers[type].put(o, &body);
+    put_framed(out, FIELD_ARRAY(NULL, FIELD_UINT(NULL, type), FIELD_TEXT(NULL, id->ns),
+                                FIELD_TEXT(NULL, ((struct str){id->name, id->name_len})),
+                                FIELD_VALUE(NULL, &body)));
+}
+
+void network_record_write_revision(uint64_t revision, unsigned types, struct buf *out)
+{
+    put_framed(out, FIELD_ARRAY(NULL, FIELD_UINT(NULL, NETWORK_REVISION), FIELD_TEXT(NULL, ""),
+                                FIELD_TEXT(NULL, ""), FIELD_UINT(NULL, revision),
+                                FIELD_UINT(NULL, types)));
+}

@@ -1,0 +1,52 @@
+/* The operations of a kind, such as "list pods in a namespace". Internal to src/kube/openapi. */
+#ifndef LOGSHIP_KUBE_OPENAPI_OPENAPI_OPERATION_H
+#define LOGSHIP_KUBE_OPENAPI_OPENAPI_OPERATION_H
+
+#include "kube/openapi/openapi.h"
+#include "kube/openapi/openapi_spec.h"
+
+enum operation_place {
+    PLACE_COLLECTION,
+    PLACE_OBJECT,
+    PLACE_ALL_NAMESPACES,
+    PLACE_SUBRESOURCE,
+    PLACE_WATCH,
+    PLACE_WATCH_OBJECT,
+    PLACE_WATCH_ALL_NAMESPACES,
+};
+
+enum operation_body { BODY_NONE, BODY_SELF, BODY_PATCH, BODY_OPTIONS };
+enum operation_response { RESPONSE_SELF, RESPONSE_LIST, RESPONSE_STATUS, RESPONSE_EVENTS };
+
+/* `id` is a template of the operationId: % stands for group and version, - for the kind, + for the
+ * kind with "Namespaced" before it if the kind is namespaced. */
+struct operation {
+    enum operation_place place;
+    const char *method;
+    uint32_t verb;
+    const char *action, *id, *description;
+    enum operation_body body;
+    enum operation_response response;
+    unsigned query;
+    bool created, accepted; /* status 201 or 202 is possible */
+};
+
+/* One operation of one kind. */
+struct kind_operation {
+    const struct operation *op;
+    const struct openapi_kind *k;
+    const struct subresource *sub; /* or NULL */
+};
+
+bool openapi_has_operations(enum operation_place place, uint32_t verbs);
+/* Puts the operations at one place as pairs of the open map, keyed by HTTP method. `sub` is the
+ * subresource, or NULL. */
+void openapi_put_operations(struct spec *s, const struct openapi_kind *k,
+                            enum operation_place place, const struct subresource *sub);
+
+/* The parts of one operation, as pairs of the open map. */
+void openapi_put_operation_name(struct spec *s, const struct kind_operation *o);
+void openapi_put_operation_request(struct spec *s, const struct kind_operation *o);
+void openapi_put_operation_responses(struct spec *s, const struct kind_operation *o);
+
+#endif

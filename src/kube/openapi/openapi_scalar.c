@@ -1,0 +1,100 @@
+#include "kube/openapi/openapi_scalar.h"
+
+#include "base/mem.h"
+
+#include <assert.h>
+
+static void scalar_put(struct spec *s, const char *type, const char *format)
+{
+    spec_put(s, "type", type);
+    if (format) spec_put(s, "format", format);
+}
+
+void openapi_put_scalar(struct spec *s, unsigned scalar)
+{
+    static const struct {
+        const char *type, *format;
+    } plain[] = {
+        [SCALAR_STRING] = {"string", NULL},     [SCALAR_INT32] = {"integer", "int32"},
+        [SCALAR_INT64] = {"integer", "int64"},  [SCALAR_BOOL] = {"boolean", NULL},
+        [SCALAR_DOUBLE] = {"number", "double"}, [SCALAR_BYTES] = {"string", "byte"},
+        [SCALAR_ANY] = {"object", NULL},
+    };
+    assert(scalar < COUNT_OF(plain) && plain[scalar].type);
+    scalar_put(s, plain[scalar].type, plain[scalar].format);
+}
+
+static const struct {
+    const char *name, *type, *format; /* type NULL: anything */
+    const char *also;                 /* in OpenAPI 3: another type that it may have */
+    const char *description;
+} scalar_named[] = {
+    {"api.resource.Quantity", "string", NULL, "number",
+     "An amount: a number with a suffix such as m, k, Mi or G."},
+    {"apis.meta.v1.FieldsV1", "object", NULL, NULL,
+     "A set of fields as a tree: \"f:name\" is a field, \"k:{...}\" an item of a list."},
+    {"apis.meta.v1.MicroTime", "string", "date-time", NULL, "A time with microseconds."},
+    {"apis.meta.v1.Patch", "object", NULL, NULL, "A patch, in the form that its media type names."},
+    {"apis.meta.v1.Time", "string", "date-time", NULL,
+     "A time in seconds, in the form of RFC 3339."},
+    {"apiextensions.v1.CustomResourceSubresourceStatus", "object", NULL, NULL,
+     "Enables the status subresource; it has no fields."},
+    {"apiextensions.v1.JSON", NULL, NULL, NULL, "Any JSON value."},
+    {"apiextensions.v1.JSONSchemaPropsOrArray", NULL, NULL, NULL, "A schema or a list of schemas."},
+    {"apiextensions.v1.JSONSchemaPropsOrBool", NULL, NULL, NULL, "A schema or a boolean."},
+    {"apiextensions.v1.JSONSchemaPropsOrStringArray", NULL, NULL, NULL,
+     "A schema or a list of strings."},
+    {"apiextensions.v1beta1.CustomResourceSubresourceStatus", "object", NULL, NULL,
+     "Enables the status subresource; it has no fields."},
+    {"apiextensions.v1beta1.JSON", NULL, NULL, NULL, "Any JSON value."},
+    {"apiextensions.v1beta1.JSONSchemaPropsOrArray", NULL, NULL, NULL,
+     "A schema or a list of schemas."},
+    {"apiextensions.v1beta1.JSONSchemaPropsOrBool", NULL, NULL, NULL, "A schema or a boolean."},
+    {"apiextensions.v1beta1.JSONSchemaPropsOrStringArray", NULL, NULL, NULL,
+     "A schema or a list of strings."},
+    {"internal.v1alpha1.StorageVersionSpec", "object", NULL, NULL,
+     "Empty: the status has all the data."},
+    {"runtime.RawExtension", "object", NULL, NULL, "An object of any kind."},
+    {"util.intstr.IntOrString", "string", "int-or-string", "integer",
+     "An integer or a string, such as a port or its name, a count or a percentage."},
+};
+enum { SCALARS_NAMED = COUNT_OF(scalar_named) };
+
+uint32_t openapi_scalar_bit(const char *name)
+{
+    for (unsigned i = 0; name && i < SCALARS_NAMED; i++)
+        if (strcmp(name, scalar_named[i].name) == 0) return UINT32_C(1) << i;
+    return 0;
+}
+
+static void scalar_put_one_of(struct spec *s, const char *type, const char *also)
+{
+    spec_key(s, "oneOf");
+    spec_list(s);
+    spec_map(s);
+    spec_put(s, "type", also);
+    spec_end(s);
+    spec_map(s);
+    spec_put(s, "type", type);
+    spec_end(s);
+    spec_end(s);
+}
+
+void openapi_put_scalars(struct spec *s, uint32_t bits)
+{
+    for (unsigned i = 0; i < SCALARS_NAMED; i++) {
+        if (!(bits >> i & 1)) continue;
+        buf_auto struct buf name = BUF_INIT;
+        openapi_type_name(scalar_named[i].name, &name);
+        spec_key(s, name.data);
+        spec_map(s);
+        spec_put(s, "description", scalar_named[i].description);
+        if (s->v3 && scalar_named[i].also) {
+            if (scalar_named[i].format) spec_put(s, "format", scalar_named[i].format);
+            scalar_put_one_of(s, scalar_named[i].type, scalar_named[i].also);
+        } else if (scalar_named[i].type) {
+            scalar_put(s, scalar_named[i].type, scalar_named[i].format);
+        }
+        spec_end(s);
+    }
+}

@@ -1,0 +1,281 @@
+#include "kube/selector/field_selector.h"
+
+#include "base/mem.h"
+#include "proto/node/local_path.h"
+#include "proto/object/pod.h"
+
+#include <stdio.h>
+
+enum field_source {
+    FROM_NAME,
+    FROM_NAMESPACE,
+    FROM_NODE,
+    FROM_PHASE,
+    FROM_BODY,
+    FROM_STATUS,
+    FROM_VOLUME,
+    FROM_CUSTOM,
+};
+
+struct field_row {
+    const char *kind; /* key; NULL: every kind */
+    const char *field;
+    enum field_source from;
+    const char *path;     /* within body or status */
+    const char *missing;  /* the default value */
+    const char *fallback; /* another path, for objects without a value at `path`; or NULL */
+};
+
+static const struct field_row field_rows[] = {
+    {NULL, "metadata.name", FROM_NAME, NULL, "", NULL},
+    {NULL, "metadata.namespace", FROM_NAMESPACE, NULL, "", NULL},
+    {"pods", "spec.nodeName", FROM_NODE, NULL, "", NULL},
+    {"pods", "spec.restartPolicy", FROM_BODY, "spec.restartPolicy", "Always", NULL},
+    {"pods", "spec.schedulerName", FROM_BODY, "spec.schedulerName", "default-scheduler", NULL},
+    {"pods", "spec.serviceAccountName", FROM_BODY, "spec.serviceAccountName", "", NULL},
+    {"pods", "spec.hostNetwork", FROM_BODY, "spec.hostNetwork", "false", NULL},
+    {"pods", "status.phase", FROM_PHASE, NULL, "Pending", NULL},
+    {"pods", "status.podIP", FROM_STATUS, "podIP", "", NULL},
+    {"pods", "status.nominatedNodeName", FROM_STATUS, "nominatedNodeName", "", NULL},
+    {"events", "involvedObject.kind", FROM_BODY, "involvedObject.kind", "", NULL},
+    {"events", "involvedObject.namespace", FROM_BODY, "involvedObject.namespace", "", NULL},
+    {"events", "involvedObject.name", FROM_BODY, "involvedObject.name", "", NULL},
+    {"events", "involvedObject.uid", FROM_BODY, "involvedObject.uid", "", NULL},
+    {"events", "involvedObject.apiVersion", FROM_BODY, "involvedObject.apiVersion", "", NULL},
+    {"events", "involvedObject.resourceVersion", FROM_BODY, "involvedObject.resourceVersion", "",
+     NULL},
+    {"events", "involvedObject.fieldPath", FROM_BODY, "involvedObject.fieldPath", "", NULL},
+    {"events", "reason", FROM_BODY, "reason", "", NULL},
+    {"events", "source", FROM_BODY, "source.component", "", "reportingComponent"},
+    {"events", "reportingComponent", FROM_BODY, "reportingComponent", "", NULL},
+    {"events", "type", FROM_BODY, "type", "", NULL},
+    /* The names in the group events.k8s.io: */
+    {"events", "regarding.kind", FROM_BODY, "involvedObject.kind", "", NULL},
+    {"events", "regarding.namespace", FROM_BODY, "involvedObject.namespace", "", NULL},
+    {"events", "regarding.name", FROM_BODY, "involvedObject.name", "", NULL},
+    {"events", "regarding.uid", FROM_BODY, "involvedObject.uid", "", NULL},
+    {"events", "regarding.apiVersion", FROM_BODY, "involvedObject.apiVersion", "", NULL},
+    {"events", "regarding.resourceVersion", FROM_BODY, "involvedObject.resourceVersion", "", NULL},
+    {"events", "regarding.fieldPath", FROM_BODY, "involvedObject.fieldPath", "", NULL},
+    {"events", "reportingController", FROM_BODY, "reportingComponent", "", NULL},
+    {"services", "spec.clusterIP", FROM_BODY, "spec.clusterIP", "", NULL},
+    {"services", "spec.type", FROM_BODY, "spec.type", "ClusterIP", NULL},
+    {"resourceslices.resource.k8s.io", "spec.driver", FROM_BODY, "spec.driver", "", NULL},
+    {"resourceslices.resource.k8s.io", "spec.nodeName", FROM_BODY, "spec.nodeName", "", NULL},
+    {"nodes", "spec.unschedulable", FROM_BODY, "spec.unschedulable", "false", NULL},
+    {"namespaces", "status.phase", FROM_STATUS, "phase", "Active", NULL},
+    {"secrets", "type", FROM_BODY, "type", "Opaque", NULL},
+    {"replicasets.apps", "status.replicas", FROM_STATUS, "replicas", "0", NULL},
+    {"replicationcontrollers", "status.replicas", FROM_STATUS, "replicas", "0", NULL},
+    {"certificatesigningrequests.certificates.k8s.io", "spec.signerName", FROM_BODY,
+     "spec.signerName", "", NULL},
+    {"jobs.batch", "status.successful", FROM_STATUS, "succeeded", "0", NULL},
+    /* Not in Kubernetes: the node that has the volume's directory. */
+    {"persistentvolumes", LOCAL_PATH_NODE, FROM_VOLUME, NULL, "", NULL},
+};
+
+struct field_term {
+    struct field_row row;
+    struct str value; /* unescaped, in text */
+    bool negated;     /* != */
+};
+
+struct field_selector {
+    char *text;
+    struct field_term *terms;
+    size_t count, cap;
+    field_default_fn *find_default; /* or NULL */
+    const void *schema;
+};
+
+/* `field` ends with a NUL and lives as long as the row. */
+static bool field_find(const struct kind *kind, const char *const *own, const char *field,
+                       struct field_row *out)
+{
+    for (size_t i = 0; i < COUNT_OF(field_rows); i++) {
+        *out = field_rows[i];
+        if (strcmp(field, out->field) == 0 && (!out->kind || strcmp(out->kind, kind->key) == 0))
+            return true;
+    }
+    *out = (struct field_row){kind->key, field, FROM_CUSTOM, field, "", NULL};
+    for (; own && *own; own++)
+        if (strcmp(field, *own) == 0) return true;
+    return false;
+}
+
+/* Kubernetes has another text for kinds that offer only the two fields that all kinds have. */
+static int field_unknown(const struct kind *kind, struct str field, struct error *err)
+{
+    bool own = kind->custom;
+    for (size_t i = 0; i < COUNT_OF(field_rows) && !own; i++)
+        own = field_rows[i].kind && field_rows[i].from != FROM_VOLUME &&
+              strcmp(field_rows[i].kind, kind->key) == 0;
+    if (own)
+        return error_set(err, E_INVALID, "field label not supported: %.*s", (int)field.n, field.p);
+    return error_set(err, E_INVALID,
+                     "\"%.*s\" is not a known field selector: only \"metadata.name\", "
+                     "\"metadata.namespace\"",
+                     (int)field.n, field.p);
+}
+
+/* Cuts the next term off, up to a comma without a backslash before it. */
+static struct str field_cut(char **rest, char *end)
+{
+    char *p = *rest;
+    while (p < end && *p != ',') p += *p == '\\' && p + 1 < end ? 2 : 1;
+    struct str term = {*rest, (size_t)(p - *rest)};
+    *rest = p < end ? p + 1 : end;
+    return term;
+}
+
+/* Resolves \\ \, and \= in place. */
+static int field_unescape(char *p, size_t n, struct str *out, struct error *err)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (p[i] == '\\') {
+            if (++i == n || (p[i] != '\\' && p[i] != ',' && p[i] != '='))
+                return error_set(err, E_INVALID,
+                                 "invalid field selector: invalid escape sequence: %.*s",
+                                 i == n ? 1 : 2, p + i - 1);
+        } else if (p[i] == '=') {
+            return error_set(err, E_INVALID,
+                             "invalid field selector: unescaped character in value: '='");
+        }
+        p[kept++] = p[i];
+    }
+    *out = (struct str){p, kept};
+    return 0;
+}
+
+static int field_add(struct field_selector *s, const struct kind *kind, const char *const *own,
+                     struct str term, struct str whole, struct error *err)
+{
+    char *equals = memchr(term.p, '=', term.n), *value = equals ? equals + 1 : NULL;
+    if (!equals)
+        return error_set(err, E_INVALID, "invalid selector: '%.*s'; can't understand '%.*s'",
+                         (int)whole.n, whole.p, (int)term.n, term.p);
+    bool negated = equals > term.p && equals[-1] == '!';
+    struct str field = {term.p, (size_t)(equals - term.p) - negated};
+    if (!negated && value < term.p + term.n && *value == '=') value++;
+    struct field_term t = {.negated = negated};
+    s->text[field.p + field.n - s->text] = '\0';
+    if (!field_find(kind, own, field.p, &t.row)) return field_unknown(kind, field, err);
+    int rc = field_unescape(value, (size_t)(term.p + term.n - value), &t.value, err);
+    if (rc) return rc;
+    mem_grow(s->terms, s->count, s->cap, 4);
+    s->terms[s->count++] = t;
+    return 0;
+}
+
+int field_selector_parse(const struct kind *kind, const char *const *own, struct str text,
+                         struct field_selector **out, struct error *err)
+{
+    struct field_selector *s = mem_new(struct field_selector);
+    s->text = mem_strndup(text.n ? text.p : "", text.n);
+    char *rest = s->text, *end = s->text + text.n;
+    while (rest < end) {
+        struct str term = field_cut(&rest, end);
+        int rc = term.n ? field_add(s, kind, own, term, text, err) : 0;
+        if (!rc) continue;
+        field_selector_free(s);
+        return rc;
+    }
+    *out = s;
+    return 0;
+}
+
+void field_selector_free(struct field_selector *s)
+{
+    if (!s) return;
+    mem_free(s->terms);
+    mem_free(s->text);
+    mem_free(s);
+}
+
+static bool field_equals(struct mp v, const struct field_row *row, struct str wanted)
+{
+    char number[24];
+    switch (v.type) {
+    case MP_STR:
+        return str_eq(v.s, wanted);
+    case MP_BOOL:
+        return str_is(wanted, v.b ? "true" : "false");
+    case MP_INT:
+        snprintf(number, sizeof number, "%lld", (long long)v.i);
+        return str_is(wanted, number);
+    case MP_UINT:
+        snprintf(number, sizeof number, "%llu", (unsigned long long)v.u);
+        return str_is(wanted, number);
+    default:
+        return str_is(wanted, row->missing);
+    }
+}
+
+static struct mp field_value(const struct field_row *row, const struct object *o)
+{
+    struct mp v = doc_path(o->body, row->path);
+    return row->fallback && !mp_str(v).n ? doc_path(o->body, row->fallback) : v;
+}
+
+/* A custom kind with a status subresource keeps its status apart. */
+static struct mp field_custom_value(const struct field_selector *s, const char *path,
+                                    const struct object *o)
+{
+    struct mp v = doc_path(o->body, path);
+    bool apart = v.type == MP_END && strncmp(path, "status.", 7) == 0;
+    if (apart) v = status_path(o->status, path + 7);
+    if (v.type != MP_END || !s->find_default) return v;
+    struct mp status = doc_root(status_doc(o->status));
+    return apart && status.count ? s->find_default(s->schema, true, status, path + 7)
+                                 : s->find_default(s->schema, false, doc_root(o->body), path);
+}
+
+void field_selector_use_defaults(struct field_selector *s, field_default_fn *find,
+                                 const void *schema)
+{
+    s->find_default = find;
+    s->schema = schema;
+}
+
+static bool field_term_matches(const struct field_selector *s, const struct field_term *t,
+                               const struct object *o)
+{
+    const struct field_row *row = &t->row;
+    switch (row->from) {
+    case FROM_NAME:
+        return str_eq(object_name(o), t->value);
+    case FROM_NAMESPACE:
+        return str_eq(istr_str(o->id->ns), t->value);
+    case FROM_NODE:
+        return str_eq(istr_str(o->node), t->value);
+    case FROM_PHASE: {
+        struct str phase = pod_phase(o);
+        return str_eq(phase.p ? phase : str_of(row->missing), t->value);
+    }
+    case FROM_BODY:
+        return field_equals(field_value(row, o), row, t->value);
+    case FROM_STATUS:
+        return field_equals(status_path(o->status, row->path), row, t->value);
+    case FROM_VOLUME:
+        return str_eq(local_path_node(doc_root(o->body)), t->value);
+    case FROM_CUSTOM:
+        return field_equals(field_custom_value(s, row->path, o), row, t->value);
+    }
+    return false;
+}
+
+bool field_selector_matches(const struct field_selector *s, const struct object *o)
+{
+    for (size_t i = 0; s && i < s->count; i++)
+        if (field_term_matches(s, &s->terms[i], o) == s->terms[i].negated) return false;
+    return true;
+}
+
+struct str field_selector_required_value(const struct field_selector *s, const char *field)
+{
+    for (size_t i = 0; s && i < s->count; i++)
+        if (!s->terms[i].negated && strcmp(s->terms[i].row.field, field) == 0)
+            return s->terms[i].value;
+    return (struct str){0};
+}

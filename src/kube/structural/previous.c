@@ -1,0 +1,56 @@
+#include "kube/structural/previous.h"
+
+#include "base/mem.h"
+#include "proto/codec/lookup.h"
+
+/* What identifies an item of a list of type map; empty if it lacks a key. The document has its
+ * defaults already. `joined` holds the text if there are several keys. */
+static struct str item_key(struct mp keys, struct mp item, struct buf *joined)
+{
+    if (keys.count == 1) return mp_get_str(item, mp_str(mp_at(keys, 0))).raw;
+    buf_clear(joined);
+    lookup_auto struct lookup fields = lookup_map(item);
+    for (struct mp_iter it = mp_items(keys); mp_iter_next(&it);) {
+        struct mp v = lookup_value(&fields, mp_str(it.value));
+        if (v.type == MP_END) return (struct str){0};
+        mp_put(joined, v);
+    }
+    return buf_str(joined);
+}
+
+static struct str part_key(const struct structural *schema, const struct mp_iter *part,
+                           struct buf *joined)
+{
+    return part->map ? part->key : item_key(schema->list_keys, part->value, joined);
+}
+
+void previous_begin(struct previous *p, const struct structural *schema, struct mp old)
+{
+    struct buf joined buf_auto = BUF_INIT;
+    *p = (struct previous){.schema = schema};
+    bool keyed = old.type == MP_ARRAY && schema->list == STRUCTURAL_MAP;
+    if ((old.type != MP_MAP && !keyed) || !old.count) return;
+    p->memory = arena_new();
+    struct mp *values = arena_array(p->memory, struct mp, old.count);
+    for (struct mp_iter it = mp_items(old); mp_iter_next(&it); values++) {
+        struct str key = part_key(schema, &it, &joined);
+        if (key.p == joined.data && key.n) key.p = arena_text(p->memory, key);
+        *values = it.value;
+        if (key.n) map_put(&p->parts, key.p, key.n, values);
+    }
+}
+
+struct mp previous_of(const struct previous *p, const struct mp_iter *part)
+{
+    struct buf joined buf_auto = BUF_INIT;
+    if (!p->parts.count) return (struct mp){0};
+    struct str key = part_key(p->schema, part, &joined);
+    const struct mp *value = key.n ? map_get(&p->parts, key.p, key.n) : NULL;
+    return value ? *value : (struct mp){0};
+}
+
+void previous_end(struct previous *p)
+{
+    map_free(&p->parts);
+    arena_free(p->memory);
+}

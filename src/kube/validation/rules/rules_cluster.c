@@ -1,0 +1,231 @@
+/* Nodes, namespaces, events and API services. */
+#include "kube/admission/pod_security/pod_security.h"
+#include "kube/validation/rules/rules_internal.h"
+
+#include "base/map.h"
+#include "base/mem.h"
+#include "proto/object/legacy_behavior.h"
+#include "proto/scalar/address.h"
+#include "proto/scalar/quantity.h"
+
+static void check_taint(struct checker *c, struct mp taint, unsigned i)
+{
+    static const char *const effects[] = {"NoSchedule", "PreferNoSchedule", "NoExecute", NULL};
+    struct mp key = mp_get(taint, "key"), value = mp_get(taint, "value");
+    struct str effect = mp_str(mp_get(taint, "effect"));
+    size_t mark = c->path.len;
+    path_field(&c->path, STR("taints"));
+    path_index(&c->path, i);
+    const char *wrong = name_check_qualified(mp_str(key));
+    if (wrong) check_invalid(c, "key", key, wrong);
+    wrong = name_check_label_value(mp_str(value));
+    if (wrong) check_invalid(c, "value", value, wrong);
+    if (!effect.n)
+        check_required(c, "effect", NULL);
+    else if (!check_among(effect, effects))
+        check_unsupported(c, "effect", effect, effects);
+    path_cut(&c->path, mark);
+}
+
+check_fn check_node_taints;
+void check_node_taints(struct checker *c, const struct check_scope *at)
+{
+    struct map seen = {0};
+    unsigned i = 0;
+    char *pair;
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it); i++) {
+        struct str key = mp_str(mp_get(it.value, "key"));
+        struct str effect = mp_str(mp_get(it.value, "effect"));
+        check_taint(c, it.value, i);
+        pair = mem_printf("%.*s:%.*s", STR_ARGS(key), STR_ARGS(effect));
+        if (!map_get(&seen, pair, strlen(pair))) {
+            map_put(&seen, pair, strlen(pair), pair);
+            continue;
+        }
+        mem_auto char *sub = mem_printf("taints[%u]", i);
+        struct str value = mp_str(mp_get(it.value, "value"));
+        check_add(c, "FieldValueDuplicate", sub,
+                  "Duplicate value: {\"Key\":\"%.*s\",\"Value\":\"%.*s\",\"Effect\":\"%.*s\","
+                  "\"TimeAdded\":null}: taints must be unique by key and effect pair",
+                  STR_ARGS(key), STR_ARGS(value), STR_ARGS(effect));
+        mem_free(pair);
+    }
+    for (size_t k = 0; (pair = map_next(&seen, &k));) mem_free(pair);
+    map_free(&seen);
+}
+
+/* Labels of Pod Security. An earlier build accepted any: such a namespace can still be changed. */
+check_fn check_namespace_labels;
+void check_namespace_labels(struct checker *c, const struct check_scope *at)
+{
+    struct causes wrong = {0}, before = {0};
+    struct pod_policy policy;
+    pod_policy_read(mp_path(at->object, "metadata.labels"), &policy, &wrong);
+    pod_policy_read(mp_path(at->old, "metadata.labels"), &policy, &before);
+    bool same = wrong.count == before.count;
+    for (size_t i = 0; i < wrong.count && same; i++)
+        same = strcmp(wrong.items[i].message, before.items[i].message) == 0;
+    for (size_t i = 0; i < wrong.count && !same; i++)
+        causes_add(c->causes, wrong.items[i].reason, wrong.items[i].field, "%s",
+                   wrong.items[i].message);
+    causes_free(&wrong);
+    causes_free(&before);
+}
+
+check_fn check_legacy_behavior;
+void check_legacy_behavior(struct checker *c, const struct check_scope *at)
+{
+    static const char field[] = "metadata.labels[" LEGACY_BEHAVIOR_LABEL "]";
+    struct mp setting = mp_get(mp_path(at->object, "metadata.labels"), LEGACY_BEHAVIOR_LABEL);
+    if (setting.type == MP_END) return;
+    if (!mp_is(mp_path(at->object, "metadata.name"), LEGACY_BEHAVIOR_NAMESPACE))
+        check_forbidden(c, field,
+                        "this setting is for the whole cluster: put it on the "
+                        "namespace " LEGACY_BEHAVIOR_NAMESPACE);
+    else if (!mp_is(setting, LEGACY_BEHAVIOR_ENABLED) && !mp_is(setting, LEGACY_BEHAVIOR_DISABLED))
+        check_invalid(c, field, setting,
+                      "must be " LEGACY_BEHAVIOR_ENABLED " or " LEGACY_BEHAVIOR_DISABLED);
+}
+
+/* After the creation, only the subresource `finalize` changes them. */
+check_fn check_namespace_finalizers;
+void check_namespace_finalizers(struct checker *c, const struct check_scope *at)
+{
+    bool finalizes = c->subresource && strcmp(c->subresource, "finalize") == 0;
+    if (check_is_update(c) && !finalizes) return;
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+        const char *wrong = name_check_finalizer(mp_str(it.value));
+        if (wrong) check_invalid(c, "finalizers", it.value, wrong);
+    }
+}
+
+check_fn check_namespace_phase;
+void check_namespace_phase(struct checker *c, const struct check_scope *at)
+{
+    bool deleted = mp_path(c->old_root, "metadata.deletionTimestamp").type == MP_STR;
+    struct str phase = check_empty(at->value) ? STR("Active") : mp_str(at->value);
+    if (!check_writes_status(c) || str_is(phase, deleted ? "Terminating" : "Active")) return;
+    check_invalid_str(c, "Phase", phase,
+                      deleted ? "may only be 'Terminating' if `deletionTimestamp` is not empty"
+                              : "may only be 'Active' if `deletionTimestamp` is empty");
+}
+
+check_fn check_node_ranges;
+void check_node_ranges(struct checker *c, const struct check_scope *at)
+{
+    struct ip_range first, second;
+    bool same_family = ip_range_parse(mp_str(mp_at(at->value, 0)), &first) &&
+                       ip_range_parse(mp_str(mp_at(at->value, 1)), &second) &&
+                       first.first.size == second.first.size;
+    if (same_family || at->value.count > 2)
+        check_invalid(c, "podCIDRs", at->value,
+                      "may specify no more than one CIDR for each IP family");
+}
+
+static void node_whole_amounts(struct checker *c, const struct check_scope *at, const char *field)
+{
+    for (struct mp_iter it = mp_items(check_get(at, field)); mp_iter_next(&it);) {
+        int64_t milli = 0;
+        if (!resource_is_counted(it.key) || !quantity_milli(mp_str(it.value), &milli) ||
+            milli % 1000 == 0)
+            continue;
+        mem_auto char *sub = mem_printf("%s.%.*s", field, STR_ARGS(it.key));
+        check_invalid(c, sub, it.value, "must be an integer");
+    }
+}
+
+check_fn check_node_status;
+void check_node_status(struct checker *c, const struct check_scope *at)
+{
+    node_whole_amounts(c, at, "capacity");
+    node_whole_amounts(c, at, "allocatable");
+    if (check_is_update(c)) check_set(c, "addresses", check_get(at, "addresses"));
+}
+
+/* podCIDRs and providerID cannot change once they are set. */
+check_fn check_node;
+void check_node(struct checker *c, const struct check_scope *at)
+{
+    struct mp spec = check_get(at, "spec"), old = mp_get(at->old, "spec");
+    struct mp id = mp_get(old, "providerID"), ranges = mp_get(old, "podCIDRs");
+    struct mp given = mp_get(spec, "podCIDRs"), first = mp_get(spec, "podCIDR");
+    if (check_empty(first)) first = mp_at(given, 0); /* old clients send only podCIDR */
+    bool moved = !mp_same(first, mp_at(ranges, 0)) || (given.count && given.count != ranges.count);
+    if (!check_empty(ranges) && moved)
+        check_forbidden(c, "spec.podCIDRs",
+                        "node updates may not change podCIDR except from \"\" to valid");
+    if (!check_empty(id) && !mp_same(id, mp_get(spec, "providerID")))
+        check_forbidden(c, "spec.providerID",
+                        "node updates may not change providerID except from \"\" to valid");
+    if (check_is_update(c) &&
+        !str_eq(mp_str(mp_get(spec, "externalID")), mp_str(mp_get(old, "externalID"))))
+        check_forbidden(c, "spec.externalID", "may not be updated");
+}
+
+/* An API service is named after its version and group. */
+check_fn check_api_service;
+void check_api_service(struct checker *c, const struct check_scope *at)
+{
+    struct mp spec = check_get(at, "spec"), service = mp_get(spec, "service");
+    struct mp name = mp_path(at->object, "metadata.name"),
+              insecure = mp_get(spec, "insecureSkipTLSVerify");
+    struct str version = mp_str(mp_get(spec, "version")), group = mp_str(mp_get(spec, "group"));
+    mem_auto char *wanted = mem_printf("%.*s.%.*s", STR_ARGS(version), STR_ARGS(group));
+    mem_auto char *why = mem_printf("must be `spec.version+\".\"+spec.group`: \"%s\"", wanted);
+    if (!mp_is(name, wanted)) check_invalid(c, "metadata.name", name, why);
+    if (!group.n && !str_is(version, "v1"))
+        check_required(c, "spec.group",
+                       "only v1 may have an empty group and it better be legacy kube");
+    if (service.type == MP_END && !check_empty(mp_get(spec, "caBundle")))
+        check_invalid_str(c, "spec.caBundle", STR(""), "local APIServices may not have a caBundle");
+    if (!mp_bool(insecure, false)) return;
+    if (service.type == MP_END)
+        check_invalid(c, "spec.insecureSkipTLSVerify", insecure,
+                      "local APIServices may not have insecureSkipTLSVerify");
+    else if (!check_empty(mp_get(spec, "caBundle")))
+        check_invalid(c, "spec.insecureSkipTLSVerify", insecure,
+                      "may not be true if caBundle is present");
+}
+
+/* An event is in the namespace of the object that it is about. For an object without a namespace it
+ * is in `default`, or in kube-system if it has an eventTime. */
+check_fn check_event;
+void check_event(struct checker *c, const struct check_scope *at)
+{
+    struct str ns = mp_str(mp_path(at->object, "metadata.namespace"));
+    struct mp involved_ns = mp_path(at->object, "involvedObject.namespace");
+    struct str where = mp_str(involved_ns);
+    bool has_event_time = check_get(at, "eventTime").type != MP_END;
+    bool good = has_event_time ? where.n || str_is(ns, "default") || str_is(ns, "kube-system")
+                               : str_eq(ns, where.n ? where : STR("default"));
+    if (ns.n && !good)
+        check_invalid(c, "involvedObject.namespace", involved_ns, "does not match event.namespace");
+}
+
+/* Events of the new form, which have an eventTime, need some more fields. */
+check_fn check_new_event;
+void check_new_event(struct checker *c, const struct check_scope *at)
+{
+    bool is_core = !str_starts(mp_str(check_get(at, "apiVersion")), "events.k8s.io/");
+    const char *reporter = is_core ? "reportingComponent" : "reportingController";
+    const struct {
+        const char *field, *reported_as;
+        size_t max_length;
+    } needed[] = {{"reportingComponent", reporter, 0},
+                  {"reportingInstance", "reportingInstance", 128},
+                  {"action", "action", 128},
+                  {"reason", "reason", 128}};
+    enum { MESSAGE_MAX = 1024 };
+    if (check_get(at, "eventTime").type == MP_END) return;
+    if (mp_str(check_get(at, "message")).n > MESSAGE_MAX)
+        check_invalid_str(c, "message", STR(""), "can have at most 1024 characters");
+    for (size_t i = 0; i < COUNT_OF(needed); i++) {
+        struct mp value = check_get(at, needed[i].field);
+        size_t n = mp_str(value).n, max_length = needed[i].max_length;
+        const char *wrong = max_length ? NULL : name_check_qualified(mp_str(value));
+        if (!n) check_required(c, needed[i].reported_as, NULL);
+        if (max_length && n > max_length)
+            check_invalid_str(c, needed[i].reported_as, STR(""), "can have at most 128 characters");
+        if (wrong) check_invalid(c, needed[i].reported_as, value, wrong);
+    }
+}

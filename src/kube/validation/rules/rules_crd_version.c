@@ -1,0 +1,252 @@
+/* The versions of a CustomResourceDefinition: schemas, subresources and printer columns. */
+#include "base/arena.h"
+#include "base/mem.h"
+#include "kube/cel/rules/rules.h"
+#include "kube/crd/jsonpath.h"
+#include "kube/validation/checker.h"
+#include "kube/validation/rules/rules_crd_schema.h"
+
+enum { VERSIONS_MAX = 100, COLUMNS_MAX = 200, WARNING_MAX = 256, SELECTABLE_MAX = 8 };
+
+static void version_scale(struct checker *c, const char *at, struct mp scale)
+{
+    static const struct {
+        const char *field, *below;
+        bool required;
+    } paths[] = {{"specReplicasPath", ".spec.", true},
+                 {"statusReplicasPath", ".status.", true},
+                 {"labelSelectorPath", ".s", false}};
+    if (scale.type != MP_MAP) return;
+    for (size_t i = 0; i < COUNT_OF(paths); i++) {
+        struct mp value = mp_get(scale, paths[i].field);
+        mem_auto char *field = mem_printf("%s.subresources.scale.%s", at, paths[i].field);
+        struct str s = mp_str(value);
+        if (!s.n) {
+            if (paths[i].required) check_required(c, field, NULL);
+            continue;
+        }
+        bool selector = str_starts(s, ".spec.") || str_starts(s, ".status.");
+        bool good = paths[i].required ? str_starts(s, paths[i].below) : selector;
+        mem_auto char *why =
+            mem_printf("should be a json path under %s", i == 0   ? ".spec"
+                                                         : i == 1 ? ".status"
+                                                                  : "either .spec or .status");
+        if (!good)
+            check_invalid(c, field, value, why);
+        else if (memchr(s.p, '[', s.n))
+            check_invalid(c, field, value, "should not contain arrays");
+    }
+}
+
+static void version_column(struct checker *c, const char *at, struct mp column)
+{
+    static const char *const types[] = {"boolean", "date", "integer", "number", "string", NULL};
+    static const char *const required[] = {"name", "type", "jsonPath"};
+    for (size_t i = 0; i < COUNT_OF(required); i++) {
+        mem_auto char *field = mem_printf("%s.%s", at, required[i]);
+        if (!mp_str(mp_get(column, required[i])).n) check_required(c, field, NULL);
+    }
+    struct mp type = mp_get(column, "type"), path = mp_get(column, "jsonPath");
+    mem_auto char *in_type = mem_printf("%s.type", at), *in_path = mem_printf("%s.jsonPath", at);
+    if (mp_str(type).n && !check_among(mp_str(type), types))
+        check_unsupported(c, in_type, mp_str(type), types);
+    static const char *const formats[] = {"byte",  "date",  "date-time", "double", "float",
+                                          "int32", "int64", "password",  NULL};
+    struct mp format = mp_get(column, "format");
+    mem_auto char *in_format = mem_printf("%s.format", at);
+    if (mp_str(format).n && !check_among(mp_str(format), formats))
+        check_invalid(c, in_format, format,
+                      "must be one of byte,date,date-time,double,float,int32,int64,password");
+    if (mp_str(path).n && path.s.p[0] != '.')
+        check_invalid(c, in_path, path, "must be a simple json path starting with .");
+}
+
+static void version_columns(struct checker *c, const char *at, struct mp list)
+{
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++) {
+        mem_auto char *field = mem_printf("%s.additionalPrinterColumns[%u]", at, i);
+        version_column(c, field, it.value);
+    }
+    mem_auto char *field = mem_printf("%s.additionalPrinterColumns", at);
+    if (i > COLUMNS_MAX) check_forbidden(c, field, "must not have more than 200 columns");
+}
+
+/* The schema of this version before the update, or MP_END. */
+static struct mp version_old_schema(struct mp old_versions, struct str name)
+{
+    for (struct mp_iter it = mp_items(old_versions); mp_iter_next(&it);)
+        if (str_eq(mp_str(mp_get(it.value, "name")), name))
+            return mp_path(it.value, "schema.openAPIV3Schema");
+    return (struct mp){0};
+}
+
+/* Expressions that are stored already may use more than new ones: a definition stays valid when the
+ * server gets stricter. */
+static void version_rules(struct checker *c, const char *field, struct mp schema,
+                          struct mp old_versions)
+{
+    struct map stored = {0};
+    struct arena *memory = arena_new();
+    const struct structural *s;
+    const struct cel_rules_terms terms = {CEL_VERSION_NEW, true, &stored};
+    cel_rules_texts(old_versions, &stored);
+    size_t before = c->causes->count;
+    const struct cel_rules *rules =
+        structural_compile(memory, schema, &s, NULL) == 0
+            ? cel_rules_compile(memory, schema, s, &terms, field, c->causes)
+            : NULL;
+    if (rules && c->causes->count == before) cel_rules_check_defaults(rules, field, c->causes);
+    map_free(&stored);
+    arena_free(memory);
+}
+
+static void version_schema(struct checker *c, const char *at, struct mp version,
+                           struct mp old_versions)
+{
+    struct mp schema = mp_path(version, "schema.openAPIV3Schema");
+    struct mp old = version_old_schema(old_versions, mp_str(mp_get(version, "name")));
+    mem_auto char *field = mem_printf("spec.versions%s.schema.openAPIV3Schema", at);
+    size_t before = c->causes->count;
+    if (schema.type != MP_MAP)
+        causes_add(c->causes, "FieldValueRequired", field, "Required value: schemas are required");
+    else
+        crd_schema_check(schema, field, c->causes);
+    if (c->causes->count == before && !(old.type == MP_MAP && mp_same(schema, old)))
+        version_rules(c, field, schema, old_versions);
+}
+
+/* With a status subresource, Kubernetes validates the status by its part of the schema. So the root
+ * of the schema cannot have keywords that apply to the whole object. */
+static void version_check_root(struct checker *c, const char *at, struct mp schema)
+{
+    static const char *const keywords[] = {"additionalProperties",
+                                           "allOf",
+                                           "anyOf",
+                                           "default",
+                                           "enum",
+                                           "maxProperties",
+                                           "minProperties",
+                                           "not",
+                                           "nullable",
+                                           "oneOf",
+                                           "x-kubernetes-embedded-resource",
+                                           "x-kubernetes-int-or-string",
+                                           "x-kubernetes-map-type"};
+    mem_auto char *field = mem_printf("%s.schema.openAPIV3Schema", at);
+    for (size_t i = 0; i < COUNT_OF(keywords); i++) {
+        if (check_empty(mp_get(schema, keywords[i]))) continue;
+        check_invalid(c, field, schema,
+                      "only [Description Type Format Title Maximum ExclusiveMaximum Minimum "
+                      "ExclusiveMinimum MaxLength MinLength Pattern MaxItems MinItems UniqueItems "
+                      "MultipleOf Required Items Properties ExternalDocs Example "
+                      "XPreserveUnknownFields] fields are allowed at the root of the schema if the "
+                      "status subresource is enabled");
+        return;
+    }
+}
+
+static void version_warning(struct checker *c, const char *at, struct mp version)
+{
+    struct mp text = mp_get(version, "deprecationWarning");
+    mem_auto char *field = mem_printf("%s.deprecationWarning", at);
+    if (text.type != MP_STR) return;
+    if (!mp_bool(mp_get(version, "deprecated"), false))
+        check_invalid(c, field, text, "can only be set for deprecated versions");
+    if (!text.s.n || text.s.n > WARNING_MAX)
+        check_invalid(c, field, text, "must be between 1 and 256 bytes long");
+}
+
+/* The schema of the field at a path such as .spec.color; MP_END: there is no such field. */
+static struct mp version_field_schema(struct mp schema, struct str path)
+{
+    struct str name;
+    if (path.n < 2 || path.p[0] != '.') return (struct mp){0};
+    path = (struct str){path.p + 1, path.n - 1};
+    while (str_split(&path, '.', &name)) {
+        struct mp properties = mp_get(schema, "properties");
+        bool is_map = properties.type != MP_MAP && name.n && !memchr(name.p, '[', name.n);
+        schema = is_map ? mp_get(schema, "additionalProperties") : mp_get_str(properties, name);
+    }
+    return schema;
+}
+
+static void version_selectable(struct checker *c, const char *at, struct mp version)
+{
+    unsigned i = 0;
+    struct mp list = mp_get(version, "selectableFields");
+    mem_auto char *all = mem_printf("%s.selectableFields", at);
+    for (struct mp_iter it = mp_items(list); i < SELECTABLE_MAX && mp_iter_next(&it); i++) {
+        struct mp path = mp_get(it.value, "jsonPath");
+        struct mp schema =
+            version_field_schema(mp_path(version, "schema.openAPIV3Schema"), mp_str(path));
+        struct mp type = mp_get(schema, "type");
+        mem_auto char *field = mem_printf("%s[%u].jsonPath", all, i);
+        if (!mp_str(path).n)
+            check_required(c, field, NULL);
+        else if (str_starts(path.s, ".metadata."))
+            check_invalid(c, field, path, "must not point to fields in metadata");
+        else if (schema.type != MP_MAP)
+            check_invalid(c, field, path, "is an invalid path: does not refer to a valid field");
+        else if (!mp_is(type, "string") && !mp_is(type, "boolean") && !mp_is(type, "integer"))
+            check_invalid(c, field, path,
+                          "must point to a field of type string, boolean or integer. Enum string "
+                          "fields and strings with formats are allowed.");
+    }
+    if (list.type != MP_ARRAY) return;
+    if (list.count > SELECTABLE_MAX)
+        check_add(c, "FieldValueTooMany", all, "Too many: %u: must have at most %d items",
+                  list.count, SELECTABLE_MAX);
+    else
+        check_unique(c, all, list, "jsonPath");
+}
+
+static void version_check(struct checker *c, const char *at, struct mp version,
+                          struct mp old_versions)
+{
+    struct str name = mp_str(mp_get(version, "name"));
+    const char *wrong = name_check_dns_1035(name);
+    mem_auto char *field = mem_printf("%s.name", at);
+    if (!name.n)
+        check_required(c, field, NULL);
+    else if (wrong)
+        check_invalid_str(c, field, name, wrong);
+    version_schema(c, at, version, old_versions);
+    if (mp_path(version, "subresources.status").type == MP_MAP)
+        version_check_root(c, at, mp_path(version, "schema.openAPIV3Schema"));
+    version_scale(c, at, mp_path(version, "subresources.scale"));
+    version_columns(c, at, mp_get(version, "additionalPrinterColumns"));
+    version_selectable(c, at, version);
+    version_warning(c, at, version);
+}
+
+static bool versions_differ(struct mp list)
+{
+    for (struct mp_iter a = mp_items(list); mp_iter_next(&a);)
+        for (struct mp_iter b = a; mp_iter_next(&b);)
+            if (str_eq(mp_str(mp_get(a.value, "name")), mp_str(mp_get(b.value, "name"))))
+                return false;
+    return true;
+}
+
+check_fn check_crd_versions;
+void check_crd_versions(struct checker *c, const struct check_scope *at)
+{
+    struct mp list = at->value, old = mp_get(at->old, "versions");
+    unsigned i = 0, stored = 0;
+    size_t mark = path_field(&c->path, STR("versions"));
+    if (list.type == MP_ARRAY && list.count > VERSIONS_MAX)
+        check_forbidden(c, "", "must not have more than 100 versions");
+    for (struct mp_iter it = mp_items(list); i < VERSIONS_MAX && mp_iter_next(&it); i++) {
+        mem_auto char *index = mem_printf("[%u]", i);
+        version_check(c, index, it.value, old);
+        stored += mp_bool(mp_get(it.value, "storage"), false);
+    }
+    if (!i)
+        check_required(c, "", "must have at least one version");
+    else if (stored != 1)
+        check_invalid(c, "", list, "must have exactly one version marked as storage version");
+    if (i && list.count <= VERSIONS_MAX && !versions_differ(list))
+        check_invalid(c, "", list, "must contain unique version names");
+    path_cut(&c->path, mark);
+}

@@ -1,0 +1,258 @@
+/* Devices of dynamic resource allocation: what claims ask for, and what drivers offer. */
+#include "base/mem.h"
+#include "kube/validation/rules/rules_internal.h"
+#include "proto/codec/json.h"
+
+/* --- claims and classes --- */
+
+enum { LIST_MAX = 32, CHOICES_MAX = 8, TEXT_MAX = 10 * 1024 };
+
+/* The name of a request, or "request/choice" for one of several that would do. */
+static bool names_request(struct mp requests, struct str name)
+{
+    struct str choice = name, request;
+    str_split(&choice, '/', &request);
+    for (struct mp_iter it = mp_items(requests); mp_iter_next(&it);) {
+        if (!str_eq(mp_str(mp_get(it.value, "name")), request)) continue;
+        if (name.n == request.n) return true;
+        struct mp choices = mp_get(it.value, "firstAvailable");
+        for (struct mp_iter one = mp_items(choices); mp_iter_next(&one);)
+            if (str_eq(mp_str(mp_get(one.value, "name")), choice)) return true;
+    }
+    return false;
+}
+
+static void check_request_name(struct checker *c, const char *sub, struct mp requests,
+                               struct mp name)
+{
+    if (!names_request(requests, mp_str(name)))
+        check_invalid(c, sub, name,
+                      "must be the name of a request in the claim or the name of a request and a "
+                      "subrequest separated by '/'");
+}
+
+static void check_request_names(struct checker *c, const struct check_scope *at, const char *field,
+                                struct mp requests)
+{
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(check_get(at, field)); mp_iter_next(&it); i++) {
+        unsigned n = 0;
+        for (struct mp_iter name = mp_items(mp_get(it.value, "requests")); mp_iter_next(&name);
+             n++) {
+            mem_auto char *sub = mem_printf("%s[%u].requests[%u]", field, i, n);
+            check_request_name(c, sub, requests, name.value);
+        }
+    }
+}
+
+check_fn check_allocated_requests;
+void check_allocated_requests(struct checker *c, const struct check_scope *at)
+{
+    struct mp requests = mp_path(c->root, "spec.devices.requests");
+    unsigned i = 0;
+    if (requests.count > LIST_MAX) return; /* that is a mistake of its own */
+    for (struct mp_iter it = mp_items(check_get(at, "results")); mp_iter_next(&it); i++) {
+        mem_auto char *sub = mem_printf("results[%u].request", i);
+        struct mp name = mp_get(it.value, "request");
+        if (!check_empty(name)) check_request_name(c, sub, requests, name);
+    }
+    check_request_names(c, at, "config", requests);
+}
+
+static bool is_allocated(struct mp results, struct mp status)
+{
+    static const char *const keys[] = {"driver", "pool", "device", "shareID"};
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(results); i < LIST_MAX && mp_iter_next(&it); i++) {
+        bool same = true;
+        for (size_t k = 0; same && k < COUNT_OF(keys); k++)
+            same = str_eq(mp_str(mp_get(it.value, keys[k])), mp_str(mp_get(status, keys[k])));
+        if (same) return true;
+    }
+    return false;
+}
+
+check_fn check_device_status;
+void check_device_status(struct checker *c, const struct check_scope *at)
+{
+    struct mp results = mp_path(check_get(at->outer, "allocation"), "devices.results");
+    if (!is_allocated(results, at->object))
+        check_invalid(c, "", at->object, "must be an allocated device in the claim");
+}
+
+check_fn check_opaque_parameters;
+void check_opaque_parameters(struct checker *c, const struct check_scope *at)
+{
+    buf_auto struct buf json = BUF_INIT;
+    if (at->value.type == MP_END || at->value.type == MP_NIL) {
+        check_required(c, "parameters", NULL);
+    } else if (at->value.type != MP_MAP) {
+        check_invalid(c, "parameters", at->value, "must be a valid JSON object");
+    } else {
+        json_write(at->value, &json);
+        check_max_length(c, "parameters", json.len, TEXT_MAX);
+    }
+}
+
+check_fn check_device_claim;
+void check_device_claim(struct checker *c, const struct check_scope *at)
+{
+    static const char *const lists[] = {"requests", "constraints", "config"};
+    for (int i = 0; i < 3; i++) check_max_items(c, lists[i], check_get(at, lists[i]), LIST_MAX);
+    check_unique(c, "requests", check_get(at, "requests"), "name");
+    if (check_get(at, "requests").count > LIST_MAX) return; /* looking for each name takes long */
+    check_request_names(c, at, "constraints", check_get(at, "requests"));
+    check_request_names(c, at, "config", check_get(at, "requests"));
+}
+
+check_fn check_device_request;
+void check_device_request(struct checker *c, const struct check_scope *at)
+{
+    struct mp choices = check_get(at, "firstAvailable");
+    bool exact = check_get(at, "exactly").type == MP_MAP;
+    if (!exact && !choices.count)
+        check_required(c, "", "exactly one of `exactly` or `firstAvailable` is required");
+    else if (exact && choices.count)
+        check_add(c, "FieldValueInvalid", "",
+                  "Invalid value: null: exactly one of `exactly` or `firstAvailable` is required, "
+                  "but multiple fields are set");
+    check_max_items(c, "firstAvailable", choices, CHOICES_MAX);
+    check_unique(c, "firstAvailable", choices, "name");
+}
+
+check_fn check_device_count;
+void check_device_count(struct checker *c, const struct check_scope *at)
+{
+    struct mp count = check_get(at, "count");
+    int64_t n = mp_i64(count, 0);
+    check_max_items(c, "selectors", check_get(at, "selectors"), LIST_MAX);
+    if (mp_is(check_get(at, "allocationMode"), "All") && n != 0)
+        check_invalid(c, "count", count, "must not be specified when allocationMode is 'All'");
+    else if (mp_is(check_get(at, "allocationMode"), "ExactCount") && n <= 0)
+        check_add(c, "FieldValueInvalid", "count", "Invalid value: %lld: must be greater than zero",
+                  (long long)n);
+}
+
+check_fn check_device_constraint;
+void check_device_constraint(struct checker *c, const struct check_scope *at)
+{
+    bool match = check_get(at, "matchAttribute").type != MP_END;
+    if (match == (check_get(at, "distinctAttribute").type != MP_END))
+        check_required(c, "",
+                       "exactly one of \"matchAttribute\" or \"distinctAttribute\" is required");
+}
+
+check_fn check_device_class;
+void check_device_class(struct checker *c, const struct check_scope *at)
+{
+    check_max_items(c, "selectors", check_get(at, "selectors"), LIST_MAX);
+    check_max_items(c, "config", check_get(at, "config"), LIST_MAX);
+}
+
+static void check_device_expression(struct checker *c, struct mp text)
+{
+    static const struct cel_type any = {.kind = CEL_DYN};
+    const struct cel_variable device = {STR("device"), &any};
+    const struct cel_environment env = {
+        .variables = &device, .variable_count = 1, .version = CEL_VERSION_ALL};
+    struct cel_program *p = NULL;
+    struct error err = {0};
+    if (cel_compile(&env, mp_str(text), &p, &err)) {
+        (void)error_wrap(&err, err.code, "compilation failed");
+        check_compiled(c, "expression", text, err.text);
+        return;
+    }
+    enum cel_kind made = cel_program_type(p)->kind;
+    if (made != CEL_BOOL && made != CEL_DYN)
+        check_invalid(c, "expression", text, "must evaluate to bool");
+    cel_program_free(p);
+}
+
+check_fn check_device_selector;
+void check_device_selector(struct checker *c, const struct check_scope *at)
+{
+    struct mp text = check_get(at, "expression");
+    if (mp_str(text).n > TEXT_MAX)
+        check_add(c, "FieldValueTooLong", "expression", "Too long: may not be more than %d bytes",
+                  TEXT_MAX);
+    else
+        check_device_expression(c, text);
+}
+
+/* An allocation never changes, and only what is allocated is reserved. */
+check_fn check_claim_status;
+void check_claim_status(struct checker *c, const struct check_scope *at)
+{
+    struct mp now = check_get(at, "allocation"), before = mp_get(at->old, "allocation");
+    if (now.type != MP_END && before.type != MP_END && !mp_same(now, before))
+        check_invalid(c, "allocation", now, "field is immutable");
+    if (now.type == MP_END && check_get(at, "reservedFor").count)
+        check_forbidden(c, "reservedFor", "may not be specified when `allocated` is not set");
+}
+
+/* --- what drivers offer --- */
+
+/* `nodeName`, `nodeSelector` and the like: how many say which nodes reach the devices. */
+static unsigned count_places(const struct check_scope *at, const char *const *fields, unsigned n)
+{
+    unsigned given = 0;
+    for (unsigned i = 0; i < n; i++) given += !check_empty(check_get(at, fields[i]));
+    return given;
+}
+
+#define ONE_PLACE                                                                                  \
+    "exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required"
+
+check_fn check_resource_slice;
+void check_resource_slice(struct checker *c, const struct check_scope *at)
+{
+    enum { DEVICES_MAX = 128 };
+    static const char *const places[] = {"nodeName", "nodeSelector", "allNodes",
+                                         "perDeviceNodeSelection"};
+    struct mp devices = check_get(at, "devices");
+    unsigned given = count_places(at, places, 4);
+    if (!given) check_required(c, "", ONE_PLACE);
+    if (given > 1)
+        check_add(c, "FieldValueInvalid", "",
+                  "Invalid value: {}: " ONE_PLACE ", but multiple fields are set");
+    if (devices.count && check_get(at, "sharedCounters").count)
+        check_invalid_str(c, "", STR(""), "only one of `sharedCounters` or `devices` is allowed");
+    struct mp terms = mp_get(check_get(at, "nodeSelector"), "nodeSelectorTerms");
+    if (terms.count > 1)
+        check_invalid(c, "nodeSelector.nodeSelectorTerms", terms,
+                      "must have exactly one node selector term");
+    check_max_items(c, "devices", devices, DEVICES_MAX);
+    check_unique(c, "devices", devices, "name");
+}
+
+check_fn check_device;
+void check_device(struct checker *c, const struct check_scope *at)
+{
+    enum { VALUES_MAX = 32 };
+    static const char *const places[] = {"nodeName", "nodeSelector", "allNodes"};
+    bool own_place = mp_bool(check_get(at->outer, "perDeviceNodeSelection"), false);
+    unsigned given = count_places(at, places, 3);
+    uint32_t values = check_get(at, "attributes").count + check_get(at, "capacity").count;
+    if (own_place && given != 1)
+        check_required(c, "",
+                       "exactly one of `nodeName`, `nodeSelector`, or `allNodes` is required when "
+                       "`perDeviceNodeSelection` is set to true in the ResourceSlice spec");
+    else if (!own_place && given)
+        check_add(
+            c, "FieldValueInvalid", "",
+            "Invalid value: null: `nodeName`, `nodeSelector` and `allNodes` can only be set if "
+            "`perDeviceNodeSelection` is set to true in the ResourceSlice spec");
+    if (values > VALUES_MAX)
+        check_add(
+            c, "FieldValueInvalid", "",
+            "Invalid value: %u: the total number of attributes and capacities must not exceed "
+            "%d",
+            values, VALUES_MAX);
+}
+
+check_fn check_device_attribute;
+void check_device_attribute(struct checker *c, const struct check_scope *at)
+{
+    if (at->object.count != 1)
+        check_invalid(c, "", at->object, "exactly one value must be specified");
+}

@@ -1,0 +1,270 @@
+/* The rules within smaller parts of a pod: DNS, security context and resources. */
+#include "kube/validation/rules/rules_internal.h"
+
+#include "base/mem.h"
+#include "proto/scalar/quantity.h"
+
+check_fn check_security_context;
+void check_security_context(struct checker *c, const struct check_scope *at)
+{
+    if (mp_bool(check_get(at, "allowPrivilegeEscalation"), true)) return;
+    if (mp_bool(check_get(at, "privileged"), false))
+        check_invalid(c, "", at->object,
+                      "cannot set `allowPrivilegeEscalation` to false and `privileged` to true");
+    struct mp_iter it = mp_items(mp_get(check_get(at, "capabilities"), "add"));
+    while (mp_iter_next(&it))
+        if (mp_is(it.value, "CAP_SYS_ADMIN"))
+            check_invalid(c, "", at->object,
+                          "cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` "
+                          "CAP_SYS_ADMIN");
+}
+
+check_fn check_supplemental_groups;
+void check_supplemental_groups(struct checker *c, const struct check_scope *at)
+{
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it); i++) {
+        int64_t group = mp_i64(it.value, -1);
+        mem_auto char *sub = mem_printf("supplementalGroups[%u]", i);
+        if (group < 0 || group > INT32_MAX)
+            check_invalid(c, sub, it.value, "must be between 0 and 2147483647, inclusive");
+    }
+}
+
+/* "DOMAIN\user" or "user". */
+static const char *windows_user(struct str name)
+{
+    enum { DOMAIN_MAX = 255, USER_MAX = 104 };
+    struct str domain = {0}, user = name;
+    if (!name.n) return "runAsUserName cannot be an empty string";
+    for (size_t i = 0; i < name.n; i++)
+        if ((unsigned char)name.p[i] < 0x20 || name.p[i] == 0x7f)
+            return "runAsUserName cannot contain control characters";
+    if (memchr(name.p, '\\', name.n)) str_split(&user, '\\', &domain);
+    if (user.n && memchr(user.p, '\\', user.n))
+        return "runAsUserName cannot contain more than one backslash";
+    if (domain.n > DOMAIN_MAX) return "runAsUserName's Domain length must be under 256 characters";
+    if (!user.n) return "runAsUserName's User cannot be empty";
+    if (user.n > USER_MAX)
+        return "runAsUserName's User length must not be longer than 104 characters";
+    size_t plain = 0;
+    for (size_t i = 0; i < user.n; i++) {
+        if (strchr("\"/:;|=,+*?<>@[]", user.p[i]))
+            return "runAsUserName's User cannot contain the following characters: "
+                   "\"/\\:;|=,+*?<>@[]";
+        plain += user.p[i] != '.' && user.p[i] != ' ';
+    }
+    return plain ? NULL : "runAsUserName's User cannot contain only periods or spaces";
+}
+
+check_fn check_windows_options;
+void check_windows_options(struct checker *c, const struct check_scope *at)
+{
+    enum { CREDENTIALS_MAX = 64 * 1024 };
+    struct mp spec = check_get(at, "gmsaCredentialSpec"), user = check_get(at, "runAsUserName");
+    const char *wrong = user.type == MP_STR ? windows_user(user.s) : NULL;
+    if (spec.type == MP_STR && !spec.s.n)
+        check_invalid(c, "gmsaCredentialSpec", spec,
+                      "gmsaCredentialSpec cannot be an empty string");
+    if (spec.type == MP_STR && spec.s.n > CREDENTIALS_MAX)
+        check_invalid(c, "gmsaCredentialSpec", spec,
+                      "gmsaCredentialSpec size must be under 64 KiB");
+    if (wrong) check_invalid(c, "runAsUserName", user, wrong);
+}
+
+check_fn check_seccomp;
+void check_seccomp(struct checker *c, const struct check_scope *at)
+{
+    struct mp profile = check_get(at, "localhostProfile");
+    bool local = mp_is(check_get(at, "type"), "Localhost");
+    if (local && profile.type == MP_END)
+        check_required(c, "localhostProfile", "must be set when seccomp type is Localhost");
+    else if (local && name_check_inner_path(mp_str(profile)))
+        check_invalid(c, "localhostProfile", profile, name_check_inner_path(mp_str(profile)));
+    else if (!local && profile.type != MP_END)
+        check_invalid(c, "localhostProfile", profile,
+                      "can only be set when seccomp type is Localhost");
+}
+
+check_fn check_apparmor_profile;
+void check_apparmor_profile(struct checker *c, const struct check_scope *at)
+{
+    enum { PROFILE_MAX = 4095 };
+    struct mp profile = check_get(at, "localhostProfile");
+    struct str name = mp_str(profile);
+    bool local = mp_is(check_get(at, "type"), "Localhost");
+    if (!local && profile.type != MP_END)
+        check_invalid(c, "localhostProfile", profile,
+                      "can only be set when AppArmor type is Localhost");
+    if (!local) return;
+    if (!name.n)
+        check_required(c, "localhostProfile", "must be set when AppArmor type is Localhost");
+    else if (strchr(" \t\r\n", name.p[0]) || strchr(" \t\r\n", name.p[name.n - 1]))
+        check_invalid(c, "localhostProfile", profile, "must not be padded with whitespace");
+    if (name.n > PROFILE_MAX)
+        check_add(c, "FieldValueTooLong", "localhostProfile",
+                  "Too long: may not be more than %d bytes", PROFILE_MAX);
+}
+
+/* A search path may have underscores, and be the root alone. */
+static const char *dns_search_wrong(struct str name)
+{
+    if (str_is(name, ".")) return NULL;
+    if (str_ends(name, ".")) name.n--;
+    mem_auto char *plain = mem_strndup(name.n ? name.p : "", name.n);
+    for (char *p = plain; *p; p++)
+        if (*p == '_') *p = p == plain || p[-1] == '.' ? 'a' : '-';
+    return name_check_dns_subdomain((struct str){plain, name.n});
+}
+
+static void dns_searches(struct checker *c, struct mp searches)
+{
+    enum { LIST_MAX = 2048 };
+    size_t total = 0;
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(searches); mp_iter_next(&it); i++) {
+        struct str name = mp_str(it.value);
+        total += name.n + (i > 0);
+        mem_auto char *sub = mem_printf("searches[%u]", i);
+        const char *wrong = dns_search_wrong(name);
+        if (wrong) check_invalid_str(c, sub, name, wrong);
+    }
+    if (total > LIST_MAX)
+        check_invalid(c, "searches", searches,
+                      "must not have more than 2048 characters (including spaces) in the search "
+                      "list");
+}
+
+check_fn check_dns_config;
+void check_dns_config(struct checker *c, const struct check_scope *at)
+{
+    enum { SERVERS_MAX = 3, SEARCHES_MAX = 32 };
+    struct mp servers = check_get(at, "nameservers"), searches = check_get(at, "searches");
+    if (servers.count > SERVERS_MAX)
+        check_invalid(c, "nameservers", servers, "must not have more than 3 nameservers");
+    if (searches.count > SEARCHES_MAX)
+        check_invalid(c, "searches", searches, "must not have more than 32 search paths");
+    dns_searches(c, searches);
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(servers); mp_iter_next(&it); i++) {
+        mem_auto char *sub = mem_printf("nameservers[%u]", i);
+        const char *wrong = name_check_ip(mp_str(it.value));
+        if (wrong) check_invalid(c, sub, it.value, wrong);
+    }
+    i = 0;
+    for (struct mp_iter it = mp_items(check_get(at, "options")); mp_iter_next(&it); i++) {
+        mem_auto char *sub = mem_printf("options[%u]", i);
+        if (check_empty(mp_get(it.value, "name"))) check_required(c, sub, "must not be empty");
+    }
+}
+
+check_fn check_host_names;
+void check_host_names(struct checker *c, const struct check_scope *at)
+{
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+        const char *wrong = name_check_dns_subdomain(mp_str(it.value));
+        if (wrong) check_invalid(c, "hostnames", it.value, wrong);
+    }
+}
+
+void check_pod_dns(struct checker *c, const struct check_scope *at)
+{
+    struct mp config = check_get(at, "dnsConfig");
+    if (!mp_is(check_get(at, "dnsPolicy"), "None")) return;
+    if (config.type == MP_END)
+        check_required(c, "dnsConfig", "must provide `dnsConfig` when `dnsPolicy` is None");
+    else if (!mp_get(config, "nameservers").count)
+        check_required(c, "dnsConfig.nameservers",
+                       "must provide at least one DNS nameserver when `dnsPolicy` is None");
+}
+
+bool resource_is_extended(struct str name)
+{
+    return name.n && memchr(name.p, '/', name.n) && !memmem(name.p, name.n, "kubernetes.io/", 14);
+}
+
+bool resource_is_exclusive(struct str name)
+{
+    return resource_is_extended(name) || str_starts(name, "hugepages-");
+}
+
+void check_container_resource(struct checker *c, const char *sub, struct str name)
+{
+    static const char *const own[] = {"cpu", "memory", "ephemeral-storage", NULL};
+    if (check_among(name, own) || str_starts(name, "hugepages-")) return;
+    check_resource_name(c, sub, name);
+    if (!name.n || !memchr(name.p, '/', name.n))
+        check_invalid_str(c, sub, name, "must be a standard resource for containers");
+    else if (!memmem(name.p, name.n, "kubernetes.io/", 14) &&
+             (str_starts(name, "requests.") || name_check_qualified(name)))
+        check_invalid_str(c, sub, name, "doesn't follow extended resource name standard");
+}
+
+static void resource_names(struct checker *c, struct mp amounts, const char *field)
+{
+    for (struct mp_iter it = mp_items(amounts); mp_iter_next(&it);) {
+        mem_auto char *sub = mem_printf("resources.%s[%.*s]", field, STR_ARGS(it.key));
+        check_container_resource(c, sub, it.key);
+    }
+}
+
+/* Extended resources need whole numbers, and huge pages need cpu or memory beside them. */
+static void resource_amounts(struct checker *c, struct mp resources)
+{
+    static const char *const fields[] = {"limits", "requests"};
+    bool huge = false, plain = false;
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
+        for (struct mp_iter it = mp_items(mp_get(resources, fields[i])); mp_iter_next(&it);) {
+            int64_t milli = 0;
+            huge |= str_starts(it.key, "hugepages-");
+            plain |= str_is(it.key, "cpu") || str_is(it.key, "memory");
+            bool device = resource_is_extended(it.key);
+            if (!device || !quantity_milli(mp_str(it.value), &milli) || milli % 1000 == 0) continue;
+            mem_auto char *sub = mem_printf("resources.%s[%.*s]", fields[i], STR_ARGS(it.key));
+            check_invalid(c, sub, it.value, "must be an integer");
+        }
+    if (huge && !plain) check_forbidden(c, "resources", "HugePages require cpu or memory");
+}
+
+void check_container_resources(struct checker *c, struct mp resources)
+{
+    resource_names(c, mp_get(resources, "limits"), "limits");
+    resource_names(c, mp_get(resources, "requests"), "requests");
+    resource_amounts(c, resources);
+}
+
+static void huge_page_amounts(struct checker *c, struct mp amounts, const char *field)
+{
+    const size_t prefix = strlen("hugepages-");
+    for (struct mp_iter it = mp_items(amounts); mp_iter_next(&it);) {
+        int64_t page = 0, amount = 0;
+        if (!str_starts(it.key, "hugepages-") || !quantity_value(mp_str(it.value), &amount))
+            continue;
+        struct str size = {it.key.p + prefix, it.key.n - prefix};
+        if (quantity_value(size, &page) && page > 0 && amount % page == 0) continue;
+        mem_auto char *sub = mem_printf("%s[%.*s]", field, STR_ARGS(it.key));
+        mem_auto char *why = mem_printf("%.*s is not positive integer multiple of %.*s",
+                                        STR_ARGS(mp_str(it.value)), STR_ARGS(it.key));
+        check_invalid(c, sub, it.value, why);
+    }
+}
+
+/* Huge pages come whole. */
+check_fn check_huge_pages;
+void check_huge_pages(struct checker *c, const struct check_scope *at)
+{
+    huge_page_amounts(c, check_get(at, "limits"), "limits");
+    huge_page_amounts(c, check_get(at, "requests"), "requests");
+}
+
+/* The overhead of a pod or a RuntimeClass names resources as a container does. */
+check_fn check_overhead;
+void check_overhead(struct checker *c, const struct check_scope *at)
+{
+    const char *field = type_field(at->type, STR("podFixed")) ? "podFixed" : "overhead";
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+        mem_auto char *sub = mem_printf("%s[%.*s]", field, STR_ARGS(it.key));
+        check_container_resource(c, sub, it.key);
+    }
+    huge_page_amounts(c, at->value, field);
+}

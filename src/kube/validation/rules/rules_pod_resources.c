@@ -1,0 +1,144 @@
+/* The resources of a pod as a whole (spec.resources) against those of its containers, and its claims
+ * for devices. */
+#include "base/mem.h"
+#include "kube/validation/rules/rules_internal.h"
+#include "proto/object/pod_resources.h"
+#include "proto/scalar/quantity.h"
+
+/* There are fewer sizes of huge pages; a longer list has causes already, and is not compared. */
+enum { RESOURCES_MAX = 32 };
+
+static void pod_resource_names(struct checker *c, struct mp resources, const char *which)
+{
+    static const char *const supported[] = {"cpu", "hugepages-", "memory", NULL};
+    for (struct mp_iter it = mp_items(mp_get(resources, which)); mp_iter_next(&it);) {
+        mem_auto char *sub = mem_printf("resources.%s[%.*s]", which, STR_ARGS(it.key));
+        size_t before = c->causes->count;
+        check_resource_name(c, sub, it.key);
+        if (c->causes->count == before && !resource_is_of_pods(it.key))
+            check_unsupported(c, sub, it.key, supported);
+    }
+}
+
+static void pod_resource_count(struct checker *c, struct mp resources, const char *which)
+{
+    mem_auto char *sub = mem_printf("resources.%s", which);
+    uint32_t count = mp_get(resources, which).count;
+    if (count > RESOURCES_MAX)
+        check_add(c, "FieldValueTooMany", sub, "Too many: %u: must have at most %d items", count,
+                  RESOURCES_MAX);
+}
+
+/* The pod must have at least as much as its containers together. */
+static void pod_has_enough(struct checker *c, struct mp spec, const char *which)
+{
+    bool requests = strcmp(which, "requests") == 0;
+    struct mp amounts = mp_get(mp_get(spec, "resources"), which);
+    if (amounts.count > RESOURCES_MAX) return;
+    for (struct mp_iter it = mp_items(amounts); mp_iter_next(&it);) {
+        int64_t milli = 0;
+        if (!it.key.n || !(requests || str_starts(it.key, "hugepages-"))) continue;
+        struct amount below = amount_of_containers(spec, which, it.key);
+        if (!below.given || !quantity_milli(mp_str(it.value), &milli) || below.milli <= milli)
+            continue;
+        buf_auto struct buf sum = BUF_INIT;
+        quantity_format_like(below.milli, below.like, &sum);
+        mem_auto char *sub = mem_printf("resources.%s[%.*s]", which, STR_ARGS(it.key));
+        mem_auto char *why = mem_printf(
+            "must be greater than or equal to aggregate container %s of %s", which, sum.data);
+        check_invalid(c, sub, it.value, why);
+    }
+}
+
+/* No container may have a higher limit than the pod. */
+static void pod_limits_hold(struct checker *c, struct mp spec)
+{
+    unsigned i = 0;
+    struct mp limits = mp_path(spec, "resources.limits");
+    if (limits.count > RESOURCES_MAX) return;
+    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it); i++)
+        for (struct mp_iter own = mp_items(mp_path(it.value, "resources.limits"));
+             mp_iter_next(&own);) {
+            int64_t milli = 0, most = 0;
+            struct str limit = mp_str(mp_get_str(limits, own.key));
+            if (!own.key.n || !quantity_milli(limit, &most) ||
+                !quantity_milli(mp_str(own.value), &milli) || milli <= most)
+                continue;
+            mem_auto char *sub =
+                mem_printf("resources.containers[%u][%.*s].limits", i, STR_ARGS(own.key));
+            mem_auto char *why =
+                mem_printf("must be less than or equal to pod limits of %.*s", STR_ARGS(limit));
+            check_invalid(c, sub, own.value, why);
+        }
+}
+
+check_fn check_pod_resources;
+void check_pod_resources(struct checker *c, const struct check_scope *at)
+{
+    struct mp resources = at->value;
+    if (resources.type != MP_MAP) return;
+    if (mp_is(mp_path(at->object, "os.name"), "windows")) {
+        check_forbidden(c, "resources", "may not be set for a windows pod");
+        return;
+    }
+    if (mp_get(resources, "claims").type != MP_END)
+        check_forbidden(c, "resources.claims", "claims may not be set for Resources at pod-level");
+    pod_resource_count(c, resources, "limits");
+    pod_resource_count(c, resources, "requests");
+    pod_resource_names(c, resources, "limits");
+    pod_resource_names(c, resources, "requests");
+    pod_has_enough(c, at->object, "requests");
+    pod_has_enough(c, at->object, "limits");
+    pod_limits_hold(c, at->object);
+}
+
+check_fn check_resource_claim;
+void check_resource_claim(struct checker *c, const struct check_scope *at)
+{
+    static const char *const fields[] = {"resourceClaimName", "resourceClaimTemplateName"};
+    unsigned given = 0;
+    for (unsigned i = 0; i < 2; i++) {
+        struct mp name = check_get(at, fields[i]);
+        const char *wrong = name.type == MP_END ? NULL : name_check_dns_subdomain(mp_str(name));
+        if (wrong) check_invalid(c, fields[i], name, wrong);
+        given += name.type != MP_END;
+    }
+    if (given == 2)
+        check_invalid(c, "", at->object,
+                      "at most one of `resourceClaimName` or `resourceClaimTemplateName` may be "
+                      "specified");
+    if (!given)
+        check_invalid(c, "", at->object,
+                      "must specify one of: `resourceClaimName`, `resourceClaimTemplateName`");
+}
+
+static void container_claims(struct checker *c, const char *where, struct mp container, void *ctx)
+{
+    const struct map *of_pod = ctx;
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(mp_path(container, "resources.claims")); mp_iter_next(&it);
+         i++) {
+        struct str name = mp_str(mp_get(it.value, "name"));
+        mem_auto char *sub = mem_printf("%s.resources.claims[%u]", where, i);
+        if (!name.n)
+            check_required(c, sub, NULL);
+        else if (!map_get(of_pod, name.p, name.n))
+            check_add(c, "FieldValueNotFound", sub,
+                      "Not found: %s: must be one of the names in pod.spec.resourceClaims",
+                      check_quote(c, name));
+    }
+}
+
+/* Containers use only claims of their pod. */
+check_fn check_used_claims;
+void check_used_claims(struct checker *c, const struct check_scope *at)
+{
+    struct map of_pod = {0};
+    if (check_is_in(at, "core.v1.Pod")) return; /* nodes refuse all claims, and say why */
+    for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
+        struct str name = mp_str(mp_get(it.value, "name"));
+        if (name.n) map_put(&of_pod, name.p, name.n, &of_pod);
+    }
+    check_each_container(c, at->object, container_claims, &of_pod);
+    map_free(&of_pod);
+}

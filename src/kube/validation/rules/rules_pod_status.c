@@ -1,0 +1,116 @@
+/* The status of a pod, as a kubelet or another client writes it. */
+#include "kube/validation/rules/rules_internal.h"
+
+#include "base/map.h"
+#include "base/mem.h"
+#include "proto/scalar/address.h"
+
+static void status_addresses(struct checker *c, const struct check_scope *at, const char *field)
+{
+    struct mp list = check_get(at, field);
+    struct ip first = {0}, second = {0};
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++) {
+        struct str text = mp_str(mp_get(it.value, "ip"));
+        const char *wrong = name_check_ip(text);
+        if (!wrong && i < 2) ip_parse(text, i ? &second : &first);
+        if (!wrong) continue;
+        mem_auto char *sub = mem_printf("%s[%u]", field, i);
+        check_invalid_str(c, sub, text, wrong);
+    }
+    if (list.count > 2 || (first.size && first.size == second.size))
+        check_invalid(c, field, list, "may specify no more than one IP for each IP family");
+}
+
+/* Whether a container that has ended with this code may run again. */
+static bool status_may_restart(struct mp container, struct mp pod_policy, int64_t exit_code)
+{
+    struct mp policy = mp_get(container, "restartPolicy");
+    if (policy.type == MP_END) policy = pod_policy;
+    return mp_is(policy, "Always") || (mp_is(policy, "OnFailure") && exit_code != 0) ||
+           mp_get(container, "restartPolicyRules").count;
+}
+
+static void status_index(struct mp list, struct map *by_name)
+{
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+        struct str name = mp_str(mp_get(it.value, "name"));
+        if (name.n) map_put(by_name, name.p, name.n, (void *)it.value.raw.p);
+    }
+}
+
+/* The element of `list` with this name, from an index that status_index has made. */
+static struct mp status_find(struct mp list, const struct map *by_name, struct str name)
+{
+    const char *at = name.n ? map_get(by_name, name.p, name.n) : NULL;
+    return at ? mp_read(at, (size_t)(list.raw.p + list.raw.n - at)) : (struct mp){0};
+}
+
+/* A container that has ended for good stays terminated. */
+static void status_transitions(struct checker *c, const struct check_scope *at, const char *field,
+                               struct mp containers, struct mp pod_policy)
+{
+    struct mp now = check_get(at, field);
+    struct map specs = {0}, statuses = {0};
+    unsigned i = 0;
+    status_index(containers, &specs);
+    status_index(now, &statuses);
+    for (struct mp_iter it = mp_items(mp_get(at->old, field)); mp_iter_next(&it); i++) {
+        struct str name = mp_str(mp_get(it.value, "name"));
+        struct mp ended = mp_path(it.value, "state.terminated");
+        if (ended.type != MP_MAP) continue;
+        struct mp status = status_find(now, &statuses, name);
+        if (status.type != MP_MAP || mp_path(status, "state.terminated").type == MP_MAP ||
+            status_may_restart(status_find(containers, &specs, name), pod_policy,
+                               mp_i64(mp_get(ended, "exitCode"), 0)))
+            continue;
+        mem_auto char *sub = mem_printf("%s[%u].state", field, i);
+        check_forbidden(c, sub, "may not be transitioned to non-terminated state");
+    }
+    map_free(&specs);
+    map_free(&statuses);
+}
+
+static void status_nomination(struct checker *c, const struct check_scope *at, struct mp spec)
+{
+    struct mp node = check_get(at, "nominatedNodeName");
+    if (check_empty(node) || mp_same(node, mp_get(at->old, "nominatedNodeName"))) return;
+    const char *wrong = name_check_dns_subdomain(mp_str(node));
+    if (wrong) check_invalid(c, "nominatedNodeName", node, wrong);
+    if (!check_empty(mp_get(spec, "nodeName")))
+        check_forbidden(c, "nominatedNodeName",
+                        "may not be set on pods that are already bound to a node");
+}
+
+static void status_condition_types(struct checker *c, struct mp conditions)
+{
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it); i++) {
+        struct str type = mp_str(mp_get(it.value, "type"));
+        const char *wrong = name_check_qualified(type);
+        if (!wrong) continue;
+        mem_auto char *sub = mem_printf("conditions[%u].Type", i);
+        check_invalid_str(c, sub, type, wrong);
+    }
+}
+
+check_fn check_pod_status;
+void check_pod_status(struct checker *c, const struct check_scope *at)
+{
+    if (!check_writes_status(c)) return;
+    struct mp spec = check_get(at->outer, "spec"), policy = mp_get(spec, "restartPolicy");
+    struct mp class = check_get(at, "qosClass"), old_class = mp_get(at->old, "qosClass");
+    struct mp hosts = check_get(at, "hostIPs");
+    struct str first_host = mp_str(mp_get(mp_at(hosts, 0), "ip"));
+    status_condition_types(c, check_get(at, "conditions"));
+    status_nomination(c, at, spec);
+    if (!check_empty(class) && !check_empty(old_class) && !mp_same(class, old_class))
+        check_invalid(c, "qosClass", class, "field is immutable");
+    status_transitions(c, at, "containerStatuses", mp_get(spec, "containers"), policy);
+    status_transitions(c, at, "initContainerStatuses", mp_get(spec, "initContainers"), policy);
+    status_transitions(c, at, "ephemeralContainerStatuses", (struct mp){0}, (struct mp){0});
+    status_addresses(c, at, "podIPs");
+    if (hosts.count && !str_eq(first_host, mp_str(check_get(at, "hostIP"))))
+        check_invalid_str(c, "hostIPs[0].ip", first_host, "must be equal to `hostIP`");
+    status_addresses(c, at, "hostIPs");
+}

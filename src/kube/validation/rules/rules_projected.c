@@ -1,0 +1,118 @@
+/* Projected volumes: files from several sources in one directory. */
+#include "kube/validation/rules/rules_internal.h"
+
+#include "base/map.h"
+#include "base/mem.h"
+
+static void volume_collect_paths(struct checker *c, struct map *paths, struct mp items,
+                                 struct mp name)
+{
+    for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
+        struct mp path = mp_get(it.value, "path");
+        if (check_empty(path) || !map_put(paths, path.s.p, path.s.n, paths)) continue;
+        check_invalid(c, "", name.type == MP_END ? path : name, "conflicting duplicate paths");
+    }
+}
+
+/* The sources that write single files. */
+static void volume_collect_files(struct checker *c, struct map *paths, struct mp source)
+{
+    static const char *const files[] = {
+        "clusterTrustBundle.path", "podCertificate.credentialBundlePath", "podCertificate.keyPath",
+        "podCertificate.certificateChainPath"};
+    for (size_t i = 0; i < COUNT_OF(files); i++) {
+        struct mp path = mp_path(source, files[i]);
+        if (!check_empty(path) && map_put(paths, path.s.p, path.s.n, paths))
+            check_invalid(c, "", path, "conflicting duplicate paths");
+    }
+}
+
+check_fn check_projected;
+void check_projected(struct checker *c, const struct check_scope *at)
+{
+    static const char *const named[] = {"secret", "configMap"};
+    struct map paths = {0};
+    unsigned i = 0;
+    for (struct mp_iter it = mp_items(check_get(at, "sources")); mp_iter_next(&it); i++) {
+        for (size_t k = 0; k < COUNT_OF(named); k++) {
+            struct mp source = mp_get(it.value, named[k]);
+            volume_collect_paths(c, &paths, mp_get(source, "items"), mp_get(source, "name"));
+        }
+        volume_collect_paths(c, &paths, mp_path(it.value, "downwardAPI.items"), (struct mp){0});
+        volume_collect_files(c, &paths, it.value);
+        mem_auto char *sub = mem_printf("sources[%u]", i);
+        if (it.value.count > 1) check_forbidden(c, sub, "may not specify more than 1 volume type");
+    }
+    map_free(&paths);
+}
+
+check_fn check_downward_file;
+void check_downward_file(struct checker *c, const struct check_scope *at)
+{
+    bool field = check_get(at, "fieldRef").type != MP_END;
+    bool resource = check_get(at, "resourceFieldRef").type != MP_END;
+    if (field && resource)
+        check_invalid_str(c, "", STR("resource"),
+                          "fieldRef and resourceFieldRef can not be specified simultaneously");
+    else if (!field && !resource)
+        check_required(c, "", "one of fieldRef and resourceFieldRef is required");
+}
+
+check_fn check_token_projection;
+void check_token_projection(struct checker *c, const struct check_scope *at)
+{
+    enum { SHORTEST_S = 600 };
+    struct mp seconds = check_get(at, "expirationSeconds");
+    if (mp_i64(seconds, SHORTEST_S) < SHORTEST_S)
+        check_invalid(c, "expirationSeconds", seconds,
+                      "may not specify a duration less than 10 minutes");
+    else if (mp_i64(seconds, 0) > INT64_C(1) << 32)
+        check_invalid(c, "expirationSeconds", seconds,
+                      "may not specify a duration larger than 2^32 seconds");
+}
+
+check_fn check_trust_bundle;
+void check_trust_bundle(struct checker *c, const struct check_scope *at)
+{
+    struct mp name = check_get(at, "name"), signer = check_get(at, "signerName");
+    struct mp selector = check_get(at, "labelSelector");
+    const char *wrong = signer.type == MP_END ? NULL : name_check_signer(mp_str(signer));
+    if (name.type != MP_END && signer.type != MP_END) {
+        check_invalid(c, "", at->object, "only one of name and signerName may be used");
+    } else if (name.type != MP_END) {
+        if (check_empty(name)) check_required(c, "name", "must be a valid object name");
+        if (selector.type != MP_END)
+            check_invalid(c, "labelSelector", selector,
+                          "labelSelector must be unset if name is specified");
+    } else if (signer.type == MP_END) {
+        check_required(c, "", "either name or signerName must be specified");
+    } else if (wrong) {
+        check_invalid(c, "signerName", signer, wrong);
+    }
+}
+
+check_fn check_pod_certificate;
+void check_pod_certificate(struct checker *c, const struct check_scope *at)
+{
+    enum { SHORTEST_S = 3600, LONGEST_S = 91 * 24 * 3600, LONGEST_KUBERNETES_S = 24 * 3600 };
+    static const char *const files[] = {"credentialBundlePath", "keyPath", "certificateChainPath"};
+    struct mp seconds = check_get(at, "maxExpirationSeconds");
+    bool own = str_starts(mp_str(check_get(at, "signerName")), "kubernetes.io/");
+    int longest = own ? LONGEST_KUBERNETES_S : LONGEST_S;
+    unsigned given = 0;
+    if (mp_i64(seconds, SHORTEST_S) < SHORTEST_S)
+        check_invalid(c, "maxExpirationSeconds", seconds,
+                      "if provided, maxExpirationSeconds must be >= 3600");
+    mem_auto char *why = mem_printf("if provided, maxExpirationSeconds must be <= %d", longest);
+    if (mp_i64(seconds, 0) > longest) check_invalid(c, "maxExpirationSeconds", seconds, why);
+    for (size_t i = 0; i < COUNT_OF(files); i++) {
+        struct mp path = check_get(at, files[i]);
+        const char *wrong = check_empty(path) ? NULL : name_check_inner_path(mp_str(path));
+        if (wrong) check_invalid(c, files[i], path, wrong);
+        given += !check_empty(path);
+    }
+    if (!given)
+        check_required(c, "",
+                       "specify at least one of credentialBundlePath, keyPath, and "
+                       "certificateChainPath");
+}

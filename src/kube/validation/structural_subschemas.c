@@ -1,0 +1,124 @@
+/* allOf, anyOf, oneOf and not. If no schema of several fits, Kubernetes reports what is wrong by the one
+ * of which most checks applied to the value, whether they passed or not. */
+#include "kube/validation/structural_internal.h"
+
+uint64_t structural_matches(const struct structural *s, struct mp v, bool type_fits)
+{
+    bool formatted = s->rules && s->rules->format;
+    bool typed = s->type != STRUCTURAL_ANY || formatted;
+    if (v.type == MP_NIL) return type_fits;
+    uint64_t matches = 4; /* for every value */
+    if (typed) matches += type_fits ? 2 : 1;
+    if (v.type == MP_STR) return matches + (formatted ? 2 : 1);
+    return matches + (v.type == MP_MAP ? 1 : v.type == MP_BOOL ? 0 : 2);
+}
+
+/* Validates without adding to the causes of the walk, and whatever the value was before. */
+static bool fits_apart(struct structural_walk *w, const struct structural *s, struct mp v,
+                       struct causes *wrong, uint64_t *matches)
+{
+    struct structural_walk mine = *w;
+    w->causes = wrong;
+    w->old = (struct mp){0};
+    w->matches = 0;
+    structural_check_value(w, s, v);
+    *matches = w->matches;
+    w->causes = mine.causes;
+    w->old = mine.old;
+    w->matches = mine.matches;
+    return !wrong->count;
+}
+
+/* How many schemas the value fits, up to `enough`. If none, `nearest` says what is wrong. */
+static uint32_t count_fitting(struct structural_walk *w, const struct structural_subschemas *all,
+                              uint32_t enough, struct mp v, struct causes *nearest)
+{
+    uint32_t fitting = 0;
+    uint64_t most = 0, matches;
+    for (uint32_t i = 0; i < all->count && fitting < enough; i++) {
+        struct causes wrong = {0};
+        bool fits = fits_apart(w, all->items[i], v, &wrong, &matches);
+        if (!fitting && (fits || matches > most)) {
+            struct causes previous = *nearest;
+            *nearest = wrong;
+            wrong = previous;
+            most = matches;
+        }
+        fitting += fits;
+        causes_free(&wrong);
+    }
+    w->matches += most;
+    return fitting;
+}
+
+static bool is_reported(const struct causes *list, const struct cause *c)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (strcmp(list->items[i].field, c->field) == 0 &&
+            strcmp(list->items[i].message, c->message) == 0)
+            return true;
+    return false;
+}
+
+static void report_nearest(struct structural_walk *w, const struct causes *nearest)
+{
+    for (size_t i = 0; i < nearest->count; i++) {
+        const struct cause *c = &nearest->items[i];
+        if (!is_reported(w->causes, c))
+            causes_add(w->causes, c->reason, c->field, "%s", c->message);
+    }
+}
+
+static void check_any(struct structural_walk *w, const struct structural_subschemas *all,
+                      struct mp v)
+{
+    struct causes nearest = {0};
+    if (!count_fitting(w, all, 1, v, &nearest)) {
+        report_subschemas(w, "must validate at least one schema (anyOf)");
+        report_nearest(w, &nearest);
+    }
+    causes_free(&nearest);
+}
+
+static void check_one(struct structural_walk *w, const struct structural_subschemas *all,
+                      struct mp v)
+{
+    struct causes nearest = {0};
+    uint32_t fitting = count_fitting(w, all, all->count, v, &nearest);
+    if (!fitting) {
+        report_subschemas(w, "must validate one and only one schema (oneOf). Found none valid");
+        report_nearest(w, &nearest);
+    } else if (fitting > 1) {
+        report_subschemas(
+            w, "must validate one and only one schema (oneOf). Found %u valid alternatives",
+            fitting);
+    }
+    causes_free(&nearest);
+}
+
+static void check_all(struct structural_walk *w, const struct structural_subschemas *all,
+                      struct mp v)
+{
+    uint32_t fitting = 0;
+    for (uint32_t i = 0; i < all->count; i++) {
+        size_t before = w->causes->count;
+        structural_check_value(w, all->items[i], v);
+        fitting += w->causes->count == before;
+    }
+    if (fitting < all->count)
+        report_subschemas(w, "must validate all the schemas (allOf)%s",
+                          fitting ? "" : ". None validated");
+}
+
+void structural_check_subschemas(struct structural_walk *w, const struct structural_rules *r,
+                                 struct mp v)
+{
+    struct causes wrong = {0};
+    uint64_t matches;
+    if (r->any_of.count) check_any(w, &r->any_of, v);
+    if (r->one_of.count) check_one(w, &r->one_of, v);
+    if (r->all_of.count) check_all(w, &r->all_of, v);
+    if (r->not &&fits_apart(w, r->not, v, &wrong, &matches))
+        report_subschemas(w, "must not validate the schema (not)");
+    causes_free(&wrong);
+}

@@ -1,0 +1,213 @@
+/* To make something work, delete its line here and in docs/unsupported.md. */
+#include "kube/validation/without_effect.h"
+
+#include "base/mem.h"
+#include "kube/aggregation/api_service.h"
+#include "proto/object/ingress_annotations.h"
+#include "proto/object/ip_address.h"
+#include "proto/schema/schema_tables.h"
+
+/* Finds what it looks for in the object, and appends what the message shows of it. */
+typedef bool find_fn(struct mp doc, struct buf *shown);
+
+static find_fn find_always, find_built_in_api, find_volume_type, find_foreign_annotations,
+    find_class_parameters, find_selinux_mount, find_managed_address, find_service_cidr;
+
+#define HINTS       "use spec.trafficDistribution"
+#define FIXED_LEVEL "the masters have priority levels of their own, for administrators, users, "
+#define NO_DEVICES  "devices are not allocated yet: pods that use claims are refused"
+
+/* Each line is about a field, or has a function that finds more. */
+static const struct part {
+    const char *kind;
+    const char *object; /* the path of the object that has the field; all items of lists on it */
+    const char *field;
+    const char *harmless[2]; /* these values of the field need no warning */
+    const char *only;        /* only this value needs one */
+    find_fn *find;
+    const char *message; /* {} stands for the field's text, or for what the function shows */
+} parts[] = {
+    {"apiservices.apiregistration.k8s.io", .find = find_built_in_api,
+     .message = "spec.service is kept, but gets no requests: the masters serve this group and "
+                "version themselves. Of theirs, only metrics.k8s.io can be replaced"},
+    {"podsecuritypolicies.policy", "", "spec",
+     .message = "pod security policies are kept, but not evaluated: pods that break them are "
+                "accepted"},
+    {"serviceaccounts", "metadata.annotations", "kubernetes.io/enforce-mountable-secrets",
+     .only = "true",
+     .message = "kubernetes.io/enforce-mountable-secrets is kept, but not evaluated: pods of this "
+                "account can use all Secrets of the namespace"},
+    {"secrets", "", "type", .only = "bootstrap.kubernetes.io/token",
+     .message = "bootstrap tokens are kept, but nobody can log in with them"},
+    {"flowschemas.flowcontrol.apiserver.k8s.io", "", "spec",
+     .message =
+         "flow schemas are kept, but sort no requests: " FIXED_LEVEL "nodes and service accounts"},
+    {"prioritylevelconfigurations.flowcontrol.apiserver.k8s.io", "", "spec",
+     .message = "priority levels are kept, but limit no requests: " FIXED_LEVEL
+                "nodes and service accounts"},
+    {"services", "spec", "topologyKeys",
+     .message = "topologyKeys are kept, but without effect: " HINTS},
+    {"services", "metadata.annotations", "service.kubernetes.io/topology-mode",
+     .harmless = {"Disabled", "disabled"},
+     .message = "service.kubernetes.io/topology-mode is kept, but without effect: " HINTS},
+    {"services", "metadata.annotations", "service.kubernetes.io/topology-aware-hints",
+     .harmless = {"Disabled", "disabled"},
+     .message = "service.kubernetes.io/topology-aware-hints is kept, but without effect: " HINTS},
+    {"services", "metadata.annotations", "service.alpha.kubernetes.io/tolerate-unready-endpoints",
+     .only = "true",
+     .message = "service.alpha.kubernetes.io/tolerate-unready-endpoints is kept, but without "
+                "effect: use spec.publishNotReadyAddresses"},
+    {"ingresses.networking.k8s.io", "spec.rules.http.paths.backend", "resource",
+     .message = "backends that are no Services are kept, but not served: requests for them get an "
+                "error"},
+    {"ingresses.networking.k8s.io", "spec.defaultBackend", "resource",
+     .message = "a default backend that is no Service is kept, but not served: requests for it get "
+                "an error"},
+    {"ingresses.networking.k8s.io", .find = find_foreign_annotations,
+     .message = "the nodes' proxies do not know these annotations: {}"},
+    {"ingressclasses.networking.k8s.io", .find = find_class_parameters,
+     .message = "spec.parameters are kept, but the controller {} does not read them"},
+    {"persistentvolumes", .find = find_volume_type,
+     .message = "nodes have no driver for {} volumes: pods that use this volume do not start"},
+    {"csidrivers.storage.k8s.io", .find = find_selinux_mount,
+     .message =
+         "spec.seLinuxMount is kept, but volumes are not mounted with the label of their pod: "
+         "on nodes with SELinux, put a context= into the class's mountOptions"},
+    {"ipaddresses.networking.k8s.io", .find = find_managed_address,
+     .message = "with the label " IP_ADDRESS_MANAGED_BY "=" IP_ADDRESS_ALLOCATOR ", the address is "
+                "kept only while its Service has it: leave the label out to reserve the address"},
+    {"servicecidrs.networking.k8s.io", .find = find_service_cidr,
+     .message =
+         "{}: the masters' option --service-cluster-ip-range says which addresses Services get"},
+    {"deviceclasses.resource.k8s.io", .find = find_always,
+     .message = "the class is kept, but " NO_DEVICES},
+    {"resourceclaims.resource.k8s.io", .find = find_always,
+     .message = "the claim is kept, but " NO_DEVICES},
+    {"resourceclaimtemplates.resource.k8s.io", .find = find_always,
+     .message = "the template is kept, but " NO_DEVICES},
+    {"resourceslices.resource.k8s.io", .find = find_always,
+     .message = "the devices are kept, but " NO_DEVICES},
+    {"nodes", "spec", "configSource",
+     .message = "spec.configSource is kept, but nodes take their settings from their command line "
+                "only"},
+};
+
+/* --- functions of the table --- */
+
+static bool find_always(struct mp doc, struct buf *shown)
+{
+    (void)doc, (void)shown;
+    return true;
+}
+
+static bool find_built_in_api(struct mp doc, struct buf *shown)
+{
+    (void)shown;
+    return mp_path(doc, "spec.service").type == MP_MAP &&
+           !api_service_is_remote(mp_get(doc, "spec"));
+}
+
+static bool find_managed_address(struct mp doc, struct buf *shown)
+{
+    (void)shown;
+    return ip_address_is_managed(doc);
+}
+
+static bool find_service_cidr(struct mp doc, struct buf *shown)
+{
+    buf_puts(shown, mp_is(mp_path(doc, "metadata.name"), DEFAULT_SERVICE_CIDR)
+                        ? "changes of spec.cidrs are reverted"
+                        : "the range is kept, but Services get no addresses from it");
+    return mp_path(doc, "spec.cidrs").count > 0;
+}
+
+static bool find_selinux_mount(struct mp doc, struct buf *shown)
+{
+    (void)shown;
+    return mp_bool(mp_path(doc, "spec.seLinuxMount"), false);
+}
+
+/* A volume that pods cannot have themselves is none that they can claim. */
+static bool find_volume_type(struct mp doc, struct buf *shown)
+{
+    const struct type *volume = type_by_name("core.v1.Volume");
+    struct mp spec = mp_get(doc, "spec");
+    for (unsigned i = 0; i < volume->rule_count; i++) {
+        const struct type_rule *rule = &volume->rules[i];
+        if (rule->rule != RULE_UNSUPPORTED || mp_get(spec, rule->field->name).type != MP_MAP)
+            continue;
+        buf_puts(shown, rule->field->name);
+        return true;
+    }
+    return false;
+}
+
+/* Another class may belong to the controller that the annotations are for. */
+static bool find_foreign_annotations(struct mp doc, struct buf *shown)
+{
+    struct mp annotations = mp_path(doc, "metadata.annotations");
+    struct str class = mp_str(mp_path(doc, "spec.ingressClassName"));
+    if (!class.n) class = mp_str(mp_get(annotations, "kubernetes.io/ingress.class"));
+    if (class.n && !str_is(class, "logship")) return false;
+    ingress_put_foreign_annotations(annotations, shown);
+    return shown->len;
+}
+
+static bool find_class_parameters(struct mp doc, struct buf *shown)
+{
+    struct mp controller = mp_path(doc, "spec.controller");
+    buf_append(shown, mp_str(controller).p, mp_str(controller).n);
+    return mp_is(controller, "logship.io/ingress") &&
+           mp_path(doc, "spec.parameters").type == MP_MAP;
+}
+
+/* --- the search --- */
+
+static bool needs_no_warning(const struct part *p, struct mp value)
+{
+    bool empty = value.type == MP_END || value.type == MP_NIL ||
+                 ((value.type == MP_ARRAY || value.type == MP_MAP) && !value.count);
+    if (empty || (p->only && !mp_is(value, p->only))) return true;
+    for (unsigned i = 0; i < 2; i++)
+        if (p->harmless[i] && mp_is(value, p->harmless[i])) return true;
+    return false;
+}
+
+/* Finds the field in the object at `path`, or in the first item that has it. */
+static bool find_field(const struct part *p, struct mp at, const char *path, struct buf *shown)
+{
+    if (at.type == MP_ARRAY) {
+        for (struct mp_iter it = mp_items(at); mp_iter_next(&it);)
+            if (find_field(p, it.value, path, shown)) return true;
+        return false;
+    }
+    if (*path) {
+        size_t n = strcspn(path, ".");
+        return find_field(p, mp_get_str(at, (struct str){path, n}), path + n + (path[n] == '.'),
+                          shown);
+    }
+    struct mp value = mp_get(at, p->field);
+    if (needs_no_warning(p, value)) return false;
+    buf_append(shown, mp_str(value).p, mp_str(value).n);
+    return true;
+}
+
+static void tell(const struct part *p, const struct buf *shown, struct causes *out)
+{
+    const char *gap = strstr(p->message, "{}");
+    int before = (int)(gap ? (size_t)(gap - p->message) : strlen(p->message));
+    causes_add(out, "WithoutEffect", p->field ? p->field : "", "%.*s%s%s", before, p->message,
+               gap ? shown->data : "", gap ? gap + 2 : "");
+}
+
+void without_effect_find(const struct kind *kind, struct mp doc, struct causes *out)
+{
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
+        const struct part *p = &parts[i];
+        if (strcmp(p->kind, kind->key) != 0) continue;
+        buf_auto struct buf shown = BUF_INIT;
+        buf_puts(&shown, "");
+        if (p->find ? p->find(doc, &shown) : find_field(p, doc, p->object, &shown))
+            tell(p, &shown, out);
+    }
+}

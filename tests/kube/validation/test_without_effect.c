@@ -1,0 +1,145 @@
+/* What the authors of objects are told about parts that are kept without effect. */
+#include "kube/validation/without_effect.h"
+
+#include "proto/document_helper.h"
+
+/* `want`: a line for each message. */
+static void assert_told(const char *key, const char *object, const char *want)
+{
+    struct buf doc buf_auto = doc_of(object), text buf_auto = BUF_INIT;
+    struct causes causes = {0};
+    const struct kind *kind = kind_by_key(str_of(key));
+    assert_non_null(kind);
+    assert_true(kind->index < kind_builtin_count());
+    without_effect_find(kind, doc_mp(&doc), &causes);
+    buf_puts(&text, "");
+    for (size_t i = 0; i < causes.count; i++) buf_printf(&text, "%s\n", causes.items[i].message);
+    causes_free(&causes);
+    if (strcmp(text.data, want) != 0) fail_msg("%s\n got  %s\n want %s", object, text.data, want);
+}
+
+#define DEFINITIONS "customresourcedefinitions.apiextensions.k8s.io"
+
+static void a_definition_that_is_fully_served_has_no_warning(void **state)
+{
+    (void)state;
+    assert_told(DEFINITIONS,
+                "{'spec':{'conversion':{'strategy':'None'},'versions':[{'name':'v1','storage':true,"
+                "'schema':{'openAPIV3Schema':{'type':'object'}}}]}}",
+                "");
+}
+
+static void fields_are_found_in_any_item_of_a_list(void **state)
+{
+    (void)state;
+    assert_told("ingresses.networking.k8s.io",
+                "{'spec':{'rules':[{'host':'a'},{'http':{'paths':[{'backend':{'service':{}}},"
+                "{'backend':{'resource':{'kind':'Bucket'}}}]}}]}}",
+                "backends that are no Services are kept, but not served: requests for them get an "
+                "error\n");
+}
+
+#define NGINX "'nginx.ingress.kubernetes.io/rewrite-target':'/'"
+
+static void annotations_of_an_ingress_count_for_its_own_controller(void **state)
+{
+    (void)state;
+    const char *told = "the nodes' proxies do not know these annotations: "
+                       "nginx.ingress.kubernetes.io/rewrite-target (instead: an HTTPRoute with the "
+                       "filter URLRewrite)\n";
+    assert_told("ingresses.networking.k8s.io", "{'metadata':{'annotations':{'a':'b'," NGINX "}}}",
+                told);
+    assert_told("ingresses.networking.k8s.io",
+                "{'metadata':{'annotations':{" NGINX "}},'spec':{'ingressClassName':'logship'}}",
+                told);
+    assert_told("ingresses.networking.k8s.io",
+                "{'metadata':{'annotations':{" NGINX "}},'spec':{'ingressClassName':'nginx'}}", "");
+}
+
+static void volumes_that_nodes_cannot_mount_are_named(void **state)
+{
+    (void)state;
+    assert_told("persistentvolumes", "{'spec':{'csi':{'driver':'a.example'}}}", "");
+    assert_told("persistentvolumes", "{'spec':{'rbd':{'image':'a'}}}",
+                "nodes have no driver for rbd volumes: pods that use this volume do not start\n");
+    assert_told("persistentvolumes", "{'spec':{'nfs':{'server':'a'}}}", "");
+    assert_told("persistentvolumes", "{'spec':{'local':{'path':'/a'}}}", "");
+}
+
+/* Each of these has one warning. */
+static void every_other_part_without_effect_is_found(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *kind, *object;
+    } objects[] = {
+        {"apiservices.apiregistration.k8s.io",
+         "{'spec':{'group':'apps','version':'v1','service':{'name':'a'}}}"},
+        {"podsecuritypolicies.policy", "{'spec':{'privileged':false}}"},
+        {"serviceaccounts", "{'metadata':{'annotations':{"
+                            "'kubernetes.io/enforce-mountable-secrets':'true'}}}"},
+        {"secrets", "{'type':'bootstrap.kubernetes.io/token'}"},
+        {"flowschemas.flowcontrol.apiserver.k8s.io", "{'spec':{'matchingPrecedence':1}}"},
+        {"prioritylevelconfigurations.flowcontrol.apiserver.k8s.io", "{'spec':{'type':'Exempt'}}"},
+        {"services", "{'spec':{'topologyKeys':['*']}}"},
+        {"services", "{'metadata':{'annotations':{'service.kubernetes.io/topology-mode':'Auto'}}}"},
+        {"services", "{'metadata':{'annotations':{"
+                     "'service.kubernetes.io/topology-aware-hints':'auto'}}}"},
+        {"services", "{'metadata':{'annotations':{"
+                     "'service.alpha.kubernetes.io/tolerate-unready-endpoints':'true'}}}"},
+        {"ingresses.networking.k8s.io", "{'spec':{'defaultBackend':{'resource':{'kind':'B'}}}}"},
+        {"ingressclasses.networking.k8s.io",
+         "{'spec':{'controller':'logship.io/ingress','parameters':{'kind':'A'}}}"},
+        {"csidrivers.storage.k8s.io", "{'spec':{'seLinuxMount':true}}"},
+        {"nodes", "{'spec':{'configSource':{'configMap':{}}}}"},
+        {"ipaddresses.networking.k8s.io",
+         "{'metadata':{'labels':{'ipaddress.kubernetes.io/managed-by':'ipallocator.k8s.io'}}}"},
+        {"servicecidrs.networking.k8s.io", "{'spec':{'cidrs':['10.0.0.0/24']}}"},
+    };
+    for (size_t i = 0; i < sizeof objects / sizeof *objects; i++) {
+        struct buf doc buf_auto = doc_of(objects[i].object);
+        struct causes causes = {0};
+        without_effect_find(kind_by_key(str_of(objects[i].kind)), doc_mp(&doc), &causes);
+        if (causes.count != 1) fail_msg("%s: %zu warnings", objects[i].object, causes.count);
+        assert_null(strstr(causes.items[0].message, "{}"));
+        causes_free(&causes);
+        assert_told(objects[i].kind, "{'metadata':{'name':'a'}}", "");
+    }
+}
+
+/* A class without selectors has all devices, so there is no field to look for. */
+static void devices_always_have_a_warning(void **state)
+{
+    (void)state;
+    static const char *const kinds[][2] = {{"deviceclasses.resource.k8s.io", "class"},
+                                           {"resourceclaims.resource.k8s.io", "claim"},
+                                           {"resourceclaimtemplates.resource.k8s.io", "template"}};
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        char want[160];
+        snprintf(want, sizeof want,
+                 "the %s is kept, but devices are not allocated yet: pods that use claims are "
+                 "refused\n",
+                 kinds[i][1]);
+        assert_told(kinds[i][0], "{'spec':{}}", want);
+    }
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    schema_init();
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_definition_that_is_fully_served_has_no_warning),
+        cmocka_unit_test(fields_are_found_in_any_item_of_a_list),
+        cmocka_unit_test(annotations_of_an_ingress_count_for_its_own_controller),
+        cmocka_unit_test(volumes_that_nodes_cannot_mount_are_named),
+        cmocka_unit_test(every_other_part_without_effect_is_found),
+        cmocka_unit_test(devices_always_have_a_warning),
+    };
+    return cmocka_run_group_tests(tests, setup, NULL);
+}
