@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/real_host.h"
 #include "cli/cluster/ports.h"
 #include "cli/commands/fork_source.h"
 #include "cli/commands/log_source.h"
@@ -10,7 +11,6 @@
 #include "cli/options/print.h"
 #include "master/backup/backup_folder.h"
 #include "master/capsule/unpack.h"
-#include "master/real_host.h"
 #include "proto/codec/json.h"
 #include "proto/object/condition.h"
 #include "proto/record/record.h"

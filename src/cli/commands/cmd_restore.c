@@ -3,11 +3,11 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/real_host.h"
 #include "cli/cluster/cluster_create.h"
 #include "cli/cluster/cluster_key.h"
 #include "cli/cluster/processes.h"
 #include "master/backup/restore.h"
-#include "master/real_host.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>

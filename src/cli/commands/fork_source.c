@@ -2,13 +2,13 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "base/real_host.h"
 #include "base/text_file.h"
 #include "cli/commands/log_source.h"
 #include "cli/fork/from_server.h"
 #include "master/backup/backup_folder.h"
 #include "master/capsule/extract.h"
 #include "master/capsule/unpack.h"
-#include "master/real_host.h"
 
 #include <sys/stat.h>
 

@@ -6,7 +6,7 @@
 #include "base/buf.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "master/members/facts.h"
+#include "base/fingerprint.h"
 
 #define BACKUP_FILE "backup"
 

@@ -2,7 +2,7 @@
 
 #include "actors/system/gate_status.h"
 #include "base/mem.h"
-#include "master/real_host.h"
+#include "base/real_host.h"
 
 #include <inttypes.h>
 #include <stdio.h>

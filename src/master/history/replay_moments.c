@@ -1,8 +1,8 @@
 /* Finds the revision of a time, or of a moment that a user enters. */
 #include "master/history/replay.h"
 
+#include "base/real_host.h"
 #include "master/history/kept_past.h"
-#include "master/real_host.h"
 #include "proto/scalar/moment.h"
 #include "proto/scalar/time_zone.h"
 

@@ -9,14 +9,11 @@
 
 #include "base/buf.h"
 #include "base/digest.h"
+#include "base/fingerprint.h"
 #include "base/str.h"
 #include "proto/log/past_drop.h"
 
-enum { FINGERPRINT_BYTES = 16, FACTS_HOST_MAX = 72, FACTS_ADDRESS_MAX = 264 };
-/* Of a secret key: equal for equal keys, and tells nothing about the key. All zero: there is none. */
-struct fingerprint {
-    unsigned char bytes[FINGERPRINT_BYTES];
-};
+enum { FACTS_HOST_MAX = 72, FACTS_ADDRESS_MAX = 264 };
 
 enum key_kind { KEYS_AUTHORITY, KEYS_ACCOUNT, KEYS_SEAL, KEY_KINDS };
 enum { FACTS_KEYS = 8 };
@@ -57,10 +54,6 @@ struct facts {
         awaited_nodes; /* it leads, and has not yet heard of so many nodes that are stored as ready */
 };
 
-/* `salt`: the cluster's id, so that one key has other fingerprints in other clusters. */
-struct fingerprint fingerprint_of(struct str key, const char *salt);
-bool fingerprint_equal(const struct fingerprint *a, const struct fingerprint *b);
-bool fingerprint_is_set(const struct fingerprint *f);
 /* The place of the key in its list, or -1. */
 int facts_find_key(const struct facts *f, enum key_kind kind, const struct fingerprint *key);
 

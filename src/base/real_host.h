@@ -1,6 +1,6 @@
 /* The machine's clock and random numbers (base/host.h). Any thread. */
-#ifndef LOGSHIP_MASTER_REAL_HOST_H
-#define LOGSHIP_MASTER_REAL_HOST_H
+#ifndef LOGSHIP_BASE_REAL_HOST_H
+#define LOGSHIP_BASE_REAL_HOST_H
 
 #include "base/host.h"
 

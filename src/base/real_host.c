@@ -1,4 +1,4 @@
-#include "master/real_host.h"
+#include "base/real_host.h"
 
 #include "base/clock.h"
 
