@@ -95,7 +95,8 @@ add_module(raft module_store module_net PkgConfig::RAFT)
 add_module(actors module_kube)
 add_module(api module_actors module_net PkgConfig::ZLIB)
 add_module(node module_net module_actors PkgConfig::PROTOBUF_C PkgConfig::ZLIB PkgConfig::MNL)
-add_module(master module_api module_node module_actors module_raft module_store module_net)
+add_module(history module_api module_node module_raft)
+add_module(master module_history)
 add_module(cli module_master module_node)
 
 # With sanitizers, optimizing takes three times as long as compiling. It pays only where tests spend most of their time.
@@ -122,6 +123,7 @@ execute_process(COMMAND ${write_version} COMMAND_ERROR_IS_FATAL ANY)
 add_custom_target(version_header COMMAND ${write_version} BYPRODUCTS ${CMAKE_BINARY_DIR}/gen/version.h)
 add_dependencies(module_api version_header)
 add_dependencies(module_node version_header)
+add_dependencies(module_history version_header)
 add_dependencies(module_master version_header)
 
 # The schema of kinds is data; it is compiled into tables.

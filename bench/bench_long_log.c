@@ -1,7 +1,7 @@
 /* Gives a stopped master a long past, to measure its start (bench/start_time.py):
  *   bench_long_log DIR EVENTS    pods come, are bound, run and go; 10,000 exist at a time */
 #include "base/mem.h"
-#include "master/history/replay.h"
+#include "history/replay/replay.h"
 #include "proto/codec/json.h"
 
 #include <inttypes.h>

@@ -3,9 +3,9 @@
  *
  *   bench_past [EVENTS [DIR]]   default: 10 million, in a new directory below the working directory */
 #include "base/mem.h"
-#include "master/incident/incident.h"
-#include "master/past/index/past_index.h"
-#include "master/past/question.h"
+#include "history/diagnosis/incident.h"
+#include "history/index/past_index.h"
+#include "history/query/question.h"
 #include "proto/codec/json.h"
 #include "proto/log/event.h"
 #include "store/store.h"

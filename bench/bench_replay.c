@@ -1,7 +1,7 @@
 /* How fast a log is folded from its first entry on, and how much memory the state takes:
  *   bench_replay DIR    a master's data directory without keyframes */
 #include "base/mem.h"
-#include "master/history/replay.h"
+#include "history/replay/replay.h"
 
 #include <inttypes.h>
 #include <malloc.h>

@@ -57,7 +57,7 @@ ${rows}    {0},
 ")
   add_test_program(${module}_tests ${module} ${joined} ${table} run_joined.c)
 endfunction()
-foreach(module base proto kube store raft net actors api node master cli)
+foreach(module base proto kube store raft net actors api node history master cli)
   add_unit_tests(${module})
 endforeach()
 

@@ -22,6 +22,7 @@ MODULES = [
     ["net", "store"],
     ["raft", "actors"],
     ["api", "node"],
+    ["history"],
     ["master"],
     ["cli"],
 ]
@@ -36,7 +37,6 @@ FOLDERS = {
         "object",
         "log",
         "node",
-        "past",
     ],
 
     "kube": [
@@ -148,26 +148,32 @@ FOLDERS = {
         "lifecycle",
     ],
 
-    "master": [
-        "members",
-        ".",
-        "history",
-        "evidence",
-        "past/index",
-        "past/states",
-        "past",
-        "past/undo",
-        "trail",
-        "search",
-        "incident/scene",
-        "incident/troubles",
-        "incident/causes",
-        "incident",
+    "history": [
+        "versions",
+        "replay",
+        "verify",
+        "index",
+        "query/states",
+        "query",
+        "query/undo",
+        "query/trail",
+        "query/search",
+        "diagnosis/scene",
+        "diagnosis/troubles",
+        "diagnosis/causes",
+        "diagnosis",
         "erasure",
         "retention",
         "backup",
-        "capsule",
-        "trial",
+        "sandbox/fork",
+        "sandbox/capsule",
+        "sandbox/trial",
+    ],
+
+    "master": [
+        "members",
+        ".",
+        "queries",
         "core",
         "audit",
         "nodes",
@@ -243,7 +249,7 @@ FOLDERS = {
     ],
 }
 
-PURE = ("proto/", "kube/")
+PURE = ("proto/", "kube/", "history/versions/")
 # Functions that reach files, sockets, clocks or the environment: our own, libuv's and the C library's.
 INPUT_OUTPUT = re.compile(
     r"(zone_)?files_.*|text_file_.*|trace_.*|uv_.*|(__)?("

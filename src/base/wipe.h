@@ -1,4 +1,4 @@
-/* Overwriting memory that has held objects, so that values which are erased from the log (master/erasure) leave the
+/* Overwriting memory that has held objects, so that values which are erased from the log (history/erasure) leave the
  * memory of a master too.
  *
  *   what is freed                 is overwritten by free() itself, also that of libraries (wiping_free.c)

@@ -165,14 +165,15 @@ struct core {
     struct scrub_job *scrub;
     struct erasure_job *erasure;
     struct retention_job *retention;
-    bool rewrites_files;      /* one of these two does, or the making of room */
-    struct list idle_replays; /* history/history_query.c: for clients that may ask for more */
+    bool rewrites_files; /* one of these two does, or the making of room */
+    struct list
+        idle_replays; /* master/queries/history_query.c: for clients that may ask for more */
     struct list waiting_replays;
     unsigned idle_replay_count, running_replay_count;
     struct list member_requests; /* core/member_request.h */
     struct recorder *recorder;   /* of changes of leader */
     struct replayed_states
-        *replayed_states;          /* history/replayed_states.c: moments that clients read */
+        *replayed_states;          /* master/queries/replayed_states.c: moments that clients read */
     struct keyframe_job *keyframe; /* or NULL */
     bool keyframe_running, stopping;
     bool waits_to_found; /* its log was blank when it was looked at last */

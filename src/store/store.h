@@ -22,10 +22,10 @@
  *   erased          the revision of the last erasure that was carried out on these files
  *   clock-steps     the entries whose time is earlier than that of the entry before, because a
  *                   wrong clock was set right: a search by time needs them
- *   past-index/     the index of the log (master/past/index/past_index.h), which can be deleted at any time
+ *   past-index/     the index of the log (history/index/past_index.h), which can be deleted at any time
  *   ballast         reserved space that is freed when the disk is full, so that writes under way
  *                   still fit; reserved again when there is room
- *   backup          only in a backup: what it holds (master/backup/backup_info.h). Such a directory
+ *   backup          only in a backup: what it holds (history/backup/backup_info.h). Such a directory
  *                   can be read, but no master runs on it
  *
  * Record: one Raft entry, as a header (index, term, type, flags, payload length, first revision,

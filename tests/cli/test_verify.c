@@ -1,6 +1,6 @@
 /* `logship verify` with masters whose files were changed in every way, by somebody who also made the
  * checksums and the hash chain good again. */
-#include "master/backup/backup_scene.h"
+#include "history/backup/backup_scene.h"
 
 #include "base/files.h"
 #include "cli/commands/verify.h"

@@ -1,6 +1,6 @@
 /* The file of a capsule. It gets a right checksum, so that what lies behind that check is reached. One that is accepted
  * can be masked and folded. */
-#include "master/capsule/mask.h"
+#include "history/sandbox/capsule/mask.h"
 
 #include <stdlib.h>
 

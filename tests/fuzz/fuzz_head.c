@@ -1,5 +1,5 @@
 /* Heads of a log, as a master sends them, and signed ones, as they are kept. */
-#include "master/evidence/head.h"
+#include "history/verify/head.h"
 
 #include "base/mem.h"
 #include "net/tls/jwt.h"

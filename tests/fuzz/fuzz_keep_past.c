@@ -1,6 +1,6 @@
 /* Input: the option --keep-past, or a record of a base keyframe. A policy that is accepted lets only Events and Leases go
  * before the log's own age. */
-#include "master/retention/policy.h"
+#include "history/retention/policy.h"
 
 #include "base/mem.h"
 #include "proto/log/kept_change.h"

@@ -1,6 +1,6 @@
 /* Texts and JSON documents that are masked for a capsule: what comes out is UTF-8 and msgpack again. */
-#include "master/capsule/mask_text.h"
-#include "master/capsule/mask_value.h"
+#include "history/sandbox/capsule/mask_text.h"
+#include "history/sandbox/capsule/mask_value.h"
 #include "proto/codec/json.h"
 
 #include <stdlib.h>

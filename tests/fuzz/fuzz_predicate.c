@@ -1,7 +1,7 @@
 /* Input: a condition of `past bisect`, and behind the first newline an object as JSON. What is refused has a reason;
  * what is accepted says the same of one object each time, and tells what it found. */
+#include "history/versions/predicate.h"
 #include "proto/codec/json.h"
-#include "proto/past/predicate.h"
 
 #include <assert.h>
 

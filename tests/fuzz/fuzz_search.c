@@ -1,8 +1,8 @@
 /* Input: a search text, a newline, and a JSON object. The object is also parsed as an audit event, and the whole input
  * as the query parameter `except`. */
-#include "master/past/exceptions.h"
-#include "master/search/value_match.h"
-#include "master/trail/recorded_access.h"
+#include "history/query/exceptions.h"
+#include "history/query/search/value_match.h"
+#include "history/query/trail/recorded_access.h"
 #include "proto/codec/json.h"
 
 #include <assert.h>

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from job import TOP, Job, Kind, read_table
 from steps import RELEASE_FOLDER_IDLE
 
-MODULES = "base", "proto", "kube", "store", "raft", "net", "actors", "api", "node", "master", "cli"
+MODULES = "base", "proto", "kube", "store", "raft", "net", "actors", "api", "node", "history", "master", "cli"
 BUILD_FOLDERS = {"release": "build", "sanitized": "build/sanitized", "threads": "build/threads"}
 PYTHON_TESTS = sys.executable, "tests/runner/python_tests.py"
 FIXED_SEED = "1"

@@ -2,7 +2,7 @@
 
 #include "base/buf.h"
 #include "base/str.h"
-#include "master/backup/backup_writer.h"
+#include "history/backup/backup_writer.h"
 #include "net/http_client/http_client.h"
 #include "proto/codec/json.h"
 

@@ -4,7 +4,7 @@
 #include "base/files.h"
 #include "cli/commands/fork_source.h"
 #include "cli/fork/report.h"
-#include "master/capsule/mask.h"
+#include "history/sandbox/capsule/mask.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>

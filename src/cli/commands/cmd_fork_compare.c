@@ -5,7 +5,7 @@
 #include "cli/cluster/cluster_dir.h"
 #include "cli/commands/log_source.h"
 #include "cli/fork/placements.h"
-#include "master/history/replay.h"
+#include "history/replay/replay.h"
 #include "store/store.h"
 
 #include <stdio.h>

@@ -6,10 +6,10 @@
 #include "cli/commands/log_source.h"
 #include "cli/options/print.h"
 #include "cli/past/text/local_time.h"
-#include "master/history/caller_finder.h"
-#include "master/history/event_line.h"
-#include "master/history/replay.h"
-#include "master/history/undamaged.h"
+#include "history/replay/caller_finder.h"
+#include "history/replay/event_line.h"
+#include "history/replay/replay.h"
+#include "history/replay/undamaged.h"
 #include "raft/wire/wire.h"
 
 #include <raft.h>

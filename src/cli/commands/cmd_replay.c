@@ -7,7 +7,7 @@
 #include "cli/commands/log_source.h"
 #include "cli/commands/replay_server.h"
 #include "cli/past/text/local_time.h"
-#include "master/history/replay.h"
+#include "history/replay/replay.h"
 #include "proto/record/record.h"
 
 #include <inttypes.h>

@@ -7,7 +7,7 @@
 #include "cli/cluster/cluster_create.h"
 #include "cli/cluster/cluster_key.h"
 #include "cli/cluster/processes.h"
-#include "master/backup/restore.h"
+#include "history/backup/restore.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>

@@ -6,9 +6,9 @@
 #include "base/text_file.h"
 #include "cli/commands/log_source.h"
 #include "cli/fork/from_server.h"
-#include "master/backup/backup_folder.h"
-#include "master/capsule/extract.h"
-#include "master/capsule/unpack.h"
+#include "history/backup/backup_folder.h"
+#include "history/sandbox/capsule/extract.h"
+#include "history/sandbox/capsule/unpack.h"
 
 #include <sys/stat.h>
 

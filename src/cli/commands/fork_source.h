@@ -4,8 +4,8 @@
 #define LOGSHIP_CLI_COMMANDS_FORK_SOURCE_H
 
 #include "cli/access/access.h"
-#include "master/capsule/capsule.h"
-#include "master/past/period.h"
+#include "history/query/period.h"
+#include "history/sandbox/capsule/capsule.h"
 
 struct fork_wish {
     const char *from; /* a directory or a capsule; NULL: the cluster of `access` */

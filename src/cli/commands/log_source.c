@@ -1,7 +1,7 @@
 #include "cli/commands/log_source.h"
 
 #include "base/mem.h"
-#include "master/history/replay.h"
+#include "history/replay/replay.h"
 
 #include <inttypes.h>
 #include <stdio.h>

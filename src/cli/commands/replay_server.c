@@ -2,8 +2,8 @@
 
 #include "api/api.h"
 #include "base/inbox.h"
-#include "master/history/replay.h"
-#include "master/history/replay_gate.h"
+#include "history/replay/replay.h"
+#include "history/replay/replay_gate.h"
 #include "net/tls/jwt.h"
 #include "net/tls/tls.h"
 #include "proto/scalar/address.h"

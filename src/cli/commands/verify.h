@@ -3,7 +3,7 @@
 #define LOGSHIP_CLI_COMMANDS_VERIFY_H
 
 #include "cli/access/access.h"
-#include "master/evidence/compare.h"
+#include "history/verify/compare.h"
 
 #include <stdio.h>
 

@@ -1,10 +1,10 @@
 /* logship verify: one directory. */
 #include "base/mem.h"
 #include "cli/commands/verify.h"
-#include "master/backup/backup_info.h"
-#include "master/erasure/check.h"
-#include "master/history/replay.h"
-#include "master/retention/drop.h"
+#include "history/backup/backup_info.h"
+#include "history/erasure/check.h"
+#include "history/replay/replay.h"
+#include "history/retention/drop.h"
 #include "proto/scalar/timefmt.h"
 #include "store/keyframe/keyframe.h"
 

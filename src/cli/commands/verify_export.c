@@ -9,10 +9,10 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "cli/commands/verify.h"
-#include "master/history/caller_finder.h"
-#include "master/history/event_line.h"
-#include "master/history/moment_fields.h"
-#include "master/history/replay.h"
+#include "history/replay/caller_finder.h"
+#include "history/replay/event_line.h"
+#include "history/replay/moment_fields.h"
+#include "history/replay/replay.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>

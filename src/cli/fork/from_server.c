@@ -1,7 +1,7 @@
 #include "cli/fork/from_server.h"
 
 #include "cli/access/session.h"
-#include "master/backup/backup_writer.h"
+#include "history/backup/backup_writer.h"
 #include "net/http_client/http_client.h"
 
 #include <inttypes.h>

@@ -3,7 +3,7 @@
 #define LOGSHIP_CLI_FORK_FROM_SERVER_H
 
 #include "cli/access/access.h"
-#include "master/capsule/extract.h"
+#include "history/sandbox/capsule/extract.h"
 
 /* Downloads a backup of the cluster to `path`, with the log from the moment `at` on (NULL: now). */
 int fork_from_server(const struct access_options *access, const char *at, const char *path,

@@ -2,8 +2,8 @@
 #ifndef LOGSHIP_CLI_FORK_REPORT_H
 #define LOGSHIP_CLI_FORK_REPORT_H
 
-#include "master/capsule/capsule.h"
-#include "master/trial/trial.h"
+#include "history/sandbox/capsule/capsule.h"
+#include "history/sandbox/trial/trial.h"
 
 struct trial_report {
     const struct trial_result *result;

@@ -3,7 +3,7 @@
 #define LOGSHIP_CLI_MACHINE_MASTER_RESTORE_H
 
 #include "cli/machine/machine.h"
-#include "master/backup/restore.h"
+#include "history/backup/restore.h"
 
 /* path: a backup, or the directory of a master. E_CONFLICT: it is of another cluster, the machine lacks its seal key,
  * or a majority of the old masters runs. */

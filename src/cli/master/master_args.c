@@ -6,8 +6,8 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "cli/master/audit_args.h"
+#include "history/retention/policy.h"
 #include "master/master.h"
-#include "master/retention/policy.h"
 #include "proto/object/legacy_behavior.h"
 
 #include <stdio.h>

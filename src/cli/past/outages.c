@@ -7,7 +7,7 @@
 #include "cli/past/text/pager.h"
 #include "cli/past/text/troubles_text.h"
 #include "cli/past/text/values.h"
-#include "master/history/event_line.h"
+#include "history/replay/event_line.h"
 #include "proto/schema/schema.h"
 
 #include <stdio.h>

@@ -1,12 +1,12 @@
 /* logship past search: where a value stands, and where it stood. */
-#include "master/search/search.h"
+#include "history/query/search/search.h"
 
 #include "cli/past/ask/past_list.h"
 #include "cli/past/ask/unrecorded.h"
 #include "cli/past/past.h"
 #include "cli/past/text/occurrences_text.h"
 #include "cli/past/text/pager.h"
-#include "master/search/value_match.h"
+#include "history/query/search/value_match.h"
 #include "proto/codec/base64.h"
 
 #include <inttypes.h>

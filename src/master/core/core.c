@@ -5,9 +5,9 @@
 #include "actors/nodes/remotes.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "history/replay/replay.h"
 #include "master/core/member_request.h"
-#include "master/history/history.h"
-#include "master/history/replay.h"
+#include "master/queries/history.h"
 
 /* Fewer clients gain less from a shared entry than the wait costs them. */
 enum { HOLD_CLIENTS = 8 };

@@ -4,7 +4,7 @@
 
 #include "actors/nodes/node_troubles.h"
 #include "base/mem.h"
-#include "master/history/history.h"
+#include "master/queries/history.h"
 
 #include <stdio.h>
 

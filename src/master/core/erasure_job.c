@@ -1,4 +1,4 @@
-/* Carries out the erasures that the log holds (master/erasure) on this master's files: at once, and after a
+/* Carries out the erasures that the log holds (history/erasure) on this master's files: at once, and after a
  * start, an installed keyframe or a failure again, until all are carried out. The values leave its memory, too
  * (base/wipe.h). */
 #include "master/core/core_internal.h"
@@ -7,8 +7,8 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "base/wipe.h"
-#include "master/erasure/carry_out.h"
-#include "master/history/history.h"
+#include "history/erasure/carry_out.h"
+#include "master/queries/history.h"
 #include "proto/codec/json_forget.h"
 #include "proto/log/erasure.h"
 

@@ -1,12 +1,12 @@
-/* --keep-past (master/retention). The leader looks at its log once a second and writes down what is due. Every master
+/* --keep-past (history/retention). The leader looks at its log once a second and writes down what is due. Every master
  * carries out the last drop that the log holds, whatever its own option says: at once, and after a start or a failure
  * again. Expired Events and Leases are an erasure, which erasure_job.c carries out. */
 #include "master/core/core_internal.h"
 
 #include "base/mem.h"
-#include "master/retention/drop.h"
-#include "master/retention/drop_plan.h"
-#include "master/retention/expiry_plan.h"
+#include "history/retention/drop.h"
+#include "history/retention/drop_plan.h"
+#include "history/retention/expiry_plan.h"
 #include "proto/scalar/timefmt.h"
 
 enum {

@@ -9,9 +9,9 @@
 #include "api/auth/viewer.h"
 #include "base/mem.h"
 #include "base/wipe.h"
-#include "master/backup/backup_reader.h"
+#include "history/backup/backup_reader.h"
+#include "history/replay/replay.h"
 #include "master/core.h"
-#include "master/history/replay.h"
 
 #include <stdio.h>
 #include <uv.h>

@@ -7,8 +7,8 @@
 #include "api/auth/viewer.h"
 #include "base/mem.h"
 #include "base/wipe.h"
-#include "master/capsule/extract.h"
-#include "master/past/period.h"
+#include "history/query/period.h"
+#include "history/sandbox/capsule/extract.h"
 #include "proto/scalar/names.h"
 
 #include <uv.h>

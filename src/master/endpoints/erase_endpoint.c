@@ -1,20 +1,20 @@
-/* POST /logship/past/erase: erases old values of an object for good (master/erasure). Parameters: resource,
+/* POST /logship/past/erase: erases old values of an object for good (history/erasure). Parameters: resource,
  * namespace, name, field (may be repeated), until (a moment), dryRun. The answer says what was erased, and by
  * which revision it is recorded. Each master then carries it out on its files: /logship/status has the
  * revision up to which it has done so.
  *
  * Only for clients with the verb `post` on this path. The log is read on the
- * thread of past/past_thread.h. */
+ * thread of history/query/past_thread.h. */
 #include "master/endpoints/endpoints.h"
 
 #include "api/auth/caller.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
-#include "master/erasure/plan.h"
-#include "master/history/event_line.h"
-#include "master/history/moment_fields.h"
-#include "master/past/past_thread.h"
+#include "history/erasure/plan.h"
+#include "history/query/past_thread.h"
+#include "history/replay/event_line.h"
+#include "history/replay/moment_fields.h"
 #include "proto/record/record.h"
 
 enum { VERSIONS_SHOWN = 1000, FIELDS_MAX = 32 };

@@ -1,4 +1,4 @@
-/* GET /logship/head: the head of the hash chain (evidence/head.h), to be signed and kept elsewhere by
+/* GET /logship/head: the head of the hash chain (history/verify/head.h), to be signed and kept elsewhere by
  * `logship verify --sign`. With ?entry=N the head as it was at that entry, to compare it with a kept one:
  * 404 if the log ends before it, 410 if it begins after it. A right of its own: who knows the rest of an entry
  * can check guesses about it.
@@ -8,7 +8,7 @@
 
 #include "base/mem.h"
 #include "base/wipe.h"
-#include "master/evidence/head.h"
+#include "history/verify/head.h"
 
 #include <inttypes.h>
 #include <uv.h>

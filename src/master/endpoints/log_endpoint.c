@@ -5,10 +5,10 @@
 
 #include "api/auth/viewer.h"
 #include "base/mem.h"
-#include "master/history/caller_finder.h"
-#include "master/history/event_line.h"
-#include "master/history/replay.h"
-#include "master/history/undamaged.h"
+#include "history/replay/caller_finder.h"
+#include "history/replay/event_line.h"
+#include "history/replay/replay.h"
+#include "history/replay/undamaged.h"
 #include "store/store.h"
 
 #include <raft.h>

@@ -1,5 +1,5 @@
-/* GET /logship/past/...: questions about the past (past/question.h). The
- * answers are made on the thread of past/past_thread.h. Clients see only what they may list now, and old
+/* GET /logship/past/...: questions about the past (history/query/question.h). The
+ * answers are made on the thread of history/query/past_thread.h. Clients see only what they may list now, and old
  * values of Secrets only when the log says so (api/auth/audit.h). */
 #include "master/endpoints/endpoints.h"
 
@@ -10,11 +10,11 @@
 #include "base/clock.h"
 #include "base/inbox.h"
 #include "base/mem.h"
-#include "master/incident/incident.h"
-#include "master/past/past_thread.h"
-#include "master/past/question.h"
-#include "master/search/search.h"
-#include "master/trail/questions.h"
+#include "history/diagnosis/incident.h"
+#include "history/query/past_thread.h"
+#include "history/query/question.h"
+#include "history/query/search/search.h"
+#include "history/query/trail/questions.h"
 #include "proto/codec/json.h"
 #include "proto/scalar/timefmt.h"
 

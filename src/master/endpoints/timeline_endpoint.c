@@ -8,8 +8,8 @@
 
 #include "base/mem.h"
 #include "base/wipe.h"
-#include "master/history/moment_fields.h"
-#include "master/history/replay.h"
+#include "history/replay/moment_fields.h"
+#include "history/replay/replay.h"
 #include "proto/scalar/timefmt.h"
 #include "store/store.h"
 

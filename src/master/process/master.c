@@ -2,7 +2,7 @@
  *
  * In a turn of the loop the core first handles what came in (inbox, peers, timers), then proposes
  * the new events, and its subscribers act. The loop sleeps only when a turn left no work. */
-#include "master/history/catch_up.h"
+#include "history/replay/catch_up.h"
 #include "master/process/master_internal.h"
 
 #include "actors/system/api_call.h"
@@ -15,9 +15,9 @@
 #include "base/real_host.h"
 #include "base/trace.h"
 #include "base/wipe.h"
+#include "history/query/past_thread.h"
 #include "kube/aggregation/api_service.h"
 #include "master/audit/master_audit.h"
-#include "master/past/past_thread.h"
 #include "master/process/review_thread.h"
 #include "net/tls/csr.h"
 #include "net/tls/tls.h"

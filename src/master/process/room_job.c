@@ -1,7 +1,7 @@
 #include "master/process/room_job.h"
 
 #include "base/trace.h"
-#include "master/retention/make_room.h"
+#include "history/retention/make_room.h"
 
 /* A run folds the whole state, so runs get a tenth of the time at most. */
 enum { PAUSE_MS = 1000, PAUSE_RUNS = 10 };

@@ -1,4 +1,4 @@
-/* Runs make_room (master/retention) on a bulk thread, again and again while the disk is nearly full. */
+/* Runs make_room (history/retention) on a bulk thread, again and again while the disk is nearly full. */
 #ifndef LOGSHIP_MASTER_PROCESS_ROOM_JOB_H
 #define LOGSHIP_MASTER_PROCESS_ROOM_JOB_H
 

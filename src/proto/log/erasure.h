@@ -1,5 +1,5 @@
 /* An erasure: which old values of an object were erased for good, by whose request. It is the body of the event
- * Erased, and every master carries it out on its own files (master/erasure).
+ * Erased, and every master carries it out on its own files (history/erasure).
  *
  *   {by, time, after, head, documents, [fields], [others], [shared], entries: [[index, digest, versions] ...]}
  *   versions = [[revision, body, status] ...]

@@ -1,5 +1,5 @@
 /* The leader's decision to drop the oldest part of the log (--keep-past): the body of the event PastDropped. Every
- * master carries it out on its own files (master/retention). Pure.
+ * master carries it out on its own files (history/retention). Pure.
  *
  * A base keyframe takes the place of the dropped entries. Besides the state at their end it holds the changes that
  * are kept longer than the rest (kept_change.h). */

@@ -2,9 +2,9 @@
  * config maps for ever. */
 #include "sim.h"
 
-#include "master/history/kept_past.h"
-#include "master/history/replay.h"
-#include "master/retention/drop.h"
+#include "history/replay/kept_past.h"
+#include "history/replay/replay.h"
+#include "history/retention/drop.h"
 
 void retention_check_drop(struct master_process *proc)
 {

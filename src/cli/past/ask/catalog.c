@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "cli/access/session.h"
-#include "master/history/event_line.h"
+#include "history/replay/event_line.h"
 #include "net/http_client/http_client.h"
 
 #include <strings.h>

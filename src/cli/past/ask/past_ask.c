@@ -6,7 +6,7 @@
 #include "cli/past/ask/past_cli.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/pager.h"
-#include "master/history/event_line.h"
+#include "history/replay/event_line.h"
 #include "net/http_client/http_client.h"
 #include "proto/codec/json.h"
 #include "proto/codec/json_indent.h"

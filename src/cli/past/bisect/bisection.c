@@ -5,7 +5,7 @@
 #include "cli/past/bisect/command.h"
 #include "cli/past/bisect/search.h"
 #include "cli/past/text/local_time.h"
-#include "proto/past/predicate.h"
+#include "history/versions/predicate.h"
 #include "proto/record/record.h"
 
 #include <inttypes.h>

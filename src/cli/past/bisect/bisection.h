@@ -4,7 +4,7 @@
 
 #include "cli/past/ask/past_cli.h"
 
-/* Either a command, or a condition (proto/past/predicate.h) about the target: one object, or those of a type that the
+/* Either a command, or a condition (history/versions/predicate.h) about the target: one object, or those of a type that the
  * selector selects. */
 struct bisect_question {
     struct past_cli *past;

@@ -4,8 +4,8 @@
 #include "cli/past/restore/body.h"
 #include "cli/past/restore/plan.h"
 #include "cli/past/text/noise.h"
-#include "proto/past/members.h"
-#include "proto/past/revert.h"
+#include "history/versions/members.h"
+#include "history/versions/revert.h"
 #include "proto/record/record.h"
 
 #include <stdlib.h>

@@ -1,0 +1,137 @@
+#include "history/backup/backup_reader.h"
+
+#include "base/mem.h"
+#include "raft/wire/wire.h"
+#include "store/keyframe/keyframe.h"
+
+#include <endian.h>
+#include <inttypes.h>
+
+enum { PIECE_BYTES = 256 << 10 };
+
+struct backup_reader {
+    struct store *store;
+    struct backup_info info;
+    struct keyframe *keyframe; /* NULL: there is none to send, or it was sent */
+    uint64_t offset, size;     /* in the keyframe */
+    struct store_cursor *cursor;
+    uint64_t next; /* the entry to send next */
+    bool begun;
+};
+
+/* The state before the first entry that is sent: the newest keyframe at or before `since`, else the
+ * oldest one from which the log goes on. None is needed when the log is whole. */
+static int reader_pick_keyframe(struct backup_reader *r, uint64_t since, struct error *err)
+{
+    uint64_t first = store_bounds(r->store).first_index, at_most = UINT64_MAX;
+    bool whole = first == 1, found = false;
+    while (!found && !(whole && !since)) {
+        struct keyframe *k;
+        int rc = keyframe_open(r->store, at_most, &k, err);
+        if (rc && (r->keyframe || whole)) break;
+        if (rc) return error_wrap(err, rc, "the log begins late, and no state before it is whole");
+        const struct keyframe_meta meta = *keyframe_meta(k);
+        bool usable = meta.index + 1 >= first && meta.index <= r->info.index;
+        if (usable) keyframe_close(r->keyframe);
+        if (usable)
+            r->keyframe = k;
+        else
+            keyframe_close(k);
+        found = usable && since && meta.revision <= since;
+        if (meta.index + 1 < first || !meta.revision) break;
+        at_most = meta.revision - 1;
+    }
+    if (found || !whole) return 0;
+    keyframe_close(r->keyframe);
+    r->keyframe = NULL;
+    return 0;
+}
+
+int backup_reader_open(struct backup_reader **out, struct store *s, const struct backup_info *info,
+                       uint64_t since, struct error *err)
+{
+    struct backup_reader *r = mem_new(struct backup_reader);
+    r->store = s;
+    r->info = *info;
+    bool beyond = info->index > store_bounds(s).last_index;
+    int rc = beyond ? 0 : store_term_at(s, info->index, &r->info.term, err);
+    if (!rc && !beyond) rc = store_chain_at(s, info->index, &r->info.chain, err);
+    if (!rc) rc = reader_pick_keyframe(r, beyond ? UINT64_MAX : since, err);
+    if (!rc && r->keyframe) rc = keyframe_file_size(r->keyframe, &r->size, err);
+    r->next = r->keyframe ? keyframe_meta(r->keyframe)->index + 1 : 1;
+    if (!rc && r->next <= info->index) rc = store_cursor_open(s, r->next, &r->cursor, err);
+    if (rc)
+        backup_reader_close(r);
+    else
+        *out = r;
+    return rc;
+}
+
+static int reader_chunk(struct backup_reader *r, struct buf *out, struct error *err)
+{
+    mem_auto char *bytes = mem_alloc(PIECE_BYTES);
+    struct wire w = {.type = WIRE_CHUNK};
+    int rc = keyframe_file_read(r->keyframe, r->offset, bytes, PIECE_BYTES, &w.chunk.bytes.n, err);
+    if (!rc && !w.chunk.bytes.n) rc = error_set(err, E_CORRUPT, "a keyframe ends before its size");
+    if (rc) return rc;
+    w.chunk.bytes.p = bytes;
+    w.chunk.stream = r->size;
+    w.chunk.offset = r->offset;
+    wire_write(out, &w);
+    r->offset += w.chunk.bytes.n;
+    if (r->offset < r->size) return 0;
+    keyframe_close(r->keyframe);
+    r->keyframe = NULL;
+    return 0;
+}
+
+static int reader_records(struct backup_reader *r, struct buf *out, struct error *err)
+{
+    buf_auto struct buf records = BUF_INIT;
+    size_t begin = mp_begin(&records);
+    uint64_t first = r->next;
+    uint32_t count = 0;
+    while (r->next <= r->info.index && records.len < PIECE_BYTES && count < WIRE_ENTRIES_MAX) {
+        struct record record;
+        int rc = store_cursor_next(r->cursor, &record, err);
+        if (rc == E_NOTFOUND)
+            rc = error_set(err, E_CORRUPT, "the log ends before entry %" PRIu64, r->info.index);
+        if (rc) return rc;
+        wire_put_record(&records, &record);
+        r->next++;
+        count++;
+    }
+    mp_end_array(&records, begin, count);
+    struct wire w = {.type = WIRE_RECORDS};
+    w.log.after = first - 1;
+    w.log.verdict = RECORDS_FOLLOW;
+    w.log.records = mp_read_buf(&records);
+    wire_write(out, &w);
+    return 0;
+}
+
+int backup_reader_next(struct backup_reader *r, struct buf *out, struct error *err)
+{
+    size_t begin = out->len;
+    uint32_t length = 0;
+    int rc = 0;
+    if (r->begun && !r->keyframe && r->next > r->info.index) return E_NOTFOUND;
+    buf_append(out, &length, sizeof length);
+    if (!r->begun)
+        backup_info_write(&r->info, out);
+    else
+        rc = r->keyframe ? reader_chunk(r, out, err) : reader_records(r, out, err);
+    r->begun = true;
+    length = htole32((uint32_t)(out->len - begin - sizeof length));
+    memcpy(out->data + begin, &length, sizeof length);
+    if (rc) out->len = begin;
+    return rc;
+}
+
+void backup_reader_close(struct backup_reader *r)
+{
+    if (!r) return;
+    keyframe_close(r->keyframe);
+    if (r->cursor) store_cursor_close(r->cursor);
+    mem_free(r);
+}

@@ -1,0 +1,138 @@
+#include "history/backup/backup_source.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "history/backup/backup_internal.h"
+
+#include <stdio.h>
+
+static bool is_data_directory(const char *dir)
+{
+    mem_auto char *identity = mem_printf("%s/identity", dir);
+    return files_exists(identity);
+}
+
+static uint64_t master_bit(uint64_t id)
+{
+    return id >= 1 && id <= SOURCE_MASTERS ? (uint64_t)1 << (id - 1) : 0;
+}
+
+static void source_add_member(struct backup_source *s, uint64_t id)
+{
+    s->members |= master_bit(id);
+    if (id > s->info.last_master) s->info.last_master = id;
+}
+
+int backup_source_describe(struct backup_source *s, struct error *err)
+{
+    struct store_identity identity;
+    int rc = store_identity_get(s->store, &identity, err);
+    if (rc) return rc;
+    if (identity.server_id == BACKUP_SERVER)
+        return error_set(err, E_CORRUPT, "this is a backup that was not finished");
+    memcpy(s->info.cluster, identity.cluster, sizeof s->info.cluster);
+    const struct log_bounds bounds = store_bounds(s->store);
+    s->info.index = bounds.last_index;
+    s->info.term = bounds.last_term;
+    s->masters = 1;
+    source_add_member(s, identity.server_id);
+    struct stale_disk_evidence seen = {0};
+    if (store_stale_disk_get(s->store, &seen, NULL)) return 0;
+    for (uint32_t i = 0; i < seen.count; i++) source_add_member(s, seen.peers[i].id);
+    return 0;
+}
+
+/* A follower that was far behind has got a keyframe, but not yet the log before it. */
+static void source_look_beyond(struct backup_source *s)
+{
+    struct keyframe *k;
+    if (keyframe_open(s->store, UINT64_MAX, &k, NULL)) return;
+    const struct keyframe_meta *meta = keyframe_meta(k);
+    if (meta->index > s->info.index) {
+        s->info.index = meta->index;
+        s->info.term = meta->term;
+        s->info.chain = meta->chain;
+    }
+    keyframe_close(k);
+}
+
+/* Is the log still the one that the backup was made with? */
+static int source_check_backup(const struct backup_source *s, struct error *err)
+{
+    struct log_bounds bounds = store_bounds(s->store);
+    if (bounds.last_index == s->info.index && bounds.last_term == s->info.term &&
+        digest_equal(&bounds.chain, &s->info.chain))
+        return 0;
+    return error_set(err, E_CORRUPT, "%s was changed after it was made: its log is another one",
+                     s->dir);
+}
+
+static int source_open_one(struct backup_source *out, const char *dir, struct error *err)
+{
+    struct backup_source s = {.dir = mem_strdup(dir)};
+    struct store_options options = {.dir = dir, .log_only = true};
+    int rc = backup_info_load(dir, &s.info, err);
+    s.is_backup = rc == 0;
+    if (rc == E_NOTFOUND) rc = 0;
+    if (!rc) rc = store_open(&s.store, &options, err);
+    if (!rc) rc = s.is_backup ? source_check_backup(&s, err) : backup_source_describe(&s, err);
+    if (!rc && !s.is_backup) source_look_beyond(&s);
+    if (rc)
+        backup_source_close(&s);
+    else
+        *out = s;
+    return rc;
+}
+
+static bool source_is_newer(const struct backup_info *a, const struct backup_info *b)
+{
+    return a->term != b->term ? a->term > b->term : a->index > b->index;
+}
+
+static void source_compare(struct backup_source *best, struct backup_source *one)
+{
+    uint64_t last = one->info.last_master > best->info.last_master ? one->info.last_master
+                                                                   : best->info.last_master;
+    if (!best->store || source_is_newer(&one->info, &best->info)) {
+        struct backup_source old = *best;
+        *best = *one;
+        *one = old;
+    }
+    backup_source_close(one);
+    best->info.last_master = last;
+}
+
+int backup_source_open(struct backup_source *out, const char *dir, struct error *err)
+{
+    if (is_data_directory(dir)) return source_open_one(out, dir, err);
+    struct backup_source best = {0};
+    uint64_t whole = 0;
+    int rc = error_set(err, E_NOTFOUND, "%s has neither a backup nor the data of a master", dir);
+    for (unsigned k = 1; k <= SOURCE_MASTERS; k++) {
+        mem_auto char *path = mem_printf("%s/m%u", dir, k);
+        if (is_data_directory(path) && store_is_in_use(path))
+            return error_set(err, E_LOCKED, "%s is in use by a running master", path);
+    }
+    for (unsigned k = 1; k <= SOURCE_MASTERS; k++) {
+        struct backup_source one;
+        mem_auto char *path = mem_printf("%s/m%u", dir, k);
+        if (!is_data_directory(path)) continue;
+        rc = source_open_one(&one, path, err);
+        if (rc)
+            fprintf(stderr, "logship: passes over %s: %s\n", path, err ? err->text : "");
+        else
+            source_compare(&best, &one);
+        if (!rc) whole |= master_bit(k);
+    }
+    if (!best.store) return rc;
+    best.masters = (unsigned)__builtin_popcountll(whole & best.members);
+    *out = best;
+    return 0;
+}
+
+void backup_source_close(struct backup_source *s)
+{
+    store_close(s->store);
+    mem_free(s->dir);
+    *s = (struct backup_source){0};
+}

@@ -1,0 +1,243 @@
+#include "history/backup/backup_internal.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "history/backup/backup_folder.h"
+#include "history/backup/backup_reader.h"
+#include "raft/wire/wire.h"
+
+#include <endian.h>
+#include <inttypes.h>
+#include <raft.h>
+
+int backup_writer_open(struct backup_writer **out, const char *path, struct error *err)
+{
+    struct backup_writer *w = mem_new(struct backup_writer);
+    w->path = mem_strdup(path);
+    for (size_t n = strlen(w->path); n > 1 && w->path[n - 1] == '/';) w->path[--n] = '\0';
+    w->partial = mem_printf("%s.partial", w->path);
+    int rc = folder_check_free(w->path, err);
+    if (!rc) rc = folder_discard(w->partial, err);
+    if (rc)
+        backup_writer_free(w);
+    else
+        *out = w;
+    return rc;
+}
+
+/* The first frame says what will come. */
+static int writer_begin(struct backup_writer *w, struct str frame, struct error *err)
+{
+    int rc = backup_info_read(frame, &w->info, err);
+    struct store_options options = {.dir = w->partial, .create = true, .no_sync = true};
+    if (!rc) rc = store_open(&w->store, &options, err);
+    if (rc) return rc;
+    w->begun = true;
+    struct store_identity identity = {.server_id = BACKUP_SERVER};
+    memcpy(identity.cluster, w->info.cluster, sizeof identity.cluster);
+    rc = store_identity_set(w->store, &identity, err);
+    return rc ? rc : store_hard_state_set(w->store, w->info.term, 0, err);
+}
+
+/* Masters were added or removed. New ones that are made from this copy begin with fixed slots again, one for
+ * each voter. */
+static int writer_list(struct backup_writer *w, const struct member_list *l, uint64_t index,
+                       struct error *err)
+{
+    struct raft_configuration conf;
+    size_t n;
+    raft_configuration_init(&conf);
+    for (unsigned i = 0; i < MEMBER_SLOTS; i++) {
+        const struct member_seat *m = &l->slots[i];
+        if (m->role != MEMBER_VOTER) continue;
+        w->members[conf.n] = m->id;
+        if (raft_configuration_add(&conf, conf.n + 1, m->address, RAFT_VOTER)) break;
+    }
+    w->masters = conf.n;
+    void *bytes = configuration_write(&conf, &n);
+    raft_configuration_close(&conf);
+    buf_clear(&w->configuration);
+    buf_append(&w->configuration, bytes, n);
+    raft_free(bytes);
+    w->configuration_index = index;
+    if (l->last_id > w->info.last_master) w->info.last_master = l->last_id;
+    return w->masters ? 0 : error_set(err, E_CORRUPT, "a list without masters in the log");
+}
+
+int backup_writer_keep_one_master(struct backup_writer *w, struct error *err)
+{
+    struct member_list l = {
+        .slots[0] = {.id = w->members[0], .role = MEMBER_VOTER, .address = "restored"}};
+    for (unsigned i = 0; i < w->masters; i++)
+        if (w->members[i] > l.last_id) l.last_id = w->members[i];
+    return writer_list(w, &l, w->configuration_index, err);
+}
+
+/* Which masters there are. libraft's configuration never changes, so a later one only repeats it. */
+static int writer_configuration(struct backup_writer *w, struct str bytes, uint64_t index,
+                                struct error *err)
+{
+    struct raft_configuration conf;
+    struct member_list list;
+    int rc = configuration_read(bytes, &conf, err);
+    if (rc) return rc;
+    if (!configuration_read_list(bytes, &list)) {
+        raft_configuration_close(&conf);
+        return writer_list(w, &list, index, err);
+    }
+    w->masters = conf.n < STORE_PEERS_MAX ? conf.n : STORE_PEERS_MAX;
+    raft_configuration_close(&conf);
+    for (unsigned i = 0; i < w->masters; i++)
+        if (!w->members[i]) w->members[i] = i + 1;
+    buf_clear(&w->configuration);
+    buf_append(&w->configuration, bytes.p, bytes.n);
+    w->configuration_index = index;
+    return 0;
+}
+
+/* The log will continue behind this state. */
+static int writer_keyframe_done(struct backup_writer *w, struct error *err)
+{
+    struct keyframe_meta meta;
+    int rc = keyframe_receive_finish(w->keyframe, &meta, err);
+    w->keyframe = NULL;
+    struct keyframe *k;
+    if (!rc) rc = keyframe_open(w->store, meta.revision, &k, err);
+    if (rc) return rc;
+    rc = writer_configuration(w, keyframe_meta(k)->configuration,
+                              keyframe_meta(k)->configuration_index, err);
+    keyframe_close(k);
+    if (!rc && meta.index > w->info.index)
+        rc = error_set(err, E_CORRUPT, "the state is newer than the backup");
+    return rc ? rc : store_reset(w->store, meta.index, meta.term, &meta.chain, err);
+}
+
+static int writer_chunk(struct backup_writer *w, const struct wire *f, struct error *err)
+{
+    int rc = 0;
+    if (!w->keyframe_size) {
+        w->keyframe_size = f->chunk.stream;
+        rc = keyframe_receive(w->store, w->keyframe_size, &w->keyframe, err);
+    }
+    if (!rc && (!w->keyframe || f->chunk.offset != w->keyframe_bytes))
+        rc = error_set(err, E_CORRUPT, "the state came in pieces that do not fit together");
+    if (!rc)
+        rc = keyframe_receive_write(w->keyframe, f->chunk.offset, f->chunk.bytes.p,
+                                    f->chunk.bytes.n, err);
+    w->keyframe_bytes += f->chunk.bytes.n;
+    return rc || w->keyframe_bytes < w->keyframe_size ? rc : writer_keyframe_done(w, err);
+}
+
+static int writer_note(struct backup_writer *w, const struct record *r, struct error *err)
+{
+    uint64_t member;
+    struct member_list list;
+    if (r->type == RECORD_MEMBERS) {
+        int rc = member_list_read(r->payload, &list, err);
+        return rc ? rc : writer_list(w, &list, r->index, err);
+    }
+    if (r->type == RAFT_CHANGE) return writer_configuration(w, r->payload, r->index, err);
+    if (r->type != RECORD_REPLACEMENT || !w->masters) return 0;
+    memcpy(&member, r->payload.p, sizeof member);
+    member = le64toh(member);
+    if (!member) return 0;
+    w->members[(member - 1) % w->masters] = member;
+    if (member > w->info.last_master) w->info.last_master = member;
+    return 0;
+}
+
+static int writer_records(struct backup_writer *w, const struct wire *f, struct error *err)
+{
+    uint64_t next = store_bounds(w->store).last_index + 1;
+    if (w->keyframe || f->log.after + 1 != next || f->log.count > w->info.index + 1 - next)
+        return error_set(err, E_CORRUPT, "the entries after %" PRIu64 " came out of order",
+                         next - 1);
+    mem_auto struct record *records = mem_alloc((f->log.count + 1) * sizeof *records);
+    struct mp_iter it = mp_items(f->log.records);
+    size_t n = 0;
+    int rc = 0;
+    for (; !rc && n < f->log.count && wire_record_next(&it, &records[n]); n++) {
+        records[n].index = next + n;
+        rc = writer_note(w, &records[n], err);
+    }
+    return rc ? rc : store_append(w->store, records, n, err);
+}
+
+/* Masters on the same disk refuse to create objects when little is free, so a backup ends before. */
+static int writer_check_space(struct backup_writer *w, struct error *err)
+{
+    if (!store_usage(w->store).low) return 0;
+    return error_set(err, E_FULL,
+                     "%s: no space left, but for what masters need on this disk to go on", w->path);
+}
+
+static int writer_frame(struct backup_writer *w, struct str frame, struct error *err)
+{
+    struct wire f;
+    if (!w->begun) return writer_begin(w, frame, err);
+    int rc = writer_check_space(w, err);
+    if (!rc) rc = wire_read(frame, &f, err);
+    if (rc) return rc;
+    if (f.type == WIRE_CHUNK) return writer_chunk(w, &f, err);
+    if (f.type == WIRE_RECORDS) return writer_records(w, &f, err);
+    return error_set(err, E_INVALID, "this is no backup");
+}
+
+int backup_writer_take(struct backup_writer *w, const void *bytes, size_t n, struct error *err)
+{
+    uint32_t length;
+    size_t at = 0;
+    int rc = 0;
+    buf_append(&w->input, bytes, n);
+    while (!rc && w->input.len - at >= sizeof length) {
+        memcpy(&length, w->input.data + at, sizeof length);
+        length = le32toh(length);
+        if (length > BACKUP_FRAME_MAX) return error_set(err, E_INVALID, "this is no backup");
+        if (w->input.len - at - sizeof length < length) break;
+        rc = writer_frame(w, (struct str){w->input.data + at + sizeof length, length}, err);
+        at += sizeof length + length;
+    }
+    buf_consume(&w->input, at);
+    return rc;
+}
+
+/* Says what the directory holds, and gives it its name. */
+static int writer_publish(struct backup_writer *w, struct error *err)
+{
+    buf_auto struct buf json = BUF_INIT;
+    mem_auto char *path = mem_printf("%s/%s", w->partial, BACKUP_FILE);
+    backup_info_write(&w->info, &json);
+    int rc = files_replace(path, json.data, json.len, 0600, false, err);
+    return rc ? rc : folder_publish(w->partial, w->path, err);
+}
+
+int backup_writer_finish(struct backup_writer *w, struct backup_info *out, struct error *err)
+{
+    int rc = backup_writer_complete(w, err);
+    if (!rc && w->info.revision) rc = backup_writer_save_state(w, err);
+    if (!rc) rc = backup_writer_close(w, err);
+    if (!rc) rc = writer_publish(w, err);
+    if (!rc) *out = w->info;
+    backup_writer_abandon(w);
+    return rc;
+}
+
+void backup_writer_free(struct backup_writer *w)
+{
+    replay_close(w->replay);
+    keyframe_receive_abandon(w->keyframe);
+    store_close(w->store);
+    buf_free(&w->input);
+    buf_free(&w->configuration);
+    mem_free(w->path);
+    mem_free(w->partial);
+    mem_free(w);
+}
+
+void backup_writer_abandon(struct backup_writer *w)
+{
+    if (!w) return;
+    mem_auto char *partial = mem_strdup(w->partial);
+    backup_writer_free(w);
+    (void)folder_discard(partial, NULL); /* what stays is removed by the next attempt */
+}

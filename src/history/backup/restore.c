@@ -1,0 +1,235 @@
+#include "history/backup/restore.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "history/backup/backup_folder.h"
+#include "history/backup/backup_internal.h"
+#include "history/backup/backup_reader.h"
+#include "history/backup/earlier_runs.h"
+#include "history/backup/revision_bound.h"
+#include "raft/wire/wire.h"
+
+#include <assert.h>
+#include <endian.h>
+#include <raft.h>
+#include <stdio.h>
+
+enum {
+    TERMS_SKIPPED = 1000,
+    /* The term must stay small: an empty master ignores a leader that is 2^32 terms ahead of it. */
+    TERMS_BY_CLOCK = 1 << 20,
+};
+
+struct restore {
+    struct restore_options options;
+    struct backup_writer *first; /* the directory of the first master; the others are copies */
+    struct restore_result result;
+    struct earlier_runs earlier;
+    uint64_t entries[STORE_PEERS_MAX]; /* by slot: the entry that gives it to its new master */
+};
+
+static char *restore_partial(const struct restore *r, unsigned slot)
+{
+    return mem_printf("%s/restored-%u.partial", r->options.into, slot);
+}
+
+static int restore_copy(struct restore *r, const struct backup_source *from, struct error *err)
+{
+    struct backup_reader *reader;
+    buf_auto struct buf frame = BUF_INIT;
+    int rc = backup_reader_open(&reader, from->store, &from->info, 0, err);
+    if (rc) return rc;
+    while (!rc && !(rc = backup_reader_next(reader, &frame, err))) {
+        rc = backup_writer_take(r->first, frame.data, frame.len, err);
+        buf_clear(&frame);
+    }
+    backup_reader_close(reader);
+    return rc == E_NOTFOUND ? backup_writer_complete(r->first, err) : rc;
+}
+
+/* Each slot gets the first of its ids above all that were ever used. */
+static int restore_choose_ids(struct restore *r, struct error *err)
+{
+    struct restore_result *out = &r->result;
+    uint64_t last_master = r->options.last_master;
+    out->info = r->first->info;
+    out->masters = r->first->masters;
+    if (r->options.masters && r->options.masters != out->masters)
+        return error_set(err, E_CONFLICT, "this is of a cluster with %u masters, not with %u",
+                         out->masters, r->options.masters);
+    if (last_master < out->info.last_master) last_master = out->info.last_master;
+    uint64_t round = last_master ? (last_master - 1) / out->masters + 1 : 1;
+    for (unsigned i = 0; i < out->masters; i++) out->ids[i] = round * out->masters + i + 1;
+    return 0;
+}
+
+static int restore_append(struct restore *r, struct record *record, struct error *err)
+{
+    struct store *s = r->first->store;
+    uint64_t vote;
+    record->index = store_bounds(s).last_index + 1;
+    store_hard_state_get(s, &record->term, &vote);
+    return store_append(s, record, 1, err);
+}
+
+static int restore_replace(struct restore *r, unsigned slot, struct error *err)
+{
+    const uint64_t words[] = {htole64(r->result.ids[slot - 1]),
+                              htole64(r->first->members[slot - 1]),
+                              htole64((uint64_t)r->options.now_ms)};
+    static_assert(sizeof words == REPLACEMENT_BYTES, "its form in the log");
+    struct record record = {.type = RECORD_REPLACEMENT,
+                            .payload = {(const char *)words, sizeof words}};
+    int rc = restore_append(r, &record, err);
+    r->entries[slot - 1] = record.index;
+    return rc;
+}
+
+static int restore_skip_revisions(struct restore *r, struct error *err)
+{
+    struct entry_writer writer;
+    buf_auto struct buf entry = BUF_INIT;
+    const struct revision_sample backup = {r->result.info.revision, r->result.info.time_ms};
+    r->result.revision = revision_bound(backup, r->options.now_ms);
+    if (r->result.revision < r->earlier.revision) r->result.revision = r->earlier.revision;
+    entry_begin(&writer);
+    writer.format = LOG_FORMAT_GAPS; /* else earlier builds would take the gap for damage */
+    entry_finish(&writer, r->options.now_ms, r->result.revision + 1, &entry);
+    entry_free(&writer);
+    struct record record = {.type = RAFT_COMMAND,
+                            .first_revision = r->result.revision + 1,
+                            .time_ms = r->options.now_ms,
+                            .payload = {entry.data, entry.len}};
+    return restore_append(r, &record, err);
+}
+
+/* The new term is above those of the lost quorum, and depends on the time: directories of two
+ * restores that are put together by mistake do not hold different entries of one term. */
+static int restore_found_quorum(struct restore *r, struct error *err)
+{
+    struct backup_writer *w = r->first;
+    uint64_t last_term = w->info.term > r->earlier.term ? w->info.term : r->earlier.term;
+    uint64_t term = last_term + TERMS_SKIPPED + (uint64_t)r->options.now_ms % TERMS_BY_CLOCK;
+    int rc = store_hard_state_set(w->store, term, 0, err);
+    for (unsigned k = 1; !rc && k <= r->result.masters; k++) rc = restore_replace(r, k, err);
+    if (!rc) rc = restore_skip_revisions(r, err);
+    if (rc) return rc;
+    store_committed_set(w->store, store_bounds(w->store).last_index);
+    rc = replay_step(w->replay, 0, err);
+    return rc ? rc : backup_writer_save_state(w, err);
+}
+
+/* What makes the directory that of one master: its id, and that all slots have new masters. */
+static int restore_make_master(const struct restore *r, unsigned slot, struct error *err)
+{
+    mem_auto char *dir = restore_partial(r, slot), *old = mem_printf("%s/identity", dir);
+    struct store_options options = {.dir = dir, .no_sync = true};
+    struct store *s;
+    int rc = files_remove(old, err);
+    if (!rc) rc = store_open(&s, &options, err);
+    if (rc) return rc;
+    struct store_identity identity = {.server_id = r->result.ids[slot - 1]};
+    memcpy(identity.cluster, r->result.info.cluster, sizeof identity.cluster);
+    struct stale_disk_evidence known = {.slot_entry = r->entries[slot - 1],
+                                        .slot_entry_applied = 1};
+    for (unsigned k = 1; k <= r->result.masters; k++) {
+        if (k == slot) continue;
+        known.peers[known.count] = (struct store_peer){.id = r->result.ids[k - 1]};
+        known.slot_entries[known.count++] = r->entries[k - 1];
+    }
+    rc = store_identity_set(s, &identity, err);
+    if (!rc) rc = store_stale_disk_set(s, &known, 1, err);
+    store_close(s);
+    return rc;
+}
+
+static char *restore_path(const struct restore *r, unsigned slot)
+{
+    return mem_printf("%s/m%llu", r->options.into, (unsigned long long)r->result.ids[slot - 1]);
+}
+
+static int restore_check_free(const struct restore *r, struct error *err)
+{
+    int rc = 0;
+    for (unsigned k = 1; !rc && k <= r->result.masters; k++) {
+        mem_auto char *path = restore_path(r, k);
+        rc = folder_check_free(path, err);
+    }
+    return rc;
+}
+
+static int restore_publish(const struct restore *r, struct error *err)
+{
+    int rc = 0;
+    for (unsigned k = 1; !rc && k <= r->result.masters; k++) {
+        mem_auto char *partial = restore_partial(r, k), *path = restore_path(r, k);
+        rc = folder_publish(partial, path, err);
+    }
+    return rc;
+}
+
+static int restore_ask_caller(const struct restore *r, struct error *err)
+{
+    struct restore_preview preview = {.world = replay_world(r->first->replay)};
+    struct raft_configuration conf;
+    int rc = configuration_read(buf_str(&r->first->configuration), &conf, err);
+    if (rc) return rc;
+    for (unsigned i = 0; i < conf.n && i < STORE_PEERS_MAX; i++)
+        if (conf.servers[i].role == RAFT_VOTER)
+            preview.masters[preview.master_count++] = conf.servers[i].address;
+    rc = r->options.check(r->options.ctx, &preview, err);
+    raft_configuration_close(&conf);
+    return rc;
+}
+
+static int restore_write(struct restore *r, const struct backup_source *from, struct error *err)
+{
+    int rc = restore_copy(r, from, err);
+    if (!rc && r->options.check) rc = restore_ask_caller(r, err);
+    if (!rc && r->options.alone) rc = backup_writer_keep_one_master(r->first, err);
+    if (!rc) rc = restore_choose_ids(r, err);
+    if (!rc) rc = restore_check_free(r, err);
+    if (!rc) rc = restore_found_quorum(r, err);
+    if (!rc) rc = backup_writer_close(r->first, err);
+    mem_auto char *first = restore_partial(r, 1);
+    for (unsigned k = 2; !rc && k <= r->result.masters; k++) {
+        mem_auto char *other = restore_partial(r, k);
+        rc = folder_discard(other, err);
+        if (!rc) rc = folder_clone(first, other, err);
+    }
+    for (unsigned k = 1; !rc && k <= r->result.masters; k++) rc = restore_make_master(r, k, err);
+    return rc ? rc : restore_publish(r, err);
+}
+
+int restore_masters(const struct backup_source *from, const struct restore_options *options,
+                    struct restore_result *out, struct error *err)
+{
+    struct restore r = {.options = *options,
+                        .earlier =
+                            earlier_runs_find(options->into, from->info.cluster, options->now_ms)};
+    mem_auto char *first = mem_printf("%s/restored-1", options->into);
+    int rc = files_make_dirs(options->into, err);
+    if (!rc) rc = backup_writer_open(&r.first, first, err);
+    if (rc) return rc;
+    rc = restore_write(&r, from, err);
+    backup_writer_abandon(r.first);
+    for (unsigned k = 2; k <= r.result.masters; k++) {
+        mem_auto char *partial = restore_partial(&r, k);
+        (void)folder_discard(partial, NULL);
+    }
+    if (!rc) *out = r.result;
+    return rc;
+}
+
+void restore_check_clock(const struct restore_result *result, int64_t now_ms)
+{
+    enum { TOLERANCE_MS = 2000 };
+    if (result->info.time_ms - now_ms <= TOLERANCE_MS) return;
+    fprintf(stderr,
+            "warning: this machine's clock is %lld s behind the last restored change. New "
+            "revisions are derived from "
+            "the clock, so they may be below those of an earlier restore on another machine. If "
+            "this clock is wrong, "
+            "set it and restore again\n",
+            (long long)(result->info.time_ms - now_ms) / 1000);
+}

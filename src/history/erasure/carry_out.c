@@ -1,0 +1,164 @@
+#include "history/erasure/carry_out.h"
+
+#include "base/mem.h"
+#include "base/trace.h"
+#include "history/erasure/erasure_internal.h"
+
+#include <inttypes.h>
+
+/* What one erasure makes of one entry. */
+struct erased_change {
+    struct erasure_entry entry;
+    const struct recorded_erasure *by;
+};
+
+struct erased_changes { /* by entry, then by erasure */
+    struct erased_change *items;
+    size_t count, cap;
+    size_t next;        /* while a segment is written: the first one that is not behind it */
+    uint64_t last_seen; /* the last entry of the segment that was written */
+};
+
+static int change_order(const void *a, const void *b)
+{
+    const struct erased_change *x = a, *y = b;
+    if (x->entry.index != y->entry.index) return x->entry.index < y->entry.index ? -1 : 1;
+    return x->by->revision < y->by->revision ? -1 : x->by->revision > y->by->revision;
+}
+
+static int changes_gather(struct erased_changes *all, const struct recorded_erasure *erasures,
+                          size_t count, struct error *err)
+{
+    for (size_t i = 0; i < count; i++) {
+        for (struct mp_iter it = mp_items(erasures[i].erasure.entries); mp_iter_next(&it);) {
+            struct erased_change c = {.by = &erasures[i]};
+            if (!erasure_entry_read(it.value, &c.entry))
+                return error_set(err, E_CORRUPT, "the erasure of revision %" PRIu64 " is damaged",
+                                 erasures[i].revision);
+            mem_grow(all->items, all->count, all->cap, 64);
+            all->items[all->count++] = c;
+        }
+    }
+    if (all->count) qsort(all->items, all->count, sizeof *all->items, change_order);
+    return 0;
+}
+
+/* The end of the changes of the same entry. */
+static size_t changes_end(const struct erased_changes *all, size_t i)
+{
+    uint64_t index = all->items[i].entry.index;
+    while (i < all->count && all->items[i].entry.index == index) i++;
+    return i;
+}
+
+/* How many of them the entry has already had. */
+static size_t changes_had(const struct erased_changes *all, size_t from, size_t end,
+                          struct str payload)
+{
+    struct digest now = digest_of(payload.p, payload.n);
+    for (size_t i = end; i > from; i--)
+        if (digest_equal(&now, &all->items[i - 1].entry.digest)) return i - from;
+    return 0;
+}
+
+static int rewrite_entry(void *ctx, const struct record *r, const struct digest *chain,
+                         struct buf *out, struct error *err)
+{
+    struct erased_changes *all = ctx;
+    all->last_seen = r->index;
+    while (all->next < all->count && all->items[all->next].entry.index < r->index) all->next++;
+    if (all->next == all->count || all->items[all->next].entry.index != r->index) return 0;
+    size_t end = changes_end(all, all->next);
+    for (size_t i = all->next + changes_had(all, all->next, end, r->payload); i < end; i++) {
+        const struct erased_change *c = &all->items[i];
+        buf_auto struct buf next = BUF_INIT;
+        struct str now = out->len ? buf_str(out) : r->payload;
+        int rc = erasure_apply(&c->by->erasure, c->entry.versions, now, chain, &next, err);
+        if (rc) return error_wrap(err, rc, "entry %" PRIu64, r->index);
+        struct digest got = digest_of(next.data, next.len);
+        if (!digest_equal(&got, &c->entry.digest))
+            return error_set(err, E_CORRUPT,
+                             "entry %" PRIu64 " is not the one of which revision %" PRIu64
+                             " erases values",
+                             r->index, c->by->revision);
+        buf_clear(out);
+        buf_append(out, next.data, next.len);
+    }
+    return 0;
+}
+
+static int entry_is_done(struct store *s, const struct erased_changes *all, size_t i, bool *done,
+                         struct error *err)
+{
+    struct store_cursor *c;
+    struct record r;
+    size_t end = changes_end(all, i);
+    int rc = store_cursor_open(s, all->items[i].entry.index, &c, err);
+    if (rc) return rc;
+    rc = store_cursor_next(c, &r, err);
+    if (!rc) *done = changes_had(all, i, end, r.payload) == end - i;
+    store_cursor_close(c);
+    return rc;
+}
+
+static int erase_in_log(struct store *s, struct erased_changes *all, struct error *err)
+{
+    uint64_t first = store_bounds(s).first_index;
+    int rc = 0;
+    for (size_t i = 0; !rc && i < all->count;) {
+        uint64_t index = all->items[i].entry.index;
+        bool done = index < first; /* this log begins later */
+        if (!done) rc = entry_is_done(s, all, i, &done, err);
+        if (!rc && done) i = changes_end(all, i);
+        if (rc || done) continue;
+        all->next = i;
+        rc = store_rewrite(s, index, rewrite_entry, all, err);
+        while (!rc && i < all->count && all->items[i].entry.index <= all->last_seen) i++;
+    }
+    return rc;
+}
+
+/* Leaves out those of expired objects, which are about entries only. */
+static int erase_values_in_keyframes(struct store *s, const struct recorded_erasure *erasures,
+                                     size_t count, struct error *err)
+{
+    mem_auto struct recorded_erasure *chosen = mem_alloc((count + 1) * sizeof *chosen);
+    size_t n = 0;
+    for (size_t i = 0; i < count; i++)
+        if (!erasures[i].erasure.expired) chosen[n++] = erasures[i];
+    return n ? erase_in_keyframes(s, chosen, n, err) : 0;
+}
+
+static int carry_out(struct store *s, const uint64_t *revisions, size_t count, bool in_log,
+                     struct error *err)
+{
+    struct recorded_erasure *erasures = mem_zalloc((count + 1) * sizeof *erasures);
+    struct erased_changes all = {0};
+    size_t known = 0;
+    int rc = 0;
+    for (size_t i = 0; !rc && i < count; i++) {
+        rc = recorded_load(&erasures[known], s, revisions[i], err);
+        if (rc == E_NOTFOUND) rc = 0; /* this log begins later, without the old values */
+        if (!in_log && erasures[known].erasure.expired) recorded_free(&erasures[known]);
+        known += erasures[known].body != NULL;
+    }
+    if (!rc && in_log) rc = changes_gather(&all, erasures, known, err);
+    if (!rc && in_log) rc = erase_in_log(s, &all, err);
+    if (!rc) rc = erase_values_in_keyframes(s, erasures, known, err);
+    if (!rc && in_log) trace_info("erasure", "%zu carried out, in %zu entries", known, all.count);
+    for (size_t i = 0; i < known; i++) recorded_free(&erasures[i]);
+    mem_free(erasures);
+    mem_free(all.items);
+    return rc;
+}
+
+int erasures_carry_out(struct store *s, const uint64_t *revisions, size_t count, struct error *err)
+{
+    return carry_out(s, revisions, count, true, err);
+}
+
+int erasures_carry_out_in_keyframes(struct store *s, const uint64_t *revisions, size_t count,
+                                    struct error *err)
+{
+    return carry_out(s, revisions, count, false, err);
+}

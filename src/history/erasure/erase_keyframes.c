@@ -1,0 +1,290 @@
+/* Erasing in keyframes: the versions of the objects that they hold, as actors/world/world_image.c writes
+ * them, and those of the changes that a base keyframe keeps. */
+#include "base/mem.h"
+#include "history/erasure/erasure_internal.h"
+#include "proto/log/kept_change.h"
+#include "store/keyframe/keyframe.h"
+
+struct keyframe_change {
+    const struct recorded_erasure *erasures;
+    size_t count;
+    uint64_t revision;       /* of the keyframe */
+    struct doc_index wanted; /* signs of the documents that an object loses */
+    struct doc_index docs;   /* these documents, and all that were erased before or are now */
+    struct map written;      /* which of them are in the new file, by key */
+    bool in_kept;            /* kept changes lose documents */
+    struct keyframe_writer *writer;
+};
+
+/* Does this erasure name the document as one that it erases? */
+static bool names_document(const struct erasure *e, const struct digest *d)
+{
+    for (struct mp_iter it = mp_items(e->others); mp_iter_next(&it);)
+        if (it.value.s.n == sizeof *d && memcmp(it.value.s.p, d, sizeof *d) == 0) return true;
+    for (struct mp_iter entries = mp_items(e->entries); mp_iter_next(&entries);)
+        for (struct mp_iter v = mp_items(mp_at(entries.value, 2)); mp_iter_next(&v);)
+            for (uint32_t i = 1; i <= 2; i++) {
+                struct mp named = mp_at(v.value, i);
+                if (named.type == MP_BIN && memcmp(named.s.p, d, sizeof *d) == 0) return true;
+            }
+    return false;
+}
+
+static bool is_target(const struct keyframe_change *c, const struct recorded_erasure *r,
+                      const struct object_reference *o)
+{
+    return c->revision < r->revision && o->kind == r->kind && o->revision <= r->erasure.head &&
+           str_is(o->name, r->name) && str_eq(o->ns, str_of(r->ns ? r->ns : ""));
+}
+
+/* What the erasures leave of a document of this object: a new reference. */
+static struct doc *document_left(const struct keyframe_change *c, const struct object_reference *o,
+                                 struct doc *d, bool is_status)
+{
+    struct doc *left = doc_ref(d);
+    for (size_t i = 0; d && i < c->count; i++) {
+        const struct recorded_erasure *r = &c->erasures[i];
+        if (!is_target(c, r, o) || !names_document(&r->erasure, doc_digest(d))) continue;
+        struct doc *next =
+            is_status ? erasure_keep_status(left) : erasure_keep_body(&r->erasure, left);
+        doc_unref(left);
+        left = next;
+    }
+    return left;
+}
+
+static struct doc *document_find(void *ctx, const struct digest *key)
+{
+    const struct keyframe_change *c = ctx;
+    return doc_ref(doc_index_find(&c->docs, key));
+}
+
+/* The same, or a sign of it: the other documents are only passed on. */
+static struct doc *document_find_any(void *ctx, const struct digest *key)
+{
+    struct doc *d = document_find(ctx, key);
+    return d ? d : doc_new_sign(key);
+}
+
+/* --- kept changes --- */
+
+/* *out: a reference to the version as the erasures leave it, or NULL. They count whatever the keyframe's
+ * revision is. */
+static int version_left(const struct keyframe_change *c, struct mp version, struct object **out,
+                        bool *lost, struct error *err)
+{
+    const struct keyframe_change any = {.erasures = c->erasures, .count = c->count};
+    struct object_reference names;
+    int rc = kept_version_read(version, out, err);
+    if (!rc && *out) rc = object_peek(mp_str(mp_at(version, 0)), &names, err);
+    if (rc || !*out) return rc;
+    struct object *o = *out;
+    struct doc *body = document_left(&any, &names, o->body, false),
+               *status = document_left(&any, &names, status_doc(o->status), true);
+    *lost |= !digest_equal(doc_key(body), &names.body) ||
+             (status && !digest_equal(doc_key(status), &names.status));
+    doc_unref(o->body);
+    o->body = body;
+    status_replace(&o->status, status);
+    return 0;
+}
+
+/* Appends the record as it is left; nothing: it stays as it is. */
+static int kept_left(const struct keyframe_change *c, const struct kept_change *kept,
+                     struct buf *out, struct error *err)
+{
+    struct object *before = NULL, *after = NULL;
+    bool lost = false;
+    int rc = version_left(c, kept->before, &before, &lost, err);
+    if (!rc) rc = version_left(c, kept->after, &after, &lost, err);
+    if (!rc && lost) kept_change_write(kept, before, after, out);
+    object_unref(before);
+    object_unref(after);
+    return rc;
+}
+
+static int look_at_kept(struct keyframe_change *c, const struct kept_change *kept,
+                        struct error *err)
+{
+    buf_auto struct buf left = BUF_INIT;
+    int rc = c->in_kept ? 0 : kept_left(c, kept, &left, err);
+    if (left.len) c->in_kept = true;
+    return rc;
+}
+
+static int rewrite_kept(struct keyframe_change *c, const struct kept_change *kept,
+                        struct str record, struct error *err)
+{
+    buf_auto struct buf left = BUF_INIT;
+    int rc = kept_left(c, kept, &left, err);
+    return rc ? rc : keyframe_add(c->writer, left.len ? buf_str(&left) : record, err);
+}
+
+/* --- what has to change --- */
+
+static bool loses(struct keyframe_change *c, const struct object_reference *o,
+                  const struct digest *key, bool is_status)
+{
+    struct doc *known = document_find(c, key), *left = NULL;
+    bool lost = false;
+    if (known) {
+        left = document_left(c, o, known, is_status);
+        lost = !digest_equal(doc_key(left), key);
+    }
+    for (size_t i = 0; !known && !lost && i < c->count; i++)
+        lost = is_target(c, &c->erasures[i], o) && names_document(&c->erasures[i].erasure, key);
+    doc_unref(known);
+    doc_unref(left);
+    return lost;
+}
+
+static void want(struct keyframe_change *c, const struct digest *key)
+{
+    doc_index_add(&c->wanted, doc_new_sign(key));
+}
+
+static void look_at_erased(struct keyframe_change *c, struct str stored)
+{
+    struct doc *d = doc_load(stored);
+    if (d) doc_index_add(&c->docs, d);
+}
+
+static int look(void *ctx, struct str record, struct error *err)
+{
+    struct keyframe_change *c = ctx;
+    struct mp v = mp_read(record.p, record.n), value = mp_at(v, 1);
+    struct object_reference o;
+    struct kept_change kept;
+    if (kept_change_open(record, &kept)) return look_at_kept(c, &kept, err);
+    if (mp_is(mp_at(v, 0), "d") && mp_read(value.s.p, value.s.n).type == MP_ARRAY)
+        look_at_erased(c, value.s);
+    if (!mp_is(mp_at(v, 0), "o")) return 0;
+    int rc = object_peek(value.s, &o, err);
+    bool target = false;
+    for (size_t i = 0; !rc && i < c->count; i++) target |= is_target(c, &c->erasures[i], &o);
+    if (target && loses(c, &o, &o.body, false)) want(c, &o.body);
+    if (target && o.has_status && loses(c, &o, &o.status, true)) want(c, &o.status);
+    return rc;
+}
+
+static int look_at_all(struct store *s, struct keyframe_change *c, struct error *err)
+{
+    struct keyframe *k;
+    struct str record;
+    int rc = keyframe_open(s, c->revision, &k, err);
+    if (rc) return rc == E_NOTFOUND ? 0 : rc; /* deleted meanwhile */
+    bool older =
+        c->revision < c->erasures[c->count - 1].revision; /* else its state has no old values */
+    while (!rc && keyframe_meta(k)->revision == c->revision &&
+           !(rc = keyframe_next(k, &record, err)) &&
+           (older || base_record_is(mp_at(mp_read(record.p, record.n), 0))))
+        rc = look(c, record, err);
+    keyframe_close(k);
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
+/* --- changing it --- */
+
+static int put_record(struct keyframe_change *c, const char *tag, struct str bytes,
+                      struct error *err)
+{
+    buf_auto struct buf record = BUF_INIT;
+    mp_put_array(&record, 2);
+    mp_put_z(&record, tag);
+    mp_put_bin(&record, bytes.p, bytes.n);
+    return keyframe_add(c->writer, buf_str(&record), err);
+}
+
+static bool is_wanted(const struct keyframe_change *c, const struct digest *key)
+{
+    return doc_index_find(&c->wanted, key) != NULL;
+}
+
+/* `key`: of the document that it was before. */
+static int put_document(struct keyframe_change *c, struct doc *d, const struct digest *key,
+                        struct error *err)
+{
+    buf_auto struct buf form = BUF_INIT;
+    bool passed_on = d && digest_equal(doc_key(d), key) && !is_wanted(c, key);
+    if (!d || passed_on || map_get(&c->written, doc_key(d), sizeof(struct digest))) return 0;
+    struct doc *held = doc_index_add(&c->docs, doc_ref(d));
+    map_put(&c->written, doc_key(held), sizeof(struct digest), held);
+    doc_store(d, &form);
+    return put_record(c, "d", buf_str(&form), err);
+}
+
+/* An object whose documents were held back: they come now, as they are or as they are left. */
+static int put_object(struct keyframe_change *c, const struct object_reference *names,
+                      struct str bytes, struct error *err)
+{
+    struct object *o;
+    buf_auto struct buf encoded = BUF_INIT;
+    int rc = object_decode(bytes, document_find_any, c, &o, err);
+    if (rc) return rc;
+    struct digest before = o->digest;
+    struct doc *body = document_left(c, names, o->body, false),
+               *status = document_left(c, names, status_doc(o->status), true);
+    doc_unref(o->body);
+    o->body = body;
+    status_replace(&o->status, status);
+    object_seal(o);
+    if (!digest_equal(&before, &o->digest))
+        rc = error_set(err, E_INVALID, "the keyframe would get another state");
+    if (!rc) rc = put_document(c, o->body, &names->body, err);
+    if (!rc) rc = put_document(c, status_doc(o->status), &names->status, err);
+    object_encode(o, &encoded);
+    if (!rc) rc = put_record(c, "o", buf_str(&encoded), err);
+    object_unref(o);
+    return rc;
+}
+
+/* A document is held back if an object loses it: others may still have it. */
+static int rewrite_document(struct keyframe_change *c, struct str record, struct str stored,
+                            struct error *err)
+{
+    struct doc *d = doc_load(stored);
+    if (!d) return error_set(err, E_CORRUPT, "a document of the keyframe is damaged");
+    if (is_wanted(c, doc_key(d))) {
+        doc_index_add(&c->docs, d);
+        return 0;
+    }
+    doc_unref(d);
+    return keyframe_add(c->writer, record, err);
+}
+
+static int rewrite_record(void *ctx, struct str record, struct keyframe_writer *w,
+                          struct error *err)
+{
+    struct keyframe_change *c = ctx;
+    struct mp v = mp_read(record.p, record.n);
+    struct str value = mp_str(mp_at(v, 1));
+    struct object_reference o;
+    struct kept_change kept;
+    c->writer = w;
+    if (kept_change_open(record, &kept)) return rewrite_kept(c, &kept, record, err);
+    if (mp_is(mp_at(v, 0), "d")) return rewrite_document(c, record, value, err);
+    if (!mp_is(mp_at(v, 0), "o")) return keyframe_add(w, record, err);
+    int rc = object_peek(value, &o, err);
+    if (rc) return rc;
+    bool held = is_wanted(c, &o.body) || (o.has_status && is_wanted(c, &o.status));
+    return held ? put_object(c, &o, value, err) : keyframe_add(w, record, err);
+}
+
+int erase_in_keyframes(struct store *s, const struct recorded_erasure *erasures, size_t count,
+                       struct error *err)
+{
+    uint64_t *revisions = NULL;
+    size_t n = 0;
+    int rc = keyframe_list(s, &revisions, &n, err);
+    for (size_t i = 0; !rc && i < n; i++) {
+        struct keyframe_change c = {.erasures = erasures, .count = count, .revision = revisions[i]};
+        rc = look_at_all(s, &c, err);
+        if (!rc && (c.wanted.by_key.count || c.in_kept))
+            rc = keyframe_rewrite(s, c.revision, rewrite_record, &c, err);
+        map_free(&c.written);
+        doc_index_free(&c.docs);
+        doc_index_free(&c.wanted);
+    }
+    mem_free(revisions);
+    return rc;
+}

@@ -1,0 +1,433 @@
+#include "history/erasure/plan.h"
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "history/erasure/old_documents.h"
+#include "history/erasure/present.h"
+#include "history/query/states/object_states.h"
+#include "history/replay/kept_past.h"
+#include "history/replay/replay.h"
+#include "proto/object/object_fields.h"
+#include "proto/scalar/timefmt.h"
+
+#include <inttypes.h>
+#include <time.h>
+
+enum { BODY_MAX = 4 << 20, PLAN_MS = 120 * 1000, WAIT_MS = 10 * 1000 };
+
+/* The events of the object, folded twice: as the log has them, and as it will have them. */
+struct erasure_walk {
+    struct erasure_plan *plan;
+    struct past_log *log;
+    struct erasure erasure;
+    uint64_t until;
+    struct object *present; /* NULL: it was deleted */
+    struct object *first;   /* as the log found it, if it begins with a keyframe */
+    struct object *now, *then;
+    struct old_documents old;
+    struct buf versions; /* encoded, one for each event that changes */
+    struct buf marks;    /* struct mark */
+    struct buf others;   /* encoded digests */
+    uint32_t other_count;
+    struct doc_index named; /* their documents */
+    int64_t kept_ms;        /* of the kept change that is looked at */
+    bool existed;
+};
+struct mark {
+    uint64_t revision;
+    size_t begin; /* in walk.versions */
+};
+
+/* --- which documents are old --- */
+
+/* Whether an earlier erasure has already removed all of these values. */
+static bool were_erased(const struct doc *d, const struct buf *values)
+{
+    struct mp_cursor c = {values->data, values->len ? values->data + values->len : NULL};
+    struct mp value;
+    while (c.p < c.end && mp_next(&c, &value))
+        if (!mp_is(value, ERASED_VALUE)) return false;
+    return d->stored;
+}
+
+static bool fields_differ(const struct erasure_walk *w, const struct doc *d)
+{
+    for (struct mp_iter it = mp_items(w->erasure.fields); mp_iter_next(&it);) {
+        buf_auto struct buf old = BUF_INIT, new = BUF_INIT;
+        field_values(doc_root(d), mp_str(it.value), &old);
+        if (w->present) field_values(doc_root(w->present->body), mp_str(it.value), &new);
+        if (were_erased(d, &old)) continue;
+        if (old.len && (old.len != new.len || memcmp(old.data, new.data, old.len) != 0))
+            return true;
+    }
+    return false;
+}
+
+static bool is_old(const struct erasure_walk *w, const struct doc *d, int part)
+{
+    if (!d || !old_documents_have(&w->old, d) || erased_wholly(d) || !doc_root(d).count)
+        return false;
+    if (w->erasure.fields.type != MP_ARRAY) return true;
+    return part == PART_BODY && (fields_differ(w, d) || applied_differs(d, w->present));
+}
+
+static int note_event(struct erasure_walk *w, const struct past_event *e, struct error *err)
+{
+    const struct event *event = &e->event;
+    const bool given[PARTS] = {event->body || event->type == EVENT_CREATED, event->status != NULL};
+    struct object *now = past_fold(w->now, w->log->cluster, e);
+    (void)err;
+    if (now != w->now) old_documents_add(&w->old, now, given, e->revision > w->until);
+    w->existed |= now != NULL;
+    object_unref(w->now);
+    w->now = now;
+    return 0;
+}
+
+/* --- what becomes of an event --- */
+
+/* Takes the reference to the document that the fold made of the entry as it will be. Returns what the version is to
+ * have, and writes what the entry has to say of that. */
+static struct doc *plan_document(struct erasure_walk *w, const struct event *e, struct doc *now,
+                                 struct doc *folded, int part, bool *fits)
+{
+    bool old = is_old(w, now, part), given = part == PART_BODY ? e->body : e->status;
+    struct doc *then = !old                  ? doc_ref(now)
+                       : part == PART_STATUS ? erasure_keep_status(now)
+                                             : erasure_keep_body(&w->erasure, now);
+    bool same = !then || digest_equal(doc_key(folded), doc_key(then));
+    doc_unref(folded);
+    *fits &= old || same;
+    if (old && (given || !same)) {
+        mp_put_bin(&w->versions, doc_digest(now), sizeof(struct digest));
+        w->plan->documents++;
+    } else {
+        mp_put_nil(&w->versions);
+    }
+    return then;
+}
+
+static int plan_event(struct erasure_walk *w, const struct past_event *e, struct error *err)
+{
+    struct object *now = past_fold(w->now, w->log->cluster, e),
+                  *then = past_fold(w->then, w->log->cluster, e);
+    const struct mark mark = {e->revision, w->versions.len};
+    uint64_t documents = w->plan->documents;
+    bool fits = true;
+    if (now && now != w->now) {
+        mp_put_array(&w->versions, 3);
+        mp_put_uint(&w->versions, e->revision);
+        then->body = plan_document(w, &e->event, now->body, then->body, PART_BODY, &fits);
+        then->status.form = plan_document(w, &e->event, status_doc(now->status),
+                                          status_doc(then->status), PART_STATUS, &fits);
+    }
+    if (documents < w->plan->documents) {
+        const struct plan_version v = {e->revision, e->time_ms};
+        buf_append(&w->marks, &mark, sizeof mark);
+        buf_append(&w->plan->versions, &v, sizeof v);
+    } else {
+        w->versions.len = mark.begin;
+    }
+    object_unref(w->now);
+    object_unref(w->then);
+    w->now = now;
+    w->then = then;
+    if (!fits)
+        return error_set(err, E_UNSUPPORTED, "revision %" PRIu64 " needs the version before it",
+                         e->revision);
+    if (w->versions.len <= BODY_MAX) return 0;
+    return error_set(err, E_TOOBIG,
+                     "it has more old values than can be erased at once: begin with the oldest, "
+                     "with --until");
+}
+
+/* --- its events --- */
+
+typedef int event_fn(struct erasure_walk *w, const struct past_event *e, struct error *err);
+
+static int each_event(struct erasure_walk *w, event_fn *fn, struct error *err)
+{
+    int rc = 0;
+    for (uint64_t at = w->log->first_revision; !rc && at <= w->log->last_revision;) {
+        struct past_events events = {0};
+        rc = past_events_of(w->log, w->plan->kind, w->plan->ns, w->plan->name, &at,
+                            w->log->last_revision, &events, err);
+        for (size_t i = 0; !rc && i < events.count; i++) rc = fn(w, &events.items[i], err);
+        past_events_clear(&events);
+    }
+    return rc;
+}
+
+typedef void version_fn(struct erasure_walk *w, const struct object *o);
+
+static int visit_version(struct erasure_walk *w, struct mp version, version_fn *fn,
+                         struct error *err)
+{
+    const struct erasure_plan *p = w->plan;
+    struct object_reference names;
+    struct object *o = NULL;
+    if (version.type == MP_NIL) return 0;
+    int rc = object_peek(mp_str(mp_at(version, 0)), &names, err);
+    if (!rc && names.kind == p->kind && str_eq(names.ns, p->ns) && str_eq(names.name, p->name))
+        rc = kept_version_read(version, &o, err);
+    if (o) fn(w, o);
+    object_unref(o);
+    return rc;
+}
+
+/* Those in changes that are kept longer than the log. */
+static int each_kept_version(struct erasure_walk *w, version_fn *fn, struct error *err)
+{
+    struct kept_past kept;
+    struct kept_change c;
+    int rc = kept_past_open(&kept, w->log->store, err);
+    while (!rc && !(rc = kept_past_next(&kept, &c, err))) {
+        w->kept_ms = c.time_ms;
+        rc = visit_version(w, c.before, fn, err);
+        if (!rc) rc = visit_version(w, c.after, fn, err);
+    }
+    kept_past_close(&kept);
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
+static void note_kept_version(struct erasure_walk *w, const struct object *o)
+{
+    old_documents_add(&w->old, o, (bool[PARTS]){true, true}, o->revision > w->until);
+    w->existed = true;
+}
+
+/* A log that was begun with a keyframe lacks the object's creation. */
+static int find_beginning(struct erasure_walk *w, struct error *err)
+{
+    struct replay *r;
+    uint64_t before = w->log->base_revision ? w->log->base_revision : w->log->first_revision - 1;
+    if (!before) return 0;
+    int rc = replay_open(&r, w->log->store, before, err);
+    if (rc) return rc;
+    istr ns = w->plan->ns.n ? istr_get(w->plan->ns) : NULL;
+    w->first = object_whole(world_get(replay_world(r), w->plan->kind, ns, w->plan->name));
+    replay_close(r);
+    w->now = object_ref(w->first);
+    w->existed |= w->now != NULL;
+    if (w->now)
+        old_documents_add(&w->old, w->now, (bool[PARTS]){true, true}, w->now->revision > w->until);
+    return 0;
+}
+
+static struct doc *plan_first(struct erasure_walk *w, struct doc *d, int part)
+{
+    if (!is_old(w, d, part)) return doc_ref(d);
+    if (!doc_index_find(&w->named, doc_key(d))) {
+        doc_index_add(&w->named, doc_ref(d));
+        mp_put_bin(&w->others, doc_digest(d), sizeof(struct digest));
+        w->other_count++;
+        w->plan->documents++;
+    }
+    return part == PART_STATUS ? erasure_keep_status(d) : erasure_keep_body(&w->erasure, d);
+}
+
+static void plan_kept_version(struct erasure_walk *w, const struct object *o)
+{
+    uint64_t documents = w->plan->documents;
+    doc_unref(plan_first(w, o->body, PART_BODY));
+    doc_unref(plan_first(w, status_doc(o->status), PART_STATUS));
+    const struct plan_version v = {o->revision, w->kept_ms};
+    if (documents < w->plan->documents) buf_append(&w->plan->versions, &v, sizeof v);
+}
+
+static int plan_events(struct erasure_walk *w, struct error *err)
+{
+    int rc = each_kept_version(w, note_kept_version, err);
+    if (!rc) rc = find_beginning(w, err);
+    if (!rc) rc = each_event(w, note_event, err);
+    if (rc) return rc;
+    old_documents_decide(&w->old, w->present);
+    if ((rc = each_kept_version(w, plan_kept_version, err))) return rc;
+    object_unref(w->now);
+    w->now = object_ref(w->first);
+    if (w->first)
+        w->then = object_new(ident_ref(w->first->id), plan_first(w, w->first->body, PART_BODY),
+                             plan_first(w, status_doc(w->first->status), PART_STATUS));
+    return each_event(w, plan_event, err);
+}
+
+/* --- the entries --- */
+
+/* Appends what becomes of the entry, and notes whether the erasure has to say `shared` for that. */
+static int apply_to_entry(struct erasure_walk *w, struct mp versions, struct str entry,
+                          const struct digest *chain, struct buf *out, struct error *err)
+{
+    struct erasure with = w->erasure, without = w->erasure;
+    struct digest was;
+    buf_auto struct buf kept = BUF_INIT;
+    with.shared = true;
+    without.shared = false;
+    int rc = erasure_apply(&with, versions, entry, chain, out, err);
+    if (rc || !erased_entry_chain(entry, &was)) return rc;
+    rc = erasure_apply(&without, versions, entry, chain, &kept, err);
+    if (rc || str_eq(buf_str(&kept), buf_str(out))) return rc;
+    w->erasure.shared = true;
+    if (!*w->plan->keeps_shared) return 0;
+    return error_set(
+        err, E_CONFLICT,
+        "it shares a document with objects that were erased before, and %s would keep "
+        "that: it has an earlier build, or has not been heard. Upgrade or start it first",
+        w->plan->keeps_shared);
+}
+
+/* Appends the entry of the marks from *next on, and moves behind them. */
+static int plan_entry(struct erasure_walk *w, size_t *next, struct buf *out, struct error *err)
+{
+    const struct mark *marks = (const struct mark *)w->marks.data;
+    size_t count = w->marks.len / sizeof *marks, first = *next;
+    struct store *s = w->log->store;
+    struct store_cursor *c;
+    struct record r;
+    struct entry_head head;
+    struct digest chain;
+    uint64_t index;
+    int rc = store_find_revision(s, marks[first].revision, &index, err);
+    if (!rc) rc = store_cursor_open(s, index, &c, err);
+    if (rc) return rc;
+    rc = store_cursor_next(c, &r, err);
+    if (!rc) rc = store_chain_at(s, index, &chain, err);
+    if (!rc) rc = entry_peek(r.payload, &head, err);
+    uint64_t end = rc ? 0 : head.first_revision + head.event_count;
+    while (*next < count && marks[*next].revision < end) ++*next;
+    buf_auto struct buf versions = BUF_INIT, payload = BUF_INIT;
+    mp_put_array(&versions, (uint32_t)(*next - first));
+    if (*next > first)
+        buf_append(&versions, w->versions.data + marks[first].begin,
+                   (*next < count ? marks[*next].begin : w->versions.len) - marks[first].begin);
+    else if (!rc)
+        rc = error_set(err, E_CORRUPT, "the log lacks revision %" PRIu64, marks[first].revision);
+    if (!rc) rc = apply_to_entry(w, mp_read_buf(&versions), r.payload, &chain, &payload, err);
+    store_cursor_close(c);
+    if (rc) return rc;
+    struct digest digest = digest_of(payload.data, payload.len);
+    mp_put_array(out, 3);
+    mp_put_uint(out, index);
+    mp_put_bin(out, &digest, sizeof digest);
+    buf_append(out, versions.data, versions.len);
+    return 0;
+}
+
+static int plan_entries(struct erasure_walk *w, struct buf *out, struct error *err)
+{
+    size_t mark = mp_begin(out), count = w->marks.len / sizeof(struct mark);
+    uint32_t entries = 0;
+    int rc = 0;
+    for (size_t next = 0; !rc && next < count; entries++) rc = plan_entry(w, &next, out, err);
+    mp_end_array(out, mark, entries);
+    return rc;
+}
+
+static int plan_body(struct erasure_walk *w, struct error *err)
+{
+    const struct erasure *e = &w->erasure;
+    buf_auto struct buf others = BUF_INIT, entries = BUF_INIT;
+    int rc = plan_entries(w, &entries, err);
+    if (rc) return rc;
+    mp_put_array(&others, w->other_count);
+    buf_append(&others, w->others.data, w->others.len);
+    w->plan->body = RECORD_DOC(
+        FIELD_TEXT("by", e->by), FIELD_TEXT("time", e->time), FIELD_UINT("after", e->after),
+        FIELD_UINT("head", e->head), FIELD_UINT("documents", w->plan->documents),
+        FIELD_IF(e->fields.type == MP_ARRAY, FIELD_VALUE("fields", e->fields)),
+        FIELD_IF(w->other_count, FIELD_VALUE("others", &others)),
+        OMIT_EMPTY(FIELD_BOOL("shared", e->shared)), FIELD_VALUE("entries", &entries));
+    return 0;
+}
+
+/* --- beginning and end --- */
+
+/* What the core has folded may be on its way to this master's disk. */
+static int wait_for(struct past_log *log, uint64_t revision, struct error *err)
+{
+    uint64_t end = clock_now_ms() + WAIT_MS;
+    int rc = past_log_refresh(log, err);
+    while (!rc && log->last_revision < revision && clock_now_ms() < end) {
+        nanosleep(&(struct timespec){.tv_nsec = 20 * 1000 * 1000}, NULL);
+        rc = past_log_refresh(log, err);
+    }
+    if (rc || log->last_revision >= revision) return rc;
+    return error_set(err, E_TIMEOUT, "this master's disk is behind; try again");
+}
+
+static int plan_until(struct erasure_walk *w, struct error *err)
+{
+    const struct erasure_plan *p = w->plan;
+    w->until = w->log->last_revision;
+    if (!p->until || !*p->until) return 0;
+    int rc =
+        replay_find_moment(w->log->store, p->until, MOMENT_END, p->now_ms, &w->until, NULL, err);
+    if (rc == E_NOTFOUND) return error_set(err, E_INVALID, "the log begins after '%s'", p->until);
+    if (w->until > w->log->last_revision) w->until = w->log->last_revision;
+    return rc;
+}
+
+static int plan_nothing(const struct erasure_walk *w, struct error *err)
+{
+    const struct erasure_plan *p = w->plan;
+    int n = (int)p->name.n;
+    if (!w->existed && kept_past_refuse(w->log->store, err))
+        return error_wrap(err, E_NOTFOUND, "nothing of %s %.*s is in the log", p->kind->key, n,
+                          p->name.p);
+    if (!w->existed)
+        return error_set(err, E_NOTFOUND,
+                         "there has never been %s %.*s here: check the name and -n", p->kind->key,
+                         n, p->name.p);
+    if (!w->present)
+        return error_set(err, E_CONFLICT, "nothing is left to be erased of %s %.*s", p->kind->key,
+                         n, p->name.p);
+    return error_set(err, E_CONFLICT,
+                     "%s %.*s has no old values%s that could be erased: what it holds now is not "
+                     "past yet. Change or delete it first",
+                     p->kind->key, n, p->name.p, p->until || p->fields.count ? " there" : "");
+}
+
+static int plan_run(struct erasure_walk *w, struct error *err)
+{
+    struct erasure_plan *p = w->plan;
+    struct object_states states = {.log = w->log};
+    int rc = wait_for(w->log, p->at_least, err);
+    if (!rc)
+        rc = object_states_at(&states, p->kind, p->ns, p->name, w->log->last_revision, &w->present,
+                              err);
+    object_states_free(&states);
+    w->erasure.head = w->log->last_revision;
+    if (!rc) rc = plan_until(w, err);
+    if (!rc) rc = plan_events(w, err);
+    if (!rc && !p->documents) rc = plan_nothing(w, err);
+    if (!rc) rc = present_check(w->present, p->seal_key, err);
+    return rc ? rc : plan_body(w, err);
+}
+
+int erasure_plan(struct erasure_plan *p, struct past_log *log)
+{
+    char time[TIME_TEXT];
+    time_format_s(p->now_ms / 1000, time);
+    struct erasure_walk w = {
+        .plan = p,
+        .log = log,
+        .erasure = {.by = p->by, .time = str_of(time), .after = p->after, .fields = p->fields}};
+    log->end_ms = clock_now_ms() + PLAN_MS;
+    int rc = plan_run(&w, &p->err);
+    log->end_ms = 0;
+    object_unref(w.present);
+    object_unref(w.first);
+    object_unref(w.now);
+    object_unref(w.then);
+    old_documents_free(&w.old);
+    buf_free(&w.versions);
+    buf_free(&w.marks);
+    buf_free(&w.others);
+    doc_index_free(&w.named);
+    return rc;
+}
+
+void erasure_plan_free(struct erasure_plan *p)
+{
+    doc_unref(p->body);
+    buf_free(&p->versions);
+}

@@ -1,0 +1,99 @@
+#include "history/index/index_file.h"
+
+#include "history/index/index_pages.h"
+
+#include <stdlib.h>
+
+static int by_value(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
+int index_file_write(const char *path, uint64_t seed, uint64_t *postings, size_t count,
+                     struct error *err)
+{
+    if (count) qsort(postings, count, sizeof *postings, by_value);
+    return index_pages_write(path, seed, postings, count, err);
+}
+
+bool index_file_exists(const char *path, uint64_t seed)
+{
+    struct index_pages f;
+    struct index_page page;
+    if (index_pages_open(&f, path, seed, NULL)) return false;
+    int rc = index_pages_read(&f, 0, &page, NULL);
+    index_pages_close(&f);
+    return !rc;
+}
+
+/* The first page that may hold the posting: the last one that begins below it, or page 0. Hashes are spread
+ * evenly, so the first guess is close. */
+static int find_page(const struct index_pages *f, uint64_t wanted, uint64_t *number,
+                     struct index_page *page, struct error *err)
+{
+    enum { NEAR = 4 };
+    uint64_t low = 0, high = f->count; /* the page is in [low, high) */
+    uint64_t guess = (uint64_t)((unsigned __int128)wanted * f->count >> 64);
+    for (unsigned step = 0; high - low > 1; step++) {
+        if (step > 1) guess = low + (high - low) / 2;
+        if (guess <= low) guess = low + 1;
+        if (guess >= high) guess = high - 1;
+        int rc = index_pages_read(f, guess, page, err);
+        if (rc) return rc;
+        if (page->words[0] < wanted) {
+            low = guess;
+            if (page->words[PAGE_WORDS - 1] >= wanted) high = low + 1;
+            guess += NEAR;
+        } else {
+            high = guess;
+            guess = guess > NEAR ? guess - NEAR : 0;
+        }
+    }
+    *number = low;
+    return index_pages_read(f, low, page, err);
+}
+
+static int find_in(const struct index_pages *f, uint64_t hash, struct block_set *out,
+                   struct error *err)
+{
+    struct index_page page;
+    uint64_t number, first = posting_of(hash, 0), last = posting_of(hash, PART_BLOCKS - 1);
+    int rc = find_page(f, first, &number, &page, err);
+    while (!rc) {
+        for (int i = 0; i < PAGE_WORDS; i++) {
+            if (page.words[i] > last) return 0;
+            if (page.words[i] >= first) block_set_add(out, page.words[i]);
+        }
+        if (++number == f->count) return 0;
+        rc = index_pages_read(f, number, &page, err);
+    }
+    return rc;
+}
+
+int index_file_find(const char *path, uint64_t seed, uint64_t hash, struct block_set *out,
+                    struct error *err)
+{
+    struct index_pages f;
+    int rc = index_pages_open(&f, path, seed, err);
+    if (rc) return rc;
+    rc = find_in(&f, hash, out, err);
+    index_pages_close(&f);
+    return rc;
+}
+
+int index_file_each(const char *path, uint64_t seed, void (*each)(void *ctx, uint64_t posting),
+                    void *ctx, struct error *err)
+{
+    struct index_pages f;
+    struct index_page page;
+    int rc = index_pages_open(&f, path, seed, err);
+    if (rc) return rc;
+    for (uint64_t i = 0; !rc && i < f.count; i++) {
+        rc = index_pages_read(&f, i, &page, err);
+        for (int k = 0; !rc && k < PAGE_WORDS && page.words[k] != UINT64_MAX; k++)
+            each(ctx, page.words[k]);
+    }
+    index_pages_close(&f);
+    return rc;
+}

@@ -1,0 +1,54 @@
+#include "history/index/index_reader.h"
+
+#include "base/mem.h"
+
+enum { LOOKS_MANY = 16 }; /* reading the whole file takes as long */
+
+void postings_find(const uint64_t *postings, size_t count, uint64_t hash, struct block_set *out)
+{
+    uint64_t first = posting_of(hash, 0), last = posting_of(hash, PART_BLOCKS - 1);
+    size_t low = 0, high = count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (postings[middle] < first)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    for (; low < count && postings[low] <= last; low++) block_set_add(out, postings[low]);
+}
+
+static void keep_posting(void *ctx, uint64_t posting)
+{
+    struct index_reader *r = ctx;
+    if (r->count == r->cap) {
+        r->cap = r->cap ? r->cap * 2 : 1 << 16;
+        r->postings = mem_resize(r->postings, r->cap * sizeof *r->postings);
+    }
+    r->postings[r->count++] = posting;
+}
+
+int index_reader_find(struct index_reader *r, const char *path, uint64_t seed, uint64_t hash,
+                      struct block_set *out, struct error *err)
+{
+    if (r->seed != seed) {
+        index_reader_clear(r);
+        r->seed = seed;
+    }
+    if (!r->postings && ++r->looks < LOOKS_MANY) return index_file_find(path, seed, hash, out, err);
+    int rc = r->postings ? 0 : index_file_each(path, seed, keep_posting, r, err);
+    if (rc)
+        index_reader_clear(r);
+    else if (r->postings)
+        postings_find(r->postings, r->count, hash, out);
+    return rc;
+}
+
+void index_reader_clear(struct index_reader *r)
+{
+    mem_free(r->postings);
+    r->postings = NULL;
+    r->count = r->cap = 0;
+    r->looks = 0;
+    r->seed = 0;
+}

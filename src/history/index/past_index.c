@@ -1,0 +1,497 @@
+#include "history/index/past_index.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/trace.h"
+#include "history/index/index_file.h"
+#include "history/index/index_groups.h"
+#include "history/index/index_reader.h"
+#include "history/replay/caller_finder.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+struct index_part {
+    uint64_t number;
+    bool has_file;
+    bool unreadable; /* the log is damaged there: any block may hold anything */
+};
+
+struct postings {
+    uint64_t *items;
+    size_t count, cap;
+    size_t sorted; /* before this one they are of earlier blocks, each once and sorted */
+    size_t ends[PART_BLOCKS], blocks; /* where these blocks end */
+    uint64_t block;
+    uint64_t revision; /* of the last event: reading it again adds nothing */
+    struct caller_finder callers;
+    uint64_t caller; /* the last one that was looked up, and its user */
+    past_term caller_user;
+    bool caller_is_person;
+};
+
+enum { FOUND_KEPT = 256 };
+struct found { /* what was looked up last */
+    uint64_t hash, part;
+    uint64_t revision; /* of the part in memory: how far it was indexed; else 0 */
+    struct block_set blocks;
+    bool valid;
+};
+
+struct past_index {
+    char *dir;
+    struct index_part *parts; /* all that have events, in order; the last one is in memory */
+    size_t count, cap;
+    uint64_t first_revision; /* of the log when they were listed */
+    struct postings head;
+    uint64_t head_revision; /* up to which the last part is indexed */
+    bool given_up;          /* the disk is full */
+    struct found found[FOUND_KEPT];
+    struct index_groups *groups;
+    struct index_reader reader;
+};
+
+static uint64_t part_of(uint64_t block)
+{
+    return block / PART_BLOCKS;
+}
+
+struct past_index *past_index_new(const char *dir)
+{
+    struct past_index *x = mem_new(struct past_index);
+    x->dir = mem_strdup(dir);
+    x->groups = index_groups_new();
+    return x;
+}
+
+void past_index_free(struct past_index *x)
+{
+    if (!x) return;
+    index_groups_free(x->groups);
+    index_reader_clear(&x->reader);
+    caller_finder_clear(&x->head.callers);
+    mem_free(x->head.items);
+    mem_free(x->parts);
+    mem_free(x->dir);
+    mem_free(x);
+}
+
+static struct index_place place_of(const struct past_index *x, const struct past_log *log)
+{
+    return (struct index_place){x->dir, log->cluster};
+}
+
+/* --- making postings --- */
+
+static int by_value(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
+/* A block's events mostly have the same users and kinds, so each posting is kept once. */
+static void postings_end_block(struct postings *p)
+{
+    size_t kept = p->sorted;
+    if (p->count > p->sorted)
+        qsort(p->items + p->sorted, p->count - p->sorted, sizeof *p->items, by_value);
+    for (size_t i = p->sorted; i < p->count; i++)
+        if (i == p->sorted || p->items[i] != p->items[kept - 1]) p->items[kept++] = p->items[i];
+    if (kept > p->sorted && p->blocks < PART_BLOCKS) p->ends[p->blocks++] = kept;
+    p->count = p->sorted = kept;
+}
+
+static void postings_add(struct postings *p, uint64_t hash)
+{
+    if (p->count == p->cap) {
+        p->cap = p->cap ? p->cap * 2 : 1024;
+        p->items = mem_resize(p->items, p->cap * sizeof *p->items);
+    }
+    p->items[p->count++] = posting_of(hash, p->block);
+}
+
+/* Thousands of changes in a row have the same caller. True: it or the user is a person. */
+static bool add_user(struct postings *p, const struct txn *txn)
+{
+    past_term user = term_of_user(txn->user);
+    postings_add(p, user.hash);
+    if (!past_may_be_borrowed(txn)) return past_is_person(txn->user);
+    if (txn->caller.revision != p->caller) {
+        struct str name = mp_str(mp_get(caller_find(&p->callers, txn), "user"));
+        p->caller = txn->caller.revision;
+        p->caller_user = name.n ? term_of_user(name) : (past_term){0};
+        p->caller_is_person = past_is_person(name);
+    }
+    if (p->caller_user.also && p->caller_user.hash != user.hash)
+        postings_add(p, p->caller_user.also);
+    return p->caller_is_person || past_is_person(txn->user);
+}
+
+/* Wants none of the events: their heads are enough. */
+static bool index_event(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
+{
+    struct postings *p = ctx;
+    if (revision <= p->revision) return false;
+    p->revision = revision;
+    if (block_of(revision) != p->block) {
+        postings_end_block(p);
+        p->block = block_of(revision);
+    }
+    bool created = e->type == EVENT_CREATED;
+    postings_add(p, (created ? term_of_created : term_of_object)(e->kind, e->ns, e->name).hash);
+    postings_add(p, term_of_kind(e->kind).hash);
+    bool person = add_user(p, txn);
+    if (e->ns.n) postings_add(p, term_of_namespace(e->ns).hash);
+    if (request_id_is_given(&txn->request)) postings_add(p, term_of_request(&txn->request).hash);
+    if (past_is_origin(txn, e)) {
+        postings_add(p, term_of_origins().hash);
+        if (person) postings_add(p, term_of_people().hash);
+    }
+    return false;
+}
+
+static int no_event(void *ctx, const struct entry_head *head, const struct txn *txn,
+                    uint64_t revision, const struct event *e)
+{
+    (void)ctx;
+    (void)head;
+    (void)txn;
+    (void)revision;
+    (void)e;
+    return 0;
+}
+
+/* --- parts --- */
+
+static uint64_t part_last_revision(uint64_t number)
+{
+    return block_last((number + 1) * PART_BLOCKS - 1);
+}
+
+/* A part of which the log holds only the end is not indexed if the beginning may still come. */
+static bool part_is_whole(const struct past_log *log, uint64_t number)
+{
+    return (log->base_revision || log->first_revision <= block_first(number * PART_BLOCKS)) &&
+           log->last_revision > part_last_revision(number);
+}
+
+static void part_add(struct past_index *x, const struct past_log *log, uint64_t number)
+{
+    struct index_place place = place_of(x, log);
+    mem_auto char *path = index_part_path(&place, number);
+    if (x->count == x->cap) {
+        x->cap = x->cap ? x->cap * 2 : 16;
+        x->parts = mem_resize(x->parts, x->cap * sizeof *x->parts);
+    }
+    assert(x->parts);
+    x->parts[x->count++] = (struct index_part){
+        .number = number, .has_file = index_file_exists(path, index_part_seed(&place, number))};
+}
+
+static void begin_head(struct past_index *x, uint64_t number)
+{
+    x->head.count = x->head.sorted = x->head.blocks = 0;
+    x->head.block = number * PART_BLOCKS;
+    x->head_revision = x->head.revision = number ? part_last_revision(number - 1) : 0;
+}
+
+/* The first block with events behind this part. A part with a file has some: at the start of a master this saves
+ * looking at every part of a long log. */
+static uint64_t block_behind(const struct past_index *x, struct past_log *log, uint64_t part)
+{
+    struct index_place place = place_of(x, log);
+    mem_auto char *path = index_part_path(&place, part + 1);
+    uint64_t next = (part + 1) * PART_BLOCKS;
+    return files_exists(path) ? next : past_log_block_after(log, next - 1);
+}
+
+/* Lists the parts behind the last one that is known. */
+static void list_parts(struct past_index *x, struct past_log *log)
+{
+    struct index_place place = place_of(x, log);
+    if (x->first_revision != log->first_revision) { /* older history has arrived, or is gone */
+        x->count = 0;
+        index_remove_before(x->groups, &place, part_of(block_of(log->first_revision)));
+    }
+    x->first_revision = log->first_revision;
+    uint64_t block = block_of(log->first_revision);
+    size_t known = x->count;
+    if (x->parts && x->count) block = block_behind(x, log, x->parts[x->count - 1].number);
+    while (block != NO_BLOCK && block <= block_of(log->last_revision)) {
+        part_add(x, log, part_of(block));
+        block = block_behind(x, log, part_of(block));
+    }
+    if (x->parts && x->count && (x->count > known || !known))
+        begin_head(x, x->parts[x->count - 1].number);
+}
+
+static void write_part(struct past_index *x, struct past_log *log, struct index_part *part,
+                       struct postings *p)
+{
+    struct error err = {0};
+    struct index_place place = place_of(x, log);
+    mem_auto char *path = index_part_path(&place, part->number);
+    postings_end_block(p);
+    int rc = files_make_dir(x->dir, &err);
+    if (!rc)
+        rc =
+            index_file_write(path, index_part_seed(&place, part->number), p->items, p->count, &err);
+    if (rc) trace_warn("past", "the index of the log is not written: %s", err.text);
+    x->given_up = rc != 0;
+    part->has_file = !rc;
+    p->sorted = p->blocks = 0; /* the file has another order */
+}
+
+/* Space belongs to the log. */
+static void give_up_files(struct past_index *x, const struct past_log *log)
+{
+    struct index_place place = place_of(x, log);
+    for (size_t i = 0; i < x->count; i++) {
+        uint64_t number = x->parts[i].number;
+        mem_auto char *path = index_part_path(&place, number);
+        index_groups_remove(x->groups, &place, number / GROUP_PARTS);
+        if (x->parts[i].has_file) files_remove(path, NULL);
+        x->parts[i].has_file = false;
+    }
+    memset(x->found, 0, sizeof x->found);
+    x->given_up = true;
+}
+
+void past_index_follow(struct past_index *x, struct past_log *log)
+{
+    if (!log->first_revision) return;
+    index_reader_clear(&x->reader);
+    x->head.callers.store = log->store;
+    struct index_part *last = x->parts && x->count ? &x->parts[x->count - 1] : NULL;
+    bool same = last && x->first_revision == log->first_revision;
+    /* The part in memory is complete: its postings need not be read again. */
+    if (same && log->last_revision > part_last_revision(last->number)) {
+        last->unreadable =
+            past_log_read(log, x->head_revision + 1, part_last_revision(last->number), index_event,
+                          no_event, &x->head, NULL) != 0;
+        if (!last->unreadable && !last->has_file && part_is_whole(log, last->number) &&
+            !x->given_up)
+            write_part(x, log, last, &x->head);
+    }
+    if (!same || log->last_revision > part_last_revision(last->number)) list_parts(x, log);
+    if (past_log_read(log, x->head_revision + 1, log->last_revision, index_event, no_event,
+                      &x->head, NULL) == 0)
+        x->head_revision = log->last_revision;
+}
+
+/* The parts of the group of the i-th one, a bit each, if all of them are complete and have files; else 0. *next:
+ * the first part behind them. */
+static uint64_t group_parts(const struct past_index *x, const struct past_log *log, size_t i,
+                            size_t *next)
+{
+    uint64_t group = x->parts[i].number / GROUP_PARTS, parts = 0;
+    bool whole = part_is_whole(log, group * GROUP_PARTS) &&
+                 log->last_revision > part_last_revision((group + 1) * GROUP_PARTS - 1);
+    for (; i < x->count && x->parts[i].number / GROUP_PARTS == group; i++) {
+        whole &= x->parts[i].has_file;
+        parts |= 1ULL << x->parts[i].number % GROUP_PARTS;
+    }
+    *next = i;
+    return whole ? parts : 0;
+}
+
+/* Writes one group that has no file. False: there is none. */
+static bool write_group(struct past_index *x, struct past_log *log)
+{
+    struct index_place place = place_of(x, log);
+    struct error err = {0};
+    for (size_t i = 0, next; i < x->count; i = next) {
+        uint64_t group = x->parts[i].number / GROUP_PARTS, parts = group_parts(x, log, i, &next);
+        if (!parts || index_groups_has(&place, group)) continue;
+        if (!index_groups_write(x->groups, &place, group, &parts, &err)) return true;
+        trace_warn("past", "a part of the log's index is not written yet: %s", err.text);
+        for (; i < next; i++) /* a damaged one is made again */
+            x->parts[i].has_file = parts >> x->parts[i].number % GROUP_PARTS & 1;
+        return false;
+    }
+    return false;
+}
+
+bool past_index_work(struct past_index *x, struct past_log *log)
+{
+    bool low = store_usage(log->store).low;
+    if (low && !x->given_up) give_up_files(x, log);
+    x->given_up = low;
+    for (size_t i = x->count; i-- > 0 && !low;) {
+        struct index_part *part = &x->parts[i];
+        if (part->has_file || part->unreadable || !part_is_whole(log, part->number)) continue;
+        struct postings p = {.block = part->number * PART_BLOCKS, .callers.store = log->store};
+        part->unreadable =
+            past_log_read(log, block_first(p.block), part_last_revision(part->number), index_event,
+                          no_event, &p, NULL) != 0;
+        if (!part->unreadable) write_part(x, log, part, &p);
+        caller_finder_clear(&p.callers);
+        mem_free(p.items);
+        return part->has_file || part->unreadable;
+    }
+    return !low && write_group(x, log);
+}
+
+/* --- looking up --- */
+
+static void scan_head(const struct past_index *x, uint64_t hash, struct block_set *out)
+{
+    const struct postings *p = &x->head;
+    uint64_t wanted = posting_of(hash, 0);
+    for (size_t i = 0, begin = 0; i < p->blocks; begin = p->ends[i++])
+        postings_find(p->items + begin, p->ends[i] - begin, hash, out);
+    for (size_t i = p->sorted; i < p->count; i++)
+        if (posting_of(p->items[i], 0) == wanted) block_set_add(out, p->items[i]);
+}
+
+static struct found *found_slot(struct past_index *x, uint64_t hash, uint64_t part)
+{
+    return &x->found[(hash ^ part) % FOUND_KEPT];
+}
+
+static void add_blocks(const struct found *f, struct block_set *out)
+{
+    for (int i = 0; i < PART_WORDS; i++) out->words[i] |= f->blocks.words[i];
+}
+
+static void find_in_head(struct past_index *x, uint64_t part, uint64_t hash, struct block_set *out)
+{
+    struct found *f = found_slot(x, hash, part);
+    if (!f->valid || f->hash != hash || f->part != part || f->revision != x->head_revision) {
+        *f =
+            (struct found){.hash = hash, .part = part, .revision = x->head_revision, .valid = true};
+        scan_head(x, hash, &f->blocks);
+    }
+    add_blocks(f, out);
+}
+
+/* False: the part has no file, or a damaged one, which is made again later. */
+static bool find_in_file(struct past_index *x, struct past_log *log, struct index_part *part,
+                         uint64_t hash, struct block_set *out)
+{
+    struct error err = {0};
+    if (!part->has_file) return false;
+    struct found *f = found_slot(x, hash, part->number);
+    if (!f->valid || f->hash != hash || f->part != part->number || f->revision) {
+        struct index_place place = place_of(x, log);
+        mem_auto char *path = index_part_path(&place, part->number);
+        *f = (struct found){.hash = hash, .part = part->number};
+        f->valid = !index_reader_find(&x->reader, path, index_part_seed(&place, part->number), hash,
+                                      &f->blocks, &err);
+        if (!f->valid) {
+            trace_warn("past", "a part of the log's index is made again: %s", err.text);
+            files_remove(path, NULL);
+            part->has_file = false;
+            return false;
+        }
+    }
+    add_blocks(f, out);
+    return true;
+}
+
+static struct block_set find_term(struct past_index *x, struct past_log *log,
+                                  struct index_part *part, const past_term *t)
+{
+    struct block_set found = {0};
+    const uint64_t hashes[] = {t->hash, t->also};
+    for (int i = 0; i < 2; i++) {
+        if (!hashes[i]) continue;
+        if (part == &x->parts[x->count - 1] && x->head_revision == log->last_revision)
+            find_in_head(x, part->number, hashes[i], &found);
+        else if (!find_in_file(x, log, part, hashes[i], &found))
+            memset(&found, 0xff, sizeof found);
+    }
+    return found;
+}
+
+static struct block_set find_terms(struct past_index *x, struct past_log *log,
+                                   struct index_part *part, const past_term *terms, unsigned count)
+{
+    struct block_set all;
+    memset(&all, 0xff, sizeof all);
+    for (unsigned t = 0; t < count; t++) {
+        struct block_set found = find_term(x, log, part, &terms[t]);
+        for (int i = 0; i < PART_WORDS; i++) all.words[i] &= found.words[i];
+    }
+    return all;
+}
+
+/* By the coarser level alone, which the newest parts do not have yet. */
+static bool part_may_hold(struct past_index *x, const struct past_log *log, uint64_t part,
+                          const past_term *terms, unsigned count)
+{
+    struct index_place place = place_of(x, log);
+    uint64_t group = part / GROUP_PARTS, parts = UINT64_MAX;
+    if (log->last_revision <= part_last_revision((group + 1) * GROUP_PARTS - 1)) return true;
+    for (unsigned t = 0; t < count; t++) {
+        uint64_t found = index_groups_find(x->groups, &place, terms[t].hash, group);
+        if (terms[t].also) found |= index_groups_find(x->groups, &place, terms[t].also, group);
+        parts &= found;
+    }
+    return parts >> part % GROUP_PARTS & 1;
+}
+
+/* The first part with at least this number; x->count: there is none. */
+static size_t part_find(const struct past_index *x, uint64_t number)
+{
+    size_t low = 0, high = x->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (x->parts[middle].number < number)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static bool block_set_has(const struct block_set *s, uint64_t i)
+{
+    return s->words[i / 64] >> i % 64 & 1;
+}
+
+uint64_t past_index_after(struct past_log *log, const past_term *terms, unsigned count,
+                          uint64_t block)
+{
+    struct past_index *x = log->index;
+    if (block > block_of(log->last_revision)) return NO_BLOCK;
+    if (!x) return block ? past_log_block_after(log, block - 1) : block_of(log->first_revision);
+    for (size_t part = part_find(x, part_of(block)); part < x->count; part++) {
+        uint64_t base = x->parts[part].number * PART_BLOCKS, i = block > base ? block - base : 0;
+        if (!part_may_hold(x, log, x->parts[part].number, terms, count)) continue;
+        struct block_set found = find_terms(x, log, &x->parts[part], terms, count);
+        while (i < PART_BLOCKS && !block_set_has(&found, i)) i++;
+        if (i < PART_BLOCKS) return base + i <= block_of(log->last_revision) ? base + i : NO_BLOCK;
+    }
+    return NO_BLOCK;
+}
+
+uint64_t past_index_step_before(struct past_log *log, const past_term *terms, unsigned count,
+                                uint64_t block, bool *found)
+{
+    struct past_index *x = log->index;
+    *found = true;
+    if (block == NO_BLOCK || block < block_of(log->first_revision)) return NO_BLOCK;
+    if (!x) return past_log_block_before(log, block + 1);
+    size_t part = part_find(x, part_of(block) + 1);
+    for (bool looked = false; part-- > 0; looked = true) {
+        uint64_t base = x->parts[part].number * PART_BLOCKS;
+        uint64_t i = block - base < PART_BLOCKS ? block - base + 1 : PART_BLOCKS;
+        if (!part_may_hold(x, log, x->parts[part].number, terms, count)) continue;
+        *found = !looked;
+        if (looked) return base + i - 1;
+        struct block_set set = find_terms(x, log, &x->parts[part], terms, count);
+        while (i && !block_set_has(&set, i - 1)) i--;
+        if (i) return base + i - 1 >= block_of(log->first_revision) ? base + i - 1 : NO_BLOCK;
+    }
+    *found = true;
+    return NO_BLOCK;
+}
+
+uint64_t past_index_before(struct past_log *log, const past_term *terms, unsigned count,
+                           uint64_t block)
+{
+    bool found = false;
+    while (!found) block = past_index_step_before(log, terms, count, block, &found);
+    return block;
+}

@@ -1,0 +1,173 @@
+#include "history/index/past_log.h"
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "history/index/past_index.h"
+#include "history/replay/undamaged.h"
+#include "store/keyframe/keyframe.h"
+
+#include <raft.h>
+#include <unistd.h>
+
+enum { LEFT_OUT_BYTES = 1000 };
+
+static void tell_left_out(void *ctx, const struct error *why)
+{
+    struct past_log *log = ctx;
+    size_t n = strlen(why->text);
+    bool told =
+        n && log->left_out.len && memmem(log->left_out.data, log->left_out.len, why->text, n);
+    if (!told && log->left_out.len < LEFT_OUT_BYTES) buf_printf(&log->left_out, "%s\n", why->text);
+}
+
+/* Of the last command entry at or before `index`; 0: there is none. */
+static int last_revision(struct store *s, uint64_t index, uint64_t *revision, int64_t *time_ms,
+                         struct error *err)
+{
+    uint64_t first = store_bounds(s).first_index;
+    int rc = 0;
+    for (*revision = 0; !rc && !*revision && index >= first && index; index--) {
+        struct store_cursor *cursor;
+        struct record record;
+        struct entry_head head;
+        rc = store_cursor_open(s, index, &cursor, err);
+        if (rc) return rc;
+        rc = store_cursor_next(cursor, &record, err);
+        if (!rc && record.type == RAFT_COMMAND) {
+            rc = entry_peek(record.payload, &head, err);
+            *revision = head.first_revision + head.event_count - 1;
+            *time_ms = head.time_ms;
+        }
+        if (rc == E_CORRUPT) rc = 0; /* the one before it will do */
+        store_cursor_close(cursor);
+    }
+    return rc;
+}
+
+static int find_begin(struct past_log *log, uint64_t index, struct error *err)
+{
+    struct store_cursor *cursor;
+    struct record record;
+    log->first_revision = 0;
+    int rc = store_cursor_open(log->store, index, &cursor, err);
+    if (rc) return rc;
+    do rc = undamaged_next(cursor, &record, tell_left_out, log, err);
+    while (!rc && record.type != RAFT_COMMAND);
+    if (!rc) log->first_revision = record.first_revision, log->first_ms = record.time_ms;
+    store_cursor_close(cursor);
+    return rc;
+}
+
+void past_log_await_stored(struct past_log *log, unsigned limit_ms)
+{
+    enum { POLL_US = 1000 };
+    uint64_t committed = store_committed_get(log->store), end_ms = clock_now_ms() + limit_ms;
+    while (store_bounds(log->store).last_index < committed && clock_now_ms() < end_ms)
+        usleep(POLL_US);
+}
+
+int past_log_refresh(struct past_log *log, struct error *err)
+{
+    struct store_identity identity;
+    uint64_t committed = store_committed_get(log->store),
+             stored = store_bounds(log->store).last_index;
+    if (committed > stored) committed = stored; /* the rest is on its way to this master's disk */
+    int rc = store_identity_get(log->store, &identity, err);
+    if (rc) return rc;
+    memcpy(log->cluster, identity.cluster, sizeof log->cluster);
+    struct keyframe_place base = {.index = store_bounds(log->store).first_index - 1};
+    rc = keyframe_find_base(log->store, &base, err);
+    if (rc && rc != E_NOTFOUND) return rc;
+    bool grown =
+        committed != log->last_index || !log->first_revision || base.revision != log->base_revision;
+    log->base_revision = base.revision;
+    log->first_index = base.index + 1;
+    rc = grown ? find_begin(log, base.index + 1, err) : 0;
+    if (grown && !rc)
+        rc = last_revision(log->store, committed, &log->last_revision, &log->last_ms, err);
+    if (!rc) log->last_index = committed;
+    if (!rc && log->index) past_index_follow(log->index, log);
+    return rc == E_NOTFOUND ? error_set(err, rc, "the log of this master is empty") : rc;
+}
+
+struct range {
+    uint64_t from, to;
+    entry_wants_fn *wants;
+    entry_event_fn *fn;
+    void *ctx;
+};
+
+static bool range_wants(void *ctx, const struct txn *txn, uint64_t revision,
+                        const struct event *head)
+{
+    struct range *r = ctx;
+    return revision >= r->from && revision <= r->to &&
+           (!r->wants || r->wants(r->ctx, txn, revision, head));
+}
+
+static int range_event(void *ctx, const struct entry_head *head, const struct txn *txn,
+                       uint64_t revision, const struct event *e)
+{
+    struct range *r = ctx;
+    return r->fn(r->ctx, head, txn, revision, e);
+}
+
+int past_log_read(struct past_log *log, uint64_t from, uint64_t to, entry_wants_fn *wants,
+                  entry_event_fn *fn, void *ctx, struct error *err)
+{
+    struct range range = {from, to < log->last_revision ? to : log->last_revision, wants, fn, ctx};
+    struct store_cursor *cursor;
+    uint64_t index;
+    if (from <= log->base_revision) range.from = from = log->base_revision + 1;
+    if (from > range.to) return 0;
+    if (log->left && atomic_load(log->left)) return error_set(err, E_CLOSED, "the client has left");
+    if (log->end_ms && clock_now_ms() > log->end_ms)
+        return error_set(err, E_TOOBIG,
+                         "the answer takes too long: ask for a single object, for a shorter time "
+                         "with since and until, or for fewer changes with limit");
+    int rc = store_find_revision(log->store, from, &index, err);
+    if (!rc) rc = store_cursor_open(log->store, index, &cursor, err);
+    if (rc) return rc;
+    while (!rc) {
+        struct record record;
+        rc = undamaged_next(cursor, &record, tell_left_out, log, err);
+        if (rc || record.first_revision > range.to || record.index > log->last_index) break;
+        if (record.type == RAFT_COMMAND)
+            rc = entry_find(record.payload, range_wants, range_event, &range, err);
+    }
+    store_cursor_close(cursor);
+    if (store_bounds(log->store).first_index > log->first_index)
+        return error_set(err, E_GONE, "the oldest past was dropped meanwhile; ask again");
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
+uint64_t past_log_block_after(struct past_log *log, uint64_t block)
+{
+    struct store_cursor *cursor;
+    struct record record;
+    struct entry_head head;
+    uint64_t index, wanted = block_first(block + 1), found = NO_BLOCK;
+    if (wanted > log->last_revision || store_find_revision(log->store, wanted, &index, NULL) ||
+        store_cursor_open(log->store, index, &cursor, NULL))
+        return NO_BLOCK;
+    while (found == NO_BLOCK && !store_cursor_next(cursor, &record, NULL)) {
+        if (record.type != RAFT_COMMAND || entry_peek(record.payload, &head, NULL)) continue;
+        if (head.first_revision >= wanted)
+            found = block_of(head.first_revision);
+        else if (head.first_revision + head.event_count > wanted)
+            found = block + 1;
+    }
+    store_cursor_close(cursor);
+    return found;
+}
+
+uint64_t past_log_block_before(struct past_log *log, uint64_t block)
+{
+    uint64_t index, revision = 0;
+    int64_t time_ms;
+    if (!block || store_find_revision(log->store, block_first(block) - 1, &index, NULL) ||
+        last_revision(log->store, index, &revision, &time_ms, NULL) || !revision)
+        return NO_BLOCK;
+    uint64_t before = block_of(revision);
+    return before < block ? before : block - 1;
+}

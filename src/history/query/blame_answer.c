@@ -1,0 +1,319 @@
+/* "Who wrote this line?": an object's manifest with the change that set each line (history/versions/blame.h).
+ *
+ * The log is read backwards. An event that changes a body has all of it, so nothing is folded, and of an object with
+ * very many changes the newest ones are told in any case. */
+#include "base/clock.h"
+#include "base/mem.h"
+#include "history/query/change_json.h"
+#include "history/query/manifests.h"
+#include "history/replay/caller_finder.h"
+#include "history/versions/blame.h"
+
+enum { KEPT_MAX = 1000, RUN_MAX = 32 };
+
+struct blaming {
+    struct past_question *q;
+    struct past_filter filter;
+    struct object_states states;
+    struct caller_finder callers;
+    struct past_form form;
+    struct blame blame;         /* without lines until the newest version is found */
+    struct buf object, deleted; /* JSON */
+    struct record_list changes;
+    struct past_events newer; /* the event that made the oldest version so far; none: not known */
+    struct past_events bound; /* a pod's binding, while the version before it is not known */
+    istr node;
+    uint64_t revision; /* of the oldest version so far */
+    int64_t time_ms;
+    bool knows_node, ended;
+};
+
+/* Who set lines of the oldest version so far is not known: it was that change, or one before. */
+static void settle_unknown(struct blaming *b, struct mp older, const char *why)
+{
+    if (!blame_step(&b->blame, older, b->changes.count)) return;
+    record_list_add_json(&b->changes,
+                         RECORD(FIELD_UINT("revision", b->revision),
+                                FIELD_IF(b->time_ms, FIELD_TIME_MS("time", b->time_ms)),
+                                FIELD_TEXT("unknown", why)));
+}
+
+static void settle_by(struct blaming *b, struct mp older, const struct past_event *e,
+                      struct mp caller)
+{
+    buf_auto struct buf json = BUF_INIT;
+    if (!blame_step(&b->blame, older, b->changes.count)) return;
+    change_put_author_json(e, caller, &json);
+    record_list_add_json(&b->changes, FIELD_JSON(NULL, &json));
+}
+
+static int begin_with(struct blaming *b, const struct object *o, struct buf *manifest)
+{
+    int rc = past_form_open(&b->form, b->q, &b->states, o);
+    buf_auto struct buf whole = BUF_INIT;
+    if (!rc) rc = past_form_put_manifest(&b->form, o, &whole, &b->q->err);
+    if (rc) return rc;
+    change_put_without_copy(mp_read_buf(&whole), manifest);
+    struct mp root = mp_read_buf(manifest);
+    blame_begin(&b->blame, past_form_type(&b->form), root, o->id->kind == kind_secret);
+    record_write_json(&b->object, RECORD(FIELD_TEXT("resource", o->id->kind->key),
+                                         FIELD_COPY("apiVersion", root), FIELD_COPY("kind", root),
+                                         FIELD_COPY("namespace", mp_get(root, "metadata")),
+                                         FIELD_TEXT("name", object_name(o))));
+    return 0;
+}
+
+/* Goes back to this version; NULL: to before the creation. `e` led from it to the next one; NULL: that is not kept. */
+static int go_back_to(struct blaming *b, const struct object *o, const struct past_event *e,
+                      struct mp caller)
+{
+    buf_auto struct buf whole = BUF_INIT, manifest = BUF_INIT;
+    if (!b->blame.count) return o ? begin_with(b, o, &manifest) : 0;
+    bool unreadable = o && past_form_put_manifest(&b->form, o, &whole, NULL);
+    if (whole.len) change_put_without_copy(mp_read_buf(&whole), &manifest);
+    if (unreadable || past_version_is_erased(o))
+        settle_unknown(b, mp_read_buf(&manifest), "erased");
+    else if (!e)
+        settle_unknown(b, mp_read_buf(&manifest), "notKept");
+    else
+        settle_by(b, mp_read_buf(&manifest), e, caller);
+    b->ended = !b->blame.open;
+    return 0;
+}
+
+static int go_back_by(struct blaming *b, const struct object *o, const struct past_events *one)
+{
+    const struct past_event *e = one->count ? &one->items[0] : NULL;
+    return go_back_to(b, o, e, e ? caller_find(&b->callers, &e->txn) : (struct mp){0});
+}
+
+/* ---- the log */
+
+/* What the event made of its object, as far as a manifest has it; NULL: it did not change the body. */
+static struct object *version_made_by(const struct blaming *b, const struct past_event *p)
+{
+    const struct event *e = &p->event;
+    struct doc *body = e->made_body ? e->made_body : e->body;
+    if (e->type == EVENT_CREATED) return past_fold(NULL, b->filter.log->cluster, p);
+    if (!body || !event_changes_object(e->type)) return NULL;
+    struct object *o = object_new(ident_new(e->kind, e->ns.n ? istr_get(e->ns) : NULL, e->name),
+                                  doc_ref(body), NULL);
+    o->revision = p->revision;
+    return o;
+}
+
+/* A pod's node is no part of its body. */
+static int go_back_with_node(struct blaming *b, struct object *o)
+{
+    o->node = b->node;
+    int rc = go_back_by(b, o, &b->newer);
+    if (rc || !b->bound.count) return rc;
+    o->node = b->node = NULL;
+    rc = go_back_by(b, o, &b->bound);
+    past_events_clear(&b->bound);
+    return rc;
+}
+
+static int find_node(struct blaming *b, const struct past_event *last)
+{
+    struct object *pod = NULL;
+    int rc =
+        object_states_at(&b->states, kind_pod, b->filter.ns, b->filter.name,
+                         last->revision - (last->event.type == EVENT_REMOVED), &pod, &b->q->err);
+    b->node = pod ? pod->node : NULL;
+    b->knows_node = true;
+    object_unref(pod);
+    return rc;
+}
+
+static void note_placement(struct blaming *b, const struct past_event *created)
+{
+    struct event binding;
+    struct txn txn;
+    event_binding_of(&created->event, &binding, &txn);
+    past_events_add(&b->bound, &(struct entry_head){.time_ms = created->time_ms}, &txn,
+                    created->revision, &binding);
+}
+
+static int take_event(struct blaming *b, struct past_event *p)
+{
+    enum event_type type = p->event.type;
+    if (!str_eq(p->event.ns, b->filter.ns)) return 0;
+    /* Who asked for the deletion comes before who finished it. */
+    if (type == EVENT_REMOVED || (type == EVENT_DELETING && b->deleted.len)) {
+        buf_clear(&b->deleted);
+        change_put_author_json(p, caller_find(&b->callers, &p->txn), &b->deleted);
+    }
+    int rc = p->event.kind == kind_pod && !b->knows_node ? find_node(b, p) : 0;
+    if (!rc && type == EVENT_BOUND) past_events_move(&b->bound, p);
+    if (!rc && p->event.placed_by.p) note_placement(b, p);
+    struct object *o = rc || type == EVENT_BOUND ? NULL : version_made_by(b, p);
+    if (!o) return rc;
+    rc = go_back_with_node(b, o);
+    object_unref(o);
+    b->revision = p->revision;
+    b->time_ms = p->time_ms;
+    past_events_clear(&b->newer);
+    past_events_move(&b->newer, p);
+    return rc || type != EVENT_CREATED ? rc : go_back_by(b, NULL, &b->newer);
+}
+
+static int read_log_backwards(struct blaming *b)
+{
+    const struct past_filter *f = &b->filter;
+    unsigned run = 1;
+    int rc = 0;
+    for (uint64_t block = past_filter_before(f, block_of(f->until));
+         !rc && !b->ended && block != NO_BLOCK;
+         block = past_filter_before(f, block ? block - 1 : NO_BLOCK)) {
+        struct past_events found = {0};
+        rc = past_filter_run(f, &block, run, false, &found, &b->q->err);
+        for (size_t i = found.count; !rc && !b->ended && i--;) {
+            rc = take_event(b, &found.items[i]);
+            if (rc || b->ended || !b->blame.count || clock_now_ms() < b->q->end_ms) continue;
+            settle_unknown(b, (struct mp){0}, "tooMany");
+            b->ended = true;
+        }
+        past_events_clear(&found);
+        if (run < RUN_MAX) run *= 2;
+    }
+    return rc;
+}
+
+/* ---- before the log: changes that --keep-past keeps longer, each with its versions */
+
+struct kept_records {
+    const struct past_filter *filter;
+    struct buf ring[KEPT_MAX]; /* the newest ones */
+    size_t count;
+    bool wanted;
+};
+
+static bool is_of_the_object(void *ctx, const struct txn *txn, uint64_t revision,
+                             const struct event *e)
+{
+    struct kept_records *k = ctx;
+    (void)txn;
+    (void)revision;
+    k->wanted = e->kind == k->filter->kind && str_eq(e->ns, k->filter->ns) &&
+                str_eq(e->name, k->filter->name);
+    return false;
+}
+
+static int find_kept(struct kept_records *k, struct error *err)
+{
+    struct kept_past kept;
+    struct kept_change c;
+    const struct past_log *log = k->filter->log;
+    int rc = kept_past_open_at(&kept, log->store, log->base_revision, err);
+    if (rc) return rc == E_NOTFOUND ? E_GONE : rc;
+    while (!rc && !(rc = kept_past_next(&kept, &c, err))) {
+        rc = kept_change_find(&c, is_of_the_object, NULL, k, err);
+        if (rc || !k->wanted) continue;
+        struct buf *record = &k->ring[k->count++ % KEPT_MAX];
+        buf_clear(record);
+        buf_append(record, kept.record.p, kept.record.n);
+    }
+    kept_past_close(&kept);
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
+struct kept_step {
+    struct blaming *blaming;
+    struct object *before, *after;
+};
+
+static int take_kept_event(void *ctx, const struct entry_head *head, const struct txn *txn,
+                           uint64_t revision, const struct event *e)
+{
+    const struct kept_step *s = ctx;
+    struct blaming *b = s->blaming;
+    const struct past_event event = {*e, *txn, revision, head->time_ms, NULL};
+    int rc = go_back_to(b, s->after, NULL, (struct mp){0});
+    b->revision = revision;
+    b->time_ms = head->time_ms;
+    return rc ? rc : go_back_to(b, s->before, &event, txn->caller.doc);
+}
+
+static int take_kept(struct blaming *b, struct str record, const struct uid *uid)
+{
+    struct kept_step s = {.blaming = b};
+    struct kept_change c;
+    struct error *err = &b->q->err;
+    if (!kept_change_open(record, &c)) return error_set(err, E_CORRUPT, "a kept change is damaged");
+    int rc = kept_version_read(c.before, &s.before, err);
+    if (!rc) rc = kept_version_read(c.after, &s.after, err);
+    if (!rc && s.after && uid_equal(&s.after->id->uid, uid))
+        rc = kept_change_find(&c, NULL, take_kept_event, &s, err);
+    object_unref(s.before);
+    object_unref(s.after);
+    return rc;
+}
+
+static int read_before_the_log(struct blaming *b)
+{
+    const struct past_filter *f = &b->filter;
+    struct object *base = NULL;
+    int rc = base_state_get(&b->states.base, f->log, f->kind, f->ns, f->name, &base, &b->q->err);
+    if (!base) return rc;
+    struct object *o = object_next(base);
+    mem_auto struct kept_records *kept = mem_new(struct kept_records);
+    kept->filter = f;
+    if (!b->knows_node) b->node = base->node;
+    rc = go_back_with_node(b, o);
+    b->revision = f->log->base_revision;
+    b->time_ms = 0;
+    if (!rc) rc = find_kept(kept, &b->q->err);
+    for (size_t n = 0; n < kept->count && n < KEPT_MAX; n++) {
+        struct buf *record = &kept->ring[(kept->count - 1 - n) % KEPT_MAX];
+        if (!rc && !b->ended) rc = take_kept(b, buf_str(record), &base->id->uid);
+        buf_free(record);
+    }
+    object_unref(o);
+    object_unref(base);
+    return rc;
+}
+
+/* ---- the answer */
+
+static void put_blame(const struct blaming *b, struct buf *json)
+{
+    record_list_auto struct record_list lines = {0};
+    for (const struct blame_line *l = b->blame.lines; l < b->blame.lines + b->blame.count; l++)
+        record_list_add_json(&lines,
+                             RECORD(FIELD_TEXT("text", l->text), FIELD_TEXT("path", l->path),
+                                    FIELD_UINT("change", l->change)));
+    record_write_json(json,
+                      RECORD(FIELD_TEXT("kind", "Blame"), FIELD_JSON("object", &b->object),
+                             FIELD_IF(b->deleted.len, FIELD_JSON("deleted", &b->deleted)),
+                             FIELD_LIST("changes", &b->changes), FIELD_LIST("lines", &lines)));
+    buf_putc(json, '\n');
+}
+
+int past_blame(struct past_question *q, struct past_log *log)
+{
+    struct blaming b = {.q = q, .states.log = log, .callers.store = log->store};
+    int rc = past_object_filter(q, log, q->params.at, &b.filter);
+    if (!rc) rc = read_log_backwards(&b);
+    if (!rc && !b.ended) rc = read_before_the_log(&b);
+    if (!rc && !b.blame.count && (rc = kept_past_refuse(log->store, &q->err)))
+        error_wrap(&q->err, rc, "no %s '%.60s' is in the log", b.filter.kind->resource,
+                   q->params.name);
+    if (!rc && !b.blame.count)
+        rc = error_set(&q->err, E_NOTFOUND, "the log has no %s '%.253s' up to then",
+                       b.filter.kind->resource, q->params.name);
+    if (!rc) {
+        settle_unknown(&b, (struct mp){0}, "notKept");
+        put_blame(&b, &q->json);
+    }
+    blame_free(&b.blame);
+    past_form_close(&b.form);
+    buf_free(&b.object);
+    buf_free(&b.deleted);
+    record_list_free(&b.changes);
+    past_events_clear(&b.newer);
+    past_events_clear(&b.bound);
+    caller_finder_clear(&b.callers);
+    object_states_free(&b.states);
+    return rc;
+}

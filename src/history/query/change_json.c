@@ -1,0 +1,175 @@
+#include "history/query/change_json.h"
+
+#include "api/encoding/seal.h"
+#include "base/mem.h"
+#include "history/replay/event_line.h"
+#include "kube/apply/difference.h"
+#include "proto/log/erasure.h"
+#include "proto/object/edit.h"
+
+/* --- fields --- */
+
+/* Differ between any two versions or objects, or are said beside the fields. */
+static const char *const noise[] = {
+    "apiVersion",
+    "kind",
+    "metadata.name",
+    "metadata.namespace",
+    "metadata.uid",
+    "metadata.resourceVersion",
+    "metadata.generation",
+    "metadata.creationTimestamp",
+    "metadata.managedFields",
+};
+
+struct field_writer {
+    struct record_list fields;
+    bool hide;          /* values below "data" */
+    bool status_erased; /* of one of the versions */
+};
+
+static struct record_field side(const char *name, struct mp value, bool hidden)
+{
+    return FIELD_IF(value.type != MP_END,
+                    hidden ? FIELD_TEXT(name, "(hidden)") : FIELD_VALUE(name, value));
+}
+
+/* The annotation by which an erased version says so, or all annotations if there are no others. */
+static bool is_note(const struct difference *d)
+{
+    struct mp one = d->before.type != MP_END ? d->before : d->after;
+    bool only = str_is(d->path, "metadata.annotations") && one.count == 1 &&
+                (d->before.type == MP_END || d->after.type == MP_END) &&
+                mp_get(one, ERASED_ANNOTATION).type != MP_END;
+    return only || memmem(d->path.p, d->path.n, ERASED_ANNOTATION, strlen(ERASED_ANNOTATION));
+}
+
+static void put_field(void *ctx, const struct difference *d)
+{
+    struct field_writer *w = ctx;
+    for (size_t i = 0; i < COUNT_OF(noise); i++)
+        if (str_is(d->path, noise[i])) return;
+    if (is_note(d)) return;
+    if (w->status_erased && str_starts(d->path, "status")) return;
+    bool hidden = w->hide && (str_starts(d->path, "data") || str_starts(d->path, "sealed"));
+    record_list_add_json(&w->fields,
+                         RECORD(FIELD_TEXT("path", d->path), side("old", d->before, hidden),
+                                side("new", d->after, hidden)));
+}
+
+void change_put_without_copy(struct mp object, struct buf *out)
+{
+    static const struct edit copy = {.key = "kubectl.kubernetes.io/last-applied-configuration"};
+    struct mp annotations = mp_path(object, "metadata.annotations");
+    buf_auto struct buf others = BUF_INIT;
+    if (mp_get(annotations, copy.key).type == MP_END) {
+        mp_put(out, object);
+        return;
+    }
+    edit_map(annotations, &copy, 1, &others);
+    edit_put(out, object, "metadata.annotations",
+             annotations.count > 1 ? buf_str(&others) : (struct str){0});
+}
+
+/* Appends the object as its users know it; false: a Secret that cannot be decrypted. */
+static bool open_object(struct object *o, const struct seal_keys *seal_key, struct buf *out)
+{
+    buf_auto struct buf doc = BUF_INIT;
+    struct object *open = o ? seal_open(seal_key, o, NULL) : NULL;
+    if (open) {
+        object_put_doc(open, NULL, &doc);
+        change_put_without_copy(mp_read_buf(&doc), out);
+    }
+    object_unref(open);
+    return open || !o;
+}
+
+static bool is_erased(const struct object *o)
+{
+    return o && erased_wholly(o->body);
+}
+
+static bool is_status_erased(const struct object *o)
+{
+    return o && o->status.form && o->status.form->stored;
+}
+
+struct record_list changed_fields(struct object *before, struct object *after,
+                                  const struct seal_keys *seal_key, bool show_secrets)
+{
+    buf_auto struct buf old = BUF_INIT, new = BUF_INIT;
+    const struct kind *kind = before || after ? (after ? after : before)->id->kind : NULL;
+    struct field_writer w = {
+        .hide = kind == kind_secret && !show_secrets,
+        .status_erased = is_status_erased(before) || is_status_erased(after),
+    };
+    const struct object *erased = is_erased(after) ? after : is_erased(before) ? before : NULL;
+    if (erased) { /* of a version without any content one can only say by whom and when it was erased */
+        struct mp note = mp_get(doc_path(erased->body, "metadata.annotations"), ERASED_ANNOTATION);
+        record_list_add_json(&w.fields, RECORD(FIELD_TEXT("path", ERASED_VALUE),
+                                               FIELD_TEXT(erased == after ? "new" : "old", note)));
+    } else if (kind && open_object(before, seal_key, &old) && open_object(after, seal_key, &new)) {
+        difference_each(kind->custom ? NULL : kind->versions[0].type, mp_read_buf(&old),
+                        mp_read_buf(&new), put_field, &w);
+    }
+    return w.fields;
+}
+
+/* --- the rest --- */
+
+struct past_reference past_reference_of(const struct object *o, const struct event *e)
+{
+    if (!o) return (struct past_reference){.resource = e->kind->key, .ns = e->ns, .name = e->name};
+    const struct kind *kind = o->id->kind;
+    struct past_reference r = {.resource = kind->key,
+                               .api_version = kind->custom ? mp_str(doc_path(o->body, "apiVersion"))
+                                                           : str_of(kind->versions[0].api_version),
+                               .kind = kind->custom ? mp_str(doc_path(o->body, "kind"))
+                                                    : str_of(kind->kind),
+                               .ns = str_of(o->id->ns),
+                               .name = object_name(o)};
+    uid_text(&o->id->uid, r.uid);
+    return r;
+}
+
+/* Removed is what the log calls it; people ask who deleted an object. */
+static const char *change_name(enum event_type type)
+{
+    return type == EVENT_REMOVED ? "Deleted" : event_type_name(type);
+}
+
+#define AUTHOR_FIELDS(txn, caller, audit_id)                                                       \
+    FIELD_GROUP(FIELD_GIVEN_TEXT("who", (txn).user),                                               \
+                FIELD_IF((caller).type == MP_MAP, FIELD_GROUP(FIELD_TEXT("auditID", audit_id),     \
+                                                              FIELD_VALUE("caller", caller))),     \
+                OMIT_EMPTY(FIELD_UINT("cause", (txn).cause)))
+
+void change_put_author_json(const struct past_event *e, struct mp caller, struct buf *json)
+{
+    char audit_id[UID_TEXT];
+    request_audit_id(&e->txn.request, audit_id);
+    record_write_json(json, RECORD(MOMENT_FIELDS(e->revision, e->time_ms),
+                                   FIELD_TEXT("change", change_name(e->event.type)),
+                                   AUTHOR_FIELDS(e->txn, caller, audit_id)));
+}
+
+bool change_put_json(const struct past_change *c, const struct seal_keys *seal_key,
+                     bool show_secrets, struct buf *json)
+{
+    const struct past_event *e = c->event;
+    const struct past_reference object =
+        past_reference_of(c->after ? c->after : c->before, &e->event);
+    record_list_auto struct record_list fields =
+        changed_fields(c->before, c->after, seal_key, show_secrets);
+    char audit_id[UID_TEXT];
+    struct erasure erasure;
+    bool erases = e->event.type == EVENT_ERASED && erasure_read(e->event.body, &erasure);
+    request_audit_id(&e->txn.request, audit_id);
+    record_write_json(json,
+                      RECORD(MOMENT_FIELDS(e->revision, e->time_ms),
+                             FIELD_TEXT("change", change_name(e->event.type)),
+                             REFERENCE_FIELDS(object), AUTHOR_FIELDS(e->txn, c->caller, audit_id),
+                             FIELD_IF(erases, FIELD_UINT("erased", erasure.documents)),
+                             FIELD_LIST("fields", &fields)));
+    return fields.count > 0;
+}

@@ -1,0 +1,88 @@
+#include "history/query/past_thread.h"
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "base/wipe.h"
+#include "history/index/past_index.h"
+
+#include <pthread.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+enum { WAITING_MAX = 100, NICENESS = 10, IDLE_MS = 5000, WORK_PAUSE_MS = 100 };
+
+struct past_thread {
+    pthread_t thread;
+    pthread_mutex_t lock;
+    pthread_cond_t posted;
+    struct past_task *head, **tail;
+    unsigned waiting;
+    struct past_log log;
+};
+
+/* NULL: there was none within this time. */
+static struct past_task *take(struct past_thread *p, unsigned wait_ms)
+{
+    struct timespec until = clock_deadline(wait_ms);
+    pthread_mutex_lock(&p->lock);
+    int rc = 0;
+    while (!p->head && !rc)
+        rc = pthread_cond_clockwait(&p->posted, &p->lock, CLOCK_MONOTONIC, &until);
+    struct past_task *t = p->head;
+    if (t) {
+        p->head = t->next;
+        if (!p->head) p->tail = &p->head;
+        p->waiting--;
+    }
+    pthread_mutex_unlock(&p->lock);
+    return t;
+}
+
+static void *thread_main(void *arg)
+{
+    struct past_thread *p = arg;
+    unsigned wait_ms = 0;
+    bool more = true; /* parts of the index are missing: without them, answers take long */
+    pthread_setname_np(pthread_self(), "logship-past");
+    setpriority(PRIO_PROCESS, (id_t)gettid(), NICENESS); /* on Linux that is this thread */
+    for (;;) {
+        struct past_task *t = take(p, wait_ms);
+        if (t) t->run(t, &p->log);
+        wipe_stack();
+        if (t && !more) continue;
+        more = !past_log_refresh(&p->log, NULL) && past_index_work(p->log.index, &p->log);
+        wait_ms = more ? WORK_PAUSE_MS : IDLE_MS;
+    }
+    return NULL;
+}
+
+struct past_thread *past_thread_start(struct store *store, const char *index_dir)
+{
+    struct past_thread *p = mem_new(struct past_thread);
+    pthread_mutex_init(&p->lock, NULL);
+    pthread_cond_init(&p->posted, NULL);
+    p->tail = &p->head;
+    p->log.store = store;
+    p->log.index = past_index_new(index_dir);
+    if (pthread_create(&p->thread, NULL, thread_main, p)) {
+        mem_free(p);
+        return NULL;
+    }
+    pthread_detach(p->thread);
+    return p;
+}
+
+int past_thread_post(struct past_thread *p, struct past_task *t)
+{
+    pthread_mutex_lock(&p->lock);
+    bool room = p->waiting < WAITING_MAX;
+    if (room) {
+        t->next = NULL;
+        *p->tail = t;
+        p->tail = &t->next;
+        p->waiting++;
+        pthread_cond_signal(&p->posted);
+    }
+    pthread_mutex_unlock(&p->lock);
+    return room ? 0 : E_BUSY;
+}

@@ -1,0 +1,260 @@
+#include "history/query/search/search.h"
+
+#include "api/encoding/seal.h"
+#include "base/clock.h"
+#include "history/query/known_rights.h"
+#include "history/query/search/occurrences.h"
+#include "history/query/states/object_states.h"
+#include "history/replay/moment_fields.h"
+#include "history/replay/replay.h"
+#include "proto/codec/base64.h"
+
+#include <inttypes.h>
+
+enum { LIMIT_DEFAULT = 100, PAGE_MS = 1000 };
+
+struct search {
+    struct past_question *q;
+    struct past_filter filter;
+    struct known_rights rights;
+    struct occurrences found;
+    uint64_t limit, end_ms;
+    uint64_t versions, hidden, hidden_secrets;
+    /* The versions that are older than the log have no order of revisions, and are counted instead. */
+    uint64_t older_skipped, older_seen;
+    struct buf next; /* where the next page begins: a revision, or "older-" and such a number */
+    uint64_t next_revision;
+};
+
+static int read_sought(struct search *s)
+{
+    buf_auto struct buf text = BUF_INIT;
+    if (!s->q->sought || !base64_decode(str_of(s->q->sought), &text))
+        return error_set(&s->q->err, E_INVALID,
+                         "give the text in the header " SEARCH_HEADER ", in base64");
+    if (text.len < SOUGHT_MIN || text.len > SOUGHT_MAX)
+        return error_set(&s->q->err, E_INVALID, "the text must have from %d to %d bytes",
+                         SOUGHT_MIN, SOUGHT_MAX);
+    s->found.matcher = value_matcher_new(buf_str(&text));
+    return 0;
+}
+
+#define OLDER "older-"
+
+static int read_page(struct search *s, uint64_t *from)
+{
+    struct past_question numbers = {.params = s->q->params};
+    bool older = str_starts(str_of(numbers.params.next), OLDER);
+    if (older) numbers.params.next += strlen(OLDER);
+    int rc = past_page_read(&numbers, &s->limit, older ? &s->older_skipped : from);
+    if (rc) s->q->err = numbers.err;
+    return rc;
+}
+
+/* A page has at least one version, so that every search ends. */
+static bool page_is_full(const struct search *s)
+{
+    return s->found.count >= s->limit || (s->versions + s->hidden && clock_now_ms() >= s->end_ms);
+}
+
+/* --- one version --- */
+
+static bool may_search(struct search *s, const struct event *e)
+{
+    bool may = known_rights_may(&s->rights, PAST_RIGHT_LIST, e->kind, e->ns, e->name);
+    s->hidden += !may;
+    return may;
+}
+
+/* A new reference; NULL: its values are not for this client, or cannot be decrypted. */
+static struct doc *secret_in_clear(struct search *s, const struct searched_version *v)
+{
+    const struct event *e = v->event;
+    if (!known_rights_may(&s->rights, PAST_RIGHT_OLD_SECRETS, e->kind, e->ns, e->name)) return NULL;
+    struct object *sealed = object_new(ident_new(e->kind, istr_get(e->ns), e->name),
+                                       doc_ref((struct doc *)v->body), NULL);
+    struct object *open = seal_open(s->q->reader->seal_key, sealed, NULL);
+    struct doc *clear = open ? doc_ref(open->body) : NULL;
+    object_unref(open);
+    object_unref(sealed);
+    /* That a Secret does not hold the text is something of its value, too. */
+    if (clear && s->q->shows_secret) s->q->shows_secret(s->q, e, v->revision);
+    return clear;
+}
+
+static void search_version(struct search *s, struct searched_version v, bool settles)
+{
+    bool sealed = v.event->kind == kind_secret && v.body;
+    if (!settles) past_note_content(s->q, v.body, v.time_ms);
+    struct doc *clear = sealed ? secret_in_clear(s, &v) : NULL;
+    if (clear) v.body = clear;
+    s->hidden_secrets += sealed && !clear && !settles;
+    s->versions += !settles;
+    (settles ? occurrences_settle : occurrences_add)(&s->found, &v);
+    doc_unref(clear);
+}
+
+/* The status of ReplicasObserved has only the numbers that it changes. */
+static struct searched_version version_of(const struct event *e, const struct txn *txn,
+                                          uint64_t revision, int64_t time_ms)
+{
+    const struct doc *status = e->type == EVENT_REPLICAS_OBSERVED ? NULL : e->status;
+    return (struct searched_version){e, e->body, status, revision, time_ms, txn->user};
+}
+
+/* --- what is older than the log --- */
+
+/* `last`: the state with which the log begins. */
+static void search_older(struct search *s, const struct object *o, int64_t time_ms, bool last)
+{
+    const struct past_filter *f = &s->filter;
+    if (!o || s->next.len) return;
+    const struct event e = {.type = EVENT_CREATED,
+                            .kind = o->id->kind,
+                            .ns = str_of(o->id->ns),
+                            .name = object_name(o)};
+    if ((f->kind && e.kind != f->kind) || (f->ns.n && !str_eq(e.ns, f->ns)) ||
+        (f->name.n && !str_eq(e.name, f->name)) || s->older_seen++ < s->older_skipped)
+        return;
+    if (page_is_full(s)) buf_printf(&s->next, OLDER "%" PRIu64, s->older_seen - 1);
+    if (s->next.len || !may_search(s, &e)) return;
+    struct doc *status = status_whole(o->status);
+    search_version(s, (struct searched_version){&e, o->body, status, o->revision, time_ms, {0}},
+                   false);
+    doc_unref(status);
+    if (!last) occurrences_lose(&s->found, &e);
+}
+
+static int search_kept_changes(struct search *s, struct past_log *log)
+{
+    struct error *err = &s->q->err;
+    struct kept_past kept;
+    struct kept_change c;
+    int rc = kept_past_open_at(&kept, log->store, log->base_revision, err);
+    if (rc) return rc == E_NOTFOUND ? E_GONE : rc;
+    while (!rc && !s->next.len && !(rc = kept_past_next(&kept, &c, err))) {
+        struct object *before = NULL, *after = NULL;
+        rc = kept_version_read(c.before, &before, err);
+        if (!rc) rc = kept_version_read(c.after, &after, err);
+        search_older(s, before, 0, false);
+        search_older(s, after, c.time_ms, false);
+        object_unref(before);
+        object_unref(after);
+    }
+    kept_past_close(&kept);
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
+static int search_base_state(struct search *s, struct past_log *log)
+{
+    struct replay *r;
+    int rc = replay_open_for(&r, log->store, log->base_revision, log->left, &s->q->err);
+    if (rc) return rc;
+    struct world *w = replay_finish(r);
+    s->end_ms = clock_now_ms() + PAGE_MS; /* loading it must not use up every page */
+    for (unsigned i = 0; i < w->kind_count && !s->next.len; i++) {
+        const struct kind *kind = kind_at(i);
+        struct actor *a = kind ? world_first(w, kind, NULL) : NULL;
+        for (; a && !s->next.len; a = world_next(a, NULL)) search_older(s, a->object, 0, true);
+    }
+    world_free(w);
+    return 0;
+}
+
+/* --- the log --- */
+
+static bool search_wants(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
+{
+    struct search *s = ctx;
+    if (s->next_revision || !event_changes_object(e->type) ||
+        !past_filter_wants(&s->filter, txn, e))
+        return false;
+    if (page_is_full(s)) s->next_revision = revision;
+    return !s->next_revision && may_search(s, e);
+}
+
+static int search_event(void *ctx, const struct entry_head *head, const struct txn *txn,
+                        uint64_t revision, const struct event *e)
+{
+    search_version(ctx, version_of(e, txn, revision, head->time_ms), false);
+    return 0;
+}
+
+static int search_log(struct search *s, struct past_log *log)
+{
+    const struct past_filter *f = &s->filter;
+    uint64_t block = past_filter_after(f, block_of(f->since));
+    int rc = 0;
+    while (!rc && block != NO_BLOCK && !s->next_revision) {
+        uint64_t from = block_first(block), to = block_last(block);
+        rc = past_log_read(log, from > f->since ? from : f->since, to < f->until ? to : f->until,
+                           search_wants, search_event, s, &s->q->err);
+        block = past_filter_after(f, block + 1);
+        if (!s->next_revision && block != NO_BLOCK && clock_now_ms() >= s->end_ms)
+            s->next_revision = block_first(block);
+    }
+    if (s->next_revision) buf_printf(&s->next, "%" PRIu64, s->next_revision);
+    return rc;
+}
+
+/* Whether what an object holds at the end of the page is present: its next versions tell. */
+static int settle_holder(struct search *s, struct past_log *log, const struct holder *h,
+                         uint64_t from)
+{
+    int rc = 0;
+    while (!rc && h->open && from <= log->last_revision) {
+        struct past_events events = {0};
+        rc = past_events_of(log, h->kind, h->ns, h->name, &from, log->last_revision, &events,
+                            &s->q->err);
+        for (size_t i = 0; i < events.count && h->open; i++) {
+            const struct past_event *p = &events.items[i];
+            if (event_changes_object(p->event.type))
+                search_version(s, version_of(&p->event, &p->txn, p->revision, p->time_ms), true);
+        }
+        past_events_clear(&events);
+    }
+    return rc;
+}
+
+/* *behind: the first revision of the log that was not searched. */
+static int search_page(struct search *s, struct past_log *log, uint64_t *behind)
+{
+    uint64_t from = 0;
+    int rc = read_page(s, &from);
+    if (from > s->filter.since) s->filter.since = from;
+    if (!rc && !from && s->q->not_kept) rc = search_kept_changes(s, log);
+    if (!rc && !from && s->q->not_kept && !s->next.len) rc = search_base_state(s, log);
+    *behind = log->base_revision + 1;
+    if (rc || s->next.len) return rc;
+    rc = search_log(s, log);
+    if (s->filter.until >= *behind) *behind = s->filter.until + 1;
+    if (s->next_revision) *behind = s->next_revision;
+    return rc;
+}
+
+int past_search(struct past_question *q, struct past_log *log)
+{
+    struct search s = {.q = q, .rights.reader = q->reader, .limit = LIMIT_DEFAULT};
+    record_list_auto struct record_list items = {0};
+    uint64_t behind = 0;
+    s.end_ms = clock_now_ms() + PAGE_MS;
+    if (q->end_ms < s.end_ms) s.end_ms = q->end_ms;
+    int rc = read_sought(&s);
+    if (!rc) rc = past_filter_read(q, log, &s.filter);
+    if (!rc) rc = search_page(&s, log, &behind);
+    for (size_t i = 0; !rc && i < s.found.holder_count; i++)
+        rc = settle_holder(&s, log, s.found.holders[i], behind);
+    occurrences_put_json(&s.found, &items);
+    if (!rc)
+        record_write_json(&q->json,
+                          RECORD(FIELD_TEXT("kind", "OccurrenceList"),
+                                 FIELD_MAP("to", MOMENT_FIELDS(log->last_revision, log->last_ms)),
+                                 FIELD_UINT("searched", s.versions), FIELD_UINT("hidden", s.hidden),
+                                 FIELD_UINT("hiddenSecrets", s.hidden_secrets),
+                                 FIELD_TEXT("continue", &s.next), FIELD_LIST("items", &items)));
+    buf_putc(&q->json, '\n');
+    occurrences_free(&s.found);
+    known_rights_free(&s.rights);
+    buf_free(&s.next);
+    return rc;
+}

@@ -1,0 +1,261 @@
+#include "history/query/sentence.h"
+
+#include "base/mem.h"
+#include "kube/apply/difference.h"
+#include "proto/codec/json.h"
+
+/* --- who --- */
+
+/* "system:serviceaccount:kube-system:replicaset-controller" is the replicaset controller. */
+static void put_user(struct str user, struct buf *out)
+{
+    static const char account[] = "system:serviceaccount:kube-system:", node[] = "system:node:";
+    if (str_starts(user, account)) {
+        struct str rest = {user.p + sizeof account - 1, user.n - sizeof account + 1};
+        if (str_ends(rest, "-controller")) {
+            buf_printf(out, "the %.*s controller", (int)(rest.n - strlen("-controller")), rest.p);
+            return;
+        }
+        buf_printf(out, "the %.*s", STR_ARGS(rest)); /* "the horizontal-pod-autoscaler" */
+        return;
+    }
+    if (str_is(user, "system:kube-scheduler"))
+        buf_puts(out, "the scheduler");
+    else if (str_starts(user, node))
+        buf_printf(out, "node %.*s", (int)(user.n - sizeof node + 1), user.p + sizeof node - 1);
+    else
+        buf_append(out, user.p, user.n);
+}
+
+/* "admin as carol": the admin used her name. */
+void sentence_put_actor(const struct past_event *e, struct str impersonator, struct buf *out)
+{
+    if (impersonator.n) {
+        put_user(impersonator, out);
+        buf_puts(out, " as ");
+    }
+    put_user(e->txn.user, out);
+}
+
+static void put_actor(const struct described_change *c, struct buf *out)
+{
+    sentence_put_actor(c->event, c->impersonator, out);
+}
+
+struct mp sentence_owner(const struct object *o)
+{
+    for (struct mp_iter it =
+             mp_items(o ? doc_path(o->body, "metadata.ownerReferences") : (struct mp){0});
+         mp_iter_next(&it);)
+        if (mp_bool(mp_get(it.value, "controller"), false)) return it.value;
+    return (struct mp){0};
+}
+
+/* --- what --- */
+
+struct summary {
+    struct buf *out;
+    unsigned count;
+    bool values;
+};
+enum { SUMMARY_FIELDS = 3, SUMMARY_VALUE = 60 };
+
+static bool is_short(struct mp v)
+{
+    return v.type != MP_MAP && v.type != MP_ARRAY && v.s.n <= SUMMARY_VALUE;
+}
+
+static void put_value(struct mp v, struct buf *out)
+{
+    if (v.type == MP_END)
+        buf_puts(out, "nothing");
+    else if (v.type == MP_STR && v.s.n)
+        buf_append(out, v.s.p, v.s.n);
+    else
+        json_write(v, out);
+}
+
+static void summarize(void *ctx, const struct difference *d)
+{
+    struct summary *s = ctx;
+    if (str_starts(d->path, "metadata.managedFields") ||
+        str_starts(d->path, "metadata.annotations"))
+        return;
+    if (++s->count > SUMMARY_FIELDS) return;
+    buf_puts(s->out, s->count == 1 ? ": " : ", ");
+    if (!s->values && str_is(d->path, "sealed")) /* what a Secret holds */
+        buf_puts(s->out, "its values");
+    else
+        buf_append(s->out, d->path.p, d->path.n);
+    if (!s->values || !is_short(d->before) || !is_short(d->after)) return;
+    buf_putc(s->out, ' ');
+    put_value(d->before, s->out);
+    buf_puts(s->out, " -> ");
+    put_value(d->after, s->out);
+}
+
+static void put_summary(const struct doc *before, const struct doc *after, const struct kind *kind,
+                        struct buf *out)
+{
+    struct summary s = {out, 0, kind != kind_secret};
+    difference_each(kind->custom ? NULL : kind->versions[0].type, doc_root(before), doc_root(after),
+                    summarize, &s);
+    if (s.count > SUMMARY_FIELDS) buf_printf(out, " and %u more", s.count - SUMMARY_FIELDS);
+}
+
+/* Why a container of the pod waits: "ImagePullBackOff", "configmap \"x\" not found". */
+static bool put_waiting(const struct object *pod, struct buf *out)
+{
+    static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
+    for (int i = 0; i < 2; i++)
+        for (struct mp_iter it = mp_items(status_path(pod->status, lists[i])); mp_iter_next(&it);) {
+            struct mp waiting = mp_path(it.value, "state.waiting");
+            struct str reason = mp_str(mp_get(waiting, "reason")),
+                       why = mp_str(mp_get(waiting, "message"));
+            if (!reason.n || str_is(reason, "ContainerCreating") ||
+                str_is(reason, "PodInitializing"))
+                continue;
+            struct str name = mp_str(mp_get(it.value, "name"));
+            buf_printf(out, " waits: container %.*s, %.*s%s%.*s", STR_ARGS(name), STR_ARGS(reason),
+                       why.n ? ": " : "", STR_ARGS(why));
+            return true;
+        }
+    return false;
+}
+
+static struct str condition_status(const struct object *o, const char *type)
+{
+    for (struct mp_iter it = mp_items(o ? status_path(o->status, "conditions") : (struct mp){0});
+         mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "type"), type)) return mp_str(mp_get(it.value, "status"));
+    return (struct str){0};
+}
+
+bool sentence_is_lost_node(const struct past_event *e, const struct object *after)
+{
+    return e->event.kind == kind_node && e->event.type == EVENT_STATUS &&
+           str_is(condition_status(after, "Ready"), "Unknown");
+}
+
+/* What a controller could not do: "exceeded quota". */
+static bool put_failure(const struct object *o, struct buf *out)
+{
+    static const struct {
+        const char *type, *status, *words;
+    } failures[] = {{"ReplicaFailure", "True", "lacks pods"},
+                    {"Progressing", "False", "does not come up"},
+                    {"Failed", "True", "failed"}};
+    enum { FAILURES = COUNT_OF(failures) };
+    for (struct mp_iter it = mp_items(o ? status_path(o->status, "conditions") : (struct mp){0});
+         mp_iter_next(&it);)
+        for (int i = 0; i < FAILURES; i++) {
+            struct str why = mp_str(mp_get(it.value, "message"));
+            if (!mp_is(mp_get(it.value, "type"), failures[i].type) || !why.n ||
+                !mp_is(mp_get(it.value, "status"), failures[i].status))
+                continue;
+            buf_printf(out, " %s: %.*s", failures[i].words, STR_ARGS(why));
+            return true;
+        }
+    return false;
+}
+
+static void put_status(const struct described_change *c, struct buf *out)
+{
+    const struct event *e = &c->event->event;
+    const struct object *before = c->before, *after = c->after;
+    struct str was = before ? mp_str(status_path(before->status, "phase")) : (struct str){0};
+    struct str is = after ? mp_str(status_path(after->status, "phase")) : (struct str){0};
+    if (e->kind == kind_pod && after && put_waiting(after, out)) return;
+    if (put_failure(after, out)) return;
+    if (is.n && !str_eq(was, is)) {
+        buf_printf(out, " became %.*s, says ", STR_ARGS(is));
+        put_actor(c, out);
+        return;
+    }
+    buf_puts(out, " got a new status from ");
+    put_actor(c, out);
+    if (!before || !after) return;
+    struct doc *old = status_whole(before->status), *new = status_whole(after->status);
+    put_summary(old, new, e->kind, out);
+    doc_unref(old);
+    doc_unref(new);
+}
+
+static void put_created(const struct described_change *c, struct buf *out)
+{
+    struct mp owner = sentence_owner(c->after);
+    buf_puts(out, " was created by ");
+    if (owner.type != MP_MAP) {
+        put_actor(c, out);
+        return;
+    }
+    struct str kind = mp_str(mp_get(owner, "kind")), name = mp_str(mp_get(owner, "name"));
+    buf_printf(out, "%.*s %.*s", STR_ARGS(kind), STR_ARGS(name));
+}
+
+static void put_placement(const struct event *created, struct buf *out)
+{
+    buf_printf(out, " and placed on node %.*s by ", STR_ARGS(created->node));
+    put_user(created->placed_by, out);
+}
+
+static void put_text(const char *before, struct str text, struct buf *out)
+{
+    if (!text.n) return;
+    buf_puts(out, before);
+    buf_append(out, text.p, text.n);
+}
+
+static void put_condition(const struct event *e, struct buf *out)
+{
+    put_text(" has the condition ", e->condition.type, out);
+    put_text("=", e->condition.status, out);
+    put_text(", ", e->condition.reason, out);
+    put_text(": ", e->condition.message, out);
+}
+
+void sentence_put_object(const struct event *e, struct buf *out)
+{
+    buf_printf(out, "%s %.*s", e->kind->custom ? e->kind->key : e->kind->kind, STR_ARGS(e->name));
+}
+
+void sentence_put(const struct described_change *c, struct buf *out)
+{
+    const struct event *e = &c->event->event;
+    sentence_put_object(e, out);
+    switch (e->type) {
+    case EVENT_CREATED:
+        put_created(c, out);
+        if (e->placed_by.p) put_placement(e, out);
+        break;
+    case EVENT_UPDATED:
+        buf_puts(out, " was changed by ");
+        put_actor(c, out);
+        if (c->before && c->after) put_summary(c->before->body, c->after->body, e->kind, out);
+        break;
+    case EVENT_BOUND:
+        buf_printf(out, " was placed on node %.*s by ", STR_ARGS(e->node));
+        put_actor(c, out);
+        break;
+    case EVENT_DELETING:
+    case EVENT_REMOVED:
+        buf_puts(out, e->type == EVENT_REMOVED ? " was removed by " : " was told to end by ");
+        put_actor(c, out);
+        break;
+    case EVENT_UNSCHEDULABLE:
+        put_text(" fits on no node: ", e->condition.message, out);
+        break;
+    case EVENT_CONDITION:
+        put_condition(e, out);
+        break;
+    case EVENT_ERASED:
+        buf_puts(out, " lost old values: they were erased by ");
+        put_actor(c, out);
+        break;
+    case EVENT_PAST_DROPPED:
+        buf_puts(out, " stayed as it was: the oldest past of the cluster was dropped");
+        break;
+    default:
+        put_status(c, out);
+    }
+}

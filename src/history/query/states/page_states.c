@@ -1,0 +1,288 @@
+#include "history/query/states/page_states.h"
+
+#include "base/mem.h"
+#include "history/index/past_index.h"
+#include "history/query/states/object_states.h"
+
+enum { RUN_BLOCKS = 16 }; /* reading a few blocks too many costs less than beginning anew */
+
+/* A change on the page, and what is read for it. */
+struct step {
+    const struct past_event *event;
+    struct page_object *of;
+    struct step *previous;      /* the object's change before it on the page, or NULL */
+    struct past_events earlier; /* between these two, newest first, as far as they count */
+    uint64_t below;             /* only events before this revision are still to be read */
+    uint64_t block;             /* where to look for them next; NO_BLOCK: nothing is missing */
+    bool sure;                  /* the index has been asked for this block */
+    bool has_body, has_status;  /* of the state that the change found */
+    bool whole_life;            /* the change also shows what an object has from its other events */
+};
+
+struct page_object {
+    char *key;
+    struct step *last;        /* its newest change on the page */
+    struct past_events found; /* in the blocks that were read last */
+    struct object *now;       /* as the changes before `next` left it */
+    unsigned open,
+        incomplete; /* steps that miss events, and those that miss more than a creation */
+};
+
+struct page_states {
+    struct past_log *log;
+    struct map objects; /* by kind, namespace and name: struct page_object */
+    struct step *steps;
+    size_t count, next;
+    struct buf key;
+};
+
+static struct page_object *object_of(struct page_states *p, const struct event *e, bool add)
+{
+    buf_clear(&p->key);
+    buf_append(&p->key, &e->kind, sizeof(const struct kind *));
+    if (e->ns.n) buf_append(&p->key, e->ns.p, e->ns.n);
+    buf_putc(&p->key, '/');
+    if (e->name.n) buf_append(&p->key, e->name.p, e->name.n);
+    struct page_object *o = map_get(&p->objects, p->key.data, p->key.len);
+    if (o || !add) return o;
+    o = mem_new(struct page_object);
+    o->key = mem_alloc(p->key.len);
+    memcpy(o->key, p->key.data, p->key.len);
+    map_put(&p->objects, o->key, p->key.len, o);
+    return o;
+}
+
+/* --- what a change builds on --- */
+
+static bool has_documents(const struct step *s)
+{
+    return s->has_body && s->has_status;
+}
+
+static bool is_complete(const struct step *s)
+{
+    return has_documents(s) && !s->whole_life;
+}
+
+/* Goes on at this block or before it. With body and status only the creation is missing, which gave the object its
+ * uid. */
+static void look_from(struct page_states *p, struct step *s, uint64_t block)
+{
+    const struct event *e = &s->event->event;
+    past_term term = (is_complete(s) ? term_of_created : term_of_object)(e->kind, e->ns, e->name);
+    uint64_t first = s->previous ? block_of(s->previous->event->revision) : 0;
+    s->block = past_index_step_before(p->log, &term, 1, block, &s->sure);
+    if (s->block != NO_BLOCK && s->block < first) s->block = NO_BLOCK;
+}
+
+/* Nothing that came before it can still be seen. */
+static bool is_begin(const struct event *e)
+{
+    return e->type == EVENT_CREATED || e->type == EVENT_REMOVED;
+}
+
+/* True: the event counts. Behind body and status, only a pod's node and the time of a deletion can still be missing. */
+static bool take_into_account(struct step *s, const struct event *e)
+{
+    bool counts = is_begin(e) || !has_documents(s) ||
+                  (s->whole_life && (e->type == EVENT_BOUND || e->type == EVENT_DELETING));
+    bool status = e->type == EVENT_STATUS || e->type == EVENT_REPLICAS_OBSERVED || e->status ||
+                  e->made_status;
+    if (e->body || e->made_body) s->has_body = true;
+    if (status) s->has_status = true;
+    return counts;
+}
+
+/* Takes the events that the step misses, and finds out where there are more; `first`: of the blocks that were read. */
+static void step_take(struct page_states *p, struct step *s, uint64_t first)
+{
+    struct past_events *found = &s->of->found;
+    uint64_t from = s->previous ? s->previous->event->revision + 1 : 0;
+    for (size_t i = found->count; i-- > 0;) {
+        struct past_event *e = &found->items[i];
+        if (!e->revision || e->revision >= s->below) continue;
+        if (e->revision < from) break;
+        bool begin = is_begin(&e->event);
+        if (take_into_account(s, &e->event)) past_events_move(&s->earlier, e);
+        if (begin) {
+            s->block = NO_BLOCK;
+            return;
+        }
+    }
+    s->below = block_first(first);
+    look_from(p, s, first ? first - 1 : NO_BLOCK);
+}
+
+/* --- reading --- */
+
+static bool is_missing(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
+{
+    (void)txn;
+    (void)revision;
+    if (!event_changes_object(e->type)) return false;
+    const struct page_object *o = object_of(ctx, e, false);
+    return o && o->open && (o->incomplete || is_begin(e));
+}
+
+static int add_found(void *ctx, const struct entry_head *head, const struct txn *txn,
+                     uint64_t revision, const struct event *e)
+{
+    past_events_add(&object_of(ctx, e, false)->found, head, txn, revision, e);
+    return 0;
+}
+
+/* The newest block that steps wait for; NO_BLOCK: none waits. The index is asked for all of them in one part of the log
+ * before the next. */
+static uint64_t newest_block(struct page_states *p)
+{
+    for (;;) {
+        uint64_t newest = NO_BLOCK;
+        bool sure = true;
+        for (size_t i = 0; i < p->count; i++) {
+            const struct step *s = &p->steps[i];
+            if (s->block == NO_BLOCK || (newest != NO_BLOCK && s->block < newest)) continue;
+            sure = s->sure && (sure || s->block != newest);
+            newest = s->block;
+        }
+        if (sure) return newest;
+        for (size_t i = 0; i < p->count; i++) {
+            struct step *s = &p->steps[i];
+            if (s->block == newest && !s->sure) look_from(p, s, newest);
+        }
+    }
+}
+
+/* Chooses what to read next: the blocks from *first to `newest`, but no revision after *to. */
+static void choose_blocks(struct page_states *p, uint64_t newest, uint64_t *first, uint64_t *to)
+{
+    *first = newest;
+    *to = 0;
+    for (size_t i = 0; i < p->count; i++) {
+        struct step *s = &p->steps[i];
+        s->of->open = s->of->incomplete = 0;
+        if (s->block == NO_BLOCK || !s->sure || s->block + RUN_BLOCKS <= newest) continue;
+        if (s->block < *first) *first = s->block;
+        if (s->below > *to + 1) *to = s->below - 1;
+    }
+    if (*to > block_last(newest)) *to = block_last(newest);
+}
+
+static bool is_in_run(const struct step *s, uint64_t first)
+{
+    return s->block != NO_BLOCK && s->sure && s->block >= first;
+}
+
+static int read_blocks(struct page_states *p, uint64_t newest, struct error *err)
+{
+    uint64_t first, to;
+    choose_blocks(p, newest, &first, &to);
+    for (size_t i = 0; i < p->count; i++) {
+        struct step *s = &p->steps[i];
+        if (!is_in_run(s, first)) continue;
+        s->of->open++;
+        s->of->incomplete += !is_complete(s);
+    }
+    int rc = past_log_read(p->log, block_first(first), to, is_missing, add_found, p, err);
+    for (size_t i = p->count; i-- > 0 && !rc;) {
+        struct step *s = &p->steps[i];
+        if (is_in_run(s, first)) step_take(p, s, first);
+    }
+    struct page_object *o;
+    for (size_t i = 0; (o = map_next(&p->objects, &i));) past_events_clear(&o->found);
+    return rc;
+}
+
+/* --- the page --- */
+
+static void add_step(struct page_states *p, const struct past_event *e, uint64_t known_from)
+{
+    struct step *s = &p->steps[p->count++];
+    *s = (struct step){.event = e, .of = object_of(p, &e->event, true), .block = NO_BLOCK};
+    s->previous = s->of->last;
+    s->below = known_from ? known_from : e->revision;
+    s->of->last = s;
+}
+
+/* The first blocks to look at, from the newest change to the oldest. */
+static void begin_step(struct page_states *p, struct step *s, bool all)
+{
+    enum event_type type = s->event->event.type;
+    s->whole_life |= type == EVENT_REMOVED || type == EVENT_DELETING;
+    if (s->previous && type != EVENT_CREATED) s->previous->whole_life |= s->whole_life;
+    if (type == EVENT_CREATED || (all && s->previous) || s->below < 2) return;
+    look_from(p, s, block_of(s->below - 1));
+}
+
+/* Objects whose creation is older than the log. */
+static int read_base(struct page_states *p, struct error *err)
+{
+    struct base_state base = {0};
+    int rc = 0;
+    for (size_t i = 0; i < p->count && !rc; i++) {
+        struct step *s = &p->steps[i];
+        const struct event *e = &s->event->event;
+        size_t n = s->earlier.count;
+        if (s->previous || e->type == EVENT_CREATED ||
+            (n && is_begin(&s->earlier.items[n - 1].event)))
+            continue;
+        rc = base_state_get(&base, p->log, e->kind, e->ns, e->name, &s->of->now, err);
+    }
+    base_state_free(&base);
+    return rc;
+}
+
+int page_states_read(struct page_states **out, struct past_log *log,
+                     const struct past_event *const *events, size_t count, bool all,
+                     struct error *err)
+{
+    struct page_states *p = mem_new(struct page_states);
+    int rc = 0;
+    p->log = log;
+    p->steps = mem_zalloc((count + 1) * sizeof *p->steps);
+    for (size_t i = 0; i < count; i++) add_step(p, events[i], all ? events[0]->revision : 0);
+    for (size_t i = count; i-- > 0;) begin_step(p, &p->steps[i], all);
+    for (uint64_t newest; !rc && (newest = newest_block(p)) != NO_BLOCK;)
+        rc = read_blocks(p, newest, err);
+    *out = p;
+    return rc ? rc : read_base(p, err);
+}
+
+static void fold(struct page_states *p, struct page_object *o, const struct past_event *e)
+{
+    struct object *before = o->now;
+    o->now = past_fold(before, p->log->cluster, e);
+    object_unref(before);
+}
+
+void page_states_next(struct page_states *p, struct object **before, struct object **after)
+{
+    struct step *s = &p->steps[p->next++];
+    struct page_object *o = s->of;
+    size_t left = s->earlier.count;
+    if (s->event->event.type == EVENT_CREATED ||
+        (left && is_begin(&s->earlier.items[left - 1].event))) {
+        object_unref(o->now);
+        o->now = NULL;
+    }
+    while (left) fold(p, o, &s->earlier.items[--left]);
+    past_events_clear(&s->earlier);
+    *before = object_ref(o->now);
+    fold(p, o, s->event);
+    *after = object_ref(o->now);
+}
+
+void page_states_free(struct page_states *p)
+{
+    struct page_object *o;
+    if (!p) return;
+    for (size_t i = 0; i < p->count; i++) past_events_clear(&p->steps[i].earlier);
+    for (size_t i = 0; (o = map_next(&p->objects, &i));) {
+        object_unref(o->now);
+        mem_free(o->key);
+        mem_free(o);
+    }
+    map_free(&p->objects);
+    buf_free(&p->key);
+    mem_free(p->steps);
+    mem_free(p);
+}

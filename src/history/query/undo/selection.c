@@ -1,0 +1,360 @@
+#include "history/query/undo/selection.h"
+
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/mem.h"
+#include "history/query/sentence.h"
+#include "history/query/states/page_states.h"
+#include "history/replay/event_line.h"
+#include "proto/object/ip_address.h"
+
+#include <stdlib.h>
+
+enum {
+    OBJECTS_MAX = 200000,
+    RUN = 32,               /* blocks that are read at once */
+    FOLLOW_WITHIN = 131072, /* revisions from a deletion to the next one that follows from it */
+    ELSEWHERE_MS = 500,
+};
+
+/* ---- single events */
+
+static bool is_named(struct str users, struct str user)
+{
+    if (!user.n) return false;
+    if (str_eq(users, user)) return true;
+    for (struct str one; str_split(&users, ',', &one);)
+        if (str_eq(one, user)) return true;
+    return false;
+}
+
+static bool is_by_one_of(struct undo_selection *s, struct str users, const struct txn *txn)
+{
+    return is_named(users, txn->user) || is_named(users, past_impersonator(&s->callers, txn));
+}
+
+bool undo_is_by_person(struct undo_selection *s, const struct txn *txn, const struct event *e)
+{
+    return past_is_origin(txn, e) &&
+           (past_is_person(txn->user) || past_is_person(past_impersonator(&s->callers, txn)));
+}
+
+static bool is_deletion(const struct event *e)
+{
+    return e->type == EVENT_DELETING || e->type == EVENT_REMOVED;
+}
+
+/* Events are a journal, Leases are renewed by their holders, and IPAddresses follow their Services. */
+static bool is_write(const struct txn *txn, const struct event *e)
+{
+    return (e->type == EVENT_CREATED || e->type == EVENT_UPDATED || is_deletion(e)) &&
+           e->kind != kind_event && e->kind != kind_lease &&
+           !ip_address_is_bookkeeping(e->kind, txn->user);
+}
+
+static bool is_wanted_anywhere(struct undo_selection *s, const struct txn *txn,
+                               const struct event *e)
+{
+    const struct past_filter *f = &s->filter;
+    if (!is_write(txn, e) || (f->kind && e->kind != f->kind) ||
+        (f->name.n && !str_eq(e->name, f->name)) ||
+        (f->by_request && !request_id_same(&f->request, &txn->request)))
+        return false;
+    if (s->spared.n && is_by_one_of(s, s->spared, txn)) return false;
+    return s->users.n ? is_by_one_of(s, s->users, txn) : undo_is_by_person(s, txn, e);
+}
+
+/* A namespace belongs to itself. */
+static bool is_in_place(const struct past_filter *f, const struct event *e)
+{
+    return !f->ns.n || str_eq(e->kind == kind_namespace ? e->name : e->ns, f->ns);
+}
+
+static bool is_direct(struct undo_selection *s, const struct txn *txn, uint64_t revision,
+                      const struct event *e)
+{
+    return revision >= s->filter.since && revision <= s->filter.until &&
+           is_in_place(&s->filter, e) && is_wanted_anywhere(s, txn, e);
+}
+
+bool undo_takes_back(struct undo_selection *s, const struct txn *txn, uint64_t revision,
+                     const struct event *e)
+{
+    return map_get(&s->followers, &revision, sizeof revision) || is_direct(s, txn, revision, e);
+}
+
+/* ---- reading the log, without its documents */
+
+struct scan {
+    struct undo_selection *selection;
+    void (*see)(struct scan *scan, const struct txn *txn, uint64_t revision, const struct event *e);
+    uint64_t first_deletion;
+    struct map deletions; /* by revision: those that can have followers */
+    struct map emptied;   /* by namespace, or by key of a kind */
+    uint64_t horizon;     /* followers are expected up to here */
+    const struct undo_object *container;
+    bool found;
+};
+
+static bool scan_event(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
+{
+    struct scan *scan = ctx;
+    scan->see(scan, txn, revision, e);
+    return false;
+}
+
+int undo_refuse_size(struct past_question *q)
+{
+    return error_set(&q->err, E_TOOBIG,
+                     "too much was changed since then: ask for a namespace, a user, a resource, or "
+                     "a shorter time");
+}
+
+/* Only range and terms of the filter count. */
+static int scan_log(struct scan *scan, const struct past_filter *f, uint64_t end_ms)
+{
+    struct undo_selection *s = scan->selection;
+    int rc = 0;
+    for (uint64_t block = past_filter_after(f, block_of(f->since));
+         !rc && !scan->found && block != NO_BLOCK; block = past_filter_after(f, block + 1)) {
+        uint64_t first = block, from = block_first(block);
+        while (block - first < RUN && past_filter_after(f, block + 1) == block + 1) block++;
+        uint64_t to = block_last(block) < f->until ? block_last(block) : f->until;
+        rc = past_log_read(f->log, from > f->since ? from : f->since, to, scan_event, NULL, scan,
+                           &s->q->err);
+        if (!rc && (s->by_name.count > OBJECTS_MAX || clock_now_ms() > end_ms))
+            rc = undo_refuse_size(s->q);
+    }
+    return rc;
+}
+
+/* The same, where the index has changes of the users. */
+static int scan_users(struct scan *scan, struct past_filter f, uint64_t end_ms)
+{
+    struct str users = scan->selection->users;
+    past_term *term = &f.terms[f.term_count++];
+    *term = users.n ? term_of_user(users) : term_of_people();
+    if (users.n && memchr(users.p, ',', users.n)) f.term_count--; /* several names are no term */
+    return scan_log(scan, &f, end_ms);
+}
+
+/* ---- the objects */
+
+static struct undo_object *object_of(struct undo_selection *s, uint64_t revision,
+                                     const struct event *e)
+{
+    buf_auto struct buf key = BUF_INIT;
+    buf_printf(&key, "%s/%.*s/%.*s", e->kind->key, STR_ARGS(e->ns), STR_ARGS(e->name));
+    struct undo_object *o = map_get(&s->by_name, key.data, key.len);
+    if (o && revision < o->first) o->first = revision;
+    if (o) return o;
+    const char *text = arena_text(s->memory, buf_str(&key)), *name = text + key.len - e->name.n;
+    o = arena_new_of(s->memory, struct undo_object);
+    *o = (struct undo_object){.kind = e->kind,
+                              .ns = {e->ns.n ? name - 1 - e->ns.n : NULL, e->ns.n},
+                              .name = {name, e->name.n},
+                              .first = revision};
+    map_put(&s->by_name, text, key.len, o);
+    return o;
+}
+
+static void add_revision(struct undo_selection *s, struct map *set, uint64_t revision)
+{
+    uint64_t *key = arena_new_of(s->memory, uint64_t);
+    *key = revision;
+    map_put(set, key, sizeof *key, key);
+}
+
+static void see_direct(struct scan *scan, const struct txn *txn, uint64_t revision,
+                       const struct event *e)
+{
+    if (!is_direct(scan->selection, txn, revision, e)) return;
+    struct undo_object *o = object_of(scan->selection, revision, e);
+    o->direct = true;
+    o->written |= !is_deletion(e);
+    if (!is_deletion(e) || e->kind == kind_pod) return;
+    if (!scan->first_deletion || revision < scan->first_deletion) scan->first_deletion = revision;
+    if (revision + FOLLOW_WITHIN > scan->horizon) scan->horizon = revision + FOLLOW_WITHIN;
+}
+
+static void see_follower(struct scan *scan, const struct txn *txn, uint64_t revision,
+                         const struct event *e)
+{
+    struct undo_selection *s = scan->selection;
+    if (!is_write(txn, e) || !is_deletion(e)) return;
+    bool direct = is_direct(s, txn, revision, e), by_cluster = !undo_is_by_person(s, txn, e);
+    bool contained = by_cluster && ((e->ns.n && map_get(&scan->emptied, e->ns.p, e->ns.n)) ||
+                                    map_get(&scan->emptied, e->kind->key, strlen(e->kind->key)));
+    bool caused = e->kind != kind_pod && map_get(&scan->deletions, &txn->cause, sizeof txn->cause);
+    /* A namespace's name has no dot, and that of a definition has one. */
+    bool container = e->kind == kind_namespace || e->kind == kind_crd;
+    if (container && e->type == EVENT_REMOVED) map_del(&scan->emptied, e->name.p, e->name.n);
+    if (!direct && !contained && !caused) return;
+    if (container && e->type == EVENT_DELETING)
+        map_put(&scan->emptied, arena_text(s->memory, e->name), e->name.n, scan);
+    add_revision(s, &scan->deletions, revision);
+    if (revision + FOLLOW_WITHIN > scan->horizon) scan->horizon = revision + FOLLOW_WITHIN;
+    if (direct) return;
+    add_revision(s, &s->followers, revision);
+    object_of(s, revision, e)->contained |= contained;
+}
+
+static int find_followers(struct scan *scan)
+{
+    struct undo_selection *s = scan->selection;
+    struct past_log *log = s->filter.log;
+    struct past_filter f = {.log = log, .until = scan->first_deletion - 1};
+    int rc = 0;
+    scan->see = see_follower;
+    while (!rc && f.until < scan->horizon && f.until < log->last_revision) {
+        f.since = f.until + 1;
+        f.until = scan->horizon < log->last_revision ? scan->horizon : log->last_revision;
+        rc = scan_log(scan, &f, s->q->end_ms);
+    }
+    return rc;
+}
+
+static void see_elsewhere(struct scan *scan, const struct txn *txn, uint64_t revision,
+                          const struct event *e)
+{
+    struct undo_selection *s = scan->selection;
+    (void)revision;
+    s->elsewhere += !is_in_place(&s->filter, e) && is_wanted_anywhere(s, txn, e);
+}
+
+static int by_name(const void *a, const void *b)
+{
+    const struct undo_object *x = *(struct undo_object *const *)a,
+                             *y = *(struct undo_object *const *)b;
+    int order = strcmp(x->kind->key, y->kind->key);
+    if (!order) order = str_cmp(x->ns, y->ns);
+    return order ? order : str_cmp(x->name, y->name);
+}
+
+static int by_first(const void *a, const void *b)
+{
+    return (*(struct undo_object *const *)a)->first < (*(struct undo_object *const *)b)->first ? -1
+                                                                                               : 1;
+}
+
+static bool may_be_remade(const struct undo_object *o)
+{
+    return !o->written && (!o->direct || o->kind == kind_pod);
+}
+
+/* A namespace takes thousands of pods with it, which their controllers make anew. One pass over the log finds that out
+ * for all of them, where their stories would take a pass each. */
+static int drop_remade(struct undo_selection *s)
+{
+    mem_auto struct past_event *events = mem_zalloc((s->count + 1) * sizeof *events);
+    mem_auto const struct past_event **asked =
+        mem_alloc((s->count + 1) * sizeof(struct past_event *));
+    struct page_states *states = NULL;
+    size_t count = 0, kept = 0;
+    qsort(s->objects, s->count, sizeof(struct undo_object *), by_first);
+    for (size_t i = 0; i < s->count; i++) {
+        const struct undo_object *o = s->objects[i];
+        /* Before an update only the body is looked for. */
+        events[i].event = (struct event){EVENT_UPDATED, o->kind, o->ns, .name = o->name};
+        events[i].revision = o->first;
+        if (may_be_remade(o)) asked[count++] = &events[i];
+    }
+    int rc = count ? page_states_read(&states, s->filter.log, asked, count, false, &s->q->err) : 0;
+    for (size_t i = 0; !rc && i < s->count; i++) {
+        struct object *before = NULL, *after = NULL;
+        if (may_be_remade(s->objects[i])) page_states_next(states, &before, &after);
+        if (sentence_owner(before).type == MP_END)
+            s->objects[kept++] = s->objects[i];
+        else
+            s->remade += s->objects[i]->direct;
+        object_unref(before);
+        object_unref(after);
+    }
+    page_states_free(states);
+    s->count = kept;
+    return rc;
+}
+
+static int list_objects(struct undo_selection *s)
+{
+    struct past_reader *r = s->q->reader;
+    size_t at = 0;
+    s->objects = mem_alloc((s->by_name.count + 1) * sizeof(struct undo_object *));
+    while ((s->objects[s->count] = map_next(&s->by_name, &at))) s->count++;
+    int rc = drop_remade(s);
+    for (size_t i = 0; i < s->count; i++) {
+        struct undo_object *o = s->objects[i];
+        o->hidden = !r->may(r, PAST_RIGHT_LIST, o->kind, o->ns, o->name);
+    }
+    qsort(s->objects, s->count, sizeof(struct undo_object *), by_name);
+    return rc;
+}
+
+static int read_selection(struct undo_selection *s, struct past_log *log)
+{
+    struct past_question *q = s->q;
+    char *users = q->params.user;
+    if (!str_of(q->params.since).n)
+        return error_set(&q->err, E_INVALID, "since says from when on changes are taken back");
+    if (users && !*users) return error_set(&q->err, E_INVALID, "the user's name is empty");
+    s->users = str_of(users);
+    s->spared = str_of(q->params.not_user);
+    q->params.user = NULL;
+    int rc = past_filter_read(q, log, &s->filter);
+    q->params.user = users;
+    return !rc && q->not_kept ? kept_past_refuse(log->store, &q->err) : rc;
+}
+
+int undo_select(struct undo_selection *s, struct past_question *q, struct past_log *log)
+{
+    *s = (struct undo_selection){.q = q, .callers.store = log->store, .memory = arena_new()};
+    struct scan scan = {.selection = s, .see = see_direct};
+    int rc = read_selection(s, log);
+    const struct past_filter *f = &s->filter,
+                             all = {.log = log, .since = f->since, .until = f->until};
+    struct past_filter itself = all;
+    itself.terms[itself.term_count++] = term_of_object(kind_namespace, (struct str){0}, f->ns);
+    if (!rc) rc = scan_users(&scan, *f, q->end_ms);
+    if (!rc && f->ns.n) rc = scan_log(&scan, &itself, q->end_ms);
+    if (!rc && scan.first_deletion) rc = find_followers(&scan);
+    scan.see = see_elsewhere;
+    if (!rc && f->ns.n && !f->kind) scan_users(&scan, all, clock_now_ms() + ELSEWHERE_MS);
+    map_free(&scan.deletions);
+    map_free(&scan.emptied);
+    return rc ? rc : list_objects(s);
+}
+
+static void see_content(struct scan *scan, const struct txn *txn, uint64_t revision,
+                        const struct event *e)
+{
+    const struct undo_object *c = scan->container;
+    struct undo_selection *s = scan->selection;
+    bool inside = c->kind == kind_crd ? str_is(c->name, e->kind->key) : str_eq(e->ns, c->name);
+    if (!inside || !is_write(txn, e) || is_deletion(e)) return;
+    if (undo_takes_back(s, txn, revision, e))
+        scan->found |= e->kind == kind_pvc || object_of(s, revision, e)->hidden;
+    else
+        scan->found |= e->kind == kind_pvc || undo_is_by_person(s, txn, e);
+}
+
+int undo_holds_more(struct undo_selection *s, const struct undo_object *o, uint64_t created,
+                    bool *out)
+{
+    struct past_log *log = s->filter.log;
+    struct scan scan = {.selection = s, .see = see_content, .container = o};
+    struct past_filter f = {.log = log, .since = created, .until = log->last_revision};
+    const struct kind *defined = o->kind == kind_crd ? kind_by_key(o->name) : NULL;
+    f.terms[f.term_count++] = defined ? term_of_kind(defined) : term_of_namespace(o->name);
+    int rc = scan_log(&scan, &f, s->q->end_ms);
+    *out = scan.found;
+    return rc;
+}
+
+void undo_selection_free(struct undo_selection *s)
+{
+    caller_finder_clear(&s->callers);
+    mem_free(s->objects);
+    map_free(&s->by_name);
+    map_free(&s->followers);
+    arena_free(s->memory);
+}

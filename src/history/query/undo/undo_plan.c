@@ -1,0 +1,292 @@
+/* "What would take these changes back?": for each object what it is now, what it is to become, and what stays because
+ * others have changed it since (history/versions/revert.h). Nothing is changed here: clients carry the plan out by ordinary
+ * requests, with their own rights. */
+#include "base/mem.h"
+#include "history/query/cause.h"
+#include "history/query/change_json.h"
+#include "history/query/manifests.h"
+#include "history/query/undo/selection.h"
+#include "history/versions/members.h"
+#include "history/versions/revert.h"
+#include "proto/object/legacy_behavior.h"
+
+enum { ITEMS_MAX = 5000, BYTES_MAX = 64 * 1024 * 1024, AUTHORS_MAX = 8, STAYS_MAX = 100 };
+
+struct planning {
+    struct past_question *q;
+    struct undo_selection selection;
+    struct object_states states;
+    struct record_list items;
+    size_t hidden;
+};
+
+/* One object, from its first change that is taken back until now. */
+struct story {
+    struct planning *planning;
+    const struct undo_object *object;
+    struct past_form form;
+    struct revert revert;
+    struct object *state;        /* also while it is being deleted */
+    struct object *first, *last; /* the oldest and the newest version that lived */
+    struct buf now, wanted;      /* manifests; empty: there is no object, or it is being deleted */
+    bool existed, erased;
+    const char *reason; /* why it is left out */
+    bool on_purpose;    /* else it cannot be taken back */
+    struct record_list authors, stays;
+    struct buf names; /* of the authors, each between newlines */
+    int rc;
+};
+
+static bool lives(const struct object *o)
+{
+    return o && !o->deleted_s;
+}
+
+/* ---- its changes */
+
+static int put_version(struct story *s, struct object *o, struct buf *out)
+{
+    if (!lives(o)) return 0;
+    int rc = s->first ? 0 : past_form_open(&s->form, s->planning->q, &s->planning->states, o);
+    /* The client writes in this version, so the cluster must serve it. */
+    if (!o->id->kind->custom) s->form.version = legacy_behavior_safe_version(o->id->kind);
+    if (!s->first) s->first = object_ref(o);
+    object_unref(s->last);
+    s->last = object_ref(o);
+    s->revert.type = past_form_type(&s->form);
+    s->erased |= past_version_is_erased(o);
+    if (!past_form_fits(&s->form, o))
+        s->reason = "it was stored in several versions of its kind, or in one that is gone";
+    struct object unbound = {.id = o->id, .body = o->body}; /* no pod can leave its node */
+    if (!rc && past_form_put_manifest(&s->form, &unbound, out, NULL))
+        s->reason = "it was encrypted with a key that the masters no longer have";
+    return rc;
+}
+
+static void add_author(struct story *s, const struct past_event *e)
+{
+    struct caller_finder *callers = &s->planning->selection.callers;
+    buf_auto struct buf json = BUF_INIT;
+    struct str behind = past_impersonator(callers, &e->txn);
+    mem_auto char *name = mem_printf("\n%.*s %.*s\n", STR_ARGS(e->txn.user), STR_ARGS(behind));
+    if (s->authors.count == AUTHORS_MAX || (s->names.len && strstr(s->names.data, name))) return;
+    buf_puts(&s->names, name);
+    change_put_author_json(e, caller_find(callers, &e->txn), &json);
+    record_list_add_json(&s->authors, FIELD_JSON(NULL, &json));
+}
+
+static int add_change(struct story *s, const struct past_event *e)
+{
+    struct undo_selection *selection = &s->planning->selection;
+    struct object *before = s->state;
+    s->state = past_fold(before, selection->filter.log->cluster, e);
+    bool same = lives(before) == lives(s->state) &&
+                (!lives(before) || doc_equal(before->body, s->state->body));
+    object_unref(before);
+    if (same && lives(s->state)) {
+        object_unref(s->last);
+        s->last = object_ref(s->state);
+    }
+    if (same) return 0;
+    buf_auto struct buf earlier = s->now;
+    s->now = BUF_INIT;
+    int rc = put_version(s, s->state, &s->now);
+    bool taken = undo_takes_back(selection, &e->txn, e->revision, &e->event);
+    revert_add(&s->revert, mp_read_buf(&earlier), mp_read_buf(&s->now), e->revision,
+               taken                                              ? REVERT_TAKEN_BACK
+               : undo_is_by_person(selection, &e->txn, &e->event) ? REVERT_OTHER_PERSON
+                                                                  : REVERT_CLUSTER);
+    if (taken) add_author(s, e);
+    if (s->revert.bytes > BYTES_MAX) s->reason = "it has too many changes: name a later time";
+    return rc;
+}
+
+static int read_story(struct story *s)
+{
+    const struct undo_object *o = s->object;
+    struct planning *p = s->planning;
+    struct past_log *log = p->states.log;
+    struct error *err = &p->q->err;
+    int rc = o->first == 1 ? 0
+                           : object_states_at(&p->states, o->kind, o->ns, o->name, o->first - 1,
+                                              &s->state, err);
+    s->existed = lives(s->state);
+    if (!rc) rc = put_version(s, s->state, &s->now);
+    for (uint64_t at = o->first; !rc && !s->reason && at <= log->last_revision;) {
+        struct past_events events = {0};
+        rc = past_events_of(log, o->kind, o->ns, o->name, &at, log->last_revision, &events, err);
+        for (size_t i = 0; !rc && i < events.count; i++) rc = add_change(s, &events.items[i]);
+        past_events_clear(&events);
+    }
+    return rc;
+}
+
+/* ---- what becomes of it */
+
+static void note_stay(void *ctx, struct str path, uint64_t revision)
+{
+    struct story *s = ctx;
+    struct planning *p = s->planning;
+    struct past_events by = {0};
+    buf_auto struct buf json = BUF_INIT;
+    if (s->rc || s->stays.count == STAYS_MAX) return;
+    if (revision) s->rc = past_event_at(p->states.log, revision, &by, &p->q->err);
+    if (by.count)
+        change_put_author_json(by.items, caller_find(&p->selection.callers, &by.items->txn), &json);
+    record_list_add_json(
+        &s->stays, RECORD(FIELD_TEXT("path", path), FIELD_IF(json.len, FIELD_JSON("by", &json))));
+    past_events_clear(&by);
+}
+
+/* kubectl's copy of a manifest follows the fields, but is no reason for a change. */
+static bool is_as_wanted(const struct story *s)
+{
+    buf_auto struct buf now = BUF_INIT, wanted = BUF_INIT;
+    if (s->now.len) change_put_without_copy(mp_read_buf(&s->now), &now);
+    if (s->wanted.len) change_put_without_copy(mp_read_buf(&s->wanted), &wanted);
+    return values_same(mp_read_buf(&now), mp_read_buf(&wanted));
+}
+
+static void drop_values(struct buf *secret)
+{
+    buf_auto struct buf whole = BUF_INIT;
+    if (!secret->len) return;
+    change_put_without_copy(mp_read_buf(secret), &whole);
+    buf_clear(secret);
+    record_write(secret, FIELD_EDIT(NULL, mp_read_buf(&whole), FIELD_REMOVED("data")));
+}
+
+/* Values are in the answer only if they are to be written. */
+static void guard_secret(struct story *s)
+{
+    const struct undo_object *o = s->object;
+    struct past_question *q = s->planning->q;
+    struct mp now = mp_read_buf(&s->now), wanted = mp_read_buf(&s->wanted);
+    bool same_object = s->now.len && uid_equal(&s->first->id->uid, &s->state->id->uid);
+    if (!s->wanted.len ||
+        (same_object && values_same(mp_get(now, "data"), mp_get(wanted, "data")))) {
+        drop_values(&s->now);
+        drop_values(&s->wanted);
+    } else if (!q->reader->may(q->reader, PAST_RIGHT_OLD_SECRETS, o->kind, o->ns, o->name)) {
+        s->reason = "you may not read old Secrets: that needs the verb 'get' on secrets/past";
+    } else if (q->shows_secret) {
+        q->shows_secret(q, &(struct event){.kind = o->kind, .ns = o->ns, .name = o->name}, 0);
+    }
+}
+
+static int guard_container(struct story *s)
+{
+    int rc = undo_holds_more(&s->planning->selection, s->object, s->state->id->created_revision,
+                             &s->on_purpose);
+    if (s->on_purpose)
+        s->reason = "it has held claims, or objects that are not taken back: delete it yourself";
+    return rc;
+}
+
+static int decide(struct story *s)
+{
+    const struct kind *kind = s->object->kind;
+    if (s->reason) return 0;
+    revert_finish(&s->revert, mp_read_buf(&s->now), &s->wanted, note_stay, s);
+    if (s->erased && (s->existed || s->wanted.len)) s->reason = "old values of it were erased";
+    if (s->rc || s->reason || is_as_wanted(s)) return s->rc;
+    if (kind == kind_secret) guard_secret(s);
+    return !s->wanted.len && (kind == kind_namespace || kind == kind_crd) ? guard_container(s) : 0;
+}
+
+/* What went because of another object and had no owner, such as a volume that was reclaimed, was no part of it. */
+static bool is_of_interest(const struct story *s)
+{
+    const struct undo_object *o = s->object;
+    if (!s->first || !(s->reason || s->stays.count || !is_as_wanted(s))) return false;
+    return o->direct || o->contained || doc_path(s->first->body, "metadata.ownerReferences").count;
+}
+
+/* A client needs the old uid for references of other objects, and the status to tell whether it had ended. */
+static void put_wanted(const struct story *s, struct buf *out)
+{
+    struct mp wanted = mp_read_buf(&s->wanted);
+    struct doc *status = s->now.len ? NULL : status_whole(s->last->status);
+    bool apart = status && mp_get(wanted, "status").type == MP_END;
+    char uid[UID_TEXT];
+    uid_text(&s->first->id->uid, uid);
+    record_write(
+        out, FIELD_EDIT(NULL, wanted,
+                        FIELD_EDIT("metadata", mp_get(wanted, "metadata"), FIELD_TEXT("uid", uid)),
+                        FIELD_IF(apart, FIELD_VALUE("status", doc_root(status)))));
+    doc_unref(status);
+}
+
+static void put_item(const struct story *s)
+{
+    const struct undo_object *o = s->object;
+    const struct kind_version *v = s->form.version;
+    buf_auto struct buf wanted = BUF_INIT;
+    bool acts = !s->reason && !is_as_wanted(s), has_now = acts && s->now.len;
+    char uid[UID_TEXT] = "";
+    if (lives(s->state)) uid_text(&s->state->id->uid, uid);
+    if (acts && s->wanted.len) put_wanted(s, &wanted);
+    const char *action = !acts ? "none" : !wanted.len ? "delete" : has_now ? "change" : "create";
+    record_list_add_json(
+        &s->planning->items,
+        RECORD(FIELD_TEXT("action", action), FIELD_TEXT("resource", o->kind->key),
+               FIELD_IF(v, FIELD_GROUP(FIELD_TEXT("apiVersion", v->api_version),
+                                       FIELD_TEXT("kind", v->kind->kind))),
+               FIELD_GIVEN_TEXT("namespace", o->ns), FIELD_TEXT("name", o->name),
+               FIELD_IF(*uid, FIELD_GROUP(FIELD_TEXT("uid", uid),
+                                          FIELD_DIGITS("resourceVersion", s->state->revision))),
+               OMIT_EMPTY(FIELD_BOOL("followed", !o->direct)), FIELD_LIST("authors", &s->authors),
+               OMIT_EMPTY(FIELD_TEXT("reason", s->reason)),
+               OMIT_EMPTY(FIELD_BOOL("impossible", s->reason && !s->on_purpose)),
+               OMIT_EMPTY(FIELD_LIST("stays", &s->stays)),
+               FIELD_IF(has_now, FIELD_VALUE("now", &s->now)),
+               OMIT_EMPTY(FIELD_VALUE("wanted", &wanted))));
+}
+
+static int plan_object(struct planning *p, const struct undo_object *o)
+{
+    struct story s = {.planning = p, .object = o};
+    int rc = read_story(&s);
+    if (!rc && o->hidden && !s.reason) /* it is only counted, so no right is asked for */
+        revert_finish(&s.revert, mp_read_buf(&s.now), &s.wanted, note_stay, &s);
+    else if (!rc)
+        rc = decide(&s);
+    if (!rc && is_of_interest(&s) && o->hidden)
+        p->hidden++;
+    else if (!rc && is_of_interest(&s))
+        put_item(&s);
+    past_form_close(&s.form);
+    revert_free(&s.revert);
+    object_unref(s.state);
+    object_unref(s.first);
+    object_unref(s.last);
+    buf_free(&s.now);
+    buf_free(&s.wanted);
+    buf_free(&s.names);
+    record_list_free(&s.authors);
+    record_list_free(&s.stays);
+    return rc;
+}
+
+int past_undo(struct past_question *q, struct past_log *log)
+{
+    struct planning p = {.q = q, .states.log = log};
+    const struct undo_selection *s = &p.selection;
+    int rc = undo_select(&p.selection, q, log);
+    for (size_t i = 0; !rc && i < s->count; i++) {
+        rc = plan_object(&p, s->objects[i]);
+        if (!rc && (p.items.count > ITEMS_MAX || p.items.items.len > BYTES_MAX))
+            rc = undo_refuse_size(q);
+    }
+    if (!rc)
+        record_write_json(
+            &q->json, RECORD(FIELD_TEXT("kind", "UndoPlan"), FIELD_UINT("since", s->filter.since),
+                             FIELD_UINT("until", s->filter.until), FIELD_UINT("hidden", p.hidden),
+                             FIELD_UINT("elsewhere", s->elsewhere), FIELD_UINT("remade", s->remade),
+                             FIELD_LIST("items", &p.items)));
+    buf_putc(&q->json, '\n');
+    record_list_free(&p.items);
+    object_states_free(&p.states);
+    undo_selection_free(&p.selection);
+    return rc;
+}

@@ -1,0 +1,68 @@
+#include "history/replay/catch_up.h"
+
+#include "base/trace.h"
+#include "history/replay/replay.h"
+
+#include <inttypes.h>
+
+/* An event that need not be folded one by one saves about the time in which so many records of a keyframe are
+ * written. */
+enum { RECORDS_AN_EVENT = 2 };
+
+/* The first revision of the last entry with events, up to this one; 0: it is not known. */
+static uint64_t revision_near(struct store *s, uint64_t index)
+{
+    enum { LOOKS = 100 }; /* entries without events: one at each change of leader */
+    struct record r = {0};
+    for (int i = 0; i < LOOKS && index && !r.first_revision; i++, index--) {
+        struct store_cursor *c;
+        if (store_cursor_open(s, index, &c, NULL)) return 0;
+        int rc = store_cursor_next(c, &r, NULL);
+        store_cursor_close(c);
+        if (rc) return 0;
+    }
+    return r.first_revision;
+}
+
+static int save(struct store *s, struct world *w, const struct keyframe_masters *masters,
+                uint64_t index, struct error *err)
+{
+    struct keyframe_meta meta = {
+        .revision = w->revision, .index = index, .time_ms = w->time_ms, .state = w->digest};
+    int rc = keyframe_masters_describe(masters, s, &meta, err);
+    return rc ? rc : replay_write_keyframe(w, s, &meta, err);
+}
+
+static int fold_and_save(struct store *s, struct keyframe_masters *masters, uint64_t committed,
+                         struct world **out, struct error *err)
+{
+    struct replay *r;
+    int rc = replay_open(&r, s, masters->revision, err);
+    if (rc) return rc;
+    replay_follow_masters(r, masters);
+    rc = replay_to_end(r, err);
+    if (!rc) rc = save(s, replay_world(r), masters, committed, err);
+    if (rc) {
+        replay_close(r);
+        return rc;
+    }
+    *out = replay_finish(r);
+    (*out)->index = committed; /* the last entries may have no events */
+    trace_info("keyframe",
+               "revision %" PRIu64 " written at the start, from the log after revision %" PRIu64,
+               (*out)->revision, masters->revision);
+    return 0;
+}
+
+int keyframe_catch_up(struct store *s, uint64_t events, struct world **out, struct error *err)
+{
+    struct keyframe_masters masters;
+    *out = NULL;
+    uint64_t committed = store_committed_get(s), last = revision_near(s, committed);
+    if (last < events) return 0;
+    int rc = keyframe_masters_begin(&masters, s, UINT64_MAX, err);
+    if (!rc && last >= masters.revision + events + masters.records / RECORDS_AN_EVENT)
+        rc = fold_and_save(s, &masters, committed, out, err);
+    keyframe_masters_free(&masters);
+    return rc;
+}

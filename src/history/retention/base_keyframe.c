@@ -1,0 +1,108 @@
+#include "history/retention/base_keyframe.h"
+
+#include "history/replay/replay.h"
+#include "history/retention/kept_writer.h"
+
+#include <inttypes.h>
+#include <raft.h>
+
+static int fold_and_keep(struct kept_writer *k, struct world *w, uint64_t last)
+{
+    struct store_cursor *c;
+    struct record r;
+    uint64_t next = w->index + 1;
+    int rc = store_cursor_open(k->store, next, &c, k->err);
+    if (rc) return rc;
+    for (; !rc && next <= last; next++)
+        if (!(rc = store_cursor_next(c, &r, k->err)) && r.type == RAFT_COMMAND)
+            rc = kept_writer_fold(k, w, &r);
+    store_cursor_close(c);
+    return rc;
+}
+
+static int put_state(struct kept_writer *k, struct world *w)
+{
+    if (w->revision != k->drop.revision || !digest_equal(&w->digest, &k->drop.state))
+        return error_set(k->err, E_CORRUPT,
+                         "the log leads to another state at revision %" PRIu64
+                         " than the leader had",
+                         k->drop.revision);
+    return replay_save_state(w, k->out, k->err);
+}
+
+/* Changes that are kept need all entries that go; the state alone is made from the nearest keyframe. *out is to be
+ * closed, also after an error. */
+static int put_changes(struct kept_writer *k, uint64_t last, struct replay **out)
+{
+    struct keyframe_place old = {0};
+    bool keeps = k->drop.rule_count;
+    int rc = kept_writer_begin(k);
+    if (!rc && (rc = keyframe_find_base(k->store, &old, k->err)) == E_NOTFOUND) rc = 0;
+    if (!rc) rc = replay_open(out, k->store, keeps ? old.revision : k->drop.revision, k->err);
+    if (rc) return rc;
+    replay_trust(*out, last);
+    return keeps ? fold_and_keep(k, replay_world(*out), last)
+                 : replay_to(*out, k->drop.revision, k->err);
+}
+
+/* Leaves out the oldest changes until the rest has room. Returns the bytes of the rest. */
+static uint64_t limit_changes(const struct buf *sizes, struct past_drop *d)
+{
+    const struct kept_size *all = (const struct kept_size *)sizes->data;
+    size_t first = sizes->len / sizeof *all;
+    uint64_t bytes = 0;
+    while (first && bytes + all[first - 1].bytes <= d->kept_bytes) bytes += all[--first].bytes;
+    for (unsigned i = 0; first && i < d->rule_count; i++)
+        if (d->rules[i].since_ms <= all[first - 1].time_ms)
+            d->rules[i].since_ms = all[first - 1].time_ms + 1;
+    return bytes;
+}
+
+int base_keyframe_measure(struct store *s, struct past_drop *drop, uint64_t last, uint64_t *bytes,
+                          struct error *err)
+{
+    struct kept_writer k = {.store = s, .drop = *drop, .err = err};
+    struct replay *r = NULL;
+    if (!drop->kept_bytes)
+        k.drop.rule_count = 0; /* without a size nothing is cut, so do not measure */
+    int rc = put_changes(&k, last, &r);
+    if (!rc) {
+        drop->state = replay_world(r)->digest;
+        uint64_t changes = limit_changes(&k.sizes, drop);
+        if (bytes) *bytes = changes + replay_state_bytes(replay_world(r));
+    }
+    replay_close(r);
+    kept_writer_free(&k);
+    return rc;
+}
+
+/* A base keyframe cannot be taken back. If it took the room that cutting the log needs, the drop could never finish,
+ * and no later one would fit either. */
+static int check_room_is_left(struct kept_writer *k, uint64_t last)
+{
+    int rc = keyframe_flush(k->out, k->err);
+    if (rc) return rc;
+    uint64_t replaced_bytes = keyframe_bytes_up_to(k->store, k->drop.revision);
+    return store_check_drop_room(k->store, last + 1, replaced_bytes, k->err);
+}
+
+int base_keyframe_write(struct store *s, const struct past_drop *drop, uint64_t last,
+                        struct error *err)
+{
+    struct keyframe_meta meta = {
+        .revision = drop->revision, .index = last, .time_ms = drop->time_ms, .state = drop->state};
+    struct kept_writer k = {.store = s, .drop = *drop, .err = err};
+    struct keyframe_masters masters;
+    struct replay *r = NULL;
+    int rc = keyframe_masters_find(&masters, s, &meta, err);
+    if (!rc) rc = keyframe_create(s, &meta, &k.out, err);
+    if (!rc) rc = put_changes(&k, last, &r);
+    if (!rc) rc = put_state(&k, replay_world(r));
+    if (!rc) rc = check_room_is_left(&k, last);
+    replay_close(r);
+    kept_writer_free(&k);
+    keyframe_masters_free(&masters);
+    if (!rc) return keyframe_finish(k.out, err);
+    keyframe_abandon(k.out);
+    return rc;
+}

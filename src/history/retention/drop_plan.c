@@ -1,0 +1,138 @@
+#include "history/retention/drop_plan.h"
+
+#include "history/retention/base_keyframe.h"
+#include "history/verify/head.h"
+#include "proto/log/event.h"
+#include "store/keyframe/keyframe.h"
+
+#include <stdio.h>
+
+static bool note_change(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
+{
+    (void)txn, (void)revision;
+    if (e->type != EVENT_PAST_DROPPED) *(bool *)ctx = true;
+    return false;
+}
+
+/* Records of drops are no reason for another one: an idle cluster writes nothing. E_NOTFOUND: there is nothing else. */
+static int find_oldest_change(const struct drop_look *l, struct record *out, struct error *err)
+{
+    struct store_cursor *c;
+    bool found = false;
+    uint64_t first = store_bounds(l->store).first_index;
+    int rc = l->stuck ? store_find_revision(l->store, l->stuck + 1, &first, err) : 0;
+    if (!rc) rc = store_cursor_open(l->store, first, &c, err);
+    if (rc) return rc;
+    while (!rc && !found && !(rc = store_cursor_next(c, out, err)))
+        if (out->first_revision) rc = entry_find(out->payload, note_change, NULL, &found, err);
+    store_cursor_close(c);
+    out->payload = (struct str){0};
+    return rc;
+}
+
+static int find_base_bytes(struct store *s, uint64_t *out, struct error *err)
+{
+    struct keyframe_place base = {0};
+    int rc = keyframe_find_base(s, &base, err);
+    *out = base.bytes;
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
+/* The base keyframe counts with up to half of the size. */
+static int find_by_size(struct store *s, uint64_t size, uint64_t *out, struct error *err)
+{
+    uint64_t base;
+    int rc = find_base_bytes(s, &base, err);
+    if (rc) return rc;
+    uint64_t room = size - (base < size / 2 ? base : size / 2);
+    return store_log_bytes(s) > room ? store_find_bytes(s, room - room / 8, out, err) : 0;
+}
+
+static bool has_same_policy(const struct drop_look *l)
+{
+    return strcmp(l->last->policy, l->policy->text) == 0;
+}
+
+/* What the size has cut stays cut, so that each decision tells of it. */
+static void add_rules(const struct drop_look *l, struct past_drop *d)
+{
+    const struct keep_policy *p = l->policy;
+    for (unsigned i = 0; i < p->rule_count; i++) {
+        const struct keep_rule *r = &p->rules[i];
+        if (r->expires) continue;
+        int64_t before_ms = has_same_policy(l) ? l->last->rules[d->rule_count].since_ms : 0;
+        struct kept_rule *kept = &d->rules[d->rule_count++];
+        snprintf(kept->what, sizeof kept->what, "%s", r->kind ? r->kind->key : KEPT_PEOPLE);
+        kept->since_ms = r->age_ms < l->now_ms ? l->now_ms - r->age_ms : 0;
+        if (p->bytes && kept->since_ms < before_ms) kept->since_ms = before_ms;
+    }
+}
+
+/* Of the entries up to `last`. With `most`, only if the base there takes no more bytes. */
+static int plan_up_to(const struct drop_look *l, uint64_t last, uint64_t most, struct doc **out,
+                      struct error *err)
+{
+    const struct keep_policy *p = l->policy;
+    struct chain_head head;
+    buf_auto struct buf body = BUF_INIT;
+    uint64_t bytes = 0;
+    int rc = head_at(l->store, last, &head, err);
+    if (rc) return rc;
+    struct past_drop d = {
+        .revision = head.revision, .time_ms = head.time_ms, .kept_bytes = p->bytes / 2};
+    memcpy(d.policy, p->text, sizeof d.policy);
+    add_rules(l, &d);
+    rc = base_keyframe_measure(l->store, &d, last, most ? &bytes : NULL, err);
+    if (rc || bytes > most) return rc;
+    past_drop_write(&d, &body);
+    *out = doc_new(body.data, body.len);
+    return 0;
+}
+
+static int plan_oldest(const struct drop_look *l, const struct record *oldest, struct doc **out,
+                       struct error *err)
+{
+    const struct keep_policy *p = l->policy;
+    uint64_t by_age = 0, by_size = 0;
+    int rc = 0;
+    if (p->age_ms != KEEP_FOREVER &&
+        oldest->time_ms < l->now_ms - p->age_ms - keep_slack_ms(p->age_ms))
+        rc = store_find_older(l->store, l->now_ms - p->age_ms, &by_age, err);
+    if (!rc && p->bytes) rc = find_by_size(l->store, p->bytes, &by_size, err);
+    uint64_t last = by_age > by_size ? by_age : by_size;
+    if (last > l->committed) last = l->committed;
+    return rc || last < oldest->index ? rc : plan_up_to(l, last, 0, out, err);
+}
+
+static int plan_all(const struct drop_look *l, struct doc **out, struct error *err)
+{
+    uint64_t base;
+    if (!l->free_bytes || !l->policy->bytes) return 0;
+    int rc = find_base_bytes(l->store, &base, err);
+    uint64_t taken = base + store_log_bytes(l->store);
+    if (rc || taken <= l->policy->bytes) return rc;
+    return plan_up_to(l, l->committed, taken / 2 < l->free_bytes ? taken / 2 : l->free_bytes, out,
+                      err);
+}
+
+/* The same drop by the present policy, which may keep less. */
+static int plan_again(const struct drop_look *l, struct doc **out, struct error *err)
+{
+    uint64_t last;
+    int rc = store_find_revision(l->store, l->stuck, &last, err);
+    return rc ? rc : plan_up_to(l, last, 0, out, err);
+}
+
+int drop_plan(const struct drop_look *l, struct doc **out, struct error *err)
+{
+    struct record oldest;
+    *out = NULL;
+    if (l->policy->age_ms == KEEP_FOREVER && !l->policy->bytes) return 0;
+    if (l->stuck && !has_same_policy(l)) return plan_again(l, out, err);
+    int rc = find_oldest_change(l, &oldest, err);
+    if (rc || oldest.index > l->committed) return rc == E_NOTFOUND ? 0 : rc;
+    if (l->stuck) rc = plan_all(l, out, err);
+    if (!rc && !*out && !l->pauses) rc = plan_oldest(l, &oldest, out, err);
+    if (!rc && !*out && !l->stuck) rc = plan_all(l, out, err);
+    return rc;
+}

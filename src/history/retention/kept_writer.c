@@ -1,0 +1,225 @@
+#include "history/retention/kept_writer.h"
+
+#include "history/index/past_index.h"
+
+static int put_record(struct kept_writer *k)
+{
+    int rc = k->out ? keyframe_add(k->out, buf_str(&k->record), k->err) : 0;
+    buf_clear(&k->record);
+    return rc;
+}
+
+static int put_change(struct kept_writer *k, struct str record)
+{
+    if (k->out) return keyframe_add(k->out, record, k->err);
+    const struct kept_size size = {k->time_ms, keyframe_record_bytes(record.n)};
+    buf_append(&k->sizes, &size, sizeof size);
+    return 0;
+}
+
+static bool is_by_people(struct kept_writer *k, const struct txn *txn, const struct event *e)
+{
+    return past_is_origin(txn, e) &&
+           (past_is_person(txn->user) || past_is_person(past_impersonator(&k->callers, txn)));
+}
+
+static bool is_kept(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
+{
+    struct kept_writer *k = ctx;
+    (void)revision;
+    if (!event_changes_object(e->type) && !past_is_person(txn->user))
+        return false; /* the work of --keep-past itself */
+    for (unsigned i = 0; i < k->drop.rule_count; i++)
+        if (k->time_ms >= k->drop.rules[i].since_ms &&
+            (k->kinds[i] ? e->kind == k->kinds[i] : is_by_people(k, txn, e)))
+            return true;
+    return false;
+}
+
+/* --- what the base before had --- */
+
+/* Changes that no rule of the base before has kept are lost, whatever is wanted now. */
+static void limit_rule(struct kept_rule *r, const struct kept_past *old)
+{
+    int64_t has_ms = old->time_ms + 1;
+    for (unsigned i = 0; i < old->drop.rule_count; i++)
+        if (strcmp(old->drop.rules[i].what, r->what) == 0 && old->drop.rules[i].since_ms < has_ms)
+            has_ms = old->drop.rules[i].since_ms;
+    if (r->since_ms < has_ms) r->since_ms = has_ms;
+}
+
+static bool note_kept(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
+{
+    struct kept_writer *k = ctx;
+    k->status = is_kept(k, txn, revision, e);
+    return false;
+}
+
+/* The next change of the base before that the rules still keep. */
+static int next_old(struct kept_writer *k, struct kept_past *old)
+{
+    struct kept_change c;
+    int rc = 0;
+    for (k->status = 0; !rc && !k->status;) {
+        rc = kept_past_next(old, &c, k->err);
+        if (!rc) k->time_ms = c.time_ms;
+        if (!rc) rc = kept_change_find(&c, note_kept, NULL, k, k->err);
+    }
+    k->status = 0;
+    return rc;
+}
+
+/* --- callers --- */
+
+static uint64_t first_caller(const struct kept_writer *k)
+{
+    return k->drop.revision > CALLER_DISTANCE_MAX ? k->drop.revision - CALLER_DISTANCE_MAX : 1;
+}
+
+static int put_caller(struct kept_writer *k, uint64_t revision, struct mp caller)
+{
+    if (revision < first_caller(k)) return 0;
+    mp_put_array(&k->record, 3);
+    mp_put_z(&k->record, BASE_RECORD_CALLER);
+    mp_put_uint(&k->record, revision);
+    mp_put(&k->record, caller);
+    return put_record(k);
+}
+
+struct caller_search {
+    struct kept_writer *writer;
+    uint64_t last; /* an entry has its callers in the order of their first use */
+};
+
+static bool note_caller(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
+{
+    struct caller_search *s = ctx;
+    (void)revision, (void)e;
+    if (txn->caller.doc.type != MP_MAP || txn->caller.revision <= s->last || s->writer->status)
+        return false;
+    s->last = txn->caller.revision;
+    s->writer->status = put_caller(s->writer, s->last, txn->caller.doc);
+    return false;
+}
+
+static int put_callers_of_log(struct kept_writer *k, uint64_t after)
+{
+    struct caller_search search = {k, after};
+    struct store_cursor *c;
+    struct record r;
+    uint64_t index;
+    int rc = store_find_revision(k->store, first_caller(k), &index, k->err);
+    if (!rc) rc = store_cursor_open(k->store, index, &c, k->err);
+    if (rc) return rc;
+    while (!rc && !(rc = store_cursor_next(c, &r, k->err)) &&
+           r.first_revision <= k->drop.revision) {
+        if (r.first_revision) rc = entry_find(r.payload, note_caller, NULL, &search, k->err);
+        if (!rc) rc = k->status;
+    }
+    store_cursor_close(c);
+    return rc;
+}
+
+static int put_callers(struct kept_writer *k, struct kept_past *old)
+{
+    uint64_t revision;
+    struct mp caller;
+    int rc = old->keyframe ? 0 : E_NOTFOUND;
+    while (!rc && !(rc = kept_past_next_caller(old, &revision, &caller, k->err)))
+        rc = put_caller(k, revision, caller);
+    return rc == E_NOTFOUND ? put_callers_of_log(k, old->revision) : rc;
+}
+
+static int put_old_changes(struct kept_writer *k, struct kept_past *old)
+{
+    int rc = 0;
+    while (!rc && !(rc = next_old(k, old))) rc = put_change(k, old->record);
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
+int kept_writer_begin(struct kept_writer *k)
+{
+    struct kept_past old;
+    k->callers.store = k->store;
+    for (unsigned i = 0; i < k->drop.rule_count; i++) {
+        const char *what = k->drop.rules[i].what;
+        if (strcmp(what, KEPT_PEOPLE) != 0 && !(k->kinds[i] = kind_by_key(str_of(what))))
+            return error_set(k->err, E_UNSUPPORTED, "this build does not know the kind %s", what);
+    }
+    int rc = kept_past_open(&old, k->store, k->err);
+    if (rc && rc != E_NOTFOUND) return rc;
+    for (unsigned i = 0; old.keyframe && i < k->drop.rule_count; i++)
+        limit_rule(&k->drop.rules[i], &old);
+    mp_put_array(&k->record, 2);
+    mp_put_z(&k->record, BASE_RECORD_DROP);
+    past_drop_write(&k->drop, &k->record);
+    rc = put_record(k);
+    if (!rc && k->out) rc = put_callers(k, &old);
+    if (!rc && old.keyframe) rc = put_old_changes(k, &old);
+    kept_past_close(&old);
+    return rc;
+}
+
+/* --- the entries that go --- */
+
+static int add_event(void *ctx, const struct entry_head *head, const struct txn *txn,
+                     uint64_t revision, const struct event *e)
+{
+    struct kept_writer *k = ctx;
+    buf_auto struct buf entry = BUF_INIT;
+    struct mp caller = caller_find(&k->callers, txn);
+    struct txn alone = *txn;
+    alone.client = caller.type == MP_MAP ? doc_new(caller.raw.p, caller.raw.n) : NULL;
+    kept_entry_write(revision, head->time_ms, &alone, e, &entry);
+    doc_unref(alone.client);
+    const struct kept_change c = {
+        .revision = revision, .time_ms = head->time_ms, .entry = buf_str(&entry)};
+    kept_change_write(&c, NULL, NULL, &k->entries);
+    return 0;
+}
+
+/* Writes the events up to this change; those before it have changed no object. NULL: all that are left. */
+static void put_events(struct kept_writer *k, const struct change *change)
+{
+    struct kept_change c;
+    struct mp record;
+    for (struct mp_cursor at = k->next; !k->status && at.p != at.end; k->next = at) {
+        if (!mp_next(&at, &record) || !kept_change_open(record.raw, &c)) return;
+        if (change && c.revision > change->revision) return;
+        bool same = change && c.revision == change->revision;
+        kept_change_write(&c, same ? change->before : NULL, same ? change->after : NULL,
+                          &k->record);
+        k->status = put_change(k, buf_str(&k->record));
+        buf_clear(&k->record);
+    }
+}
+
+static void changed(struct subscriber *s, const struct change *c)
+{
+    put_events(container_of(s, struct kept_writer, subscriber), c);
+}
+
+int kept_writer_fold(struct kept_writer *k, struct world *w, const struct record *r)
+{
+    if (!k->subscriber.changed) {
+        k->subscriber = (struct subscriber){.name = "kept changes", .changed = changed};
+        world_subscribe(w, &k->subscriber);
+    }
+    buf_clear(&k->entries);
+    k->time_ms = r->time_ms;
+    int rc = entry_find(r->payload, is_kept, add_event, k, k->err);
+    k->next = (struct mp_cursor){0};
+    if (k->entries.len)
+        k->next = (struct mp_cursor){k->entries.data, k->entries.data + k->entries.len};
+    if (!rc) rc = world_fold(w, r->index, r->payload, k->err);
+    if (!rc) put_events(k, NULL);
+    return rc ? rc : k->status;
+}
+
+void kept_writer_free(struct kept_writer *k)
+{
+    caller_finder_clear(&k->callers);
+    buf_free(&k->record);
+    buf_free(&k->entries);
+    buf_free(&k->sizes);
+}

@@ -1,0 +1,365 @@
+#include "history/sandbox/capsule/extract.h"
+
+#include "actors/fold/fold.h"
+#include "base/arena.h"
+#include "base/mem.h"
+#include "history/query/period.h"
+#include "proto/object/object_fields.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+struct new_uid {
+    char before[UID_TEXT], after[UID_TEXT];
+};
+
+/* Only definitions of kinds that the namespace has are in the capsule, in its state, as they were last. */
+struct definition_use {
+    struct object *last;
+    bool used;
+};
+
+struct extract {
+    struct extract_options options;
+    struct capsule *c;
+    char original[UID_TEXT]; /* the cluster's id */
+    bool *needed;            /* by the index of a built-in kind without namespace */
+    bool exists;             /* the namespace, at some time */
+    struct arena *arena;
+    struct map uids;        /* struct new_uid, by `before` */
+    struct map volumes;     /* names of the PersistentVolumes that the namespace claims */
+    struct map definitions; /* struct definition_use, by name */
+    struct buf revisions;   /* uint64_t: the original one of each event */
+    uint64_t made_up;       /* objects */
+};
+
+/* What decides whether the objects of a namespace are admitted, and where its pods run. */
+static const char *const needed_kinds[] = {
+    "namespaces",
+    "nodes",
+    "persistentvolumes",
+    "customresourcedefinitions.apiextensions.k8s.io",
+    "priorityclasses.scheduling.k8s.io",
+    "runtimeclasses.node.k8s.io",
+    "ingressclasses.networking.k8s.io",
+    "storageclasses.storage.k8s.io",
+    "csidrivers.storage.k8s.io",
+    "csinodes.storage.k8s.io",
+    "mutatingadmissionpolicies.admissionregistration.k8s.io",
+    "mutatingadmissionpolicybindings.admissionregistration.k8s.io",
+    "validatingadmissionpolicies.admissionregistration.k8s.io",
+    "validatingadmissionpolicybindings.admissionregistration.k8s.io",
+};
+
+/* --- what is in it --- */
+
+static bool extract_may(const struct extract *x, const struct kind *kind)
+{
+    const struct extract_options *o = &x->options;
+    return !o->may_list || (kind->index < o->kinds && o->may_list[kind->index]);
+}
+
+static bool extract_concerns(const struct extract *x, const struct kind *kind, struct str ns,
+                             struct str name)
+{
+    if (kind == kind_secret && !x->options.secret_names) return false;
+    if (kind->namespaced) return str_is(ns, x->options.ns);
+    return kind == kind_namespace ? str_is(name, x->options.ns) : x->needed[kind->index];
+}
+
+static bool extract_takes_volume(struct extract *x, struct str name, const struct doc *body)
+{
+    if (!mp_is(doc_path(body, "spec.claimRef.namespace"), x->options.ns)) return false;
+    map_put(&x->volumes, arena_text(x->arena, name), name.n, x);
+    return true;
+}
+
+static struct definition_use *extract_definition(struct extract *x, struct str name)
+{
+    struct definition_use *d = map_get(&x->definitions, name.p, name.n);
+    if (d) return d;
+    d = arena_new_of(x->arena, struct definition_use);
+    *d = (struct definition_use){0};
+    map_put(&x->definitions, arena_text(x->arena, name), name.n, d);
+    return d;
+}
+
+static void extract_follow_definition(struct extract *x, const struct entry_head *head,
+                                      uint64_t revision, struct event e)
+{
+    struct definition_use *d = extract_definition(x, e.name);
+    if (e.type == EVENT_DELETING || e.type == EVENT_REMOVED ||
+        (!d->last && e.type != EVENT_CREATED))
+        return;
+    e.uid = cluster_uid(x->original, revision);
+    if (!e.created_s) e.created_s = head->time_ms / 1000;
+    struct object *next = fold_event(d->last, &e, head->time_ms);
+    if (e.type == EVENT_CREATED) next->id->created_revision = 1;
+    next->revision = 1;
+    object_unref(d->last);
+    d->last = next;
+}
+
+/* --- documents --- */
+
+/* In place: all uids are equally long. */
+static void extract_renew_uids(const struct extract *x, char *bytes, size_t n)
+{
+    enum { LENGTH = UID_TEXT - 1 };
+    for (size_t i = 0; x->uids.count && i + LENGTH <= n; i++) {
+        if (bytes[i + 8] != '-' || bytes[i + 13] != '-' || bytes[i + 23] != '-') continue;
+        const struct new_uid *uid = map_get(&x->uids, bytes + i, LENGTH);
+        if (uid) memcpy(bytes + i, uid->after, LENGTH);
+    }
+}
+
+static struct str extract_text(const struct extract *x, struct str text, struct buf *own)
+{
+    if (!text.n) return text;
+    buf_append(own, text.p, text.n);
+    extract_renew_uids(x, own->data, own->len);
+    return buf_str(own);
+}
+
+static struct doc *extract_doc(const struct extract *x, const struct doc *d)
+{
+    if (!d) return NULL;
+    struct doc *copy = doc_new(d->bytes, d->len);
+    extract_renew_uids(x, copy->bytes, copy->len);
+    return copy;
+}
+
+static struct doc *extract_body(const struct extract *x, const struct kind *kind,
+                                const struct doc *d)
+{
+    struct doc *body = extract_doc(x, d), *less = NULL;
+    struct mp all = doc_root(body), metadata = mp_get(all, "metadata");
+    if (body && kind == kind_secret)
+        less = RECORD_DOC(FIELD_MAP("metadata", FIELD_COPY("labels", metadata),
+                                    FIELD_COPY("ownerReferences", metadata),
+                                    FIELD_COPY("finalizers", metadata)),
+                          FIELD_COPY("type", all));
+    /* Discovery and OpenAPI tell everybody this much. */
+    if (body && kind == kind_crd && !extract_may(x, kind))
+        less = RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE),
+                          FIELD_EDIT("spec", mp_get(all, "spec"),
+                                     FIELD_MAP("conversion", FIELD_TEXT("strategy", "None"))));
+    if (!less) return body;
+    doc_unref(body);
+    return less;
+}
+
+/* --- in place of what is hidden, and cannot be missing --- */
+
+static void extract_make_up(struct extract *x, const struct kind *kind, struct str name,
+                            struct doc *body, struct doc *status)
+{
+    struct ident *id = ident_new(kind, NULL, name);
+    id->uid = cluster_uid(x->c->state->cluster, UINT64_MAX - x->made_up++);
+    id->created_revision = 1;
+    id->created_s = x->c->head.from_ms / 1000;
+    const struct object like = {.id = id, .revision = 1};
+    capsule_put(x->c, &like, (struct object_texts){.name = name}, body, status);
+    ident_unref(id);
+}
+
+/* The pod names its node. */
+static void extract_need_node(struct extract *x, struct str name)
+{
+    if (!name.n || extract_may(x, kind_node) || world_get(x->c->state, kind_node, NULL, name))
+        return;
+    struct record_field room = FIELD_GROUP(FIELD_TEXT("cpu", "1000"), FIELD_TEXT("memory", "4Ti"),
+                                           FIELD_TEXT("pods", "1000"));
+    struct record_field labels = FIELD_MAP("labels", FIELD_TEXT("kubernetes.io/hostname", name),
+                                           FIELD_TEXT("kubernetes.io/os", "linux"));
+    struct record_field ready = RECORD(FIELD_TEXT("type", "Ready"), FIELD_TEXT("status", "True"));
+    extract_make_up(x, kind_node, name,
+                    RECORD_DOC(FIELD_MAP("metadata", labels), FIELD_MAP("spec", FIELD_NONE)),
+                    RECORD_DOC(FIELD_MAP("capacity", room), FIELD_MAP("allocatable", room),
+                               FIELD_ARRAY("conditions", ready)));
+}
+
+static void extract_need_namespace(struct extract *x)
+{
+    if (extract_may(x, kind_namespace)) return;
+    struct record_field finalizers = FIELD_ARRAY("finalizers", FIELD_TEXT(NULL, "kubernetes"));
+    extract_make_up(x, kind_namespace, str_of(x->options.ns),
+                    RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE), FIELD_MAP("spec", finalizers)),
+                    RECORD_DOC(FIELD_TEXT("phase", "Active")));
+}
+
+/* --- the state --- */
+
+static void extract_put(struct extract *x, const struct object *o)
+{
+    struct object_texts texts = {istr_str(o->id->ns), object_name(o), istr_str(o->node)};
+    struct doc *status = status_whole(o->status);
+    capsule_put(x->c, o, texts, extract_body(x, o->id->kind, o->body), extract_doc(x, status));
+    doc_unref(status);
+}
+
+static void extract_object(void *ctx, const struct object *o)
+{
+    struct extract *x = ctx;
+    const struct kind *kind = o->id->kind;
+    struct str name = object_name(o);
+    if (!extract_concerns(x, kind, istr_str(o->id->ns), name)) return;
+    x->exists |= kind == kind_namespace;
+    if (kind == kind_pv && !extract_takes_volume(x, name, o->body)) return;
+    if (kind == kind_crd) {
+        extract_definition(x, name)->last = object_ref((struct object *)o);
+    } else if (!extract_may(x, kind)) {
+        x->c->head.hidden_objects++;
+    } else {
+        extract_put(x, o);
+        extract_need_node(x, istr_str(o->node));
+        if (kind->custom) extract_definition(x, str_of(kind->key))->used = true;
+    }
+}
+
+struct extract *extract_begin(const struct extract_options *options, struct world *then,
+                              const struct capsule_head *head, const char *cluster)
+{
+    struct extract *x = mem_new(struct extract);
+    x->options = *options;
+    x->arena = arena_new();
+    x->c = capsule_new(head, cluster, then->revision ? then->revision : 1);
+    x->c->state->format = then->format;
+    x->c->head.made_up_nodes = !extract_may(x, kind_node);
+    snprintf(x->c->head.ns, sizeof x->c->head.ns, "%s", options->ns);
+    snprintf(x->original, sizeof x->original, "%s", then->cluster);
+    x->needed = mem_zalloc(kind_builtin_count() * sizeof *x->needed);
+    for (size_t i = 0; i < COUNT_OF(needed_kinds); i++)
+        x->needed[kind_by_key(str_of(needed_kinds[i]))->index] = true;
+    capsule_each_object(then, extract_object, x);
+    extract_need_namespace(x);
+    return x;
+}
+
+/* --- the log --- */
+
+bool extract_wants(void *ctx, const struct txn *txn, uint64_t revision, const struct event *head)
+{
+    (void)txn;
+    (void)revision;
+    return event_changes_object(head->type) &&
+           extract_concerns(ctx, head->kind, head->ns, head->name);
+}
+
+static int revision_order(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
+/* A cause that is not in the capsule stands before its log: the event is still no request of a client. */
+static uint64_t extract_cause(const struct extract *x, uint64_t cause)
+{
+    const uint64_t *all = (const uint64_t *)x->revisions.data, before = x->c->state->revision;
+    size_t count = x->revisions.len / sizeof *all;
+    const uint64_t *at = count ? bsearch(&cause, all, count, sizeof *all, revision_order) : NULL;
+    return at ? before + 1 + (uint64_t)(at - all) : cause ? before : 0;
+}
+
+static void extract_note_uid(struct extract *x, uint64_t revision)
+{
+    struct new_uid *uid = arena_new_of(x->arena, struct new_uid);
+    struct uid before = cluster_uid(x->original, revision),
+               after = world_uid(x->c->state, x->c->revision + 1);
+    uid_text(&before, uid->before);
+    uid_text(&after, uid->after);
+    map_put(&x->uids, uid->before, UID_TEXT - 1, uid);
+}
+
+static void extract_add(struct extract *x, const struct entry_head *head, const struct txn *txn,
+                        uint64_t revision, struct event e)
+{
+    buf_auto struct buf name = BUF_INIT, message = BUF_INIT;
+    struct txn own = *txn;
+    own.cause = extract_cause(x, txn->cause);
+    e.name = extract_text(x, e.name, &name);
+    e.condition.message = extract_text(x, e.condition.message, &message);
+    e.body = extract_body(x, e.kind, e.body);
+    e.status = extract_doc(x, e.status);
+    capsule_add(x->c, head, &own, &e);
+    buf_append(&x->revisions, &revision, sizeof revision);
+    doc_unref(e.body);
+    doc_unref(e.status);
+    extract_need_node(x, e.node);
+    if (e.kind->custom) extract_definition(x, str_of(e.kind->key))->used = true;
+}
+
+int extract_event(void *ctx, const struct entry_head *head, const struct txn *txn,
+                  uint64_t revision, const struct event *original)
+{
+    struct extract *x = ctx;
+    struct event e = *original;
+    x->exists |= e.kind == kind_namespace;
+    if (e.kind == kind_crd) {
+        extract_follow_definition(x, head, revision, e);
+        return 0;
+    }
+    if (e.kind == kind_pv && !map_get(&x->volumes, e.name.p, e.name.n)) {
+        if (!extract_takes_volume(x, e.name, e.body)) return 0;
+        e.type = EVENT_CREATED; /* here, a volume begins when it is claimed */
+    }
+    if (e.kind == kind_pv && e.type == EVENT_REMOVED) map_del(&x->volumes, e.name.p, e.name.n);
+    if (!extract_may(x, e.kind)) {
+        x->c->head.hidden_objects += e.type == EVENT_CREATED;
+        x->c->head.hidden_changes++;
+        return 0;
+    }
+    if (original->type == EVENT_CREATED) extract_note_uid(x, revision);
+    extract_add(x, head, txn, revision, e);
+    return x->c->log.items.len > CAPSULE_BYTES_MAX ? E_TOOBIG : 0;
+}
+
+struct capsule *extract_finish(struct extract *x)
+{
+    struct capsule *c = x->exists ? x->c : NULL;
+    struct definition_use *d;
+    for (size_t i = 0; (d = map_next(&x->definitions, &i));) {
+        if (d->used && d->last) extract_put(x, d->last);
+        object_unref(d->last);
+    }
+    capsule_finish(x->c);
+    if (!c) capsule_free(x->c);
+    map_free(&x->uids);
+    map_free(&x->volumes);
+    map_free(&x->definitions);
+    buf_free(&x->revisions);
+    arena_free(x->arena);
+    mem_free(x->needed);
+    mem_free(x);
+    return c;
+}
+
+int extract_period(const struct extract_options *options, const struct period *period,
+                   struct capsule **out, struct error *err)
+{
+    const struct capsule_head head = {
+        .from_ms = period->from_ms, .until_ms = period->until_ms, .cut = period->cut};
+    struct world *then;
+    char seed[2 * 16 + 1], cluster[UID_TEXT];
+    unsigned char random[16];
+    int rc = period_state(period, &then, err);
+    if (rc) return rc;
+    randombytes_buf(random, sizeof random);
+    struct uid id = cluster_uid(sodium_bin2hex(seed, sizeof seed, random, sizeof random), 0);
+    uid_text(&id, cluster);
+    struct extract *x = extract_begin(options, then, &head, cluster);
+    world_free(then);
+    rc = period_read(period, extract_wants, extract_event, x, err);
+    struct capsule *c = extract_finish(x);
+    if (rc == E_TOOBIG)
+        error_set(err, rc, "that would be more than %d MiB: ask for a shorter time",
+                  CAPSULE_BYTES_MAX >> 20);
+    if (!rc && !c)
+        rc = error_set(err, E_NOTFOUND, "there was no namespace '%.80s' in that time", options->ns);
+    if (rc)
+        capsule_free(c);
+    else
+        *out = c;
+    return rc;
+}

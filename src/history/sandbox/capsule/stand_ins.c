@@ -1,0 +1,182 @@
+#include "history/sandbox/capsule/stand_ins.h"
+
+#include "base/arena.h"
+#include "base/mem.h"
+
+#include <ctype.h>
+
+struct stand_in {
+    enum stand_in_class class;
+    unsigned number, round; /* round: in which it was written last */
+};
+
+struct stand_ins *stand_ins_new(void)
+{
+    struct stand_ins *s = mem_new(struct stand_ins);
+    s->arena = arena_new();
+    s->round = 1;
+    return s;
+}
+
+void stand_ins_free(struct stand_ins *s)
+{
+    for (int i = 0; i < STAND_IN_CLASSES; i++) map_free(&s->by_text[i]);
+    map_free(&s->words);
+    map_free(&s->kept_addresses);
+    arena_free(s->arena);
+    mem_free(s);
+}
+
+void stand_ins_begin(struct stand_ins *s)
+{
+    s->round++;
+    memset(s->used, 0, sizeof s->used);
+    map_free(&s->by_text[STAND_IN_ADDRESS]); /* some of them have turned out to be kept */
+    s->by_text[STAND_IN_ADDRESS] = (struct map){0};
+}
+
+static void table_put(struct stand_ins *s, struct map *m, struct str key, void *value)
+{
+    map_put(m, arena_text(s->arena, key), key.n, value);
+}
+
+/* A longer text stays as it is. */
+static struct str lower_case(struct str text, char space[STAND_IN_WORD_MAX])
+{
+    if (text.n > STAND_IN_WORD_MAX) return text;
+    for (size_t i = 0; i < text.n; i++) space[i] = (char)tolower((unsigned char)text.p[i]);
+    return (struct str){space, text.n};
+}
+
+static struct stand_in *stand_in_of(struct stand_ins *s, enum stand_in_class class, struct str text)
+{
+    char space[STAND_IN_WORD_MAX];
+    struct map *m = &s->by_text[class];
+    if (class == STAND_IN_PERSON || class == STAND_IN_WORD) text = lower_case(text, space);
+    struct stand_in *one = map_get(m, text.p, text.n);
+    if (one) return one;
+    one = arena_new_of(s->arena, struct stand_in);
+    *one = (struct stand_in){.class = class, .number = (unsigned)m->count + 1};
+    table_put(s, m, text, one);
+    return one;
+}
+
+static unsigned stand_in_use(struct stand_ins *s, struct stand_in *one)
+{
+    s->used[one->class] += one->round != s->round;
+    one->round = s->round;
+    return one->number;
+}
+
+static void stand_in_write(struct stand_ins *s, struct stand_in *one, struct str text,
+                           struct buf *out)
+{
+    static const char *const names[] = {"person", "group", "program", "masked", "word", "address"};
+    buf_printf(out, "%s-%u", names[one->class], stand_in_use(s, one));
+    if (one->class == STAND_IN_PERSON && text.n && memchr(text.p, '@', text.n))
+        buf_puts(out, "@masked.invalid");
+}
+
+void stand_in_put(struct stand_ins *s, enum stand_in_class class, struct str text, struct buf *out)
+{
+    char space[STAND_IN_WORD_MAX];
+    struct str word = lower_case(text, space);
+    struct stand_in *one = class == STAND_IN_PERSON ? map_get(&s->words, word.p, word.n) : NULL;
+    stand_in_write(s, one ? one : stand_in_of(s, class, text), text, out);
+}
+
+/* From the ranges for benchmarks (RFC 2544) and documentation (RFC 3849), then from the reserved one. */
+void stand_in_put_address(struct stand_ins *s, struct ip ip, struct buf *out)
+{
+    static const struct ip_range first = {{4, {198, 18}}, 15}, more = {{4, {240}}, 4},
+                                 six = {{16, {0x20, 0x01, 0x0d, 0xb8}}, 32};
+    char text[IP_TEXT];
+    struct str key = {(const char *)ip.bytes, ip.size};
+    unsigned number = stand_in_use(s, stand_in_of(s, STAND_IN_ADDRESS, key));
+    struct ip_range range = ip.size == 16 ? six : number < 1U << 17 ? first : more;
+    buf_puts(out, ip_text(ip_range_at(range, number), text));
+}
+
+/* --- words --- */
+
+static unsigned word_begin(const char *word)
+{
+    return (unsigned)tolower((unsigned char)word[0]) << 8 |
+           (unsigned)tolower((unsigned char)word[1]);
+}
+
+/* They are no people's names, and objects need them for other things. */
+static bool is_common_name(struct str word)
+{
+    static const char names[] =
+        " admin administrator api app apps cluster com controller default deploy dev edit k8s kube "
+        "kubernetes kubernetes-admin name node operator ops pod root service system test user "
+        "view ";
+    mem_auto char *wanted = mem_printf(" %.*s ", STR_ARGS(word));
+    return strstr(names, wanted) != NULL;
+}
+
+static bool is_unlike_words(struct str word)
+{
+    bool letter = false, digit = false;
+    for (size_t i = 0; i < word.n; i++) {
+        letter |= isalpha((unsigned char)word.p[i]) != 0;
+        digit |= isdigit((unsigned char)word.p[i]) != 0;
+    }
+    return word.n >= 7 && letter && digit;
+}
+
+static void add_word(struct stand_ins *s, struct stand_in *one, struct str word, bool replaces)
+{
+    if (word.n < STAND_IN_WORD_MIN || word.n > STAND_IN_WORD_MAX) return;
+    const struct stand_in *known = map_get(&s->words, word.p, word.n);
+    if (known == one || (known && !replaces)) return;
+    if (one->class == STAND_IN_PERSON && is_common_name(word)) return;
+    if (one->class == STAND_IN_CREDENTIAL && !is_unlike_words(word)) return;
+    table_put(s, &s->words, word, one);
+    s->word_begins[word_begin(word.p) / 8] |= 1U << word_begin(word.p) % 8;
+    if (word.n > s->longest_word) s->longest_word = word.n;
+}
+
+void stand_ins_look_for(struct stand_ins *s, enum stand_in_class class, struct str text)
+{
+    char space[STAND_IN_WORD_MAX];
+    struct stand_in *one = stand_in_of(s, class, text);
+    struct str word = lower_case(text, space);
+    add_word(s, one, word, class == STAND_IN_PERSON);
+    if (class != STAND_IN_PERSON) return;
+    size_t begin = word.n;
+    while (begin && !strchr(":#/\\|", word.p[begin - 1])) begin--;
+    struct str rest = {word.p + begin, word.n - begin}, name;
+    add_word(s, one, rest, false);
+    if (str_split(&rest, '@', &name)) add_word(s, one, name, false);
+}
+
+size_t stand_in_put_word(struct stand_ins *s, struct str text, struct buf *out)
+{
+    char space[STAND_IN_WORD_MAX];
+    if (text.n < STAND_IN_WORD_MIN ||
+        !(s->word_begins[word_begin(text.p) / 8] & 1U << word_begin(text.p) % 8))
+        return 0;
+    size_t n = text.n < s->longest_word ? text.n : s->longest_word;
+    const char *lower = lower_case((struct str){text.p, n}, space).p;
+    for (; n >= STAND_IN_WORD_MIN; n--) {
+        if (n < text.n && isalnum((unsigned char)text.p[n])) continue;
+        struct stand_in *one = map_get(&s->words, lower, n);
+        if (!one) continue;
+        stand_in_write(s, one, (struct str){lower, n}, out);
+        return n;
+    }
+    return 0;
+}
+
+void stand_ins_keep_address(struct stand_ins *s, struct ip ip)
+{
+    if (!stand_ins_keeps_address(s, ip))
+        table_put(s, &s->kept_addresses, (struct str){(const char *)ip.bytes, ip.size}, s);
+}
+
+bool stand_ins_keeps_address(const struct stand_ins *s, struct ip ip)
+{
+    return map_get(&s->kept_addresses, ip.bytes, ip.size) != NULL;
+}

@@ -1,0 +1,206 @@
+#include "history/sandbox/fork/fork.h"
+
+#include "history/backup/backup_folder.h"
+#include "history/backup/backup_internal.h"
+#include "history/sandbox/fork/moved_times.h"
+#include "proto/node/simulated_node.h"
+#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
+#include "proto/scalar/timefmt.h"
+#include "raft/wire/wire.h"
+
+#include <raft.h>
+#include <stdio.h>
+
+enum { FIRST_TERM = 1, ONLY_MASTER = 1 };
+
+/* Without its data, and without the copy of it that kubectl apply keeps. */
+static struct doc *secret_without_data(const struct object *secret)
+{
+    static const struct edit applied = {.key = "kubectl.kubernetes.io/last-applied-configuration"};
+    static const struct edit data[] = {{.key = "data"}, {.key = "sealed"}};
+    struct mp annotations = doc_path(secret->body, "metadata.annotations");
+    buf_auto struct buf rest = BUF_INIT, kept = BUF_INIT, out = BUF_INIT;
+    edit_map(doc_root(secret->body), data, COUNT_OF(data), &rest);
+    if (annotations.type != MP_MAP) return doc_from_buf(&rest);
+    edit_map(annotations, &applied, 1, &kept);
+    edit_put(&out, mp_read_buf(&rest), "metadata.annotations", buf_str(&kept));
+    return doc_from_buf(&out);
+}
+
+static struct doc *node_without_machine(const struct object *node)
+{
+    buf_auto struct buf status = BUF_INIT;
+    simulated_node_status(doc_root(status_doc(node->status)), object_name(node), NULL, &status);
+    return doc_from_buf(&status);
+}
+
+/* Runs until lastScheduleTime are over. So those that were due between the earlier moment and now are left out:
+ * which ones these are depends on when somebody makes the fork, not on what is tried there. */
+static struct doc *cronjob_without_missed_runs(const struct object *cronjob, int64_t now_s)
+{
+    char now[TIME_TEXT];
+    buf_auto struct buf value = BUF_INIT;
+    time_format_s(now_s, now);
+    mp_put_z(&value, now);
+    return edit_doc(status_doc(cronjob->status), "lastScheduleTime", buf_str(&value));
+}
+
+static void put_event(struct entry_writer *entry, enum event_type type, const struct object *o,
+                      struct doc *changed)
+{
+    struct event e = {.type = type, .kind = o->id->kind, .name = object_name(o)};
+    if (o->id->ns) e.ns = istr_str(o->id->ns);
+    if (type == EVENT_STATUS)
+        e.status = changed;
+    else
+        e.body = changed;
+    entry_event(entry, &e);
+    doc_unref(changed);
+}
+
+static void put_moved_times(struct entry_writer *entry, struct world *w, const struct kind *kind,
+                            struct fork_times times)
+{
+    int64_t later_s = (times.now_ms - times.then_ms) / 1000;
+    for (struct actor *a = world_first(w, kind, NULL); a; a = world_next(a, NULL)) {
+        const struct doc *status = status_doc(a->object->status);
+        if (status && later_s > 0)
+            put_event(entry, EVENT_STATUS, a->object, moved_times(status, later_s));
+    }
+}
+
+/* Through these the masters call other servers. */
+static bool calls_out(const struct object *o)
+{
+    if (o->id->kind == kind_crd)
+        return mp_is(doc_path(o->body, "spec.conversion.strategy"), "Webhook");
+    return o->id->kind != kind_apiservice || doc_path(o->body, "spec.service").type == MP_MAP;
+}
+
+/* entry NULL: only counts them. */
+static unsigned put_no_calls(struct entry_writer *entry, struct world *w)
+{
+    const struct kind *const kinds[] = {
+        kind_by_key(STR("mutatingwebhookconfigurations.admissionregistration.k8s.io")),
+        kind_by_key(STR("validatingwebhookconfigurations.admissionregistration.k8s.io")),
+        kind_apiservice, kind_crd};
+    unsigned count = 0;
+    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
+        for (struct actor *a = world_first(w, kinds[i], NULL); a; a = world_next(a, NULL)) {
+            if (!calls_out(a->object)) continue;
+            count++;
+            if (entry && kinds[i] == kind_crd)
+                put_event(entry, EVENT_UPDATED, a->object,
+                          edit_field(a->object->body,
+                                     FIELD_MAP("spec.conversion", FIELD_TEXT("strategy", "None"))));
+            else if (entry)
+                put_event(entry, EVENT_REMOVED, a->object, NULL);
+        }
+    }
+    return count;
+}
+
+unsigned fork_count_extensions(struct world *w)
+{
+    return put_no_calls(NULL, w);
+}
+
+void fork_put_detachment(struct world *w, struct fork_times times, struct buf *out)
+{
+    struct entry_writer entry;
+    entry_begin(&entry);
+    entry.format = w->format;
+    entry_txn(&entry, &(struct txn){.user = STR("system:logship-fork")});
+    for (struct actor *a = world_first(w, kind_secret, NULL); a; a = world_next(a, NULL))
+        put_event(&entry, EVENT_UPDATED, a->object, secret_without_data(a->object));
+    for (struct actor *a = world_first(w, kind_node, NULL); a; a = world_next(a, NULL))
+        put_event(&entry, EVENT_STATUS, a->object, node_without_machine(a->object));
+    for (struct actor *a = world_first(w, kind_cronjob, NULL); a; a = world_next(a, NULL))
+        put_event(&entry, EVENT_STATUS, a->object,
+                  cronjob_without_missed_runs(a->object, times.now_ms / 1000));
+    put_moved_times(&entry, w, kind_job, times);
+    put_moved_times(&entry, w, kind_deployment, times);
+    put_no_calls(&entry, w);
+    entry_finish(&entry, times.now_ms, w->revision + 1, out);
+    entry_free(&entry);
+}
+
+int fork_detach(struct world *w, const char *cluster, struct fork_times times, struct error *err)
+{
+    buf_auto struct buf bytes = BUF_INIT;
+    fork_put_detachment(w, times, &bytes);
+    snprintf(w->cluster, sizeof w->cluster, "%s", cluster);
+    return world_fold(w, w->index + 1, buf_str(&bytes), err);
+}
+
+static int fork_configure(struct backup_writer *w, const char *address, struct error *err)
+{
+    struct raft_configuration conf;
+    size_t n;
+    raft_configuration_init(&conf);
+    int rc = raft_configuration_add(&conf, ONLY_MASTER, address, RAFT_VOTER);
+    if (rc) return error_set(err, E_INVALID, "%s", raft_strerror(rc));
+    void *bytes = configuration_write(&conf, &n);
+    buf_append(&w->configuration, bytes, n);
+    raft_free(bytes);
+    raft_configuration_close(&conf);
+    return 0;
+}
+
+/* A store whose log continues behind this state. The hash chain begins anew, with the cluster's id. */
+static int fork_make_store(struct backup_writer *w, const struct world *world, struct error *err)
+{
+    struct store_options options = {.dir = w->partial, .create = true, .no_sync = true};
+    struct store_identity identity = {.server_id = ONLY_MASTER};
+    snprintf(identity.cluster, sizeof identity.cluster, "%s", world->cluster);
+    struct digest_part id = {world->cluster, strlen(world->cluster)};
+    struct digest chain = digest_of_parts(&id, 1);
+    int rc = store_open(&w->store, &options, err);
+    if (!rc) rc = store_identity_set(w->store, &identity, err);
+    if (!rc) rc = store_hard_state_set(w->store, FIRST_TERM, 0, err);
+    if (!rc) rc = store_reset(w->store, world->index, FIRST_TERM, &chain, err);
+    return rc;
+}
+
+static int fork_append(struct store *s, struct mp_iter entries, struct error *err)
+{
+    enum { AT_ONCE = 16 }; /* entries have 8 MiB at most, and an append 256 */
+    struct record records[AT_ONCE];
+    uint64_t index = store_bounds(s).last_index;
+    size_t n = 0;
+    while (mp_iter_next(&entries)) {
+        struct entry_head head;
+        int rc = entry_peek(entries.value.s, &head, err);
+        if (rc) return rc;
+        records[n++] = (struct record){
+            ++index, FIRST_TERM, RAFT_COMMAND, head.first_revision, head.time_ms, entries.value.s};
+        if (n < AT_ONCE && entries.left) continue;
+        if ((rc = store_append(s, records, n, err))) return rc;
+        n = 0;
+    }
+    store_committed_set(s, index);
+    return 0;
+}
+
+int fork_write_log(struct world *state, struct mp_iter entries, const struct fork_options *options,
+                   struct error *err)
+{
+    struct backup_writer *w;
+    int rc = backup_writer_open(&w, options->path, err);
+    if (rc) return rc;
+    w->configuration_index = state->index;
+    rc = fork_configure(w, options->address, err);
+    if (!rc) rc = fork_make_store(w, state, err);
+    if (!rc) rc = backup_writer_save_world(w, state, err);
+    if (!rc) rc = fork_append(w->store, entries, err);
+    if (!rc) rc = backup_writer_close(w, err);
+    if (!rc) rc = folder_publish(w->partial, w->path, err);
+    backup_writer_abandon(w);
+    return rc;
+}
+
+int fork_write(struct world *state, const struct fork_options *options, struct error *err)
+{
+    return fork_write_log(state, mp_items((struct mp){0}), options, err);
+}

@@ -1,0 +1,204 @@
+/* A backup is whole or does not exist, whatever the stream and the disk do. */
+#include "history/backup/backup_scene.h"
+
+#include "base/files.h"
+#include "history/backup/backup_internal.h"
+
+static char *beside(const struct scratch *t, const char *name)
+{
+    return mem_printf("%s/%s", t->dir, name);
+}
+
+static void no_backup(const char *path)
+{
+    mem_auto char *partial = mem_printf("%s.partial", path);
+    assert_false(files_exists(path));
+    assert_false(files_exists(partial));
+}
+
+static void a_backup_has_the_state_and_the_past(void **state)
+{
+    struct scratch *t = *state;
+    mem_auto char *path = beside(t, "copy");
+    buf_auto struct buf stream = BUF_INIT;
+    struct backup_info info, loaded;
+    struct digest a, b;
+    scene_master(t, 1, 20);
+    scene_stream(t, 0, &stream);
+    assert_ok(t, scene_backup(path, (struct str){stream.data, stream.len}, 7, &info, &t->err));
+    assert_int_equal(info.revision, 20);
+    assert_int_equal(info.time_ms, NOW_MS + 20);
+    assert_ok(t, backup_info_load(path, &loaded, &t->err));
+    assert_memory_equal(&info, &loaded, sizeof info);
+    scratch_close(t);
+    for (uint64_t revision = 1; revision <= 20; revision += 6) {
+        assert_ok(t, scene_state(t, t->dir, revision, &a, NULL));
+        assert_ok(t, scene_state(t, path, revision, &b, NULL));
+        assert_memory_equal(&a, &b, sizeof a);
+    }
+    assert_memory_equal(&info.chain, &loaded.chain, sizeof a);
+}
+
+static void a_backup_that_was_cut_short_does_not_exist(void **state)
+{
+    struct scratch *t = *state;
+    mem_auto char *path = beside(t, "copy");
+    buf_auto struct buf stream = BUF_INIT;
+    struct backup_info info;
+    uint64_t seed = scratch_seed();
+    scene_master(t, 1, 5);
+    scene_stream(t, 0, &stream);
+    for (int i = 0; i < scratch_trials(60); i++) {
+        struct str part = {stream.data, dice(&seed, stream.len)};
+        assert_int_not_equal(scene_backup(path, part, 1 << 20, &info, &t->err), 0);
+        no_backup(path);
+    }
+}
+
+/* Bits of what is not compared (the time and the keys in the description) may change it. */
+static void an_altered_stream_gives_no_other_state(void **state)
+{
+    struct scratch *t = *state;
+    mem_auto char *path = beside(t, "copy");
+    buf_auto struct buf stream = BUF_INIT;
+    struct digest good;
+    uint64_t seed = scratch_seed();
+    unsigned refused = 0, trials = (unsigned)scratch_trials(300);
+    scene_master(t, 1, 5);
+    scene_stream(t, 0, &stream);
+    scratch_close(t);
+    (void)scene_state(t, t->dir, UINT64_MAX, &good, NULL);
+    for (unsigned i = 0; i < trials; i++) {
+        struct backup_writer *w;
+        size_t at = dice(&seed, stream.len);
+        char mask = (char)(1 << dice(&seed, 8));
+        stream.data[at] ^= mask;
+        assert_ok(t, backup_writer_open(&w, path, &t->err));
+        int rc = backup_writer_take(w, stream.data, stream.len, &t->err);
+        if (!rc) rc = backup_writer_complete(w, &t->err);
+        stream.data[at] ^= mask;
+        bool other_cluster = strcmp(w->info.cluster, CLUSTER) != 0; /* objects have other uids */
+        assert_true(rc || other_cluster || digest_equal(&good, &w->info.state));
+        refused += rc != 0;
+        backup_writer_abandon(w);
+        no_backup(path);
+    }
+    assert_true(refused > trials / 2);
+}
+
+static void a_state_that_the_master_does_not_have_is_refused(void **state)
+{
+    struct scratch *t = *state;
+    mem_auto char *path = beside(t, "copy");
+    buf_auto struct buf stream = BUF_INIT;
+    struct backup_reader *r;
+    scene_master(t, 1, 5);
+    struct backup_info info = scene_info(t);
+    info.revision = 5;
+    info.state.lane[0] = 1;
+    assert_ok(t, backup_reader_open(&r, t->store, &info, 0, &t->err));
+    while (backup_reader_next(r, &stream, &t->err) == 0) continue;
+    backup_reader_close(r);
+    assert_int_equal(
+        scene_backup(path, (struct str){stream.data, stream.len}, 1 << 20, &info, &t->err),
+        E_CORRUPT);
+    assert_says(t, "another state");
+    no_backup(path);
+}
+
+static void nothing_is_overwritten(void **state)
+{
+    struct scratch *t = *state;
+    mem_auto char *path = beside(t, "copy"), *file = beside(t, "copy/mine"),
+                  *partial = beside(t, "other.partial"), *own = beside(t, "other.partial/mine"),
+                  *other = beside(t, "other");
+    struct backup_writer *w;
+    scratch_open(t);
+    assert_ok(t, files_make_dir(path, &t->err));
+    assert_ok(t, files_replace(file, "x", 1, 0600, false, &t->err));
+    assert_int_equal(backup_writer_open(&w, path, &t->err), E_EXISTS);
+    assert_ok(t, files_make_dir(partial, &t->err));
+    assert_ok(t, files_replace(own, "x", 1, 0600, false, &t->err));
+    assert_int_equal(backup_writer_open(&w, other, &t->err), E_EXISTS);
+    assert_true(files_exists(file) && files_exists(own));
+}
+
+static void what_a_crash_left_is_replaced(void **state)
+{
+    struct scratch *t = *state;
+    mem_auto char *path = beside(t, "copy"), *partial = beside(t, "copy.partial");
+    buf_auto struct buf stream = BUF_INIT;
+    struct backup_writer *w;
+    struct backup_info info;
+    scene_master(t, 1, 5);
+    scene_stream(t, 0, &stream);
+    assert_ok(t, backup_writer_open(&w, path, &t->err));
+    assert_ok(t, backup_writer_take(w, stream.data, stream.len, &t->err));
+    struct backup_writer *second;
+    assert_int_equal(backup_writer_open(&second, path, &t->err), E_LOCKED);
+    backup_writer_free(w); /* as a process that is killed: the files stay */
+    assert_true(files_exists(partial));
+    assert_ok(t, scene_backup(path, (struct str){stream.data, stream.len}, 4096, &info, &t->err));
+    assert_false(files_exists(partial));
+}
+
+static void no_master_runs_on_a_backup(void **state)
+{
+    struct scratch *t = *state;
+    mem_auto char *path = beside(t, "copy");
+    buf_auto struct buf stream = BUF_INIT;
+    struct backup_info info;
+    struct store *s;
+    scene_master(t, 1, 3);
+    scene_stream(t, 0, &stream);
+    assert_ok(t, scene_backup(path, (struct str){stream.data, stream.len}, 4096, &info, &t->err));
+    struct store_options options = {.dir = path, .create = true};
+    assert_int_equal(store_open(&s, &options, &t->err), E_CONFLICT);
+    assert_says(t, "logship restore");
+}
+
+/* A backup of a backup without the past begins with a state. */
+static void the_past_can_be_left_out(void **state)
+{
+    struct scratch *t = *state;
+    mem_auto char *path = beside(t, "copy"), *small = beside(t, "small");
+    buf_auto struct buf stream = BUF_INIT;
+    struct backup_info info, again;
+    struct digest got;
+    scene_master(t, 1, 20);
+    scene_stream(t, 0, &stream);
+    assert_ok(t, scene_backup(path, (struct str){stream.data, stream.len}, 4096, &info, &t->err));
+    scratch_close(t);
+    struct scratch copy = {.options = {.dir = path, .read_only = true}};
+    scratch_open(&copy);
+    for (int round = 0; round < 2; round++) { /* then from a log that begins late */
+        buf_clear(&stream);
+        scene_stream(&copy, round ? 0 : UINT64_MAX, &stream);
+        scratch_close(&copy);
+        mem_auto char *to = mem_printf("%s%d", small, round);
+        assert_ok(t, scene_backup(to, (struct str){stream.data, stream.len}, 999, &again, &t->err));
+        assert_memory_equal(&again, &info, sizeof info);
+        assert_int_equal(scene_state(t, to, UINT64_MAX, &got, NULL), E_NOTFOUND); /* the end */
+        assert_memory_equal(&got, &info.state, sizeof got);
+        copy.options.dir = to;
+        scratch_open(&copy);
+        assert_int_equal(store_bounds(copy.store).first_index, info.index + 1);
+        if (round) scratch_close(&copy);
+    }
+}
+
+int main(void)
+{
+    schema_init();
+    const struct CMUnitTest tests[] = {
+        story(a_backup_has_the_state_and_the_past),
+        story(a_backup_that_was_cut_short_does_not_exist),
+        story(an_altered_stream_gives_no_other_state),
+        story(a_state_that_the_master_does_not_have_is_refused),
+        story(nothing_is_overwritten),
+        story(what_a_crash_left_is_replaced),
+        story(no_master_runs_on_a_backup),
+        story(the_past_can_be_left_out),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

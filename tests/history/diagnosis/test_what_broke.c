@@ -1,0 +1,250 @@
+/* What broke it, on logs that the tests write: what only real containers show, what takes hours, and any log at all. */
+#include "history/query/shop_log.h"
+
+#include "history/diagnosis/incident.h"
+
+enum { NOW = 1000 * MINUTE, LATELY = NOW - 5 * MINUTE };
+#define NODE "system:node:n2"
+
+#define TEMPLATE(container)                                                                        \
+    "'metadata':{'labels':{'app':'web'}},'spec':{'containers':[{'name':'c'," container "}]}"
+#define SET(container) "{'spec':{'replicas':1,'template':{" TEMPLATE(container) "}}}"
+#define POD(container)                                                                             \
+    "{'metadata':{'ownerReferences':[{'apiVersion':'apps/v1','kind':'StatefulSet','name':'web',"   \
+    "'controller':true}]},'spec':{'containers':[{'name':'c'," container "}]}}"
+#define STATUS(ready, container)                                                                   \
+    "{'phase':'Running','conditions':[{'type':'Ready','status':'" ready "'}],"                     \
+    "'containerStatuses':[{'name':'c'," container "}]}"
+#define WELL       STATUS("True", "'ready':true")
+#define WAITS(why) STATUS("False", "'state':{'waiting':{" why "}}")
+#define ENDED(how) STATUS("False", "'state':{'terminated':{" how "}}")
+#define NO_IMAGE   WAITS("'reason':'ErrImagePull','message':'no answer'")
+#define READS_MODE                                                                                 \
+    "'env':[{'name':'M','valueFrom':{'configMapKeyRef':{'name':'cfg','key':'mode'}}}]"
+#define MEMORY(amount) "'resources':{'limits':{'memory':'" amount "'}}"
+
+/* `text` is JSON with ' for ": a status for EVENT_STATUS, else a body. */
+static void write_at(struct scene *s, int64_t at_ms, const char *who, enum event_type type,
+                     const struct kind *kind, const char *name, const char *text)
+{
+    mem_auto char *json = text ? mem_strdup(text) : NULL;
+    for (char *c = json; c && (c = strchr(c, '\''));) *c = '"';
+    bool status = type == EVENT_STATUS;
+    add(s, &(struct step){.at_ms = at_ms,
+                          .who = who,
+                          .type = type,
+                          .kind = kind,
+                          .name = name,
+                          .body = status ? NULL : json,
+                          .status = status ? json : NULL});
+}
+
+static void start_pod(struct scene *s, int64_t at_ms, const char *name, const char *body,
+                      const char *status)
+{
+    write_at(s, at_ms, NODE_CONTROLLER, EVENT_CREATED, kind_pod, name, body);
+    write_at(s, at_ms + SECOND, NODE, EVENT_STATUS, kind_pod, name, status);
+}
+
+static struct scene shop_new(void **state, const char *set, const char *pod)
+{
+    struct scene s = scene_new(*state);
+    write_at(&s, 0, "setup", EVENT_CREATED, kind_configmap, "cfg",
+             "{'data':{'mode':'a','color':'red'}}");
+    write_at(&s, 0, "setup", EVENT_CREATED, kind_statefulset, "web", set);
+    start_pod(&s, 0, "web-0", pod, WELL);
+    return s;
+}
+
+/* `cause` NULL: it is unknown. */
+static void expect_verdict(struct scene *s, const char *reason, const char *cause)
+{
+    mem_auto char *json = ask(s, incident_what_broke, (struct past_params){.ns = "shop"});
+    buf_auto struct buf answer = BUF_INIT;
+    assert_ok(s->t, json_parse(json, strlen(json), &answer, &s->t->err));
+    struct mp first = mp_at(mp_get(mp_read_buf(&answer), "items"), 0),
+              likely = mp_get(first, "likely");
+    if (!mp_is(mp_get(first, "reason"), reason) || likely.count != (cause != NULL) ||
+        (cause && !mp_is(mp_get(mp_at(likely, 0), "who"), cause)))
+        fail_msg("not %s by %s: %s", reason, cause ? cause : "nobody", json);
+}
+
+static void a_wrong_image(void **state)
+{
+    struct scene s = shop_new(state, SET("'image':'a'"), POD("'image':'a'"));
+    write_at(&s, LATELY, "mallory", EVENT_UPDATED, kind_statefulset, "web", SET("'image':'b'"));
+    write_at(&s, LATELY, "ivan", EVENT_UPDATED, kind_statefulset, "web",
+             SET("'image':'b','args':['-v']"));
+    start_pod(&s, LATELY, "web-1", POD("'image':'b'"), NO_IMAGE);
+    expect_verdict(&s, "image", "mallory");
+}
+
+static void an_image_that_has_worked_is_no_cause(void **state)
+{
+    struct scene s = shop_new(state, SET("'image':'a'"), POD("'image':'a'"));
+    write_at(&s, LATELY, "ivan", EVENT_UPDATED, kind_statefulset, "web", SET("'image':'b'"));
+    start_pod(&s, LATELY, "web-1", POD("'image':'b'"), WELL);
+    start_pod(&s, LATELY + MINUTE, "web-2", POD("'image':'b'"), NO_IMAGE);
+    expect_verdict(&s, "image", NULL);
+}
+
+static void a_config_map_that_was_deleted_hours_ago(void **state)
+{
+    struct scene s = shop_new(state, SET(READS_MODE), POD(READS_MODE));
+    write_at(&s, MINUTE, "mallory", EVENT_REMOVED, kind_configmap, "cfg", NULL);
+    write_at(&s, LATELY, "ivan", EVENT_UPDATED, kind_statefulset, "web",
+             SET(READS_MODE ",'args':['-v']"));
+    start_pod(&s, LATELY, "web-1", POD(READS_MODE),
+              WAITS("'reason':'CreateContainerConfigError','message':'configmap cfg not found'"));
+    expect_verdict(&s, "config", "mallory");
+}
+
+static void only_the_key_that_is_read_counts(void **state)
+{
+    struct scene s = shop_new(state, SET(READS_MODE), POD(READS_MODE));
+    write_at(&s, LATELY, "mallory", EVENT_UPDATED, kind_configmap, "cfg",
+             "{'data':{'mode':'b','color':'red'}}");
+    write_at(&s, LATELY, "irene", EVENT_UPDATED, kind_configmap, "cfg",
+             "{'data':{'mode':'b','color':'blue'}}");
+    start_pod(&s, LATELY, "web-1", POD(READS_MODE), ENDED("'exitCode':1"));
+    expect_verdict(&s, "crash", "mallory");
+}
+
+static void a_variable_does_not_reach_a_running_container(void **state)
+{
+    struct scene s = shop_new(state, SET(READS_MODE), POD(READS_MODE));
+    write_at(&s, LATELY, "irene", EVENT_UPDATED, kind_configmap, "cfg", "{'data':{'mode':'b'}}");
+    write_at(&s, LATELY, NODE, EVENT_STATUS, kind_pod, "web-0", ENDED("'exitCode':1"));
+    expect_verdict(&s, "crash", NULL);
+}
+
+static void a_lower_limit_kills_hours_later(void **state)
+{
+    struct scene s = shop_new(state, SET(MEMORY("1Gi")), POD(MEMORY("1Gi")));
+    write_at(&s, MINUTE, "mallory", EVENT_UPDATED, kind_statefulset, "web", SET(MEMORY("64Mi")));
+    start_pod(&s, MINUTE, "web-1", POD(MEMORY("64Mi")), WELL);
+    write_at(&s, LATELY, NODE, EVENT_STATUS, kind_pod, "web-1",
+             ENDED("'exitCode':137,'reason':'OOMKilled'"));
+    expect_verdict(&s, "memory", "mallory");
+}
+
+/* --- any log --- */
+
+static unsigned draw(uint64_t *seed, size_t below)
+{
+    *seed = *seed * 6364136223846793005ULL + 1442695040888963407ULL;
+    return (unsigned)((*seed >> 33) % below);
+}
+#define one_of(seed, list) (list)[draw((seed), sizeof(list) / sizeof *(list))]
+
+static void write_anything(struct scene *s, uint64_t *seed, int64_t at_ms)
+{
+    static const char *const keys[] = {"pods",
+                                       "pods",
+                                       "statefulsets.apps",
+                                       "statefulsets.apps",
+                                       "endpoints",
+                                       "endpoints",
+                                       "services",
+                                       "configmaps",
+                                       "nodes",
+                                       "events",
+                                       "jobs.batch",
+                                       "cronjobs.batch",
+                                       "resourcequotas",
+                                       "ingresses.networking.k8s.io",
+                                       "secrets",
+                                       "networkpolicies.networking.k8s.io",
+                                       "rolebindings.rbac.authorization.k8s.io",
+                                       "roles.rbac.authorization.k8s.io"};
+    static const char *const bodies[] = {
+        "{}",
+        "{'spec':7,'data':[],'subsets':{'a':1},'metadata':'x'}",
+        SET("'image':'a'"),
+        SET(READS_MODE),
+        POD(READS_MODE),
+        POD(MEMORY("1Gi")),
+        "{'spec':{'replicas':0,'paused':true,'ports':[{'port':1}],'selector':{'app':'web'}}}",
+        "{'subsets':[{'addresses':[{'targetRef':{'name':'web'}},{}]}]}",
+        "{'subsets':[{'addresses':[{}]}]}",
+        "{'spec':{'policyTypes':['Ingress'],'podSelector':{},'hard':{'pods':'1'},'tls':[{'"
+        "secretName':'web'},{}]}}",
+        "{'subjects':[{'kind':'ServiceAccount','name':'default'},{}],'roleRef':{'name':'web'},"
+        "'rules':[{'verbs':['get'],'apiGroups':[''],'resources':['pods']}],'data':{'mode':'x'}}",
+        "{'type':'Warning','reason':'FailedCreate','message':'exceeded quota: web, requested: "
+        "pods=1',"
+        "'involvedObject':{'apiVersion':'apps/v1','kind':'StatefulSet','name':'web'}}",
+        "{'type':'Warning','reason':'FailedMount','involvedObject':{'kind':'Pod','name':'web'}}"};
+    static const char *const statuses[] = {"{}", WELL, NO_IMAGE, ENDED("'exitCode':1"),
+                                           "{'conditions':3}"};
+    static const char *const names[] = {"web", "web", "cfg", "n2"}, *const users[] = {"ann", "bob",
+                                                                                      NODE};
+    static const enum event_type types[] = {EVENT_CREATED,  EVENT_UPDATED, EVENT_UPDATED,
+                                            EVENT_STATUS,   EVENT_STATUS,  EVENT_CREATED,
+                                            EVENT_DELETING, EVENT_REMOVED};
+    enum event_type type = one_of(seed, types);
+    const char *key = one_of(seed, keys), *name = one_of(seed, names), *user = one_of(seed, users);
+    const char *text = type == EVENT_STATUS                             ? one_of(seed, statuses)
+                       : type == EVENT_CREATED || type == EVENT_UPDATED ? one_of(seed, bodies)
+                                                                        : NULL;
+    write_at(s, at_ms, user, type, kind_by_key(str_of(key)), name, text);
+}
+
+/* Returns how many causes are named. */
+static unsigned check_answer(struct scene *s, answer_fn *question, struct past_params params)
+{
+    mem_auto char *json = ask(s, question, params);
+    buf_auto struct buf answer = BUF_INIT;
+    unsigned named = 0;
+    assert_ok(s->t, json_parse(json, strlen(json), &answer, &s->t->err));
+    expect(json, "\"resource\":\"secrets\"", false);
+    for (struct mp_iter t = mp_items(mp_get(mp_read_buf(&answer), "items")); mp_iter_next(&t);)
+        for (struct mp_iter it = mp_items(mp_get(t.value, "likely")); mp_iter_next(&it); named++) {
+            assert_true(mp_str(mp_get(it.value, "evidence")).n);
+            assert_false(mp_is(mp_get(it.value, "name"), "bystander"));
+            assert_true(mp_is(mp_get(t.value, "reason"), "fight") ||
+                        mp_i64(mp_get(it.value, "revision"), 0) <=
+                            mp_i64(mp_path(t.value, "from.revision"), 0));
+        }
+    return named;
+}
+
+/* Also changes in an order and of a form that no master writes. Secrets are hidden from the reader. */
+static void a_cause_has_evidence_and_comes_first(void **state)
+{
+    enum { ROUNDS = 6, CHANGES = 100 };
+    struct scene s = scene_new(*state);
+    uint64_t seed = 1;
+    unsigned named = 0;
+    write_at(&s, LATELY, "ivan", EVENT_CREATED, kind_statefulset, "web", "{}");
+    write_at(&s, LATELY, "ivan", EVENT_CREATED, kind_configmap, "bystander", "{}");
+    for (int n = 0; n < ROUNDS * CHANGES; n++) {
+        mem_auto char *body = mem_printf("{'data':{'n':'%d'}}", n);
+        write_anything(&s, &seed, LATELY + n * 100);
+        if (n % 8 == 0)
+            write_at(&s, LATELY + n * 100, "ivan", EVENT_UPDATED, kind_configmap, "bystander",
+                     body);
+        if (n % CHANGES < CHANGES - 1) continue;
+        named += check_answer(&s, incident_what_broke, (struct past_params){.limit = "100"});
+        named += check_answer(&s, incident_what_broke,
+                              (struct past_params){.resource = "sts", .ns = "shop", .name = "web"});
+        named += check_answer(&s, incident_outages, (struct past_params){.ns = "shop"});
+    }
+    assert_true(named > ROUNDS);
+}
+
+#define on_log(test) cmocka_unit_test_setup_teardown(test, scratch_setup, scratch_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        on_log(a_wrong_image),
+        on_log(an_image_that_has_worked_is_no_cause),
+        on_log(a_config_map_that_was_deleted_hours_ago),
+        on_log(only_the_key_that_is_read_counts),
+        on_log(a_variable_does_not_reach_a_running_container),
+        on_log(a_lower_limit_kills_hours_later),
+        on_log(a_cause_has_evidence_and_comes_first),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
