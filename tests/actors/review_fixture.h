@@ -2,8 +2,8 @@
 #ifndef LOGSHIP_TESTS_ACTORS_REVIEW_FIXTURE_H
 #define LOGSHIP_TESTS_ACTORS_REVIEW_FIXTURE_H
 
-#include "actors/command/review.h"
 #include "actors/fixture.h"
+#include "actors/objects/command/review.h"
 
 #define ADMISSION_GROUP "admissionregistration.k8s.io"
 

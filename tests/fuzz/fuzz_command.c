@@ -1,6 +1,6 @@
 /* Input: a command or a result as sent between masters. It is refused, or it stays the same when
  * it is encoded and decoded again. */
-#include "actors/command/command.h"
+#include "actors/objects/command/command.h"
 
 #include "base/buf.h"
 #include "base/mem.h"

@@ -11,7 +11,7 @@
 #include "actors/admission/quotas/quota.h"
 #include "actors/admission/role_journal.h"
 #include "actors/admission/rule_index.h"
-#include "actors/world/legacy.h"
+#include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 #include "kube/defaults/defaults.h"
 #include "proto/object/edit.h"

@@ -10,7 +10,7 @@
 #ifndef LOGSHIP_ACTORS_ADMISSION_ADMISSION_H
 #define LOGSHIP_ACTORS_ADMISSION_ADMISSION_H
 
-#include "actors/command/decision.h"
+#include "actors/objects/command/decision.h"
 #include "kube/admission/webhook/rules.h"
 
 struct admission;

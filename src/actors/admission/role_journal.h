@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_ACTORS_ADMISSION_ROLE_JOURNAL_H
 #define LOGSHIP_ACTORS_ADMISSION_ROLE_JOURNAL_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 
 struct role_change {
     struct object *object; /* a reference to the new version, or to the last one */

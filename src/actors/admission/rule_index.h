@@ -4,7 +4,7 @@
 #ifndef LOGSHIP_ACTORS_ADMISSION_RULE_INDEX_H
 #define LOGSHIP_ACTORS_ADMISSION_RULE_INDEX_H
 
-#include "actors/command/review.h"
+#include "actors/objects/command/review.h"
 
 /* What a rule can name. */
 struct rule_target {

@@ -6,7 +6,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/tally.h"
-#include "actors/world/legacy.h"
+#include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 #include "kube/aggregation/api_service.h"
 #include "proto/object/condition.h"

@@ -32,7 +32,7 @@
  *   any sets `takes_pods` and gets them after it through `changed`, without a version before.
  *
  * How it acts
- *   On the leader only, in its turn. It reads the world (actors/world/world.h) and never writes it:
+ *   On the leader only, in its turn. It reads the world (actors/objects/world/world.h) and never writes it:
  *   it sends commands (common/commands.h), which may be refused. It does not remember what it
  *   tried: after the answer it compares again, and sends again what is still different. If an
  *   object must not have changed since it was read, use command_on_version.

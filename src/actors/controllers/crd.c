@@ -3,7 +3,7 @@
  *
  * Within a group a name belongs to one definition. So this controller has commands about one
  * definition in flight at a time: of two that want the same name, the second sees the first. */
-#include "actors/kinds/crd.h"
+#include "actors/objects/kinds/crd.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/crd_names.h"

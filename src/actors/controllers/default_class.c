@@ -4,7 +4,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
-#include "actors/volumes/claims.h"
+#include "actors/objects/volumes/claims.h"
 #include "proto/node/local_path.h"
 #include "proto/object/object_fields.h"
 

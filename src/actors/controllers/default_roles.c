@@ -2,7 +2,7 @@
 #include "actors/controllers/default_roles.h"
 
 #include "actors/controllers/role_additions.h"
-#include "actors/volumes/claims.h"
+#include "actors/objects/volumes/claims.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 

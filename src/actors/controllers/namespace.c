@@ -5,7 +5,7 @@
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/namespace_conditions.h"
 #include "actors/controllers/namespace_sweep.h"
-#include "actors/world/legacy.h"
+#include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 #include "proto/object/pod.h"

@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_NAMESPACE_CONDITIONS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_NAMESPACE_CONDITIONS_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 
 /* The status with these conditions, a new reference; NULL if nothing changes. `refused`: why an
  * object could not be deleted, or NULL. Passes over all objects of the namespace. */

@@ -8,7 +8,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/default_roles.h"
-#include "actors/volumes/claims.h"
+#include "actors/objects/volumes/claims.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "kube/selector/selector.h"

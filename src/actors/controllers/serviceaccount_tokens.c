@@ -4,7 +4,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
-#include "actors/world/legacy.h"
+#include "actors/objects/world/legacy.h"
 #include "proto/object/object_fields.h"
 
 #include <stdio.h>

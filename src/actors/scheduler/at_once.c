@@ -3,7 +3,7 @@
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/controller.h"
-#include "actors/kinds/pod_topology.h"
+#include "actors/objects/kinds/pod_topology.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
 

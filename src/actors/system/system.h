@@ -12,9 +12,9 @@
 #define LOGSHIP_ACTORS_SYSTEM_SYSTEM_H
 
 #include "actors/admission/role_journal.h"
-#include "actors/command/command.h"
-#include "actors/usage/usage_table.h"
-#include "actors/volumes/claim_users.h"
+#include "actors/objects/command/command.h"
+#include "actors/objects/volumes/claim_users.h"
+#include "actors/remote_nodes/usage/usage_table.h"
 #include "base/host.h"
 #include "proto/scalar/address.h"
 

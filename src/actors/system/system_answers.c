@@ -1,5 +1,5 @@
 /* Ends commands: each is answered once, on the core thread. */
-#include "actors/fold/fold.h"
+#include "actors/objects/fold/fold.h"
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
 

@@ -4,8 +4,8 @@
 
 #include "actors/admission/admission.h"
 #include "actors/admission/rule_index.h"
-#include "actors/command/review.h"
-#include "actors/kinds/decide.h"
+#include "actors/objects/command/review.h"
+#include "actors/objects/kinds/decide.h"
 #include "actors/system/system.h"
 
 struct system {

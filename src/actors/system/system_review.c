@@ -1,6 +1,6 @@
 /* The reviews that the reviewer has (command/review.h): how many there may be, and for how long. */
+#include "actors/objects/world/legacy.h"
 #include "actors/system/system_internal.h"
-#include "actors/world/legacy.h"
 #include "base/mem.h"
 
 enum { REVIEW_BYTES_MAX = 128 * 1024 * 1024 };

@@ -1,11 +1,11 @@
-/* Admission of a client's request by webhooks and policies (actors/command/review.h), on the master that was asked.
+/* Admission of a client's request by webhooks and policies (actors/objects/command/review.h), on the master that was asked.
  *
  * A request that no rule matches pays one look into a table. That table is as current as this master's state, so the
  * leader checks again, and returns a command that lacks a phase; the request then begins again. */
 #ifndef LOGSHIP_API_ADMISSION_ADMIT_H
 #define LOGSHIP_API_ADMISSION_ADMIT_H
 
-#include "actors/command/review.h"
+#include "actors/objects/command/review.h"
 #include "api/server/request.h"
 
 /* What a request asks for. The route says the rest. */

@@ -1,6 +1,6 @@
 #include "api/auth/authorizer.h"
 
-#include "actors/volumes/drivers.h"
+#include "actors/objects/volumes/drivers.h"
 #include "api/auth/nodes/node_rights.h"
 #include "api/server/core_access.h"
 #include "base/mem.h"

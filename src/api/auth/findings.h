@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_API_AUTH_FINDINGS_H
 #define LOGSHIP_API_AUTH_FINDINGS_H
 
-#include "actors/command/command.h"
+#include "actors/objects/command/command.h"
 #include "base/map.h"
 
 enum { FINDINGS_MAX = 1000, FINDINGS_OF_USER_MAX = 50 };

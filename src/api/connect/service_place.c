@@ -1,6 +1,6 @@
 #include "api/connect/service_place.h"
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 #include "api/connect/proxy_place.h"
 #include "proto/node/kubelet.h"
 #include "proto/node/reach.h"

@@ -1,6 +1,6 @@
 #include "api/server/core_access.h"
 
-#include "actors/command/review.h"
+#include "actors/objects/command/review.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
 #include "base/mem.h"

@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_API_WEBHOOKS_SUBJECT_H
 #define LOGSHIP_API_WEBHOOKS_SUBJECT_H
 
-#include "actors/command/review.h"
+#include "actors/objects/command/review.h"
 #include "kube/crd/definition.h"
 
 struct seal_keys;

@@ -1,4 +1,4 @@
-/* Calls the admission webhooks that a review is for (actors/command/review.h).
+/* Calls the admission webhooks that a review is for (actors/objects/command/review.h).
  *
  * Those that may change the object are called one after the other, and again if the object has changed
  * since; those that only check it all at once. What they say becomes the answer, with Kubernetes' words.
@@ -6,7 +6,7 @@
 #ifndef LOGSHIP_API_WEBHOOKS_WEBHOOKS_H
 #define LOGSHIP_API_WEBHOOKS_WEBHOOKS_H
 
-#include "actors/command/review.h"
+#include "actors/objects/command/review.h"
 #include "actors/system/gate.h"
 
 struct service_dialer;

@@ -1,7 +1,7 @@
 #include "api/write/node_restriction.h"
 
 #include "actors/admission/issuers/certificates.h"
-#include "actors/nodes/pod_references.h"
+#include "actors/remote_nodes/pod_references.h"
 #include "api/auth/authorize.h"
 #include "base/mem.h"
 #include "net/tls/csr.h"

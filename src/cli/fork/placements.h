@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_CLI_FORK_PLACEMENTS_H
 #define LOGSHIP_CLI_FORK_PLACEMENTS_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 
 struct placement { /* pods of one workload on one node */
     char *ns, *workload, *node;

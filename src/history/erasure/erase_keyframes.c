@@ -1,4 +1,4 @@
-/* Erasing in keyframes: the versions of the objects that they hold, as actors/world/world_image.c writes
+/* Erasing in keyframes: the versions of the objects that they hold, as actors/objects/world/world_image.c writes
  * them, and those of the changes that a base keyframe keeps. */
 #include "base/mem.h"
 #include "history/erasure/erasure_internal.h"

@@ -1,6 +1,6 @@
 #include "history/query/changed_before.h"
 
-#include "actors/nodes/pod_references.h"
+#include "actors/remote_nodes/pod_references.h"
 #include "base/mem.h"
 #include "history/query/cause.h"
 #include "history/query/sentence.h"

@@ -2,7 +2,7 @@
 #ifndef LOGSHIP_HISTORY_QUERY_PERIOD_H
 #define LOGSHIP_HISTORY_QUERY_PERIOD_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 #include "history/index/past_log.h"
 
 struct period {

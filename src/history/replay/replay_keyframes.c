@@ -1,7 +1,7 @@
 /* Loads the cluster's state (struct world) from a keyframe file, and saves it to one. */
 #include "history/replay/replay_internal.h"
 
-#include "actors/world/image_read.h"
+#include "actors/objects/world/image_read.h"
 #include "history/replay/read_ahead.h"
 
 enum { FEW_RECORDS = 4096 }; /* not worth a thread and its buffers */

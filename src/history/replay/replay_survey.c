@@ -1,7 +1,7 @@
-/* The quick replay of a long log: the two readings that a survey needs (actors/world/survey.h). */
+/* The quick replay of a long log: the two readings that a survey needs (actors/objects/world/survey.h). */
 #include "history/replay/replay_internal.h"
 
-#include "actors/world/survey.h"
+#include "actors/objects/world/survey.h"
 #include "history/replay/read_ahead.h"
 
 struct second_reading {

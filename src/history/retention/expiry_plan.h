@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_HISTORY_RETENTION_EXPIRY_PLAN_H
 #define LOGSHIP_HISTORY_RETENTION_EXPIRY_PLAN_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 #include "history/retention/policy.h"
 #include "store/store.h"
 

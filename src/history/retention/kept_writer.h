@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_HISTORY_RETENTION_KEPT_WRITER_H
 #define LOGSHIP_HISTORY_RETENTION_KEPT_WRITER_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/kept_past.h"
 

@@ -4,7 +4,7 @@
  * previous owners lose it; a removed field has no owner. Objects that the master writes itself
  * (controllers, scheduler, node agents) have no managedFields, because these would differ between
  * pods that otherwise share one body; what controllers change in the objects of clients is tracked
- * by actors/kinds/field_owners.h. As in Kubernetes, updates do not add managedFields to an
+ * by actors/objects/kinds/field_owners.h. As in Kubernetes, updates do not add managedFields to an
  * object without them; the first apply assigns all existing fields to "before-first-apply".
  *
  * Managers live in an arena, and their texts may point into the object that they were read from. */

@@ -1,8 +1,8 @@
 /* Creates the parts of the core and connects them: committed entries, leadership and proposals. */
 #include "master/core/core_internal.h"
 
-#include "actors/nodes/node_troubles.h"
-#include "actors/nodes/remotes.h"
+#include "actors/remote_nodes/node_troubles.h"
+#include "actors/remote_nodes/remotes.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "history/replay/replay.h"

@@ -2,7 +2,7 @@
  * status. Commands are in client_command.c, queries about the past in history/. */
 #include "master/core/core_internal.h"
 
-#include "actors/nodes/node_troubles.h"
+#include "actors/remote_nodes/node_troubles.h"
 #include "base/mem.h"
 #include "master/queries/history.h"
 

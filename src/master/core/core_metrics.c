@@ -1,6 +1,6 @@
 /* What the core counts, under the names that dashboards and rules for Kubernetes and etcd read. Logship's log takes the
  * place of etcd. */
-#include "actors/command/review.h"
+#include "actors/objects/command/review.h"
 #include "actors/scheduler/scheduler.h"
 #include "base/metric_text.h"
 #include "master/core/core_internal.h"

@@ -11,7 +11,7 @@
  * outcome counts only after a read point, which proves that this master still led. */
 #include "master/core/core_internal.h"
 
-#include "actors/command/review.h"
+#include "actors/objects/command/review.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "proto/record/record.h"

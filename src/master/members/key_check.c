@@ -1,6 +1,6 @@
 #include "master/members/key_check.h"
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 
 /* The majority of a sample decides, because earlier releases could leave a few Secrets encrypted with another key. */
 enum key_evidence key_check_secrets(struct world *w,

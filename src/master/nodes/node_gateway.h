@@ -9,7 +9,7 @@
 #ifndef LOGSHIP_MASTER_NODES_NODE_GATEWAY_H
 #define LOGSHIP_MASTER_NODES_NODE_GATEWAY_H
 
-#include "actors/nodes/remotes.h"
+#include "actors/remote_nodes/remotes.h"
 #include "actors/system/gate.h"
 #include "net/tls/tls.h"
 

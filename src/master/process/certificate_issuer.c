@@ -1,6 +1,6 @@
 #include "master/process/certificate_issuer.h"
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 #include "api/auth/roles/rbac.h"
 #include "base/mem.h"
 #include "net/tls/csr.h"

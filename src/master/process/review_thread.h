@@ -1,9 +1,9 @@
-/* The thread that asks admission webhooks (actors/command/review.h) and aggregated APIs (actors/system/api_call.h) for
+/* The thread that asks admission webhooks (actors/objects/command/review.h) and aggregated APIs (actors/system/api_call.h) for
  * the core. It starts with the first question, so that masters of clusters without either do not have it. */
 #ifndef LOGSHIP_MASTER_PROCESS_REVIEW_THREAD_H
 #define LOGSHIP_MASTER_PROCESS_REVIEW_THREAD_H
 
-#include "actors/command/review.h"
+#include "actors/objects/command/review.h"
 #include "actors/system/gate.h"
 
 struct core;

@@ -1,7 +1,7 @@
 /* Runs the steps and probes of pods on worker threads. */
 #include "node/agent/agent.h"
 
-#include "actors/nodes/pod_references.h"
+#include "actors/remote_nodes/pod_references.h"
 #include "base/clock.h"
 #include "base/trace.h"
 #include "node/csi/csi.h"

@@ -2,7 +2,7 @@
  *
  * The file is an LMDB environment (MDB_NOSUBDIR) with a meta record and numbered records, each with
  * its crc32c, and a trailer with the crc32c of the file. The store does not look into the records
- * (actors/world/world_image.c writes them). A keyframe is written under a temporary name, synced
+ * (actors/objects/world/world_image.c writes them). A keyframe is written under a temporary name, synced
  * and renamed, so it is complete or it does not exist. It never changes afterwards, so it can be
  * sent as a file in byte ranges.
  *

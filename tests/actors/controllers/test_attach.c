@@ -1,6 +1,6 @@
 /* VolumeAttachments are made for pods, and deleted only on the node's word. The test plays attacher and agents. */
+#include "actors/objects/volumes/drivers.h"
 #include "actors/volume_fixture.h"
-#include "actors/volumes/drivers.h"
 #include "proto/node/csi_names.h"
 #include "proto/object/condition.h"
 

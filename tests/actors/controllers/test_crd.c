@@ -1,6 +1,6 @@
 /* CustomResourceDefinitions and custom objects in the core: names, creation and deletion. */
 #include "actors/fixture.h"
-#include "actors/kinds/crd.h"
+#include "actors/objects/kinds/crd.h"
 #include "proto/object/condition.h"
 #include "proto/object/finalizers.h"
 

@@ -4,7 +4,7 @@
 #include "actors/scheduler_fixture.h"
 #include "actors/volume_fixture.h"
 
-#include "actors/volumes/volume_index.h"
+#include "actors/objects/volumes/volume_index.h"
 
 enum { STEPS = 200, NODES = 4, NAMES = 24 };
 

@@ -1,5 +1,5 @@
 /* The gate to an earlier state, which several threads read at the same time. */
-#include "actors/world/world_internal.h"
+#include "actors/objects/world/world_internal.h"
 #include "history/replay/replay_gate.h"
 
 #include <setjmp.h>

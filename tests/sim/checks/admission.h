@@ -11,7 +11,7 @@
 
 #include "sim.h"
 
-#include "actors/command/review.h"
+#include "actors/objects/command/review.h"
 
 /* A write as the API request that makes it. */
 struct write {

@@ -9,8 +9,8 @@
 #include "engine/events.h"
 
 #include "actors/admission/issuers/account_tokens.h"
-#include "actors/command/review.h"
-#include "actors/nodes/remotes.h"
+#include "actors/objects/command/review.h"
+#include "actors/remote_nodes/remotes.h"
 #include "actors/system/gate_status.h"
 #include "master/core.h"
 #include "store/disk.h"

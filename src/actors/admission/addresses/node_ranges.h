@@ -7,7 +7,7 @@
 #ifndef LOGSHIP_ACTORS_ADMISSION_ADDRESSES_NODE_RANGES_H
 #define LOGSHIP_ACTORS_ADMISSION_ADDRESSES_NODE_RANGES_H
 
-#include "actors/command/decision.h"
+#include "actors/objects/command/decision.h"
 #include "base/tree.h"
 #include "proto/scalar/address.h"
 

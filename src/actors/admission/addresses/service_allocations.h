@@ -7,7 +7,7 @@
 #define LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_ALLOCATIONS_H
 
 #include "actors/admission/addresses/service_range.h"
-#include "actors/command/decision.h"
+#include "actors/objects/command/decision.h"
 
 struct service_addresses { /* of one IP family */
     struct ip_range range;

@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_ACTORS_ADMISSION_PLUGINS_PLUGIN_H
 #define LOGSHIP_ACTORS_ADMISSION_PLUGINS_PLUGIN_H
 
-#include "actors/command/decision.h"
+#include "actors/objects/command/decision.h"
 #include "proto/record/record.h"
 
 struct node_ranges;

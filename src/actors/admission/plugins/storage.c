@@ -2,7 +2,7 @@
  * keeps what is in use. */
 #include "actors/admission/plugins/plugin.h"
 
-#include "actors/volumes/claims.h"
+#include "actors/objects/volumes/claims.h"
 #include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 

@@ -2,7 +2,7 @@
 #include "actors/admission/quotas/quota.h"
 
 #include "actors/admission/quotas/quota_scope.h"
-#include "actors/command/decision.h"
+#include "actors/objects/command/decision.h"
 #include "base/mem.h"
 #include "proto/object/pod.h"
 #include "proto/object/pod_resize.h"

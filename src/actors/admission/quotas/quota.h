@@ -8,7 +8,7 @@
 #define LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_H
 
 #include "actors/admission/quotas/quota_measure.h"
-#include "actors/command/decision.h"
+#include "actors/objects/command/decision.h"
 
 typedef __int128 quota_sum; /* no number of objects makes it overflow */
 

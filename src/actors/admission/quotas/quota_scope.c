@@ -1,6 +1,6 @@
 #include "actors/admission/quotas/quota_scope.h"
 
-#include "actors/command/decision.h"
+#include "actors/objects/command/decision.h"
 #include "proto/object/pod.h"
 
 bool scope_is_narrow(struct mp quota)

@@ -1,8 +1,8 @@
 /* One volume: makes the attachments that its pods need. */
 #include "actors/controllers/attach/attach_internal.h"
 
-#include "actors/volumes/claim_users.h"
-#include "actors/volumes/claims.h"
+#include "actors/objects/volumes/claim_users.h"
+#include "actors/objects/volumes/claims.h"
 #include "base/mem.h"
 #include "proto/node/csi_names.h"
 #include "proto/object/condition.h"

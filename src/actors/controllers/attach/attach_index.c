@@ -1,7 +1,7 @@
 /* The controller's indexes, and which change concerns which volume or node. */
 #include "actors/controllers/attach/attach_internal.h"
 
-#include "actors/volumes/claim_users.h"
+#include "actors/objects/volumes/claim_users.h"
 #include "base/mem.h"
 #include "proto/object/pod.h"
 

@@ -13,7 +13,7 @@
 
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
-#include "actors/volumes/drivers.h"
+#include "actors/objects/volumes/drivers.h"
 
 struct attacher {
     struct reconciler reconciler;

@@ -2,7 +2,7 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_SCALE_TARGET_H
 #define LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_SCALE_TARGET_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 #include "kube/selector/selector.h"
 
 struct scale_target {

@@ -5,7 +5,7 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_ACTOR_INDEX_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_ACTOR_INDEX_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 #include "base/map.h"
 
 struct actor_index { /* A zeroed index is empty. */

@@ -6,7 +6,7 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_FINDER_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_FINDER_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 #include "base/map.h"
 #include "kube/selector/selector.h"
 

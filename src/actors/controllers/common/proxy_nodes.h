@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_PROXY_NODES_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_PROXY_NODES_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 #include "base/map.h"
 
 struct proxy_nodes {

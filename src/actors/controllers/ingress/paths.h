@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_INGRESS_PATHS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_INGRESS_PATHS_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 #include "base/map.h"
 
 struct ingress_paths {

@@ -1,5 +1,5 @@
 /* Asks each ready kubelet how much CPU and memory its node and its pods use, as metrics-server does in Kubernetes. The
- * figures join those that Logship's agents report (actors/usage/usage_table.h). */
+ * figures join those that Logship's agents report (actors/remote_nodes/usage/usage_table.h). */
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
 #include "actors/system/api_call.h"

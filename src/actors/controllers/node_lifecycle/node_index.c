@@ -2,7 +2,7 @@
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
-#include "actors/volumes/drivers.h"
+#include "actors/objects/volumes/drivers.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
 

@@ -7,7 +7,7 @@
 #include "actors/controllers/node_lifecycle/node_lifecycle.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
-#include "actors/volumes/drivers.h"
+#include "actors/objects/volumes/drivers.h"
 #include "base/mem.h"
 
 enum { NODES_PER_TURN = 1000, STANDSTILL_MS = 500, RUSH_GRACE_PERIODS = 5 };

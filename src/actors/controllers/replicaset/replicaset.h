@@ -2,7 +2,7 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_REPLICASET_REPLICASET_H
 #define LOGSHIP_ACTORS_CONTROLLERS_REPLICASET_REPLICASET_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 
 /* Whether containers of the set may still run: it has pods that have not finished, also those that
  * are being deleted, which its status does not count. */

@@ -12,8 +12,8 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
-#include "actors/volumes/mounted_volumes.h"
-#include "actors/volumes/volume_index.h"
+#include "actors/objects/volumes/mounted_volumes.h"
+#include "actors/objects/volumes/volume_index.h"
 
 struct binder {
     struct reconciler reconciler;

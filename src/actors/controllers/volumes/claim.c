@@ -1,7 +1,7 @@
 /* One claim: finds its volume and completes the binding, step by step. */
 #include "actors/controllers/volumes/binder.h"
 
-#include "actors/volumes/drivers.h"
+#include "actors/objects/volumes/drivers.h"
 #include "base/mem.h"
 #include "proto/node/local_path.h"
 #include "proto/object/edit.h"

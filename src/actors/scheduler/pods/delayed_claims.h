@@ -3,8 +3,8 @@
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_DELAYED_CLAIMS_H
 #define LOGSHIP_ACTORS_SCHEDULER_PODS_DELAYED_CLAIMS_H
 
+#include "actors/objects/volumes/volume_index.h"
 #include "actors/scheduler/pods/driver_index.h"
-#include "actors/volumes/volume_index.h"
 
 /* A volume that nobody has claimed. Most volumes of one node name it by its label: they are found
  * without comparing all others with each node. */

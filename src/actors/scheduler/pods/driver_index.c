@@ -1,6 +1,6 @@
 #include "actors/scheduler/pods/driver_index.h"
 
-#include "actors/volumes/claims.h"
+#include "actors/objects/volumes/claims.h"
 #include "base/mem.h"
 #include "kube/selector/selector.h"
 #include "proto/node/kubelet.h"

@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_DRIVER_INDEX_H
 #define LOGSHIP_ACTORS_SCHEDULER_PODS_DRIVER_INDEX_H
 
-#include "actors/volumes/drivers.h"
+#include "actors/objects/volumes/drivers.h"
 
 struct driver_index {
     struct world *world;

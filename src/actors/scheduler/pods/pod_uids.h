@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_POD_UIDS_H
 #define LOGSHIP_ACTORS_SCHEDULER_PODS_POD_UIDS_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 
 struct pod_uids { /* {0} is an empty one */
     uint64_t

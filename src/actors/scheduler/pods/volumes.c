@@ -1,8 +1,8 @@
 #include "actors/scheduler/pods/volumes.h"
 
 #include "actors/controllers/common/object_body.h"
+#include "actors/objects/volumes/claim_users.h"
 #include "actors/scheduler/pods/queue.h"
-#include "actors/volumes/claim_users.h"
 #include "base/mem.h"
 #include "kube/selector/affinity.h"
 #include "proto/object/pod.h"

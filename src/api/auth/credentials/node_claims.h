@@ -6,7 +6,7 @@
 #ifndef LOGSHIP_API_AUTH_CREDENTIALS_NODE_CLAIMS_H
 #define LOGSHIP_API_AUTH_CREDENTIALS_NODE_CLAIMS_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 #include "base/buf.h"
 
 struct node_claims {

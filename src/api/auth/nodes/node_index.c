@@ -1,6 +1,6 @@
 #include "api/auth/nodes/node_index.h"
 
-#include "actors/nodes/pod_references.h"
+#include "actors/remote_nodes/pod_references.h"
 #include "base/mem.h"
 #include "kube/gateway/gateway.h"
 #include "kube/network/network_record.h"

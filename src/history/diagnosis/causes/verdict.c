@@ -1,6 +1,6 @@
 #include "history/diagnosis/causes/verdict.h"
 
-#include "actors/nodes/pod_references.h"
+#include "actors/remote_nodes/pod_references.h"
 #include "base/mem.h"
 #include "history/diagnosis/causes/clue.h"
 

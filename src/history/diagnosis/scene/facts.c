@@ -1,6 +1,6 @@
 #include "history/diagnosis/scene/facts.h"
 
-#include "actors/nodes/pod_references.h"
+#include "actors/remote_nodes/pod_references.h"
 #include "api/encoding/seal.h"
 #include "base/mem.h"
 #include "kube/selector/affinity.h"

@@ -1,7 +1,7 @@
 #include "history/query/states/object_states.h"
 
-#include "actors/fold/fold.h"
-#include "actors/world/world.h"
+#include "actors/objects/fold/fold.h"
+#include "actors/objects/world/world.h"
 #include "base/mem.h"
 #include "history/index/past_index.h"
 

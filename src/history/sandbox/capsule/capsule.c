@@ -1,6 +1,6 @@
 #include "history/sandbox/capsule/capsule.h"
 
-#include "actors/world/world_edit.h"
+#include "actors/objects/world/world_edit.h"
 #include "base/mem.h"
 
 struct capsule *capsule_new(const struct capsule_head *head, const char *cluster, uint64_t revision)

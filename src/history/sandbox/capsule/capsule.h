@@ -12,7 +12,7 @@
 #ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_CAPSULE_H
 #define LOGSHIP_HISTORY_SANDBOX_CAPSULE_CAPSULE_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 #include "proto/record/record.h"
 
 enum { CAPSULE_BYTES_MAX = 256 << 20 };

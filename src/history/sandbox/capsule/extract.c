@@ -1,6 +1,6 @@
 #include "history/sandbox/capsule/extract.h"
 
-#include "actors/fold/fold.h"
+#include "actors/objects/fold/fold.h"
 #include "base/arena.h"
 #include "base/mem.h"
 #include "history/query/period.h"

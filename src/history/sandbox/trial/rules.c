@@ -1,6 +1,6 @@
 #include "history/sandbox/trial/rules.h"
 
-#include "actors/world/world_edit.h"
+#include "actors/objects/world/world_edit.h"
 #include "api/encoding/versions.h"
 #include "base/mem.h"
 #include "kube/defaults/defaults.h"

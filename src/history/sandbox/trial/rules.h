@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_HISTORY_SANDBOX_TRIAL_RULES_H
 #define LOGSHIP_HISTORY_SANDBOX_TRIAL_RULES_H
 
-#include "actors/world/world.h"
+#include "actors/objects/world/world.h"
 
 struct trial_rule {
     const struct kind *kind;

@@ -1,7 +1,7 @@
 #include "history/sandbox/trial/trial_internal.h"
 
+#include "actors/objects/world/world_edit.h"
 #include "actors/scheduler/scheduler.h"
-#include "actors/world/world_edit.h"
 #include "base/mem.h"
 
 struct oddity *oddity_add(struct pass *p, uint64_t revision)

@@ -1,7 +1,7 @@
 /* Pods go where the drivers of their volumes are, and have room. */
+#include "actors/objects/volumes/drivers.h"
 #include "actors/scheduler_fixture.h"
 #include "actors/volume_fixture.h"
-#include "actors/volumes/drivers.h"
 
 #define INLINE "'volumes':[{'name':'v','csi':{'driver':'disks.example'}}]"
 

@@ -1,0 +1,54 @@
+/* A job that brings no selector of its own selects its pods by its uid. The uid is derived from the
+ * revision that creates the job, which is not known when the creation is decided; so the fold
+ * writes it. */
+#include "actors/objects/fold/fold_job.h"
+
+#include "proto/object/edit.h"
+
+static const char template_labels[] = "spec.template.metadata.labels";
+
+#define PREFIX "batch.kubernetes.io/"
+
+/* Takes the reference. A label that the user has set stays: the API refuses a wrong one. */
+static struct doc *with_label(struct doc *body, const char *labels, const char *key,
+                              struct str text)
+{
+    struct mp map = doc_path(body, labels);
+    if (mp_get(map, key).type != MP_END) return body;
+    buf_auto struct buf value = BUF_INIT, all = BUF_INIT;
+    mp_put_str(&value, text);
+    edit_map(map, &(struct edit){key, buf_str(&value)}, 1, &all);
+    struct doc *more = edit_doc(body, labels, buf_str(&all));
+    doc_unref(body);
+    return more;
+}
+
+/* A job without labels gets those of its template, the added ones included. */
+static struct doc *body_with_uid(const struct object *o, bool prefixed)
+{
+    static const char selector[] = "spec.selector.matchLabels";
+    char uid[UID_TEXT];
+    uid_text(&o->id->uid, uid);
+    bool bare = !object_labels(o).count;
+    struct doc *body = doc_ref(o->body);
+    body = with_label(body, template_labels, "job-name", object_name(o));
+    body = with_label(body, template_labels, "controller-uid", str_of(uid));
+    if (prefixed) {
+        body = with_label(body, template_labels, PREFIX "job-name", object_name(o));
+        body = with_label(body, template_labels, PREFIX "controller-uid", str_of(uid));
+    }
+    body = with_label(body, selector, prefixed ? PREFIX "controller-uid" : "controller-uid",
+                      str_of(uid));
+    if (!bare) return body;
+    struct mp labels = doc_path(body, template_labels);
+    struct doc *named = edit_doc(body, "metadata.labels", labels.raw);
+    doc_unref(body);
+    return named;
+}
+
+void fold_job_uid(struct object *job, bool prefixed)
+{
+    struct doc *given = job->body;
+    job->body = body_with_uid(job, prefixed);
+    doc_unref(given);
+}

@@ -1,0 +1,58 @@
+/* Custom objects: created only while their definition is established.
+ *
+ * The definition decides whether the status is a subresource; the API sends the documents as they
+ * are to be stored. After a definition gains or loses that subresource, older objects have their
+ * status in the other document; the next write moves it. */
+#include "actors/objects/kinds/crd.h"
+#include "actors/objects/kinds/kinds_internal.h"
+#include "proto/object/condition.h"
+#include "proto/object/edit.h"
+
+static bool definition_accepts(struct world *w, const struct actor *a, struct decision *out)
+{
+    const struct object *crd = world_get(w, kind_crd, NULL, str_of(a->kind->key));
+    bool served = crd && status_condition_is_true(crd->status, "Established");
+    if (!served)
+        result_refuse(&out->result, 404, "NotFound",
+                      "the server could not find the requested resource");
+    else if (crd->deleted_s)
+        decision_forbidden(out, a,
+                           "create not allowed while custom resource definition is terminating");
+    return served && !crd->deleted_s;
+}
+
+static struct doc *initial_status(const struct command *c, const struct doc *body)
+{
+    (void)body;
+    return doc_ref(c->status);
+}
+
+/* Removes the status from the body: from the new one, when this decision replaces the body
+ * already. */
+static void remove_body_status(const struct actor *a, struct decision *out)
+{
+    for (unsigned i = 0; i < out->count; i++) {
+        struct event *e = &out->events[i];
+        if (e->type != EVENT_UPDATED) continue;
+        struct doc *with = e->body;
+        e->body = edit_doc(with, "status", (struct str){0});
+        doc_unref(with);
+        return;
+    }
+    object_decide_body(a, edit_doc(a->object->body, "status", (struct str){0}), out);
+}
+
+void custom_decide(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,
+                   struct decision *out)
+{
+    if (c->op == COMMAND_CREATE) {
+        if (definition_accepts(w, a, out))
+            object_decide_create(w, a, c, c->body ? doc_ref(c->body) : doc_empty(), initial_status,
+                                 out);
+        return;
+    }
+    object_decide(w, a, c, now_ms, out);
+    if (out->result.http >= 400 || !a->object) return;
+    bool inside = doc_path(a->object->body, "status").type != MP_END;
+    if (c->op == COMMAND_STATUS && c->status && inside) remove_body_status(a, out);
+}

@@ -1,0 +1,45 @@
+#include "actors/objects/kinds/decide.h"
+
+#include "actors/objects/kinds/field_owners.h"
+#include "actors/objects/kinds/kinds_internal.h"
+#include "proto/log/erasure.h"
+
+static decide_fn *decide_fn_of(const struct kind *kind)
+{
+    if (kind == kind_pod) return pod_decide;
+    if (kind == kind_node) return node_decide;
+    if (kind == kind_replicaset) return replicas_decide;
+    if (kind == kind_rc) return rc_decide;
+    if (kind == kind_namespace) return namespace_decide;
+    if (kind == kind_secret || kind == kind_configmap) return secret_decide;
+    if (kind == kind_service) return service_decide;
+    if (kind == kind_job) return job_decide;
+    if (kind->custom) return custom_decide;
+    if (kind == kind_crd) return crd_decide;
+    return object_decide;
+}
+
+/* It names entries as they were after the erasure before it. */
+static void decide_erase(const struct world *w, const struct actor *a, const struct command *c,
+                         struct decision *out)
+{
+    struct erasure e;
+    if (!erasure_read(c->body, &e))
+        decision_invalid(out, a, "this is no erasure");
+    else if (e.after != world_last_erasure(w))
+        decision_conflict(out, a, "another erasure was recorded meanwhile; try again");
+    else
+        decision_event(out, a, EVENT_ERASED)->body = doc_ref(c->body);
+}
+
+void decide_command(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,
+                    struct decision *out)
+{
+    if (c->op == COMMAND_ERASE)
+        decide_erase(w, a, c, out);
+    else if (c->op == COMMAND_DROP_PAST)
+        decision_event(out, a, EVENT_PAST_DROPPED)->body = doc_ref(c->body);
+    else
+        decide_fn_of(c->kind)(w, a, c, now_ms, out);
+    field_owners_record(a, c, now_ms / 1000, out);
+}

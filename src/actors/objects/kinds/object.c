@@ -1,0 +1,221 @@
+/* The generic object: what every kind does unless its own file says otherwise. */
+#include "actors/objects/kinds/kinds_internal.h"
+#include "proto/object/condition.h"
+#include "proto/object/edit.h"
+#include "proto/object/finalizers.h"
+
+static bool has_wanted_uid(const struct actor *a, const struct command *c, struct decision *out)
+{
+    if (!c->has_uid || uid_equal(&c->uid, &a->object->id->uid)) return true;
+    char wanted[UID_TEXT], have[UID_TEXT];
+    uid_text(&c->uid, wanted);
+    uid_text(&a->object->id->uid, have);
+    decision_conflict(out, a,
+                      "Precondition failed: UID in precondition: %s, UID in object meta: %s",
+                      wanted, have);
+    return false;
+}
+
+bool object_meets_preconditions(const struct actor *a, const struct command *c,
+                                struct decision *out)
+{
+    if (!a->object) {
+        result_refuse(&out->result, 404, "NotFound", "%s \"%s\" not found", a->kind->key, a->name);
+        return false;
+    }
+    if (!has_wanted_uid(a, c, out)) return false;
+    if (!c->revision || c->revision == a->object->revision) return true;
+    if (c->op == COMMAND_DELETE)
+        decision_conflict(out, a,
+                          "Precondition failed: ResourceVersion in precondition: %llu, "
+                          "ResourceVersion in object meta: %llu",
+                          (unsigned long long)c->revision, (unsigned long long)a->object->revision);
+    else
+        decision_conflict(out, a,
+                          "the object has been modified; please apply your changes to the latest "
+                          "version and try again");
+    return false;
+}
+
+void object_decide_create(struct world *w, const struct actor *a, const struct command *c,
+                          struct doc *body, initial_status_fn *first, struct decision *out)
+{
+    if (a->object) {
+        result_refuse(&out->result, 409, "AlreadyExists", "%s \"%s\" already exists", a->kind->key,
+                      a->name);
+        doc_unref(body);
+        return;
+    }
+    struct doc *admitted, *status;
+    if (!admission_create(w, a, c, body, first, &admitted, &status, out)) return;
+    struct event *e = decision_event(out, a, EVENT_CREATED);
+    /* Equal documents get one address, so that a log entry holds each of them once. */
+    e->body = docs_intern(&w->docs, admitted);
+    e->status = docs_intern(&w->docs, status);
+    e->node = istr_str(c->node);
+    e->created_s = c->created_s;
+}
+
+static bool is_spec(struct str key)
+{
+    return !str_is(key, "metadata") && !str_is(key, "apiVersion"); /* kube/crd/conversion.h */
+}
+
+/* Whether anything but metadata differs: then the generation grows. */
+static bool spec_differs(const struct doc *old, const struct doc *new)
+{
+    struct mp a = doc_root(old), b = doc_root(new);
+    if (a.count - (mp_get(a, "apiVersion").type != MP_END) !=
+        b.count - (mp_get(b, "apiVersion").type != MP_END))
+        return true;
+    for (struct mp_iter it = mp_items(a); mp_iter_next(&it);)
+        if (is_spec(it.key) && !mp_same(it.value, mp_get_str(b, it.key))) return true;
+    return false;
+}
+
+/* Removes a deleted object that neither a finalizer nor a grace period holds any more. */
+static void decide_removal(const struct actor *a, const struct doc *body, struct decision *out)
+{
+    const struct object *o = a->object;
+    if (o->deleted_s && !o->grace_s && !body_has_finalizers(body) && a->kind != kind_namespace)
+        decision_event(out, a, EVENT_REMOVED);
+}
+
+void object_decide_body(const struct actor *a, struct doc *body, struct decision *out)
+{
+    const struct object *o = a->object;
+    bool spec = !doc_equal(o->body, body) && spec_differs(o->body, body);
+    if (doc_equal(o->body, body) ||
+        (!spec && mp_same(doc_path(o->body, "metadata"), doc_path(body, "metadata")))) {
+        doc_unref(body);
+        return;
+    }
+    struct event *e = decision_event(out, a, EVENT_UPDATED);
+    e->body = body;
+    spec |=
+        a->kind->annotations_bump_generation &&
+        !mp_same(doc_path(o->body, "metadata.annotations"), doc_path(body, "metadata.annotations"));
+    e->bumps_generation = (a->kind->has_generation || a->kind->counts_changes) && spec;
+    decide_removal(a, body, out);
+}
+
+void object_decide_status(const struct actor *a, struct doc *status, enum event_type type,
+                          struct decision *out)
+{
+    const struct object *o = a->object;
+    if (status_same(o->status, status)) {
+        doc_unref(status);
+        return;
+    }
+    decision_event(out, a, type)->status = status;
+}
+
+/* The body with the labels, annotations, finalizers and owners of a status write (controllers of
+ * load balancers write their finalizers so); the spec stays. */
+static struct doc *body_with_metadata(const struct actor *a, const struct command *c)
+{
+    static const char *const metadata[] = {"metadata.labels", "metadata.annotations",
+                                           "metadata.finalizers", "metadata.ownerReferences"};
+    struct doc *body = doc_ref(a->object->body);
+    for (size_t i = 0; i < COUNT_OF(metadata); i++) {
+        struct mp given = doc_path(c->body, metadata[i]);
+        if (mp_same(given, doc_path(body, metadata[i]))) continue;
+        struct doc *next = edit_doc(body, metadata[i], given.raw);
+        doc_unref(body);
+        body = next;
+    }
+    return body;
+}
+
+/* The owners of the status fields (managedFields) stand in the body: one event changes both
+ * documents. */
+static void decide_owned_status(const struct actor *a, const struct command *c, struct mp managed,
+                                struct decision *out)
+{
+    struct doc *noted = body_with_metadata(a, c);
+    struct doc *body = edit_doc(noted, "metadata.managedFields", managed.raw);
+    bool same = mp_same(doc_path(a->object->body, "metadata"), doc_path(body, "metadata"));
+    doc_unref(noted);
+    if (same && status_same(a->object->status, c->status)) {
+        doc_unref(body);
+        return;
+    }
+    struct event *e = decision_event(out, a, EVENT_STATUS);
+    e->status = doc_ref(c->status);
+    e->body = body;
+    decide_removal(a, body, out);
+}
+
+static void decide_status(const struct actor *a, const struct command *c, struct decision *out)
+{
+    struct mp managed = doc_path(c->body, "metadata.managedFields");
+    if (c->body && !object_adds_no_finalizers(a, c, out)) return;
+    if (c->status && managed.type == MP_ARRAY) {
+        decide_owned_status(a, c, managed, out);
+        return;
+    }
+    if (c->status) object_decide_status(a, doc_ref(c->status), EVENT_STATUS, out);
+    if (c->body) object_decide_body(a, body_with_metadata(a, c), out); /* may remove the object */
+    for (unsigned i = 0; i < out->count; i++) out->events[i].bumps_generation = false;
+}
+
+static void decide_condition(const struct actor *a, const struct command *c, struct decision *out)
+{
+    if (!c->condition.type || !*c->condition.type || !c->condition.status) {
+        decision_invalid(out, a, "status.conditions: Required value");
+        return;
+    }
+    struct mp old = status_condition(a->object->status, c->condition.type);
+    bool same = str_eq(mp_str(mp_get(old, "status")), str_of(c->condition.status)) &&
+                str_eq(mp_str(mp_get(old, "reason")), str_of(c->condition.reason)) &&
+                str_eq(mp_str(mp_get(old, "message")), str_of(c->condition.message));
+    if (same && old.type != MP_END) return;
+    struct event *e = decision_event(out, a, EVENT_CONDITION);
+    for (int i = 0; i < 4; i++) e->condition.all[i] = str_of(c->condition.all[i]);
+}
+
+static struct doc *given_status(const struct command *c, const struct doc *body)
+{
+    (void)body;
+    return doc_ref(c->status);
+}
+
+static void decide_update(struct world *w, const struct actor *a, const struct command *c,
+                          struct decision *out)
+{
+    if (!c->body || !object_adds_no_finalizers(a, c, out)) return;
+    struct doc *body = admission_update(w, a, c, doc_ref(c->body), out);
+    if (!body) return;
+    object_decide_body(a, body, out);
+    for (unsigned i = 0; c->keeps_generation && i < out->count; i++)
+        out->events[i].bumps_generation = false;
+    bool removed = out->count && out->events[out->count - 1].type == EVENT_REMOVED;
+    if (c->status && !removed) object_decide_status(a, doc_ref(c->status), EVENT_STATUS, out);
+}
+
+void object_decide(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,
+                   struct decision *out)
+{
+    if (c->op == COMMAND_CREATE) {
+        object_decide_create(w, a, c, c->body ? doc_ref(c->body) : doc_empty(), given_status, out);
+        return;
+    }
+    if (!object_meets_preconditions(a, c, out)) return;
+    switch (c->op) {
+    case COMMAND_UPDATE:
+        decide_update(w, a, c, out);
+        break;
+    case COMMAND_STATUS:
+        decide_status(a, c, out);
+        break;
+    case COMMAND_DELETE:
+        object_decide_delete(a, c, 0, c->propagation, now_ms, out);
+        break;
+    case COMMAND_CONDITION:
+        decide_condition(a, c, out);
+        break;
+    default:
+        result_refuse(&out->result, 405, "MethodNotAllowed",
+                      "the server does not allow this method on the requested resource");
+    }
+}

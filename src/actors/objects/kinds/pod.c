@@ -1,0 +1,179 @@
+/* Pods: bound to a node once, deleted with a grace period, and removed when their node confirms
+ * that the containers are gone. */
+#include "proto/object/pod.h"
+#include "actors/objects/kinds/kinds_internal.h"
+#include "actors/objects/kinds/pod_topology.h"
+#include "base/mem.h"
+#include "kube/patch/patch.h"
+#include "proto/object/condition.h"
+#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
+
+#include <stdio.h>
+
+enum { POD_GRACE_S = 30 };
+
+/* Applies the metadata that a binding brings and the labels of the node, before the binding itself:
+ * a reader of the bound pod sees them too. */
+static void decide_metadata(struct world *w, const struct actor *a, const struct command *c,
+                            struct decision *out)
+{
+    buf_auto struct buf patched = BUF_INIT;
+    struct error err = {0};
+    bool given =
+        c->body && patch_merge(doc_root(a->object->body), doc_root(c->body), &patched, &err) == 0;
+    struct doc *body = given ? doc_from_buf(&patched) : doc_ref(a->object->body);
+    object_decide_body(a, pod_with_topology(w, body, c->node), out);
+}
+
+__attribute__((format(printf, 3, 4))) static void
+refuse_binding(const struct actor *a, struct decision *out, const char *format, ...)
+{
+    char why[300];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(why, sizeof why, format, args);
+    va_end(args);
+    result_refuse(&out->result, 409, "Conflict",
+                  "Operation cannot be fulfilled on pods/binding \"%s\": pod %s %s", a->name,
+                  a->name, why);
+}
+
+static void decide_bind(struct world *w, const struct actor *a, const struct command *c,
+                        struct decision *out)
+{
+    const struct object *pod = a->object;
+    if (!c->node || !*c->node) {
+        decision_invalid(out, a, "target.name: Required value");
+    } else if (pod->deleted_s) {
+        refuse_binding(a, out, "is being deleted, cannot be assigned to a host");
+    } else if (pod->node) {
+        refuse_binding(a, out, "is already assigned to node \"%s\"", pod->node);
+    } else if (pod_is_gated(doc_path(pod->body, "spec"))) {
+        refuse_binding(a, out, "has non-empty .spec.schedulingGates");
+    } else {
+        decide_metadata(w, a, c, out);
+        decision_event(out, a, EVENT_BOUND)->node = istr_str(c->node);
+    }
+}
+
+static void decide_unschedulable(const struct actor *a, const struct command *c,
+                                 struct decision *out)
+{
+    const struct object *pod = a->object;
+    if (pod->node || pod->deleted_s) {
+        decision_conflict(out, a, "pod %s needs no node", a->name);
+        return;
+    }
+    struct mp old = status_condition(pod->status, "PodScheduled");
+    if (mp_is(mp_get(old, "status"), "False") && mp_is(mp_get(old, "reason"), "Unschedulable") &&
+        str_eq(mp_str(mp_get(old, "message")), str_of(c->condition.message)) &&
+        str_eq(mp_str(status_path(pod->status, "nominatedNodeName")), istr_str(c->node)))
+        return;
+    struct event *e = decision_event(out, a, EVENT_UNSCHEDULABLE);
+    e->condition.message = str_of(c->condition.message);
+    e->node = istr_str(c->node);
+}
+
+/* A node's report replaces the status, but keeps the conditions that nodes do not know. */
+static struct doc *with_condition_of(const struct object *pod, const char *type, struct doc *status)
+{
+    struct mp kept = status_condition(pod->status, type);
+    if (kept.type == MP_END || doc_condition(status, type).type != MP_END) return status;
+    buf_auto struct buf whole = BUF_INIT;
+    status_fill(pod->status, kept, &whole);
+    return replace_field(status,
+                         FIELD_ARRAY("conditions", FIELD_ITEMS_OF(doc_path(status, "conditions")),
+                                     FIELD_VALUE(NULL, &whole)));
+}
+
+static struct doc *with_qos_class(const struct object *pod, struct doc *status)
+{
+    struct mp class = status_path(pod->status, "qosClass");
+    if (class.type == MP_END || doc_path(status, "qosClass").type != MP_END) return status;
+    struct doc *more = edit_doc(status, "qosClass", class.raw);
+    doc_unref(status);
+    return more;
+}
+
+static void decide_delete(const struct actor *a, const struct command *c, int64_t now_ms,
+                          struct decision *out)
+{
+    const struct object *pod = a->object;
+    if (c->condition.type && !pod->deleted_s) {
+        struct event *e = decision_event(out, a, EVENT_CONDITION);
+        for (int i = 0; i < 4; i++) e->condition.all[i] = str_of(c->condition.all[i]);
+    }
+    int64_t own = mp_i64(doc_path(pod->body, "spec.terminationGracePeriodSeconds"), POD_GRACE_S);
+    if (own < 0 || own > INT32_MAX) own = POD_GRACE_S;
+    int32_t grace = c->grace_s >= 0 ? c->grace_s : (int32_t)own;
+    if (!pod->node || pod_is_finished(pod)) grace = 0; /* no containers run */
+    object_decide_delete(a, c, grace, c->propagation, now_ms, out);
+}
+
+static void decide_confirm_gone(const struct actor *a, const struct command *c, int64_t now_ms,
+                                struct decision *out)
+{
+    if (!a->object->deleted_s) {
+        decision_conflict(out, a, "pod %s is not being deleted", a->name);
+        return;
+    }
+    struct command at_once = *c;
+    at_once.grace_s = 0;
+    object_decide_delete(a, &at_once, 0, PROPAGATION_DEFAULT, now_ms, out);
+}
+
+/* A pod with gates has a condition in place of the scheduler's word, which does not look at it. */
+static struct doc *initial_status(const struct command *c, const struct doc *body)
+{
+    (void)c;
+    struct mp spec = doc_path(body, "spec");
+    struct record_field gated =
+        RECORD(FIELD_TEXT("type", "PodScheduled"), FIELD_TEXT("status", "False"),
+               FIELD_TEXT("reason", "SchedulingGated"),
+               FIELD_TEXT("message", "Scheduling is blocked due to non-empty scheduling gates"));
+    return RECORD_DOC(FIELD_TEXT("phase", "Pending"), FIELD_TEXT("qosClass", pod_qos_class(spec)),
+                      FIELD_IF(pod_is_gated(spec), FIELD_ARRAY("conditions", gated)));
+}
+
+static struct doc *with_kept_status(const struct object *pod, struct doc *status)
+{
+    status = with_condition_of(pod, "PodScheduled", status);
+    status = with_condition_of(pod, "DisruptionTarget", status);
+    return with_qos_class(pod, status);
+}
+
+void pod_decide(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,
+                struct decision *out)
+{
+    if (c->op == COMMAND_CREATE) {
+        object_decide_create(w, a, c, c->body ? doc_ref(c->body) : doc_empty(), initial_status,
+                             out);
+        if (out->count) out->events[0].body = pod_with_topology(w, out->events[0].body, c->node);
+        return;
+    }
+    if (!object_meets_preconditions(a, c, out)) return;
+    switch (c->op) {
+    case COMMAND_STATUS: {
+        struct command merged = *c;
+        merged.status = c->status ? with_kept_status(a->object, doc_ref(c->status)) : NULL;
+        object_decide(w, a, &merged, now_ms, out);
+        doc_unref(merged.status);
+        break;
+    }
+    case COMMAND_DELETE:
+        decide_delete(a, c, now_ms, out);
+        break;
+    case COMMAND_BIND:
+        decide_bind(w, a, c, out);
+        break;
+    case COMMAND_UNSCHEDULABLE:
+        decide_unschedulable(a, c, out);
+        break;
+    case COMMAND_CONFIRM_GONE:
+        decide_confirm_gone(a, c, now_ms, out);
+        break;
+    default:
+        object_decide(w, a, c, now_ms, out);
+    }
+}

@@ -1,0 +1,54 @@
+#include "actors/objects/kinds/pod_topology.h"
+
+#include "proto/object/object_fields.h"
+
+#define ZONE   "topology.kubernetes.io/zone"
+#define REGION "topology.kubernetes.io/region"
+
+/* The selector is either a LabelSelector or the plain map of a ReplicationController. */
+static bool selector_uses(struct mp selector, const char *key)
+{
+    for (struct mp_iter it = mp_items(mp_get(selector, "matchExpressions")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "key"), key)) return true;
+    return mp_get(mp_get(selector, "matchLabels"), key).type == MP_STR ||
+           mp_get(selector, key).type == MP_STR;
+}
+
+static bool owner_selects_by(struct world *w, const struct doc *pod, const char *key)
+{
+    struct uid uid;
+    for (struct mp_iter it = mp_items(doc_path(pod, "metadata.ownerReferences"));
+         mp_iter_next(&it);) {
+        const struct actor *owner =
+            uid_parse(mp_str(mp_get(it.value, "uid")), &uid) ? world_by_uid(w, &uid) : NULL;
+        if (owner && owner->object &&
+            selector_uses(doc_path(owner->object->body, "spec.selector"), key))
+            return true;
+    }
+    return false;
+}
+
+/* The node's value replaces the pod's own, unless an owner selects the pod by this label. That
+ * owner would release the pod and create another one, without end. */
+static struct record_field topology_label(struct world *w, const struct doc *pod,
+                                          const struct object *node, const char *key)
+{
+    struct mp value = mp_get(object_labels(node), key);
+    bool changes = value.type == MP_STR &&
+                   !mp_same(value, mp_get(doc_path(pod, "metadata.labels"), key)) &&
+                   !owner_selects_by(w, pod, key);
+    return FIELD_IF(changes, FIELD_VALUE(key, value));
+}
+
+struct doc *pod_with_topology(struct world *w, struct doc *body, istr node)
+{
+    const struct object *o = node ? world_get(w, kind_node, NULL, istr_str(node)) : NULL;
+    if (!o) return body;
+    struct record_field region = topology_label(w, body, o, REGION),
+                        zone = topology_label(w, body, o, ZONE);
+    if (region.type == RECORD_ABSENT && zone.type == RECORD_ABSENT) return body;
+    struct mp labels = doc_path(body, "metadata.labels");
+    /* The pods of one template in one zone go on sharing a body. */
+    return docs_intern(&w->docs,
+                       replace_field(body, FIELD_EDIT("metadata.labels", labels, region, zone)));
+}

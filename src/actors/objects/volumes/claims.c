@@ -1,0 +1,214 @@
+#include "actors/objects/volumes/claims.h"
+
+#include "kube/selector/affinity.h"
+#include "kube/selector/selector.h"
+#include "proto/node/kubelet.h"
+#include "proto/node/local_path.h"
+#include "proto/object/edit.h"
+#include "proto/object/object_fields.h"
+#include "proto/scalar/quantity.h"
+
+struct str object_annotation(const struct object *o, const char *key)
+{
+    return mp_str(mp_get(doc_path(o->body, "metadata.annotations"), key));
+}
+
+/* The key has dots, so edit_doc cannot name it. */
+struct doc *body_with_annotation(const struct doc *body, const char *key, struct str value)
+{
+    buf_auto struct buf text = BUF_INIT, all = BUF_INIT;
+    if (value.p) mp_put_str(&text, value);
+    const struct edit edit = {key, value.p ? buf_str(&text) : (struct str){0}};
+    edit_map(doc_path(body, "metadata.annotations"), &edit, 1, &all);
+    return edit_doc(body, "metadata.annotations", buf_str(&all));
+}
+
+/* --- storage classes --- */
+
+static struct mp older_class_name(struct mp body)
+{
+    return mp_get(mp_path(body, "metadata.annotations"), "volume.beta.kubernetes.io/storage-class");
+}
+
+struct str storage_class_name(struct mp body)
+{
+    struct mp older = older_class_name(body);
+    return mp_str(older.type == MP_STR ? older : mp_path(body, "spec.storageClassName"));
+}
+
+bool storage_class_is_given(struct mp claim)
+{
+    return older_class_name(claim).type == MP_STR ||
+           mp_path(claim, "spec.storageClassName").type == MP_STR;
+}
+
+struct object *storage_class_of(struct world *w, const struct object *claim)
+{
+    struct str name = storage_class_name(doc_root(claim->body));
+    return name.n ? world_get(w, kind_storageclass, NULL, name) : NULL;
+}
+
+static bool is_default(const struct object *class)
+{
+    return str_is(object_annotation(class, "storageclass.kubernetes.io/is-default-class"),
+                  "true") ||
+           str_is(object_annotation(class, "storageclass.beta.kubernetes.io/is-default-class"),
+                  "true");
+}
+
+struct object *storage_class_default(struct world *w)
+{
+    struct object *best = NULL;
+    for (struct actor *a = world_first(w, kind_storageclass, NULL); a; a = world_next(a, NULL))
+        if (is_default(a->object) &&
+            (!best || a->object->id->created_revision > best->id->created_revision))
+            best = a->object;
+    return best;
+}
+
+bool storage_class_waits(const struct object *class)
+{
+    return class && mp_is(doc_path(class->body, "volumeBindingMode"), "WaitForFirstConsumer");
+}
+
+bool storage_class_provisions(const struct object *class)
+{
+    struct str provisioner = class ? mp_str(doc_path(class->body, "provisioner")) : STR("");
+    return provisioner.n && !str_is(provisioner, NO_PROVISIONER);
+}
+
+/* A term holds if the node has each of its labels, with one of the values. */
+static bool term_allows(struct mp term, struct mp labels)
+{
+    for (struct mp_iter it = mp_items(mp_get(term, "matchLabelExpressions")); mp_iter_next(&it);) {
+        struct mp label = mp_get_str(labels, mp_str(mp_get(it.value, "key")));
+        bool found = false;
+        for (struct mp_iter v = mp_items(mp_get(it.value, "values")); mp_iter_next(&v);)
+            found |= label.type == MP_STR && str_eq(label.s, mp_str(v.value));
+        if (!found) return false;
+    }
+    return true;
+}
+
+bool storage_class_allows(const struct object *class, const struct object *node)
+{
+    struct mp terms = doc_path(class->body, "allowedTopologies");
+    if (mp_is(doc_path(class->body, "provisioner"), LOCAL_PATH_PROVISIONER) &&
+        node_runs_kubelet(node))
+        return false;
+    if (!terms.count) return true;
+    for (struct mp_iter it = mp_items(terms); mp_iter_next(&it);)
+        if (term_allows(it.value, object_labels(node))) return true;
+    return false;
+}
+
+/* --- claims and volumes --- */
+
+bool claim_is_bound(const struct object *claim)
+{
+    return mp_str(doc_path(claim->body, "spec.volumeName")).n &&
+           mp_is(status_path(claim->status, "phase"), "Bound");
+}
+
+bool volume_is_for(const struct object *volume, const struct object *claim)
+{
+    struct mp ref = doc_path(volume->body, "spec.claimRef");
+    struct str uid = mp_str(mp_get(ref, "uid"));
+    struct uid wanted;
+    return str_eq(mp_str(mp_get(ref, "name")), object_name(claim)) &&
+           str_eq(mp_str(mp_get(ref, "namespace")), istr_str(claim->id->ns)) &&
+           (!uid.n || (uid_parse(uid, &wanted) && uid_equal(&wanted, &claim->id->uid)));
+}
+
+void put_claim_ref(struct buf *b, const struct object *claim)
+{
+    record_write(b, RECORD(FIELD_IDENTITY(claim), FIELD_TEXT("apiVersion", "v1"),
+                           FIELD_DIGITS("resourceVersion", claim->revision)));
+}
+
+struct doc *volume_body_claimed(const struct object *volume, const struct object *claim)
+{
+    buf_auto struct buf ref = BUF_INIT;
+    put_claim_ref(&ref, claim);
+    struct doc *body = edit_doc(volume->body, "spec.claimRef", buf_str(&ref));
+    if (doc_path(volume->body, "spec.claimRef").type == MP_MAP) return body;
+    struct doc *marked = body_with_annotation(body, BOUND_BY_CONTROLLER, STR("yes"));
+    doc_unref(body);
+    return marked;
+}
+
+bool volume_reaches(const struct object *volume, const struct object *node)
+{
+    struct mp required = doc_path(volume->body, "spec.nodeAffinity.required");
+    return required.type != MP_MAP || affinity_has_term(required, node);
+}
+
+unsigned access_modes_of(struct mp spec)
+{
+    static const char *const known[ACCESS_MODES] = {"ReadWriteOnce", "ReadOnlyMany",
+                                                    "ReadWriteMany", "ReadWriteOncePod"};
+    unsigned modes = 0;
+    for (struct mp_iter it = mp_items(mp_get(spec, "accessModes")); mp_iter_next(&it);)
+        for (unsigned i = 0; i < ACCESS_MODES; i++)
+            if (mp_is(it.value, known[i])) modes |= 1U << i;
+    return modes;
+}
+
+static int64_t bytes_of(struct mp quantity)
+{
+    int64_t bytes = 0;
+    quantity_value(mp_str(quantity), &bytes);
+    return bytes;
+}
+
+int64_t volume_bytes(const struct object *volume)
+{
+    return bytes_of(doc_path(volume->body, "spec.capacity.storage"));
+}
+
+static bool is_block(const struct object *o)
+{
+    return mp_is(doc_path(o->body, "spec.volumeMode"), "Block");
+}
+
+bool volume_is_block(const struct object *volume)
+{
+    return is_block(volume);
+}
+
+struct str attributes_class_of(const struct object *o)
+{
+    return mp_str(doc_path(o->body, "spec.volumeAttributesClassName"));
+}
+
+struct claim_wish claim_wish_of(const struct object *claim)
+{
+    struct mp spec = doc_path(claim->body, "spec"), selector = mp_get(spec, "selector");
+    struct claim_wish w = {.class = storage_class_name(doc_root(claim->body)),
+                           .attributes = attributes_class_of(claim),
+                           .bytes = bytes_of(mp_path(spec, "resources.requests.storage")),
+                           .access_modes = access_modes_of(spec),
+                           .block = is_block(claim),
+                           .selects = selector.type == MP_MAP};
+    if (w.selects && selector_from_doc(selector, &w.selector, NULL)) w.selector = NULL;
+    return w;
+}
+
+void claim_wish_free(struct claim_wish *w)
+{
+    if (w->selector) selector_free(w->selector);
+    w->selector = NULL;
+}
+
+const char *claim_wish_unmet(const struct claim_wish *w, const struct object *volume)
+{
+    if (volume_bytes(volume) < w->bytes) return "requested PV is too small";
+    if (!str_eq(storage_class_name(doc_root(volume->body)), w->class))
+        return "storageClassName does not match";
+    if (!str_eq(attributes_class_of(volume), w->attributes))
+        return "volumeAttributesClassName does not match";
+    if (volume_is_block(volume) != w->block) return "incompatible volumeMode";
+    if (w->access_modes & ~access_modes_of(doc_path(volume->body, "spec")))
+        return "incompatible accessMode";
+    return NULL;
+}

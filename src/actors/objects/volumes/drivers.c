@@ -1,0 +1,34 @@
+#include "actors/objects/volumes/drivers.h"
+
+#include "actors/objects/volumes/claims.h"
+
+struct driver_kinds driver_kinds(void)
+{
+    return (struct driver_kinds){
+        .driver = kind_by_key(STR("csidrivers.storage.k8s.io")),
+        .node = kind_by_key(STR("csinodes.storage.k8s.io")),
+        .capacity = kind_by_key(STR("csistoragecapacities.storage.k8s.io")),
+        .attachment = kind_by_key(STR("volumeattachments.storage.k8s.io")),
+    };
+}
+
+struct str volume_driver(const struct object *volume)
+{
+    return volume ? mp_str(doc_path(volume->body, "spec.csi.driver")) : (struct str){0};
+}
+
+struct object *volume_of_claim(struct world *w, const struct object *claim)
+{
+    struct str name = mp_str(doc_path(claim->body, "spec.volumeName"));
+    struct object *volume = name.n ? world_get(w, kind_pv, NULL, name) : NULL;
+    return volume && volume_is_for(volume, claim) ? volume : NULL;
+}
+
+struct mp node_out_of_service(const struct object *node)
+{
+    for (struct mp_iter it = mp_items(doc_path(node->body, "spec.taints")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "key"), "node.kubernetes.io/out-of-service") &&
+            !mp_is(mp_get(it.value, "effect"), "PreferNoSchedule"))
+            return it.value;
+    return (struct mp){0};
+}

@@ -1,0 +1,57 @@
+#include "actors/objects/world/sightings.h"
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "base/str_inline.h"
+#include "base/wipe.h"
+#include "proto/log/outline.h"
+
+struct reading {
+    struct sighting *events;
+    size_t count, cap;
+    struct str ns; /* of the last event; the next one mostly has the same */
+    uint64_t ns_hash;
+};
+
+static int note_event(void *ctx, const struct entry_head *head, const struct txn *txn,
+                      uint64_t revision, const struct event *e)
+{
+    struct reading *r = ctx;
+    (void)revision;
+    mem_grow(r->events, r->count, r->cap, head->event_count);
+    if (!r->count || !str_eq_inline(e->ns, r->ns)) r->ns_hash = 3 * hash_bytes(e->ns.p, e->ns.n);
+    r->ns = e->ns;
+    struct fold_effect effect = fold_effect_of(e);
+    r->events[r->count++] = (struct sighting){.kind = e->kind,
+                                              .ns = e->ns.p,
+                                              .name = e->name.p,
+                                              .ns_len = (uint32_t)e->ns.n,
+                                              .name_len = (uint32_t)e->name.n,
+                                              .hash = hash_bytes(e->name.p, e->name.n) + r->ns_hash,
+                                              .request = txn->request,
+                                              .type = (uint8_t)e->type,
+                                              .changes = (uint8_t)effect.changes,
+                                              .replaces = (uint8_t)effect.replaces};
+    return 0;
+}
+
+int sightings_read(struct sightings **out, struct str entry, struct error *err)
+{
+    struct reading r = {0};
+    struct entry_head head;
+    int rc = entry_outlines(entry, note_event, &r, &head, err);
+    if (rc) {
+        mem_free(r.events);
+        return rc;
+    }
+    *out = mem_copy(&(struct sightings){head, r.events}, sizeof **out);
+    return 0;
+}
+
+void sightings_free(struct sightings *s)
+{
+    wipe_paused = true; /* they hold no values of objects, and are as large as the log */
+    mem_free(s->events);
+    wipe_paused = false;
+    mem_free(s);
+}

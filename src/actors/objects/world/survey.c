@@ -1,0 +1,310 @@
+#include "actors/objects/world/survey.h"
+
+#include "actors/objects/world/world_internal.h"
+#include "base/mem.h"
+#include "base/str_inline.h"
+
+/* Events and entries are numbered from the survey's beginning on. Revisions will not do: they can have huge gaps. */
+struct place {
+    uint64_t event, entry;
+};
+
+/* The revisions that a restored cluster leaves out. */
+struct gap {
+    uint64_t end, length;
+};
+
+enum { OPEN_MAX = 6, NAMES_STEP = 16, SPARES_MAX = 4096 };
+
+/* An object, and those of its events that are needed unless later ones say otherwise. */
+struct trail {
+    const struct kind *kind;
+    union {
+        uint64_t hash;
+        struct trail *next_spare;
+    };
+    bool has_ns, exists;
+    bool is_old; /* the world had one of this name at the beginning */
+    bool folded; /* the world has it, or will have it for a while: so its removal is needed */
+    uint8_t count;
+    uint8_t parts[OPEN_MAX]; /* what is left of the work of each event: enum fold_part */
+    uint32_t name_len, ns_len, names_room;
+    struct place open[OPEN_MAX];
+    char names[]; /* its own, then that of its namespace */
+};
+
+struct survey {
+    struct world *world;
+    struct hash_set *trails; /* by kind index: the busy kinds then have small tables */
+    unsigned kind_count;
+    struct trail *spare; /* trails that have ended */
+    size_t spare_count;
+    struct buf events, entries; /* bits: it is needed */
+    uint64_t first_index;
+    struct buf gaps;          /* struct gap, in order */
+    uint64_t zero;            /* an event's revision less its number */
+    uint64_t index, revision; /* of the last entry that was seen */
+    uint64_t start;           /* the world's revision at the beginning */
+};
+
+static void bit_set(struct buf *bits, uint64_t n)
+{
+    if (n / 8 >= bits->len) {
+        size_t more = n / 8 + 1 - bits->len;
+        memset(buf_reserve(bits, more), 0, more);
+        bits->len += more;
+    }
+    ((unsigned char *)bits->data)[n / 8] |= (unsigned char)(1u << n % 8);
+}
+
+static bool bit_get(const struct buf *bits, uint64_t n)
+{
+    return n / 8 < bits->len && (unsigned char)bits->data[n / 8] >> n % 8 & 1;
+}
+
+static void survey_need(struct survey *s, struct place p)
+{
+    bit_set(&s->events, p.event);
+    bit_set(&s->entries, p.entry);
+}
+
+static uint64_t trail_hash(const void *item)
+{
+    return ((const struct trail *)item)->hash;
+}
+
+static struct hash_set *trails_of(struct survey *s, const struct kind *kind)
+{
+    if (kind->index < s->kind_count) return &s->trails[kind->index];
+    s->trails = mem_resize(s->trails, (kind->index + 1u) * sizeof *s->trails);
+    while (s->kind_count <= kind->index)
+        s->trails[s->kind_count++] = (struct hash_set){.roomy = true, .hash = trail_hash};
+    return &s->trails[kind->index];
+}
+
+static bool trail_has_key(const void *item, const void *key)
+{
+    const struct trail *t = item;
+    const struct sighting *e = key;
+    const struct str name = {t->names, t->name_len}, ns = {t->names + t->name_len, t->ns_len};
+    if (t->hash != e->hash || !str_eq_inline(name, (struct str){e->name, e->name_len}))
+        return false;
+    return e->ns ? t->has_ns && str_eq_inline(ns, (struct str){e->ns, e->ns_len}) : !t->has_ns;
+}
+
+static bool world_has(const struct world *w, const struct sighting *e)
+{
+    struct actor_key key = {NULL, {e->name, e->name_len}};
+    if (!w->revision || (e->ns && !(key.ns = istr_find((struct str){e->ns, e->ns_len}))))
+        return false;
+    const struct actor *a = actor_find(w, e->kind, &key, actor_key_hash(&key));
+    return a && a->object;
+}
+
+/* Memory for a trail: that of the last one which ended, if the names fit. */
+static struct trail *trail_take(struct survey *s, size_t names_len)
+{
+    struct trail *t = s->spare;
+    if (t && t->names_room >= names_len) {
+        s->spare = t->next_spare;
+        s->spare_count--;
+        return t;
+    }
+    size_t room = (names_len / NAMES_STEP + 1) * NAMES_STEP;
+    t = mem_alloc(sizeof *t + room);
+    t->names_room = (uint32_t)room;
+    return t;
+}
+
+static void trail_end(struct survey *s, struct trail *t)
+{
+    hash_set_remove(trails_of(s, t->kind), t->hash, t);
+    if (s->spare_count == SPARES_MAX) {
+        mem_free(t);
+        return;
+    }
+    t->next_spare = s->spare;
+    s->spare = t;
+    s->spare_count++;
+}
+
+static struct trail *trail_of(struct survey *s, const struct sighting *e)
+{
+    struct trail *t = hash_set_find(trails_of(s, e->kind), e->hash, trail_has_key, e);
+    if (t) return t;
+    t = trail_take(s, (size_t)e->name_len + e->ns_len);
+    t->kind = e->kind;
+    t->hash = e->hash;
+    t->exists = t->is_old = t->folded = world_has(s->world, e);
+    t->has_ns = e->ns != NULL;
+    t->count = 0;
+    t->name_len = e->name_len;
+    t->ns_len = e->ns_len;
+    memcpy(t->names, e->name, e->name_len);
+    if (e->ns) memcpy(t->names + e->name_len, e->ns, e->ns_len);
+    hash_set_add(trails_of(s, e->kind), t->hash, t);
+    return t;
+}
+
+/* Forgets the events of which nothing is left without these parts. */
+static void trail_replace(struct trail *t, unsigned parts)
+{
+    uint8_t kept = 0;
+    for (unsigned i = 0; i < t->count; i++) {
+        t->parts[kept] = (uint8_t)(t->parts[i] & ~parts);
+        t->open[kept] = t->open[i];
+        kept += t->parts[kept] != 0;
+    }
+    t->count = kept;
+}
+
+/* To fold an event too many does no harm. The oldest goes first, so the object's creation is among them. */
+static void trail_add(struct survey *s, struct trail *t, struct place p, unsigned parts)
+{
+    if (t->count == OPEN_MAX) {
+        survey_need(s, t->open[0]);
+        t->folded = true;
+        t->parts[0] = 0;
+        trail_replace(t, 0);
+    }
+    t->open[t->count] = p;
+    t->parts[t->count++] = (uint8_t)parts;
+}
+
+static void trail_see(struct survey *s, struct place p, const struct sighting *e)
+{
+    struct trail *t = trail_of(s, e);
+    bool applies = t->exists != (e->type == EVENT_CREATED), stays = t->exists;
+    if (applies && e->type == EVENT_REMOVED) {
+        if (t->folded) survey_need(s, p);
+        t->count = 0;
+        t->exists = t->folded = stays = false;
+    } else if (applies) {
+        if (e->replaces) trail_replace(t, e->replaces);
+        trail_add(s, t, p, e->changes);
+        t->exists = stays = true;
+    }
+    if (!stays && !t->is_old) trail_end(s, t);
+}
+
+/* Trails are too many for the processor's cache. Fetches a slot for a later event, and the trail in such a slot for a
+ * nearer one. */
+static void fetch_ahead(struct survey *s, const struct sighting *e, uint32_t left)
+{
+    enum { NEAR = 12, FAR = 24 };
+    if (left > FAR) hash_set_near(trails_of(s, e[FAR].kind), e[FAR].hash);
+    if (left <= NEAR) return;
+    __builtin_prefetch(e[NEAR].name);
+    __builtin_prefetch(e[NEAR].name + e[NEAR].name_len);
+    const struct trail *t = hash_set_guess(trails_of(s, e[NEAR].kind), e[NEAR].hash);
+    if (!t) return;
+    __builtin_prefetch(t);
+    __builtin_prefetch(&t->open[1]);
+    __builtin_prefetch(t->names);
+    __builtin_prefetch(t->names + 2 * NAMES_STEP);
+}
+
+static void see_events(struct survey *s, const struct sightings *all)
+{
+    for (uint32_t i = 0; i < all->head.event_count; i++) {
+        const struct sighting *e = &all->events[i];
+        uint64_t revision = all->head.first_revision + i;
+        struct place p = {revision - s->zero, s->index - s->first_index};
+        fetch_ahead(s, e, all->head.event_count - i);
+        requests_add(s->world->requests, &e->request, revision);
+        if (event_changes_object(e->type))
+            trail_see(s, p, e);
+        else
+            survey_need(s, p);
+    }
+}
+
+struct survey *survey_begin(struct world *w)
+{
+    struct survey *s = mem_new(struct survey);
+    *s = (struct survey){.world = w,
+                         .first_index = w->index + 1,
+                         .zero = w->revision + 1,
+                         .index = w->index,
+                         .revision = w->revision,
+                         .start = w->revision};
+    world_begin_bulk(w);
+    return s;
+}
+
+int survey_see(struct survey *s, uint64_t index, struct sightings *entry, struct error *err)
+{
+    const struct entry_head head = entry->head;
+    s->index = index;
+    int rc = entry_check_place(&head, index, s->revision, err);
+    if (!rc) see_events(s, entry);
+    sightings_free(entry);
+    if (rc) return rc;
+    const struct gap gap = {head.first_revision, head.first_revision - 1 - s->revision};
+    if (gap.length) buf_append(&s->gaps, &gap, sizeof gap);
+    s->zero += gap.length;
+    s->revision = head.first_revision - 1 + head.event_count;
+    s->world->time_ms = head.time_ms;
+    if (head.format > s->world->format) s->world->format = head.format;
+    return 0;
+}
+
+void survey_choose(struct survey *s)
+{
+    struct trail *t;
+    while (s->kind_count) {
+        struct hash_set *trails = &s->trails[--s->kind_count];
+        for (size_t at = 0; (t = hash_set_next(trails, &at));) {
+            for (unsigned i = 0; i < t->count; i++) survey_need(s, t->open[i]);
+            mem_free(t);
+        }
+        hash_set_free(trails);
+    }
+    for (; (t = s->spare); s->spare_count--) {
+        s->spare = t->next_spare;
+        mem_free(t);
+    }
+}
+
+uint64_t survey_next_needed(const struct survey *s, uint64_t index)
+{
+    for (uint64_t n = index - s->first_index; n / 8 < s->entries.len; n++)
+        if (bit_get(&s->entries, n)) return s->first_index + n;
+    return 0;
+}
+
+static bool is_needed(const void *ctx, uint64_t revision)
+{
+    const struct survey *s = ctx;
+    const struct gap *gaps = (const struct gap *)s->gaps.data;
+    uint64_t number = revision - s->start - 1;
+    for (size_t i = 0; i < s->gaps.len / sizeof *gaps && gaps[i].end <= revision; i++)
+        number -= gaps[i].length;
+    return bit_get(&s->events, number);
+}
+
+int survey_pick(const struct survey *s, struct picks **out, struct str entry, struct error *err)
+{
+    return picks_read(out, entry, is_needed, s, err);
+}
+
+void survey_fold(struct survey *s, struct picks *entry)
+{
+    world_fold_picks(s->world, entry);
+    picks_free(entry);
+}
+
+void survey_end(struct survey *s)
+{
+    struct world *w = s->world;
+    survey_choose(s); /* frees what is left after an error */
+    w->index = s->index;
+    w->revision = s->revision;
+    for (unsigned i = 0; i < w->kind_count; i++) w->kinds[i].changed = w->revision;
+    world_end_bulk(w);
+    mem_free(s->trails);
+    buf_free(&s->events);
+    buf_free(&s->entries);
+    buf_free(&s->gaps);
+    mem_free(s);
+}

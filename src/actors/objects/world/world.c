@@ -1,0 +1,262 @@
+/* The actors of a world, and reading them. */
+#include "actors/objects/world/world_internal.h"
+
+#include "base/mem.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+static void kinds_grow(struct world *w, unsigned count)
+{
+    w->kinds = mem_resize(w->kinds, count * sizeof *w->kinds);
+    for (; w->kind_count < count; w->kind_count++) order_init(&w->kinds[w->kind_count]);
+}
+
+/* NULL: there never was an actor of this kind. */
+static struct kind_actors *kind_actors_of(const struct world *w, const struct kind *kind)
+{
+    return kind->index < w->kind_count ? &w->kinds[kind->index] : NULL;
+}
+
+static uint64_t actor_uid_hash(const void *item)
+{
+    const struct actor *a = item;
+    return uid_hash(&a->object->id->uid);
+}
+
+struct world *world_new(const char *cluster)
+{
+    struct world *w = mem_new(struct world);
+    snprintf(w->cluster, sizeof w->cluster, "%s", cluster);
+    kinds_grow(w, kind_builtin_count());
+    list_init(&w->subscribers);
+    w->by_uid.hash = actor_uid_hash;
+    w->requests = requests_new();
+    w->format = LOG_FORMAT_FIRST;
+    return w;
+}
+
+static void actor_free(struct actor *a)
+{
+    object_unref(a->object);
+    ident_unref(&a->id); /* old versions may still need it */
+}
+
+void world_clear(struct world *w)
+{
+    image_lose(w);
+    for (unsigned i = 0; i < w->kind_count; i++) {
+        struct kind_actors *k = &w->kinds[i];
+        struct actor *a;
+        order_clear(k);
+        for (size_t at = 0; (a = hash_set_next(&k->by_key, &at));) actor_free(a);
+        hash_set_free(&k->by_key);
+        k->objects = 0;
+    }
+    hash_set_free(&w->by_uid);
+    w->knows_uids = !list_empty(&w->subscribers);
+    doc_unref(w->bound.before);
+    doc_unref(w->bound.after);
+    w->bound = (struct bound_status){0};
+    docs_free(&w->docs);
+    status_forms_free(&w->forms);
+    buf_clear(&w->erasures);
+    doc_unref(w->drop.body);
+    w->drop = (struct last_drop){0};
+    w->digest = (struct digest){0};
+}
+
+void world_free(struct world *w)
+{
+    if (!w) return;
+    world_clear(w);
+    requests_free(w->requests);
+    buf_free(&w->catch_up.name);
+    buf_free(&w->erasures);
+    mem_free(w->kinds);
+    mem_free(w);
+}
+
+/* A replay hardly ever needs them. */
+static void learn_uids(struct world *w)
+{
+    if (w->knows_uids) return;
+    w->knows_uids = true;
+    for (unsigned i = 0; i < w->kind_count; i++) {
+        struct actor *a;
+        for (size_t at = 0; (a = hash_set_next(&w->kinds[i].by_key, &at));)
+            if (a->object) hash_set_add(&w->by_uid, actor_uid_hash(a), a);
+    }
+}
+
+void world_adopt(struct world *w, struct world *other)
+{
+    assert(!other->bulk && !other->borrowed && !other->image && list_empty(&other->subscribers));
+    world_clear(w);
+    struct world emptied = *w;
+    *w = *other;
+    *other = emptied;
+    /* `w` keeps its subscribers and hooks. The list nodes still point to its head, so restoring the head is safe. */
+    w->subscribers = emptied.subscribers;
+    w->admission = emptied.admission;
+    w->placer = emptied.placer;
+    other->catch_up = w->catch_up;
+    w->catch_up = emptied.catch_up;
+    list_init(&other->subscribers);
+    world_free(other);
+    if (!list_empty(&w->subscribers)) learn_uids(w);
+    world_tell_restored(w);
+}
+
+static bool any_is_behind(const struct world *w)
+{
+    list_each(it, &w->subscribers)
+    {
+        if (container_of(it, struct subscriber, link)->behind) return true;
+    }
+    return false;
+}
+
+void world_subscribe(struct world *w, struct subscriber *s)
+{
+    learn_uids(w);
+    if (!any_is_behind(w)) w->catch_up.ns = NULL; /* those that were may have left before the end */
+    assert(!s->takes_pods || !w->catch_up.ns); /* one that comes later would miss the first pods */
+    list_push(&w->subscribers, &s->link);
+    s->behind = s->takes_pods;
+    w->catch_up.under_way |= s->behind;
+}
+
+static bool actor_has_key(const void *item, const void *key)
+{
+    const struct actor *a = item;
+    const struct actor_key *k = key;
+    return a->ns == k->ns && str_eq(actor_name(a), k->name);
+}
+
+struct actor *actor_find(const struct world *w, const struct kind *kind,
+                         const struct actor_key *key, uint64_t hash)
+{
+    const struct kind_actors *actors = kind_actors_of(w, kind);
+    return actors ? hash_set_find(&actors->by_key, hash, actor_has_key, key) : NULL;
+}
+
+void actor_near(const struct world *w, const struct kind *kind, uint64_t hash)
+{
+    const struct kind_actors *actors = kind_actors_of(w, kind);
+    if (actors) hash_set_near(&actors->by_key, hash);
+}
+
+struct actor *actor_guess(const struct world *w, const struct kind *kind, uint64_t hash)
+{
+    const struct kind_actors *actors = kind_actors_of(w, kind);
+    return actors ? hash_set_guess(&actors->by_key, hash) : NULL;
+}
+
+struct actor *world_actor(struct world *w, const struct kind *kind, istr ns, struct str name)
+{
+    struct actor_key key = {ns, name};
+    return actor_find(w, kind, &key, actor_key_hash(&key));
+}
+
+struct object *world_get(struct world *w, const struct kind *kind, istr ns, struct str name)
+{
+    struct actor *a = world_actor(w, kind, ns, name);
+    return a ? a->object : NULL;
+}
+
+static bool actor_has_uid(const void *item, const void *uid)
+{
+    const struct actor *a = item;
+    return uid_equal(&a->object->id->uid, uid);
+}
+
+struct actor *world_by_uid(struct world *w, const struct uid *uid)
+{
+    learn_uids(w);
+    return hash_set_find(&w->by_uid, uid_hash(uid), actor_has_uid, uid);
+}
+
+size_t world_count(const struct world *w, const struct kind *kind)
+{
+    const struct kind_actors *actors = kind_actors_of(w, kind);
+    return actors ? actors->objects : 0;
+}
+
+uint64_t world_changed(const struct world *w, const struct kind *kind)
+{
+    const struct kind_actors *actors = kind_actors_of(w, kind);
+    return actors ? actors->changed : 0;
+}
+
+static struct actor *actor_skip_nascent(struct actor *a, istr ns)
+{
+    for (; a; a = order_next(a)) {
+        if (ns && a->ns != ns) return NULL;
+        if (a->object) return a;
+    }
+    return NULL;
+}
+
+struct actor *world_first(struct world *w, const struct kind *kind, istr ns)
+{
+    struct kind_actors *actors = kind_actors_of(w, kind);
+    return actors ? actor_skip_nascent(order_first(actors, ns), ns) : NULL;
+}
+
+struct actor *world_after(struct world *w, const struct kind *kind, istr ns, struct str name)
+{
+    struct kind_actors *actors = kind_actors_of(w, kind);
+    return actors ? actor_skip_nascent(order_after(actors, ns, name), ns) : NULL;
+}
+
+struct actor *world_next(struct actor *a, istr ns)
+{
+    return actor_skip_nascent(order_next(a), ns);
+}
+
+bool world_namespace_empty(struct world *w, istr ns)
+{
+    for (unsigned i = 0; i < w->kind_count; i++) {
+        struct actor *a = kind_at(i)->namespaced ? order_first(&w->kinds[i], ns) : NULL;
+        if (a && a->ns == ns) return false;
+    }
+    return true;
+}
+
+bool world_kind_empty(const struct world *w, const struct kind *kind)
+{
+    const struct kind_actors *actors = kind_actors_of(w, kind);
+    return !actors || !actors->by_key.count;
+}
+
+struct actor *actor_make(struct world *w, const struct kind *kind, const struct actor_key *key,
+                         uint64_t hash)
+{
+    assert(key->name.n <= ACTOR_NAME_MAX);
+    if (kind->index >= w->kind_count) kinds_grow(w, kind->index + 1u);
+    struct kind_actors *actors = &w->kinds[kind->index];
+    struct ident *id = ident_new_behind(offsetof(struct actor, id), kind, key->ns, key->name);
+    struct actor *a = container_of(id, struct actor, id);
+    list_init(&a->mailbox);
+    hash_set_add(&actors->by_key, hash, a);
+    order_add(actors, a, w->bulk);
+    return a;
+}
+
+struct actor *world_actor_make(struct world *w, const struct kind *kind, istr ns, struct str name)
+{
+    struct actor_key key = {ns, name};
+    uint64_t hash = actor_key_hash(&key);
+    struct actor *a = actor_find(w, kind, &key, hash);
+    return a ? a : actor_make(w, kind, &key, hash);
+}
+
+void world_actor_release(struct world *w, struct actor *a)
+{
+    if (a->object || a->persisting || a->waiting) return;
+    struct kind_actors *actors = &w->kinds[a->kind->index];
+    hash_set_remove(&actors->by_key, actors->by_key.hash(a), a);
+    order_remove(actors, a);
+    actor_free(a);
+}

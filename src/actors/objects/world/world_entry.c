@@ -1,0 +1,132 @@
+/* Folds entries of the log. */
+#include "actors/objects/world/picks.h"
+#include "actors/objects/world/world_internal.h"
+
+static void world_entry_done(struct world *w, uint64_t index, const struct entry_head *head)
+{
+    w->index = index;
+    w->time_ms = head->time_ms;
+    if (head->format > w->format) w->format = head->format;
+    docs_sweep(&w->docs, head->event_count + 8);
+    list_each(it, &w->subscribers)
+    {
+        struct subscriber *s = container_of(it, struct subscriber, link);
+        if (s->entry_done) s->entry_done(s);
+    }
+}
+
+/* An entry without events leaves revisions out: a restored cluster continues above all that the
+ * lost one can have given out. Who has seen one of those has seen another state, so subscribers
+ * begin anew, as after a keyframe. */
+static int world_skip(struct world *w, uint64_t index, const struct entry_head *head,
+                      uint64_t revision, struct error *err)
+{
+    uint64_t last = head->first_revision - 1;
+    if (revision < last)
+        return error_set(err, E_GONE,
+                         "revision %llu is of a cluster that was lost: it was restored as it was "
+                         "at revision %llu, and continued after revision %llu",
+                         (unsigned long long)revision, (unsigned long long)w->revision,
+                         (unsigned long long)last);
+    w->revision = last;
+    world_entry_done(w, index, head);
+    world_tell_restored(w);
+    return 0;
+}
+
+/* Events wait until there are several, so that their objects can be fetched together. */
+struct fold_run {
+    struct world *w;
+    uint64_t last; /* events of later revisions are left out */
+    istr ns;       /* of the last event */
+    unsigned count;
+    struct fold_step steps[ACTORS_FETCHED];
+};
+
+static void run_fold(struct fold_run *r, const struct entry_head *head)
+{
+    struct actor *near[ACTORS_FETCHED];
+    for (unsigned i = 0; i < r->count; i++)
+        near[i] = actor_guess(r->w, r->steps[i].event.kind, r->steps[i].hash);
+    actors_fetch(near, r->count);
+    world_prepare_steps(r->w, r->steps, r->count);
+    for (unsigned i = 0; i < r->count; i++) world_fold_step(r->w, head, &r->steps[i]);
+    r->count = 0;
+}
+
+static istr run_namespace(struct fold_run *r, struct str ns)
+{
+    if (!ns.p) return NULL;
+    if (!r->ns || !str_is(ns, r->ns)) r->ns = istr_get(ns);
+    return r->ns;
+}
+
+static int run_add(void *ctx, const struct entry_head *head, const struct txn *txn,
+                   uint64_t revision, const struct event *e)
+{
+    struct fold_run *r = ctx;
+    if (revision > r->last) return 1;
+    struct fold_step *s = &r->steps[r->count++];
+    *s = (struct fold_step){*e, *txn, revision, {run_namespace(r, e->ns), e->name}, 0};
+    s->hash = actor_key_hash(&s->key);
+    actor_near(r->w, e->kind, s->hash);
+    if (r->count == ACTORS_FETCHED) run_fold(r, head);
+    return 0;
+}
+
+void world_fold_picks(struct world *w, const struct picks *p)
+{
+    static const struct txn no_request;
+    struct fold_run run = {.w = w, .last = UINT64_MAX};
+    for (size_t i = 0; i < p->count; i++)
+        run_add(&run, &p->head, &no_request, p->items[i].revision, &p->items[i].event);
+    run_fold(&run, &p->head);
+    docs_sweep(&w->docs, p->count + 8);
+}
+
+int entry_check_place(const struct entry_head *head, uint64_t index, uint64_t revision,
+                      struct error *err)
+{
+    uint64_t first = head->first_revision;
+    if (first == revision + 1 || (first > revision && !head->event_count)) return 0;
+    return error_set(err, E_CORRUPT, "entry %llu begins at revision %llu, but the next one is %llu",
+                     (unsigned long long)index, (unsigned long long)first,
+                     (unsigned long long)revision + 1);
+}
+
+static int world_fold_checked(struct world *w, uint64_t index, struct opened_entry *e,
+                              uint64_t revision, struct error *err)
+{
+    const struct entry_head *head = entry_head(e);
+    int rc = entry_check_place(head, index, w->revision, err);
+    if (rc) return rc;
+    if (head->first_revision > w->revision + 1) return world_skip(w, index, head, revision, err);
+    struct fold_run run = {.w = w, .last = revision};
+    rc = entry_events(e, run_add, &run, err);
+    run_fold(&run, head);
+    if (rc < 0) return error_wrap(err, rc, "entry %llu", (unsigned long long)index);
+    world_entry_done(w, index, head);
+    return 0;
+}
+
+int world_fold_entry(struct world *w, uint64_t index, struct opened_entry *e, uint64_t revision,
+                     struct error *err)
+{
+    int rc = world_fold_checked(w, index, e, revision, err);
+    entry_close(e);
+    return rc;
+}
+
+int world_fold_until(struct world *w, uint64_t index, struct str entry, uint64_t revision,
+                     struct error *err)
+{
+    struct opened_entry *e;
+    int rc = entry_open(&e, entry, err);
+    if (rc) return error_wrap(err, rc, "entry %llu", (unsigned long long)index);
+    return world_fold_entry(w, index, e, revision, err);
+}
+
+int world_fold(struct world *w, uint64_t index, struct str entry, struct error *err)
+{
+    return world_fold_until(w, index, entry, UINT64_MAX, err);
+}

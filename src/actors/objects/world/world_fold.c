@@ -1,0 +1,207 @@
+/* Folds events: the only way in which a world changes, apart from a restore. */
+#include "actors/objects/fold/fold.h"
+#include "actors/objects/world/world_internal.h"
+
+#include "base/mem.h"
+
+#include <assert.h>
+
+static struct uid digest_uid(const struct digest *d)
+{
+    struct uid uid;
+    memcpy(uid.bytes, d, sizeof uid.bytes);
+    uid.bytes[6] = (unsigned char)((uid.bytes[6] & 0x0f) | 0x40);
+    uid.bytes[8] = (unsigned char)((uid.bytes[8] & 0x3f) | 0x80);
+    return uid;
+}
+
+/* A digest of the cluster's id and the revision: unique, hard to guess from outside, and the same
+ * on every master and in every replay. */
+struct uid cluster_uid(const char *cluster, uint64_t revision)
+{
+    struct digest_part parts[] = {{cluster, strlen(cluster)}, {&revision, sizeof revision}};
+    struct digest d = digest_of_parts(parts, 2);
+    return digest_uid(&d);
+}
+
+/* Sets the uids of all objects that these steps create. */
+static void steps_give_uids(const struct world *w, struct fold_step *const *created, unsigned count)
+{
+    struct digest_part parts[ACTORS_FETCHED][2];
+    struct digest_job jobs[ACTORS_FETCHED];
+    struct digest digests[ACTORS_FETCHED];
+    size_t n = strlen(w->cluster);
+    for (unsigned i = 0; i < count; i++) {
+        parts[i][0] = (struct digest_part){w->cluster, n};
+        parts[i][1] = (struct digest_part){&created[i]->revision, sizeof created[i]->revision};
+        jobs[i] = (struct digest_job){parts[i], 2, &digests[i]};
+    }
+    if (count) digest_many(jobs, count);
+    for (unsigned i = 0; i < count; i++) created[i]->event.uid = digest_uid(&digests[i]);
+}
+
+/* A pod's new status is its own: it has addresses and times, and shares a form only (object_status.h). Almost
+ * all other documents are shared. */
+static bool event_shares_status(const struct event *e)
+{
+    return e->type != EVENT_STATUS;
+}
+
+void world_prepare_steps(const struct world *w, struct fold_step *steps, unsigned count)
+{
+    struct fold_step *created[ACTORS_FETCHED];
+    struct doc
+        *own[ACTORS_FETCHED]; /* of the others, there often is an equal one that has a digest */
+    unsigned n = 0, own_count = 0;
+    for (unsigned i = 0; i < count; i++) {
+        const struct event *e = &steps[i].event;
+        if (e->type == EVENT_CREATED) created[n++] = &steps[i];
+        if (e->status && !event_shares_status(e)) own[own_count++] = e->status;
+    }
+    steps_give_uids(w, created, n);
+    if (!w->bulk) docs_digest(own, own_count);
+}
+
+struct uid world_uid(const struct world *w, uint64_t revision)
+{
+    return cluster_uid(w->cluster, revision);
+}
+
+void world_replace(struct world *w, struct actor *a, struct object *after)
+{
+    struct object *before = a->object;
+    struct kind_actors *actors = &w->kinds[a->kind->index];
+    if (before && before->sealed) digest_sub(&w->digest, &before->digest);
+    if (after && after->sealed) digest_add(&w->digest, &after->digest);
+    if (w->knows_uids && before && !after)
+        hash_set_remove(&w->by_uid, uid_hash(&before->id->uid), a);
+    actors->objects += (after != NULL) - (size_t)(before != NULL);
+    a->object = after;
+    if (w->knows_uids && after && !before) hash_set_add(&w->by_uid, uid_hash(&after->id->uid), a);
+}
+
+static void world_finish_version(struct world *w, struct object *o, const struct event *e,
+                                 uint64_t revision, int64_t time_ms)
+{
+    if (e->type == EVENT_CREATED) {
+        o->id->created_revision = revision;
+        if (!o->id->created_s) o->id->created_s = time_ms / 1000;
+    }
+    if (!w->borrowed) o->body = docs_intern(&w->docs, o->body);
+    if (!w->borrowed && event_shares_status(e) && !o->status.own)
+        o->status.form = docs_intern(&w->docs, o->status.form);
+    o->revision = revision;
+    if (w->bulk) return;
+    object_seal(o);
+    world_share_status(w, o);
+}
+
+void world_share_statuses(struct world *w)
+{
+    struct actor *a;
+    const struct kind_actors *pods = &w->kinds[kind_pod->index];
+    for (size_t at = 0; (a = hash_set_next(&pods->by_key, &at));)
+        if (a->object) world_share_status(w, a->object);
+}
+
+static bool bound_known(const struct world *w, const struct object *before, int64_t time_s)
+{
+    return status_is(before->status, (struct object_status){.form = w->bound.before}) &&
+           w->bound.time_s == time_s;
+}
+
+/* Takes the references. */
+static void remember_bound(struct world *w, struct doc *before, struct doc *after, int64_t time_s)
+{
+    if (after && after->stored) { /* erased for this pod, but not for others */
+        doc_unref(before);
+        doc_unref(after);
+        return;
+    }
+    doc_unref(w->bound.before);
+    doc_unref(w->bound.after);
+    w->bound = (struct bound_status){before, after, time_s};
+}
+
+static void world_notify(struct world *w, const struct actor *a, const struct change *c)
+{
+    list_each(it, &w->subscribers)
+    {
+        struct subscriber *s = container_of(it, struct subscriber, link);
+        if (a->kind != kind_pod || world_has_told(w, s, a)) s->changed(s, c);
+    }
+}
+
+/* The ident of the next object of this name: its own, or a new one if it was taken before. */
+static struct ident *actor_next_ident(struct actor *a)
+{
+    return a->created_revision ? ident_new(a->kind, a->ns, actor_name(a)) : ident_ref(&a->id);
+}
+
+static void world_next_version(struct world *w, struct actor *a, const struct txn *txn,
+                               const struct event *e, uint64_t revision, int64_t time_ms)
+{
+    struct object *before = a->object, *after = before ? fold_event(before, e, time_ms)
+                                                       : fold_created(actor_next_ident(a), e);
+    if (after) world_finish_version(w, after, e, revision, time_ms);
+    world_replace(w, a, after);
+    world_notify(w, a, &(struct change){e->type, revision, time_ms, txn, before, after});
+    object_unref(before);
+}
+
+static void world_change_alone(struct world *w, struct object *o, const struct event *e,
+                               uint64_t revision, int64_t time_ms)
+{
+    if (o->sealed) digest_sub(&w->digest, &o->digest);
+    o->sealed = false;
+    fold_change(o, e, time_ms);
+    world_finish_version(w, o, e, revision, time_ms);
+}
+
+static void world_note_past(struct world *w, const struct event *e, uint64_t revision)
+{
+    if (e->type == EVENT_ERASED) {
+        buf_append(&w->erasures, &revision, sizeof revision);
+        return;
+    }
+    doc_unref(w->drop.body);
+    w->drop = (struct last_drop){revision, doc_ref(e->body)};
+}
+
+void world_fold_step(struct world *w, const struct entry_head *head, const struct fold_step *s)
+{
+    const struct event *e = &s->event;
+    w->revision = s->revision;
+    requests_add(w->requests, &s->txn.request, s->revision);
+    if (!event_changes_object(e->type)) {
+        world_note_past(w, e, s->revision);
+        return;
+    }
+    struct actor *a = actor_find(w, e->kind, &s->key, s->hash);
+    bool created = e->type == EVENT_CREATED;
+    /* No leader writes an event that does not apply; one would change nothing but the revision. */
+    if (created ? a && a->object : !a || !a->object) return;
+    if (!a) a = actor_make(w, e->kind, &s->key, s->hash);
+
+    if (w->image) image_keep(w->image, a);
+    struct event known = *e;
+    int64_t time_s = head->time_ms / 1000;
+    struct doc *unbound = NULL;
+    bool binds = e->type == EVENT_BOUND && e->kind == kind_pod && !e->made_status;
+    if (binds && bound_known(w, a->object, time_s))
+        known.status = w->bound.after;
+    else if (binds)
+        unbound = status_whole(a->object->status);
+    if (w->bulk && !created && e->type != EVENT_REMOVED && object_is_alone(a->object))
+        world_change_alone(w, a->object, &known, s->revision, head->time_ms);
+    else
+        world_next_version(w, a, &s->txn, &known, s->revision, head->time_ms);
+    w->kinds[a->kind->index].changed = s->revision;
+    if (unbound) remember_bound(w, unbound, status_whole(a->object->status), time_s);
+    if (!a->object) world_actor_release(w, a);
+}
+
+uint64_t world_request_revision(struct world *w, const struct request_id *id)
+{
+    return requests_find(w->requests, id);
+}

@@ -1,0 +1,74 @@
+#include "actors/remote_nodes/node_owner.h"
+
+#include "proto/object/condition.h"
+
+#include <stdio.h>
+
+static void copy(char *out, size_t size, struct str text)
+{
+    snprintf(out, size, "%.*s", STR_ARGS(text));
+}
+
+void node_agent_set(struct node_agent *a, struct str id, struct str boot, struct str address)
+{
+    copy(a->id, sizeof a->id, id);
+    copy(a->boot, sizeof a->boot, boot);
+    copy(a->address, sizeof a->address, address);
+}
+
+/* Agents of earlier releases, and simulated ones, repeat the machine's id as the system's. */
+void node_agent_recorded(const struct object *node, struct node_agent *out)
+{
+    struct mp info = status_path(node->status, "nodeInfo");
+    struct str id = mp_str(mp_get(info, "systemUUID")), address = {0};
+    if (str_eq(id, mp_str(mp_get(info, "machineID")))) id = (struct str){0};
+    for (struct mp_iter it = mp_items(status_path(node->status, "addresses")); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "type"), "InternalIP"))
+            address = mp_str(mp_get(it.value, "address"));
+    node_agent_set(out, id, mp_str(mp_get(info, "bootID")), address);
+}
+
+static struct str host_of(const struct node_agent *a)
+{
+    const char *port = strrchr(a->address, ':');
+    return port ? (struct str){a->address, (size_t)(port - a->address)} : str_of(a->address);
+}
+
+bool node_agents_share_host(const struct node_agent *a, const struct node_agent *b)
+{
+    return str_eq(host_of(a), host_of(b));
+}
+
+/* An agent that does not say something may be any. */
+static bool matches(const char *a, const char *b)
+{
+    return !*a || !*b || strcmp(a, b) == 0;
+}
+
+/* The masters have heard from the node within the grace period, or are still waiting for it. */
+static bool counts_as_alive(const struct object *node)
+{
+    struct mp ready = status_condition(node->status, "Ready");
+    return ready.type == MP_MAP && !mp_is(mp_get(ready, "status"), "Unknown");
+}
+
+enum node_claim node_claim(const struct node_agent *new, const struct node_claimed *by)
+{
+    struct node_agent recorded = {{0}, {0}, {0}};
+    const struct node_agent *owner = by->connected;
+    bool alive = owner && by->heard;
+    if (!alive && !(by->node && counts_as_alive(by->node))) return CLAIM_TAKES;
+    if (!owner) {
+        node_agent_recorded(by->node, &recorded);
+        owner = &recorded;
+    }
+    bool same_id = matches(new->id, owner->id), same_boot = matches(new->boot, owner->boot);
+    if (same_id && same_boot) {
+        bool may_be_copy =
+            alive && *new->id && (by->contested || !node_agents_share_host(new, owner));
+        return may_be_copy ? CLAIM_REBOOTS : CLAIM_TAKES;
+    }
+    if (!same_id || !*new->id || !*owner->id) return CLAIM_REFUSED;
+    if (alive) return CLAIM_REBOOTS;
+    return by->connected || by->left ? CLAIM_TAKES : CLAIM_REFUSED;
+}

@@ -1,0 +1,166 @@
+#include "actors/remote_nodes/node_troubles.h"
+
+#include "actors/objects/world/world.h"
+#include "base/map.h"
+#include "base/mem.h"
+#include "proto/object/condition.h"
+
+struct troubled {
+    istr name;
+    bool ready;
+};
+
+struct node_troubles {
+    struct subscriber subscriber;
+    struct world *world;
+    struct map by_name;
+    size_t unready;
+};
+
+/* Conditions that are "True" when something is wrong. Others may mean anything. */
+static bool is_shortage(struct mp type)
+{
+    static const char *const types[] = {"MemoryPressure",        "DiskPressure",
+                                        "PIDPressure",           "NetworkUnavailable",
+                                        "PodPacketsDropped",     "ServerCertificateExpiring",
+                                        "CertificateNotRenewed", "NetworkObjectsNotServed",
+                                        "AgentConflict"};
+    for (size_t i = 0; i < COUNT_OF(types); i++)
+        if (mp_is(type, types[i])) return true;
+    return false;
+}
+
+/* *shortage: the first condition that names one, or MP_END. */
+static bool node_is_ready(const struct object *node, struct mp *shortage)
+{
+    bool ready = false;
+    *shortage = (struct mp){0};
+    for (struct mp_iter it = mp_items(status_path(node->status, "conditions"));
+         mp_iter_next(&it);) {
+        struct mp type = mp_get(it.value, "type");
+        if (!mp_is(mp_get(it.value, "status"), "True")) continue;
+        if (mp_is(type, "Ready"))
+            ready = true;
+        else if (shortage->type == MP_END && is_shortage(type))
+            *shortage = it.value;
+    }
+    return ready;
+}
+
+static void troubles_forget(struct node_troubles *t, istr name)
+{
+    struct troubled *old = map_del(&t->by_name, &name, sizeof name);
+    if (!old) return;
+    t->unready -= !old->ready;
+    mem_free(old);
+}
+
+static void troubles_look(struct node_troubles *t, const struct object *node)
+{
+    struct mp shortage;
+    istr name = istr_get(object_name(node));
+    bool ready = node_is_ready(node, &shortage);
+    troubles_forget(t, name);
+    if (ready && shortage.type == MP_END) return;
+    struct troubled *now = mem_new(struct troubled);
+    *now = (struct troubled){name, ready};
+    map_put(&t->by_name, &now->name, sizeof now->name, now);
+    t->unready += !ready;
+}
+
+static void troubles_changed(struct subscriber *s, const struct change *c)
+{
+    struct node_troubles *t = container_of(s, struct node_troubles, subscriber);
+    const struct object *node = c->after ? c->after : c->before;
+    if (node->id->kind != kind_node) return;
+    if (c->after)
+        troubles_look(t, node);
+    else
+        troubles_forget(t, istr_get(object_name(node)));
+}
+
+static void troubles_clear(struct node_troubles *t)
+{
+    struct troubled *old;
+    for (size_t i = 0; (old = map_next(&t->by_name, &i));) mem_free(old);
+    map_free(&t->by_name);
+    t->by_name = (struct map){0};
+    t->unready = 0;
+}
+
+static void troubles_restored(struct subscriber *s)
+{
+    struct node_troubles *t = container_of(s, struct node_troubles, subscriber);
+    troubles_clear(t);
+    for (struct actor *a = world_first(t->world, kind_node, NULL); a; a = world_next(a, NULL))
+        troubles_look(t, a->object);
+}
+
+struct node_troubles *node_troubles_new(struct world *w)
+{
+    struct node_troubles *t = mem_new(struct node_troubles);
+    t->world = w;
+    t->subscriber = (struct subscriber){
+        .name = "node-troubles", .changed = troubles_changed, .restored = troubles_restored};
+    world_subscribe(w, &t->subscriber);
+    troubles_restored(&t->subscriber);
+    return t;
+}
+
+void node_troubles_free(struct node_troubles *t)
+{
+    if (!t) return;
+    list_remove(&t->subscriber.link);
+    troubles_clear(t);
+    mem_free(t);
+}
+
+static void troubles_add(struct gate_status *status, struct gate_node *node, struct str type,
+                         struct mp condition)
+{
+    if (node->condition_count == GATE_CONDITIONS_MAX) return; /* only duplicates can be so many */
+    struct mp value = mp_get(condition, "status");
+    node->conditions[node->condition_count++] = (struct gate_condition){
+        .type = gate_status_keep(status, type),
+        .since = gate_status_keep(status, mp_str(mp_get(condition, "lastTransitionTime"))),
+        .message = gate_status_keep(status, mp_str(mp_get(condition, "message"))),
+        .is_unknown = !mp_is(value, "True") && !mp_is(value, "False")};
+}
+
+static void troubles_describe(const struct node_troubles *t, istr name, struct gate_status *status,
+                              struct gate_node *out)
+{
+    struct mp shortage;
+    const struct object *node = world_get(t->world, kind_node, NULL, istr_str(name));
+    *out = (struct gate_node){.name = name};
+    if (!node) return;
+    if (!node_is_ready(node, &shortage)) {
+        troubles_add(status, out, STR("Ready"), status_condition(node->status, "Ready"));
+        if (out->conditions[0].is_unknown) return; /* its other conditions are outdated */
+    }
+    for (struct mp_iter it = mp_items(status_path(node->status, "conditions"));
+         mp_iter_next(&it);) {
+        struct mp type = mp_get(it.value, "type");
+        if (is_shortage(type) && mp_is(mp_get(it.value, "status"), "True"))
+            troubles_add(status, out, mp_str(type), it.value);
+    }
+}
+
+void node_troubles_report(const struct node_troubles *t, struct gate_status *status)
+{
+    struct gate_nodes *out = &status->nodes;
+    const struct troubled *one;
+    istr first[GATE_NODES_MAX];
+    size_t kept = 0, all = world_count(t->world, kind_node);
+    *out =
+        (struct gate_nodes){.count = all, .ready = all - t->unready, .troubled = t->by_name.count};
+    for (size_t i = 0; (one = map_next(&t->by_name, &i));) { /* the map has no order */
+        size_t at = kept;
+        while (at && strcmp(one->name, first[at - 1]) < 0) at--;
+        if (at == GATE_NODES_MAX) continue;
+        kept += kept < GATE_NODES_MAX;
+        memmove(first + at + 1, first + at, (kept - at - 1) * sizeof *first);
+        first[at] = one->name;
+    }
+    for (size_t i = 0; i < kept; i++) troubles_describe(t, first[i], status, &out->first[i]);
+}

@@ -1,0 +1,294 @@
+#include "actors/remote_nodes/pod_references.h"
+#include "actors/remote_nodes/remotes_internal.h"
+#include "proto/object/condition.h"
+
+struct remote *remote_of(struct remotes *r, istr name)
+{
+    struct remote *remote = map_get(&r->by_name, &name, sizeof name);
+    if (remote) return remote;
+    remote = mem_new(struct remote);
+    remote->name = name;
+    mem_auto char *who = mem_printf("system:node:%s", name);
+    remote->who = istr_of(who);
+    map_put(&r->by_name, &remote->name, sizeof remote->name, remote);
+    list_push(&r->all, &remote->known);
+    list_init(&remote->joining);
+    return remote;
+}
+
+static void remote_add_pod(struct remotes *r, const struct object *pod)
+{
+    struct remote *remote = remote_of(r, pod->node);
+    struct ident *id = ident_ref(pod->id);
+    ident_unref(map_put(&remote->pods, id->uid.bytes, sizeof id->uid.bytes, id));
+}
+
+static void remote_drop_pod(struct remotes *r, const struct object *pod)
+{
+    struct remote *remote = remote_of(r, pod->node);
+    struct ident *id = map_del(&remote->pods, pod->id->uid.bytes, sizeof pod->id->uid.bytes);
+    if (id) ident_unref(id);
+}
+
+static void remote_clear_pods(struct remote *remote)
+{
+    struct ident *id;
+    for (size_t i = 0; (id = map_next(&remote->pods, &i));) ident_unref(id);
+    map_free(&remote->pods);
+    remote->pods = (struct map){0};
+}
+
+static bool node_is_ready(const struct object *node)
+{
+    return node && status_condition_is_true(node->status, "Ready");
+}
+
+/* The lifecycle controller declared the pod unready because its node was silent. */
+static bool marked_unready(const struct object *pod)
+{
+    struct mp ready = status_condition(pod->status, "Ready");
+    return mp_is(mp_get(ready, "status"), "False") &&
+           mp_is(mp_get(ready, "reason"), "NodeNotReady");
+}
+
+static void request_report(struct remote *remote, const struct object *pod)
+{
+    remotes_queue(remote->edge, remote->link, NODE_MESSAGE_RESEND_STATUS)->uid = pod->id->uid;
+}
+
+/* The pod may be marked unready after its node came back. The node does not know, and would never
+ * report the pod again: request a report. */
+static void remotes_refresh_marked(struct remotes *r, struct remote *remote, const struct change *c)
+{
+    if (c->type != EVENT_CONDITION || !marked_unready(c->after)) return;
+    if (node_is_ready(world_get(r->world, kind_node, NULL, istr_str(remote->name))))
+        request_report(remote, c->after);
+}
+
+static void remotes_pod_changed(struct remotes *r, const struct change *c)
+{
+    istr before = c->before ? c->before->node : NULL;
+    istr after = c->after ? c->after->node : NULL;
+    if (before && before != after) remote_drop_pod(r, c->before);
+    if (after && before != after) remote_add_pod(r, c->after);
+    if (r->connected == 0 || (!before && !after)) return;
+    struct remote *remote = remote_of(r, after ? after : before);
+    if (!remote->edge) return;
+    if (!after) {
+        remotes_queue(remote->edge, remote->link, NODE_MESSAGE_POD_REMOVED)->uid =
+            c->before->id->uid;
+        return;
+    }
+    bool own = c->type == EVENT_STATUS && str_eq(c->txn->user, istr_str(remote->who));
+    if (!own) remotes_queue_pod(r, remote, c->after);
+    remotes_refresh_marked(r, remote, c);
+}
+
+static void remotes_request_marked(struct remotes *r, struct remote *remote)
+{
+    struct ident *id;
+    for (size_t i = 0; (id = map_next(&remote->pods, &i));) {
+        struct object *pod = remotes_pod(r, id);
+        if (pod && marked_unready(pod)) request_report(remote, pod);
+    }
+}
+
+uint64_t remotes_forget_revision(const struct object *node)
+{
+    struct mp notes = doc_path(node->body, "metadata.annotations");
+    uint64_t revision = 0;
+    return str_to_u64(mp_str(mp_get(notes, NODE_FORGET_REVISION)), &revision) ? revision : 0;
+}
+
+/* The node learns of it with the next welcome. */
+static bool remotes_forget_changed(struct remotes *r, struct remote *remote, const struct change *c)
+{
+    if (!c->before || c->before->body == c->after->body) return false;
+    uint64_t now = remotes_forget_revision(c->after);
+    if (!now || now == remotes_forget_revision(c->before)) return false;
+    remotes_disconnect(r, remote, NODE_MESSAGE_REDIRECT,
+                       "connect again to learn of a changed "
+                       "annotation");
+    return true;
+}
+
+/* Somebody else created the object of a connected node again: its token for the API was one for the
+ * earlier object, and its status is missing. */
+static void remotes_node_created(struct remotes *r, const struct change *c)
+{
+    struct remote *remote = remote_of(r, istr_get(object_name(c->after)));
+    if (!remote->edge || str_eq(c->txn->user, istr_str(remote->who))) return;
+    remotes_queue(remote->edge, remote->link, NODE_MESSAGE_API_ACCESS);
+    remotes_queue(remote->edge, remote->link, NODE_MESSAGE_RESEND_STATUS);
+}
+
+/* The lifecycle controller may declare a connected node not ready after a silence: request a new
+ * report from it. When the node is ready again, request reports on the pods that were marked
+ * unready meanwhile. */
+static void remotes_node_changed(struct remotes *r, const struct change *c)
+{
+    if (!c->after || r->connected == 0) return;
+    if (c->type == EVENT_CREATED) remotes_node_created(r, c);
+    struct remote *remote = remote_of(r, istr_get(object_name(c->after)));
+    if (!remote->edge || remotes_forget_changed(r, remote, c)) return;
+    if (c->type != EVENT_STATUS && c->type != EVENT_CONDITION) return;
+    if (!node_is_ready(c->after) && !str_eq(c->txn->user, istr_str(remote->who)))
+        remotes_queue(remote->edge, remote->link, NODE_MESSAGE_RESEND_STATUS);
+    else if (node_is_ready(c->after) && !node_is_ready(c->before))
+        remotes_request_marked(r, remote);
+}
+
+struct reference_search {
+    const struct kind *kind;
+    struct str name;
+    bool found;
+};
+
+static void reference_search_add(void *ctx, const struct kind *kind, struct str name)
+{
+    struct reference_search *m = ctx;
+    if (m->kind == kind && str_eq(m->name, name)) m->found = true;
+}
+
+struct object *remotes_pod(struct remotes *r, const struct ident *id)
+{
+    struct object *pod =
+        world_get(r->world, kind_pod, id->ns, (struct str){id->name, id->name_len});
+    return pod && uid_equal(&pod->id->uid, &id->uid) ? pod : NULL;
+}
+
+static void remotes_reference_changed(struct remotes *r, const struct change *c)
+{
+    const struct object *o = c->after ? c->after : c->before;
+    struct interest *in = interest_find(r, o);
+    for (size_t i = 0; in && i < in->count; i++) {
+        struct remote *remote = in->nodes[i];
+        struct ident *id;
+        for (size_t at = 0; remote->edge && (id = map_next(&remote->pods, &at));) {
+            struct object *pod = id->ns == o->id->ns ? remotes_pod(r, id) : NULL;
+            struct reference_search m = {o->id->kind, object_name(o), false};
+            if (pod) pod_references_each(doc_root(pod->body), reference_search_add, &m);
+            if (m.found) remotes_queue_pod(r, remote, pod);
+        }
+    }
+}
+
+static void remotes_changed(struct subscriber *s, const struct change *c)
+{
+    struct remotes *r = container_of(s, struct remotes, subscriber);
+    const struct kind *kind = (c->after ? c->after : c->before)->id->kind;
+    if (kind == kind_pod) remotes_pod_changed(r, c);
+    if (c->before && change_gives_up(c, c->before->body)) remotes_forget_body(r, c->before->body);
+    if (kind == kind_node) remotes_node_changed(r, c);
+    if (r->connected && (kind == kind_secret || kind == kind_configmap))
+        remotes_reference_changed(r, c);
+}
+
+static void remotes_entry_done(struct subscriber *s)
+{
+    remotes_flush(container_of(s, struct remotes, subscriber));
+}
+
+static void remotes_turn(struct subscriber *s, uint64_t now_ms)
+{
+    struct remotes *r = container_of(s, struct remotes, subscriber);
+    (void)now_ms;
+    remotes_tell_joined(r);
+    remotes_flush(r);
+}
+
+static void remotes_restored(struct subscriber *s)
+{
+    struct remotes *r = container_of(s, struct remotes, subscriber);
+    remotes_forget_bodies(r);
+    list_each(it, &r->all) remote_clear_pods(container_of(it, struct remote, known));
+    for (struct actor *a = world_first(r->world, kind_pod, NULL); a; a = world_next(a, NULL)) {
+        if (a->object->node) remote_add_pod(r, a->object);
+    }
+}
+
+static void remotes_lead(struct subscriber *s, bool leads)
+{
+    struct remotes *r = container_of(s, struct remotes, subscriber);
+    if (leads) return;
+    list_each(it, &r->all)
+    {
+        struct remote *remote = container_of(it, struct remote, known);
+        if (remote->edge)
+            remotes_disconnect(r, remote, NODE_MESSAGE_REDIRECT, "no longer the leader");
+    }
+    interests_clear(r);
+    remotes_forget_bodies(r);
+    remotes_flush(r);
+}
+
+void remotes_attach(struct remotes *r, struct remote_edge *e)
+{
+    e->open = NULL;
+    e->crowded = false;
+    list_push(&r->edges, &e->link);
+}
+
+void remotes_detach(struct remotes *r, struct remote_edge *e)
+{
+    list_each(it, &r->all)
+    {
+        struct remote *remote = container_of(it, struct remote, known);
+        if (remote->edge == e) remotes_disconnected(r, remote);
+    }
+    remote_batch_free(e->open);
+    e->open = NULL;
+    list_remove(&e->link);
+}
+
+bool remotes_have_work(const struct remotes *r)
+{
+    return !list_empty(&r->joining);
+}
+
+size_t remotes_connected(const struct remotes *r)
+{
+    return r->connected;
+}
+
+struct remotes *remotes_new(const struct remotes_options *options)
+{
+    struct remotes *r = mem_new(struct remotes);
+    r->options = *options;
+    if (r->options.heartbeat_ms == 0) r->options.heartbeat_ms = 10 * 1000;
+    r->world = system_world(options->system);
+    list_init(&r->edges);
+    list_init(&r->all);
+    list_init(&r->joining);
+    r->subscriber = (struct subscriber){
+        .name = "remotes",
+        .changed = remotes_changed,
+        .entry_done = remotes_entry_done,
+        .restored = remotes_restored,
+        .lead = remotes_lead,
+        .turn = remotes_turn,
+    };
+    r->recorder = recorder_new(options->system, "cidrAllocator", NULL);
+    world_subscribe(r->world, &r->subscriber);
+    remotes_restored(&r->subscriber);
+    return r;
+}
+
+void remotes_free(struct remotes *r)
+{
+    if (!r) return;
+    list_remove(&r->subscriber.link);
+    interests_clear(r);
+    remotes_forget_bodies(r);
+    list_each_safe(it, &r->all)
+    {
+        struct remote *remote = container_of(it, struct remote, known);
+        remote_clear_pods(remote);
+        mem_free(remote->agent);
+        rival_forget(remote);
+        mem_free(remote);
+    }
+    map_free(&r->by_name);
+    recorder_free(r->recorder);
+    mem_free(r);
+}

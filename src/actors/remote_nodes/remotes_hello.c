@@ -1,0 +1,173 @@
+/* An agent says hello: it is sent to the leader, refused, or welcomed and told its pods. */
+#include "actors/remote_nodes/remotes_internal.h"
+
+enum {
+    REBOOTED_RETRY_MS = 1000,
+    CONTESTED_MS = 60 * 1000, /* a displaced agent that is alive connects again within this time */
+};
+
+static void hello_elsewhere(struct remotes *r, struct remote_edge *e,
+                            const struct remote_report *report)
+{
+    struct remote_message *m = remotes_queue(e, report->link, NODE_MESSAGE_REDIRECT);
+    const char *leader = r->options.leader ? r->options.leader(r->options.ctx) : NULL;
+    m->address = leader ? mem_strdup(leader) : NULL;
+    m->text = mem_strdup("not the leader");
+    m->closes = true;
+}
+
+/* Closes the link to a node whose object could not be created (the disk is nearly full, the masters
+ * are overloaded): the object is created only at a hello, and the node says hello again when it
+ * reconnects. */
+static void hello_decided(struct command *c, const struct result *result)
+{
+    struct remotes *r = c->data;
+    struct remote *remote = remote_of(r, istr_of(c->name));
+    /* The node's first status has overtaken a creation that waited for admission, and has found no object. */
+    if (result->http < 400 && c->review && remote->edge)
+        remotes_queue(remote->edge, remote->link, NODE_MESSAGE_RESEND_STATUS);
+    if (result->http < 400 || result->http == 409 || !remote->edge) return;
+    remotes_disconnect(r, remote, NODE_MESSAGE_REFUSE, result->message);
+}
+
+static void hello_make_node(struct remotes *r, struct remote *remote, struct remote_report *report)
+{
+    struct command *c =
+        command_new(COMMAND_CREATE, kind_node, NULL, istr_str(remote->name), remote->who);
+    c->body = report->body;
+    report->body = NULL;
+    c->data = r;
+    c->done = hello_decided;
+    system_send(r->options.system, c);
+}
+
+/* A new node whose object could not be stored. */
+static void hello_refuse_flaw(struct remote_edge *e, const struct remote_report *report)
+{
+    struct remote_message *m = remotes_queue(e, report->link, NODE_MESSAGE_REFUSE);
+    m->text = mem_strdup(report->flaw);
+    m->closes = true;
+}
+
+/* An agent that may be tried again soon, as the node's owner may be gone by then. */
+static void hello_refuse_claim(struct remotes *r, const struct remote *remote,
+                               struct remote_edge *e, const struct remote_report *report,
+                               enum node_claim claim)
+{
+    struct node_agent owner = {{0}, {0}, {0}};
+    if (remote->agent)
+        owner = *remote->agent;
+    else
+        node_agent_recorded(world_get(r->world, kind_node, NULL, istr_str(remote->name)), &owner);
+    struct remote_message *m = remotes_queue(e, report->link, NODE_MESSAGE_REFUSE);
+    m->closes = true;
+    m->retry_ms = claim == CLAIM_REBOOTS ? REBOOTED_RETRY_MS : r->options.heartbeat_ms / 2;
+    m->text = mem_printf(
+        "another agent runs the node %s: it %s %s. Give this agent another --name; or, to move the "
+        "node here, stop the other one and wait until the node is NotReady",
+        remote->name, remote->edge ? "is connected from" : "was connected lately, from",
+        owner.address[0] ? owner.address : "an unknown address");
+}
+
+/* May this agent run the node? If not, it is refused, and the node's agent goes on undisturbed. */
+static bool hello_claims(struct remotes *r, struct remote *remote, struct remote_edge *e,
+                         const struct remote_report *report, uint64_t now_ms)
+{
+    static const struct node_agent unknown;
+    struct node_claimed by = {
+        .connected = remote->edge ? remote->agent : NULL,
+        .heard = now_ms - remote->heard_ms < 2 * (uint64_t)r->options.heartbeat_ms,
+        .contested = now_ms < remote->contested_ms || rival_is_proven(remote),
+        .left = remote->left,
+        .node = world_get(r->world, kind_node, NULL, istr_str(remote->name)),
+    };
+    const struct node_agent *agent = report->agent ? report->agent : &unknown;
+    enum node_claim claim =
+        rival_must_wait(r, remote, agent, now_ms) ? CLAIM_REFUSED : node_claim(agent, &by);
+    if (claim == CLAIM_TAKES) return true;
+    if (claim == CLAIM_REBOOTS) rival_says_hello(r, remote, agent, now_ms);
+    if (rival_is_proven(remote)) claim = CLAIM_REFUSED;
+    hello_refuse_claim(r, remote, e, report, claim);
+    return false;
+}
+
+/* What the node needs to know whether it can trust these masters (node/link/masters_seen.h). */
+static void hello_put_cluster(struct remotes *r, const struct remote *remote,
+                              struct remote_message *welcome)
+{
+    const struct object *ns = world_get(r->world, kind_namespace, NULL, STR("kube-system"));
+    const struct object *node = world_get(r->world, kind_node, NULL, istr_str(remote->name));
+    if (ns) welcome->uid = ns->id->uid;
+    welcome->revision = r->world->revision;
+    welcome->forget = node ? remotes_forget_revision(node) : 0;
+    welcome->node = node ? doc_ref(node->body) : NULL;
+    const struct system_options *options = system_get_options(r->options.system);
+    buf_auto struct buf services = BUF_INIT, pods = BUF_INIT;
+    ip_ranges_write(options->service_ranges, options->service_range_count, &services);
+    welcome->services = mem_strndup(services.data, services.len);
+    ip_ranges_write(options->pod_ranges, options->pod_range_count, &pods);
+    if (pods.len) welcome->pods = mem_strndup(pods.data, pods.len);
+}
+
+static void hello_welcome(struct remotes *r, struct remote *remote, struct remote_edge *e,
+                          struct remote_report *report, uint64_t now_ms)
+{
+    if (remote->edge) {
+        remote->contested_ms = now_ms + CONTESTED_MS;
+        remotes_disconnect(r, remote, NODE_MESSAGE_REFUSE,
+                           "another connection of this node took over");
+    }
+    rival_forget(remote); /* if it still asks, it is found again */
+    remote->edge = e;
+    remote->link = report->link;
+    remote->agent = report->agent;
+    remote->left = false;
+    report->agent = NULL;
+    r->connected++;
+    struct remote_message *welcome = remotes_queue(e, report->link, NODE_MESSAGE_WELCOME);
+    welcome->heartbeat_ms = r->options.heartbeat_ms;
+    hello_put_cluster(r, remote, welcome);
+}
+
+void remotes_hello(struct remotes *r, struct remote_edge *e, struct remote_report *report,
+                   uint64_t now_ms)
+{
+    if (!system_leads(r->options.system)) {
+        hello_elsewhere(r, e, report);
+        return;
+    }
+    if (report->flaw && !world_get(r->world, kind_node, NULL, istr_str(report->node))) {
+        hello_refuse_flaw(e, report);
+        return;
+    }
+    struct remote *remote = remote_of(r, report->node);
+    if (!hello_claims(r, remote, e, report, now_ms)) return;
+    const struct object *node = world_get(r->world, kind_node, NULL, istr_str(report->node));
+    if (report->wants_ranges && !(node && node_has_ranges(node))) {
+        remotes_request_ranges(r, e, report);
+        return;
+    }
+    hello_welcome(r, remote, e, report, now_ms);
+    if (!node) hello_make_node(r, remote, report);
+    if (!remote->edge) return;
+    list_push(&r->joining, &remote->joining); /* until it is told, or disconnected */
+    remotes_report_node(r, remote, report);
+}
+
+/* After a change of the leader all nodes join at once. Telling them of a million pods in one go would
+ * take so long that the masters elect another leader. */
+void remotes_tell_joined(struct remotes *r)
+{
+    enum { PODS_AT_ONCE = 4000 };
+    struct list *it;
+    for (size_t told = 0; told < PODS_AT_ONCE && (it = list_shift(&r->joining));) {
+        struct remote *remote = container_of(it, struct remote, joining);
+        struct ident *id;
+        for (size_t i = 0; (id = map_next(&remote->pods, &i));) {
+            struct object *pod = remotes_pod(r, id);
+            if (pod) remotes_queue_pod(r, remote, pod);
+        }
+        remotes_queue(remote->edge, remote->link, NODE_MESSAGE_SYNCED);
+        told += remote->pods.count + 1;
+    }
+}

@@ -1,0 +1,208 @@
+#include "actors/remote_nodes/pod_references.h"
+#include "actors/remote_nodes/remotes_internal.h"
+
+enum {
+    REPORTS_CROWDED = 32 * 1024, /* pods' statuses that wait to be recorded */
+    BATCH_MESSAGES = 4096,       /* a full batch goes to the edge while the next is filled */
+    BODIES_MAX = 8192,           /* whose references are remembered */
+};
+
+static void message_free(struct remote_message *m)
+{
+    for (size_t i = 0; i < m->reference_count; i++) object_unref(m->references[i].object);
+    mem_free(m->references);
+    object_unref(m->pod);
+    doc_unref(m->node);
+    mem_free(m->address);
+    mem_free(m->text);
+    mem_free(m->services);
+    mem_free(m->pods);
+}
+
+void remote_batch_free(struct remote_batch *b)
+{
+    if (!b) return;
+    for (size_t i = 0; i < b->count; i++) message_free(&b->items[i]);
+    mem_free(b->items);
+    mem_free(b);
+}
+
+static void batch_arrives(struct inbox_task *task)
+{
+    struct remote_batch *b = container_of(task, struct remote_batch, task);
+    b->edge->deliver(b->edge, b);
+}
+
+static struct remote_batch *edge_batch(struct remote_edge *e)
+{
+    if (!e->open) {
+        e->open = mem_new(struct remote_batch);
+        e->open->edge = e;
+        e->open->task.run = batch_arrives;
+    }
+    return e->open;
+}
+
+static void edge_post(struct remote_edge *e)
+{
+    struct remote_batch *b = e->open;
+    b->crowded = e->crowded;
+    e->open = NULL;
+    inbox_post(e->home, &b->task);
+}
+
+struct remote_message *remotes_queue(struct remote_edge *e, uint64_t link,
+                                     enum node_message_type type)
+{
+    if (e->open && e->open->count == BATCH_MESSAGES) edge_post(e);
+    struct remote_batch *b = edge_batch(e);
+    if (b->count == b->cap) {
+        b->cap = b->cap ? 2 * b->cap : 16;
+        b->items = mem_resize(b->items, b->cap * sizeof *b->items);
+    }
+    struct remote_message *m = &b->items[b->count++];
+    *m = (struct remote_message){.type = type, .link = link};
+    return m;
+}
+
+void remotes_flush(struct remotes *r)
+{
+    uint32_t reports = system_load(r->options.system).reports;
+    list_each(it, &r->edges)
+    {
+        struct remote_edge *e = container_of(it, struct remote_edge, link);
+        bool crowded = reports > (e->crowded ? REPORTS_CROWDED / 2 : REPORTS_CROWDED);
+        if (!e->open && crowded == e->crowded) continue;
+        edge_batch(e);
+        e->crowded = crowded;
+        edge_post(e);
+    }
+}
+
+static void interest_add(struct remotes *r, struct remote *remote, const char *key, size_t n)
+{
+    struct interest *in = map_get(&r->interests, key, n);
+    if (!in) {
+        in = mem_new(struct interest);
+        in->key = mem_copy(key, n);
+        in->key_len = n;
+        map_put(&r->interests, in->key, n, in);
+    }
+    if (map_put(&in->known, &remote->name, sizeof remote->name, remote)) return;
+    in->nodes = mem_resize(in->nodes, (in->count + 1) * sizeof(struct remote *));
+    in->nodes[in->count++] = remote;
+}
+
+void interests_clear(struct remotes *r)
+{
+    struct interest *in;
+    for (size_t i = 0; (in = map_next(&r->interests, &i));) {
+        mem_free(in->key);
+        mem_free(in->nodes);
+        map_free(&in->known);
+        mem_free(in);
+    }
+    map_free(&r->interests);
+    r->interests = (struct map){0};
+}
+
+/* Kind and namespace go in by their addresses, which are unique within a process. */
+static void interest_key(struct buf *out, const struct kind *kind, istr ns, struct str name)
+{
+    buf_append(out, &kind, sizeof(struct kind *));
+    buf_append(out, &ns, sizeof ns);
+    buf_append(out, name.p, name.n);
+}
+
+struct interest *interest_find(struct remotes *r, const struct object *need)
+{
+    struct buf buf_auto key = BUF_INIT;
+    interest_key(&key, need->id->kind, need->id->ns, object_name(need));
+    return map_get(&r->interests, key.data, key.len);
+}
+
+/* What a body refers to. The pods of a replica set share one, and those of one node belong to many sets. */
+struct referring {
+    struct doc *body;
+    struct remote_reference *references; /* `object` is not set */
+    size_t count;
+};
+
+static void reference_add(void *ctx, const struct kind *kind, struct str name)
+{
+    struct referring *known = ctx;
+    for (size_t i = 0; i < known->count; i++) {
+        if (known->references[i].kind == kind && str_eq(known->references[i].name, name)) return;
+    }
+    known->references =
+        mem_resize(known->references, (known->count + 1) * sizeof *known->references);
+    known->references[known->count++] = (struct remote_reference){kind, name, NULL};
+}
+
+static void referring_free(struct referring *known)
+{
+    if (!known) return;
+    mem_free(known->references);
+    doc_unref(known->body);
+    mem_free(known);
+}
+
+void remotes_forget_body(struct remotes *r, const struct doc *body)
+{
+    referring_free(map_del(&r->referring, &body, sizeof(struct doc *)));
+}
+
+void remotes_forget_bodies(struct remotes *r)
+{
+    struct referring *known;
+    for (size_t i = 0; (known = map_next(&r->referring, &i));) referring_free(known);
+    map_free(&r->referring);
+}
+
+static const struct referring *referring_of(struct remotes *r, struct doc *body)
+{
+    struct referring *known = map_get(&r->referring, &body, sizeof(struct doc *));
+    if (known) return known;
+    if (r->referring.count == BODIES_MAX) remotes_forget_bodies(r);
+    known = mem_new(struct referring);
+    known->body = doc_ref(body);
+    pod_references_each(doc_root(body), reference_add, known);
+    map_put(&r->referring, &known->body, sizeof(struct doc *), known);
+    return known;
+}
+
+void remotes_queue_pod(struct remotes *r, struct remote *remote, struct object *pod)
+{
+    struct remote_message *m = remotes_queue(remote->edge, remote->link, NODE_MESSAGE_POD);
+    struct buf buf_auto key = BUF_INIT;
+    m->pod = object_ref(pod);
+    const struct referring *known = referring_of(r, pod->body);
+    if (!known->count) return;
+    m->references = mem_copy(known->references, known->count * sizeof *m->references);
+    m->reference_count = known->count;
+    for (size_t i = 0; i < m->reference_count; i++) {
+        struct remote_reference *need = &m->references[i];
+        need->object = object_ref(world_get(r->world, need->kind, pod->id->ns, need->name));
+        buf_clear(&key);
+        interest_key(&key, need->kind, pod->id->ns, need->name);
+        interest_add(r, remote, key.data, key.len);
+    }
+}
+
+void remotes_disconnected(struct remotes *r, struct remote *remote)
+{
+    mem_free(remote->agent);
+    list_remove(&remote->joining);
+    remote->agent = NULL;
+    remote->edge = NULL;
+    r->connected--;
+}
+
+void remotes_disconnect(struct remotes *r, struct remote *remote, enum node_message_type type,
+                        const char *text)
+{
+    struct remote_message *m = remotes_queue(remote->edge, remote->link, type);
+    m->text = mem_strdup(text);
+    m->closes = true;
+    remotes_disconnected(r, remote);
+}

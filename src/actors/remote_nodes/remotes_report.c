@@ -1,0 +1,141 @@
+#include "actors/remote_nodes/remotes_internal.h"
+
+#include "base/trace.h"
+
+/* The outcome of a report. One that was refused for a time is requested again; for a pod that no
+ * longer exists the node gets GONE. */
+static void remotes_reported(struct command *c, const struct result *result)
+{
+    struct remotes *r = c->data;
+    if (result->http < 400) return;
+    struct remote *remote = remote_of(r, c->node);
+    if (!remote->edge) return;
+    bool later = result->http == 429 || result->http >= 500;
+    bool foreign = c->kind == kind_pod && (result->http == 404 || result->http == 409);
+    if (!later && !foreign) {
+        struct remote_message *refusal =
+            remotes_queue(remote->edge, remote->link, NODE_MESSAGE_HEARTBEAT);
+        refusal->text = mem_printf("report on %s refused: %s", c->name, result->message);
+        trace_warn("remotes", "%s: %s", remote->name, refusal->text);
+        return;
+    }
+    struct remote_message *m = remotes_queue(
+        remote->edge, remote->link, later ? NODE_MESSAGE_RESEND_STATUS : NODE_MESSAGE_POD_REMOVED);
+    if (c->has_uid) m->uid = c->uid;
+}
+
+static void remotes_send(struct remotes *r, struct remote *remote, struct command *c)
+{
+    c->node = remote->name;
+    c->data = r;
+    c->done = remotes_reported;
+    system_send(r->options.system, c);
+}
+
+static void report_pod(struct remotes *r, struct remote *remote, struct remote_report *report)
+{
+    enum command_op op =
+        report->type == NODE_MESSAGE_POD_STOPPED ? COMMAND_CONFIRM_GONE : COMMAND_STATUS;
+    struct command *c = command_new(op, kind_pod, report->ns, str_of(report->name), remote->who);
+    c->cause = report->revision;
+    c->has_uid = true;
+    c->uid = report->uid;
+    c->outlasts_refusals = op == COMMAND_CONFIRM_GONE; /* A node reports that only once. */
+    c->status = report->status;
+    report->status = NULL;
+    remotes_send(r, remote, c);
+}
+
+void remotes_report_node(struct remotes *r, struct remote *remote, struct remote_report *report)
+{
+    if (!report->status) return;
+    struct command *c =
+        command_new(COMMAND_STATUS, kind_node, NULL, istr_str(remote->name), remote->who);
+    c->status = rival_mark_status(remote, report->status);
+    report->status = NULL;
+    remotes_send(r, remote, c);
+}
+
+static void report_event(struct remotes *r, struct remote *remote, struct remote_report *report)
+{
+    /* A node sends an Event that repeats again, with a higher count. */
+    struct str name = str_of(report->name);
+    bool known = world_get(r->world, kind_event, report->ns, name) != NULL;
+    struct command *c = command_new(known ? COMMAND_UPDATE : COMMAND_CREATE, kind_event, report->ns,
+                                    name, remote->who);
+    c->body = report->body;
+    report->body = NULL;
+    system_send(r->options.system, c);
+}
+
+static void report_usage(struct remotes *r, const struct remote *remote,
+                         struct remote_report *report, uint64_t now_ms)
+{
+    struct host *host = system_host(r->options.system);
+    if (!report->usage || !system_leads(r->options.system)) return;
+    report->usage->at_ms = host->wall_ms(host);
+    report->usage->arrived_ms = now_ms;
+    usage_table_put(system_usage(r->options.system), remote->name, report->usage);
+    report->usage = NULL;
+}
+
+static void report_take(struct remotes *r, struct remote_edge *e, struct remote_report *report,
+                        uint64_t now_ms)
+{
+    struct remote *remote = remote_of(r, report->node);
+    if (report->type == NODE_MESSAGE_HELLO) {
+        remotes_hello(r, e, report, now_ms);
+        if (remote->edge == NULL) return;
+    }
+    if (remote->edge != e || remote->link != report->link)
+        return; /* from a link that was replaced or refused */
+    remote->heard_ms = now_ms;
+    switch (report->type) {
+    case NODE_MESSAGE_HELLO:
+    case NODE_MESSAGE_HEARTBEAT:
+        report_usage(r, remote, report, now_ms);
+        rival_expire(r, remote, now_ms);
+        if (r->options.beat) r->options.beat(r->options.beats, remote->name, now_ms);
+        break;
+    case NODE_MESSAGE_NODE_STATUS:
+        remotes_report_node(r, remote, report);
+        break;
+    case NODE_MESSAGE_POD_STATUS:
+    case NODE_MESSAGE_POD_STOPPED:
+        report_pod(r, remote, report);
+        break;
+    case NODE_MESSAGE_EVENT:
+        report_event(r, remote, report);
+        break;
+    case REPORT_CLOSED:
+        remotes_disconnected(r, remote);
+        remote->left = true;
+        break;
+    default:
+        break;
+    }
+}
+
+void remotes_report(struct remotes *r, struct remote_edge *e, struct remote_report *reports,
+                    size_t count)
+{
+    struct host *host = system_host(r->options.system);
+    uint64_t now_ms = host->monotonic_ms(host);
+    for (size_t i = 0; i < count; i++) {
+        report_take(r, e, &reports[i], now_ms);
+        remote_report_free(&reports[i]);
+    }
+    remotes_tell_joined(r);
+    remotes_flush(r);
+}
+
+void remote_report_free(struct remote_report *report)
+{
+    mem_free(report->name);
+    mem_free(report->flaw);
+    mem_free(report->agent);
+    doc_unref(report->body);
+    doc_unref(report->status);
+    usage_report_unref(report->usage);
+    *report = (struct remote_report){0};
+}
