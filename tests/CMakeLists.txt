@@ -1,4 +1,4 @@
-# The programs of the unit tests, the fuzzers and the simulation. scripts/test builds and runs them.
+# The programs of the unit and integration tests, the fuzzers and the simulation. scripts/test builds and runs them.
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 # Hundreds of programs are linked: mold takes a tenth of the time of the usual linker.
 find_program(MOLD mold)
@@ -10,17 +10,17 @@ if(LOGSHIP_FUZZ)
   add_compile_options(-fno-sanitize=fuzzer-no-link) # Only the fuzzers and the product need its counters.
 endif()
 
-add_library(time_zones OBJECT time_zones.c)
+add_library(time_zones OBJECT support/time_zones.c)
 target_link_libraries(time_zones PUBLIC module_kube)
 link_libraries(time_zones)
 
 add_custom_target(unit_tests)
-add_library(run_one OBJECT run_one.c)
+add_library(run_one OBJECT support/run_one.c)
 target_link_libraries(run_one PRIVATE PkgConfig::CMOCKA)
 
 function(add_test_program target module)
   add_executable(${target} ${ARGN} $<TARGET_OBJECTS:run_one>)
-  target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+  target_include_directories(${target} PRIVATE unit integration support)
   target_link_libraries(${target} PRIVATE module_${module} PkgConfig::CMOCKA)
   target_link_options(${target} PRIVATE -Wl,--wrap=_cmocka_run_group_tests)
   target_compile_options(${target} PRIVATE -O0) # optimizing the tests takes longer than running them
@@ -33,11 +33,11 @@ endfunction()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS traits.tsv)
 file(READ traits.tsv traits)
 function(add_unit_tests module)
-  file(GLOB_RECURSE tests CONFIGURE_DEPENDS ${module}/test_*.c)
+  file(GLOB_RECURSE tests CONFIGURE_DEPENDS unit/${module}/test_*.c integration/${module}/test_*.c)
   foreach(source ${tests})
     get_filename_component(name ${source} NAME_WE)
     string(REGEX REPLACE "^test_" "" topic ${name})
-    if(traits MATCHES "\nunit/${module}/${topic}\t[^\n]*own-program")
+    if(traits MATCHES "\n(unit|integration)/${module}/${topic}\t[^\n]*own-program")
       add_test_program(${module}_${topic} ${module} ${source})
       # A group of sources also brings the functions that the test replaces.
       target_link_options(${module}_${topic} PRIVATE $<$<BOOL:${LOGSHIP_GROUP_SOURCES}>:-Wl,--allow-multiple-definition>)
@@ -55,16 +55,16 @@ const struct joined_test joined_tests[] = {
 ${rows}    {0},
 };
 ")
-  add_test_program(${module}_tests ${module} ${joined} ${table} run_joined.c)
+  add_test_program(${module}_tests ${module} ${joined} ${table} support/run_joined.c)
 endfunction()
 foreach(module base proto kube store raft net actors api node history master cli)
   add_unit_tests(${module})
 endforeach()
 
 # A storage driver, which tests of the agent and end-to-end tests start.
-file(GLOB csi_driver_sources CONFIGURE_DEPENDS csi_driver/*.c)
+file(GLOB csi_driver_sources CONFIGURE_DEPENDS support/csi_driver/*.c)
 add_executable(csi-test-driver ${csi_driver_sources})
-target_include_directories(csi-test-driver PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+target_include_directories(csi-test-driver PRIVATE unit)
 target_link_libraries(csi-test-driver PRIVATE module_node)
 set_target_properties(csi-test-driver PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 add_dependencies(node_csi_drivers csi-test-driver)
@@ -72,7 +72,8 @@ add_dependencies(node_csi_faults csi-test-driver)
 add_dependencies(node_csi_volumes csi-test-driver)
 
 # Tables of cases for CEL; the program also takes those of others.
-add_executable(cel_table kube/cel/table.c kube/cel/table_schema.c kube/cel/table_specification.c kube/cel/table_value.c)
+file(GLOB cel_table_sources CONFIGURE_DEPENDS unit/kube/cel/table*.c)
+add_executable(cel_table ${cel_table_sources})
 target_link_libraries(cel_table PRIVATE module_kube)
 set_target_properties(cel_table PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_dependencies(unit_tests cel_table)

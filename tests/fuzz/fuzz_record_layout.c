@@ -1,6 +1,6 @@
 /* Input: a record as JSON or msgpack. Whatever is read of it is written as a valid record, which
  * reads back without an error; both writers say the same. */
-#include "../proto/record/sample_record.h"
+#include "../unit/proto/record/sample_record.h"
 #include "proto/codec/json.h"
 
 #include <assert.h>

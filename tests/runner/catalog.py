@@ -10,6 +10,7 @@ from job import TOP, Job, Kind, read_table
 from steps import RELEASE_FOLDER_IDLE
 
 MODULES = "base", "proto", "kube", "store", "raft", "net", "actors", "api", "node", "history", "master", "cli"
+LEVELS = "unit", "integration"  # integration tests need root or real time
 BUILD_FOLDERS = {"release": "build", "sanitized": "build/sanitized", "threads": "build/threads"}
 PYTHON_TESTS = sys.executable, "tests/runner/python_tests.py"
 FIXED_SEED = "1"
@@ -49,21 +50,29 @@ def style_jobs() -> Iterator[Job]:
     yield Job("style/ui", ("npm", "--prefix", "ui", "run", "--silent", "check"), needs=ui, quick=True)
 
 
-def c_unit_jobs(build: str) -> Iterator[Job]:
-    """The unit tests in one of the builds. Those of the release build are named unit/MODULE/TOPIC, and belong to the
-    quick suite. The full suite runs the same tests under the sanitizers instead."""
-    quick = build == "release"
-    group, folder = "unit" if build == "release" else build, BUILD_FOLDERS[build]
+def c_tests() -> Iterator[tuple[str, str, str]]:
+    """The level, module and topic of each C test."""
     for module in MODULES:
-        for topic in sorted(map(topic_of, (TOP / "tests" / module).rglob("test_*.c"))):
-            has = traits(f"unit/{module}/{topic}")
-            if "root" in has and quick:  # these are slow, so they run once, with sanitizers
-                continue
-            target, arguments = (f"{module}_{topic}", ()) if "own-program" in has else (f"{module}_tests", (topic,))
-            yield Job(f"{group}/{module}/{topic}", (f"{TOP}/{folder}/tests/{target}", *arguments),
-                      Kind.REAL_TIME if has & {"root", "real-time"} else Kind.COMPUTE,
-                      (f"{build}:{target}", *needs_of(f"unit/{module}/{topic}")), quick=quick, full=not quick)
-    yield Job(f"{group}/kube/cel_table", (f"{folder}/tests/cel_table", "tests/kube/cel/cases.tsv"),
+        for level in LEVELS:
+            for topic in sorted(map(topic_of, (TOP / "tests" / level / module).rglob("test_*.c"))):
+                yield level, module, topic
+
+
+def c_unit_jobs(build: str) -> Iterator[Job]:
+    """The C tests in one of the builds. Those of the release build are named LEVEL/MODULE/TOPIC, and belong to the
+    quick suite. The full suite runs the same tests under the sanitizers instead."""
+    quick, folder = build == "release", BUILD_FOLDERS[build]
+    for level, module, topic in c_tests():
+        name = f"{level}/{module}/{topic}"
+        has = traits(name)
+        if "root" in has and quick:  # these are slow, so they run once, with sanitizers
+            continue
+        target, arguments = (f"{module}_{topic}", ()) if "own-program" in has else (f"{module}_tests", (topic,))
+        yield Job(name if quick else f"{build}/{module}/{topic}", (f"{TOP}/{folder}/tests/{target}", *arguments),
+                  Kind.REAL_TIME if level == "integration" else Kind.COMPUTE,
+                  (f"{build}:{target}", *needs_of(name)), quick=quick, full=not quick)
+    group = "unit" if quick else build
+    yield Job(f"{group}/kube/cel_table", (f"{folder}/tests/cel_table", "tests/unit/kube/cel/cases.tsv"),
               needs=(f"{build}:cel_table",), quick=quick, full=not quick)
 
 

@@ -19,7 +19,7 @@ from job import TOP, Job, Result, read_table
 
 LOGS = "build/test-logs"
 NAME_EXAMPLES = """examples of names:
-  base/map                 the unit tests in tests/base/test_map.c; that path works, too
+  base/map                 the unit tests in tests/unit/base/test_map.c; that path works, too
   base/map:CASE            one of their cases
   sanitized/base/map       the same tests under AddressSanitizer and UndefinedBehaviorSanitizer
   test_log                 an end-to-end file; test_log.Log.test_filters is one of its tests

@@ -8,7 +8,7 @@ import catalog
 from job import TOP, Job
 
 # A name without its group means the first of these that has it.
-GROUPS = "", "unit/", "sanitized/", "e2e/", "faults/", "style/", "sim/"
+GROUPS = "", "unit/", "integration/", "sanitized/", "e2e/", "faults/", "style/", "sim/"
 
 
 class UnknownName(Exception):
@@ -20,7 +20,8 @@ def name_of_file(name: str) -> str:
     path = pathlib.Path(name).resolve()
     if not path.is_file() or not path.is_relative_to(TOP / "tests"):
         return name
-    folder = path.relative_to(TOP / "tests").parts[0]
+    parts = path.relative_to(TOP / "tests").parts
+    folder = parts[1] if parts[0] in catalog.LEVELS else parts[0]
     return f"e2e/{path.stem}" if folder == "e2e" else f"{folder}/{catalog.topic_of(path)}"
 
 

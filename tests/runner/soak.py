@@ -55,7 +55,8 @@ def faults(chance: random.Random) -> Iterator[Job]:
 def random_tests(jobs: list[Job], chance: random.Random) -> Iterator[Job]:
     """The unit and end-to-end tests that draw their inputs from SEED."""
     def is_seeded(job: Job) -> bool:
-        return not job.name.startswith("unit/") and "seeded" in catalog.traits(job.name.replace("sanitized/", "unit/"))
+        names = [job.name.replace("sanitized/", f"{level}/") for level in catalog.LEVELS]
+        return not job.name.startswith(catalog.LEVELS) and any("seeded" in catalog.traits(name) for name in names)
     for job in itertools.cycle(shuffled(filter(is_seeded, jobs), chance)):
         yield with_seed(job, new_seed(chance))
 

@@ -17,7 +17,7 @@ def found(name):
 
 class Names(unittest.TestCase):
     def test_each_form_of_a_name(self):
-        for name, wanted in (("base/map", "unit/base/map"), (str(TOP / "tests/base/test_map.c"), "unit/base/map"),
+        for name, wanted in (("base/map", "unit/base/map"), (str(TOP / "tests/unit/base/test_map.c"), "unit/base/map"),
                              ("base/map:case", "unit/base/map:case"), ("node/cgroup", "sanitized/node/cgroup"),
                              ("test_log", "e2e/test_log"), ("test_log.Log.test_a", "e2e/test_log:Log.test_a"),
                              ("sim/swarm/123456", "sim/swarm/123456"), ("fuzz/json", "fuzz/json")):
@@ -36,17 +36,21 @@ class Tables(unittest.TestCase):
     def test_names_are_unique_and_every_row_names_a_test(self):
         known = {job.name for job in JOBS}
         self.assertEqual(len(known), len(JOBS))
-        known |= {name.replace("sanitized/", "unit/") for name in known}
+        known |= {"/".join(test) for test in catalog.c_tests()}
         rows = [row for table in ("traits", "times", "skips") for row in read_table(f"tests/{table}.tsv")]
         self.assertEqual({row[0].partition(":")[0] for row in rows} - known, set())
 
     def test_every_trait_has_a_meaning(self):
-        meanings = {"own-program", "root", "real-time", "seeded", "quick", "threads", *catalog.NEEDS}
+        meanings = {"own-program", "root", "seeded", "quick", "threads", *catalog.NEEDS}
         self.assertEqual(set().union(*catalog.all_traits().values()) - meanings, set())
+
+    def test_only_integration_tests_need_root(self):
+        self.assertEqual({name.partition("/")[0] for name, has in catalog.all_traits().items() if "root" in has},
+                         {"integration"})
 
     def test_every_c_test_runs_under_the_sanitizers(self):
         files = [file for file in (TOP / "tests").rglob("test_*.c")]
-        wanted = {f"sanitized/{file.relative_to(TOP / 'tests').parts[0]}/{catalog.topic_of(file)}" for file in files}
+        wanted = {f"sanitized/{file.relative_to(TOP / 'tests').parts[1]}/{catalog.topic_of(file)}" for file in files}
         self.assertEqual(len(wanted), len(files))
         self.assertEqual(wanted - {job.name for job in JOBS}, set())
 

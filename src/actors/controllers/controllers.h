@@ -49,8 +49,8 @@
  *   may match a pod.
  *
  * How it is tested
- *   Each controller has a test in tests/actors/controllers, which runs all controllers in virtual
- *   time (tests/actors/fixture.h): it creates objects, lets time pass and checks the result;
+ *   Each controller has a test in tests/unit/actors/controllers, which runs all controllers in virtual
+ *   time (tests/unit/actors/fixture.h): it creates objects, lets time pass and checks the result;
  *   fixture_close replays the log and compares. The build finds new tests; `scripts/test actors/replicaset`
  *   runs one. The simulation (tests/sim) runs the controllers under faults.
  *

@@ -1,7 +1,7 @@
 /* Where a pod may run beside other pods, and where it likes to, written down plainly from
  * Kubernetes' definitions: every question passes over all nodes and all pods. */
-#ifndef LOGSHIP_TESTS_ACTORS_SCHEDULER_TOPOLOGY_REFERENCE_H
-#define LOGSHIP_TESTS_ACTORS_SCHEDULER_TOPOLOGY_REFERENCE_H
+#ifndef LOGSHIP_TESTS_ACTORS_SCHEDULER_TOPOLOGY_TOPOLOGY_REFERENCE_H
+#define LOGSHIP_TESTS_ACTORS_SCHEDULER_TOPOLOGY_TOPOLOGY_REFERENCE_H
 
 #include "actors/scheduler_fixture.h"
 #include "kube/selector/affinity.h"

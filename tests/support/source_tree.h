@@ -1,6 +1,6 @@
 /* Where this checkout is, for tests that use its files. */
-#ifndef LOGSHIP_TESTS_SOURCE_TREE_H
-#define LOGSHIP_TESTS_SOURCE_TREE_H
+#ifndef LOGSHIP_TESTS_SUPPORT_SOURCE_TREE_H
+#define LOGSHIP_TESTS_SUPPORT_SOURCE_TREE_H
 
 #include "base/mem.h"
 
@@ -12,7 +12,7 @@
  * level down. */
 static inline char *source_tree(void)
 {
-    static const char own[] = "/tests/source_tree.h";
+    static const char own[] = "/tests/support/source_tree.h";
     char build[PATH_MAX] = "";
     ssize_t n = readlink("/proc/self/exe", build, sizeof build - 1);
     for (int levels = 2; levels && n > 0; levels--)

@@ -274,6 +274,6 @@ int main(int argc, char **argv)
 {
     if (argc == 4 && strcmp(argv[1], "call") == 0) return call_once(argv[2], argv[3]);
     if (argc >= 6 && strcmp(argv[1], "serve") == 0) serve(argv + 2);
-    fprintf(stderr, "usage: see tests/csi_driver/main.c\n");
+    fprintf(stderr, "usage: see tests/support/csi_driver/main.c\n");
     return 2;
 }

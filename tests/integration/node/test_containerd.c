@@ -185,7 +185,7 @@ static void images_are_pulled_with_secrets(void **state)
     const char *reason;
     struct buf buf_auto good = BUF_INIT, wrong = BUF_INIT;
     mem_auto char *tree = source_tree();
-    mem_auto char *script = mem_printf("'%s/tests/node/registry'", tree);
+    mem_auto char *script = mem_printf("'%s/tests/integration/node/registry'", tree);
     mem_auto char *name = mem_printf("127.0.0.1:%d/team/app:1", port);
     assert_int_equal(shell("%s %s/registry %d %s:busybox team/app:1", script, root, port, layout),
                      0);

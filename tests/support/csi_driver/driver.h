@@ -3,8 +3,8 @@
  *
  * It reads and writes protobuf by field numbers and shares no definition with the agent, so a wrong number in
  * either shows. */
-#ifndef LOGSHIP_TESTS_CSI_DRIVER_DRIVER_H
-#define LOGSHIP_TESTS_CSI_DRIVER_DRIVER_H
+#ifndef LOGSHIP_TESTS_SUPPORT_CSI_DRIVER_DRIVER_H
+#define LOGSHIP_TESTS_SUPPORT_CSI_DRIVER_DRIVER_H
 
 #include "base/arena.h"
 #include "base/buf.h"

@@ -1,7 +1,7 @@
 /* For tests of the gateway for nodes: a gateway with a core that the test runs step by step, and a node that
  * connects to it over TLS. */
-#ifndef LOGSHIP_TESTS_GATEWAY_FIXTURE_H
-#define LOGSHIP_TESTS_GATEWAY_FIXTURE_H
+#ifndef LOGSHIP_TESTS_MASTER_NODES_GATEWAY_FIXTURE_H
+#define LOGSHIP_TESTS_MASTER_NODES_GATEWAY_FIXTURE_H
 
 #include "actors/fixture.h"
 

@@ -1,6 +1,6 @@
 /* Reports every test of a program as skipped, so that scripts/test counts each. */
-#ifndef LOGSHIP_TESTS_SKIP_ALL_H
-#define LOGSHIP_TESTS_SKIP_ALL_H
+#ifndef LOGSHIP_TESTS_SUPPORT_SKIP_ALL_H
+#define LOGSHIP_TESTS_SUPPORT_SKIP_ALL_H
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* A node with real drivers (tests/csi_driver) and short times. The masters' API is a map of objects, which takes the
+/* A node with real drivers (tests/support/csi_driver) and short times. The masters' API is a map of objects, which takes the
  * place of the node's real client. JSON is written with single quotes. */
 #ifndef LOGSHIP_TESTS_NODE_CSI_CSI_SCENE_H
 #define LOGSHIP_TESTS_NODE_CSI_CSI_SCENE_H

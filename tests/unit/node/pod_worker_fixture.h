@@ -1,6 +1,6 @@
 /* A pod's state machine for tests, which set the time and report the results of its steps. */
-#ifndef LOGSHIP_TESTS_POD_WORKER_FIXTURE_H
-#define LOGSHIP_TESTS_POD_WORKER_FIXTURE_H
+#ifndef LOGSHIP_TESTS_NODE_POD_WORKER_FIXTURE_H
+#define LOGSHIP_TESTS_NODE_POD_WORKER_FIXTURE_H
 
 #include "node/pod/pod_worker.h"
 
