@@ -74,6 +74,7 @@ FOLDERS = {
     ],
 
     "actors": [
+        ".",
         "objects/fold",
         "objects/world",
         "objects/volumes",

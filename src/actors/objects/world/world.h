@@ -10,67 +10,11 @@
 #ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_WORLD_H
 #define LOGSHIP_ACTORS_OBJECTS_WORLD_WORLD_H
 
+#include "actors/actor.h"
 #include "base/hash_set.h"
 #include "base/list.h"
 #include "base/tree.h"
 #include "proto/log/event.h"
-
-struct command;
-
-/* An actor: an identity and its state. `object` is NULL until its creation is committed. Owned by
- * the world; freed when its object is removed and no command waits for it. */
-struct actor {
-    struct tree_node node; /* in its kind's by_name, unless it is unsorted */
-    struct object *object;
-    struct command *persisting; /* leader: the command whose events are not committed yet */
-    struct list mailbox;        /* leader: commands that wait behind it */
-    uint32_t waiting; /* length of the mailbox, plus one while it decides: keeps the actor */
-    bool unsorted; /* not in by_name: node.priority is its place in its kind's list of that name */
-    union {        /* kind, namespace and name: the ident of the first object of this name */
-        struct ident id;
-        struct {
-            IDENT_MEMBERS
-        };
-    };
-};
-enum { ACTOR_NAME_MAX = 512 }; /* more than any valid name has */
-static inline struct str actor_name(const struct actor *a)
-{
-    return (struct str){a->name, a->name_len};
-}
-
-/* One folded event, as subscribers and watches see it. Borrowed for the call. */
-struct change {
-    enum event_type type;
-    uint64_t revision;
-    int64_t time_ms;
-    const struct txn *txn; /* its user, request and cause */
-    struct object *before; /* NULL: created */
-    struct object *after;  /* NULL: removed */
-};
-
-/* Had the object this body, and has it no longer? Who remembers a body lets go of it then: it may be erased. */
-static inline bool change_gives_up(const struct change *c, const struct doc *body)
-{
-    return c->before && c->before->body == body && (!c->after || c->after->body != body);
-}
-
-/* Subscribers see every change in order, and keep their indexes up to date. They act only on the leader
- * (system.h), and those that do nothing else exist only there. */
-struct subscriber {
-    struct list link;
-    const char *name;
-    void (*changed)(struct subscriber *s, const struct change *c);
-    void (*entry_done)(struct subscriber *s); /* after the last change of an entry; may be NULL */
-    void (*restored)(struct subscriber
-                         *s); /* a keyframe replaced the state: build the index anew; may be NULL */
-    void (*lead)(struct subscriber *s, bool leads);      /* may be NULL */
-    void (*turn)(struct subscriber *s, uint64_t now_ms); /* leader only: act; may be NULL */
-    /* `restored` leaves out the pods: they come in pieces after it (world_catch_up). */
-    bool takes_pods;
-    bool behind; /* and are not all there yet. It neither leads nor has turns */
-    bool leads;  /* what it was told last */
-};
 
 struct kind_actors {         /* all actors of one kind */
     struct tree by_name;     /* in the order of (namespace, name), for lists */

@@ -1,0 +1,107 @@
+/* Logship is built from three kinds of actors. Each one owns its state and reacts to one message at a time.
+ *
+ *                commands                   events                  changes
+ *     clients -----------> OBJECT ACTORS -----------> Raft log -----------> SUBSCRIBERS
+ *                               ^                                            |       |
+ *                               |                commands                    |       | pods, over TCP
+ *                               +--------------------------------------------'       v
+ *                               '------------------ status reports ----------- REMOTE NODES
+ *
+ * 1. Objects (struct actor, actors/objects). Every Pod, Deployment and other API object is an actor with a mailbox.
+ *    It decides each command against its current state, and either rejects the command or emits events. Its state
+ *    changes only after Raft has committed those events, by folding them. Every master folds the same events in the
+ *    same way, which is why any earlier state can be rebuilt from the log.
+ *
+ * 2. Subscribers (struct subscriber, actors/controllers and actors/scheduler). A subscriber receives every committed
+ *    change in log order and keeps its own indexes. It never modifies an object: on the leader, it sends commands
+ *    like any client.
+ *
+ * 3. Remote nodes (actors/remote_nodes/remotes.h). A node agent is an actor in another process, whose mailbox is a
+ *    TCP connection that carries msgpack messages (proto/node/node_message.h). On the leader, one subscriber
+ *    represents all nodes: it sends each node the changes to its pods, and turns the node's reports into commands.
+ *
+ * Objects and subscribers run on the master's core thread, without locks and without I/O. The actor system
+ * (actors/system/system.h) delivers their commands and batches the resulting events into log entries. */
+#ifndef LOGSHIP_ACTORS_ACTOR_H
+#define LOGSHIP_ACTORS_ACTOR_H
+
+#include "base/list.h"
+#include "base/tree.h"
+#include "proto/log/event.h"
+
+struct command;
+
+enum { ACTOR_NAME_MAX = 512 }; /* This is longer than any valid object name. */
+
+/* The actor of one API object. The world (actors/objects/world/world.h) owns it, and frees it when the object has been
+ * removed and no command is waiting for it. */
+struct actor {
+    /* Links the actor into the by_name tree of its kind, unless `unsorted` is set. */
+    struct tree_node node;
+    /* The current version of the object. It is NULL until the creation has been committed. */
+    struct object *object;
+    /* On the leader, this is the command whose events are not committed yet. */
+    struct command *persisting;
+    /* On the leader, later commands wait here until `persisting` has been committed. */
+    struct list mailbox;
+    /* The length of the mailbox, plus one while a command is being decided. The actor is not freed while it is set. */
+    uint32_t waiting;
+    /* The actor is not in by_name yet, and node.priority holds its position in the kind's `unsorted` array. */
+    bool unsorted;
+    /* The kind, namespace and name, taken from the first object that had this name. */
+    union {
+        struct ident id;
+        struct {
+            IDENT_MEMBERS
+        };
+    };
+};
+
+static inline struct str actor_name(const struct actor *a)
+{
+    return (struct str){a->name, a->name_len};
+}
+
+/* The effect of one folded event, as subscribers and watches see it. It is valid only during the call. */
+struct change {
+    enum event_type type;
+    uint64_t revision;
+    int64_t time_ms;
+    /* The user, request and cause that the log records for the event. */
+    const struct txn *txn;
+    /* The versions of the object. `before` is NULL for a creation, and `after` is NULL for a removal. */
+    struct object *before;
+    struct object *after;
+};
+
+/* Returns whether the object had this body before the change and no longer has it. Code that caches a body must
+ * release it at that point, because the old value may be erased. */
+static inline bool change_gives_up(const struct change *c, const struct doc *body)
+{
+    return c->before && c->before->body == body && (!c->after || c->after->body != body);
+}
+
+/* A subscriber sees every change in order. Some subscribers keep an index on every master; controllers and the
+ * scheduler exist only on the leader. All callbacks except `changed` may be NULL. */
+struct subscriber {
+    struct list link;
+    const char *name;
+    /* Called for each folded event. */
+    void (*changed)(struct subscriber *s, const struct change *c);
+    /* Called after the last change of a log entry. */
+    void (*entry_done)(struct subscriber *s);
+    /* Called after a keyframe has replaced the whole state. The subscriber must rebuild its indexes. */
+    void (*restored)(struct subscriber *s);
+    /* Called when this master gains or loses the leadership. */
+    void (*lead)(struct subscriber *s, bool leads);
+    /* Called on the leader only. This is where the subscriber sends its commands. */
+    void (*turn)(struct subscriber *s, uint64_t now_ms);
+    /* `restored` skips the pods. They are delivered afterwards through `changed`, in batches (world_catch_up). */
+    bool takes_pods;
+    /* Not all pods have been delivered yet. Until they are, the subscriber does not lead and gets no turns. */
+    bool behind;
+    /* The value that was last passed to `lead`. */
+    bool leads;
+};
+
+#endif
