@@ -14,9 +14,9 @@
 #include "actors/controllers/controllers.h"
 #include "actors/scheduler/ranking/scoring_strategy.h"
 #include "actors/system/gate.h"
-#include "master/members/concerns.h"
 #include "master/members/corrected_clock.h"
 #include "master/members/disk_check.h"
+#include "master/members/health.h"
 #include "master/members/key_check.h"
 #include "master/members/lag_check.h"
 #include "master/members/state_check.h"
@@ -85,7 +85,7 @@ struct core_options {
     bool default_class;          /* make the storage class local-path */
     /* What the other masters learn of this one: build and fingerprints. The core fills in
      * the rest. */
-    struct facts facts;
+    struct peer_status peer_status;
     /* Can this master decrypt the Secret? NULL: keys are not compared. */
     bool (*opens_secret)(void *ctx, struct object *secret);
     void *opens_ctx;
@@ -147,7 +147,7 @@ struct core {
     struct rule_filter rule_filter;
     struct members members;       /* what this master knows of the others */
     struct corrected_clock clock; /* by which the state goes */
-    struct concerns concerns;
+    struct health_problems health_problems;
     struct core_counts counts;
     struct disk_check disk_check;
     struct lag_check lag_check;

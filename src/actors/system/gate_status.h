@@ -34,7 +34,7 @@ struct gate_member {
     uint64_t disk_free_bytes, disk_bytes; /* where its data are */
     uint64_t disk_full_s; /* until that disk is full, as it fills now; 0: not foreseen */
     int64_t certificate_s, authority_s; /* when these expire (struct facts) */
-    struct str concerns;                /* what is wrong with it: a line for each */
+    struct str health_problems;         /* what is wrong with it: a line for each */
 };
 
 /* What the check of this master's disk for damage has found. */

@@ -101,12 +101,13 @@ struct readiness {
 };
 
 /* concern: why this master does not serve, or NULL. */
-static void health_answer(struct request *r, bool quorum, bool bootstrapped, const char *concern)
+static void health_answer(struct request *r, bool quorum, bool bootstrapped,
+                          const char *health_problem)
 {
     const struct health_check checks[] = {
         {"ping", NULL},
         {"etcd", quorum ? NULL : "no leader confirms reads"},
-        {"masters-agree", concern},
+        {"masters-agree", health_problem},
         {"poststarthook/bootstrap-controller",
          !quorum || bootstrapped ? NULL : "the first objects are being made"},
     };

@@ -1,5 +1,5 @@
 /* /logship/status and /logship/digest: what this master knows about itself and its state. */
-#include "api/server/cluster_concerns.h"
+#include "api/server/cluster_health.h"
 #include "api/server/core_access.h"
 #include "api/server/handlers.h"
 #include "api/server/reply.h"
@@ -51,15 +51,15 @@ static void master_status_answer(struct request *r, struct fetch *f)
     const struct api_options *o = &r->api->options;
     char digest[DIGEST_HEX];
     buf_auto struct buf json = BUF_INIT, lines = BUF_INIT;
-    record_list_auto struct record_list findings = {0}, masters = {0}, concerns = {0};
+    record_list_auto struct record_list findings = {0}, masters = {0}, health_problems = {0};
     digest_hex(&s->digest, digest);
     for (unsigned i = 0; i < s->scrub.damaged && i < GATE_SCRUB_FINDINGS; i++)
         record_list_add(&findings, FIELD_TEXT(NULL, s->scrub.text[i]));
     for (unsigned i = 0; i < s->member_count; i++) add_member(&masters, &s->members[i]);
-    unsigned count = cluster_concerns_put(s, &lines);
+    unsigned count = cluster_health_put(s, &lines);
     for (struct str rest = buf_str(&lines), line;
-         concerns.count < count && str_split(&rest, '\n', &line);)
-        record_list_add(&concerns, FIELD_TEXT(NULL, line));
+         health_problems.count < count && str_split(&rest, '\n', &line);)
+        record_list_add(&health_problems, FIELD_TEXT(NULL, line));
     record_write_json(&json,
                       RECORD(FIELD_UINT("revision", s->revision), FIELD_UINT("term", s->term),
                              FIELD_TEXT("leader", s->leader),
@@ -80,7 +80,7 @@ static void master_status_answer(struct request *r, struct fetch *f)
                              FIELD_MAP("nodes", FIELD_UINT("count", s->nodes.count),
                                        FIELD_UINT("ready", s->nodes.ready)),
                              FIELD_BOOL("serves", !atomic_load(&o->gate->not_serving)),
-                             FIELD_LIST("concerns", &concerns)));
+                             FIELD_LIST("concerns", &health_problems)));
     reply_json(r, 200, &json);
 }
 

@@ -1,7 +1,7 @@
 /* /metrics: figures in the text format of Prometheus, with the names that Kubernetes' dashboards
  * use. */
 #include "api/audit/audit_trail.h"
-#include "api/server/cluster_concerns.h"
+#include "api/server/cluster_health.h"
 #include "api/server/core_access.h"
 #include "api/server/handlers.h"
 #include "api/server/reply.h"
@@ -126,12 +126,12 @@ static void metrics_put_clocks(struct buf *out, const struct gate_status *s)
                    (double)s->members[i].clock_ahead_ms / 1000);
 }
 
-static void metrics_put_concerns(struct buf *out, const struct gate_status *s)
+static void metrics_put_health_problems(struct buf *out, const struct gate_status *s)
 {
     buf_auto struct buf lines = BUF_INIT;
     metric_put(out, "logship_concerns", "gauge",
                "Problems of the cluster that this master knows of; 'logship status' names them.",
-               cluster_concerns_put(s, &lines));
+               cluster_health_put(s, &lines));
 }
 
 static void metrics_done(struct gate_query *a, int status)
@@ -160,7 +160,7 @@ static void metrics_done(struct gate_query *a, int status)
         metrics_put_masters(out, &m->facts);
         metrics_put_clocks(out, &m->facts);
         metrics_put_certificates(out, &m->facts);
-        metrics_put_concerns(out, &m->facts);
+        metrics_put_health_problems(out, &m->facts);
         metrics_put_process(gate_wall_s(r->api->options.gate), out);
         request_metrics_put(r->api->metrics, out);
         if (r->api->options.audit_trail) audit_trail_put_metrics(r->api->options.audit_trail, out);

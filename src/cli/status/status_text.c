@@ -192,8 +192,8 @@ static void put_masters(struct mp status, bool colours, struct buf *out)
     grid_free(&g);
 }
 
-static void put_concerns(struct mp status, const struct time_zone *zone, bool colours,
-                         struct buf *out)
+static void put_health_problems(struct mp status, const struct time_zone *zone, bool colours,
+                                struct buf *out)
 {
     buf_auto struct buf problems = BUF_INIT;
     unsigned count = put_problems(status, zone, &problems);
@@ -217,5 +217,5 @@ void status_put_screen(struct mp status, const struct time_zone *zone, bool colo
                       "nodes, disks and certificates.\n");
     else
         buf_printf(out, "\n%lld of %lld nodes are ready.\n", (long long)ready, (long long)nodes);
-    put_concerns(status, zone, colours, out);
+    put_health_problems(status, zone, colours, out);
 }

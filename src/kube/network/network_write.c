@@ -268,15 +268,15 @@ const struct kind *network_kind_of(enum network_type type)
 }
 
 /* The slices that name the nodes' DNS servers are for kube-proxy: each node of ours asks its own server. */
-static bool slice_concerns_nodes(const struct object *o)
+static bool slice_affects_nodes(const struct object *o)
 {
     struct mp manager = mp_get(object_labels(o), "endpointslice.kubernetes.io/managed-by");
     return !mp_is(doc_path(o->body, "addressType"), "FQDN") && !mp_is(manager, NODE_DNS_MANAGER);
 }
 
-static bool concerns_nodes(enum network_type type, const struct object *o)
+static bool affects_nodes(enum network_type type, const struct object *o)
 {
-    if (type == NETWORK_SLICE) return slice_concerns_nodes(o);
+    if (type == NETWORK_SLICE) return slice_affects_nodes(o);
     if (type != NETWORK_POD) return true;
     return o->node && !pod_is_finished(o) && status_path(o->status, "podIPs").type == MP_ARRAY &&
            !mp_bool(doc_path(o->body, "spec.hostNetwork"), false);
@@ -295,7 +295,7 @@ void network_record_write(const struct ident *id, const struct object *o, struct
 {
     enum network_type type = network_type_of(id->kind);
     buf_auto struct buf body = BUF_INIT;
-    if (o && type && concerns_nodes(type, o)) writers[type].put(o, &body);
+    if (o && type && affects_nodes(type, o)) writers[type].put(o, &body);
     put_framed(out, FIELD_ARRAY(NULL, FIELD_UINT(NULL, type), FIELD_TEXT(NULL, id->ns),
                                 FIELD_TEXT(NULL, ((struct str){id->name, id->name_len})),
                                 FIELD_VALUE(NULL, &body)));

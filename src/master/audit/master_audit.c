@@ -126,15 +126,17 @@ void master_audit_tick(struct master_audit *a, struct core *core)
     if (!a || now_ms < a->due_ms) return;
     a->due_ms = now_ms + LOOK_MS;
     if (follow_policy(a, &err))
-        concern_clear(&core->concerns, CONCERN_AUDIT_POLICY);
+        health_problem_clear(&core->health_problems, HEALTH_AUDIT_POLICY);
     else
-        concern_raise(&core->concerns, CONCERN_AUDIT_POLICY, CONCERN_NOTED,
-                      ADVICE(ADVICE_CORRECT_AUDIT_POLICY),
-                      "its audit policy has changed and cannot be used, so it goes on with the one "
-                      "before: %s",
-                      err.text);
+        health_problem_set(
+            &core->health_problems, HEALTH_AUDIT_POLICY, HEALTH_NOTICE,
+            ADVICE(ADVICE_CORRECT_AUDIT_POLICY),
+            "its audit policy has changed and cannot be used, so it goes on with the one "
+            "before: %s",
+            err.text);
     for (unsigned i = 0; i < a->worker_count; i++) put_problems(a->workers[i], now_ms, &lines);
-    concern_set_lines(&core->concerns, CONCERN_AUDIT_EVENTS, CONCERN_NOTED, buf_str(&lines));
+    health_problem_set_lines(&core->health_problems, HEALTH_AUDIT_EVENTS, HEALTH_NOTICE,
+                             buf_str(&lines));
 }
 
 void master_audit_close(struct master_audit *a)

@@ -1,12 +1,12 @@
 /* Looks whether this master agrees with the others, and acts on what it finds: see
- * members/key_check.h and members/concerns.h. */
+ * members/key_check.h and master/members/health.h. */
 #include "master/core/core_internal.h"
 
 #include "actors/admission/admission.h"
 
 #include <stdio.h>
 
-enum { WRONG = CONCERN_SERVES_NOT | CONCERN_LEADS_NEVER };
+enum { WRONG = HEALTH_NOT_SERVING | HEALTH_NEVER_LEADING };
 
 static enum key_evidence evidence_of_secrets(struct core *core)
 {
@@ -33,15 +33,15 @@ static void agreement_check_seal_key(struct core *core)
     enum key_evidence evidence = k->proved ? EVIDENCE_OPENS : evidence_of_secrets(core);
     switch (key_check_seal(k, &core->members, evidence, core_now_ms(core))) {
     case KEY_RIGHT:
-        concern_clear(&core->concerns, CONCERN_SEAL_KEY);
+        health_problem_clear(&core->health_problems, HEALTH_SEAL_KEY);
         break;
     case KEY_WAITS:
-        concern_raise(&core->concerns, CONCERN_SEAL_KEY, WRONG | CONCERN_PASSES, NULL,
-                      KEY_WAITS_TEXT);
+        health_problem_set(&core->health_problems, HEALTH_SEAL_KEY, WRONG | HEALTH_TRANSIENT, NULL,
+                           KEY_WAITS_TEXT);
         break;
     case KEY_WRONG:
-        concern_raise(
-            &core->concerns, CONCERN_SEAL_KEY, WRONG,
+        health_problem_set(
+            &core->health_problems, HEALTH_SEAL_KEY, WRONG,
             ADVICE(ADVICE_USE_SEAL_KEY, .subject = names_of(core, k->others, names, sizeof names)),
             "--seal-key is not the key of this cluster%s",
             evidence == EVIDENCE_NONE ? "" : ": it does not decrypt the Secrets");
@@ -55,12 +55,13 @@ static void agreement_check_account_key(struct core *core)
     struct key_check *k = &core->account_check;
     char names[96];
     if (key_check_account(k, &core->members, core_now_ms(core)) != KEY_WRONG)
-        concern_clear(&core->concerns, CONCERN_ACCOUNT_KEY);
+        health_problem_clear(&core->health_problems, HEALTH_ACCOUNT_KEY);
     else
-        concern_raise(&core->concerns, CONCERN_ACCOUNT_KEY, WRONG, ADVICE(ADVICE_USE_ACCOUNT_KEY),
-                      "--account-key differs from that of %s: tokens of service accounts would be "
-                      "valid at some masters only",
-                      names_of(core, k->others, names, sizeof names));
+        health_problem_set(
+            &core->health_problems, HEALTH_ACCOUNT_KEY, WRONG, ADVICE(ADVICE_USE_ACCOUNT_KEY),
+            "--account-key differs from that of %s: tokens of service accounts would be "
+            "valid at some masters only",
+            names_of(core, k->others, names, sizeof names));
 }
 
 static void agreement_check_state(struct core *core)
@@ -71,17 +72,18 @@ static void agreement_check_state(struct core *core)
     const struct advice lost = core_advice_for_lost_data(core);
     switch (state_check_judge(c, &core->members)) {
     case STATE_AGREES:
-        concern_clear(&core->concerns, CONCERN_STATE);
+        health_problem_clear(&core->health_problems, HEALTH_STATE);
         break;
     case STATE_OTHERS_DIFFER:
-        concern_raise(&core->concerns, CONCERN_STATE, CONCERN_NOTED, NULL,
-                      "%s made another state of the same log than this master (build %s)",
-                      names_of(core, c->differ, names, sizeof names), own);
+        health_problem_set(&core->health_problems, HEALTH_STATE, HEALTH_NOTICE, NULL,
+                           "%s made another state of the same log than this master (build %s)",
+                           names_of(core, c->differ, names, sizeof names), own);
         break;
     case STATE_IS_WRONG:
-        concern_raise(
-            &core->concerns, CONCERN_STATE, WRONG, ADVICE(ADVICE_USE_SAME_BUILD, .then = &lost),
-            "this master (build %s) made another state of the log than the majority", own);
+        health_problem_set(&core->health_problems, HEALTH_STATE, WRONG,
+                           ADVICE(ADVICE_USE_SAME_BUILD, .then = &lost),
+                           "this master (build %s) made another state of the log than the majority",
+                           own);
         break;
     }
 }
@@ -98,11 +100,11 @@ void agreement_tick(struct core *core)
         off & GUARD_FORMATS ? core->members.own.format : members_format(&core->members);
     system_set_format(core->system, retention_job_format(core->retention, known));
     quorum_allow_changes(core->quorum, members_know_lists(&core->members));
-    unsigned effects = concerns_effects(&core->concerns);
-    quorum_stand_back(core->quorum, effects & CONCERN_LEADS_NEVER ? STAND_BACK_ALWAYS
-                                    : effects & CONCERN_LEADS_NOT ? STAND_BACK_IF_POSSIBLE
-                                                                  : STAND_BACK_NOT);
-    atomic_store(&core->gate.gate.not_serving, (effects & CONCERN_SERVES_NOT) != 0);
+    unsigned effects = health_effects(&core->health_problems);
+    quorum_stand_back(core->quorum, effects & HEALTH_NEVER_LEADING   ? STAND_BACK_ALWAYS
+                                    : effects & HEALTH_AVOID_LEADING ? STAND_BACK_IF_POSSIBLE
+                                                                     : STAND_BACK_NOT);
+    atomic_store(&core->gate.gate.not_serving, (effects & HEALTH_NOT_SERVING) != 0);
     bool enforce = members_all_enforce(&core->members, core->world->format, core_now_ms(core));
     atomic_store(&core->gate.gate.enforcement_waits, !enforce);
     atomic_store(&core->gate.gate.extensions_wait,

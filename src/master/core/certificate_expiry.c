@@ -4,30 +4,30 @@
 
 enum { WARN_S = 30 * 24 * 3600 };
 
-static void expiry_check(struct core *core, enum concern which, int64_t expires_s,
+static void expiry_check(struct core *core, enum health_problem which, int64_t expires_s,
                          const char *subject, enum advice_id advice)
 {
     struct host *host = &core->clock.host;
     int64_t left_s = expires_s - host->wall_ms(host) / 1000;
     char time[TIME_TEXT];
     if (!expires_s || left_s > WARN_S) {
-        concern_clear(&core->concerns, which);
+        health_problem_clear(&core->health_problems, which);
         return;
     }
     time_format_s(expires_s, time);
     if (left_s > 0)
-        concern_raise(&core->concerns, which, CONCERN_NOTED, ADVICE(advice), "%s expires at %s",
-                      subject, time);
+        health_problem_set(&core->health_problems, which, HEALTH_NOTICE, ADVICE(advice),
+                           "%s expires at %s", subject, time);
     else
-        concern_raise(&core->concerns, which, CONCERN_NOTED, ADVICE(advice),
-                      "%s has expired at %s, so nobody trusts this master", subject, time);
+        health_problem_set(&core->health_problems, which, HEALTH_NOTICE, ADVICE(advice),
+                           "%s has expired at %s, so nobody trusts this master", subject, time);
 }
 
 void certificate_expiry_tick(struct core *core)
 {
-    const struct facts *own = &core->members.own;
-    expiry_check(core, CONCERN_CERTIFICATE, own->certificate_s, "its certificate",
+    const struct peer_status *own = &core->members.own;
+    expiry_check(core, HEALTH_CERTIFICATE, own->certificate_s, "its certificate",
                  ADVICE_RENEW_CERTIFICATE);
-    expiry_check(core, CONCERN_AUTHORITY, own->authority_s,
-                 "the authority that signed its certificate", ADVICE_RENEW_AUTHORITY);
+    expiry_check(core, HEALTH_CA, own->authority_s, "the authority that signed its certificate",
+                 ADVICE_RENEW_AUTHORITY);
 }

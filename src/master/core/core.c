@@ -46,7 +46,7 @@ static void core_keyframe(void *ctx, const struct keyframe_meta *meta)
     struct core *core = ctx;
     late_fold_now(core);
     /* A wrong state must not outlast a restart with another build. */
-    if (core->concerns.of[CONCERN_STATE].effects & CONCERN_SERVES_NOT)
+    if (core->health_problems.of[HEALTH_STATE].effects & HEALTH_NOT_SERVING)
         quorum_keyframe_done(core->quorum, meta, 0, E_CORRUPT);
     else
         keyframe_job_start(core, meta);
@@ -114,7 +114,7 @@ static const char *core_leader_node_address(void *ctx)
     struct core *core = ctx;
     uint64_t leader = quorum_status(core->quorum).leader_id;
     const struct member *p = members_get(&core->members, leader);
-    if (p && p->facts.node_address[0]) return p->facts.node_address;
+    if (p && p->peer_status.node_address[0]) return p->peer_status.node_address;
     for (unsigned i = 0; !core->options.joins && i < core->options.server_count; i++)
         if (core->options.servers[i].id == leader) return core->options.node_addresses[i];
     return NULL;
@@ -252,7 +252,7 @@ int core_open(struct core *core, const struct core_options *options, struct erro
     core->options.id = quorum_own_slot(core->quorum);
     state_check_init(&core->state_check);
     members_init(&core->members, core->options.id, options->server_count);
-    core->members.own = options->facts;
+    core->members.own = options->peer_status;
     if (!core->members.own.format) core->members.own.format = LOG_FORMAT_NEWEST;
     core->retention = retention_job_new(core);
     core->members.own.erased = store_erased_get(core->store);

@@ -25,17 +25,19 @@ void core_clock_tick(struct core *core)
     }
     int64_t ahead_ms = c->check.own_wall_ms - c->check.right_wall_ms;
     if (!c->corrects || c->check.verdict == CLOCK_RIGHT) {
-        concern_clear(&core->concerns, CONCERN_CLOCK);
+        health_problem_clear(&core->health_problems, HEALTH_CLOCK);
         c->said_ms = 0;
     } else if (c->check.verdict == CLOCK_WRONG) {
         double s = deviation_to_tell(c, ahead_ms);
-        concern_raise(&core->concerns, CONCERN_CLOCK, CONCERN_LEADS_NOT, ADVICE(ADVICE_SET_CLOCK),
-                      "its clock is %.0f s %s those of the other masters, so it leads only if no "
-                      "other can, and goes by theirs",
-                      s, ahead_ms > 0 ? "ahead of" : "behind");
+        health_problem_set(
+            &core->health_problems, HEALTH_CLOCK, HEALTH_AVOID_LEADING, ADVICE(ADVICE_SET_CLOCK),
+            "its clock is %.0f s %s those of the other masters, so it leads only if no "
+            "other can, and goes by theirs",
+            s, ahead_ms > 0 ? "ahead of" : "behind");
     } else {
-        concern_raise(&core->concerns, CONCERN_CLOCK, CONCERN_NOTED, ADVICE(ADVICE_COMPARE_CLOCKS),
-                      "the clocks of the connected masters differ by seconds, and they are too few "
-                      "to tell which is right");
+        health_problem_set(
+            &core->health_problems, HEALTH_CLOCK, HEALTH_NOTICE, ADVICE(ADVICE_COMPARE_CLOCKS),
+            "the clocks of the connected masters differ by seconds, and they are too few "
+            "to tell which is right");
     }
 }

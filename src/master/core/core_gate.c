@@ -143,13 +143,13 @@ static void core_gate_other(const struct core *core, const struct member *p, uin
 static void core_gate_members(const struct core *core, struct gate_status *out)
 {
     struct store_usage disk = store_usage(core->store);
-    buf_auto struct buf own_concerns = BUF_INIT;
-    concerns_put(&core->concerns, &own_concerns);
+    buf_auto struct buf own_health_problems = BUF_INIT;
+    health_problems_put(&core->health_problems, &own_health_problems);
     for (uint64_t id = 1; id <= quorum_slots(core->quorum) && id <= GATE_MEMBERS_MAX; id++) {
         if (!quorum_member(core->quorum, id)) continue;
         struct gate_member *m = &out->members[out->member_count++];
         const struct member *p = members_get((struct members *)&core->members, id);
-        const struct facts *f = p ? &p->facts : &core->members.own;
+        const struct peer_status *f = p ? &p->peer_status : &core->members.own;
         snprintf(m->name, sizeof m->name, "m%llu",
                  (unsigned long long)quorum_member(core->quorum, id));
         m->up = quorum_is_up(core->quorum, id);
@@ -171,7 +171,8 @@ static void core_gate_members(const struct core *core, struct gate_status *out)
         m->host = gate_status_keep(out, str_of(f->host));
         m->address = gate_status_keep(out, str_of(seat.address));
         m->api_address = gate_status_keep(out, str_of(f->api_address));
-        m->concerns = str_of(gate_status_keep(out, p ? f->concerns : buf_str(&own_concerns)));
+        m->health_problems =
+            str_of(gate_status_keep(out, p ? f->health_problems : buf_str(&own_health_problems)));
         if (p) core_gate_other(core, p, id, m);
     }
 }
@@ -180,7 +181,7 @@ static void core_gate_members(const struct core *core, struct gate_status *out)
 static void core_gate_nodes(struct core *core, uint64_t leader_slot, struct gate_status *out)
 {
     const struct member *leader = members_get(&core->members, leader_slot);
-    uint64_t awaited = leader ? leader->facts.awaited_nodes : core->members.own.awaited_nodes;
+    uint64_t awaited = leader ? leader->peer_status.awaited_nodes : core->members.own.awaited_nodes;
     node_troubles_report(core->node_troubles, out);
     out->nodes.ready -= awaited < out->nodes.ready ? awaited : out->nodes.ready;
 }
@@ -210,7 +211,7 @@ static void core_gate_status(struct gate *gate, struct gate_status *out)
     snprintf(out->self, sizeof out->self, "%s", core->options.name);
     core_gate_members(core, out);
     core_gate_nodes(core, q.leader_id, out);
-    const char *reason = concerns_not_serving_reason(&core->concerns);
+    const char *reason = health_not_serving_reason(&core->health_problems);
     if (reason) out->not_serving_reason = gate_status_keep(out, str_of(reason));
     scrub_job_report(core->scrub, &out->scrub);
 }

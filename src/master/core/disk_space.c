@@ -24,14 +24,14 @@ static void disk_growth_tick(struct core *core)
     uint64_t full_s = core->members.own.disk_full_s;
     for (size_t i = 0; full_s && i < COUNT_OF(days); i++) {
         if (full_s > days[i] * DAY_S) continue;
-        concern_raise(
-            &core->concerns, CONCERN_DISK_GROWTH, CONCERN_NOTED, ADVICE(ADVICE_SLOW_GROWTH),
+        health_problem_set(
+            &core->health_problems, HEALTH_DISK_GROWTH, HEALTH_NOTICE, ADVICE(ADVICE_SLOW_GROWTH),
             "the disk with its data will be full in less than %u day%s, if it fills on as "
             "it did lately",
             days[i], days[i] > 1 ? "s" : "");
         return;
     }
-    concern_clear(&core->concerns, CONCERN_DISK_GROWTH);
+    health_problem_clear(&core->health_problems, HEALTH_DISK_GROWTH);
 }
 
 static void disk_files_tick(struct core *core)
@@ -42,12 +42,13 @@ static void disk_files_tick(struct core *core)
     if (!core->files_seen_ms || store_is_in_place(core->store)) core->files_seen_ms = now_ms;
     const struct advice lost = core_advice_for_lost_data(core);
     if (now_ms - core->files_seen_ms < MISSING_MS)
-        concern_clear(&core->concerns, CONCERN_FILES_GONE);
+        health_problem_clear(&core->health_problems, HEALTH_FILES_GONE);
     else
-        concern_raise(&core->concerns, CONCERN_FILES_GONE, CONCERN_LEADS_NOT,
-                      ADVICE(ADVICE_PUT_FILES_BACK, .then = &lost),
-                      "its data directory, or the log in it, was removed or moved: it will have no "
-                      "data after a restart. Until then kubectl can still read what it holds");
+        health_problem_set(
+            &core->health_problems, HEALTH_FILES_GONE, HEALTH_AVOID_LEADING,
+            ADVICE(ADVICE_PUT_FILES_BACK, .then = &lost),
+            "its data directory, or the log in it, was removed or moved: it will have no "
+            "data after a restart. Until then kubectl can still read what it holds");
 }
 
 /* A follower that cannot store entries would let reads wait in vain, and watches grow stale. */
@@ -57,17 +58,17 @@ static void disk_lag_tick(struct core *core, bool is_low)
     uint64_t lag_ms = lag_check_update(&core->lag_check, core->world->revision,
                                        members_newest_revision(&core->members), core_now_ms(core));
     if (is_low && lag_ms >= FULL_MS)
-        concern_raise(&core->concerns, CONCERN_BEHIND, CONCERN_SERVES_NOT,
-                      ADVICE(ADVICE_ROOM_TO_CATCH_UP),
-                      "it is behind the other masters and its disk is full, so it serves no "
-                      "clients");
+        health_problem_set(&core->health_problems, HEALTH_BEHIND, HEALTH_NOT_SERVING,
+                           ADVICE(ADVICE_ROOM_TO_CATCH_UP),
+                           "it is behind the other masters and its disk is full, so it serves no "
+                           "clients");
     else if (lag_ms >= SLOW_MS)
-        concern_raise(&core->concerns, CONCERN_BEHIND, CONCERN_NOTED,
-                      ADVICE(ADVICE_CHECK_SLOW_MASTER),
-                      "it is more than half a minute behind the other masters, so its clients "
-                      "wait");
+        health_problem_set(&core->health_problems, HEALTH_BEHIND, HEALTH_NOTICE,
+                           ADVICE(ADVICE_CHECK_SLOW_MASTER),
+                           "it is more than half a minute behind the other masters, so its clients "
+                           "wait");
     else
-        concern_clear(&core->concerns, CONCERN_BEHIND);
+        health_problem_clear(&core->health_problems, HEALTH_BEHIND);
 }
 
 static bool others_have_room(struct core *core, uint64_t since_ms)
@@ -95,9 +96,9 @@ void disk_space_tick(struct core *core)
                                    : refuses    ? SYSTEM_SPACE_LOW
                                                 : SYSTEM_SPACE_ENOUGH);
     if (level == DISK_ROOMY)
-        concern_clear(&core->concerns, CONCERN_DISK);
+        health_problem_clear(&core->health_problems, HEALTH_DISK);
     else
-        concern_raise(&core->concerns, CONCERN_DISK,
-                      stands_back ? CONCERN_LEADS_NOT : CONCERN_NOTED, ADVICE(ADVICE_FREE_DISK),
-                      "%s", disk_texts[level]);
+        health_problem_set(&core->health_problems, HEALTH_DISK,
+                           stands_back ? HEALTH_AVOID_LEADING : HEALTH_NOTICE,
+                           ADVICE(ADVICE_FREE_DISK), "%s", disk_texts[level]);
 }

@@ -112,12 +112,13 @@ static void erasure_done(struct bulk_job *bulk, int ran)
         job->due_ms = core_now_ms(core) + RETRY_MS;
         trace_warn("erasure", "old values are still in this master's files: %s; trying again",
                    job->err.text);
-        concern_raise(&core->concerns, CONCERN_ERASURE, CONCERN_NOTED,
-                      ADVICE(job->status == E_FULL ? ADVICE_ROOM_FOR_ERASURE : ADVICE_REPAIR_FILES),
-                      "values that were erased are still in its files: %s", job->err.text);
+        health_problem_set(
+            &core->health_problems, HEALTH_ERASURE, HEALTH_NOTICE,
+            ADVICE(job->status == E_FULL ? ADVICE_ROOM_FOR_ERASURE : ADVICE_REPAIR_FILES),
+            "values that were erased are still in its files: %s", job->err.text);
         return;
     }
-    concern_clear(&core->concerns, CONCERN_ERASURE);
+    health_problem_clear(&core->health_problems, HEALTH_ERASURE);
     /* Nothing that was read from the files before may be shown any more. */
     core->members.own.erased = job->last;
     members_changed(&core->members);

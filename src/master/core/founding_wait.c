@@ -9,7 +9,7 @@ static void joining_wait_tick(struct core *core)
 {
     if (!quorum_is_blank(core->quorum)) {
         core->waits_to_join = false;
-        concern_clear(&core->concerns, CONCERN_FOUNDING);
+        health_problem_clear(&core->health_problems, HEALTH_FOUNDING);
         return;
     }
     /* It cannot know whether it is new, or has had data: the first master of a cluster is started with --join, too. */
@@ -17,8 +17,8 @@ static void joining_wait_tick(struct core *core)
     const char *address = o->servers[quorum_slot_of(o->id, o->server_count) - 1].address;
     const struct advice restore = {.id = ADVICE_RESTORE_BACKUP},
                         add = {.id = ADVICE_ADD_MASTER, .subject = address};
-    concern_raise(
-        &core->concerns, CONCERN_FOUNDING, CONCERN_SERVES_NOT | CONCERN_PASSES,
+    health_problem_set(
+        &core->health_problems, HEALTH_FOUNDING, HEALTH_NOT_SERVING | HEALTH_TRANSIENT,
         ADVICE(ADVICE_MOUNT_DISK, .subject = o->data_dir,
                .then = o->manages_keys ? &restore : &add),
         "%s has an empty directory, and waits for another master to send it the cluster's data",
@@ -36,13 +36,13 @@ void founding_wait_tick(struct core *core)
         quorum_is_blank(core->quorum); /* else it has data, or a leader has given it some */
     if (!blank || members_may_found(&core->members, now, &why)) {
         core->waits_to_found = false;
-        concern_clear(&core->concerns, CONCERN_FOUNDING);
+        health_problem_clear(&core->health_problems, HEALTH_FOUNDING);
         if (!blank) return;
         trace_info("core", "all masters are connected and empty: they begin a new cluster");
         quorum_found(core->quorum);
     } else if (now - core->waits_since_ms >= MEMBERS_SILENT_MS) {
-        concern_raise(
-            &core->concerns, CONCERN_FOUNDING, CONCERN_SERVES_NOT,
+        health_problem_set(
+            &core->health_problems, HEALTH_FOUNDING, HEALTH_NOT_SERVING,
             ADVICE(ADVICE_MOUNT_DISK, .subject = core->options.data_dir),
             "%s has an empty directory, so it waits for the cluster's data. A new cluster "
             "begins only when all masters are connected and empty, but %s",

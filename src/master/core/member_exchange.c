@@ -3,7 +3,7 @@
 
 static void member_exchange_send(struct core *core, uint64_t to)
 {
-    struct facts *own = &core->members.own;
+    struct peer_status *own = &core->members.own;
     own->clock_ms = core->host->wall_ms(core->host);
     own->monotonic_ms = core_now_ms(core);
     own->blank = quorum_is_blank(core->quorum);
@@ -11,15 +11,15 @@ static void member_exchange_send(struct core *core, uint64_t to)
     own->digest = core->world->digest;
     own->agreeing = state_check_agreeing(&core->state_check);
     own->not_serving = atomic_load(&core->gate.gate.not_serving);
-    buf_auto struct buf concerns = BUF_INIT;
-    concerns_put(&core->concerns, &concerns);
-    own->concerns = buf_str(&concerns);
+    buf_auto struct buf health_problems = BUF_INIT;
+    health_problems_put(&core->health_problems, &health_problems);
+    own->health_problems = buf_str(&health_problems);
     struct store_usage disk = store_usage(core->store);
     own->disk_free_bytes = disk.disk_free_bytes;
     own->disk_bytes = disk.disk_bytes;
     buf_auto struct buf message = BUF_INIT;
-    facts_write(own, &message);
-    own->concerns = (struct str){0};
+    peer_status_write(own, &message);
+    own->health_problems = (struct str){0};
     quorum_send(core->quorum, to, buf_str(&message));
 }
 
@@ -55,6 +55,6 @@ void member_exchange_tick(struct core *core)
 void member_exchange_receive(struct core *core, uint64_t from, struct str message)
 {
     if (!members_receive(&core->members, from, message, core_now_ms(core))) return;
-    const struct facts *f = &members_get(&core->members, from)->facts;
+    const struct peer_status *f = &members_get(&core->members, from)->peer_status;
     state_check_told(&core->state_check, from, f->revision, &f->digest);
 }

@@ -80,11 +80,11 @@ static void job_end(struct retention_job *job)
             : (struct advice){.id = job->status == E_FULL ? ADVICE_ROOM_FOR_DROP
                                                           : ADVICE_REPAIR_FILES};
     if (!job->status)
-        concern_clear(&core->concerns, CONCERN_KEEP_PAST);
+        health_problem_clear(&core->health_problems, HEALTH_KEEP_PAST);
     else if (job->status != E_BUSY &&
              job->status != E_GONE) /* these pass: the log has changed meanwhile */
-        concern_raise(&core->concerns, CONCERN_KEEP_PAST, CONCERN_NOTED, &advice,
-                      "it cannot drop its old past: %s", job->err.text);
+        health_problem_set(&core->health_problems, HEALTH_KEEP_PAST, HEALTH_NOTICE, &advice,
+                           "it cannot drop its old past: %s", job->err.text);
 }
 
 /* --- carrying out --- */
@@ -104,11 +104,11 @@ static void drop_done(struct bulk_job *bulk, int ran)
     if (ran) return;
     if (job->status == DROP_BASE_LOST) { /* later drops must go on */
         const struct advice lost = core_advice_for_lost_data(job->core);
-        concern_raise(&job->core->concerns, CONCERN_LOST_PAST, CONCERN_NOTED,
-                      ADVICE(ADVICE_PUT_KEYFRAME_BACK, .then = &lost), "%s", job->err.text);
+        health_problem_set(&job->core->health_problems, HEALTH_LOST_PAST, HEALTH_NOTICE,
+                           ADVICE(ADVICE_PUT_KEYFRAME_BACK, .then = &lost), "%s", job->err.text);
         job->status = 0;
     } else if (!job->status) {
-        concern_clear(&job->core->concerns, CONCERN_LOST_PAST);
+        health_problem_clear(&job->core->health_problems, HEALTH_LOST_PAST);
     }
     if (!job->status) job->done = job->drop.decided;
     job->lacked_room = job->status == E_FULL;
@@ -174,7 +174,7 @@ static const char *who_differs(struct retention_job *job, unsigned *agreeing)
     for (uint64_t slot = 1; slot <= core->members.count; slot++) {
         const struct member *p = members_get(&core->members, slot);
         if (!p || (!p->up && !p->heard_ms)) continue;
-        if ((p->up && !p->known) || strcmp(p->facts.keep_past, job->policy.text) != 0)
+        if ((p->up && !p->known) || strcmp(p->peer_status.keep_past, job->policy.text) != 0)
             return core_member_name(core, slot);
         ++*agreeing;
     }
@@ -202,18 +202,18 @@ static bool masters_agree(struct retention_job *job)
     const char *unheard = !other && !known ? who_is_unheard(core) : NULL;
     if (!other && !unheard) job->differs_since_ms = now_ms;
     if (other && now_ms - job->differs_since_ms > DIFFER_MS)
-        concern_raise(&core->concerns, CONCERN_KEEP_PAST_DIFFERS, CONCERN_NOTED,
-                      ADVICE(ADVICE_SAME_KEEP_PAST),
-                      "it has --keep-past %s, but %s has not, so nothing is dropped",
-                      job->policy.text, other);
+        health_problem_set(&core->health_problems, HEALTH_KEEP_PAST_DIFFERS, HEALTH_NOTICE,
+                           ADVICE(ADVICE_SAME_KEEP_PAST),
+                           "it has --keep-past %s, but %s has not, so nothing is dropped",
+                           job->policy.text, other);
     else if (unheard && now_ms - job->differs_since_ms > MEMBERS_GONE_MS)
-        concern_raise(&core->concerns, CONCERN_KEEP_PAST_DIFFERS, CONCERN_NOTED,
-                      ADVICE(ADVICE_START_UNHEARD, .subject = unheard),
-                      "it drops nothing until it has heard from %s, whose build may not know "
-                      "--keep-past",
-                      unheard);
+        health_problem_set(&core->health_problems, HEALTH_KEEP_PAST_DIFFERS, HEALTH_NOTICE,
+                           ADVICE(ADVICE_START_UNHEARD, .subject = unheard),
+                           "it drops nothing until it has heard from %s, whose build may not know "
+                           "--keep-past",
+                           unheard);
     else
-        concern_clear(&core->concerns, CONCERN_KEEP_PAST_DIFFERS);
+        health_problem_clear(&core->health_problems, HEALTH_KEEP_PAST_DIFFERS);
     return !other && known && agreeing >= members_majority(&core->members);
 }
 
@@ -248,7 +248,8 @@ static void report_unknown_kinds(struct retention_job *job)
                            "its --keep-past names %s, but there is no such custom resource",
                            kind->key);
     }
-    concern_set_lines(&core->concerns, CONCERN_KEEP_PAST_UNKNOWN, CONCERN_NOTED, buf_str(&lines));
+    health_problem_set_lines(&core->health_problems, HEALTH_KEEP_PAST_UNKNOWN, HEALTH_NOTICE,
+                             buf_str(&lines));
 }
 
 /* The option is read before any definition is known. A rule with a wrong name would keep nothing. */
@@ -260,12 +261,12 @@ static bool kinds_are_named_right(struct retention_job *job)
         const struct kind *kind = job->policy.rules[i].kind;
         const struct actor *meant = kind ? definition_meant(core->world, kind->key) : NULL;
         if (!meant) continue;
-        concern_raise(&core->concerns, CONCERN_KEEP_PAST_KIND, CONCERN_NOTED,
-                      ADVICE(ADVICE_CORRECT_RESOURCE, .subject = meant->object->id->name),
-                      "its --keep-past names %s, so nothing is dropped", kind->key);
+        health_problem_set(&core->health_problems, HEALTH_KEEP_PAST_KIND, HEALTH_NOTICE,
+                           ADVICE(ADVICE_CORRECT_RESOURCE, .subject = meant->object->id->name),
+                           "its --keep-past names %s, so nothing is dropped", kind->key);
         return false;
     }
-    concern_clear(&core->concerns, CONCERN_KEEP_PAST_KIND);
+    health_problem_clear(&core->health_problems, HEALTH_KEEP_PAST_KIND);
     return true;
 }
 
@@ -276,12 +277,13 @@ static void check_kept_have_room(struct retention_job *job)
     const struct kept_rule *rule =
         keep_policy_find_cut(&job->policy, &job->drop, core->clock.host.wall_ms(&core->clock.host));
     char time[TIME_TEXT];
-    if (!rule) return concern_clear(&core->concerns, CONCERN_KEEP_PAST_ROOM);
+    if (!rule) return health_problem_clear(&core->health_problems, HEALTH_KEEP_PAST_SIZE);
     time_format_s(rule->since_ms / 1000, time);
-    concern_raise(&core->concerns, CONCERN_KEEP_PAST_ROOM, CONCERN_NOTED, ADVICE(ADVICE_RAISE_SIZE),
-                  "its --keep-past has too small a size for the age of %s: such changes from "
-                  "before %s are lost",
-                  rule->what, time);
+    health_problem_set(&core->health_problems, HEALTH_KEEP_PAST_SIZE, HEALTH_NOTICE,
+                       ADVICE(ADVICE_RAISE_SIZE),
+                       "its --keep-past has too small a size for the age of %s: such changes from "
+                       "before %s are lost",
+                       rule->what, time);
 }
 
 static void plan_end(struct retention_job *job, bool recorded)
@@ -385,8 +387,8 @@ void retention_job_tick(struct retention_job *job)
     if (job->running || core->stopping || core->rewrites_files || core_now_ms(core) < job->due_ms)
         return;
     if (store_bounds(core->store).last_index < w->index) return;
-    bool doubted =
-        core->concerns.of[CONCERN_CLOCK].effects || core->concerns.of[CONCERN_STATE].effects;
+    bool doubted = core->health_problems.of[HEALTH_CLOCK].effects ||
+                   core->health_problems.of[HEALTH_STATE].effects;
     bool plans = agreed && !doubted && system_leads(core->system);
     bool overtakes = plans && job->lacked_room && job->drop.decided == w->drop.revision;
     if (w->drop.revision > job->done && !overtakes)

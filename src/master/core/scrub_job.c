@@ -28,11 +28,11 @@ static void scrub_job_warn(struct core *core, const struct scrub_findings *found
 {
     const struct advice lost = core_advice_for_lost_data(core);
     if (!found->count)
-        concern_clear(&core->concerns, CONCERN_DAMAGE);
+        health_problem_clear(&core->health_problems, HEALTH_DAMAGE);
     else
-        concern_raise(&core->concerns, CONCERN_DAMAGE, CONCERN_NOTED, &lost,
-                      "its data is damaged in %u place%s, first: %s", found->count,
-                      found->count > 1 ? "s" : "", found->text[0]);
+        health_problem_set(&core->health_problems, HEALTH_DAMAGE, HEALTH_NOTICE, &lost,
+                           "its data is damaged in %u place%s, first: %s", found->count,
+                           found->count > 1 ? "s" : "", found->text[0]);
 }
 
 static void scrub_job_done(struct bulk_job *bulk, int ran)

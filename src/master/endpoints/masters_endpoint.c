@@ -39,10 +39,10 @@ struct masters_request {
     int status;
     char leader[32];
     struct record_list names;
-    struct gate_status facts; /* what the masters said of themselves */
-    struct {                  /* in the same order */
+    struct gate_status peer_status; /* what the masters said of themselves */
+    struct {                        /* in the same order */
         bool votes;
-        char address[FACTS_ADDRESS_MAX];
+        char address[PEER_ADDRESS_MAX];
     } seats[GATE_MEMBERS_MAX];
 };
 
@@ -68,8 +68,8 @@ static void masters_write(const struct masters_request *a, bool refused, struct 
 {
     const struct member_request *c = &a->change;
     record_list_auto struct record_list members = {0};
-    for (unsigned i = 0; i < a->facts.member_count; i++) {
-        const struct gate_member *m = &a->facts.members[i];
+    for (unsigned i = 0; i < a->peer_status.member_count; i++) {
+        const struct gate_member *m = &a->peer_status.members[i];
         record_list_add(&members,
                         RECORD(FIELD_TEXT("name", m->name), FIELD_BOOL("up", m->up),
                                FIELD_BOOL("votes", a->seats[i].votes),
@@ -101,7 +101,7 @@ static void masters_reply_result(struct inbox_task *n)
         http_reply(a->x, http, "application/json", NULL, json.data, json.len);
     }
     record_list_free(&a->names);
-    gate_status_free(&a->facts);
+    gate_status_free(&a->peer_status);
     mem_free(a->change.address);
     mem_free(a);
 }
@@ -114,7 +114,7 @@ static void masters_answer(struct masters_request *a, int status)
     a->status = status;
     a->votes = quorum_can_vote(core->quorum) &&
                quorum_seat(core->quorum, quorum_own_slot(core->quorum)).votes;
-    core->gate.gate.status(&core->gate.gate, &a->facts);
+    core->gate.gate.status(&core->gate.gate, &a->peer_status);
     snprintf(a->leader, sizeof a->leader, "%s", core_member_name(core, q.leader_id));
     for (unsigned i = 1; i <= quorum_slots(core->quorum); i++) {
         struct quorum_seat seat = quorum_seat(core->quorum, i);

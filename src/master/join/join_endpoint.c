@@ -343,7 +343,7 @@ static int join_read(struct join_job *j, struct str json, struct error *err)
     j->asked.id = (uint64_t)mp_i64(mp_get(body, "id"), 0);
     j->asked.index = (uint64_t)mp_i64(mp_get(body, "index"), 0);
     j->asked.term = (uint64_t)mp_i64(mp_get(body, "term"), 0);
-    if (j->asked.peer.n < FACTS_ADDRESS_MAX) return 0;
+    if (j->asked.peer.n < PEER_ADDRESS_MAX) return 0;
     return error_set(err, E_INVALID, "the address is too long");
 }
 

@@ -20,7 +20,7 @@ void master_places_take(struct core *core, struct master_places *out)
         p->up = quorum_is_up(core->quorum, slot);
         snprintf(p->peer, sizeof p->peer, "%s", seat.address);
         if (!own && !other) continue;
-        const struct facts *f = own ? &core->members.own : &other->facts;
+        const struct peer_status *f = own ? &core->members.own : &other->peer_status;
         snprintf(p->api, sizeof p->api, "%s", f->api_address);
         snprintf(p->node, sizeof p->node, "%s", f->node_address);
     }

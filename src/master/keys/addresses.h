@@ -3,15 +3,15 @@
 #define LOGSHIP_MASTER_KEYS_ADDRESSES_H
 
 #include "actors/system/gate_status.h"
-#include "master/members/facts.h"
+#include "master/members/peer_status.h"
 
 struct core;
 
 struct master_place {
     uint64_t id; /* 0: nobody holds this slot */
     bool votes, up;
-    char peer[FACTS_ADDRESS_MAX];
-    char api[FACTS_ADDRESS_MAX], node[FACTS_ADDRESS_MAX]; /* "": it has not said them yet */
+    char peer[PEER_ADDRESS_MAX];
+    char api[PEER_ADDRESS_MAX], node[PEER_ADDRESS_MAX]; /* "": it has not said them yet */
 };
 struct master_places {
     struct master_place slots[GATE_MEMBERS_MAX];

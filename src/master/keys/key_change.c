@@ -126,9 +126,9 @@ int key_change_add(struct keyring *k, enum key_kind kind, struct str text, struc
     struct key_edit e = {STEP_ADD, text, 0};
     int rc = keyring_reload(k, err);
     if (rc) return rc;
-    if (fingerprint_is_set(&own[FACTS_KEYS - 1]))
+    if (fingerprint_is_set(&own[PEER_KEYS_MAX - 1]))
         return error_set(err, E_CONFLICT,
-                         "there are %d keys already: 'logship keys retire %s' first", FACTS_KEYS,
+                         "there are %d keys already: 'logship keys retire %s' first", PEER_KEYS_MAX,
                          key_kind_names[kind]);
     rc = key_edit_make(k, kind, &e, err);
     if (!rc) *out = own[e.place];
@@ -141,7 +141,7 @@ int key_change_use(struct keyring *k, enum key_kind kind, const struct fingerpri
     const struct members *m = &k->core->members;
     int rc = keyring_reload(k, err);
     if (rc) return rc;
-    int place = facts_find_key(&m->own, kind, key);
+    int place = peer_status_find_key(&m->own, kind, key);
     if (place < 0) return error_set(err, E_NOTFOUND, "this master does not have that key");
     unsigned slot = key_check_who_lacks(m, kind, key, false);
     if (slot)

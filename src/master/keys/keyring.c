@@ -13,7 +13,7 @@
 #define ADDRESSES_FILE "addresses"
 
 enum { RENEWAL_LOOK_MS = 60 * 1000, FILES_LOOK_MS = 2000 };
-static_assert((int)FACTS_KEYS == (int)SEAL_KEYS_MAX && (int)FACTS_KEYS == (int)KEY_LIST_KEYS,
+static_assert((int)PEER_KEYS_MAX == (int)SEAL_KEYS_MAX && (int)PEER_KEYS_MAX == (int)KEY_LIST_KEYS,
               "facts name every key");
 
 static int keyring_read(struct keyring *k, bool in_use, struct error *err)
@@ -35,12 +35,12 @@ static int keyring_read(struct keyring *k, bool in_use, struct error *err)
     return 0;
 }
 
-void keyring_put_facts(const struct keyring *k, struct facts *f)
+void keyring_put_status(const struct keyring *k, struct peer_status *f)
 {
     const char *cluster = k->options->core.cluster;
     char id[KEY_ID_TEXT];
     memset(f->keys, 0, sizeof f->keys);
-    for (unsigned i = 0; i < FACTS_KEYS; i++) {
+    for (unsigned i = 0; i < PEER_KEYS_MAX; i++) {
         buf_auto struct buf public = BUF_INIT;
         if (i < k->seal.count)
             f->keys[KEYS_SEAL][i] = fingerprint_of(
@@ -124,12 +124,12 @@ static void keyring_check_files(struct keyring *k)
     const char *const files[] = {o->seal_key_file, o->account_key_file, o->ca_key_file, o->ca_file};
     for (size_t i = 0; i < COUNT_OF(files); i++) {
         if (!files[i] || files_exists(files[i])) continue;
-        concern_raise(&k->core->concerns, CONCERN_KEY_FILES, CONCERN_NOTED,
-                      ADVICE(ADVICE_PUT_KEY_BACK), "%s is missing, so it could not start again",
-                      files[i]);
+        health_problem_set(&k->core->health_problems, HEALTH_KEY_FILES, HEALTH_NOTICE,
+                           ADVICE(ADVICE_PUT_KEY_BACK),
+                           "%s is missing, so it could not start again", files[i]);
         return;
     }
-    concern_clear(&k->core->concerns, CONCERN_KEY_FILES);
+    health_problem_clear(&k->core->health_problems, HEALTH_KEY_FILES);
 }
 
 static int keyring_renew(struct keyring *k, bool *renewed, struct error *err)
@@ -139,11 +139,11 @@ static int keyring_renew(struct keyring *k, bool *renewed, struct error *err)
         rc = renewal_of_administrator(k->options->admin_kubeconfig, &k->authority, &k->places,
                                       (unsigned)k->core->members.self, err);
     if (rc)
-        concern_raise(&k->core->concerns, CONCERN_RENEWAL, CONCERN_NOTED,
-                      ADVICE(ADVICE_ALLOW_RENEWAL), "it cannot renew its certificates: %s",
-                      err->text);
+        health_problem_set(&k->core->health_problems, HEALTH_RENEWAL, HEALTH_NOTICE,
+                           ADVICE(ADVICE_ALLOW_RENEWAL), "it cannot renew its certificates: %s",
+                           err->text);
     else
-        concern_clear(&k->core->concerns, CONCERN_RENEWAL);
+        health_problem_clear(&k->core->health_problems, HEALTH_RENEWAL);
     k->due_ms = core_now_ms(k->core) + RENEWAL_LOOK_MS;
     return rc;
 }
@@ -156,7 +156,7 @@ int keyring_reload(struct keyring *k, struct error *err)
     if (!rc) rc = keyring_renew(k, &renewed, err);
     if (rc) return rc;
     keyring_announce(k);
-    keyring_put_facts(k, &k->core->members.own);
+    keyring_put_status(k, &k->core->members.own);
     members_changed(&k->core->members);
     if (!keyring_publish(k)) atomic_fetch_add(&k->generation, 1);
     return 0;
@@ -181,9 +181,10 @@ static void keyring_note_signers(struct keyring *k)
 {
     for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) {
         const struct member *other = members_get(&k->core->members, i + 1);
-        if (!other || fingerprint_equal(&k->signers[i], &other->facts.keys[KEYS_AUTHORITY][0]))
+        if (!other ||
+            fingerprint_equal(&k->signers[i], &other->peer_status.keys[KEYS_AUTHORITY][0]))
             continue;
-        k->signers[i] = other->facts.keys[KEYS_AUTHORITY][0];
+        k->signers[i] = other->peer_status.keys[KEYS_AUTHORITY][0];
         atomic_fetch_add(&k->generation, 1);
     }
 }

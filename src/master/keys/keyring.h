@@ -32,7 +32,7 @@ struct keyring {
     uint64_t due_ms;                              /* the next look at the certificates */
     uint64_t files_due_ms;                        /* and at whether the files are there */
     /* The API addresses of the masters that answer, by slot, and "" for others: for core_options. */
-    char serving_texts[GATE_MEMBERS_MAX][FACTS_ADDRESS_MAX];
+    char serving_texts[GATE_MEMBERS_MAX][PEER_ADDRESS_MAX];
     const char *serving[GATE_MEMBERS_MAX];
     /* What everybody may know: the CA's certificates, and the masters' addresses. All threads, with the lock. */
     pthread_mutex_t lock;
@@ -42,7 +42,7 @@ struct keyring {
 
 /* Reads the keys, and renews what is due. */
 int keyring_open(struct keyring *k, const struct master_options *options, struct error *err);
-void keyring_put_facts(const struct keyring *k, struct facts *f);
+void keyring_put_status(const struct keyring *k, struct peer_status *f);
 void keyring_tick(struct keyring *k); /* every heartbeat, once `core` is set */
 /* After one of the files was changed. */
 int keyring_reload(struct keyring *k, struct error *err);

@@ -53,13 +53,13 @@ static const char *print_text(const struct fingerprint *f, char out[PRINT_TEXT])
 }
 
 static void add_master(struct record_list *masters, const struct master_place *p,
-                       const struct facts *f)
+                       const struct peer_status *f)
 {
     record_list_auto struct record_list kinds = {0};
     char name[24], text[PRINT_TEXT];
     for (unsigned kind = 0; kind < KEY_KINDS; kind++) {
         record_list_auto struct record_list keys = {0};
-        for (unsigned i = 0; f && i < FACTS_KEYS && fingerprint_is_set(&f->keys[kind][i]); i++)
+        for (unsigned i = 0; f && i < PEER_KEYS_MAX && fingerprint_is_set(&f->keys[kind][i]); i++)
             record_list_add(&keys, FIELD_TEXT(NULL, print_text(&f->keys[kind][i], text)));
         record_list_add_pair(&kinds, str_of(key_kind_names[kind]), FIELD_LIST(NULL, &keys));
     }
@@ -88,7 +88,7 @@ static void keys_list(struct keys_job *j)
         if (places.slots[i].id)
             add_master(&masters, &places.slots[i],
                        i + 1 == m->self ? &m->own
-                       : other          ? &other->facts
+                       : other          ? &other->peer_status
                                         : NULL);
     }
     if (j->names_secrets) key_change_old_secrets(j->keyring, add_old_secret, &secrets);

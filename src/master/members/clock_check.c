@@ -15,14 +15,15 @@ static void take_message(struct peer_clock *p, const struct member *from, uint64
         return;
     }
     if (p->known && p->heard_ms == from->heard_ms) return;
-    int64_t ahead_ms = (int64_t)(from->facts.monotonic_ms - from->heard_ms);
+    int64_t ahead_ms = (int64_t)(from->peer_status.monotonic_ms - from->heard_ms);
     if (!p->known || ahead_ms > p->monotonic_ahead_ms || now_ms - p->chosen_ms >= CLOCK_WINDOW_MS) {
         p->monotonic_ahead_ms = ahead_ms;
         p->chosen_ms = now_ms;
     }
     p->known = true;
     p->heard_ms = from->heard_ms;
-    p->wall_ms = from->facts.clock_ms - (int64_t)from->facts.monotonic_ms + p->monotonic_ahead_ms;
+    p->wall_ms = from->peer_status.clock_ms - (int64_t)from->peer_status.monotonic_ms +
+                 p->monotonic_ahead_ms;
 }
 
 static int by_value(const void *a, const void *b)

@@ -38,8 +38,8 @@ bool disk_check_others_have_room(const struct members *m, uint32_t voters, uint6
     for (unsigned i = 0; i < m->count; i++) {
         const struct member *p = &m->slots[i];
         if (i + 1 == m->self || !(voters >> i & 1) || !p->up || !p->known) continue;
-        roomy += p->heard_ms > since_ms && !p->facts.not_serving &&
-                 !store_space_is_low(p->facts.disk_free_bytes, p->facts.disk_bytes);
+        roomy += p->heard_ms > since_ms && !p->peer_status.not_serving &&
+                 !store_space_is_low(p->peer_status.disk_free_bytes, p->peer_status.disk_bytes);
     }
     return roomy >= members_majority(m);
 }

@@ -22,17 +22,17 @@ struct tally {
     unsigned same, differ, silent; /* masters, this one among the same */
 };
 
-static const struct fingerprint *key_in_use(const struct facts *f, enum key_kind kind)
+static const struct fingerprint *key_in_use(const struct peer_status *f, enum key_kind kind)
 {
     return kind == KEYS_SEAL ? &f->seal_key : &f->account_key;
 }
 
 /* While a key is changed, masters use different ones, and each accepts that of the other. */
-static bool keys_agree(const struct facts *a, const struct facts *b, enum key_kind kind)
+static bool keys_agree(const struct peer_status *a, const struct peer_status *b, enum key_kind kind)
 {
     return fingerprint_equal(key_in_use(a, kind), key_in_use(b, kind)) ||
-           (facts_find_key(a, kind, key_in_use(b, kind)) >= 0 &&
-            facts_find_key(b, kind, key_in_use(a, kind)) >= 0);
+           (peer_status_find_key(a, kind, key_in_use(b, kind)) >= 0 &&
+            peer_status_find_key(b, kind, key_in_use(a, kind)) >= 0);
 }
 
 static struct tally key_tally(struct key_check *k, const struct members *m, enum key_kind kind,
@@ -45,7 +45,7 @@ static struct tally key_tally(struct key_check *k, const struct members *m, enum
         if (i + 1 == m->self || !p->up) continue;
         if (!p->known) {
             t.silent += member_is_silent(p, now_ms);
-        } else if (keys_agree(&p->facts, &m->own, kind)) {
+        } else if (keys_agree(&p->peer_status, &m->own, kind)) {
             t.same++;
         } else {
             t.differ++;
@@ -85,7 +85,7 @@ unsigned key_check_who_lacks(const struct members *m, enum key_kind kind,
     for (unsigned i = 0; i < m->count; i++) {
         const struct member *p = &m->slots[i];
         if (i + 1 == m->self || m->vacant >> i & 1) continue;
-        int place = p->up && p->known ? facts_find_key(&p->facts, kind, key) : -1;
+        int place = p->up && p->known ? peer_status_find_key(&p->peer_status, kind, key) : -1;
         if (place < 0 || (first && place > 0)) return i + 1;
     }
     return 0;

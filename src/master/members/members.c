@@ -15,7 +15,7 @@ void members_change(struct members *m, unsigned count, uint32_t vacant, unsigned
     assert(count <= STORE_PEERS_MAX);
     for (unsigned i = 0; i < count; i++) {
         if (!(vacant & ~m->vacant & 1u << i)) continue;
-        mem_free(m->slots[i].concerns);
+        mem_free(m->slots[i].health_problems);
         m->slots[i] = (struct member){0};
     }
     m->count = count;
@@ -62,13 +62,15 @@ void members_changed(struct members *m)
 bool members_receive(struct members *m, uint64_t slot, struct str message, uint64_t now_ms)
 {
     struct member *p = members_get(m, slot);
-    struct facts facts;
-    if (!p || !facts_read(message, &facts)) return false;
+    struct peer_status peer_status;
+    if (!p || !peer_status_read(message, &peer_status)) return false;
     p->known = true;
-    p->facts = facts;
-    mem_free(p->concerns);
-    p->concerns = facts.concerns.n ? mem_strndup(facts.concerns.p, facts.concerns.n) : NULL;
-    p->facts.concerns.p = p->concerns;
+    p->peer_status = peer_status;
+    mem_free(p->health_problems);
+    p->health_problems = peer_status.health_problems.n ? mem_strndup(peer_status.health_problems.p,
+                                                                     peer_status.health_problems.n)
+                                                       : NULL;
+    p->peer_status.health_problems.p = p->health_problems;
     p->heard_ms = p->seen_ms = now_ms;
     return true;
 }
@@ -81,7 +83,7 @@ uint32_t members_gone(struct members *m, uint64_t now_ms)
         struct member *p = &m->slots[i];
         if (!members_is_peer(m, i)) continue;
         if (!p->seen_ms || (p->up && !p->known)) p->seen_ms = now_ms;
-        if (!p->served_ms || !p->facts.not_serving || (p->up && !p->known))
+        if (!p->served_ms || !p->peer_status.not_serving || (p->up && !p->known))
             p->served_ms = p->seen_ms;
         if (now_ms - p->served_ms >= MEMBERS_GONE_MS) gone |= (uint32_t)1 << i;
     }
@@ -93,8 +95,8 @@ uint64_t members_newest_revision(const struct members *m)
     uint64_t newest = 0;
     for (unsigned i = 0; i < m->count; i++) {
         const struct member *p = &m->slots[i];
-        if (members_is_peer(m, i) && p->up && p->known && p->facts.revision > newest)
-            newest = p->facts.revision;
+        if (members_is_peer(m, i) && p->up && p->known && p->peer_status.revision > newest)
+            newest = p->peer_status.revision;
     }
     return newest;
 }
@@ -108,7 +110,8 @@ bool members_all_enforce(const struct members *m, uint64_t log_format, uint64_t 
 {
     for (unsigned i = 0; i < m->count; i++) {
         const struct member *p = &m->slots[i];
-        bool lacks = p->known ? !p->facts.enforces : log_format <= 1 && member_is_silent(p, now_ms);
+        bool lacks =
+            p->known ? !p->peer_status.enforces : log_format <= 1 && member_is_silent(p, now_ms);
         if (i + 1 != m->self && p->up && lacks) return false;
     }
     return true;
@@ -121,7 +124,7 @@ uint64_t members_format(const struct members *m)
         const struct member *p = &m->slots[i];
         if (!members_is_peer(m, i)) continue;
         uint64_t format =
-            p->up && !p->known ? 0 : p->facts.format; /* it may be another build now */
+            p->up && !p->known ? 0 : p->peer_status.format; /* it may be another build now */
         if (format < least) least = format;
     }
     return least ? least : 1;
@@ -130,6 +133,6 @@ uint64_t members_format(const struct members *m)
 bool members_know_lists(const struct members *m)
 {
     for (unsigned i = 0; i < m->count; i++)
-        if (members_is_peer(m, i) && !m->slots[i].facts.member_lists) return false;
+        if (members_is_peer(m, i) && !m->slots[i].peer_status.member_lists) return false;
     return true;
 }

@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_MASTER_MEMBERS_MEMBERS_H
 #define LOGSHIP_MASTER_MEMBERS_MEMBERS_H
 
-#include "master/members/facts.h"
+#include "master/members/peer_status.h"
 #include "store/store.h"
 
 enum {
@@ -17,12 +17,12 @@ struct member {
     bool up;        /* connected */
     bool known;     /* has sent facts since it was connected */
     uint64_t up_ms; /* monotonic time since which it is connected */
-    struct facts facts;
-    char *concerns;     /* the bytes of facts.concerns, or NULL */
-    uint64_t heard_ms;  /* monotonic time of the last facts */
-    uint64_t seen_ms;   /* when it last answered; at first, when this master began to look */
-    uint64_t served_ms; /* when it last did not refuse clients */
-    bool told;          /* it has our facts as they are now, but for the clock and the state */
+    struct peer_status peer_status;
+    char *health_problems; /* the bytes of facts.concerns, or NULL */
+    uint64_t heard_ms;     /* monotonic time of the last facts */
+    uint64_t seen_ms;      /* when it last answered; at first, when this master began to look */
+    uint64_t served_ms;    /* when it last did not refuse clients */
+    bool told;             /* it has our facts as they are now, but for the clock and the state */
     uint64_t told_ms;
 };
 
@@ -31,7 +31,7 @@ struct members {
     unsigned count;  /* of slots, from 1 on */
     uint32_t vacant; /* bit k-1: nobody holds slot k */
     unsigned voters; /* masters that vote */
-    struct facts own;
+    struct peer_status own;
     struct member slots[STORE_PEERS_MAX]; /* by slot - 1; our own is not used */
 };
 

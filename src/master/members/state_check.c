@@ -91,7 +91,7 @@ unsigned state_check_agreeing(const struct state_check *c)
 enum state_verdict state_check_judge(struct state_check *c, const struct members *m)
 {
     for (unsigned i = 0; i < m->count; i++)
-        c->wrong |= c->differ & 1u << i && m->slots[i].facts.agreeing >= members_majority(m);
+        c->wrong |= c->differ & 1u << i && m->slots[i].peer_status.agreeing >= members_majority(m);
     if (state_check_agreeing(c) >= members_majority(m)) c->wrong = false;
     if (c->wrong) return STATE_IS_WRONG;
     return c->differ ? STATE_OTHERS_DIFFER : STATE_AGREES;

@@ -129,5 +129,6 @@ void extension_watch_tick(struct extension_watch *w, struct core *core)
     w->due_ms = core_now_ms(core) + LOOK_MS;
     watch_webhooks(w, core, &lines);
     if (system_leads(core->system)) watch_api_services(core->world, &lines);
-    concern_set_lines(&core->concerns, CONCERN_WEBHOOKS, CONCERN_NOTED, buf_str(&lines));
+    health_problem_set_lines(&core->health_problems, HEALTH_WEBHOOKS, HEALTH_NOTICE,
+                             buf_str(&lines));
 }

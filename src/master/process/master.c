@@ -270,9 +270,9 @@ static int loop_open_extensions(struct master *m, struct error *err)
     return 0;
 }
 
-static struct facts loop_facts(const struct master *m)
+static struct peer_status loop_facts(const struct master *m)
 {
-    struct facts f = {0};
+    struct peer_status f = {0};
     snprintf(f.build, sizeof f.build, "%s (commit %.8s)", LOGSHIP_VERSION, LOGSHIP_COMMIT);
     const struct master_options *o = &m->options;
     uint64_t place = quorum_slot_of(o->core.id, o->core.server_count) - 1;
@@ -286,7 +286,7 @@ static struct facts loop_facts(const struct master *m)
                  : mem_strdup(o->api.address);
     snprintf(f.api_address, sizeof f.api_address, "%s", api);
     gethostname(f.host, sizeof f.host - 1);
-    keyring_put_facts(&m->keys, &f);
+    keyring_put_status(&m->keys, &f);
     return f;
 }
 
@@ -309,8 +309,8 @@ static int loop_open_core(struct master *m, struct error *err)
     core.token_issuer = m->keys.account ? &m->token_issuer.base : NULL;
     core.default_class = true;
     core.certificate_issuer = o->ca_key_file ? &m->certificate_issuer.base : NULL;
-    core.facts = loop_facts(m);
-    core.facts.audit = o->api.audit;
+    core.peer_status = loop_facts(m);
+    core.peer_status.audit = o->api.audit;
     core.reviewer = m->reviewer;
     core.api_caller = review_thread_caller(m->reviewer);
     core.opens_secret = seal_opens;

@@ -49,7 +49,7 @@ static void watch_master(struct reach_watch *w, struct core *core, unsigned slot
     static const char *const users[] = {"clients", "nodes"};
     const struct member *other = members_get(&core->members, slot);
     bool is_own = slot == core->members.self, runs = is_own || (other && other->up && other->known);
-    const struct facts *f = other ? &other->facts : &core->members.own;
+    const struct peer_status *f = other ? &other->peer_status : &core->members.own;
     const char *const addresses[] = {f->api_address, f->node_address};
     for (size_t i = 0; i < COUNT_OF(users); i++) {
         struct port_probe *p = &w->masters[slot - 1][i];
@@ -115,7 +115,7 @@ static void watch_nodes(struct reach_watch *w, struct core *core, struct buf *li
 /* After a restore or an election, nodes stay ready for a grace period whether or not they find the leader. */
 static void watch_awaited_nodes(struct reach_watch *w, struct core *core)
 {
-    struct facts *own = &core->members.own;
+    struct peer_status *own = &core->members.own;
     buf_auto struct buf names = BUF_INIT;
     if (own->awaited_nodes && core_now_ms(core) < w->awaited_due_ms) return;
     w->awaited_due_ms = core_now_ms(core) + AWAITED_MS;
@@ -123,12 +123,12 @@ static void watch_awaited_nodes(struct reach_watch *w, struct core *core)
     if (count != own->awaited_nodes) members_changed(&core->members);
     own->awaited_nodes = count;
     if (!count)
-        concern_clear(&core->concerns, CONCERN_AWAITED_NODES);
+        health_problem_clear(&core->health_problems, HEALTH_AWAITED_NODES);
     else
-        concern_raise(&core->concerns, CONCERN_AWAITED_NODES, CONCERN_PASSES,
-                      ADVICE(ADVICE_RECONNECT_NODES),
-                      "%zu node%s not reconnected since this master began to lead: %s", count,
-                      count > 1 ? "s have" : " has", names.data);
+        health_problem_set(&core->health_problems, HEALTH_AWAITED_NODES, HEALTH_TRANSIENT,
+                           ADVICE(ADVICE_RECONNECT_NODES),
+                           "%zu node%s not reconnected since this master began to lead: %s", count,
+                           count > 1 ? "s have" : " has", names.data);
 }
 
 void reach_watch_tick(struct reach_watch *w, struct core *core)
@@ -136,8 +136,10 @@ void reach_watch_tick(struct reach_watch *w, struct core *core)
     buf_auto struct buf masters = BUF_INIT, nodes = BUF_INIT;
     for (unsigned slot = 1; slot <= core->members.count && slot <= GATE_MEMBERS_MAX; slot++)
         watch_master(w, core, slot, &masters);
-    concern_set_lines(&core->concerns, CONCERN_MASTER_PORTS, CONCERN_NOTED, buf_str(&masters));
+    health_problem_set_lines(&core->health_problems, HEALTH_MASTER_PORTS, HEALTH_NOTICE,
+                             buf_str(&masters));
     watch_nodes(w, core, &nodes);
-    concern_set_lines(&core->concerns, CONCERN_NODE_PORTS, CONCERN_NOTED, buf_str(&nodes));
+    health_problem_set_lines(&core->health_problems, HEALTH_NODE_PORTS, HEALTH_NOTICE,
+                             buf_str(&nodes));
     watch_awaited_nodes(w, core);
 }

@@ -5,13 +5,13 @@
 #define LOGSHIP_MASTER_PROCESS_REACH_WATCH_H
 
 #include "actors/system/gate_status.h"
-#include "master/members/facts.h"
+#include "master/members/peer_status.h"
 
 struct core;
 struct uv_loop_s;
 
 struct port_probe {
-    char address[FACTS_ADDRESS_MAX];
+    char address[PEER_ADDRESS_MAX];
     bool is_running, has_opened;
     unsigned failures; /* in a row */
     uint64_t due_ms;

@@ -31,7 +31,7 @@ static bool first_drop_is_due(struct sim *s)
     const struct sim_master *leader = sim_leader(s);
     if (!leader || !is_whole(leader)) return false;
     const struct core *core = &leader->process->core;
-    return !core->world->drop.body && !core->concerns.of[CONCERN_KEEP_PAST_DIFFERS].effects;
+    return !core->world->drop.body && !core->health_problems.of[HEALTH_KEEP_PAST_DIFFERS].effects;
 }
 
 const char *retention_behind(struct sim *s)
@@ -52,9 +52,9 @@ const char *retention_behind(struct sim *s)
         if (base.revision >= drop.revision &&
             store_bounds(m->process->store).first_index == base.index + 1)
             continue;
-        const char *concern = m->process->core.concerns.of[CONCERN_KEEP_PAST].text;
+        const char *health_problem = m->process->core.health_problems.of[HEALTH_KEEP_PAST].text;
         snprintf(why, sizeof why, "%s has not dropped its log up to revision %llu. %s", m->name,
-                 (unsigned long long)drop.revision, concern ? concern : "");
+                 (unsigned long long)drop.revision, health_problem ? health_problem : "");
         return why;
     }
     return NULL;

@@ -60,10 +60,10 @@ void odd_master_options(struct master_process *proc, struct core_options *o)
     proc->issuer = (struct sim_token_issuer){
         {.issue = odd_master_issue, .root_ca = odd_master_root_ca}, proc->m};
     o->token_issuer = &proc->issuer.base;
-    if (starts_as(proc->m, ODD_BUILD)) o->facts.format = LOG_FORMAT_FIRST;
+    if (starts_as(proc->m, ODD_BUILD)) o->peer_status.format = LOG_FORMAT_FIRST;
     if (!g || g->odd_start != ODD_SEAL_KEY) return;
     const struct seal_keys *key = odd_master_seal_key(proc->m);
-    o->facts.seal_key =
+    o->peer_status.seal_key =
         fingerprint_of((struct str){(const char *)key->keys[0], SEAL_KEY_BYTES}, o->cluster);
     o->opens_secret = odd_master_opens;
     o->opens_ctx = (void *)key;

@@ -60,7 +60,7 @@ static bool extract_may(const struct extract *x, const struct kind *kind)
     return !o->may_list || (kind->index < o->kinds && o->may_list[kind->index]);
 }
 
-static bool extract_concerns(const struct extract *x, const struct kind *kind, struct str ns,
+static bool extract_includes(const struct extract *x, const struct kind *kind, struct str ns,
                              struct str name)
 {
     if (kind == kind_secret && !x->options.secret_names) return false;
@@ -204,7 +204,7 @@ static void extract_object(void *ctx, const struct object *o)
     struct extract *x = ctx;
     const struct kind *kind = o->id->kind;
     struct str name = object_name(o);
-    if (!extract_concerns(x, kind, istr_str(o->id->ns), name)) return;
+    if (!extract_includes(x, kind, istr_str(o->id->ns), name)) return;
     x->exists |= kind == kind_namespace;
     if (kind == kind_pv && !extract_takes_volume(x, name, o->body)) return;
     if (kind == kind_crd) {
@@ -244,7 +244,7 @@ bool extract_wants(void *ctx, const struct txn *txn, uint64_t revision, const st
     (void)txn;
     (void)revision;
     return event_changes_object(head->type) &&
-           extract_concerns(ctx, head->kind, head->ns, head->name);
+           extract_includes(ctx, head->kind, head->ns, head->name);
 }
 
 static int revision_order(const void *a, const void *b)

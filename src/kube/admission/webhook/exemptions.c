@@ -74,7 +74,7 @@ static bool exemption_is_matched(const struct exemption *e, struct mp rules)
     return false;
 }
 
-static bool exemption_concerns(const struct exemption *e, enum exempt_from from, struct mp doc)
+static bool exemption_applies(const struct exemption *e, enum exempt_from from, struct mp doc)
 {
     if (!(e->from & from)) return false;
     if (from == FROM_POLICIES)
@@ -92,7 +92,7 @@ void exemptions_warn(const struct kind *kind, struct mp doc, struct causes *warn
     const char *last = "";
     for (size_t i = 0; i < COUNT_OF(exemptions); i++) {
         const struct exemption *e = &exemptions[i];
-        if (strcmp(e->description, last) == 0 || !exemption_concerns(e, from, doc)) continue;
+        if (strcmp(e->description, last) == 0 || !exemption_applies(e, from, doc)) continue;
         buf_printf(&list, "%s%s", list.len ? "; " : "", e->description);
         last = e->description;
     }

@@ -69,7 +69,7 @@ static void problems_follow_the_table(void **state)
 }
 
 /* Masters of earlier builds say less. */
-static void missing_facts_are_no_problems(void **state)
+static void missing_fields_are_no_problems(void **state)
 {
     (void)state;
     buf_auto struct buf out = BUF_INIT;
@@ -99,7 +99,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_healthy_cluster_is_well),
         cmocka_unit_test(problems_follow_the_table),
-        cmocka_unit_test(missing_facts_are_no_problems),
+        cmocka_unit_test(missing_fields_are_no_problems),
         cmocka_unit_test(a_master_that_an_earlier_build_misses_is_a_problem),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -46,7 +46,7 @@ static void rows_are_json_as_go_writes_it(void **state)
     object_unref(o);
 }
 
-static void facts_of_one_body_are_not_used_for_another(void **state)
+static void flags_of_one_body_are_not_used_for_another(void **state)
 {
     (void)state;
     static const char waits[] = "{'initContainerStatuses':[{'state':{'running':{}}}]}";
@@ -112,7 +112,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rows_are_json_as_go_writes_it),
-        cmocka_unit_test(facts_of_one_body_are_not_used_for_another),
+        cmocka_unit_test(flags_of_one_body_are_not_used_for_another),
         cmocka_unit_test(impossible_ages_are_invalid),
         cmocka_unit_test(a_finished_pod_has_a_condition),
     };

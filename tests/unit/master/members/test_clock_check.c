@@ -33,8 +33,8 @@ static void says(struct scene *s, uint64_t slot, int64_t ahead_ms)
     struct member *p = members_get(&s->members, slot);
     p->up = p->known = true;
     p->heard_ms = s->now_ms;
-    p->facts.monotonic_ms = s->now_ms + 777 * slot - s->late_ms;
-    p->facts.clock_ms = s->wall_ms - s->late_ms + ahead_ms;
+    p->peer_status.monotonic_ms = s->now_ms + 777 * slot - s->late_ms;
+    p->peer_status.clock_ms = s->wall_ms - s->late_ms + ahead_ms;
 }
 
 static void passes(struct scene *s, unsigned ms)

@@ -59,18 +59,19 @@ static void only_a_majority_of_voters_with_room_can_take_over(void **state)
     members_init(&m, 1, 4);
     m.voters = 3;
     for (unsigned i = 1; i < 4; i++)
-        m.slots[i] = (struct member){.up = true,
-                                     .known = true,
-                                     .heard_ms = 100,
-                                     .facts = {.disk_free_bytes = GIB / 2, .disk_bytes = GIB}};
+        m.slots[i] =
+            (struct member){.up = true,
+                            .known = true,
+                            .heard_ms = 100,
+                            .peer_status = {.disk_free_bytes = GIB / 2, .disk_bytes = GIB}};
     struct member *third = &m.slots[2];
     assert_true(disk_check_others_have_room(&m, voters, 99));
     assert_false(disk_check_others_have_room(&m, voters, 100));
     third->up = false;
     assert_false(disk_check_others_have_room(&m, voters, 0));
-    third->up = third->facts.not_serving = true;
+    third->up = third->peer_status.not_serving = true;
     assert_false(disk_check_others_have_room(&m, voters, 0));
-    third->facts = (struct facts){.disk_free_bytes = 63 << 20, .disk_bytes = GIB};
+    third->peer_status = (struct peer_status){.disk_free_bytes = 63 << 20, .disk_bytes = GIB};
     assert_false(disk_check_others_have_room(&m, voters, 0));
 }
 

@@ -22,7 +22,7 @@ static struct members members_with(unsigned count, const char *others)
         p->up = key != '-';
         p->known = key >= 'A';
         p->up_ms = key == '.' ? NOW : 0;
-        p->facts.seal_key.bytes[0] = p->facts.account_key.bytes[0] = (unsigned char)key;
+        p->peer_status.seal_key.bytes[0] = p->peer_status.account_key.bytes[0] = (unsigned char)key;
     }
     return m;
 }
@@ -85,7 +85,7 @@ static struct members members_changing(const char *own, const char *second, cons
     const char *const lists[] = {own, second, third};
     for (unsigned i = 0; i < 3; i++)
         for (unsigned k = 0; lists[i][k]; k++)
-            (i ? &m.slots[i].facts : &m.own)->keys[KEYS_SEAL][k].bytes[0] =
+            (i ? &m.slots[i].peer_status : &m.own)->keys[KEYS_SEAL][k].bytes[0] =
                 (unsigned char)lists[i][k];
     return m;
 }

@@ -1,6 +1,6 @@
 /* What masters tell each other about themselves (master/members). */
 #include "api/server/advice.h"
-#include "master/members/concerns.h"
+#include "master/members/health.h"
 #include "master/members/lag_check.h"
 #include "master/members/members.h"
 #include "proto/codec/mp.h"
@@ -11,34 +11,34 @@
 
 #include <cmocka.h>
 
-static struct str written(const struct facts *f, struct buf *out)
+static struct str written(const struct peer_status *f, struct buf *out)
 {
-    facts_write(f, out);
+    peer_status_write(f, out);
     return (struct str){out->data, out->len};
 }
 
-static const struct facts example = {.build = "1.2.3 (commit 01234567)",
-                                     .format = 7,
-                                     .seal_key = {{1, 2, 3}},
-                                     .account_key = {{4, 5, 6}},
-                                     .clock_ms = 1700000000123,
-                                     .blank = true,
-                                     .revision = 99,
-                                     .digest = {{1, 2, 3, 4}},
-                                     .disk_free_bytes = 5,
-                                     .disk_bytes = 6,
-                                     .data_bytes = 4,
-                                     .disk_full_s = 9,
-                                     .certificate_s = 7,
-                                     .authority_s = 8,
-                                     .host = "alpha"};
+static const struct peer_status example = {.build = "1.2.3 (commit 01234567)",
+                                           .format = 7,
+                                           .seal_key = {{1, 2, 3}},
+                                           .account_key = {{4, 5, 6}},
+                                           .clock_ms = 1700000000123,
+                                           .blank = true,
+                                           .revision = 99,
+                                           .digest = {{1, 2, 3, 4}},
+                                           .disk_free_bytes = 5,
+                                           .disk_bytes = 6,
+                                           .data_bytes = 4,
+                                           .disk_full_s = 9,
+                                           .certificate_s = 7,
+                                           .authority_s = 8,
+                                           .host = "alpha"};
 
-static void facts_arrive_as_they_were_sent(void **state)
+static void a_status_arrives_as_it_was_sent(void **state)
 {
     (void)state;
     buf_auto struct buf message = BUF_INIT;
-    struct facts f;
-    assert_true(facts_read(written(&example, &message), &f));
+    struct peer_status f;
+    assert_true(peer_status_read(written(&example, &message), &f));
     assert_string_equal(f.build, example.build);
     assert_int_equal(f.format, 7);
     assert_true(fingerprint_equal(&f.seal_key, &example.seal_key));
@@ -58,30 +58,31 @@ static void concerns_of_any_length_reach_the_other_masters_whole(void **state)
 {
     (void)state;
     buf_auto struct buf message = BUF_INIT, lines = BUF_INIT, expected = BUF_INIT;
-    struct concerns concerns = {0};
+    struct health_problems health_problems = {0};
     struct members m;
-    for (int i = 0; i < CONCERN_COUNT; i++) {
-        concern_raise(&concerns, (enum concern)i, CONCERN_PASSES, ADVICE(ADVICE_PUT_FILES_BACK),
-                      "%01000d\nforged", i);
+    for (int i = 0; i < HEALTH_COUNT; i++) {
+        health_problem_set(&health_problems, (enum health_problem)i, HEALTH_TRANSIENT,
+                           ADVICE(ADVICE_PUT_FILES_BACK), "%01000d\nforged", i);
         buf_printf(&expected, "%s%01000d forged. Put the files back", i ? "\n" : "", i);
     }
-    concerns_put(&concerns, &lines);
+    health_problems_put(&health_problems, &lines);
     members_init(&m, 1, 2);
-    assert_true(
-        members_receive(&m, 2, written(&(struct facts){.concerns = buf_str(&lines)}, &message), 1));
+    assert_true(members_receive(
+        &m, 2, written(&(struct peer_status){.health_problems = buf_str(&lines)}, &message), 1));
     buf_free(&message);
-    assert_true(str_eq(members_get(&m, 2)->facts.concerns, buf_str(&expected)));
+    assert_true(str_eq(members_get(&m, 2)->peer_status.health_problems, buf_str(&expected)));
     assert_true(members_receive(&m, 2, written(&example, &message), 2));
-    assert_int_equal(members_get(&m, 2)->facts.concerns.n, 0);
-    for (int i = 0; i < CONCERN_COUNT; i++) concern_clear(&concerns, (enum concern)i);
+    assert_int_equal(members_get(&m, 2)->peer_status.health_problems.n, 0);
+    for (int i = 0; i < HEALTH_COUNT; i++)
+        health_problem_clear(&health_problems, (enum health_problem)i);
 }
 
 /* A later build may send more, less, or something else under a name. */
-static void unknown_facts_are_passed_over_and_missing_ones_are_zero(void **state)
+static void unknown_fields_are_passed_over_and_missing_ones_are_zero(void **state)
 {
     (void)state;
     buf_auto struct buf message = BUF_INIT, build = BUF_INIT;
-    struct facts f;
+    struct peer_status f;
     for (int i = 0; i < 100; i++) buf_puts(&build, "long");
     mp_put_array(&message, 3);
     mp_put_z(&message, "facts");
@@ -95,23 +96,24 @@ static void unknown_facts_are_passed_over_and_missing_ones_are_zero(void **state
     mp_put_z(&message, "build");
     mp_put_str(&message, (struct str){build.data, build.len});
     mp_put_nil(&message);
-    assert_true(facts_read((struct str){message.data, message.len}, &f));
+    assert_true(peer_status_read((struct str){message.data, message.len}, &f));
     assert_int_equal(strlen(f.build), sizeof f.build - 1);
     assert_false(fingerprint_is_set(&f.seal_key));
     assert_int_equal(f.revision, 0);
 }
 
-static void other_messages_and_damaged_ones_are_no_facts(void **state)
+static void other_messages_and_damaged_ones_are_no_status(void **state)
 {
     (void)state;
     buf_auto struct buf message = BUF_INIT, other = BUF_INIT;
-    struct facts f;
+    struct peer_status f;
     struct str whole = written(&example, &message);
-    for (size_t n = 0; n < whole.n; n++) assert_false(facts_read((struct str){whole.p, n}, &f));
+    for (size_t n = 0; n < whole.n; n++)
+        assert_false(peer_status_read((struct str){whole.p, n}, &f));
     mp_put_array(&other, 2);
     mp_put_z(&other, "command");
     mp_put_map(&other, 0);
-    assert_false(facts_read((struct str){other.data, other.len}, &f));
+    assert_false(peer_status_read((struct str){other.data, other.len}, &f));
 }
 
 static void a_fingerprint_depends_on_key_and_cluster(void **state)
@@ -123,7 +125,7 @@ static void a_fingerprint_depends_on_key_and_cluster(void **state)
     assert_false(fingerprint_equal(&a, &c) || fingerprint_equal(&a, &d));
 }
 
-static void facts_go_out_on_each_connection_on_changes_and_each_second(void **state)
+static void a_status_goes_out_on_each_connection_on_changes_and_each_second(void **state)
 {
     (void)state;
     struct members m;
@@ -141,7 +143,7 @@ static void facts_go_out_on_each_connection_on_changes_and_each_second(void **st
     assert_false(members_take_due(&m, 2, 5000) || members_take_due(&m, 4, 5000));
 }
 
-static void a_master_that_sends_no_facts_is_unknown_and_what_one_said_last_stays(void **state)
+static void a_silent_master_is_unknown_and_the_last_status_of_a_master_is_kept(void **state)
 {
     (void)state;
     struct members m;
@@ -157,7 +159,7 @@ static void a_master_that_sends_no_facts_is_unknown_and_what_one_said_last_stays
     assert_true(member_is_silent(silent, 1000 + MEMBERS_SILENT_MS));
     assert_false(member_is_silent(known, 1000 + MEMBERS_SILENT_MS));
     members_connection(&m, 2, false, 2000);
-    assert_true(!known->known && known->facts.revision == 99);
+    assert_true(!known->known && known->peer_status.revision == 99);
 }
 
 /* Else the leader would write what that master cannot read. */
@@ -166,20 +168,20 @@ static void a_master_that_went_back_to_an_earlier_build_holds_the_format_back(vo
     (void)state;
     struct members m;
     buf_auto struct buf message = BUF_INIT;
-    struct str facts = written(&example, &message);
+    struct str peer_status = written(&example, &message);
     members_init(&m, 1, 3);
     m.own.format = 9;
     assert_int_equal(members_format(&m), 1);
     for (uint64_t slot = 2; slot <= 3; slot++) {
         members_connection(&m, slot, true, 1000);
-        assert_true(members_receive(&m, slot, facts, 1000));
+        assert_true(members_receive(&m, slot, peer_status, 1000));
     }
     assert_int_equal(members_format(&m), 7);
     members_connection(&m, 2, false, 2000);
     assert_int_equal(members_format(&m), 7); /* what it said last */
     members_connection(&m, 2, true, 3000);
     assert_int_equal(members_format(&m), 1);
-    assert_true(members_receive(&m, 2, facts, 3100));
+    assert_true(members_receive(&m, 2, peer_status, 3100));
     assert_int_equal(members_format(&m), 7);
 }
 
@@ -188,7 +190,7 @@ static void enforcement_waits_for_the_last_master_of_an_earlier_build(void **sta
 {
     (void)state;
     struct members m;
-    struct facts new = example, old = example;
+    struct peer_status new = example, old = example;
     new.enforces = true;
     old.enforces = false;
     buf_auto struct buf knows = BUF_INIT, lacks = BUF_INIT;
@@ -215,18 +217,18 @@ static void a_master_is_gone_when_it_has_not_answered_for_a_while(void **state)
     (void)state;
     struct members m;
     buf_auto struct buf message = BUF_INIT;
-    struct str facts = written(&example, &message);
+    struct str peer_status = written(&example, &message);
     uint64_t t = 1000000;
     members_init(&m, 1, 3);
     assert_int_equal(members_gone(&m, t), 0); /* nothing is known yet */
     members_connection(&m, 2, true, t);
-    assert_true(members_receive(&m, 2, facts, t));
+    assert_true(members_receive(&m, 2, peer_status, t));
     members_connection(&m, 3, true, t); /* a build that sends no facts */
     assert_int_equal(members_gone(&m, t + MEMBERS_GONE_MS - 1), 0);
     assert_int_equal(members_gone(&m, t + MEMBERS_GONE_MS), 1 << 1); /* connected, but it hangs */
     members_connection(&m, 3, false, t + MEMBERS_GONE_MS);
     assert_int_equal(members_gone(&m, t + 2 * MEMBERS_GONE_MS), 1 << 1 | 1 << 2);
-    assert_true(members_receive(&m, 2, facts, t + 2 * MEMBERS_GONE_MS));
+    assert_true(members_receive(&m, 2, peer_status, t + 2 * MEMBERS_GONE_MS));
     assert_int_equal(members_gone(&m, t + 2 * MEMBERS_GONE_MS), 1 << 2);
 }
 
@@ -238,8 +240,8 @@ static void a_master_is_gone_when_it_has_refused_clients_for_a_while(void **stat
     members_connection(&m, 2, true, 1000);
     for (uint64_t t = 1000; t <= 12000; t += 1000) {
         buf_auto struct buf message = BUF_INIT;
-        const struct facts facts = {.not_serving = t > 2000 && t < 10000};
-        assert_true(members_receive(&m, 2, written(&facts, &message), t));
+        const struct peer_status peer_status = {.not_serving = t > 2000 && t < 10000};
+        assert_true(members_receive(&m, 2, written(&peer_status, &message), t));
         assert_int_equal(members_gone(&m, t),
                          t >= 2000 + MEMBERS_GONE_MS && t < 10000 ? 1 << 1 : 0);
     }
@@ -262,13 +264,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_master_is_gone_when_it_has_refused_clients_for_a_while),
         cmocka_unit_test(the_lag_is_the_age_of_a_change_that_is_still_missing),
-        cmocka_unit_test(facts_arrive_as_they_were_sent),
+        cmocka_unit_test(a_status_arrives_as_it_was_sent),
         cmocka_unit_test(concerns_of_any_length_reach_the_other_masters_whole),
-        cmocka_unit_test(unknown_facts_are_passed_over_and_missing_ones_are_zero),
-        cmocka_unit_test(other_messages_and_damaged_ones_are_no_facts),
+        cmocka_unit_test(unknown_fields_are_passed_over_and_missing_ones_are_zero),
+        cmocka_unit_test(other_messages_and_damaged_ones_are_no_status),
         cmocka_unit_test(a_fingerprint_depends_on_key_and_cluster),
-        cmocka_unit_test(facts_go_out_on_each_connection_on_changes_and_each_second),
-        cmocka_unit_test(a_master_that_sends_no_facts_is_unknown_and_what_one_said_last_stays),
+        cmocka_unit_test(a_status_goes_out_on_each_connection_on_changes_and_each_second),
+        cmocka_unit_test(a_silent_master_is_unknown_and_the_last_status_of_a_master_is_kept),
         cmocka_unit_test(a_master_that_went_back_to_an_earlier_build_holds_the_format_back),
         cmocka_unit_test(enforcement_waits_for_the_last_master_of_an_earlier_build),
         cmocka_unit_test(a_master_is_gone_when_it_has_not_answered_for_a_while),

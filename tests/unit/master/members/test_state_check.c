@@ -36,7 +36,7 @@ static void tell_all(struct scene *s, unsigned from, uint64_t revision, bool wro
     struct digest d = state_at(revision, wrong);
     for (unsigned to = 0; to < s->count; to++) {
         if (to == from) continue;
-        s->members[to].slots[from].facts.agreeing = state_check_agreeing(&s->checks[from]);
+        s->members[to].slots[from].peer_status.agreeing = state_check_agreeing(&s->checks[from]);
         state_check_told(&s->checks[to], from + 1, revision, &d);
     }
 }
@@ -129,7 +129,7 @@ static void a_wrong_master_stays_wrong_when_it_is_cut_off(void **state)
     assert_verdicts(&s, 1, STATE_OTHERS_DIFFER);
     for (uint64_t slot = 2; slot <= 3; slot++) {
         state_check_forget(&s.checks[0], slot);
-        s.members[0].slots[slot - 1].facts.agreeing = 1;
+        s.members[0].slots[slot - 1].peer_status.agreeing = 1;
         assert_int_equal(state_check_judge(&s.checks[0], &s.members[0]), STATE_IS_WRONG);
     }
     run(&s, 51, 100, 0);

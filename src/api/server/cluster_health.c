@@ -1,4 +1,4 @@
-#include "api/server/cluster_concerns.h"
+#include "api/server/cluster_health.h"
 
 #include "api/server/advice.h"
 #include "proto/scalar/timefmt.h"
@@ -11,7 +11,7 @@ bool master_answers(const struct gate_member *m)
 /* Each master tells the others what is wrong with it. */
 static bool master_says(const struct gate_member *m, struct str text)
 {
-    struct str rest = m->concerns, line;
+    struct str rest = m->health_problems, line;
     while (text.n && master_answers(m) && str_split(&rest, '\n', &line))
         if (str_eq(line, text)) return true;
     return false;
@@ -40,7 +40,7 @@ static unsigned put_of_masters(const struct gate_status *s, struct buf *lines)
             if ((strcmp(s->members[i].name, s->self) != 0) == others)
                 masters[count++] = &s->members[i];
     for (unsigned i = 0; i < count; i++) {
-        struct str rest = masters[i]->concerns, line;
+        struct str rest = masters[i]->health_problems, line;
         while (str_split(&rest, '\n', &line)) put += put_once(masters, count, i, line, lines);
     }
     return put;
@@ -154,7 +154,7 @@ static unsigned put_nodes(const struct gate_nodes *nodes, struct buf *lines)
     return put + 1;
 }
 
-unsigned cluster_concerns_put(const struct gate_status *s, struct buf *lines)
+unsigned cluster_health_put(const struct gate_status *s, struct buf *lines)
 {
     unsigned own = put_of_masters(s, lines), down = put_down_masters(s, lines);
     return own + down + put_nodes(&s->nodes, lines);

@@ -4,8 +4,8 @@
  * It goes as a message of the application (quorum_send): ["facts", {name: value, ...}]. Builds that
  * know no facts ignore it, and so do names that a reader does not know, so both builds can be in
  * one quorum. To add a fact: a field here, and a line in the table of facts.c. */
-#ifndef LOGSHIP_MASTER_MEMBERS_FACTS_H
-#define LOGSHIP_MASTER_MEMBERS_FACTS_H
+#ifndef LOGSHIP_MASTER_MEMBERS_PEER_STATUS_H
+#define LOGSHIP_MASTER_MEMBERS_PEER_STATUS_H
 
 #include "base/buf.h"
 #include "base/digest.h"
@@ -13,13 +13,13 @@
 #include "base/str.h"
 #include "proto/log/past_drop.h"
 
-enum { FACTS_HOST_MAX = 72, FACTS_ADDRESS_MAX = 264 };
+enum { PEER_HOST_MAX = 72, PEER_ADDRESS_MAX = 264 };
 
 enum key_kind { KEYS_AUTHORITY, KEYS_ACCOUNT, KEYS_SEAL, KEY_KINDS };
-enum { FACTS_KEYS = 8 };
+enum { PEER_KEYS_MAX = 8 };
 
 /* A fact that the sender does not know, or that its build does not have, is 0. */
-struct facts {
+struct peer_status {
     char build[64];  /* "0.9.0 (commit 1a2b3c4d)" */
     uint64_t format; /* of the log and the state: the newest that this build can write */
     struct fingerprint seal_key, account_key;
@@ -39,26 +39,27 @@ struct facts {
         disk_full_s; /* when that disk is full, as it fills now (disk_forecast.h); 0: not foreseen */
     /* When its certificate expires, and that of the authority that signed it: Unix times. */
     int64_t certificate_s, authority_s;
-    /* What is wrong with it: a line for each (concerns.h). facts_read points it into the message. */
-    struct str concerns;
+    /* What is wrong with it: a line for each (health.h). peer_status_read points it into the message. */
+    struct str health_problems;
     bool member_lists; /* it reads entries that list the masters (raft/wire/member_list.h) */
-    char node_address[FACTS_ADDRESS_MAX]; /* at which it accepts nodes */
-    char api_address[FACTS_ADDRESS_MAX];
+    char node_address[PEER_ADDRESS_MAX]; /* at which it accepts nodes */
+    char api_address[PEER_ADDRESS_MAX];
     /* All keys that it accepts, that which it uses first. The CA's only with --manage-keys. */
-    struct fingerprint keys[KEY_KINDS][FACTS_KEYS];
+    struct fingerprint keys[KEY_KINDS][PEER_KEYS_MAX];
     char keep_past[KEEP_PAST_TEXT]; /* its --keep-past */
     bool erases_shared;             /* it knows `shared` of an erasure (proto/log/erasure.h) */
     uint64_t audit;                 /* its --audit (proto/log/audit_words.h) */
-    char host[FACTS_HOST_MAX];      /* the name of its machine */
+    char host[PEER_HOST_MAX];       /* the name of its machine */
     uint64_t
         awaited_nodes; /* it leads, and has not yet heard of so many nodes that are stored as ready */
 };
 
 /* The place of the key in its list, or -1. */
-int facts_find_key(const struct facts *f, enum key_kind kind, const struct fingerprint *key);
+int peer_status_find_key(const struct peer_status *f, enum key_kind kind,
+                         const struct fingerprint *key);
 
-void facts_write(const struct facts *f, struct buf *out);
+void peer_status_write(const struct peer_status *f, struct buf *out);
 /* False: another message, or damaged. */
-bool facts_read(struct str message, struct facts *out);
+bool peer_status_read(struct str message, struct peer_status *out);
 
 #endif

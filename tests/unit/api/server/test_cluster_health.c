@@ -1,5 +1,5 @@
-/* What is wrong with a cluster, from the facts that a master has (api/server/cluster_concerns.h). */
-#include "api/server/cluster_concerns.h"
+/* What is wrong with a cluster, from the facts that a master has (api/server/cluster_health.h). */
+#include "api/server/cluster_health.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -27,7 +27,7 @@ static struct gate_status healthy(void)
 static void expect(const struct gate_status *s, unsigned count, const char *text)
 {
     buf_auto struct buf lines = BUF_INIT;
-    assert_int_equal(cluster_concerns_put(s, &lines), count);
+    assert_int_equal(cluster_health_put(s, &lines), count);
     unsigned ends = 0;
     for (size_t i = 0; i < lines.len; i++) ends += lines.data[i] == '\n';
     assert_int_equal(ends, count);
@@ -35,7 +35,7 @@ static void expect(const struct gate_status *s, unsigned count, const char *text
     if (count && !strstr(lines.data, text)) fail_msg("no \"%s\" in:\n%s", text, lines.data);
 }
 
-static void a_healthy_cluster_has_no_concerns(void **state)
+static void a_healthy_cluster_has_no_health_problems(void **state)
 {
     (void)state;
     struct gate_status s = healthy(), past = {.role = "past", .self = "replay"};
@@ -50,7 +50,7 @@ static void a_master_that_does_not_answer_is_named_with_the_reason(void **state)
     s.members[2] = (struct gate_member){.name = "m3",
                                         .silent_ms = 240000,
                                         .why_down = "connection refused",
-                                        .concerns = STR("old news")};
+                                        .health_problems = STR("old news")};
     expect(&s, 1, "m3 is down: it has not answered for 4m (connection refused). Start it");
     s.now_s = 1769829120;
     s.members[2].certificate_s = s.now_s + 1;
@@ -96,9 +96,9 @@ static void each_master_tells_what_is_wrong_with_it(void **state)
 {
     (void)state;
     struct gate_status s = healthy();
-    s.members[0].concerns = STR("its clock is wrong");
-    s.members[1].concerns = STR("its disk is full");
-    s.members[2].concerns = STR("its disk is full\nits data is damaged");
+    s.members[0].health_problems = STR("its clock is wrong");
+    s.members[1].health_problems = STR("its disk is full");
+    s.members[2].health_problems = STR("its disk is full\nits data is damaged");
     expect(&s, 3, "m1: its clock is wrong\nm2, m3: its disk is full\nm3: its data is damaged\n");
 }
 
@@ -128,7 +128,7 @@ static void nodes_with_a_problem_are_named_and_many_are_counted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_healthy_cluster_has_no_concerns),
+        cmocka_unit_test(a_healthy_cluster_has_no_health_problems),
         cmocka_unit_test(a_master_that_does_not_answer_is_named_with_the_reason),
         cmocka_unit_test(without_a_leader_nothing_can_be_changed),
         cmocka_unit_test(masters_that_do_not_vote_make_no_majority),
