@@ -121,7 +121,7 @@ static bool dispatch_refresh(struct request *r)
 /* Without Retry-After: clients should go to another master, and people should see the reason. */
 static void dispatch_refuse_not_serving(struct request *r, struct fetch *f)
 {
-    const char *reason = f->facts->not_serving_reason;
+    const char *reason = f->status->not_serving_reason;
     reply_status(r, &(struct status){.code = 503,
                                      .message = reason ? reason : "this master begins to serve"});
 }

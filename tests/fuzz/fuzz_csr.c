@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
         assert(err.text[0] && !csr);
         return 0;
     }
-    const struct tls_peer *subject = &csr_facts(csr)->subject;
+    const struct tls_peer *subject = &csr_info(csr)->subject;
     assert(memchr(subject->common_name, 0, sizeof subject->common_name));
     assert(subject->organization_count <= 8);
     csr_free(csr);

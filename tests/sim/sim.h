@@ -86,12 +86,12 @@ struct sim {
     bool faults_over;
     bool clients_active; /* clients send requests */
     bool verbose, raft_only;
-    bool changes_members;                    /* faults/member_operator.c */
-    bool workloads;                          /* the profile of that name, or `admission` */
-    bool admission;                          /* the profile of that name */
-    struct admission_facts *admission_facts; /* checks/admission.h; NULL: other profiles */
-    struct workload_facts *workload_facts;   /* checks/workload_rules.c; NULL: other profiles */
-    const unsigned char *without;            /* faults to leave out, by number */
+    bool changes_members;                  /* faults/member_operator.c */
+    bool workloads;                        /* the profile of that name, or `admission` */
+    bool admission;                        /* the profile of that name */
+    struct admission_info *admission_info; /* checks/admission.h; NULL: other profiles */
+    struct workload_info *workload_info;   /* checks/workload_rules.c; NULL: other profiles */
+    const unsigned char *without;          /* faults to leave out, by number */
     size_t without_size;
     unsigned at_most_clients, at_most_nodes; /* 0: as drawn */
     unsigned exact_masters;                  /* 0: as drawn; else at_most_nodes is exact, too */

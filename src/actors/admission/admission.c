@@ -303,7 +303,7 @@ static void admission_changed(struct subscriber *s, const struct change *change)
     role_journal_changed(&a->roles, change);
 }
 
-static void read_cluster_facts(struct admission *a)
+static void read_cluster_info(struct admission *a)
 {
     read_legacy_setting(a);
     a->older_nodes = 0;
@@ -314,7 +314,7 @@ static void read_cluster_facts(struct admission *a)
 static void admission_restored(struct subscriber *s)
 {
     struct admission *a = container_of(s, struct admission, subscriber);
-    read_cluster_facts(a);
+    read_cluster_info(a);
     quotas_restored(&a->quotas);
     service_allocations_restored(&a->service_allocations);
     node_ranges_restored(&a->node_ranges);
@@ -330,7 +330,7 @@ struct admission *admission_new(const struct admission_options *options)
         .name = "admission", .changed = admission_changed, .restored = admission_restored};
     a->world = w;
     a->issuer = options->issuer;
-    read_cluster_facts(a);
+    read_cluster_info(a);
     quotas_init(&a->quotas, w);
     service_allocations_init(&a->service_allocations, w, options->service_ranges,
                              options->service_range_count);

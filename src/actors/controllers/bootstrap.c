@@ -78,9 +78,9 @@ static void bootstrap_reconcile(struct reconciler *r, struct work_item *item)
     const struct object *o = world_get(r->world, item->kind, item->ns, work_item_name(item));
     if (wanted->ns && !namespace_accepts(r->world, wanted->ns)) return;
     if (o ? !wanted->restored : wanted->once && !is_new_cluster(c)) return;
-    const struct bootstrap_facts facts = {system_get_options(r->system), advertised_address(r),
-                                          c->masters_gone};
-    struct doc *body = bootstrap_object_body(wanted, &facts);
+    const struct bootstrap_info info = {system_get_options(r->system), advertised_address(r),
+                                        c->masters_gone};
+    struct doc *body = bootstrap_object_body(wanted, &info);
     if (!body) return;
     if (!o)
         create_object(item, body);

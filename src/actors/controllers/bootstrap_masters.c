@@ -36,7 +36,7 @@ static bool group_begin(const struct system_options *o, unsigned number, struct 
 }
 
 /* The next master of the group that answers, from *at on. */
-static bool group_next(const struct bootstrap_facts *f, uint64_t port, unsigned *at,
+static bool group_next(const struct bootstrap_info *f, uint64_t port, unsigned *at,
                        struct master_address *out)
 {
     while (*at < f->options->api_count) {
@@ -49,7 +49,7 @@ static bool group_next(const struct bootstrap_facts *f, uint64_t port, unsigned 
 }
 
 /* Pods cannot reach masters on loopback, but the node leads them there. */
-static struct str reachable_host(const struct bootstrap_facts *f, struct str host)
+static struct str reachable_host(const struct bootstrap_info *f, struct str host)
 {
     struct ip ip;
     bool hidden = f->node_address.n && ip_parse(host, &ip) && ip.size == 4 && ip_is_loopback(ip);
@@ -62,7 +62,7 @@ static struct str reachable_host(const struct bootstrap_facts *f, struct str hos
                                 FIELD_TEXT("protocol", "TCP"),                                     \
                                 OMIT_EMPTY(FIELD_UINT("targetPort", target))))
 
-struct doc *masters_service(const struct bootstrap_facts *f, unsigned number)
+struct doc *masters_service(const struct bootstrap_info *f, unsigned number)
 {
     struct master_address first;
     (void)number;
@@ -76,7 +76,7 @@ struct doc *masters_service(const struct bootstrap_facts *f, unsigned number)
 }
 
 /* Masters that serve at the same port share a subset. */
-struct doc *masters_endpoints(const struct bootstrap_facts *f, unsigned number)
+struct doc *masters_endpoints(const struct bootstrap_info *f, unsigned number)
 {
     record_list_auto struct record_list subsets = {0};
     struct master_address first, master;
@@ -97,7 +97,7 @@ struct doc *masters_endpoints(const struct bootstrap_facts *f, unsigned number)
 
 /* All endpoints of an EndpointSlice share its ports, so each port needs a slice of its own, which
  * stays while none of its masters answers. */
-struct doc *masters_slice(const struct bootstrap_facts *f, unsigned number)
+struct doc *masters_slice(const struct bootstrap_info *f, unsigned number)
 {
     record_list_auto struct record_list endpoints = {0};
     struct master_address first, master;

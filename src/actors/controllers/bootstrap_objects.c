@@ -7,7 +7,7 @@
 #include "kube/aggregation/api_service.h"
 #include "proto/object/object_fields.h"
 
-static struct doc *client_ca(const struct bootstrap_facts *f, unsigned number)
+static struct doc *client_ca(const struct bootstrap_info *f, unsigned number)
 {
     (void)number;
     const struct token_issuer *issuer = f->options->token_issuer;
@@ -98,7 +98,7 @@ static struct doc *with_addresses(struct doc *service, const struct system_optio
     return replace_field(service, FIELD_LIST("spec.clusterIPs", &all));
 }
 
-struct doc *bootstrap_object_body(const struct bootstrap_object *o, const struct bootstrap_facts *f)
+struct doc *bootstrap_object_body(const struct bootstrap_object *o, const struct bootstrap_info *f)
 {
     struct doc *body = o->make ? o->make(f, o->number) : doc_new(o->encoded.p, o->encoded.n);
     return body && o->place ? with_addresses(body, f->options, o->place) : body;

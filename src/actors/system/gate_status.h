@@ -28,12 +28,12 @@ struct gate_member {
     uint64_t revision;      /* of its data */
     int64_t clock_ahead_ms; /* of this master's wall clock; 0 also if it is not connected */
     uint64_t erased;    /* the revision of the last erasure that it has carried out on its files */
-    bool erases_shared; /* see struct facts */
+    bool erases_shared; /* see struct peer_status */
     unsigned audit;     /* its --audit (proto/log/audit_words.h) */
     bool not_serving;   /* it does not serve clients now */
     uint64_t disk_free_bytes, disk_bytes; /* where its data are */
     uint64_t disk_full_s; /* until that disk is full, as it fills now; 0: not foreseen */
-    int64_t certificate_s, authority_s; /* when these expire (struct facts) */
+    int64_t certificate_s, authority_s; /* when these expire (struct peer_status) */
     struct str health_problems;         /* what is wrong with it: a line for each */
 };
 

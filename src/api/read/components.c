@@ -26,23 +26,23 @@ static struct object *component_new(const char *name, const char *error)
     return object_new(id, component_body(error), NULL);
 }
 
-static struct object *component_master(const struct gate_status *facts, unsigned i)
+static struct object *component_master(const struct gate_status *info, unsigned i)
 {
     char name[24], error[128];
-    const struct gate_member *m = &facts->members[i];
+    const struct gate_member *m = &info->members[i];
     snprintf(name, sizeof name, "etcd-%u", i);
-    snprintf(error, sizeof error, "%s has no connection to %s", facts->self, m->name);
+    snprintf(error, sizeof error, "%s has no connection to %s", info->self, m->name);
     return component_new(name, m->up ? NULL : error);
 }
 
 /* Sorted by name. */
-static size_t components_make(const struct gate_status *facts, struct object **out)
+static size_t components_make(const struct gate_status *info, struct object **out)
 {
     size_t count = 0;
-    const char *error = facts->leader[0] ? NULL : "there is no leader among the masters";
-    if (!facts->member_count) return 0; /* a past state has no members */
+    const char *error = info->leader[0] ? NULL : "there is no leader among the masters";
+    if (!info->member_count) return 0; /* a past state has no members */
     out[count++] = component_new("controller-manager", error);
-    for (unsigned i = 0; i < facts->member_count; i++) out[count++] = component_master(facts, i);
+    for (unsigned i = 0; i < info->member_count; i++) out[count++] = component_master(info, i);
     out[count++] = component_new("scheduler", error);
     return count;
 }
@@ -51,7 +51,7 @@ static void component_answer(struct request *r, struct fetch *f)
 {
     struct object *all[COMPONENTS_MAX];
     struct object *found = NULL;
-    size_t count = components_make(f->facts, all);
+    size_t count = components_make(f->status, all);
     for (size_t i = 0; i < count; i++)
         if (str_eq(object_name(all[i]), r->route.name)) found = all[i];
     if (found)
@@ -66,7 +66,7 @@ static void components_answer(struct request *r, struct fetch *f)
     struct filter filter;
     struct object *all[COMPONENTS_MAX];
     if (!filter_parse(r, &filter)) return;
-    size_t count = components_make(f->facts, all), kept = 0;
+    size_t count = components_make(f->status, all), kept = 0;
     struct object **objects = mem_alloc((count + 1) * sizeof(struct object *));
     for (size_t i = 0; i < count; i++)
         if (filter_matches(&filter, all[i]))

@@ -27,8 +27,8 @@ void objects_free(struct object **objects, size_t count)
 static void fetch_free(struct fetch *f)
 {
     objects_free(f->objects, f->count);
-    if (f->facts) gate_status_free(f->facts);
-    mem_free(f->facts);
+    if (f->status) gate_status_free(f->status);
+    mem_free(f->status);
     mem_free(f->ns);
     mem_free(f->name);
     mem_free(f);
@@ -67,10 +67,10 @@ static void fetch_on_core(struct gate_query *a, struct system *s)
     f->revision = w->revision;
     if (!f->kind) {
         struct gate *g = f->request->api->options.gate;
-        f->facts = mem_new(struct gate_status);
-        f->facts->revision = w->revision;
-        f->facts->digest = w->digest;
-        if (g->status) g->status(g, f->facts);
+        f->status = mem_new(struct gate_status);
+        f->status->revision = w->revision;
+        f->status->digest = w->digest;
+        if (g->status) g->status(g, f->status);
         return;
     }
     istr ns = f->ns ? istr_find(str_of(f->ns)) : NULL;

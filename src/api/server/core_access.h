@@ -22,7 +22,7 @@ struct fetch {
     bool if_unchanged; /* read only if the objects are as they were then; else only if not */
     bool unchanged;    /* they are */
     uint64_t revision; /* of the state that was read */
-    struct gate_status *facts; /* when `kind` is NULL, else NULL */
+    struct gate_status *status; /* when `kind` is NULL, else NULL */
     void (*then)(struct request *r, struct fetch *f);
 };
 /* `then` is not called when the client has disconnected, nor when no leader confirms the read; that

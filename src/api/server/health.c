@@ -146,8 +146,8 @@ static void health_on_core(struct gate_query *a, struct system *s)
 
 static void health_not_serving(struct request *r, struct fetch *f)
 {
-    const char *reason = f->facts->not_serving_reason;
-    health_answer(r, f->facts->leader[0], true, reason ? reason : "");
+    const char *reason = f->status->not_serving_reason;
+    health_answer(r, f->status->leader[0], true, reason ? reason : "");
 }
 
 void health_ready(struct request *r)

@@ -10,9 +10,9 @@ static void digest_answer(struct request *r, struct fetch *f)
 {
     char hex[DIGEST_HEX];
     buf_auto struct buf json = BUF_INIT;
-    digest_hex(&f->facts->digest, hex);
+    digest_hex(&f->status->digest, hex);
     record_write_json(
-        &json, RECORD(FIELD_UINT("revision", f->facts->revision), FIELD_TEXT("digest", hex)));
+        &json, RECORD(FIELD_UINT("revision", f->status->revision), FIELD_TEXT("digest", hex)));
     reply_json(r, 200, &json);
 }
 
@@ -47,7 +47,7 @@ static void add_member(struct record_list *masters, const struct gate_member *m)
 
 static void master_status_answer(struct request *r, struct fetch *f)
 {
-    const struct gate_status *s = f->facts;
+    const struct gate_status *s = f->status;
     const struct api_options *o = &r->api->options;
     char digest[DIGEST_HEX];
     buf_auto struct buf json = BUF_INIT, lines = BUF_INIT;

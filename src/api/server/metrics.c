@@ -17,17 +17,17 @@
 struct metrics {
     struct gate_query query;
     struct request *request;
-    struct gate_status facts;
+    struct gate_status info;
     struct buf text;
 };
 
-static void metrics_put_masters(struct buf *out, const struct gate_status *facts)
+static void metrics_put_masters(struct buf *out, const struct gate_status *info)
 {
     metric_begin(out, "logship_master_info", "gauge",
                  "1 for each master that this one is connected to, with its build and the newest "
                  "format of the log that it knows.");
-    for (unsigned i = 0; i < facts->member_count; i++) {
-        const struct gate_member *m = &facts->members[i];
+    for (unsigned i = 0; i < info->member_count; i++) {
+        const struct gate_member *m = &info->members[i];
         buf_printf(out,
                    "logship_master_info{master=\"%s\",build=\"%s\",format=\"%" PRIu64 "\"} %d\n",
                    m->name, m->build, m->format, m->up);
@@ -40,8 +40,8 @@ static void metrics_on_core(struct gate_query *a, struct system *s)
     struct metrics *m = container_of(a, struct metrics, query);
     struct gate *g = m->request->api->options.gate;
     struct world *w = system_world(s);
-    m->facts.revision = w->revision;
-    if (g->status) g->status(g, &m->facts);
+    m->info.revision = w->revision;
+    if (g->status) g->status(g, &m->info);
     if (g->metrics) g->metrics(g, &m->text);
     metric_begin(&m->text, "etcd_object_counts", "gauge", "Objects that are stored, by resource.");
     for (unsigned i = 0; i < kind_count(); i++) {
@@ -148,19 +148,19 @@ static void metrics_done(struct gate_query *a, int status)
         buf_printf(out, "kubernetes_build_info{git_version=\"%s\",major=\"1\",minor=\"%s\"} 1\n",
                    v.git, v.minor);
         metric_put(out, "logship_revision", "gauge",
-                   "The newest event that this master has folded.", (double)m->facts.revision);
+                   "The newest event that this master has folded.", (double)m->info.revision);
         metric_put(out, "logship_term", "gauge", "The term of the masters' quorum.",
-                   (double)m->facts.term);
-        metric_put(out, "logship_leads", "gauge", "1 where this master leads.", m->facts.leads);
+                   (double)m->info.term);
+        metric_put(out, "logship_leads", "gauge", "1 where this master leads.", m->info.leads);
         metric_put(out, "logship_serves", "gauge",
                    "0 while this master refuses requests for objects; /logship/status says why.",
                    !atomic_load(&r->api->options.gate->not_serving));
-        metrics_put_disk(out, &m->facts);
-        metrics_put_forecast(out, &m->facts);
-        metrics_put_masters(out, &m->facts);
-        metrics_put_clocks(out, &m->facts);
-        metrics_put_certificates(out, &m->facts);
-        metrics_put_health_problems(out, &m->facts);
+        metrics_put_disk(out, &m->info);
+        metrics_put_forecast(out, &m->info);
+        metrics_put_masters(out, &m->info);
+        metrics_put_clocks(out, &m->info);
+        metrics_put_certificates(out, &m->info);
+        metrics_put_health_problems(out, &m->info);
         metrics_put_process(gate_wall_s(r->api->options.gate), out);
         request_metrics_put(r->api->metrics, out);
         if (r->api->options.audit_trail) audit_trail_put_metrics(r->api->options.audit_trail, out);
@@ -168,7 +168,7 @@ static void metrics_done(struct gate_query *a, int status)
                    out->data, out->len);
     }
     buf_free(out);
-    gate_status_free(&m->facts);
+    gate_status_free(&m->info);
     mem_free(m);
     request_unref(r);
 }

@@ -76,14 +76,14 @@ void admission_request_put(const struct subject *s, const struct kind_version *s
 void admission_review_put(const struct subject *s, const struct kind_version *shown,
                           const char *review_version, const char *uid, struct buf *out)
 {
-    buf_auto struct buf version = BUF_INIT, facts = BUF_INIT, object = BUF_INIT, old = BUF_INIT;
+    buf_auto struct buf version = BUF_INIT, info = BUF_INIT, object = BUF_INIT, old = BUF_INIT;
     buf_printf(&version, "admission.k8s.io/%s", review_version);
-    admission_request_put(s, shown, &facts);
+    admission_request_put(s, shown, &info);
     subject_put(s, shown, false, &object);
     subject_put(s, shown, true, &old);
     record_write_json(
         out, RECORD(FIELD_TEXT("kind", "AdmissionReview"), FIELD_TEXT("apiVersion", &version),
-                    FIELD_MAP("request", FIELD_TEXT("uid", uid), FIELD_ITEMS_OF(&facts),
+                    FIELD_MAP("request", FIELD_TEXT("uid", uid), FIELD_ITEMS_OF(&info),
                               FIELD_VALUE("object", &object), FIELD_VALUE("oldObject", &old))));
 }
 

@@ -162,7 +162,7 @@ static void check_certificate_request(struct str node, struct mp spec, struct bu
     struct csr *csr = NULL;
     base64_decode(mp_str(mp_get(spec, "request")), &pem);
     if (csr_read(buf_str(&pem), &csr, NULL) ||
-        strcmp(csr_facts(csr)->subject.common_name, user) != 0)
+        strcmp(csr_info(csr)->subject.common_name, user) != 0)
         buf_printf(why, "can only create a node CSR with CN=%s", user);
     csr_free(csr);
 }

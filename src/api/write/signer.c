@@ -51,7 +51,7 @@ bool signer_check_new(struct request *r, struct mp next)
     if (!mp_is(mp_path(next, "spec.signerName"), "kubernetes.io/kube-apiserver-client") ||
         csr_read(buf_str(&pem), &csr, NULL))
         return true; /* what cannot be read is never signed */
-    const struct tls_peer *subject = &csr_facts(csr)->subject;
+    const struct tls_peer *subject = &csr_info(csr)->subject;
     for (unsigned i = 0; i < subject->organization_count; i++)
         masters |= strcmp(subject->organizations[i], "system:masters") == 0;
     csr_free(csr);

@@ -27,7 +27,7 @@ struct export
     struct caller_finder callers;
     uint64_t count;
     struct digest chain;
-    struct buf facts, content, line;
+    struct buf info, content, line;
 };
 
 /* Gives the text a salt, in hexadecimal. */
@@ -47,16 +47,15 @@ static int export_event(void *ctx, const struct entry_head *head, const struct t
     char time[TIME_TEXT], place[TIME_TEXT + 24], salts[2][2 * SALT + 1];
     if (revision < x->since || (x->until && revision > x->until)) return 0;
     const struct logged_event l = {head->time_ms, revision, txn, e, caller_find(&x->callers, txn)};
-    buf_clear(&x->facts);
+    buf_clear(&x->info);
     buf_clear(&x->content);
     buf_clear(&x->line);
-    event_line_json(&l, &x->facts, &x->content);
+    event_line_json(&l, &x->info, &x->content);
     time_format_ms(head->time_ms, time);
-    const struct digest a = export_part(&x->facts, salts[0]),
-                        b = export_part(&x->content, salts[1]);
+    const struct digest a = export_part(&x->info, salts[0]), b = export_part(&x->content, salts[1]);
     record_write_json(&x->line, RECORD(MOMENT_FIELDS(revision, head->time_ms),
                                        FIELD_MAP("event", FIELD_TEXT("salt", salts[0]),
-                                                 FIELD_TEXT("text", &x->facts)),
+                                                 FIELD_TEXT("text", &x->info)),
                                        FIELD_MAP("content", FIELD_TEXT("salt", salts[1]),
                                                  FIELD_TEXT("text", &x->content))));
     printable_escape(&x->line, 0, PRINTABLE_JSON);
@@ -109,7 +108,7 @@ int verify_export(struct store *s, const char *since, const char *until,
     if (!rc) rc = export_check_begin(s, &x, err);
     if (!rc) rc = export_entries(&x, s, head->entry, err);
     caller_finder_clear(&x.callers);
-    buf_free(&x.facts);
+    buf_free(&x.info);
     buf_free(&x.content);
     buf_free(&x.line);
     if (rc) return rc;

@@ -1,7 +1,7 @@
 #include "cli/machine/range_check.h"
 
 #include "actors/admission/addresses/service_range.h"
-#include "cli/machine/network_facts.h"
+#include "cli/machine/network_items.h"
 #include "cli/master/master_args.h"
 #include "node/identity/join_call.h"
 #include "proto/node/invitation.h"
@@ -46,12 +46,12 @@ struct findings {
     struct buf why[RANGE_USES];
 };
 
-static void examine(void *ctx, const struct network_fact *fact)
+static void examine(void *ctx, const struct network_item *item)
 {
     struct findings *f = ctx;
     for (enum range_use use = 0; use < RANGE_USES; use++) {
         buf_auto struct buf why = BUF_INIT;
-        enum range_conflict conflict = range_conflict_find(f->ranges, use, fact, &why);
+        enum range_conflict conflict = range_conflict_find(f->ranges, use, item, &why);
         if (conflict <= f->worst[use]) continue;
         f->worst[use] = conflict;
         buf_clear(&f->why[use]);
@@ -88,7 +88,7 @@ int range_check(const struct machine *m, enum range_check_occasion occasion, str
     struct error unread;
     bool refuses = occasion != RANGE_CHECK_MEMBER && !m->allows_range_overlap;
     int rc = 0;
-    if (network_facts_each(examine, &f, &unread))
+    if (network_items_each(examine, &f, &unread))
         fprintf(stderr,
                 "warning: the cluster's ranges were not compared with all of this machine's "
                 "network: %s\n",

@@ -15,23 +15,23 @@ const char *range_option(enum range_use use)
 
 /* An agent's bridge and tunnel are called ls or lv with eight hexadecimal digits. Each of its pods has a veth device
  * with a single address and a route to a single address. */
-static bool belongs_to_an_agent(const struct network_fact *fact)
+static bool belongs_to_an_agent(const struct network_item *item)
 {
-    struct str device = str_of(fact->device);
+    struct str device = str_of(item->device);
     if (str_starts(device, "veth"))
-        return fact->kind != HOST_GATEWAY && fact->bits == 8 * fact->ip.size;
+        return item->kind != HOST_GATEWAY && item->bits == 8 * item->ip.size;
     return (str_starts(device, "ls") || str_starts(device, "lv")) && device.n == 10 &&
-           strspn(fact->device + 2, "0123456789abcdef") == 8;
+           strspn(item->device + 2, "0123456789abcdef") == 8;
 }
 
-static enum range_conflict conflict_with(struct ip_range range, const struct network_fact *fact)
+static enum range_conflict conflict_with(struct ip_range range, const struct network_item *item)
 {
-    if (fact->kind != HOST_ROUTE) return ip_range_holds(range, fact->ip) ? RANGE_TAKEN : RANGE_FREE;
-    bool overlaps = ip_ranges_overlap(range, ip_range_around(fact->ip, fact->bits));
-    return overlaps && fact->bits >= ROUTE_BITS_MIN ? RANGE_SHARED : RANGE_FREE;
+    if (item->kind != HOST_ROUTE) return ip_range_holds(range, item->ip) ? RANGE_TAKEN : RANGE_FREE;
+    bool overlaps = ip_ranges_overlap(range, ip_range_around(item->ip, item->bits));
+    return overlaps && item->bits >= ROUTE_BITS_MIN ? RANGE_SHARED : RANGE_FREE;
 }
 
-static void put_cause(enum range_use use, struct ip_range range, const struct network_fact *fact,
+static void put_cause(enum range_use use, struct ip_range range, const struct network_item *item,
                       struct buf *why)
 {
     static const char *const relations[] = {[HOST_ADDRESS] = "contains this machine's address",
@@ -41,18 +41,18 @@ static void put_cause(enum range_use use, struct ip_range range, const struct ne
                                             [HOST_ROUTE] = "overlaps this machine's route to"};
     char range_text[IP_RANGE_TEXT], address[IP_TEXT];
     buf_printf(why, "the %s range %s %s %s", uses[use].name, ip_range_text(range, range_text),
-               relations[fact->kind], ip_text(fact->ip, address));
-    if (fact->kind == HOST_ADDRESS || fact->kind == HOST_ROUTE) buf_printf(why, "/%u", fact->bits);
-    if (*fact->device) buf_printf(why, " on %s", fact->device);
+               relations[item->kind], ip_text(item->ip, address));
+    if (item->kind == HOST_ADDRESS || item->kind == HOST_ROUTE) buf_printf(why, "/%u", item->bits);
+    if (*item->device) buf_printf(why, " on %s", item->device);
 }
 
 enum range_conflict range_conflict_find(const struct cluster_ranges *ranges, enum range_use use,
-                                        const struct network_fact *fact, struct buf *why)
+                                        const struct network_item *item, struct buf *why)
 {
     for (unsigned i = 0; i < ranges->count[use]; i++) {
-        enum range_conflict conflict = conflict_with(ranges->of[use][i], fact);
-        if (conflict == RANGE_FREE || belongs_to_an_agent(fact)) continue;
-        put_cause(use, ranges->of[use][i], fact, why);
+        enum range_conflict conflict = conflict_with(ranges->of[use][i], item);
+        if (conflict == RANGE_FREE || belongs_to_an_agent(item)) continue;
+        put_cause(use, ranges->of[use][i], item, why);
         return conflict;
     }
     return RANGE_FREE;

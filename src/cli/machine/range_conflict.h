@@ -13,7 +13,7 @@ struct cluster_ranges {
 };
 
 /* Something that the machine has, or has to reach. */
-struct network_fact {
+struct network_item {
     enum { HOST_ADDRESS, HOST_GATEWAY, HOST_NAME_SERVER, HOST_ROUTE } kind;
     struct ip ip;
     uint8_t bits;       /* the prefix length of an address's network, or of a route */
@@ -29,7 +29,7 @@ enum range_conflict {
 /* Unless the result is RANGE_FREE, appends the cause to `why`, as a sentence without its full stop. What node agents
  * have set up themselves is no conflict. */
 enum range_conflict range_conflict_find(const struct cluster_ranges *ranges, enum range_use use,
-                                        const struct network_fact *fact, struct buf *why);
+                                        const struct network_item *item, struct buf *why);
 /* The option that chooses the ranges of this use. */
 const char *range_option(enum range_use use);
 

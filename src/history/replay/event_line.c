@@ -167,7 +167,7 @@ void event_line_json(const struct logged_event *l, struct buf *out, struct buf *
     if (!sodium_is_zero(id->bytes, sizeof id->bytes))
         sodium_bin2hex(request, sizeof request, id->bytes, sizeof id->bytes);
     if (l->caller.type == MP_MAP) request_audit_id(id, audit_id);
-    const struct record_field facts = FIELD_GROUP(
+    const struct record_field info = FIELD_GROUP(
         MOMENT_FIELDS(l->revision, l->time_ms), FIELD_GIVEN_TEXT("who", l->txn->user),
         FIELD_TEXT("event", event_type_name(e->type)), FIELD_TEXT("kind", e->kind->key),
         FIELD_GIVEN_TEXT("namespace", e->ns), FIELD_GIVEN_TEXT("name", e->name),
@@ -198,7 +198,7 @@ void event_line_json(const struct logged_event *l, struct buf *out, struct buf *
                                          FIELD_IF(erasure.fields.type == MP_ARRAY,
                                                   FIELD_VALUE("fields", erasure.fields))));
     size_t begin = out->len;
-    record_write_json(out, RECORD(facts, FIELD_IF(!content_apart, content)));
+    record_write_json(out, RECORD(info, FIELD_IF(!content_apart, content)));
     if (content_apart) /* an export is hashed, so its bytes must stay the same in every release */
         record_write_json(content_apart, RECORD(content));
     else

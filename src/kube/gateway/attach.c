@@ -30,7 +30,7 @@ static bool selects(struct mp selector, struct str ns, struct mp labels)
     return yes;
 }
 
-static bool allows(const struct gateway_facts *f, const struct gateway_listener *l,
+static bool allows(const struct gateway_lookup *f, const struct gateway_listener *l,
                    struct str gateway_ns, struct str route_ns)
 {
     struct mp namespaces = mp_path(l->spec, "allowedRoutes.namespaces");
@@ -50,7 +50,7 @@ static bool shares_host(const struct gateway_listener *l, struct mp hostnames)
     return shares;
 }
 
-uint64_t gateway_attach(const struct gateway_facts *f, struct str gateway_ns,
+uint64_t gateway_attach(const struct gateway_lookup *f, struct str gateway_ns,
                         const struct gateway_listener *listeners, unsigned count,
                         struct str route_ns, struct mp route_spec, struct mp parent_ref,
                         struct gateway_fault *why)

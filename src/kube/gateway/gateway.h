@@ -56,12 +56,12 @@ enum gateway_service {
 enum gateway_protocol { PORT_UNUSED, PORT_HTTP, PORT_HTTPS };
 
 /* Implemented over the leader's world and over a node's view. */
-struct gateway_facts {
-    struct mp (*labels)(const struct gateway_facts *f, struct str ns); /* of a namespace */
-    bool (*granted)(const struct gateway_facts *f, const struct gateway_reference *r);
-    enum gateway_service (*service)(const struct gateway_facts *f, struct str ns, struct str name,
+struct gateway_lookup {
+    struct mp (*labels)(const struct gateway_lookup *f, struct str ns); /* of a namespace */
+    bool (*granted)(const struct gateway_lookup *f, const struct gateway_reference *r);
+    enum gateway_service (*service)(const struct gateway_lookup *f, struct str ns, struct str name,
                                     int64_t port);
-    bool (*secret)(const struct gateway_facts *f, struct str ns, struct str name);
+    bool (*secret)(const struct gateway_lookup *f, struct str ns, struct str name);
     const unsigned char *ports; /* enum gateway_protocol, by port */
 };
 
@@ -90,7 +90,7 @@ struct gateway_listener {
 };
 enum { GATEWAY_LISTENERS_MAX = 64 };
 /* Reads the listeners of a Gateway; returns their number. */
-unsigned gateway_listeners(const struct gateway_facts *f, struct str ns, struct mp spec,
+unsigned gateway_listeners(const struct gateway_lookup *f, struct str ns, struct mp spec,
                            struct gateway_listener out[GATEWAY_LISTENERS_MAX]);
 static inline bool listener_is_served(const struct gateway_listener *l)
 {
@@ -111,16 +111,16 @@ enum { GATEWAY_MATCHES_MAX = 1024 };
 /* Does the parentRef of an object in `ns` name this Gateway? */
 bool parent_is(struct mp parent_ref, struct str ns, struct str gateway_ns, struct str gateway);
 /* Bit i: the route uses listener i. 0: none, and why. */
-uint64_t gateway_attach(const struct gateway_facts *f, struct str gateway_ns,
+uint64_t gateway_attach(const struct gateway_lookup *f, struct str gateway_ns,
                         const struct gateway_listener *listeners, unsigned count,
                         struct str route_ns, struct mp route_spec, struct mp parent_ref,
                         struct gateway_fault *why);
 /* A value that cannot be served: then the whole route is refused. */
 struct gateway_fault route_check(struct mp route_spec);
 /* The first backend that cannot be used. */
-struct gateway_fault route_check_refs(const struct gateway_facts *f, struct str ns,
+struct gateway_fault route_check_refs(const struct gateway_lookup *f, struct str ns,
                                       struct mp route_spec);
-struct gateway_fault backend_check(const struct gateway_facts *f, struct str ns,
+struct gateway_fault backend_check(const struct gateway_lookup *f, struct str ns,
                                    struct mp backend_ref);
 /* A duration such as "1m30s500ms"; -1: it is none. */
 int64_t gateway_duration_ms(struct str text);

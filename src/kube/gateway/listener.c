@@ -49,7 +49,7 @@ struct gateway_fault gateway_check(struct mp spec)
 
 /* --- one listener --- */
 
-static struct gateway_fault check_accepted(const struct gateway_facts *f,
+static struct gateway_fault check_accepted(const struct gateway_lookup *f,
                                            const struct gateway_listener *l)
 {
     enum gateway_protocol protocol = gateway_listener_protocol(l->spec);
@@ -73,7 +73,7 @@ static struct gateway_fault check_accepted(const struct gateway_facts *f,
     return (struct gateway_fault){0};
 }
 
-static struct gateway_fault check_certificate(const struct gateway_facts *f, struct str ns,
+static struct gateway_fault check_certificate(const struct gateway_lookup *f, struct str ns,
                                               struct mp ref)
 {
     struct gateway_reference r = certificate_reference(ns, ref);
@@ -91,7 +91,7 @@ static struct gateway_fault check_certificate(const struct gateway_facts *f, str
     return (struct gateway_fault){0};
 }
 
-static struct gateway_fault check_refs(const struct gateway_facts *f, struct str ns,
+static struct gateway_fault check_refs(const struct gateway_lookup *f, struct str ns,
                                        struct gateway_listener *l)
 {
     struct gateway_fault fault = {0};
@@ -130,7 +130,7 @@ static void check_conflict(struct gateway_listener *a, struct gateway_listener *
     if (fault.reason) a->conflict = b->conflict = fault;
 }
 
-unsigned gateway_listeners(const struct gateway_facts *f, struct str ns, struct mp spec,
+unsigned gateway_listeners(const struct gateway_lookup *f, struct str ns, struct mp spec,
                            struct gateway_listener out[GATEWAY_LISTENERS_MAX])
 {
     unsigned count = 0;

@@ -38,7 +38,7 @@ struct gateway_reference certificate_reference(struct str ns, struct mp certific
     return reference("Gateway", ns, certificate_ref, STR("Secret"));
 }
 
-struct gateway_fault backend_check(const struct gateway_facts *f, struct str ns,
+struct gateway_fault backend_check(const struct gateway_lookup *f, struct str ns,
                                    struct mp backend_ref)
 {
     struct gateway_reference r = reference("HTTPRoute", ns, backend_ref, STR("Service"));
@@ -65,7 +65,7 @@ struct gateway_fault backend_check(const struct gateway_facts *f, struct str ns,
     }
 }
 
-static struct gateway_fault mirrors_check(const struct gateway_facts *f, struct str ns,
+static struct gateway_fault mirrors_check(const struct gateway_lookup *f, struct str ns,
                                           struct mp filters)
 {
     struct gateway_fault fault = {0};
@@ -75,7 +75,7 @@ static struct gateway_fault mirrors_check(const struct gateway_facts *f, struct 
     return fault;
 }
 
-struct gateway_fault route_check_refs(const struct gateway_facts *f, struct str ns,
+struct gateway_fault route_check_refs(const struct gateway_lookup *f, struct str ns,
                                       struct mp route_spec)
 {
     struct gateway_fault fault = {0};

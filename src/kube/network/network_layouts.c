@@ -18,9 +18,9 @@ const struct record_layout network_slice_layout = LAYOUT_ARRAY(
     network_slice, MEMBER(network_slice, service, "service"),
     MEMBER(network_slice, ip_size, "address size"), MEMBER(network_slice, ports, "ports"),
     MEMBER(network_slice, node_names, "nodes"), MEMBER_BINARY(network_slice, packed, "endpoints"),
-    MEMBER(network_slice, fact_list, "facts"));
+    MEMBER(network_slice, entry_list, "facts"));
 
-const struct record_layout network_fact_layout = LAYOUT_ARRAY(
+const struct record_layout network_record_layout = LAYOUT_ARRAY(
     network_endpoint, MEMBER(network_endpoint, index, "index"),
     MEMBER(network_endpoint, hostname, "hostname"), MEMBER(network_endpoint, zones, "zones"),
     MEMBER(network_endpoint, nodes, "nodes"));

@@ -73,10 +73,11 @@ bool network_port_read(struct mp port, struct network_port *out)
     return known && out->port >= 0 && out->port <= UINT16_MAX;
 }
 
-static void slice_next_fact(struct network_slice *s)
+static void slice_next_record(struct network_slice *s)
 {
-    s->fact = (struct network_endpoint){.index = UINT32_MAX};
-    if (mp_iter_next(&s->facts)) record_read(&network_fact_layout, s->facts.value, &s->fact, NULL);
+    s->record = (struct network_endpoint){.index = UINT32_MAX};
+    if (mp_iter_next(&s->records))
+        record_read(&network_record_layout, s->records.value, &s->record, NULL);
 }
 
 bool network_slice_read(struct mp body, struct network_slice *out)
@@ -85,11 +86,11 @@ bool network_slice_read(struct mp body, struct network_slice *out)
     if (record_read(&network_slice_layout, body, out, NULL)) return false;
     size_t size = (size_t)out->ip_size + ENDPOINT_EXTRA;
     if ((out->ip_size != 4 && out->ip_size != 16) || out->node_names.type != MP_ARRAY ||
-        out->fact_list.type != MP_ARRAY || out->packed.n % size)
+        out->entry_list.type != MP_ARRAY || out->packed.n % size)
         return false;
     out->endpoint_count = (uint32_t)(out->packed.n / size);
-    out->facts = mp_items(out->fact_list);
-    slice_next_fact(out);
+    out->records = mp_items(out->entry_list);
+    slice_next_record(out);
     return true;
 }
 
@@ -99,9 +100,9 @@ bool network_slice_next(struct network_slice *s, struct network_endpoint *out)
     const unsigned char *p =
         (const unsigned char *)s->packed.p + (size_t)s->next * (s->ip_size + ENDPOINT_EXTRA);
     *out = (struct network_endpoint){.index = s->next};
-    if (s->fact.index == s->next) {
-        *out = s->fact;
-        slice_next_fact(s);
+    if (s->record.index == s->next) {
+        *out = s->record;
+        slice_next_record(s);
     }
     out->ip.size = s->ip_size;
     memcpy(out->ip.bytes, p, s->ip_size);

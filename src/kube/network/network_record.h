@@ -121,7 +121,7 @@ struct network_document {
 extern const struct record_layout network_node_layout, network_service_layout, network_pod_layout,
     network_class_layout, network_map_layout, network_policy_layout, network_ingress_layout,
     network_gateway_layout, network_slice_layout, network_port_layout, network_service_port_layout,
-    network_fact_layout;
+    network_record_layout;
 
 /* The addresses or ranges in a list of texts, for mem_free. Other texts are left out: masters have
  * checked what clients sent. */
@@ -157,11 +157,11 @@ struct network_slice {
     uint8_t ip_size;
     /* Of each endpoint its address, 2 bytes with the index of its node's name and one with its flags. */
     struct str packed;
-    struct mp fact_list; /* of those endpoints that have a hostname or hints */
+    struct mp entry_list; /* of those endpoints that have a hostname or hints */
     /* Set by network_slice_read: */
     uint32_t endpoint_count, next;
-    struct mp_iter facts;
-    struct network_endpoint fact; /* the next one */
+    struct mp_iter records;
+    struct network_endpoint record; /* the next one */
 };
 bool network_slice_read(struct mp body, struct network_slice *out);
 bool network_port_read(struct mp port, struct network_port *out);

@@ -156,7 +156,7 @@ static uint8_t endpoint_flags(struct mp conditions)
                      (terminating ? ENDPOINT_TERMINATING : 0));
 }
 
-static void add_facts(struct record_list *facts, uint32_t index, struct mp endpoint)
+static void add_records(struct record_list *records, uint32_t index, struct mp endpoint)
 {
     struct str hostname = mp_str(mp_get(endpoint, "hostname"));
     struct mp zones = mp_path(endpoint, "hints.forZones");
@@ -167,14 +167,14 @@ static void add_facts(struct record_list *facts, uint32_t index, struct mp endpo
                                  .hostname = hostname,
                                  .zones = texts_of(zones, "name", &zone_names),
                                  .nodes = texts_of(nodes, "name", &node_names)};
-    record_list_add(facts, FIELD_STRUCT(NULL, &network_fact_layout, &e));
+    record_list_add(records, FIELD_STRUCT(NULL, &network_record_layout, &e));
 }
 
 static void put_slice(const struct object *o, struct buf *out)
 {
     struct node_names nodes = {0};
     buf_auto struct buf packed = BUF_INIT;
-    record_list_auto struct record_list ports = {0}, facts = {0};
+    record_list_auto struct record_list ports = {0}, records = {0};
     uint8_t ip_size = mp_is(doc_path(o->body, "addressType"), "IPv6") ? 16 : 4;
     uint32_t count = 0;
     for (struct mp_iter it = mp_items(doc_path(o->body, "ports")); mp_iter_next(&it);) {
@@ -190,7 +190,7 @@ static void put_slice(const struct object *o, struct buf *out)
         buf_putc(&packed, (char)(node >> 8));
         buf_putc(&packed, (char)node);
         buf_putc(&packed, (char)endpoint_flags(mp_get(it.value, "conditions")));
-        add_facts(&facts, count++, it.value);
+        add_records(&records, count++, it.value);
     }
     struct network_slice slice = {
         .service = mp_str(mp_get(object_labels(o), "kubernetes.io/service-name")),
@@ -198,7 +198,7 @@ static void put_slice(const struct object *o, struct buf *out)
         .ports = record_list_end(&ports),
         .node_names = record_list_end(&nodes.names),
         .packed = buf_str(&packed),
-        .fact_list = record_list_end(&facts),
+        .entry_list = record_list_end(&records),
     };
     record_write(out, FIELD_STRUCT(NULL, &network_slice_layout, &slice));
     map_free(&nodes.indices);

@@ -130,21 +130,20 @@ static uint64_t erased_here(const struct gate_status *s)
 static void erasing_begin(struct request *r, struct fetch *f)
 {
     struct erasing *e = r->state;
-    if (f->peer_status->log_format < LOG_FORMAT_ERASURES) {
+    if (f->status->log_format < LOG_FORMAT_ERASURES) {
         reply_error(r, 409, NULL, "%s", system_erasure_unknown);
         return;
     }
-    if (erased_here(f->peer_status) < f->peer_status->last_erasure) {
+    if (erased_here(f->status) < f->status->last_erasure) {
         reply_error(r, 503, NULL,
                     "this master is still carrying out the last erasure; try again in a moment");
         return;
     }
-    for (unsigned i = 0; i < f->peer_status->member_count; i++)
-        if (!f->peer_status->members[i].erases_shared)
-            memcpy(e->plan.keeps_shared, f->peer_status->members[i].name,
-                   sizeof e->plan.keeps_shared);
-    e->plan.after = f->peer_status->last_erasure;
-    e->plan.at_least = f->peer_status->revision;
+    for (unsigned i = 0; i < f->status->member_count; i++)
+        if (!f->status->members[i].erases_shared)
+            memcpy(e->plan.keeps_shared, f->status->members[i].name, sizeof e->plan.keeps_shared);
+    e->plan.after = f->status->last_erasure;
+    e->plan.at_least = f->status->revision;
     e->request = request_ref(r);
     if (!past_thread_post(e->edge->past, &e->task)) return;
     reply_error(r, 429, NULL, "too many questions about the past wait for their answers");

@@ -298,7 +298,7 @@ static int join_read_subject(struct join_job *j, struct str pem, struct error *e
 {
     int rc = csr_read(pem, &j->csr, err);
     if (rc) return rc;
-    const struct csr_facts *f = csr_facts(j->csr);
+    const struct csr_info *f = csr_info(j->csr);
     const char *user = f->subject.common_name;
     if (!str_starts(str_of(user), NODE_USER_PREFIX) || f->subject.organization_count != 1 ||
         strcmp(f->subject.organizations[0], NODE_GROUP) != 0 || f->dns_names || f->ip_addresses ||
@@ -334,7 +334,7 @@ static int join_read(struct join_job *j, struct str json, struct error *err)
     j->asked.token = token.n ? &j->invitation : NULL;
     j->asked.administrator = j->request->masters;
     j->asked.is_that_node = j->request->user && !j->request->impersonates &&
-                            strcmp(j->request->user, csr_facts(j->csr)->subject.common_name) == 0;
+                            strcmp(j->request->user, csr_info(j->csr)->subject.common_name) == 0;
     j->asked.has_listed_token = is_listed_token(j->keyring, mp_str(mp_get(body, "listedToken")));
     j->asked.wants_node = mp_bool(mp_get(body, "node"), false);
     j->asked.cluster = mp_str(mp_get(body, "cluster"));

@@ -10,19 +10,19 @@ enum { YEAR_S = 365 * 24 * 3600, SHORTEST_S = 600 };
 
 /* --- what is asked for --- */
 
-static bool in_group(const struct csr_facts *f, const char *group)
+static bool in_group(const struct csr_info *f, const char *group)
 {
     for (unsigned i = 0; i < f->subject.organization_count; i++)
         if (strcmp(f->subject.organizations[i], group) == 0) return true;
     return false;
 }
 
-static const char *client_objection(const struct csr_facts *f)
+static const char *client_objection(const struct csr_info *f)
 {
     return in_group(f, "system:masters") ? "the organization system:masters is not allowed" : NULL;
 }
 
-static const char *node_objection(const struct csr_facts *f)
+static const char *node_objection(const struct csr_info *f)
 {
     if (f->subject.organization_count != 1 || !in_group(f, "system:nodes"))
         return "subject organization is not system:nodes";
@@ -32,14 +32,14 @@ static const char *node_objection(const struct csr_facts *f)
                      : NULL;
 }
 
-static const char *kubelet_client_objection(const struct csr_facts *f)
+static const char *kubelet_client_objection(const struct csr_info *f)
 {
     const char *why = node_objection(f);
     if (why) return why;
     return f->dns_names || f->ip_addresses ? "subjectAltNames are not allowed" : NULL;
 }
 
-static const char *kubelet_serving_objection(const struct csr_facts *f)
+static const char *kubelet_serving_objection(const struct csr_info *f)
 {
     const char *why = node_objection(f);
     if (why) return why;
@@ -49,7 +49,7 @@ static const char *kubelet_serving_objection(const struct csr_facts *f)
 static const struct signer {
     const char *name, *usage; /* of its certificates */
     bool server;
-    const char *(*objection)(const struct csr_facts *f); /* to a request; NULL: there is none */
+    const char *(*objection)(const struct csr_info *f); /* to a request; NULL: there is none */
 } signers[] = {
     {"kubernetes.io/kube-apiserver-client", "client auth", false, client_objection},
     {KUBELET_CLIENT_SIGNER, "client auth", false, kubelet_client_objection},
@@ -104,7 +104,7 @@ static int read_request(struct mp spec, struct csr **csr, struct csr_grant *gran
     base64_decode(mp_str(mp_get(spec, "request")), &request);
     int rc = read_usages(s, mp_get(spec, "usages"), grant, err);
     if (!rc) rc = csr_read(buf_str(&request), csr, err);
-    const char *objection = rc ? NULL : s->objection(csr_facts(*csr));
+    const char *objection = rc ? NULL : s->objection(csr_info(*csr));
     return objection ? error_set(err, E_INVALID, "%s", objection) : rc;
 }
 
@@ -149,7 +149,7 @@ static enum certificate_approval approval(struct world *w, struct mp spec)
     struct error err = {0};
     bool is_fit = !read_request(spec, &csr, &grant, &err) &&
                   mp_list_has(mp_get(spec, "usages"), STR("digital signature"));
-    bool is_own = is_fit && mp_is(mp_get(spec, "username"), csr_facts(csr)->subject.common_name);
+    bool is_own = is_fit && mp_is(mp_get(spec, "username"), csr_info(csr)->subject.common_name);
     csr_free(csr);
     if (!is_fit) return APPROVAL_UNFIT;
     struct rbac *roles = cluster_roles_read(w);

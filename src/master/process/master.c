@@ -270,7 +270,7 @@ static int loop_open_extensions(struct master *m, struct error *err)
     return 0;
 }
 
-static struct peer_status loop_facts(const struct master *m)
+static struct peer_status loop_info(const struct master *m)
 {
     struct peer_status f = {0};
     snprintf(f.build, sizeof f.build, "%s (commit %.8s)", LOGSHIP_VERSION, LOGSHIP_COMMIT);
@@ -309,7 +309,7 @@ static int loop_open_core(struct master *m, struct error *err)
     core.token_issuer = m->keys.account ? &m->token_issuer.base : NULL;
     core.default_class = true;
     core.certificate_issuer = o->ca_key_file ? &m->certificate_issuer.base : NULL;
-    core.peer_status = loop_facts(m);
+    core.peer_status = loop_info(m);
     core.peer_status.audit = o->api.audit;
     core.reviewer = m->reviewer;
     core.api_caller = review_thread_caller(m->reviewer);

@@ -17,7 +17,7 @@ enum { PEM_MAX = 64 * 1024, KEY_BITS_MAX = 8192 };
 struct csr {
     X509_REQ *request;
     GENERAL_NAMES *names; /* subject alternative names, or NULL */
-    struct csr_facts facts;
+    struct csr_info info;
 };
 
 struct csr_ca {
@@ -30,13 +30,13 @@ void csr_free(struct csr *c)
     if (!c) return;
     X509_REQ_free(c->request);
     GENERAL_NAMES_free(c->names);
-    tls_peer_clear(&c->facts.subject);
+    tls_peer_clear(&c->info.subject);
     mem_free(c);
 }
 
-const struct csr_facts *csr_facts(const struct csr *c)
+const struct csr_info *csr_info(const struct csr *c)
 {
-    return &c->facts;
+    return &c->info;
 }
 
 /* Without it, an encrypted block would make OpenSSL ask for a password on the terminal. */
@@ -62,7 +62,7 @@ static int read_subject(struct csr *c, struct error *err)
     int first = X509_NAME_get_index_by_NID(name, NID_commonName, -1);
     if (first >= 0 && X509_NAME_get_index_by_NID(name, NID_commonName, first) >= 0)
         return error_set(err, E_INVALID, "the request has several common names");
-    int rc = tls_read_names(name, &c->facts.subject, err);
+    int rc = tls_read_names(name, &c->info.subject, err);
     return rc ? error_set(err, E_INVALID,
                           "a name in the request is invalid or too long, or there "
                           "are too many")
@@ -76,9 +76,9 @@ static void read_alternative_names(struct csr *c)
     sk_X509_EXTENSION_pop_free(extensions, X509_EXTENSION_free);
     for (int i = 0; i < sk_GENERAL_NAME_num(c->names); i++) {
         int type = sk_GENERAL_NAME_value(c->names, i)->type;
-        unsigned *count = type == GEN_DNS     ? &c->facts.dns_names
-                          : type == GEN_IPADD ? &c->facts.ip_addresses
-                                              : &c->facts.others;
+        unsigned *count = type == GEN_DNS     ? &c->info.dns_names
+                          : type == GEN_IPADD ? &c->info.ip_addresses
+                                              : &c->info.others;
         ++*count;
     }
 }
@@ -125,7 +125,7 @@ int csr_read(struct str pem, struct csr **out, struct error *err)
         return rc;
     }
     read_alternative_names(c);
-    key_list_id(X509_REQ_get0_pubkey(request), c->facts.key_id);
+    key_list_id(X509_REQ_get0_pubkey(request), c->info.key_id);
     ERR_clear_error();
     *out = c;
     return 0;

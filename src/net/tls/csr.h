@@ -7,7 +7,7 @@
 #include "net/tls/tls.h"
 
 /* What a request asks for. */
-struct csr_facts {
+struct csr_info {
     struct tls_peer subject;
     /* Subject alternative names; `others` are email addresses, URIs and the like. */
     unsigned dns_names, ip_addresses, others;
@@ -20,7 +20,7 @@ int csr_read(struct str pem, struct csr **out, struct error *err);
 /* Checks only that the request can be read, and is signed with its own key. */
 int csr_verify(struct str pem, struct error *err);
 void csr_free(struct csr *c);
-const struct csr_facts *csr_facts(const struct csr *c);
+const struct csr_info *csr_info(const struct csr *c);
 /* Appends a request for these names, signed with the first key. */
 int csr_make(const struct key_list *holder, const char *common_name, const char *organization,
              struct buf *pem, struct error *err);

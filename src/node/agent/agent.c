@@ -27,8 +27,8 @@ static void agent_on_hello(struct master_link *l, struct node_message *m)
     buf_clear(&body);
     buf_clear(&status);
     agent_network_hello(a, m);
-    node_put_body(&a->facts, &body);
-    node_put_status(&a->facts, &status);
+    node_put_body(&a->info, &body);
+    node_put_status(&a->info, &status);
     a->status_unsent = false;
     m->body = (struct str){body.data, body.len};
     m->status = (struct str){status.data, status.len};
@@ -58,7 +58,7 @@ static void agent_on_renewal_changed(struct master_link *l)
 
 void agent_send_node_status(struct agent *a)
 {
-    if (a->link.welcomed) a->facts.ready_since_s = clock_wall_s();
+    if (a->link.welcomed) a->info.ready_since_s = clock_wall_s();
     agent_send_node_status_unchanged(a);
 }
 
@@ -67,7 +67,7 @@ void agent_send_node_status_unchanged(struct agent *a)
     a->status_unsent = !a->link.welcomed;
     if (a->status_unsent) return; /* the next hello says it, or agent_on_welcome */
     struct buf buf_auto status = BUF_INIT;
-    node_put_status(&a->facts, &status);
+    node_put_status(&a->info, &status);
     struct node_message m = {.type = NODE_MESSAGE_NODE_STATUS, .status = {status.data, status.len}};
     master_link_say(&a->link, &m);
 }
@@ -227,7 +227,7 @@ static int agent_prepare(struct agent *a, struct error *err)
     };
     rc = runtime_open(&a->runtime, &runtime, err);
     if (rc < 0) return rc;
-    agent_facts(a);
+    agent_info(a);
     rc = agent_csi_open(a, err);
     return rc < 0 ? rc : agent_server_start(a, err);
 }

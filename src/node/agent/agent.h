@@ -15,7 +15,7 @@
  *   agent_upkeep.c  rotates logs, collects images, evicts pods when the machine runs short
  *   agent_static.c  static pods, from files of the node
  *   agent_state.c   saves each pod to a file and loads it after a restart
- *   agent_facts.c   capacity and description of the machine
+ *   agent_info.c   capacity and description of the machine
  *   agent_event.c   Events about pods
  *   agent_server.c  answers what the node's server asks for
  *   agent_metrics.c metrics for Prometheus
@@ -85,7 +85,7 @@ struct agent_pod {
     struct pod_brief brief;
     struct doc *desired; /* the body as the masters sent it, while its resize is pending; or NULL */
     struct pod_worker worker;
-    struct pod_facts facts;
+    struct pod_info info;
     struct agent_container *containers; /* of worker.containers */
     unsigned container_count;
     struct doc *master_status; /* the pod's status as the masters sent it last, or NULL */
@@ -146,7 +146,7 @@ struct agent {
     struct runtime *runtime;
     struct csi *csi;
     uv_async_t csi_changed;
-    struct buf volumes_in_use; /* of `facts` */
+    struct buf volumes_in_use; /* of `info` */
     struct node_server *server;
     struct agent_network network;
     char *dir, *pods_dir, *logs_dir;
@@ -161,7 +161,7 @@ struct agent {
     bool statics_wait;            /* for the end of an earlier pod with the same name */
     uint64_t sync;   /* number of the connection to the masters, raised at each welcome */
     uint64_t synced; /* the last one in which the masters have sent all pods */
-    struct node_facts facts;
+    struct node_info info;
     char cpu[24], memory[24], storage[32], machine_id[64], kernel[80], os_image[120], arch[72];
     /* Looks at the runtime at intervals; while the agent stops, limits how long it waits for
      * jobs. */
@@ -299,8 +299,8 @@ void agent_pod_save(struct agent_pod *p);
 void agent_pod_forget(struct agent_pod *p); /* deletes its state file and logs */
 /* Loads the pods of the agent's last run, and goes on with them. */
 void agent_load(struct agent *a);
-/* agent_facts.c: fills in a->facts. */
-void agent_facts(struct agent *a);
+/* agent_info.c: fills in a->facts. */
+void agent_info(struct agent *a);
 /* agent_server.c: starts the node's server; its port is in a->facts then. */
 int agent_server_start(struct agent *a, struct error *err);
 /* agent_metrics.c */

@@ -43,7 +43,7 @@ static bool tolerates_memory_pressure(struct mp spec)
 /* Pods without requests would add to the shortage. */
 static bool pressure_refuses(const struct agent *a, struct mp spec, struct pod_refusal *why)
 {
-    const bool *has = a->facts.pressure;
+    const bool *has = a->info.pressure;
     bool others = has[PRESSURE_DISK] || has[PRESSURE_PROCESSES];
     if (mp_i64(mp_get(spec, "priority"), 0) >= CRITICAL_PRIORITY) return false;
     if (!others && !has[PRESSURE_MEMORY]) return false;
@@ -67,7 +67,7 @@ static bool pod_counts(const struct agent_pod *p)
            !pod_worker_is_over(&p->worker);
 }
 
-static void node_offers(const struct node_facts *f, struct resource_row *out)
+static void node_offers(const struct node_info *f, struct resource_row *out)
 {
     (void)quantity_milli(str_of(f->cpu), &out->amount[RESOURCE_CPU]);
     (void)quantity_value(str_of(f->memory), &out->amount[RESOURCE_MEMORY]);
@@ -85,7 +85,7 @@ static bool resources_refuse(struct agent *a, struct mp spec, struct pod_refusal
     struct agent_pod *p;
     unsigned pods = 0;
     resource_names_init(&columns);
-    node_offers(&a->facts, &offer);
+    node_offers(&a->info, &offer);
     (void)resource_row_of_pod(&columns, spec, &wanted);
     for (size_t i = 0; (p = map_next(&a->pods, &i));) {
         struct resource_row one = {0};
@@ -94,9 +94,9 @@ static bool resources_refuse(struct agent *a, struct mp spec, struct pod_refusal
         for (unsigned k = 0; k < RESOURCE_FIXED; k++) used.amount[k] += one.amount[k];
         pods++;
     }
-    if (pods >= a->facts.pods)
+    if (pods >= a->info.pods)
         return refuse(why, "OutOfpods", text, "pods", 1LL, (long long)pods,
-                      (long long)a->facts.pods);
+                      (long long)a->info.pods);
     for (unsigned k = 0; k < RESOURCE_FIXED; k++) {
         if (!wanted.amount[k] || wanted.amount[k] + used.amount[k] <= offer.amount[k]) continue;
         mem_auto char *reason = mem_printf("OutOf%s", names[k]);
@@ -163,5 +163,5 @@ void agent_put_refusal(const struct agent_pod *p, struct buf *out)
     record_write(out, RECORD(FIELD_OTHERS(doc_root(p->master_status)),
                              FIELD_TEXT("message", p->refusal.text), FIELD_TEXT("phase", "Failed"),
                              FIELD_TEXT("reason", p->refusal.reason),
-                             FIELD_TIME("startTime", p->facts.started_s)));
+                             FIELD_TIME("startTime", p->info.started_s)));
 }

@@ -22,6 +22,6 @@ void agent_certificate_look(struct agent *a)
     }
     if (strcmp(now, a->certificate) == 0) return;
     memcpy(a->certificate, now, sizeof now);
-    a->facts.certificate = now[0] ? a->certificate : NULL;
+    a->info.certificate = now[0] ? a->certificate : NULL;
     agent_send_node_status(a);
 }

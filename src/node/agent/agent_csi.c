@@ -29,7 +29,7 @@ static bool in_use_read(struct agent *a)
     if (str_eq(buf_str(&now), buf_str(&a->volumes_in_use))) return false;
     buf_clear(&a->volumes_in_use);
     buf_append(&a->volumes_in_use, now.data, now.len);
-    a->facts.volumes_in_use = mp_read_buf(&a->volumes_in_use);
+    a->info.volumes_in_use = mp_read_buf(&a->volumes_in_use);
     return true;
 }
 

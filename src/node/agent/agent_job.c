@@ -428,7 +428,7 @@ static void probe_job_run(struct agent_job *j)
     const struct probe_call call = {
         .cri = runtime_cri(j->agent->runtime),
         .container_id = j->id,
-        .pod_ip = j->brief.ip[0] ? j->brief.ip : j->agent->facts.address,
+        .pod_ip = j->brief.ip[0] ? j->brief.ip : j->agent->info.address,
         .container = spec,
         .handler = probe,
         .timeout_ms = timeout_ms,

@@ -7,9 +7,9 @@
 void agent_note_ready(struct agent *a)
 {
     const char *const reasons[] = {a->distrust, a->network.refused, a->trouble};
-    a->facts.not_ready = NULL;
-    for (unsigned i = 0; i < 3 && !a->facts.not_ready; i++)
-        if (*reasons[i]) a->facts.not_ready = reasons[i];
+    a->info.not_ready = NULL;
+    for (unsigned i = 0; i < 3 && !a->info.not_ready; i++)
+        if (*reasons[i]) a->info.not_ready = reasons[i];
 }
 
 int agent_masters_load(struct agent *a, struct error *err)

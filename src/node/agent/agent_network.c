@@ -55,7 +55,7 @@ static void network_serve(struct agent *a)
         (struct network_self){.node = istr_of(a->options.name), .dir = n->dir, .device = n->device};
     memcpy(self->ranges, n->pods.ranges, n->pods.range_count * sizeof *self->ranges);
     ip_parse(str_of(n->address), &self->ips[0]);
-    if (a->facts.other_address) ip_parse(str_of(a->facts.other_address), &self->ips[1]);
+    if (a->info.other_address) ip_parse(str_of(a->info.other_address), &self->ips[1]);
     if (network_start(&n->thread, &options, &err) < 0)
         trace_error("node", "the cluster's network is not served here: %s", err.text);
     pthread_rwlock_unlock(&n->lock);
@@ -83,11 +83,11 @@ static void other_address_update(struct agent *a)
     struct interface interface;
     char text[IP_TEXT];
     struct ip ip;
-    a->facts.other_address = NULL;
+    a->info.other_address = NULL;
     if (!ip_parse(str_of(a->network.address), &ip) || !interface_find(ip, &interface)) return;
     for (unsigned i = 0; i < pods->range_count; i++)
         if (pods->ranges[i].first.size == interface.other.size)
-            a->facts.other_address = istr_of(ip_text(interface.other, text));
+            a->info.other_address = istr_of(ip_text(interface.other, text));
 }
 
 /* False: it has not changed. */
@@ -102,10 +102,10 @@ static bool address_update(struct agent *a)
         return false;
     }
     a->network.address = address;
-    a->facts.address = address;
-    a->facts.port = node_server_port(a->server);
+    a->info.address = address;
+    a->info.port = node_server_port(a->server);
     runtime_set_address(a->runtime, address);
-    for (size_t i = 0; (p = map_next(&a->pods, &i));) p->facts.host_ip = address;
+    for (size_t i = 0; (p = map_next(&a->pods, &i));) p->info.host_ip = address;
     trace_info("node", "%s has the address %s", a->options.name, address);
     own_write(a);
     return true;

@@ -41,7 +41,7 @@ static void pod_send_status(struct agent_pod *p)
     if (p->refused)
         agent_put_refusal(p, &status);
     else
-        pod_status_put(&p->facts, doc_root(p->brief.body), doc_root(p->master_status),
+        pod_status_put(&p->info, doc_root(p->brief.body), doc_root(p->master_status),
                        clock_wall_s(), &status);
     bool same =
         status.len == p->reported.len && memcmp(status.data, p->reported.data, status.len) == 0;
@@ -125,7 +125,7 @@ static void pod_check_deadline(struct agent_pod *p, uint64_t *wake_ms)
     struct mp limit = doc_path(p->brief.body, "spec.activeDeadlineSeconds");
     if (limit.type != MP_INT || p->worker.failed_reason[0] || pod_worker_is_over(&p->worker))
         return;
-    int64_t end_s = p->facts.started_s + limit.i;
+    int64_t end_s = p->info.started_s + limit.i;
     if (clock_wall_s() < end_s) {
         wake_by(wake_ms, from_now(p->agent, end_s));
         return;
@@ -223,9 +223,9 @@ struct agent_pod *agent_pod_add(struct agent *a, const struct uid *uid, struct s
     p->told_ms = agent_now_ms(a);
     pod_worker_init(&p->worker, doc_path(body, "spec"));
     pod_fit_notes(p);
-    p->facts = (struct pod_facts){
+    p->info = (struct pod_info){
         .worker = &p->worker,
-        .host_ip = a->facts.address,
+        .host_ip = a->info.address,
         .runtime = runtime_name(a->runtime),
         .full_name = mem_printf("%s_%s(%s)", p->brief.name, p->brief.ns, p->brief.uid),
         .started_s = clock_wall_s(),
@@ -241,7 +241,7 @@ static void pod_on_closed(uv_handle_t *handle)
     struct agent_pod *p = handle->data;
     pod_worker_free(&p->worker);
     pod_brief_free(&p->brief);
-    mem_free((char *)p->facts.full_name);
+    mem_free((char *)p->info.full_name);
     doc_unref(p->master_status);
     doc_unref(p->desired);
     buf_free(&p->saved);
@@ -276,7 +276,7 @@ static void pod_take_status(struct agent_pod *p, const struct node_message *m)
     doc_unref(p->master_status);
     p->master_status = m->status.n ? doc_new(m->status.p, m->status.n) : NULL;
     p->revision = m->revision;
-    p->facts.generation = m->generation;
+    p->info.generation = m->generation;
     p->sync = p->agent->sync;
     buf_clear(&p->reported); /* compare the next status with the one that the masters hold */
     if (p->master_status) buf_append(&p->reported, p->master_status->bytes, p->master_status->len);

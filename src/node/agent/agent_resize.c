@@ -23,13 +23,13 @@ static struct allocation node_allocated(const struct agent *a)
 
 static bool resize_fits(struct agent_pod *p, const struct doc *desired, struct allocation used)
 {
-    const struct node_facts *node = &p->agent->facts;
+    const struct node_info *node = &p->agent->info;
     const struct resize_request request = {
         .allocated = doc_path(p->brief.body, "spec"),
         .desired = doc_path(desired, "spec"),
         .node = allocation_of_node(str_of(node->cpu), str_of(node->memory)),
         .used = used};
-    struct resize_pending *pending = &p->facts.resize_pending;
+    struct resize_pending *pending = &p->info.resize_pending;
     const char *before = pending->reason;
     if (allocation_admits(&request, clock_wall_s(), pending)) return true;
     if (before && strcmp(before, pending->reason) == 0) return false;
@@ -48,8 +48,8 @@ static void pod_replace_body(struct agent_pod *p, struct doc *body)
 static void resize_begin(struct agent_pod *p, struct doc *desired)
 {
     pod_replace_body(p, desired);
-    p->facts.resize_generation = p->facts.generation;
-    p->facts.resize_since_s = clock_wall_s();
+    p->info.resize_generation = p->info.generation;
+    p->info.resize_since_s = clock_wall_s();
     p->refresh = true; /* Volumes of the downward API show the resources. */
     agent_event(p->agent, &p->brief, NULL, false, "ResizeStarted", "Pod resize started");
 }
@@ -60,7 +60,7 @@ void agent_resize_take(struct agent_pod *p, struct doc *desired)
     doc_unref(p->desired);
     p->desired = NULL;
     if (!resize_changes_pod(doc_path(desired, "spec"), allocated)) {
-        p->facts.resize_pending.reason = NULL;
+        p->info.resize_pending.reason = NULL;
         pod_replace_body(p, desired);
     } else if (p->worker.stopping || !pod_holds_resources(p)) {
         pod_replace_body(p, allocation_keep(desired, allocated));
@@ -80,7 +80,7 @@ static int compare_deferred(const void *x, const void *y)
     int64_t of_a = mp_i64(doc_path(a->desired, "spec.priority"), 0);
     int64_t of_b = mp_i64(doc_path(b->desired, "spec.priority"), 0);
     if (of_a != of_b) return of_a > of_b ? -1 : 1;
-    int64_t a_since = a->facts.resize_pending.since_s, b_since = b->facts.resize_pending.since_s;
+    int64_t a_since = a->info.resize_pending.since_s, b_since = b->info.resize_pending.since_s;
     return (a_since > b_since) - (a_since < b_since);
 }
 
@@ -91,7 +91,7 @@ void agent_resize_retry(struct agent *a)
     struct agent_pod *p;
     size_t count = 0;
     for (size_t i = 0; (p = map_next(&a->pods, &i));)
-        if (p->desired && resize_is_deferred(&p->facts.resize_pending) && !p->worker.stopping &&
+        if (p->desired && resize_is_deferred(&p->info.resize_pending) && !p->worker.stopping &&
             pod_holds_resources(p))
             deferred[count++] = p;
     if (!count) return;

@@ -169,7 +169,7 @@ static int source_pod_address(void *ctx, struct str ns, struct str pod, char ip[
     const struct agent_pod *p = pod_by_name(ctx, ns, pod, err);
     if (!p) return E_NOTFOUND;
     bool host = mp_bool(doc_path(p->brief.body, "spec.hostNetwork"), false);
-    snprintf(ip, 64, "%s", host ? a->facts.address : p->brief.ip);
+    snprintf(ip, 64, "%s", host ? a->info.address : p->brief.ip);
     return reach_allows(ip) ? 0 : error_set(err, E_INVALID, "address not allowed");
 }
 
@@ -245,7 +245,7 @@ int agent_server_start(struct agent *a, struct error *err)
     struct node_server_options options = {
         .loop = &a->loop,
         .name = a->options.name,
-        .address = a->facts.address,
+        .address = a->info.address,
         .dir = a->dir,
         .ca_file = a->options.ca_file,
         .port = a->options.port,
@@ -261,6 +261,6 @@ int agent_server_start(struct agent *a, struct error *err)
                    .put_metrics = source_put_metrics},
     };
     int rc = node_server_start(&a->server, &options, err);
-    if (rc == 0) a->facts.port = node_server_port(a->server);
+    if (rc == 0) a->info.port = node_server_port(a->server);
     return rc;
 }

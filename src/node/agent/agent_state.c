@@ -37,19 +37,19 @@ static const struct record_layout condition_layout = LAYOUT_MAP(
     MEMBER(pod_condition_state, value, "value"), MEMBER(pod_condition_state, since_s, "since"));
 
 #define POD(member, name)           MEMBER(agent_pod, member, name)
-#define POD_CONDITION(member, name) MEMBER_STRUCT(agent_pod, facts.member, &condition_layout, name)
+#define POD_CONDITION(member, name) MEMBER_STRUCT(agent_pod, info.member, &condition_layout, name)
 static const struct record_layout pod_layout = LAYOUT_MAP(
     agent_pod, POD(brief.ip, "ip"), POD(brief.more_ips, "more ips"),
     POD(brief.sandbox, "sandbox id"), POD(worker.sandboxes, "sandboxes"),
     POD(worker.initialized, "is initialized"), POD(worker.failed_reason, "failed reason"),
     POD(worker.failed_message, "failed message"), POD(revision, "revision"),
-    POD(facts.started_s, "started"), POD(worker.sandbox, "sandbox"), POD(ended_elsewhere, "ended"),
+    POD(info.started_s, "started"), POD(worker.sandbox, "sandbox"), POD(ended_elsewhere, "ended"),
     POD(deletion_requested, "deleted"), POD(is_static, "static"), POD(worker.stopping, "stopping"),
     POD(worker.grace_ms, "grace"), POD_CONDITION(sandbox, "has sandbox"),
     POD_CONDITION(disrupted, "disrupted"), POD_CONDITION(initialized, "initialized"),
     POD_CONDITION(containers_ready, "containers ready"), POD_CONDITION(ready, "ready"),
-    POD(worker.resize.due, "resizing"), POD(facts.resize_generation, "resize generation"),
-    POD(facts.resize_since_s, "resize since"),
+    POD(worker.resize.due, "resizing"), POD(info.resize_generation, "resize generation"),
+    POD(info.resize_since_s, "resize since"),
     MEMBER_STRUCT(agent_pod, worker.sizes.actual, &resources_layout, "resources"));
 
 #define FIELD_END_OF_RUN(name, end)                                                                \

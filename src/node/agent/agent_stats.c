@@ -91,7 +91,7 @@ static void add_pod(const struct agent_pod *p, const struct usage_report *report
     record_list_add(list, RECORD(FIELD_MAP("podRef", FIELD_TEXT("name", p->brief.name),
                                            FIELD_TEXT("namespace", p->brief.ns),
                                            FIELD_TEXT("uid", p->brief.uid)),
-                                 FIELD_TIME("startTime", p->facts.started_s),
+                                 FIELD_TIME("startTime", p->info.started_s),
                                  FIELD_LIST("containers", &containers), AMOUNTS(sum, 0, now_s)));
 }
 

@@ -194,8 +194,8 @@ static void note_pressures(struct agent *a, const struct upkeep *u)
     a->pressures = u->pressures;
     for (int i = 0; i < PRESSURES; i++) {
         bool holds = pressure_holds(&a->pressures, (enum pressure)i, u->now_ms);
-        changed = changed || holds != a->facts.pressure[i];
-        a->facts.pressure[i] = holds;
+        changed = changed || holds != a->info.pressure[i];
+        a->info.pressure[i] = holds;
     }
     if (changed) agent_send_node_status(a);
 }

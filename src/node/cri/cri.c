@@ -10,7 +10,7 @@
 
 enum { AFTER_EXEC_MS = 120000 }; /* for a command's timeout to be told, as kubelets allow */
 
-static const struct cri_method_facts {
+static const struct cri_method_info {
     const char *name, *path;
     const ProtobufCMessageDescriptor *answer;
     unsigned timeout_ms;
@@ -91,7 +91,7 @@ static bool answer_unpack(const ProtobufCMessageDescriptor *type, const struct b
 static int call_method(const struct cri *c, enum cri_method method, const void *request,
                        const struct cri_options *options, void *answer, struct error *err)
 {
-    const struct cri_method_facts *m = &methods[method];
+    const struct cri_method_info *m = &methods[method];
     struct buf buf_auto sent = BUF_INIT, received = BUF_INIT;
     request_pack(request, &sent);
     struct grpc_request call = {

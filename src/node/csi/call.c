@@ -8,7 +8,7 @@ enum { REGISTRAR_MS = 10000, CUT_SECRET_LEAST = 4 };
 #define REGISTRATION "/pluginregistration.Registration/"
 #define NODE         "/csi.v1.Node/"
 
-static const struct csi_method_facts {
+static const struct csi_method_info {
     const char *path;
     const ProtobufCMessageDescriptor *answer;
     unsigned most_ms; /* 0: as long as drivers may take */
@@ -76,7 +76,7 @@ static int call_failed(const struct csi_call *call, const char *text, struct err
 
 int csi_call(const struct csi *c, struct csi_call *call, void *answer, struct error *err)
 {
-    const struct csi_method_facts *m = &csi_methods[call->method];
+    const struct csi_method_info *m = &csi_methods[call->method];
     size_t n = call->request ? protobuf_c_message_get_packed_size(call->request) : 0;
     mem_auto char *packed = mem_alloc(n + 1);
     if (call->request) protobuf_c_message_pack(call->request, (uint8_t *)packed);

@@ -5,7 +5,7 @@
 #include "proto/schema/kubernetes_version.h"
 #include "version.h"
 
-void node_put_body(const struct node_facts *f, struct buf *out)
+void node_put_body(const struct node_info *f, struct buf *out)
 {
     record_list_auto struct record_list labels = {0}, ranges = {0};
     char text[IP_RANGE_TEXT];
@@ -37,7 +37,7 @@ static void add_condition(struct record_list *list, const char *type, const char
                                  FIELD_TEXT("status", status), FIELD_TEXT("type", type)));
 }
 
-static void list_conditions(const struct node_facts *f, struct record_list *list)
+static void list_conditions(const struct node_info *f, struct record_list *list)
 {
     static const char *const pressures[][5] = {
         {"MemoryPressure", "KubeletHasSufficientMemory", "the node has sufficient memory available",
@@ -72,7 +72,7 @@ static void list_conditions(const struct node_facts *f, struct record_list *list
 
 #define ADDRESS(type, address) RECORD(FIELD_TEXT("address", address), FIELD_TEXT("type", type))
 
-void node_put_status(const struct node_facts *f, struct buf *out)
+void node_put_status(const struct node_info *f, struct buf *out)
 {
     record_list_auto struct record_list conditions = {0};
     list_conditions(f, &conditions);

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct node_facts {
+struct node_info {
     const char *name, *address;
     const char *other_address;          /* of the other family; NULL: none */
     const char *cpu, *memory, *storage; /* storage: the capacity for ephemeral-storage */
@@ -32,7 +32,7 @@ struct node_facts {
     struct mp volumes_in_use; /* an array of names, or MP_END */
     bool brief;               /* write only the Ready condition */
 };
-void node_put_body(const struct node_facts *f, struct buf *out);
-void node_put_status(const struct node_facts *f, struct buf *out);
+void node_put_body(const struct node_info *f, struct buf *out);
+void node_put_status(const struct node_info *f, struct buf *out);
 
 #endif

@@ -76,7 +76,7 @@ static char *closed_gate(struct mp spec, struct mp told)
 
 /* The conditions of `list` that hold a state, then those of the masters that are not in it. */
 static void add_conditions(struct record_list *conditions, const struct condition *list,
-                           unsigned count, struct mp told, const struct pod_facts *f)
+                           unsigned count, struct mp told, const struct pod_info *f)
 {
     for (unsigned i = 0; i < count; i++)
         if (list[i].state->set) add_condition(conditions, &list[i], f->generation);
@@ -101,7 +101,7 @@ static void add_conditions(struct record_list *conditions, const struct conditio
                       f->generation);
 }
 
-static void add_resize_conditions(const struct pod_facts *f, struct record_list *conditions)
+static void add_resize_conditions(const struct pod_info *f, struct record_list *conditions)
 {
     const struct pod_worker *w = f->worker;
     if (!w->stopping && !pod_worker_is_over(w))
@@ -117,7 +117,7 @@ static void add_resize_conditions(const struct pod_facts *f, struct record_list 
                            FIELD_TEXT("type", CONDITION_RESIZE_IN_PROGRESS)));
 }
 
-static void list_conditions(struct pod_facts *f, struct record_list *conditions, struct mp spec,
+static void list_conditions(struct pod_info *f, struct record_list *conditions, struct mp spec,
                             struct mp told, int64_t now_s)
 {
     struct buf buf_auto inits = BUF_INIT, unready = BUF_INIT;
@@ -186,7 +186,7 @@ static struct record_field allocated_resources(struct mp owner)
 
 /* --- containers --- */
 
-static struct record_field container_id(const struct pod_facts *f, const char *id, struct buf *text)
+static struct record_field container_id(const struct pod_info *f, const char *id, struct buf *text)
 {
     if (id[0]) buf_printf(text, "%s://%s", f->runtime, id);
     return OMIT_EMPTY(FIELD_TEXT("containerID", text));
@@ -202,7 +202,7 @@ static struct str end_message(const struct pod_worker *w, const struct container
     return (struct str){text.p, room};
 }
 
-static void put_terminated(const struct pod_facts *f, const struct container_end *end,
+static void put_terminated(const struct pod_info *f, const struct container_end *end,
                            struct buf *state)
 {
     buf_auto struct buf id = BUF_INIT;
@@ -244,7 +244,7 @@ static void put_never_started(struct buf *state)
 }
 
 /* "back-off 10s restarting failed container=a pod=web_shop(UID)" */
-static void put_waiting(const struct pod_facts *f, const struct worker_container *c,
+static void put_waiting(const struct pod_info *f, const struct worker_container *c,
                         struct buf *state)
 {
     bool names_pod = f->full_name && !strcmp(c->reason, "CrashLoopBackOff");
@@ -254,8 +254,7 @@ static void put_waiting(const struct pod_facts *f, const struct worker_container
                                          FIELD_TEXT("reason", waiting_reason(f->worker, c)))));
 }
 
-static void put_state(const struct pod_facts *f, const struct worker_container *c,
-                      struct buf *state)
+static void put_state(const struct pod_info *f, const struct worker_container *c, struct buf *state)
 {
     if (c->state == CONTAINER_ENDED || shows_last_end(f->worker, c))
         put_terminated(f, c->state == CONTAINER_ENDED ? &c->end : &c->last, state);
@@ -267,7 +266,7 @@ static void put_state(const struct pod_facts *f, const struct worker_container *
         put_waiting(f, c, state);
 }
 
-static void add_container(const struct pod_facts *f, const struct worker_container *c,
+static void add_container(const struct pod_info *f, const struct worker_container *c,
                           struct mp spec, struct record_list *list)
 {
     buf_auto struct buf id = BUF_INIT;
@@ -293,7 +292,7 @@ static void add_container(const struct pod_facts *f, const struct worker_contain
 }
 
 /* One of the three lists: containers `from` to `to`, which `specs` describes in this order. */
-static void list_containers(const struct pod_facts *f, struct mp specs, unsigned from, unsigned to,
+static void list_containers(const struct pod_info *f, struct mp specs, unsigned from, unsigned to,
                             struct record_list *list)
 {
     for (unsigned i = from; i < to; i++)
@@ -303,8 +302,7 @@ static void list_containers(const struct pod_facts *f, struct mp specs, unsigned
 /* --- the pod --- */
 
 /* Returns the first one, or NULL. */
-static const char *list_addresses(const struct pod_facts *f, struct mp spec,
-                                  struct record_list *ips)
+static const char *list_addresses(const struct pod_info *f, struct mp spec, struct record_list *ips)
 {
     bool host = mp_bool(mp_get(spec, "hostNetwork"), false);
     const char *ip = host ? f->host_ip : f->worker->ip;
@@ -316,7 +314,7 @@ static const char *list_addresses(const struct pod_facts *f, struct mp spec,
     return ip;
 }
 
-void pod_status_put(struct pod_facts *f, struct mp body, struct mp told, int64_t now_s,
+void pod_status_put(struct pod_info *f, struct mp body, struct mp told, int64_t now_s,
                     struct buf *out)
 {
     const struct pod_worker *w = f->worker;

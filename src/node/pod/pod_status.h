@@ -11,7 +11,7 @@ struct pod_condition_state {
     int64_t since_s;
 };
 
-struct pod_facts {
+struct pod_info {
     const struct pod_worker *worker;
     const char *host_ip;
     const char *runtime;   /* "containerd": in front of containers' ids */
@@ -28,7 +28,7 @@ struct pod_facts {
 /* `body` has the resources that the node has allocated.
  * told: the status that the masters hold. Its qosClass is kept, and so is each condition that the
  * node does not write itself, such as PodScheduled and those of readiness gates. */
-void pod_status_put(struct pod_facts *f, struct mp body, struct mp told, int64_t now_s,
+void pod_status_put(struct pod_info *f, struct mp body, struct mp told, int64_t now_s,
                     struct buf *out);
 
 #endif

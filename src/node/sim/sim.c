@@ -25,11 +25,11 @@ void sim_node_address(const struct sim_node *node, char out[16])
     snprintf(out, 16, "%u.%u.%u.%u", n >> 24, n >> 16 & 255, n >> 8 & 255, n & 255);
 }
 
-static struct node_facts sim_facts(const struct sim_node *node, char address[16])
+static struct node_info sim_info(const struct sim_node *node, char address[16])
 {
     const struct simnodes_options *o = &node->sim->options;
     sim_node_address(node, address);
-    return (struct node_facts){
+    return (struct node_info){
         .name = node->name,
         .address = address,
         .cpu = o->cpu,
@@ -52,21 +52,21 @@ static struct node_facts sim_facts(const struct sim_node *node, char address[16]
 static void sim_put_status(struct sim_node *node, struct buf *out)
 {
     char address[16];
-    struct node_facts facts = sim_facts(node, address);
+    struct node_info info = sim_info(node, address);
     if (node->like)
         simulated_node_status(mp_get(*node->like, "status"), str_of(node->name), address, out);
     else
-        node_put_status(&facts, out);
+        node_put_status(&info, out);
 }
 
 static void sim_put_body(struct sim_node *node, struct buf *out)
 {
     char address[16];
-    struct node_facts facts = sim_facts(node, address);
+    struct node_info info = sim_info(node, address);
     if (node->like)
         sim_like_put_body(*node->like, out);
     else
-        node_put_body(&facts, out);
+        node_put_body(&info, out);
 }
 
 static void sim_on_hello(struct master_link *l, struct node_message *m)

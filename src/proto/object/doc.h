@@ -25,7 +25,7 @@ struct doc {
     struct digest own_digest; /* see doc_digest */
     atomic_uchar has_digest;  /* enum doc_digest_state */
     bool interned;            /* core thread only */
-    atomic_uchar pod_facts;   /* of a pod's status (pod.c); 0: not needed yet */
+    atomic_uchar pod_flags;   /* of a pod's status (pod.c); 0: not needed yet */
     atomic_uint hash;         /* for docs_intern; 0: not needed yet */
     struct digest *stored;    /* erased: of its stored form; else NULL */
     struct doc_view *view;    /* core thread only; freed with the document through view_free */

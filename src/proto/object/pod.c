@@ -9,44 +9,44 @@
 enum phase { PHASE_OTHER, PHASE_PENDING, PHASE_RUNNING, PHASE_SUCCEEDED, PHASE_FAILED, PHASES };
 static const struct str phases[PHASES] = {
     {0}, STR("Pending"), STR("Running"), STR("Succeeded"), STR("Failed")};
-enum { FACT_PHASE = 7, FACT_READY = 8, FACTS_KNOWN = 16 };
+enum { FLAG_PHASE = 7, FLAG_READY = 8, FLAGS_KNOWN = 16 };
 
 /* Phase and readiness are always in the part of a status that pods share (object_status.h). */
-static unsigned facts_read(const struct doc *form)
+static unsigned flags_read(const struct doc *form)
 {
     struct mp phase = doc_path(form, "phase");
-    unsigned facts = FACTS_KNOWN;
+    unsigned flags = FLAGS_KNOWN;
     for (unsigned i = PHASE_PENDING; i < PHASES; i++)
-        if (str_eq(mp_str(phase), phases[i])) facts |= i;
-    if (condition_is_true(doc_path(form, "conditions"), STR("Ready"))) facts |= FACT_READY;
-    return facts;
+        if (str_eq(mp_str(phase), phases[i])) flags |= i;
+    if (condition_is_true(doc_path(form, "conditions"), STR("Ready"))) flags |= FLAG_READY;
+    return flags;
 }
 
-static unsigned facts_of(const struct object *pod)
+static unsigned flags_of(const struct object *pod)
 {
     struct doc *form = pod->status.form;
     if (!form) return 0;
-    unsigned facts = atomic_load_explicit(&form->pod_facts, memory_order_relaxed);
-    if (facts) return facts;
-    facts = facts_read(form);
-    atomic_store_explicit(&form->pod_facts, (unsigned char)facts, memory_order_relaxed);
-    return facts;
+    unsigned flags = atomic_load_explicit(&form->pod_flags, memory_order_relaxed);
+    if (flags) return flags;
+    flags = flags_read(form);
+    atomic_store_explicit(&form->pod_flags, (unsigned char)flags, memory_order_relaxed);
+    return flags;
 }
 
 struct str pod_phase(const struct object *pod)
 {
-    unsigned phase = facts_of(pod) & FACT_PHASE;
+    unsigned phase = flags_of(pod) & FLAG_PHASE;
     return phase ? phases[phase] : mp_str(status_path(pod->status, "phase"));
 }
 
 bool pod_is_ready(const struct object *pod)
 {
-    return facts_of(pod) & FACT_READY;
+    return flags_of(pod) & FLAG_READY;
 }
 
 bool pod_is_finished(const struct object *pod)
 {
-    unsigned phase = facts_of(pod) & FACT_PHASE;
+    unsigned phase = flags_of(pod) & FLAG_PHASE;
     return phase == PHASE_SUCCEEDED || phase == PHASE_FAILED;
 }
 

@@ -85,7 +85,7 @@ struct logged_write {
     enum event_type first;
     bool binds, deletes;
 };
-struct admission_facts {
+struct admission_info {
     struct stored_rule rules[2][WEBHOOK_RULES];
     struct call *calls;
     size_t call_count, call_capacity;

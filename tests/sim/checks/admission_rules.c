@@ -172,7 +172,7 @@ static void check_write(struct sim *s, const struct logged_write *l)
 
 void admission_check_entry_done(struct sim *s)
 {
-    struct logged_write *l = s->admission_facts ? &s->admission_facts->open : NULL;
+    struct logged_write *l = s->admission_info ? &s->admission_info->open : NULL;
     if (!l || !l->user) return;
     check_write(s, l);
     mem_free(l->user);
@@ -183,8 +183,8 @@ void admission_check_entry_done(struct sim *s)
 
 void admission_check(struct sim *s, const struct change *c)
 {
-    if (!s->admission_facts) return;
-    struct logged_write *l = &s->admission_facts->open;
+    if (!s->admission_info) return;
+    struct logged_write *l = &s->admission_info->open;
     if (!l->after || !c->before || l->after->id != c->before->id) admission_check_entry_done(s);
     if (!l->user)
         *l = (struct logged_write){.user = mem_strndup(c->txn->user.p, c->txn->user.n),
@@ -199,14 +199,14 @@ void admission_check(struct sim *s, const struct change *c)
         object_unref(l->after);
         l->after = object_ref(c->after);
     }
-    s->admission_facts->pod_changes += (c->after ? c->after : c->before)->id->kind == kind_pod;
+    s->admission_info->pod_changes += (c->after ? c->after : c->before)->id->kind == kind_pod;
     webhook_rules_note(s, c);
 }
 
 uint64_t admission_began_entry(struct sim *s, const struct change *c)
 {
     uint64_t began = s->counts.entries;
-    if (!s->admission_facts || !c->before) return began;
+    if (!s->admission_info || !c->before) return began;
     const struct ident *id = c->before->id;
     struct write w = {c->txn->user, id->kind, id->ns, id->name, "", RULE_UPDATE};
     for (const struct verdict *v = verdicts_about(s, &w); v; v = v->earlier)
@@ -216,5 +216,5 @@ uint64_t admission_began_entry(struct sim *s, const struct change *c)
 
 void admission_rules_start(struct sim *s)
 {
-    s->admission_facts = mem_new(struct admission_facts);
+    s->admission_info = mem_new(struct admission_info);
 }

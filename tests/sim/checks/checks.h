@@ -52,7 +52,7 @@ uint64_t value_revision(struct sim *s, uint64_t value);
 uint64_t removal_revision(struct sim *s, const struct uid *uid);
 
 struct truth {
-    struct fact *facts; /* by revision */
+    struct fact *info; /* by revision */
     size_t fact_capacity;
     uint64_t revision; /* the highest that any master has applied */
     struct state_at {
@@ -75,7 +75,7 @@ struct truth {
 };
 void truth_subscribe(struct master_process *proc);
 void truth_check_process(struct master_process *proc);
-struct fact *truth_fact(struct sim *s, uint64_t revision);
+struct fact *truth_record(struct sim *s, uint64_t revision);
 /* Its last revision, or 0. */
 uint64_t truth_request(struct sim *s, const struct request_id *id);
 
@@ -96,7 +96,7 @@ void quotas_check(struct master_process *proc, const struct change *c);
 const char *quota_status_wrong(struct sim *s, struct world *w);
 
 /* --- workload_rules.c: Deployments, StatefulSets, DaemonSets, Jobs and CronJobs --- */
-struct workload_facts;
+struct workload_info;
 void workload_rules_start(struct sim *s);
 void workloads_check(struct master_process *proc, const struct change *c);
 /* At the end; NULL: each has the pods that its spec asks for. */

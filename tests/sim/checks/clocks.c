@@ -34,7 +34,7 @@ static int64_t job_ended_s(const struct object *job)
 
 static void clocks_check_event(struct sim *s, const struct change *c)
 {
-    int64_t written = truth_fact(s, c->before->revision)->time_ms, age;
+    int64_t written = truth_record(s, c->before->revision)->time_ms, age;
     s->counts.expired++;
     age = clocks_latest_ms(s) - written;
     if (age < controller_times_default.event_ttl_ms)

@@ -12,12 +12,12 @@ static void feed_check_started(struct feed_listener *fl, uint64_t revision)
 static void feed_check_change(struct feed_check *w, const struct feed_change *c)
 {
     struct sim *s = w->process->m->sim;
-    while (w->at + 1 < c->revision && !event_changes_object(truth_fact(s, w->at + 1)->type))
+    while (w->at + 1 < c->revision && !event_changes_object(truth_record(s, w->at + 1)->type))
         w->at++;
     if (c->revision != w->at + 1)
         sim_fail(s, "the feed of %s skips from revision %llu to %llu", w->process->m->name,
                  (unsigned long long)w->at, (unsigned long long)c->revision);
-    struct fact *f = truth_fact(s, c->revision);
+    struct fact *f = truth_record(s, c->revision);
     if (f->revision != c->revision || f->type != c->type || lie_now(s, LIE_FEED_OTHER))
         sim_fail(s, "the feed of %s delivers another event at revision %llu", w->process->m->name,
                  (unsigned long long)c->revision);

@@ -38,7 +38,7 @@ static struct versions *history_versions(struct sim *s)
         all[k].count = 1;
     }
     for (uint64_t r = 1; r <= s->truth.revision; r++) {
-        struct fact *f = truth_fact(s, r);
+        struct fact *f = truth_record(s, r);
         if (f->key < 0 || (unsigned)f->key >= s->key_count) continue;
         struct versions *v = &all[f->key];
         v->list[v->count++] = (struct version){r, f->value, f->exists};
@@ -52,7 +52,7 @@ static void history_print_key(struct sim *s, const struct op *wrong)
     uint64_t from =
         wrong->invoked_us > 30 * (uint64_t)US ? wrong->invoked_us - 30 * (uint64_t)US : 0;
     for (uint64_t r = 1; r <= s->truth.revision; r++) {
-        struct fact *f = truth_fact(s, r);
+        struct fact *f = truth_record(s, r);
         if (f->key == wrong->key)
             printf("  log r%llu (%.6f s): k%d %s %llu\n", (unsigned long long)r,
                    (double)f->folded_us / US, f->key, event_type_name(f->type),

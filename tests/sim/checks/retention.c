@@ -12,9 +12,9 @@ void retention_check_drop(struct master_process *proc)
     const struct world *w = proc->core.world;
     struct past_drop drop;
     if (!past_drop_read(doc_root(w->drop.body), &drop)) sim_fail(s, "a drop cannot be read");
-    int64_t age_ms = lie_now(s, LIE_DROPPED_EARLY)
-                         ? 0
-                         : proc->host.wall_ms(&proc->host) - truth_fact(s, drop.revision)->time_ms;
+    int64_t age_ms = lie_now(s, LIE_DROPPED_EARLY) ? 0
+                                                   : proc->host.wall_ms(&proc->host) -
+                                                         truth_record(s, drop.revision)->time_ms;
     if (age_ms < s->kept_ms - 100) /* a new leader's clock may be a little behind */
         sim_fail(s, "revision %llu is dropped at an age of %lld ms",
                  (unsigned long long)drop.revision, (long long)age_ms);
@@ -62,13 +62,13 @@ const char *retention_behind(struct sim *s)
 
 static bool is_kept(struct sim *s, uint64_t revision, int64_t since_ms)
 {
-    const struct fact *f = truth_fact(s, revision);
+    const struct fact *f = truth_record(s, revision);
     return f->history && f->history->kind == kind_configmap && f->time_ms >= since_ms;
 }
 
 static void check_version(struct sim_master *m, const struct kept_change *c)
 {
-    const struct fact *f = truth_fact(m->sim, c->revision);
+    const struct fact *f = truth_record(m->sim, c->revision);
     struct object *before = NULL, *after = NULL;
     uint64_t value = 0;
     int rc = kept_version_read(c->before, &before, NULL);

@@ -13,11 +13,11 @@ static void *truth_grow(void *array, size_t *capacity, size_t need, size_t size)
     return array;
 }
 
-struct fact *truth_fact(struct sim *s, uint64_t revision)
+struct fact *truth_record(struct sim *s, uint64_t revision)
 {
     struct truth *t = &s->truth;
-    t->facts = truth_grow(t->facts, &t->fact_capacity, revision, sizeof *t->facts);
-    return &t->facts[revision];
+    t->info = truth_grow(t->info, &t->fact_capacity, revision, sizeof *t->info);
+    return &t->info[revision];
 }
 
 struct seen_request {
@@ -75,10 +75,10 @@ static void truth_note_past(struct sim *s, const struct world *w)
          (next = s->truth.revision + 1) == w->drop.revision || next == world_last_erasure(w);) {
         bool drops = next == w->drop.revision;
         s->truth.revision = next;
-        *truth_fact(s, next) = (struct fact){
+        *truth_record(s, next) = (struct fact){
             .revision = next, .key = -1, .type = drops ? EVENT_PAST_DROPPED : EVENT_ERASED};
         sim_log(s, "  r%llu %s", (unsigned long long)next,
-                event_type_name(truth_fact(s, next)->type));
+                event_type_name(truth_record(s, next)->type));
     }
 }
 
@@ -93,7 +93,7 @@ static void truth_changed(struct subscriber *sub, const struct change *c)
                      .time_ms = c->time_ms,
                      .folded_us = s->now_us};
     truth_note_past(s, proc->core.world);
-    struct fact *known = truth_fact(s, c->revision);
+    struct fact *known = truth_record(s, c->revision);
     truth_key(c, &f);
     if (known->revision && lie_now(s, LIE_FOLD_OTHER)) f.value++;
     if (!known->revision) {

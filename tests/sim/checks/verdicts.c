@@ -8,7 +8,7 @@
 
 char *call_begin(struct sim *s, const char *method, const char *target)
 {
-    struct admission_facts *f = s->admission_facts;
+    struct admission_info *f = s->admission_info;
     mem_grow(f->calls, f->call_count, f->call_capacity, 1024);
     f->calls[f->call_count] =
         (struct call){.revision = s->truth.revision,
@@ -23,7 +23,7 @@ struct call *call_of(struct sim *s, struct str user)
     size_t prefix = strlen(CALLER);
     bool is_call = str_starts(user, CALLER) &&
                    str_to_u64((struct str){user.p + prefix, user.n - prefix}, &number);
-    return is_call ? &s->admission_facts->calls[number] : NULL;
+    return is_call ? &s->admission_info->calls[number] : NULL;
 }
 
 void call_check(struct sim *s, struct str user, const struct call *call)
@@ -63,7 +63,7 @@ char *write_describe(const struct write *w)
 struct verdict *verdicts_about(struct sim *s, const struct write *w)
 {
     mem_auto char *key = write_describe(w);
-    return map_get(&s->admission_facts->verdicts, key, strlen(key));
+    return map_get(&s->admission_info->verdicts, key, strlen(key));
 }
 
 /* The limit leaves room for the first steps of a pause that doubles. A controller tries again at once if the object or
@@ -96,10 +96,10 @@ void verdict_add(struct master_process *asker, const struct review *r, uint64_t 
                           .is_refusal = r->result.http >= 400,
                           .at_us = s->now_us,
                           .asked_entry = asked_entry,
-                          .pod_changes = s->admission_facts->pod_changes,
+                          .pod_changes = s->admission_info->pod_changes,
                           .asker = asker};
     char *key = write_describe(&w);
-    v->earlier = map_put(&s->admission_facts->verdicts, key, strlen(key), v);
+    v->earlier = map_put(&s->admission_info->verdicts, key, strlen(key), v);
     sim_log(s, "%s: %s %s at r%llu: %d", asker->m->name,
             r->phase == REVIEW_MUTATE ? "mutating" : "validating", key,
             (unsigned long long)v->old_revision, v->is_refusal ? r->result.http : 200);

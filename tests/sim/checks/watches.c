@@ -19,10 +19,10 @@ static void watcher_check_gap(struct watcher *w, uint64_t to, const char *what)
         sim_fail(s, "%s: %s of revision %llu, which is not committed", w->client.name, what,
                  (unsigned long long)to);
     for (uint64_t r = w->at + 1; r <= to; r++)
-        if (watcher_wants(w, truth_fact(s, r)))
+        if (watcher_wants(w, truth_record(s, r)))
             sim_fail(s, "%s: %s of revision %llu, but revision %llu (%s) was not delivered",
                      w->client.name, what, (unsigned long long)to, (unsigned long long)r,
-                     truth_fact(s, r)->history->name);
+                     truth_record(s, r)->history->name);
 }
 
 static void watcher_event(struct watcher *w, const char *type, struct mp object)
@@ -34,7 +34,7 @@ static void watcher_event(struct watcher *w, const char *type, struct mp object)
         sim_fail(s, "%s: an event of revision %llu after %llu", w->client.name,
                  (unsigned long long)revision, (unsigned long long)w->at);
     watcher_check_gap(w, revision - 1, type);
-    struct fact *f = truth_fact(s, revision);
+    struct fact *f = truth_record(s, revision);
     if (revision > s->truth.revision || !watcher_wants(w, f))
         sim_fail(s, "%s: an event of revision %llu, which is not of its kind", w->client.name,
                  (unsigned long long)revision);

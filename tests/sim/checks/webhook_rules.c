@@ -31,7 +31,7 @@ const struct kind *webhook_rule_kind(enum review_phase phase)
 
 struct stored_rule *stored_rule(struct sim *s, enum review_phase phase, unsigned position)
 {
-    return &s->admission_facts->rules[phase == REVIEW_VALIDATE][position];
+    return &s->admission_info->rules[phase == REVIEW_VALIDATE][position];
 }
 
 unsigned webhook_rule_position(const struct object *configuration)

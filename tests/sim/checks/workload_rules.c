@@ -11,7 +11,7 @@
 static const char *const deployment_user =
     "system:serviceaccount:kube-system:deployment-controller";
 
-struct workload_facts {
+struct workload_info {
     struct map available; /* replica set's uid -> struct availability */
     struct map succeeded; /* job's uid -> struct successes */
     struct map started;   /* "cronjob's uid/scheduled time" -> itself */
@@ -61,7 +61,7 @@ static int64_t replicas_of(const struct object *o)
 
 static struct availability *availability_of(struct sim *s, const struct object *set)
 {
-    struct map *all = &s->workload_facts->available;
+    struct map *all = &s->workload_info->available;
     struct availability *a = map_get(all, &set->id->uid, sizeof set->id->uid);
     if (a) return a;
     a = mem_new(struct availability);
@@ -155,7 +155,7 @@ static bool has_phase(const struct object *pod, const char *phase)
 
 static int64_t *successes_of(struct sim *s, const struct uid *uid)
 {
-    struct map *all = &s->workload_facts->succeeded;
+    struct map *all = &s->workload_info->succeeded;
     struct successes *n = map_get(all, uid, sizeof *uid);
     if (!n) {
         n = mem_new(struct successes);
@@ -184,7 +184,7 @@ static void check_job(struct sim *s, const struct object *job)
 
 static void check_start(struct sim *s, const struct object *job)
 {
-    struct map *started = &s->workload_facts->started;
+    struct map *started = &s->workload_info->started;
     struct str uid = mp_str(mp_get(controller_of(job), "uid")),
                at = mp_str(annotation(job, "batch.kubernetes.io/cronjob-scheduled-timestamp"));
     if (!uid.n || !at.n) return;
@@ -197,7 +197,7 @@ void workloads_check(struct master_process *proc, const struct change *c)
 {
     struct sim *s = proc->m->sim;
     const struct object *o = c->after ? c->after : c->before;
-    if (!s->workload_facts) return;
+    if (!s->workload_info) return;
     bool same = c->before && c->after && c->before->body == c->after->body;
     if (o->id->kind == kind_deployment && !same)
         object_history_of(s, o)->binding_since = s->counts.entries;
@@ -213,7 +213,7 @@ void workloads_check(struct master_process *proc, const struct change *c)
 
 void workload_rules_start(struct sim *s)
 {
-    s->workload_facts = mem_new(struct workload_facts);
+    s->workload_info = mem_new(struct workload_info);
 }
 
 /* --- the end --- */
@@ -269,7 +269,7 @@ const char *workloads_unfinished(struct sim *s, struct world *w)
 {
     const struct kind *const kinds[] = {kind_deployment, kind_statefulset, kind_daemonset};
     const char *why = NULL;
-    if (!s->workload_facts) return NULL;
+    if (!s->workload_info) return NULL;
     for (unsigned i = 0; i < 3; i++)
         for (struct actor *a = world_first(w, kinds[i], NULL); a && !why; a = world_next(a, NULL))
             why = workload_unfinished(s, w, a->object);

@@ -140,7 +140,7 @@ const char *watch_clients_behind(struct sim *s)
     for (unsigned i = 0; i < all->count; i++) {
         struct watcher *w = &all->watchers[i];
         for (uint64_t r = w->at + 1; r <= s->truth.revision; r++) {
-            if (w->at && !w->initial && !watcher_wants(w, truth_fact(s, r))) continue;
+            if (w->at && !w->initial && !watcher_wants(w, truth_record(s, r))) continue;
             snprintf(why, sizeof why, "watch %s at m%u is at revision %llu of %llu", w->client.name,
                      w->client.at + 1, (unsigned long long)w->at,
                      (unsigned long long)s->truth.revision);

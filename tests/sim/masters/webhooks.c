@@ -30,7 +30,7 @@ static struct doc *marked(struct sim *s, const struct review *r, const struct do
     if (r->operation == RULE_UPDATE)
         return edit_field(given, FIELD_TEXT("metadata.labels.seen", "yes"));
     const char *path = r->subresource ? "metadata.annotations.review" : "metadata.labels.review";
-    return edit_field(given, FIELD_DIGITS(path, (int64_t)++s->admission_facts->mutations));
+    return edit_field(given, FIELD_DIGITS(path, (int64_t)++s->admission_info->mutations));
 }
 
 static void mutate(struct sim *s, struct review *r)

@@ -37,11 +37,11 @@ static void step_succeeds(struct fixture *f)
 static bool status_has(struct fixture *f, const char *part)
 {
     buf_auto struct buf body = BUF_INIT, told = BUF_INIT, status = BUF_INIT, json = BUF_INIT;
-    struct pod_facts facts = {.worker = &f->w, .host_ip = "192.0.2.1", .runtime = "containerd"};
+    struct pod_info info = {.worker = &f->w, .host_ip = "192.0.2.1", .runtime = "containerd"};
     record_write(&body, RECORD(FIELD_VALUE("spec", &f->spec)));
     parsed("{\"conditions\":[{\"type\":\"PodResizePending\"},{\"type\":\"PodResizeInProgress\"}]}",
            &told);
-    pod_status_put(&facts, mp_read_buf(&body), mp_read_buf(&told), 7, &status);
+    pod_status_put(&info, mp_read_buf(&body), mp_read_buf(&told), 7, &status);
     json_write(mp_read_buf(&status), &json);
     return strstr(json.data, part) != NULL;
 }

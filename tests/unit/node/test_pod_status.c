@@ -10,8 +10,8 @@ static void containers_of_a_pod_that_initializes_wait_for_that(void **state)
     struct buf buf_auto out = BUF_INIT;
     mem_auto char *spec = mem_printf(TWO_INIT_CONTAINERS, "Always");
     fixture_open(&f, spec);
-    struct pod_facts facts = {.worker = &f.w, .host_ip = "10.0.0.1", .runtime = "containerd"};
-    pod_status_put(&facts, (struct mp){0}, (struct mp){0}, 7, &out);
+    struct pod_info info = {.worker = &f.w, .host_ip = "10.0.0.1", .runtime = "containerd"};
+    pod_status_put(&info, (struct mp){0}, (struct mp){0}, 7, &out);
     static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
     for (size_t i = 0; i < 2; i++) {
         struct mp first = mp_at(mp_get(mp_read(out.data, out.len), lists[i]), 0);
@@ -30,25 +30,25 @@ static void status_names_the_image_that_runs(void **state)
     strcpy(f.w.containers[0].image, "old");
     struct buf buf_auto body = BUF_INIT, out = BUF_INIT;
     assert_int_equal(json_parse(text, strlen(text), &body, &err), 0);
-    struct pod_facts facts = {.worker = &f.w, .host_ip = "10.0.0.1", .runtime = "containerd"};
-    pod_status_put(&facts, mp_read(body.data, body.len), (struct mp){0}, 7, &out);
+    struct pod_info info = {.worker = &f.w, .host_ip = "10.0.0.1", .runtime = "containerd"};
+    pod_status_put(&info, mp_read(body.data, body.len), (struct mp){0}, 7, &out);
     struct mp list = mp_get(mp_read(out.data, out.len), "containerStatuses");
     assert_true(mp_is(mp_get(mp_at(list, 0), "image"), "old"));
     fixture_close(&f);
 }
 
 /* Writes the status as JSON; told: what the masters hold. */
-static void status_json(struct fixture *f, struct pod_facts *facts, const char *body,
+static void status_json(struct fixture *f, struct pod_info *info, const char *body,
                         const char *told, struct buf *json)
 {
     struct buf buf_auto spec = BUF_INIT, old = BUF_INIT, out = BUF_INIT;
     assert_int_equal(json_parse(body, strlen(body), &spec, NULL), 0);
     assert_int_equal(json_parse(told, strlen(told), &old, NULL), 0);
-    facts->worker = &f->w;
-    facts->host_ip = "192.0.2.1";
-    facts->runtime = "containerd";
-    facts->full_name = "web_shop(UID)";
-    pod_status_put(facts, mp_read(spec.data, spec.len), mp_read(old.data, old.len), 7, &out);
+    info->worker = &f->w;
+    info->host_ip = "192.0.2.1";
+    info->runtime = "containerd";
+    info->full_name = "web_shop(UID)";
+    pod_status_put(info, mp_read(spec.data, spec.len), mp_read(old.data, old.len), 7, &out);
     buf_clear(json);
     json_write(mp_read(out.data, out.len), json);
 }
@@ -66,20 +66,20 @@ static void status_between_two_runs(void **state)
 {
     (void)state;
     struct fixture f;
-    struct pod_facts facts = {0};
+    struct pod_info info = {0};
     struct buf buf_auto json = BUF_INIT;
     fixture_open(&f, ONE_CONTAINER);
     set_up_sandbox(&f);
     start_container(&f, 0);
     exit_container(&f, 0, 3);
     expect_step(&f, STEP_START);
-    status_json(&f, &facts, ONE_BODY, "{}", &json);
+    status_json(&f, &info, ONE_BODY, "{}", &json);
     expect_text(&json, "\"lastState\":{},");
     expect_text(&json, "\"restartCount\":0,\"started\":false,\"state\":{\"terminated\":{");
     pod_worker_started(&f.w, 0, "id", "image", 1, f.now);
     exit_container(&f, 0, 4);
     struct pod_step ended = expect_step(&f, STEP_NONE);
-    status_json(&f, &facts, ONE_BODY, "{}", &json);
+    status_json(&f, &info, ONE_BODY, "{}", &json);
     expect_text(&json,
                 "\"state\":{\"terminated\":{\"containerID\":\"containerd://id\",\"exitCode\":4,");
     expect_text(
@@ -88,7 +88,7 @@ static void status_between_two_runs(void **state)
     assert_true(ended.wake_ms >= f.now + 2000);
     f.now = ended.wake_ms;
     expect_step(&f, STEP_NONE);
-    status_json(&f, &facts, ONE_BODY, "{}", &json);
+    status_json(&f, &info, ONE_BODY, "{}", &json);
     expect_text(
         &json,
         "\"lastState\":{\"terminated\":{\"containerID\":\"containerd://id\",\"exitCode\":4,");
@@ -101,13 +101,13 @@ static void status_of_a_pod_that_the_node_ended(void **state)
 {
     (void)state;
     struct fixture f;
-    struct pod_facts facts = {0};
+    struct pod_info info = {0};
     struct buf buf_auto json = BUF_INIT;
     fixture_open(&f, ONE_CONTAINER);
     set_up_sandbox(&f);
     expect_step(&f, STEP_START);
     assert_true(pod_worker_fail(&f.w, "Evicted", "The node was low on memory", 1000, f.now));
-    status_json(&f, &facts, ONE_BODY, "{}", &json);
+    status_json(&f, &info, ONE_BODY, "{}", &json);
     expect_text(&json, "\"phase\":\"Failed\"");
     expect_text(&json, "\"reason\":\"Evicted\"");
     expect_text(&json, "\"reason\":\"TerminationByKubelet\",\"status\":\"True\",\"type\":"
@@ -121,7 +121,7 @@ static void containers_share_the_space_for_messages(void **state)
 {
     (void)state;
     struct fixture f;
-    struct pod_facts facts = {0};
+    struct pod_info info = {0};
     struct buf buf_auto json = BUF_INIT;
     char message[4001] = {0};
     for (unsigned i = 0; i < 4000; i += 2) memcpy(message + i, "\xc3\xa4", 2);
@@ -132,7 +132,7 @@ static void containers_share_the_space_for_messages(void **state)
     start_container(&f, 0);
     const struct exit_report e = {.code = 1, .message = message, .finished_s = 1};
     pod_worker_exited(&f.w, 0, &e, f.now);
-    status_json(&f, &facts, ONE_BODY, "{}", &json);
+    status_json(&f, &info, ONE_BODY, "{}", &json);
     const char *text = strstr(json.data, "\"message\":\"\xc3");
     assert_non_null(text);
     assert_int_equal(strcspn(text + 11, "\""), 2456);
@@ -143,7 +143,7 @@ static void lost_files_do_not_reset_the_restart_count(void **state)
 {
     (void)state;
     struct fixture f;
-    struct pod_facts facts = {0};
+    struct pod_info info = {0};
     struct buf buf_auto json = BUF_INIT, told = BUF_INIT;
     const char *status =
         "{\"containerStatuses\":[{\"name\":\"a\",\"containerID\":\"containerd://x\","
@@ -153,7 +153,7 @@ static void lost_files_do_not_reset_the_restart_count(void **state)
     pod_worker_recall(&f.w, mp_read(told.data, told.len));
     set_up_sandbox(&f);
     start_container(&f, 0);
-    status_json(&f, &facts, ONE_BODY, "{}", &json);
+    status_json(&f, &info, ONE_BODY, "{}", &json);
     expect_text(&json, "\"restartCount\":5,");
     expect_text(&json, "\"exitCode\":137");
     fixture_close(&f);
@@ -176,9 +176,9 @@ static void status_has_the_fields_of_the_kubelet(void **state)
     const struct exit_report killed = {.code = 137, .reason = "OOMKilled", .finished_s = 5};
     pod_worker_exited(&f.w, 0, &killed, f.now);
     start_container(&f, 0);
-    struct pod_facts facts = {
+    struct pod_info info = {
         .worker = &f.w, .host_ip = "192.0.2.1", .runtime = "containerd", .started_s = 1};
-    pod_status_put(&facts, mp_read(body.data, body.len), mp_read(told.data, told.len), 7, &out);
+    pod_status_put(&info, mp_read(body.data, body.len), mp_read(told.data, told.len), 7, &out);
     json_write(mp_read(out.data, out.len), &json);
     static const char *const parts[] = {
         "{\"type\":\"PodScheduled\",\"status\":\"True\"}",
@@ -193,13 +193,13 @@ static void status_has_the_fields_of_the_kubelet(void **state)
         if (!strstr(json.data, parts[i])) fail_msg("%s\nis not in\n%s", parts[i], json.data);
     }
     struct buf buf_auto again = BUF_INIT;
-    pod_status_put(&facts, mp_read(body.data, body.len), mp_read(told.data, told.len), 99, &again);
+    pod_status_put(&info, mp_read(body.data, body.len), mp_read(told.data, told.len), 99, &again);
     assert_int_equal(again.len, out.len); /* no change: the same bytes at a later time */
     assert_memory_equal(again.data, out.data, out.len);
-    facts.generation = 3;
+    info.generation = 3;
     buf_clear(&out);
     buf_clear(&json);
-    pod_status_put(&facts, mp_read(body.data, body.len), mp_read(told.data, told.len), 99, &out);
+    pod_status_put(&info, mp_read(body.data, body.len), mp_read(told.data, told.len), 99, &out);
     json_write(mp_read(out.data, out.len), &json);
     expect_text(&json, "{\"type\":\"PodScheduled\",\"status\":\"True\",\"observedGeneration\":3}");
     expect_text(&json, "\"observedGeneration\":3,\"status\":\"True\",\"type\":\"Ready\"");

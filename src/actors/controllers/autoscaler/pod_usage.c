@@ -129,47 +129,46 @@ static bool item_used(const struct usage_scope *q, struct mp item, int64_t *sum)
 }
 
 static void measure_remotely(struct usage_scope *q, const struct object *pod,
-                             struct replica_facts *facts, int64_t *used)
+                             struct replica_info *info, int64_t *used)
 {
     const struct mp *item = map_get(&q->items, pod->id->name, pod->id->name_len);
     int64_t window_ns = 0;
     if (!item) return;
-    facts->is_measured =
+    info->is_measured =
         q->resource.n ? item_used(q, *item, used) : metric_value(mp_get(*item, "value"), used);
-    q->has_figures |= facts->is_measured;
-    time_ms(mp_get(*item, "timestamp"), &facts->measured_ms);
+    q->has_figures |= info->is_measured;
+    time_ms(mp_get(*item, "timestamp"), &info->measured_ms);
     if (!duration_parse(mp_str(mp_get(*item, "window")), &window_ns, NULL))
-        facts->window_ms = window_ns / 1000000;
+        info->window_ms = window_ns / 1000000;
 }
 
-static void measure(struct usage_scope *q, const struct object *pod, struct replica_facts *facts,
+static void measure(struct usage_scope *q, const struct object *pod, struct replica_info *info,
                     int64_t *used)
 {
     const struct usage_report *report = usage_table_get(q->usage, pod->node, q->now_ms);
-    facts->is_measured = pod_used(q, pod, report, used);
-    facts->measured_ms = report ? report->at_ms : 0;
-    facts->window_ms = report ? report->window_ms : 0;
+    info->is_measured = pod_used(q, pod, report, used);
+    info->measured_ms = report ? report->at_ms : 0;
+    info->window_ms = report ? report->window_ms : 0;
 }
 
 static struct replica pod_replica(struct usage_scope *q, const struct object *pod)
 {
     struct replica r = {0};
     struct str phase = pod_phase(pod);
-    struct replica_facts facts = {
+    struct replica_info info = {
         .is_gone = pod->deleted_s || str_is(phase, "Failed"),
         .is_pending = !phase.n || str_is(phase, "Pending"),
     };
-    (q->usage ? measure : measure_remotely)(q, pod, &facts, &r.used);
+    (q->usage ? measure : measure_remotely)(q, pod, &info, &r.used);
     if (q->is_cpu) {
         struct mp ready = status_condition(pod->status, "Ready");
-        facts.is_unready = mp_is(mp_get(ready, "status"), "False");
-        facts.has_condition =
-            time_ms(status_path(pod->status, "startTime"), &facts.started_ms) &&
-            time_ms(status_value(pod->status, mp_get(ready, "lastTransitionTime")),
-                    &facts.changed_ms);
+        info.is_unready = mp_is(mp_get(ready, "status"), "False");
+        info.has_condition = time_ms(status_path(pod->status, "startTime"), &info.started_ms) &&
+                             time_ms(status_value(pod->status, mp_get(ready, "lastTransitionTime")),
+                                     &info.changed_ms);
     }
     if (q->with_requests) r.request = pod_request(q, pod);
-    r.state = replica_state(&facts, q->is_cpu, q->wall_ms);
+    r.state = replica_state(&info, q->is_cpu, q->wall_ms);
     return r;
 }
 

@@ -9,7 +9,7 @@ enum {
 
 /* While a pod may still be starting, only a whole window of figures after it became ready counts.
  * Later an unready pod counts, unless it never was ready. */
-static bool is_starting(const struct replica_facts *pod, int64_t now_ms)
+static bool is_starting(const struct replica_info *pod, int64_t now_ms)
 {
     if (!pod->has_condition) return true;
     if (pod->started_ms + STARTING_MS > now_ms)
@@ -17,7 +17,7 @@ static bool is_starting(const struct replica_facts *pod, int64_t now_ms)
     return pod->is_unready && pod->started_ms + FIRST_READY_MS > pod->changed_ms;
 }
 
-enum replica_state replica_state(const struct replica_facts *pod, bool of_cpu, int64_t now_ms)
+enum replica_state replica_state(const struct replica_info *pod, bool of_cpu, int64_t now_ms)
 {
     if (pod->is_gone) return REPLICA_IGNORED;
     if (pod->is_pending) return REPLICA_UNREADY;

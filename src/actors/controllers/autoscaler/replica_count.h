@@ -24,7 +24,7 @@ struct replica {
 };
 
 /* What the state of a pod follows from. Times are Unix milliseconds. */
-struct replica_facts {
+struct replica_info {
     bool is_gone;        /* failed, or being deleted */
     bool is_pending;     /* its phase */
     bool is_measured;    /* there are figures */
@@ -36,7 +36,7 @@ struct replica_facts {
     int64_t window_ms;   /* the length of that time */
 };
 /* of_cpu: for CPU, which pods need more of while they start than later. */
-enum replica_state replica_state(const struct replica_facts *pod, bool of_cpu, int64_t now_ms);
+enum replica_state replica_state(const struct replica_info *pod, bool of_cpu, int64_t now_ms);
 
 struct replica_target {
     bool in_percent; /* of the requests; else an amount for each pod */

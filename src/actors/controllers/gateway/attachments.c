@@ -43,7 +43,8 @@ static void count_route(const struct gateway_controller *c, struct gateway_name 
     for (struct mp_iter it = mp_items(mp_get(spec, "parentRefs")); mp_iter_next(&it);) {
         struct gateway_fault why;
         if (parent_is(it.value, ns, g.ns, g.name))
-            attached |= gateway_attach(&c->facts, g.ns, listeners, count, ns, spec, it.value, &why);
+            attached |=
+                gateway_attach(&c->lookup, g.ns, listeners, count, ns, spec, it.value, &why);
     }
     if (!attached || route_check(spec).reason) return;
     for (unsigned i = 0; i < count; i++)
@@ -57,7 +58,8 @@ static void update_counts(const struct gateway_controller *c, struct gateway_nam
         world_get(c->reconciler.world, gateway_kind(GATEWAY_GATEWAY), istr_find(g.ns), g.name);
     mem_auto struct gateway_listener *listeners =
         mem_alloc(GATEWAY_LISTENERS_MAX * sizeof *listeners);
-    unsigned count = gateway_listeners(&c->facts, g.ns, doc_path(gateway->body, "spec"), listeners);
+    unsigned count =
+        gateway_listeners(&c->lookup, g.ns, doc_path(gateway->body, "spec"), listeners);
     count_route(c, g, listeners, count, route, sign, counts);
 }
 

@@ -234,7 +234,7 @@ static void gateway_add_all(struct reconciler *r)
 static void gateway_init(struct reconciler *r, const struct controller_times *times)
 {
     (void)times;
-    gateway_facts_init(controller_of(r));
+    gateway_lookup_init(controller_of(r));
 }
 
 static void gateway_free(struct reconciler *r)

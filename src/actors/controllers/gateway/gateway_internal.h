@@ -11,7 +11,7 @@
 
 struct gateway_controller {
     struct reconciler reconciler;
-    struct gateway_facts facts; /* read from the world */
+    struct gateway_lookup lookup; /* read from the world */
     struct proxy_nodes proxies;
     struct map certificates;    /* uid of a Secret -> what was found in it (certificates.c) */
     struct map path_matches;    /* matches for each path of a hostname (path_matches.c) */
@@ -60,7 +60,7 @@ void ports_read(struct gateway_controller *c);
 bool ports_follow(struct gateway_controller *c, const struct change *change);
 
 /* facts.c */
-void gateway_facts_init(struct gateway_controller *c);
+void gateway_lookup_init(struct gateway_controller *c);
 /* Is there such a Gateway, and is its class served here? */
 const struct object *gateway_served(const struct gateway_controller *c, istr ns, struct str name);
 bool gateway_is_ours(const struct gateway_controller *c, const struct object *gateway);

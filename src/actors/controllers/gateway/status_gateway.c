@@ -13,7 +13,7 @@ struct gateway_summary {
 static struct gateway_summary *summarize(struct gateway_controller *c, const struct object *gateway)
 {
     struct gateway_summary *s = mem_new(struct gateway_summary);
-    s->count = gateway_listeners(&c->facts, istr_str(gateway->id->ns),
+    s->count = gateway_listeners(&c->lookup, istr_str(gateway->id->ns),
                                  doc_path(gateway->body, "spec"), s->listeners);
     for (unsigned i = 0; i < s->count; i++) {
         const struct gateway_listener *l = &s->listeners[i];

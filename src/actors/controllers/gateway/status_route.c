@@ -19,8 +19,8 @@ static struct gateway_fault check_parent(const struct gateway_controller *c,
     struct gateway_listener *listeners = mem_alloc(GATEWAY_LISTENERS_MAX * sizeof *listeners);
     struct str ns = istr_str(gateway->id->ns);
     struct gateway_fault fault;
-    unsigned count = gateway_listeners(&c->facts, ns, doc_path(gateway->body, "spec"), listeners);
-    gateway_attach(&c->facts, ns, listeners, count, istr_str(route->id->ns),
+    unsigned count = gateway_listeners(&c->lookup, ns, doc_path(gateway->body, "spec"), listeners);
+    gateway_attach(&c->lookup, ns, listeners, count, istr_str(route->id->ns),
                    doc_path(route->body, "spec"), parent_ref, &fault);
     mem_free(listeners);
     return fault;
@@ -42,7 +42,7 @@ void gateway_route_status(struct gateway_controller *c, const struct object *rou
     struct mp spec = doc_path(route->body, "spec");
     struct gateway_fault values = route_check(spec);
     if (!values.reason) values = path_matches_check(c, route);
-    struct gateway_fault refs = route_check_refs(&c->facts, istr_str(route->id->ns), spec);
+    struct gateway_fault refs = route_check_refs(&c->lookup, istr_str(route->id->ns), spec);
     record_list_auto struct record_list parents = {0};
     /* What other controllers say of their Gateways stays. */
     for (struct mp_iter it = mp_items(status_path(route->status, "parents")); mp_iter_next(&it);)

@@ -11,7 +11,7 @@ struct rule_action {
     size_t prefix;
 };
 struct rule_writer {
-    const struct view_facts *facts;
+    const struct view_lookup *lookup;
     const struct rule_chain *chain;
     struct buf *out;
     struct rule_action *actions;

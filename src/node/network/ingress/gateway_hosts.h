@@ -59,6 +59,6 @@ bool rule_chain_find(struct rule_chain *c, const struct host_table *t, const str
 struct buf *path_line_begin(struct routes *r, const struct gateway_host *h, struct str path,
                             bool exact);
 /* Appends what HAProxy looks up (routes.h); gateway_paths.c. */
-void hosts_write(const struct host_table *t, const struct view_facts *f, struct routes *r);
+void hosts_write(const struct host_table *t, const struct view_lookup *f, struct routes *r);
 
 #endif

@@ -20,15 +20,15 @@ void routes_add_gateways(struct routes *r, struct view *v, const struct map *ref
                          const struct ingress_claims *claims);
 
 /* The rules' questions, answered from a view. */
-struct view_facts {
-    struct gateway_facts facts;
+struct view_lookup {
+    struct gateway_lookup lookup;
     struct view *view;
     struct grant *grants; /* what ReferenceGrants lead to, in order */
     size_t grant_count, grant_cap;
 };
-/* The view must not change until view_facts_free. */
-void view_facts_init(struct view_facts *f, struct view *v, const unsigned char *ports);
-void view_facts_free(struct view_facts *f);
+/* The view must not change until view_lookup_free. */
+void view_lookup_init(struct view_lookup *f, struct view *v, const unsigned char *ports);
+void view_lookup_free(struct view_lookup *f);
 /* NULL: the Service has no such port. */
 const struct view_port *service_tcp_port(const struct view_service *s, int64_t number);
 
@@ -58,9 +58,9 @@ struct rule_chain {
     bool tls;
 };
 /* If every request of the chain goes to one address as it is: appends this as "ADDRESS_PORT". */
-bool rule_chain_target(const struct view_facts *f, const struct rule_chain *c, struct buf *out);
+bool rule_chain_target(const struct view_lookup *f, const struct rule_chain *c, struct buf *out);
 /* Appends the lines of an HAProxy backend that does what the rules say. */
-void rule_chain_write(const struct view_facts *f, const struct rule_chain *c, struct buf *out);
+void rule_chain_write(const struct view_lookup *f, const struct rule_chain *c, struct buf *out);
 
 /* Appends a path as clients send it: what cannot stand in a request's line is written as %XX. So no
  * text of an object can become a line of its own. */

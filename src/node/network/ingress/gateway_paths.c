@@ -15,7 +15,7 @@ struct backend {
 
 struct writer {
     const struct host_table *hosts;
-    const struct view_facts *facts;
+    const struct view_lookup *lookup;
     struct routes *routes;
     struct map backends; /* digest of the text -> backend */
     unsigned repeated;   /* lines of less precise hosts */
@@ -39,8 +39,8 @@ static const char *backend_name(struct writer *w, const struct buf *text)
 static void put_target(struct writer *w, const struct rule_chain *chain, struct buf *out)
 {
     struct buf buf_auto text = BUF_INIT;
-    if (rule_chain_target(w->facts, chain, out)) return;
-    rule_chain_write(w->facts, chain, &text);
+    if (rule_chain_target(w->lookup, chain, out)) return;
+    rule_chain_write(w->lookup, chain, &text);
     buf_puts(out, backend_name(w, &text));
 }
 
@@ -145,9 +145,9 @@ static void put_host(struct writer *w, const struct gateway_host *h)
     if (labels < sizeof r->labels) r->labels[labels] = true;
 }
 
-void hosts_write(const struct host_table *t, const struct view_facts *f, struct routes *r)
+void hosts_write(const struct host_table *t, const struct view_lookup *f, struct routes *r)
 {
-    struct writer w = {.hosts = t, .facts = f, .routes = r};
+    struct writer w = {.hosts = t, .lookup = f, .routes = r};
     struct backend *backend;
     for (unsigned i = 0; i < t->count; i++) {
         put_paths(&w, t->all[i]);

@@ -14,7 +14,7 @@ struct gateway {
 };
 
 struct builder {
-    struct view_facts facts;
+    struct view_lookup lookup;
     struct routes *routes;
     struct map gateways; /* by key */
     struct host_table hosts;
@@ -63,7 +63,7 @@ static void add_route(struct builder *b, const struct view_gateway *route, unsig
         const struct gateway *g = parent_of(b, route, it.value);
         struct gateway_fault why;
         if (!g) continue;
-        uint64_t attached = gateway_attach(&b->facts.facts, istr_str(g->object->ns), g->listeners,
+        uint64_t attached = gateway_attach(&b->lookup.lookup, istr_str(g->object->ns), g->listeners,
                                            g->count, istr_str(route->ns), spec, it.value, &why);
         for (unsigned i = 0; i < g->count; i++)
             if (attached >> i & 1 && listener_is_served(&g->listeners[i]))
@@ -89,7 +89,7 @@ static void add_gateway(struct builder *b, const struct view_gateway *object)
     snprintf(g->key, n + 1, "%s/%s", object->ns, object->name);
     g->object = object;
     g->listeners = mem_alloc(GATEWAY_LISTENERS_MAX * sizeof *g->listeners);
-    g->count = gateway_listeners(&b->facts.facts, ns, doc_root(object->spec), g->listeners);
+    g->count = gateway_listeners(&b->lookup.lookup, ns, doc_root(object->spec), g->listeners);
     map_put(&b->gateways, g->key, n, g);
     for (unsigned i = 0; i < g->count; i++) {
         const struct gateway_listener *l = &g->listeners[i];
@@ -160,7 +160,7 @@ static void builder_free(struct builder *b)
     }
     map_free(&b->gateways);
     hosts_free(&b->hosts);
-    view_facts_free(&b->facts);
+    view_lookup_free(&b->lookup);
     mem_free(b);
 }
 
@@ -177,7 +177,7 @@ void routes_add_gateways(struct routes *r, struct view *v, const struct map *ref
     const struct view_gateway **routes = sorted(v, NETWORK_ROUTE, &route_count);
     unsigned order = 0;
     b->routes = r;
-    view_facts_init(&b->facts, v, b->ports);
+    view_lookup_init(&b->lookup, v, b->ports);
     gateway_ports_init(b->ports);
     for (size_t i = 0; i < count; i++) gateway_ports_add(b->ports, doc_root(gateways[i]->spec));
     for (size_t i = 0; i < count; i++)
@@ -188,7 +188,7 @@ void routes_add_gateways(struct routes *r, struct view *v, const struct map *ref
     }
     hosts_group(&b->hosts);
     hosts_settle_conflicts(&b->hosts, claims, r);
-    hosts_write(&b->hosts, &b->facts, r);
+    hosts_write(&b->hosts, &b->lookup, r);
     builder_free(b);
     mem_free(routes);
     mem_free(gateways);

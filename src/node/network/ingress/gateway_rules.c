@@ -115,7 +115,7 @@ static const struct view_service *service_of(const struct rule_writer *w,
 {
     struct mp other = mp_get(backend, "namespace");
     struct str ns = other.type == MP_STR ? other.s : istr_str(a->match->route->ns);
-    return view_find_service(w->facts->view, ns, mp_str(mp_get(backend, "name")));
+    return view_find_service(w->lookup->view, ns, mp_str(mp_get(backend, "name")));
 }
 
 static unsigned backend_addresses(const struct rule_writer *w, const struct rule_action *a,
@@ -145,7 +145,7 @@ static void put_backend(struct rule_writer *w, const struct rule_action *a, stru
     struct buf buf_auto addresses = BUF_INIT;
     struct str ns = istr_str(a->match->route->ns), rest, word;
     put_filters(w, a, mp_get(backend, "filters"));
-    if (backend_check(&w->facts->facts, ns, backend).reason) {
+    if (backend_check(&w->lookup->lookup, ns, backend).reason) {
         put_refusal(w, 500, "a backend of this HTTPRoute cannot be used; see its status");
         return;
     }
@@ -236,9 +236,9 @@ static void put_action(struct rule_writer *w, unsigned i)
     put_backends(w, a);
 }
 
-void rule_chain_write(const struct view_facts *f, const struct rule_chain *c, struct buf *out)
+void rule_chain_write(const struct view_lookup *f, const struct rule_chain *c, struct buf *out)
 {
-    struct rule_writer w = {.facts = f, .chain = c, .out = out};
+    struct rule_writer w = {.lookup = f, .chain = c, .out = out};
     put_matches(&w);
     for (unsigned i = 0; i < w.count; i++) put_action(&w, i);
     buf_puts(out, "  http-request set-dst var(txn.t),field(1,_)\n"
@@ -251,17 +251,17 @@ void rule_chain_write(const struct view_facts *f, const struct rule_chain *c, st
     mem_free(w.actions);
 }
 
-bool rule_chain_target(const struct view_facts *f, const struct rule_chain *c, struct buf *out)
+bool rule_chain_target(const struct view_lookup *f, const struct rule_chain *c, struct buf *out)
 {
     const struct rule_match *m = c->matches[0];
     struct mp backends = mp_get(m->rule, "backendRefs"), backend = mp_at(backends, 0);
     struct str ns = istr_str(m->route->ns);
     struct rule_action a = {m, m->rule, 0};
-    struct rule_writer w = {.facts = f, .chain = c};
+    struct rule_writer w = {.lookup = f, .chain = c};
     struct buf buf_auto text = BUF_INIT;
     if (!match_is_plain(m) || backends.count != 1 || !weight_of(backend) ||
         mp_get(m->rule, "filters").count || mp_get(m->rule, "timeouts").count ||
-        mp_get(backend, "filters").count || backend_check(&f->facts, ns, backend).reason ||
+        mp_get(backend, "filters").count || backend_check(&f->lookup, ns, backend).reason ||
         backend_is_h2c(&w, &a, backend) || backend_addresses(&w, &a, backend, &text) != 1)
         return false;
     buf_append(out, text.data, text.len - 1);

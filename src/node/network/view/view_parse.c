@@ -104,7 +104,7 @@ void view_slice_clear(struct view_slice *s)
 }
 
 /* How much room the hostnames and hints of a slice take. */
-static void measure_facts(struct network_slice all, size_t *text, size_t *names)
+static void measure_info(struct network_slice all, size_t *text, size_t *names)
 {
     struct network_endpoint e;
     *text = *names = 0;
@@ -129,7 +129,7 @@ static void parse_endpoints(struct view_slice *s, struct network_slice all)
 {
     size_t text_size, name_count;
     uint32_t node_count = 0;
-    measure_facts(all, &text_size, &name_count);
+    measure_info(all, &text_size, &name_count);
     istr *nodes = mem_zalloc((all.node_names.count + 1) * sizeof *nodes);
     for (struct mp_iter it = mp_items(all.node_names); mp_iter_next(&it);)
         nodes[node_count++] = istr_get(mp_str(it.value));

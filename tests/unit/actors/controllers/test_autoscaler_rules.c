@@ -175,18 +175,18 @@ static void a_pod_counts_once_its_usage_is_that_of_its_load(void **state)
         {"never ready", 6 * MINUTE, 1000, 6 * MINUTE, true, REPLICA_UNREADY},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct replica_facts pod = {.is_measured = true,
-                                    .has_condition = true,
-                                    .is_unready = cases[i].is_unready,
-                                    .changed_ms = cases[i].changed,
-                                    .measured_ms = cases[i].measured,
-                                    .window_ms = WINDOW};
+        struct replica_info pod = {.is_measured = true,
+                                   .has_condition = true,
+                                   .is_unready = cases[i].is_unready,
+                                   .changed_ms = cases[i].changed,
+                                   .measured_ms = cases[i].measured,
+                                   .window_ms = WINDOW};
         if (replica_state(&pod, true, cases[i].now) != cases[i].expected)
             fail_msg("%s", cases[i].name);
         assert_int_equal(replica_state(&pod, false, cases[i].now), REPLICA_MEASURED);
     }
-    struct replica_facts silent = {.has_condition = true}, pending = {.is_pending = true},
-                         gone = {.is_gone = true, .is_measured = true};
+    struct replica_info silent = {.has_condition = true}, pending = {.is_pending = true},
+                        gone = {.is_gone = true, .is_measured = true};
     assert_int_equal(replica_state(&silent, true, MINUTE), REPLICA_MISSING);
     assert_int_equal(replica_state(&pending, false, MINUTE), REPLICA_UNREADY);
     assert_int_equal(replica_state(&gone, false, MINUTE), REPLICA_IGNORED);

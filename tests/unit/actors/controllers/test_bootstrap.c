@@ -53,11 +53,11 @@ static void the_kubernetes_service_leads_to_the_masters(void **state)
                                      .api_count = 3,
                                      .service_ranges = services,
                                      .service_range_count = 2};
-    struct bootstrap_facts facts = {.options = &options};
+    struct bootstrap_info info = {.options = &options};
     istr ns = istr_of("default");
     struct bootstrap_objects *all = bootstrap_objects_new();
     struct doc *d = bootstrap_object_body(
-        bootstrap_objects_find(all, kind_endpoints, ns, STR("kubernetes")), &facts);
+        bootstrap_objects_find(all, kind_endpoints, ns, STR("kubernetes")), &info);
     buf_auto struct buf json = BUF_INIT;
     json_write(doc_root(d), &json);
     buf_putc(&json, '\0');
@@ -69,29 +69,29 @@ static void the_kubernetes_service_leads_to_the_masters(void **state)
         "\"ip\":\"::1\"}],\"ports\":[{\"name\":\"https\",\"port\":7443,\"protocol\":\"TCP\"}]}]}");
     doc_unref(d);
     d = bootstrap_object_body(bootstrap_objects_find(all, kind_service, ns, STR("kubernetes")),
-                              &facts);
+                              &info);
     assert_true(mp_is(doc_path(d, "spec.clusterIP"), "10.9.0.1"));
     assert_int_equal(doc_path(d, "spec.clusterIPs").count, 1);
     doc_unref(d);
     d = bootstrap_object_body(
-        bootstrap_objects_find(all, kind_service, istr_of("kube-system"), STR("kube-dns")), &facts);
+        bootstrap_objects_find(all, kind_service, istr_of("kube-system"), STR("kube-dns")), &info);
     assert_true(mp_is(mp_at(doc_path(d, "spec.clusterIPs"), 0), "10.9.0.10"));
     assert_true(mp_is(mp_at(doc_path(d, "spec.clusterIPs"), 1), "fd09::a"));
     doc_unref(d);
     d = bootstrap_object_body(
-        bootstrap_objects_find(all, kind_endpointslice, ns, STR("kubernetes")), &facts);
+        bootstrap_objects_find(all, kind_endpointslice, ns, STR("kubernetes")), &info);
     assert_int_equal(doc_path(d, "endpoints").count, 2);
     doc_unref(d);
     d = bootstrap_object_body(
-        bootstrap_objects_find(all, kind_endpointslice, ns, STR("kubernetes-2")), &facts);
+        bootstrap_objects_find(all, kind_endpointslice, ns, STR("kubernetes-2")), &info);
     assert_int_equal(doc_path(d, "endpoints").count, 1);
     assert_true(mp_is(doc_path(d, "addressType"), "IPv6"));
     doc_unref(d);
     assert_null(bootstrap_object_body(
-        bootstrap_objects_find(all, kind_endpointslice, ns, STR("kubernetes-3")), &facts));
+        bootstrap_objects_find(all, kind_endpointslice, ns, STR("kubernetes-3")), &info));
     options.api_count = 0;
     assert_null(bootstrap_object_body(
-        bootstrap_objects_find(all, kind_service, ns, STR("kubernetes")), &facts));
+        bootstrap_objects_find(all, kind_service, ns, STR("kubernetes")), &info));
     assert_null(bootstrap_objects_find(all, kind_service, NULL, STR("kubernetes")));
     mem_free(all);
 }

@@ -45,11 +45,11 @@ static void each_fact_is_judged_for_both_uses_and_families(void **state)
                                 &r.count[RANGE_SERVICES]));
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         buf_auto struct buf why = BUF_INIT;
-        struct network_fact fact = {
+        struct network_item item = {
             .kind = cases[i].kind, .bits = cases[i].bits, .device = cases[i].device};
-        assert_true(ip_parse(str_of(cases[i].ip), &fact.ip));
-        if (range_conflict_find(&r, RANGE_PODS, &fact, &why) != cases[i].pods ||
-            range_conflict_find(&r, RANGE_SERVICES, &fact, &why) != cases[i].services)
+        assert_true(ip_parse(str_of(cases[i].ip), &item.ip));
+        if (range_conflict_find(&r, RANGE_PODS, &item, &why) != cases[i].pods ||
+            range_conflict_find(&r, RANGE_SERVICES, &item, &why) != cases[i].services)
             fail_msg("case %zu: %s", i, cases[i].ip);
         if (cases[i].pods || cases[i].services)
             assert_non_null(strstr(why.data, cases[i].ip));

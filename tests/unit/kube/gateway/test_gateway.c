@@ -79,13 +79,13 @@ static void durations_are_read(void **state)
 
 static struct buf labels, grant;
 
-static struct mp labels_of(const struct gateway_facts *f, struct str ns)
+static struct mp labels_of(const struct gateway_lookup *f, struct str ns)
 {
     (void)f;
     return parse(str_is(ns, "b") ? "{'team':'x'}" : "{}", &labels);
 }
 
-static bool is_granted(const struct gateway_facts *f, const struct gateway_reference *r)
+static bool is_granted(const struct gateway_lookup *f, const struct gateway_reference *r)
 {
     (void)f;
     struct mp spec = parse("{'from':[{'group':'gateway.networking.k8s.io','kind':'HTTPRoute',"
@@ -94,7 +94,7 @@ static bool is_granted(const struct gateway_facts *f, const struct gateway_refer
     return str_is(r->ns, "b") && grant_allows(spec, r);
 }
 
-static enum gateway_service find_service(const struct gateway_facts *f, struct str ns,
+static enum gateway_service find_service(const struct gateway_lookup *f, struct str ns,
                                          struct str name, int64_t port)
 {
     (void)f, (void)ns;
@@ -102,14 +102,15 @@ static enum gateway_service find_service(const struct gateway_facts *f, struct s
     return port == 80 ? SERVICE_FOUND : SERVICE_WITHOUT_PORT;
 }
 
-static bool has_secret(const struct gateway_facts *f, struct str ns, struct str name)
+static bool has_secret(const struct gateway_lookup *f, struct str ns, struct str name)
 {
     (void)f, (void)ns;
     return str_is(name, "cert");
 }
 
 static unsigned char ports[GATEWAY_PORTS];
-static const struct gateway_facts facts = {labels_of, is_granted, find_service, has_secret, ports};
+static const struct gateway_lookup lookup = {labels_of, is_granted, find_service, has_secret,
+                                             ports};
 
 static void check(const char *what, struct gateway_fault got, const char *reason)
 {
@@ -135,7 +136,7 @@ static void backends_are_checked(void **state)
     };
     struct buf buf_auto json = BUF_INIT;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
-        check(cases[i].ref, backend_check(&facts, STR("a"), parse(cases[i].ref, &json)),
+        check(cases[i].ref, backend_check(&lookup, STR("a"), parse(cases[i].ref, &json)),
               cases[i].reason);
 }
 
@@ -174,7 +175,7 @@ static void listeners_are_checked(void **state)
     struct mp spec = parse(text.data, &json);
     gateway_ports_init(ports);
     gateway_ports_add(ports, spec);
-    assert_int_equal(gateway_listeners(&facts, STR("a"), spec, got), CASES);
+    assert_int_equal(gateway_listeners(&lookup, STR("a"), spec, got), CASES);
     for (size_t i = 0; i < CASES; i++) {
         check(cases[i].listener, got[i].accepted, cases[i].accepted);
         check(cases[i].listener, got[i].conflict, cases[i].conflict);
@@ -214,11 +215,11 @@ static void routes_attach_where_they_may(void **state)
         "'namespaces':{'from':'Selector','selector':{'matchExpressions':[{'key':"
         "'kubernetes.io/metadata.name','operator':'NotIn','values':['a']}]}}}}]}",
         &json);
-    unsigned count = gateway_listeners(&facts, STR("a"), spec, listeners);
+    unsigned count = gateway_listeners(&lookup, STR("a"), spec, listeners);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct gateway_fault why;
         uint64_t got =
-            gateway_attach(&facts, STR("a"), listeners, count, str_of(cases[i].ns),
+            gateway_attach(&lookup, STR("a"), listeners, count, str_of(cases[i].ns),
                            parse(cases[i].route, &route), parse(cases[i].parent, &parent), &why);
         check(cases[i].parent, why, cases[i].reason);
         assert_int_equal(got, cases[i].attached);

@@ -105,10 +105,10 @@ static void a_token_of_another_key_is_refused(void **state)
 static void a_key_file_is_private_and_never_replaced(void **state)
 {
     (void)state;
-    struct stat facts;
+    struct stat info;
     struct error err = {0};
-    assert_int_equal(stat(file, &facts), 0);
-    assert_int_equal(facts.st_mode & 0777, 0600);
+    assert_int_equal(stat(file, &info), 0);
+    assert_int_equal(info.st_mode & 0777, 0600);
     assert_int_equal(jwt_key_make(file, &err), E_IO);
     struct jwt_key *k = NULL;
     assert_int_equal(jwt_key_load(&k, "/nowhere/key", &err), E_NOTFOUND);

@@ -102,7 +102,7 @@ static void pods_of_one_template_share_a_form(void **state)
     status_forms_free(&forms);
 }
 
-static void facts_of_a_pod_are_the_same_whole_shared_and_asked_again(void **state)
+static void flags_of_a_pod_are_the_same_whole_shared_and_asked_again(void **state)
 {
     (void)state;
     static const char *const phases[] = {"Pending", "Running", "Succeeded",
@@ -222,7 +222,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pods_of_one_template_share_a_form),
-        cmocka_unit_test(facts_of_a_pod_are_the_same_whole_shared_and_asked_again),
+        cmocka_unit_test(flags_of_a_pod_are_the_same_whole_shared_and_asked_again),
         cmocka_unit_test(real_statuses_come_back_as_they_were),
         cmocka_unit_test(any_status_comes_back_as_it_was),
     };

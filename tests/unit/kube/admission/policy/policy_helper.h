@@ -8,7 +8,7 @@
 enum {
     REQUEST_OBJECT,
     REQUEST_OLD,
-    REQUEST_FACTS,
+    REQUEST_INFO,
     REQUEST_PARAMS,
     REQUEST_NAMESPACE,
     REQUEST_PARTS
@@ -34,9 +34,9 @@ static inline struct request request_of(const char *object)
     static const struct cel_authorizer authorizer = {NULL, request_decide};
     static const char *const others[] = {
         [REQUEST_OLD] = "{'metadata':{'name':'x'},'spec':{'replicas':1}}",
-        [REQUEST_FACTS] = "{'operation':'UPDATE','name':'x','namespace':'n','dryRun':false,"
-                          "'requestResource':{'group':'','version':'v1','resource':'pods'},"
-                          "'userInfo':{'username':'alice','groups':['a','b']}}",
+        [REQUEST_INFO] = "{'operation':'UPDATE','name':'x','namespace':'n','dryRun':false,"
+                         "'requestResource':{'group':'','version':'v1','resource':'pods'},"
+                         "'userInfo':{'username':'alice','groups':['a','b']}}",
         [REQUEST_PARAMS] = "{'max':5}",
         [REQUEST_NAMESPACE] = "{'metadata':{'name':'n','labels':{'env':'test'},"
                               "'creationTimestamp':'2026-01-02T03:04:05Z'}}"};
@@ -44,7 +44,7 @@ static inline struct request request_of(const char *object)
     for (int i = 0; i < REQUEST_PARTS; i++) r.parts[i] = doc_of(others[i] ? others[i] : object);
     r.in = (struct policy_input){.object = doc_mp(&r.parts[REQUEST_OBJECT]),
                                  .old_object = doc_mp(&r.parts[REQUEST_OLD]),
-                                 .request = doc_mp(&r.parts[REQUEST_FACTS]),
+                                 .request = doc_mp(&r.parts[REQUEST_INFO]),
                                  .params = doc_mp(&r.parts[REQUEST_PARAMS]),
                                  .namespace_object = doc_mp(&r.parts[REQUEST_NAMESPACE]),
                                  .authorizer = &authorizer};

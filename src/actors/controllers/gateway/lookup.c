@@ -1,17 +1,17 @@
 #include "actors/controllers/gateway/gateway_internal.h"
 
-static struct world *world_of(const struct gateway_facts *f)
+static struct world *world_of(const struct gateway_lookup *f)
 {
-    return container_of(f, struct gateway_controller, facts)->reconciler.world;
+    return container_of(f, struct gateway_controller, lookup)->reconciler.world;
 }
 
-static struct mp labels_of(const struct gateway_facts *f, struct str ns)
+static struct mp labels_of(const struct gateway_lookup *f, struct str ns)
 {
     const struct object *o = world_get(world_of(f), kind_namespace, NULL, ns);
     return o ? object_labels(o) : (struct mp){0};
 }
 
-static bool is_granted(const struct gateway_facts *f, const struct gateway_reference *r)
+static bool is_granted(const struct gateway_lookup *f, const struct gateway_reference *r)
 {
     const struct kind *grants = gateway_kind(GATEWAY_GRANT);
     istr ns = istr_find(r->ns);
@@ -27,7 +27,7 @@ static bool wants_tls(struct mp port)
            mp_is(protocol, "kubernetes.io/wss");
 }
 
-static enum gateway_service find_service(const struct gateway_facts *f, struct str ns,
+static enum gateway_service find_service(const struct gateway_lookup *f, struct str ns,
                                          struct str name, int64_t port)
 {
     istr space = istr_find(ns);
@@ -42,21 +42,21 @@ static enum gateway_service find_service(const struct gateway_facts *f, struct s
     return SERVICE_WITHOUT_PORT;
 }
 
-static bool has_secret(const struct gateway_facts *f, struct str ns, struct str name)
+static bool has_secret(const struct gateway_lookup *f, struct str ns, struct str name)
 {
     istr space = istr_find(ns);
     struct object *o = space ? world_get(world_of(f), kind_secret, space, name) : NULL;
     return o && secret_is_for_tls(o) &&
-           certificate_is_good(container_of(f, struct gateway_controller, facts), o);
+           certificate_is_good(container_of(f, struct gateway_controller, lookup), o);
 }
 
-void gateway_facts_init(struct gateway_controller *c)
+void gateway_lookup_init(struct gateway_controller *c)
 {
-    c->facts = (struct gateway_facts){.labels = labels_of,
-                                      .granted = is_granted,
-                                      .service = find_service,
-                                      .secret = has_secret,
-                                      .ports = c->ports};
+    c->lookup = (struct gateway_lookup){.labels = labels_of,
+                                        .granted = is_granted,
+                                        .service = find_service,
+                                        .secret = has_secret,
+                                        .ports = c->ports};
 }
 
 bool gateway_class_is_ours(const struct object *class)

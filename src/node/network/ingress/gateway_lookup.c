@@ -4,12 +4,12 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 
-static struct view *view_of(const struct gateway_facts *f)
+static struct view *view_of(const struct gateway_lookup *f)
 {
-    return container_of(f, struct view_facts, facts)->view;
+    return container_of(f, struct view_lookup, lookup)->view;
 }
 
-static struct mp labels_of(const struct gateway_facts *f, struct str ns)
+static struct mp labels_of(const struct gateway_lookup *f, struct str ns)
 {
     const struct view_namespace *n = view_find_namespace(view_of(f), ns);
     return n ? doc_root(n->labels) : (struct mp){0};
@@ -30,7 +30,7 @@ static int grant_compare(const void *a, const void *b)
     return order ? order : str_cmp(x->name, y->name);
 }
 
-static void grants_read(struct view_facts *f)
+static void grants_read(struct view_lookup *f)
 {
     const struct view_gateway *g;
     for (size_t i = 0; (g = view_next_gateway(f->view, NETWORK_GRANT, &i));) {
@@ -45,7 +45,7 @@ static void grants_read(struct view_facts *f)
 }
 
 /* By the grants for this name. */
-static bool is_granted_as(const struct view_facts *f, const struct gateway_reference *r,
+static bool is_granted_as(const struct view_lookup *f, const struct gateway_reference *r,
                           struct str name)
 {
     const struct grant key = {.ns = r->ns, .name = name};
@@ -62,10 +62,10 @@ static bool is_granted_as(const struct view_facts *f, const struct gateway_refer
     return false;
 }
 
-static bool is_granted(const struct gateway_facts *f, const struct gateway_reference *r)
+static bool is_granted(const struct gateway_lookup *f, const struct gateway_reference *r)
 {
-    const struct view_facts *facts = container_of(f, struct view_facts, facts);
-    return is_granted_as(facts, r, r->name) || is_granted_as(facts, r, STR(""));
+    const struct view_lookup *lookup = container_of(f, struct view_lookup, lookup);
+    return is_granted_as(lookup, r, r->name) || is_granted_as(lookup, r, STR(""));
 }
 
 /* --- others --- */
@@ -77,7 +77,7 @@ const struct view_port *service_tcp_port(const struct view_service *s, int64_t n
     return NULL;
 }
 
-static enum gateway_service find_service(const struct gateway_facts *f, struct str ns,
+static enum gateway_service find_service(const struct gateway_lookup *f, struct str ns,
                                          struct str name, int64_t port)
 {
     const struct view_service *s = view_find_service(view_of(f), ns, name);
@@ -86,24 +86,24 @@ static enum gateway_service find_service(const struct gateway_facts *f, struct s
 }
 
 /* Known only when the certificate is read. */
-static bool has_secret(const struct gateway_facts *f, struct str ns, struct str name)
+static bool has_secret(const struct gateway_lookup *f, struct str ns, struct str name)
 {
     (void)f, (void)ns, (void)name;
     return true;
 }
 
-void view_facts_init(struct view_facts *f, struct view *v, const unsigned char *ports)
+void view_lookup_init(struct view_lookup *f, struct view *v, const unsigned char *ports)
 {
-    *f = (struct view_facts){.view = v,
-                             .facts = {.labels = labels_of,
-                                       .granted = is_granted,
-                                       .service = find_service,
-                                       .secret = has_secret,
-                                       .ports = ports}};
+    *f = (struct view_lookup){.view = v,
+                              .lookup = {.labels = labels_of,
+                                         .granted = is_granted,
+                                         .service = find_service,
+                                         .secret = has_secret,
+                                         .ports = ports}};
     grants_read(f);
 }
 
-void view_facts_free(struct view_facts *f)
+void view_lookup_free(struct view_lookup *f)
 {
     mem_free(f->grants);
 }

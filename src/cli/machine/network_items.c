@@ -1,4 +1,4 @@
-#include "cli/machine/network_facts.h"
+#include "cli/machine/network_items.h"
 
 #include "base/files.h"
 #include "base/text_file.h"
@@ -12,7 +12,7 @@
 #include <linux/rtnetlink.h>
 
 struct visitor {
-    network_fact_fn *visit;
+    network_item_fn *visit;
     void *ctx;
 };
 
@@ -21,9 +21,9 @@ static int visit_addresses(const struct visitor *v, struct error *err)
     struct ifaddrs *all;
     if (getifaddrs(&all)) return error_set(err, E_IO, "its addresses: %s", strerror(errno));
     for (const struct ifaddrs *a = all; a; a = a->ifa_next) {
-        const struct network_fact fact = {HOST_ADDRESS, ip_of_socket(a->ifa_addr),
+        const struct network_item item = {HOST_ADDRESS, ip_of_socket(a->ifa_addr),
                                           ip_mask_bits(ip_of_socket(a->ifa_netmask)), a->ifa_name};
-        if (fact.ip.size && (a->ifa_flags & IFF_UP)) v->visit(v->ctx, &fact);
+        if (item.ip.size && (a->ifa_flags & IFF_UP)) v->visit(v->ctx, &item);
     }
     freeifaddrs(all);
     return 0;
@@ -34,11 +34,11 @@ static void visit_name_servers(const struct visitor *v, const char *file)
     buf_auto struct buf text = BUF_INIT;
     files_read_all(file, &text, NULL);
     for (struct str rest = buf_str(&text), line, word, address; text_line(&rest, &line);) {
-        struct network_fact fact = {.kind = HOST_NAME_SERVER, .device = ""};
+        struct network_item item = {.kind = HOST_NAME_SERVER, .device = ""};
         if (resolv_conf_word(&line, &word) && str_is(word, "nameserver") &&
             resolv_conf_word(&line, &word) && str_split(&word, '%', &address) &&
-            ip_parse(address, &fact.ip))
-            v->visit(v->ctx, &fact);
+            ip_parse(address, &item.ip))
+            v->visit(v->ctx, &item);
     }
 }
 
@@ -73,9 +73,9 @@ static int visit_route(const struct nlmsghdr *message, void *data)
     if (route.interface && !if_indextoname(route.interface, device))
         return MNL_CB_OK; /* It is gone by now. */
     if (route.gateway.size)
-        v->visit(v->ctx, &(struct network_fact){HOST_GATEWAY, route.gateway, 0, device});
+        v->visit(v->ctx, &(struct network_item){HOST_GATEWAY, route.gateway, 0, device});
     if (route.destination.size)
-        v->visit(v->ctx, &(struct network_fact){HOST_ROUTE, route.destination, header->rtm_dst_len,
+        v->visit(v->ctx, &(struct network_item){HOST_ROUTE, route.destination, header->rtm_dst_len,
                                                 device});
     return MNL_CB_OK;
 }
@@ -103,7 +103,7 @@ static int visit_routes(struct visitor *v, struct error *err)
     return rc;
 }
 
-int network_facts_each(network_fact_fn *visit, void *ctx, struct error *err)
+int network_items_each(network_item_fn *visit, void *ctx, struct error *err)
 {
     struct visitor v = {visit, ctx};
     int rc = visit_addresses(&v, err);

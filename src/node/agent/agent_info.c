@@ -27,7 +27,7 @@ static void line_value(const char *file, const char *name, char *out, size_t n)
     }
 }
 
-void agent_facts(struct agent *a)
+void agent_info(struct agent *a)
 {
     const struct node_options *o = &a->options;
     struct utsname u;
@@ -48,7 +48,7 @@ void agent_facts(struct agent *a)
     snprintf(a->cpu, sizeof a->cpu, "%ld", sysconf(_SC_NPROCESSORS_ONLN));
     line_value("/etc/os-release", "PRETTY_NAME", a->os_image, sizeof a->os_image);
     line_value("/etc/machine-id", "", a->machine_id, sizeof a->machine_id);
-    a->facts = (struct node_facts){
+    a->info = (struct node_info){
         .renewal = a->masters.renewal,
         .name = o->name,
         .address = a->network.address,
