@@ -245,7 +245,7 @@ void dispatch_serve(struct request *r)
         reply_no_such_path(r);
     else if (r->route.type != ROUTE_OTHER)
         dispatch_discovery(r);
-    else if (!(plain && plain->checks_rights) && !authorize_path(r))
+    else if (!(plain && plain->checks_permissions) && !authorize_path(r))
         return;
     else if (plain && plain->shows_objects && dispatch_refuses_objects(r))
         return;

@@ -1,7 +1,7 @@
 #include "api/auth/authorize.h"
 
 #include "api/auth/audit.h"
-#include "api/auth/nodes/node_rights.h"
+#include "api/auth/nodes/node_permissions.h"
 #include "api/auth/user_info.h"
 #include "api/routing/verbs.h"
 #include "api/server/reply.h"

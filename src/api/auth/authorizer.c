@@ -1,7 +1,7 @@
 #include "api/auth/authorizer.h"
 
 #include "actors/objects/volumes/drivers.h"
-#include "api/auth/nodes/node_rights.h"
+#include "api/auth/nodes/node_permissions.h"
 #include "api/server/core_access.h"
 #include "base/mem.h"
 #include "kube/gateway/gateway.h"

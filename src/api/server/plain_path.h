@@ -35,7 +35,7 @@ struct plain_path {
     const char *params;            /* of that question, each between spaces */
     bool open;                     /* also for clients that are not authenticated */
     bool
-        checks_rights; /* the handler shows what the client may list: no right on the path is needed */
+        checks_permissions; /* the handler shows what the client may list: no right on the path is needed */
     bool takes_body;           /* if it is open: a small one from them, too */
     bool shows_objects;        /* refused while this master does not serve its state */
     bool streams;              /* the answer goes on for long, and does not begin with a list */

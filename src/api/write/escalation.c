@@ -88,8 +88,8 @@ static void put_groups(struct mp groups, struct buf *out)
 }
 
 /* Does the user have all these rights in the route's namespace? False: answered. */
-static bool has_rights(struct request *r, struct rbac_user *u, struct str name,
-                       const struct rbac_rule *rules, size_t count)
+static bool has_permissions(struct request *r, struct rbac_user *u, struct str name,
+                            const struct rbac_rule *rules, size_t count)
 {
     struct escalation g = {
         .table = authorizer_table(r->api->authorizer), .user = u, .ns = r->route.ns};
@@ -148,7 +148,7 @@ static bool check_role(struct request *r, struct rbac_user *u, struct mp old, st
     struct rbac_rule *rules = mem_alloc((list.count + 1) * sizeof *rules);
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
         rbac_rule_read(it.value, &rules[count++]);
-    bool good = has_rights(r, u, name, rules, count);
+    bool good = has_permissions(r, u, name, rules, count);
     while (count) rbac_rule_free(&rules[--count]);
     mem_free(rules);
     bool aggregates = mp_get(next, "aggregationRule").type == MP_MAP ||
@@ -180,7 +180,7 @@ static bool check_binding(struct request *r, struct rbac_user *u, struct mp next
                       name);
         return false;
     }
-    return has_rights(r, u, mp_str(mp_path(next, "metadata.name")), rules, count);
+    return has_permissions(r, u, mp_str(mp_path(next, "metadata.name")), rules, count);
 }
 
 /* Without what the garbage collector changes, and what follows from any change. */

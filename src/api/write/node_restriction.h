@@ -1,4 +1,4 @@
-/* What nodes may write into the objects that they may write (auth/nodes/node_rights.h), as Kubernetes' admission plugin
+/* What nodes may write into the objects that they may write (api/auth/nodes/node_permissions.h), as Kubernetes' admission plugin
  * NodeRestriction has it: objects under their own name, and no labels and taints by which pods choose nodes that they
  * trust. */
 #ifndef LOGSHIP_API_WRITE_NODE_RESTRICTION_H

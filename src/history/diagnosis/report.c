@@ -33,10 +33,10 @@ int report_begin(struct report *r, struct past_question *q, struct past_log *log
 static void scene_forget(struct report *r)
 {
     mem_free(r->troubles.items);
-    map_free(&r->rights);
+    map_free(&r->permissions);
     scene_free(&r->scene);
     r->troubles = (struct troubles){0};
-    r->rights = (struct map){0};
+    r->permissions = (struct map){0};
 }
 
 int report_read_scene(struct report *r, struct str ns, unsigned lookups)
@@ -60,13 +60,13 @@ void report_free(struct report *r)
 bool report_may_see(struct report *r, struct history *h)
 {
     static char yes, no;
-    void *known = map_get(&r->rights, &h, sizeof(struct history *));
+    void *known = map_get(&r->permissions, &h, sizeof(struct history *));
     if (known) return known == &yes;
     bool may = describer_may_show(&r->describer,
                                   &(struct event){.kind = h->kind, .ns = h->ns, .name = h->name});
     struct history **key = arena_new_of(r->scene.arena, struct history *);
     *key = h;
-    map_put(&r->rights, key, sizeof(struct history *), may ? &yes : &no);
+    map_put(&r->permissions, key, sizeof(struct history *), may ? &yes : &no);
     return may;
 }
 

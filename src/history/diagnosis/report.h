@@ -11,8 +11,8 @@ struct report {
     struct instant since;      /* troubles that had ended before are left out */
     struct scene scene;
     struct troubles troubles;
-    struct map rights;     /* what was asked of the reader, by history */
-    unsigned hidden, more; /* troubles that are left out: for lack of rights, or of room */
+    struct map permissions; /* what was asked of the reader, by history */
+    unsigned hidden, more;  /* troubles that are left out: for lack of rights, or of room */
 };
 
 /* Reads the question's filter. `default_ms`: how far it goes back without `since`. The report must not be moved, and

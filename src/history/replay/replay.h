@@ -42,7 +42,7 @@ void replay_trust(struct replay *r, uint64_t index);
  * the log ends before; the world is then at its end. E_GONE: the log leaves this revision out. */
 int replay_to(struct replay *r, uint64_t revision, struct error *err);
 /* Folds all of the log that is committed; several times faster than replay_to where most of its objects are gone or
- * were changed often (actors/objects/world/survey.h). No erasure or drop may go on meanwhile. After an error the replay
+ * were changed often (actors/objects/world/fast_replay.h). No erasure or drop may go on meanwhile. After an error the replay
  * can only be closed. */
 int replay_to_end(struct replay *r, struct error *err);
 /* The same, but goes on to the end of that entry, or to `at_most` if that comes first. */

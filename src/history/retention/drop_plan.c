@@ -15,7 +15,8 @@ static bool note_change(void *ctx, const struct txn *txn, uint64_t revision, con
 }
 
 /* Records of drops are no reason for another one: an idle cluster writes nothing. E_NOTFOUND: there is nothing else. */
-static int find_oldest_change(const struct drop_look *l, struct record *out, struct error *err)
+static int find_oldest_change(const struct retention_input *l, struct record *out,
+                              struct error *err)
 {
     struct store_cursor *c;
     bool found = false;
@@ -48,13 +49,13 @@ static int find_by_size(struct store *s, uint64_t size, uint64_t *out, struct er
     return store_log_bytes(s) > room ? store_find_bytes(s, room - room / 8, out, err) : 0;
 }
 
-static bool has_same_policy(const struct drop_look *l)
+static bool has_same_policy(const struct retention_input *l)
 {
     return strcmp(l->last->policy, l->policy->text) == 0;
 }
 
 /* What the size has cut stays cut, so that each decision tells of it. */
-static void add_rules(const struct drop_look *l, struct past_drop *d)
+static void add_rules(const struct retention_input *l, struct past_drop *d)
 {
     const struct keep_policy *p = l->policy;
     for (unsigned i = 0; i < p->rule_count; i++) {
@@ -69,8 +70,8 @@ static void add_rules(const struct drop_look *l, struct past_drop *d)
 }
 
 /* Of the entries up to `last`. With `most`, only if the base there takes no more bytes. */
-static int plan_up_to(const struct drop_look *l, uint64_t last, uint64_t most, struct doc **out,
-                      struct error *err)
+static int plan_up_to(const struct retention_input *l, uint64_t last, uint64_t most,
+                      struct doc **out, struct error *err)
 {
     const struct keep_policy *p = l->policy;
     struct chain_head head;
@@ -89,8 +90,8 @@ static int plan_up_to(const struct drop_look *l, uint64_t last, uint64_t most, s
     return 0;
 }
 
-static int plan_oldest(const struct drop_look *l, const struct record *oldest, struct doc **out,
-                       struct error *err)
+static int plan_oldest(const struct retention_input *l, const struct record *oldest,
+                       struct doc **out, struct error *err)
 {
     const struct keep_policy *p = l->policy;
     uint64_t by_age = 0, by_size = 0;
@@ -104,26 +105,27 @@ static int plan_oldest(const struct drop_look *l, const struct record *oldest, s
     return rc || last < oldest->index ? rc : plan_up_to(l, last, 0, out, err);
 }
 
-static int plan_all(const struct drop_look *l, struct doc **out, struct error *err)
+static int plan_all(const struct retention_input *l, struct doc **out, struct error *err)
 {
     uint64_t base;
-    if (!l->free_bytes || !l->policy->bytes) return 0;
+    if (!l->low_disk_free_bytes || !l->policy->bytes) return 0;
     int rc = find_base_bytes(l->store, &base, err);
     uint64_t taken = base + store_log_bytes(l->store);
     if (rc || taken <= l->policy->bytes) return rc;
-    return plan_up_to(l, l->committed, taken / 2 < l->free_bytes ? taken / 2 : l->free_bytes, out,
+    return plan_up_to(l, l->committed,
+                      taken / 2 < l->low_disk_free_bytes ? taken / 2 : l->low_disk_free_bytes, out,
                       err);
 }
 
 /* The same drop by the present policy, which may keep less. */
-static int plan_again(const struct drop_look *l, struct doc **out, struct error *err)
+static int plan_again(const struct retention_input *l, struct doc **out, struct error *err)
 {
     uint64_t last;
     int rc = store_find_revision(l->store, l->stuck, &last, err);
     return rc ? rc : plan_up_to(l, last, 0, out, err);
 }
 
-int drop_plan(const struct drop_look *l, struct doc **out, struct error *err)
+int drop_plan(const struct retention_input *l, struct doc **out, struct error *err)
 {
     struct record oldest;
     *out = NULL;

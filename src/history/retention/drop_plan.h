@@ -5,7 +5,7 @@
 #include "history/retention/policy.h"
 #include "store/store.h"
 
-struct drop_look {
+struct retention_input {
     struct store *store;
     const struct keep_policy *policy;
     int64_t now_ms;
@@ -16,13 +16,13 @@ struct drop_look {
     /* Of a disk that is nearly full, else 0. Then all of the log goes if nothing else helps, it is over its size
      * together with the base, and that frees half of both. So the room of deleted objects comes back, which else would
      * take as many new changes as the log holds. To find that out folds the whole state. */
-    uint64_t free_bytes;
+    uint64_t low_disk_free_bytes;
     const struct past_drop *last; /* the last decision; all zero: none */
     bool
         pauses; /* a stuck drop was overtaken lately, in vain: only a plan that surely helps is made */
 };
 
 /* *out: the body of a PastDropped, or NULL: nothing is due, which is found quickly. */
-int drop_plan(const struct drop_look *look, struct doc **out, struct error *err);
+int drop_plan(const struct retention_input *input, struct doc **out, struct error *err);
 
 #endif

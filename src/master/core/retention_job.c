@@ -34,10 +34,10 @@ struct retention_job {
     uint64_t free_then;   /* bytes of the disk, before that try */
     uint64_t full_due_ms; /* when it is tried again even if no more are free */
     /* Deciding. */
-    struct drop_look look;
+    struct retention_input input;
     uint64_t last_drop;            /* the world's, when the look began */
     uint64_t began_ms, low_due_ms; /* looks at a disk that is nearly full take long */
-    uint64_t overtake_due_ms;      /* see drop_look.pauses */
+    uint64_t overtake_due_ms;      /* see retention_input.pauses */
     struct doc *planned;           /* a drop */
     struct expiry_plan expiry;
     uint64_t expiry_from, expiry_due_ms;
@@ -133,7 +133,7 @@ static void drop_rolled(struct disk_job *roll, int status)
 }
 
 /* A try without room fills the disk for a moment, and clients are refused meanwhile. */
-static bool drop_is_hopeless(const struct retention_job *job, uint64_t free_bytes)
+static bool truncation_lacks_space(const struct retention_job *job, uint64_t free_bytes)
 {
     enum { GAIN = 256 << 10 };
     return core_now_ms(job->core) < job->full_due_ms &&
@@ -146,7 +146,7 @@ static void drop_begin(struct retention_job *job)
     struct core *core = job->core;
     const struct world *w = core->world;
     uint64_t free_bytes = store_usage(core->store).disk_free_bytes;
-    if (drop_is_hopeless(job, free_bytes)) {
+    if (truncation_lacks_space(job, free_bytes)) {
         job->lacked_room = true;
         job->due_ms = core_now_ms(core) + RETRY_MS;
         return;
@@ -296,7 +296,7 @@ static void plan_end(struct retention_job *job, bool recorded)
     expiry_plan_free(&job->expiry);
     doc_unref(job->planned);
     job->planned = NULL;
-    if (job->look.stuck)
+    if (job->input.stuck)
         job->running = false; /* the concern stays, and the drop is tried again */
     else
         job_end(job);
@@ -319,7 +319,7 @@ static void plan_send(struct retention_job *job)
     c->done = plan_recorded;
     c->data = job;
     /* Deciding the same drop by a new policy is no attempt to overtake it, so no pause follows. */
-    if (job->look.stuck && strcmp(job->drop.policy, job->policy.text) == 0)
+    if (job->input.stuck && strcmp(job->drop.policy, job->policy.text) == 0)
         job->overtake_due_ms = core_now_ms(core) + FULL_RETRY_MS;
     system_set_format(core->system, members_format(&core->members));
     system_send(core->system, c);
@@ -329,7 +329,7 @@ static void plan_work(struct bulk_job *bulk)
 {
     struct retention_job *job = container_of(bulk, struct retention_job, bulk);
     struct store *s = job->core->store;
-    job->status = drop_plan(&job->look, &job->planned, &job->err);
+    job->status = drop_plan(&job->input, &job->planned, &job->err);
     if (!job->status && !job->planned && job->expiry.policy)
         job->status = expiry_plan(&job->expiry, s, &job->err);
 }
@@ -340,7 +340,8 @@ static void plan_done(struct bulk_job *bulk, int ran)
     struct retention_job *job = container_of(bulk, struct retention_job, bulk);
     bool due = job->planned || job->expiry.body;
     uint64_t now_ms = core_now_ms(job->core);
-    if (job->look.free_bytes) job->low_due_ms = now_ms + LOW_PAUSE_LOOKS * (now_ms - job->began_ms);
+    if (job->input.low_disk_free_bytes)
+        job->low_due_ms = now_ms + LOW_PAUSE_LOOKS * (now_ms - job->began_ms);
     if (!ran && !job->status && due && job->core->world->drop.revision == job->last_drop &&
         masters_agree(job))
         plan_send(job);
@@ -354,23 +355,24 @@ static void plan_begin(struct retention_job *job)
     job->running = true;
     job->began_ms = core_now_ms(core);
     job->last_drop = core->world->drop.revision;
-    job->look = (struct drop_look){.store = core->store,
-                                   .policy = &job->policy,
-                                   .now_ms = core->clock.host.wall_ms(&core->clock.host),
-                                   .committed = core->world->index,
-                                   .stuck = job->last_drop > job->done ? job->drop.revision : 0};
-    job->look.last = &job->drop;
-    job->look.pauses = job->look.stuck && job->began_ms < job->overtake_due_ms;
+    job->input =
+        (struct retention_input){.store = core->store,
+                                 .policy = &job->policy,
+                                 .now_ms = core->clock.host.wall_ms(&core->clock.host),
+                                 .committed = core->world->index,
+                                 .stuck = job->last_drop > job->done ? job->drop.revision : 0};
+    job->input.last = &job->drop;
+    job->input.pauses = job->input.stuck && job->began_ms < job->overtake_due_ms;
     job->lacked_room = false;
     if (core->disk_check.level >= DISK_LOW && job->began_ms >= job->low_due_ms) {
         struct store_usage disk = store_usage(core->store);
-        job->look.free_bytes = disk.low ? disk.disk_free_bytes : 0;
+        job->input.low_disk_free_bytes = disk.low ? disk.disk_free_bytes : 0;
     }
-    if (!job->look.stuck && expiry_age_ms(&job->policy) != KEEP_FOREVER &&
+    if (!job->input.stuck && expiry_age_ms(&job->policy) != KEEP_FOREVER &&
         core_now_ms(core) >= job->expiry_due_ms &&
         world_last_erasure(core->world) <= core->members.own.erased) {
         job->expiry = (struct expiry_plan){
-            .policy = &job->policy, .now_ms = job->look.now_ms, .from = job->expiry_from};
+            .policy = &job->policy, .now_ms = job->input.now_ms, .from = job->expiry_from};
         expiry_plan_begin(&job->expiry, core->world);
     }
     job_submit(job, plan_work, plan_done);

@@ -78,7 +78,7 @@ static void capsule_work_done(uv_work_t *work, int canceled)
 }
 
 /* The roles belong to this thread. False: the client may list nothing in the namespace. */
-static bool capsule_note_rights(struct capsule_request *r, const struct viewer *viewer)
+static bool capsule_note_permissions(struct capsule_request *r, const struct viewer *viewer)
 {
     bool any = false;
     struct str ns = str_of(r->ns), none = {0};
@@ -108,7 +108,7 @@ static const char *capsule_refusal(struct capsule_request *r, struct request *re
         *code = 400, why = "secretNames is 'true' or 'false'";
     else if (!viewer_is_ready(viewer))
         *code = 503, why = "this master has just started and has not read the roles yet; try again";
-    else if (viewer && !capsule_note_rights(r, viewer))
+    else if (viewer && !capsule_note_permissions(r, viewer))
         *code = 403, why = "you may not list anything in that namespace";
     viewer_free(viewer);
     return why;

@@ -46,7 +46,7 @@ static answer_fn *const answers[QUESTIONS] = {
 };
 
 /* One question, on its way to the other thread and back. */
-struct asking {
+struct history_request {
     struct past_task task;
     struct inbox_task back;
     const struct endpoints *edge;
@@ -72,7 +72,7 @@ struct asking {
 /* The rights belong to the edge's thread, which never waits for this one. */
 struct right_query {
     struct inbox_task task;
-    const struct asking *asking;
+    const struct history_request *history_request;
     enum past_right right;
     const struct kind *kind;
     struct str ns, name;
@@ -83,16 +83,16 @@ struct right_query {
 static void right_decide(struct inbox_task *n)
 {
     struct right_query *r = container_of(n, struct right_query, task);
-    const struct viewer *v = r->asking->viewer;
+    const struct viewer *v = r->history_request->viewer;
     r->may = r->right == PAST_RIGHT_LIST ? viewer_may_read(v, r->kind, r->ns, r->name)
                                          : viewer_may_read_old_secret(v, r->ns, r->name);
     sem_post(&r->known);
 }
 
-static bool asking_may(struct past_reader *reader, enum past_right right, const struct kind *kind,
-                       struct str ns, struct str name)
+static bool history_request_may(struct past_reader *reader, enum past_right right,
+                                const struct kind *kind, struct str ns, struct str name)
 {
-    struct asking *a = container_of(reader, struct asking, reader);
+    struct history_request *a = container_of(reader, struct history_request, reader);
     bool old_secrets = right == PAST_RIGHT_OLD_SECRETS;
     if (old_secrets && a->hides_secrets) return false;
     a->may_have_shown |= old_secrets && !a->viewer;
@@ -133,10 +133,10 @@ static void present_done(struct gate_query *query, int status)
     sem_post(&container_of(query, struct present_query, query)->known);
 }
 
-static size_t asking_present(struct past_reader *reader, const struct kind *kind, struct str ns,
-                             struct object **out, size_t max)
+static size_t history_request_present(struct past_reader *reader, const struct kind *kind,
+                                      struct str ns, struct object **out, size_t max)
 {
-    struct asking *a = container_of(reader, struct asking, reader);
+    struct history_request *a = container_of(reader, struct history_request, reader);
     struct present_query p = {
         .query = {.home = a->edge->home, .on_core = present_on_core, .done = present_done},
         .kind = kind,
@@ -154,7 +154,7 @@ static size_t asking_present(struct past_reader *reader, const struct kind *kind
 
 static void note_secret(struct past_question *q, const struct event *e, uint64_t revision)
 {
-    struct asking *a = container_of(q, struct asking, question);
+    struct history_request *a = container_of(q, struct history_request, question);
     if (!a->secrets.len || revision < a->first) a->first = revision;
     if (!a->secrets.len || revision > a->last) a->last = revision;
     mem_auto char *text = mem_printf(", %.*s/%.*s,", STR_ARGS(e->ns), STR_ARGS(e->name));
@@ -166,7 +166,7 @@ static void note_secret(struct past_question *q, const struct event *e, uint64_t
 }
 
 /* Items of `changes` have a revision each; a `diff` compares two moments. */
-static void put_moment_of(struct asking *a)
+static void put_moment_of(struct history_request *a)
 {
     uint64_t first = a->first, last = a->last;
     const struct past_params *p = &a->question.params;
@@ -181,7 +181,7 @@ static void put_moment_of(struct asking *a)
         buf_printf(&a->moment, "revisions %" PRIu64 " to %" PRIu64, first, last);
 }
 
-static void describe_secrets(struct asking *a)
+static void describe_secrets(struct history_request *a)
 {
     if (!a->may_have_shown) buf_clear(&a->secrets);
     if (!a->secrets.len) return;
@@ -194,9 +194,9 @@ static void describe_secrets(struct asking *a)
 
 /* --- the way of a question --- */
 
-static void asking_free(void *state)
+static void history_request_free(void *state)
 {
-    struct asking *a = state;
+    struct history_request *a = state;
 #define X(field, name) mem_free(a->question.params.field);
     PAST_PARAMS(X)
 #undef X
@@ -226,19 +226,19 @@ static int refusal_code(int status)
     }
 }
 
-static void asking_answer(struct request *r)
+static void history_request_answer(struct request *r)
 {
-    const struct asking *a = r->state;
+    const struct history_request *a = r->state;
     buf_append(&r->headers, a->headers.data, a->headers.len);
     reply_bytes(r, 200, "application/json", buf_str(&a->question.json));
 }
 
-static void asking_send(struct asking *a, struct request *r);
+static void history_request_send(struct history_request *a, struct request *r);
 
 /* Masters answer without a quorum, too: then without these values. */
-static void asking_untraced(struct request *r, const char *why)
+static void history_request_untraced(struct request *r, const char *why)
 {
-    struct asking *a = r->state;
+    struct history_request *a = r->state;
     mem_auto char *warning = mem_printf(
         "old values of Secrets are hidden, since the log cannot say now who reads them: %s", why);
     r->state = NULL;
@@ -250,28 +250,28 @@ static void asking_untraced(struct request *r, const char *why)
     buf_clear(&a->secrets);
     buf_clear(&a->moment);
     status_put_warning(str_of(warning), &a->headers);
-    asking_send(a, r);
+    history_request_send(a, r);
 }
 
-static void asking_reply(struct inbox_task *n)
+static void history_request_reply(struct inbox_task *n)
 {
-    struct asking *a = container_of(n, struct asking, back);
+    struct history_request *a = container_of(n, struct history_request, back);
     struct request *r = a->request;
     if (!a->x) {
-        asking_free(a);
+        history_request_free(a);
         request_unref(r);
         return;
     }
     request_return_exchange(r, a->x);
     r->state = a;
-    r->state_free = asking_free;
+    r->state_free = history_request_free;
     if (a->status)
         plain_path_refuse(r->x, refusal_code(a->status), a->question.err.text);
     else if (a->secrets.len)
-        audit_old_secrets(r, buf_str(&a->secrets), buf_str(&a->moment), asking_answer,
-                          asking_untraced);
+        audit_old_secrets(r, buf_str(&a->secrets), buf_str(&a->moment), history_request_answer,
+                          history_request_untraced);
     else
-        asking_answer(r);
+        history_request_answer(r);
     request_unref(r);
 }
 
@@ -285,7 +285,7 @@ static void warn_of_damage(struct str lines, struct buf *headers)
 }
 
 /* For people as a warning, and for programs as the first member of the answer. */
-static void say_not_kept(struct asking *a, struct past_log *log)
+static void say_not_kept(struct history_request *a, struct past_log *log)
 {
     struct error why = {0};
     struct buf json = BUF_INIT, *old = &a->question.json;
@@ -310,7 +310,7 @@ static void say_not_kept(struct asking *a, struct past_log *log)
 }
 
 /* A drop that comes between two reads of the log does not fail the question. */
-static int asking_find(struct asking *a, struct past_log *log)
+static int history_request_find(struct history_request *a, struct past_log *log)
 {
     enum { TRIES = 3 };
     int rc = 0;
@@ -329,48 +329,49 @@ static int asking_find(struct asking *a, struct past_log *log)
     return rc;
 }
 
-static void asking_run(struct past_task *t, struct past_log *log)
+static void history_request_run(struct past_task *t, struct past_log *log)
 {
-    struct asking *a = container_of(t, struct asking, task);
-    a->status = atomic_load(&a->gone) ? E_CLOSED : asking_find(a, log);
+    struct history_request *a = container_of(t, struct history_request, task);
+    a->status = atomic_load(&a->gone) ? E_CLOSED : history_request_find(a, log);
     warn_of_damage(buf_str(&log->left_out), &a->headers);
     if (!a->status) say_not_kept(a, log);
     if (!a->status) describe_secrets(a);
-    a->back.run = asking_reply;
+    a->back.run = history_request_reply;
     inbox_post(a->edge->home, &a->back);
 }
 
-static void asking_gone(struct http_exchange *x, void *data)
+static void history_request_gone(struct http_exchange *x, void *data)
 {
-    struct asking *a = data;
+    struct history_request *a = data;
     (void)x;
     a->x = NULL;
     atomic_store(&a->gone, true);
 }
 
 /* Takes the exchange until there is an answer. */
-static void asking_send(struct asking *a, struct request *r)
+static void history_request_send(struct history_request *a, struct request *r)
 {
     if (past_thread_post(a->edge->past, &a->task)) {
         plain_path_refuse(r->x, 429, "too many questions about the past wait for their answers");
-        asking_free(a);
+        history_request_free(a);
         return;
     }
     a->request = request_ref(r);
     a->x = request_lend_exchange(r);
-    http_set_data(a->x, a, asking_gone);
+    http_set_data(a->x, a, history_request_gone);
     http_watch_client(a->x, 0);
 }
 
 static void ask(struct request *r, struct viewer *viewer, answer_fn *answer)
 {
-    struct asking *a = mem_new(struct asking);
-    *a = (struct asking){.task.run = asking_run,
-                         .edge = endpoints_of(r),
-                         .viewer = viewer,
-                         .answer = answer,
-                         .gate = r->api->options.gate,
-                         .reader = {asking_may, r->api->options.seal_key, asking_present}};
+    struct history_request *a = mem_new(struct history_request);
+    *a = (struct history_request){
+        .task.run = history_request_run,
+        .edge = endpoints_of(r),
+        .viewer = viewer,
+        .answer = answer,
+        .gate = r->api->options.gate,
+        .reader = {history_request_may, r->api->options.seal_key, history_request_present}};
     a->question.reader = &a->reader;
     a->question.shows_secret = note_secret;
     struct str sought = http_header(r->x, SEARCH_HEADER);
@@ -379,7 +380,7 @@ static void ask(struct request *r, struct viewer *viewer, answer_fn *answer)
 #define X(field, name) a->question.params.field = params_text(r->x, name);
     PAST_PARAMS(X)
 #undef X
-    asking_send(a, r);
+    history_request_send(a, r);
 }
 
 void past_endpoint_serve(struct request *r)

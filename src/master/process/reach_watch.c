@@ -1,6 +1,6 @@
 #include "master/process/reach_watch.h"
 
-#include "actors/remote_nodes/remotes_survey.h"
+#include "actors/remote_nodes/remotes_walk.h"
 #include "api/server/advice.h"
 #include "master/core.h"
 #include "net/conn/conn.h"

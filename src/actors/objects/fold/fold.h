@@ -20,7 +20,7 @@ struct object *fold_created(struct ident *id, const struct event *e);
  * nor for EVENT_REMOVED. */
 void fold_change(struct object *o, const struct event *e, int64_t time_ms);
 
-/* What an event does to its object, for who leaves events out (actors/objects/world/survey.h). A part is only ever made of
+/* What an event does to its object, for who leaves events out (actors/objects/world/fast_replay.h). A part is only ever made of
  * the same part of the version before, and of the event. */
 enum fold_part { FOLD_BODY = 1, FOLD_STATUS = 2, FOLD_REST = 4 };
 struct fold_effect {

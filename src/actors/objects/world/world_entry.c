@@ -1,5 +1,5 @@
 /* Folds entries of the log. */
-#include "actors/objects/world/picks.h"
+#include "actors/objects/world/selected_events.h"
 #include "actors/objects/world/world_internal.h"
 
 static void world_entry_done(struct world *w, uint64_t index, const struct entry_head *head)
@@ -74,7 +74,7 @@ static int run_add(void *ctx, const struct entry_head *head, const struct txn *t
     return 0;
 }
 
-void world_fold_picks(struct world *w, const struct picks *p)
+void world_fold_selected_events(struct world *w, const struct selected_events *p)
 {
     static const struct txn no_request;
     struct fold_run run = {.w = w, .last = UINT64_MAX};

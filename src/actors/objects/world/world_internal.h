@@ -47,9 +47,9 @@ void world_fold_step(struct world *w, const struct entry_head *head, const struc
 /* E_CORRUPT: the entry cannot follow this revision. */
 int entry_check_place(const struct entry_head *head, uint64_t index, uint64_t revision,
                       struct error *err);
-struct picks;
+struct selected_events;
 /* Folds these events into their objects. The world's place in the log and its requests are left to the caller. */
-void world_fold_picks(struct world *w, const struct picks *p);
+void world_fold_selected_events(struct world *w, const struct selected_events *p);
 
 /* world_order.c: the actors of a kind in order. New ones are put in order many at a time, which takes
  * a fraction of the memory accesses: neighbours share their way through the tree. */

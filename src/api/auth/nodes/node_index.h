@@ -1,6 +1,6 @@
 /* What the pods of each node use: an index of the pods that are bound to nodes, of the persistent volumes and
  * of their attachments. A pod also uses the Secrets that its CSI volumes name for calls on the node. Nodes
- * that are proxies for Ingresses also use the certificates that these name. The rights of nodes (node_rights.h) depend
+ * that are proxies for Ingresses also use the certificates that these name. The rights of nodes (node_permissions.h) depend
  * on it.
  *
  * Pure: no I/O, no clock; one thread. A question about a node looks at the pods of this node only. */

@@ -2,7 +2,7 @@
 
 #include "api/encoding/seal.h"
 #include "base/clock.h"
-#include "history/query/known_rights.h"
+#include "history/query/permission_cache.h"
 #include "history/query/search/occurrences.h"
 #include "history/query/states/object_states.h"
 #include "history/replay/moment_fields.h"
@@ -16,7 +16,7 @@ enum { LIMIT_DEFAULT = 100, PAGE_MS = 1000 };
 struct search {
     struct past_question *q;
     struct past_filter filter;
-    struct known_rights rights;
+    struct permission_cache permissions;
     struct occurrences found;
     uint64_t limit, end_ms;
     uint64_t versions, hidden, hidden_secrets;
@@ -61,7 +61,7 @@ static bool page_is_full(const struct search *s)
 
 static bool may_search(struct search *s, const struct event *e)
 {
-    bool may = known_rights_may(&s->rights, PAST_RIGHT_LIST, e->kind, e->ns, e->name);
+    bool may = permission_cache_may(&s->permissions, PAST_RIGHT_LIST, e->kind, e->ns, e->name);
     s->hidden += !may;
     return may;
 }
@@ -70,7 +70,8 @@ static bool may_search(struct search *s, const struct event *e)
 static struct doc *secret_in_clear(struct search *s, const struct searched_version *v)
 {
     const struct event *e = v->event;
-    if (!known_rights_may(&s->rights, PAST_RIGHT_OLD_SECRETS, e->kind, e->ns, e->name)) return NULL;
+    if (!permission_cache_may(&s->permissions, PAST_RIGHT_OLD_SECRETS, e->kind, e->ns, e->name))
+        return NULL;
     struct object *sealed = object_new(ident_new(e->kind, istr_get(e->ns), e->name),
                                        doc_ref((struct doc *)v->body), NULL);
     struct object *open = seal_open(s->q->reader->seal_key, sealed, NULL);
@@ -234,7 +235,7 @@ static int search_page(struct search *s, struct past_log *log, uint64_t *behind)
 
 int past_search(struct past_question *q, struct past_log *log)
 {
-    struct search s = {.q = q, .rights.reader = q->reader, .limit = LIMIT_DEFAULT};
+    struct search s = {.q = q, .permissions.reader = q->reader, .limit = LIMIT_DEFAULT};
     record_list_auto struct record_list items = {0};
     uint64_t behind = 0;
     s.end_ms = clock_now_ms() + PAGE_MS;
@@ -254,7 +255,7 @@ int past_search(struct past_question *q, struct past_log *log)
                                  FIELD_TEXT("continue", &s.next), FIELD_LIST("items", &items)));
     buf_putc(&q->json, '\n');
     occurrences_free(&s.found);
-    known_rights_free(&s.rights);
+    permission_cache_free(&s.permissions);
     buf_free(&s.next);
     return rc;
 }

@@ -11,7 +11,7 @@ enum { LIMIT_DEFAULT = 100 };
 
 struct access_page {
     struct past_filter asked;
-    struct known_rights rights;
+    struct permission_cache permissions;
     struct caller_finder callers;
     struct record_list items;
     uint64_t limit, next, hidden;
@@ -42,12 +42,12 @@ static void add_accesses(struct access_page *p, const struct past_event *e, stru
          recorded_accesses_next(&it);) {
         const struct access_record *a = &it.access;
         if (!is_asked_for(f, a, caller)) continue;
-        if (!known_rights_may(&p->rights, PAST_RIGHT_LIST, access_kind(a->type),
-                              a->ns.n ? a->ns : f->ns, a->name.n ? a->name : f->name)) {
+        if (!permission_cache_may(&p->permissions, PAST_RIGHT_LIST, access_kind(a->type),
+                                  a->ns.n ? a->ns : f->ns, a->name.n ? a->name : f->name)) {
             p->hidden++;
             continue;
         }
-        access_put_json(a, it.body, may_see_details(&p->rights),
+        access_put_json(a, it.body, may_see_details(&p->permissions),
                         FIELD_GROUP(MOMENT_FIELDS(e->revision, e->time_ms),
                                     OMIT_EMPTY(FIELD_VALUE("caller", caller))),
                         &p->items);
@@ -126,7 +126,7 @@ static int check_kind(struct past_question *q, const struct kind *kind)
 int past_access(struct past_question *q, struct past_log *log)
 {
     struct access_page p = {
-        .rights.reader = q->reader, .callers.store = log->store, .limit = LIMIT_DEFAULT};
+        .permissions.reader = q->reader, .callers.store = log->store, .limit = LIMIT_DEFAULT};
     uint64_t from = 0;
     int rc = past_filter_read(q, log, &p.asked);
     if (!rc) rc = check_kind(q, p.asked.kind);
@@ -143,6 +143,6 @@ int past_access(struct past_question *q, struct past_log *log)
     block_walk_free(&walk);
     record_list_free(&p.items);
     caller_finder_clear(&p.callers);
-    known_rights_free(&p.rights);
+    permission_cache_free(&p.permissions);
     return rc;
 }

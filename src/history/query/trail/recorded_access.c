@@ -46,10 +46,10 @@ bool recorded_accesses_next(struct recorded_accesses *it)
     return true;
 }
 
-bool may_see_details(struct known_rights *rights)
+bool may_see_details(struct permission_cache *permissions)
 {
-    return known_rights_may(rights, PAST_RIGHT_LIST, kind_event, STR("kube-system"),
-                            (struct str){0});
+    return permission_cache_may(permissions, PAST_RIGHT_LIST, kind_event, STR("kube-system"),
+                                (struct str){0});
 }
 
 void access_put_json(const struct access_record *a, struct mp body, bool details,

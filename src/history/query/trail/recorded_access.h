@@ -2,7 +2,7 @@
 #ifndef LOGSHIP_HISTORY_QUERY_TRAIL_RECORDED_ACCESS_H
 #define LOGSHIP_HISTORY_QUERY_TRAIL_RECORDED_ACCESS_H
 
-#include "history/query/known_rights.h"
+#include "history/query/permission_cache.h"
 #include "proto/log/access_record.h"
 #include "proto/record/record.h"
 
@@ -23,7 +23,7 @@ struct recorded_accesses {
 bool recorded_accesses_next(struct recorded_accesses *it);
 
 /* Commands and selectors are for who may read the Event itself. */
-bool may_see_details(struct known_rights *rights);
+bool may_see_details(struct permission_cache *permissions);
 /* Adds what an item of an answer says of the access. */
 void access_put_json(const struct access_record *a, struct mp body, bool details,
                      struct record_field first, struct record_list *items);

@@ -16,7 +16,7 @@ enum { LIMIT_DEFAULT = 100, EARLIER_STEPS_MS = 4000 };
 struct trail {
     struct past_filter asked;
     struct describer describer;
-    struct known_rights rights;
+    struct permission_cache permissions;
     struct trail_steps steps;
     uint64_t
         skipped_from; /* steps between this revision and `since` were not looked for; 0: all were */
@@ -105,8 +105,8 @@ static void decide_visible(struct trail *t)
     for (size_t i = 0; i < t->steps.count; i++) {
         struct trail_step *s = t->steps.items[i], *from = s->from.step;
         bool own = s->type == STEP_FIRST_CERTIFICATE;
-        bool may = !s->kind || known_rights_may(&t->rights, PAST_RIGHT_LIST, s->kind, str_of(s->ns),
-                                                str_of(s->name));
+        bool may = !s->kind || permission_cache_may(&t->permissions, PAST_RIGHT_LIST, s->kind,
+                                                    str_of(s->ns), str_of(s->name));
         t->visible[i] = (may || own) && (!from || t->visible[from->number - 1]);
         if (may || !own) continue;
         mem_free(s->evidence);
@@ -137,7 +137,8 @@ static void step_put_json(const struct trail_step *s, struct record_list *out)
 
 /* --- what was done --- */
 
-static bool wants_deed(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
+static bool wants_user_action(void *ctx, const struct txn *txn, uint64_t revision,
+                              const struct event *e)
 {
     struct trail *t = ctx;
     bool record = is_audit_event(txn, e);
@@ -154,22 +155,24 @@ static bool is_in_namespace(const struct trail *t, const struct past_event *e)
     return str_eq(e->event.ns, t->asked.ns);
 }
 
-static bool may_see_deed(struct trail *t, const struct past_event *e)
+static bool may_see_user_action(struct trail *t, const struct past_event *e)
 {
     struct tie tie = trail_tie(&t->steps, &e->txn, caller_of(t, &e->txn), e->revision);
     struct access_record a;
     if (!tie.step || !t->visible[tie.step->number - 1]) return false;
     if (is_audit_event(&e->txn, &e->event) && access_record_read(doc_root(e->event.body), &a))
-        return known_rights_may(&t->rights, PAST_RIGHT_LIST, access_kind(a.type), a.ns, a.name);
-    return known_rights_may(&t->rights, PAST_RIGHT_LIST, e->event.kind, e->event.ns, e->event.name);
+        return permission_cache_may(&t->permissions, PAST_RIGHT_LIST, access_kind(a.type), a.ns,
+                                    a.name);
+    return permission_cache_may(&t->permissions, PAST_RIGHT_LIST, e->event.kind, e->event.ns,
+                                e->event.name);
 }
 
-static void take_deeds(struct trail *t, struct past_events *found)
+static void take_user_actions(struct trail *t, struct past_events *found)
 {
     for (size_t i = found->count; i-- > 0 && !t->next;) {
         struct past_event *e = &found->items[i];
         if (!is_in_namespace(t, e)) continue;
-        if (!may_see_deed(t, e))
+        if (!may_see_user_action(t, e))
             t->hidden++;
         else if (t->events.count == t->limit)
             t->next = e->revision;
@@ -178,7 +181,7 @@ static void take_deeds(struct trail *t, struct past_events *found)
     }
 }
 
-static int find_deeds(struct trail *t, struct past_log *log, uint64_t from)
+static int find_user_actions(struct trail *t, struct past_log *log, uint64_t from)
 {
     struct past_question *q = t->describer.q;
     struct block_walk walk = {log, t->asked.since, t->asked.until, .forwards = false};
@@ -189,8 +192,8 @@ static int find_deeds(struct trail *t, struct past_log *log, uint64_t from)
         block_walk_add(&walk, term_of_user(str_of(t->steps.items[i]->user)));
     while (!rc && !t->next && !block_walk_is_done(&walk)) {
         struct past_events found = {0};
-        rc = block_walk_read(&walk, wants_deed, t, &found, &q->err);
-        take_deeds(t, &found);
+        rc = block_walk_read(&walk, wants_user_action, t, &found, &q->err);
+        take_user_actions(t, &found);
         past_events_clear(&found);
         if (!t->next && !block_walk_is_done(&walk) && clock_now_ms() >= q->end_ms)
             t->next = walk.until;
@@ -224,8 +227,8 @@ static int describe_changes(struct trail *t, struct buf *texts)
     return rc;
 }
 
-static void deed_put_json(struct trail *t, const struct past_event *e, const struct buf *text,
-                          struct record_list *items)
+static void user_action_put_json(struct trail *t, const struct past_event *e,
+                                 const struct buf *text, struct record_list *items)
 {
     struct mp caller = caller_of(t, &e->txn), body = doc_root(e->event.body);
     struct tie tie = trail_tie(&t->steps, &e->txn, caller, e->revision);
@@ -244,7 +247,7 @@ static void deed_put_json(struct trail *t, const struct past_event *e, const str
                                     FIELD_GIVEN_TEXT("namespace", e->event.ns),
                                     FIELD_TEXT("name", e->event.name), FIELD_TEXT("text", text)));
     else if (access_record_read(body, &a))
-        access_put_json(&a, body, may_see_details(&t->rights), first, items);
+        access_put_json(&a, body, may_see_details(&t->permissions), first, items);
     else if (body_has_expired(e->event.body))
         record_list_add_json(items, RECORD(first, FIELD_TEXT("text", "(not kept)")));
     else
@@ -258,7 +261,7 @@ static int put_trail(struct trail *t)
     mem_auto struct buf *texts = mem_zalloc(t->events.count * sizeof *texts);
     int rc = describe_changes(t, texts);
     for (size_t i = 0; i < t->events.count; i++) {
-        if (!rc) deed_put_json(t, &t->events.items[i], &texts[i], &items);
+        if (!rc) user_action_put_json(t, &t->events.items[i], &texts[i], &items);
         buf_free(&texts[i]);
     }
     for (size_t i = 0; i < t->steps.count; i++)
@@ -278,7 +281,7 @@ static int put_trail(struct trail *t)
 int past_trail(struct past_question *q, struct past_log *log)
 {
     struct trail t = {.describer = describer_new(q, log),
-                      .rights.reader = q->reader,
+                      .permissions.reader = q->reader,
                       .steps = {.secret_at = secret_at, .ctx = &t},
                       .limit = LIMIT_DEFAULT};
     uint64_t from = 0;
@@ -289,12 +292,12 @@ int past_trail(struct past_question *q, struct past_log *log)
     if (!rc) rc = find_first_change(&t, log);
     if (!rc) rc = find_steps(&t, log);
     if (!rc) decide_visible(&t);
-    if (!rc) rc = find_deeds(&t, log, from);
+    if (!rc) rc = find_user_actions(&t, log, from);
     if (!rc) rc = put_trail(&t);
     past_events_clear(&t.events);
     mem_free(t.visible);
     trail_steps_free(&t.steps);
-    known_rights_free(&t.rights);
+    permission_cache_free(&t.permissions);
     describer_free(&t.describer);
     return rc;
 }

@@ -9,7 +9,7 @@
 #define ACCOUNT_PREFIX "system:serviceaccount:"
 
 /* Who did something that may become a step. */
-struct deed {
+struct user_action {
     struct tie tie;
     char *by; /* "admin as carol" */
     uint64_t revision;
@@ -19,7 +19,7 @@ struct deed {
 /* A request for a certificate, or a service account. */
 struct noted_object {
     char *name;
-    struct deed made, approved;
+    struct user_action made, approved;
 };
 
 /* --- ties --- */
@@ -69,13 +69,14 @@ struct tie trail_tie(const struct trail_steps *t, const struct txn *txn, struct 
 }
 
 /* `acting`: the user whose rights counted. Free its `by`. */
-static struct deed deed_of(const struct trail_steps *t, const struct past_event *e,
-                           struct mp caller, struct str acting)
+static struct user_action user_action_of(const struct trail_steps *t, const struct past_event *e,
+                                         struct mp caller, struct str acting)
 {
     struct str user = trail_authenticated(&e->txn, caller);
     char *by = str_eq(user, acting) ? mem_strndup(user.p, user.n)
                                     : mem_printf("%.*s as %.*s", STR_ARGS(user), STR_ARGS(acting));
-    return (struct deed){trail_tie(t, &e->txn, caller, e->revision), by, e->revision, e->time_ms};
+    return (struct user_action){trail_tie(t, &e->txn, caller, e->revision), by, e->revision,
+                                e->time_ms};
 }
 
 /* --- steps --- */
@@ -91,7 +92,7 @@ static void step_free(struct trail_step *s)
 }
 
 /* Takes over the texts of `step`, whose `certain` says whether this step alone leaves no doubt. */
-static void step_add(struct trail_steps *t, struct trail_step step, const struct deed *d,
+static void step_add(struct trail_steps *t, struct trail_step step, const struct user_action *d,
                      struct str ns, struct str name)
 {
     struct trail_step *s = mem_copy(&step, sizeof step);
@@ -120,7 +121,7 @@ void trail_steps_init(struct trail_steps *t, struct str user)
                                    .credential = mem_strdup(""),
                                    .user = mem_strndup(user.p, user.n),
                                    .evidence = mem_printf("authenticated as %.*s", STR_ARGS(user))};
-    step_add(t, own, &(struct deed){0}, (struct str){0}, (struct str){0});
+    step_add(t, own, &(struct user_action){0}, (struct str){0}, (struct str){0});
 }
 
 static void noted_free(struct noted_object *n)
@@ -133,7 +134,7 @@ static void noted_free(struct noted_object *n)
 }
 
 /* Takes over the deed. */
-static void noted_add(struct map *all, struct str name, struct deed made)
+static void noted_add(struct map *all, struct str name, struct user_action made)
 {
     struct noted_object *n = mem_new(struct noted_object);
     *n = (struct noted_object){.name = mem_strndup(name.p, name.n), .made = made};
@@ -168,8 +169,8 @@ static bool name_is_new(struct trail_steps *t, uint64_t revision)
 /* --- tokens that were asked for --- */
 
 /* `known`: the record says who asked for this very token. */
-static void take_token(struct trail_steps *t, const struct deed *d, struct str ns, struct str name,
-                       struct str id, bool known)
+static void take_token(struct trail_steps *t, const struct user_action *d, struct str ns,
+                       struct str name, struct str id, bool known)
 {
     mem_auto char *user = account_user(ns, name);
     bool lent = !d->tie.step && known && strcmp(user, t->items[0]->user) == 0;
@@ -188,7 +189,7 @@ static void take_token(struct trail_steps *t, const struct deed *d, struct str n
 
 /* Earlier builds wrote one Event for several tokens, with the caller of the last one only:
  * "carol got tokens of the service account shop/ci: JTI=a, b". */
-static void take_shared_record(struct trail_steps *t, const struct deed *d,
+static void take_shared_record(struct trail_steps *t, const struct user_action *d,
                                const struct past_event *e)
 {
     static const char words[] = " got tokens of the service account ";
@@ -218,7 +219,7 @@ static struct str account_of_secret(const struct doc *body)
         mp_get(doc_path(body, "metadata.annotations"), "kubernetes.io/service-account.name"));
 }
 
-static void add_secret_step(struct trail_steps *t, const struct deed *d, enum step_type type,
+static void add_secret_step(struct trail_steps *t, const struct user_action *d, enum step_type type,
                             bool certain, struct str ns, struct str name, struct str account)
 {
     const char *words = type == STEP_SECRET_MADE   ? "created"
@@ -244,7 +245,7 @@ static void take_secret(struct trail_steps *t, const struct past_event *e, struc
     if (!account.n) return;
     mem_auto char *user = account_user(ns, account);
     const struct noted_object *made = map_get(&t->accounts, user, strlen(user));
-    struct deed d = deed_of(t, e, caller, e->txn.user);
+    struct user_action d = user_action_of(t, e, caller, e->txn.user);
     if (d.tie.step)
         add_secret_step(t, &d, STEP_SECRET_MADE, true, ns, name, account);
     else if (made && e->txn.cause)
@@ -255,7 +256,7 @@ static void take_secret(struct trail_steps *t, const struct past_event *e, struc
 static void take_account(struct trail_steps *t, const struct past_event *e, struct mp caller)
 {
     mem_auto char *user = account_user(e->event.ns, e->event.name);
-    struct deed d = deed_of(t, e, caller, e->txn.user);
+    struct user_action d = user_action_of(t, e, caller, e->txn.user);
     noted_free(map_del(&t->accounts, user, strlen(user)));
     if (d.tie.step && t->accounts.count < TRAIL_STEPS_MAX)
         noted_add(&t->accounts, str_of(user), d);
@@ -264,7 +265,7 @@ static void take_account(struct trail_steps *t, const struct past_event *e, stru
 }
 
 /* Who makes an account and is the only one to read its token has minted it, in two steps. */
-static void take_secret_read(struct trail_steps *t, const struct deed *d,
+static void take_secret_read(struct trail_steps *t, const struct user_action *d,
                              const struct access_record *a)
 {
     if (a->names_only || !a->name.n || !a->ns.n) return;
@@ -283,7 +284,8 @@ static void take_record(struct trail_steps *t, const struct past_event *e, struc
 {
     struct recorded_accesses it = {.body = doc_root(e->event.body)};
     const struct access_record *a = &it.access;
-    struct deed d = deed_of(t, e, caller, mp_str(mp_path(it.body, "involvedObject.name")));
+    struct user_action d =
+        user_action_of(t, e, caller, mp_str(mp_path(it.body, "involvedObject.name")));
     char id[UID_TEXT];
     request_audit_id(&e->txn.request, id);
     if (d.tie.step == t->items[0]) name_is_new(t, e->revision);
@@ -343,11 +345,11 @@ static void take_request(struct trail_steps *t, const struct past_event *e, stru
     if (e->event.type == EVENT_CREATED || e->event.type == EVENT_REMOVED)
         noted_free(map_del(&t->requests, name.p, name.n));
     if (e->event.type == EVENT_CREATED)
-        noted_add(&t->requests, name, deed_of(t, e, caller, e->txn.user));
+        noted_add(&t->requests, name, user_action_of(t, e, caller, e->txn.user));
     struct noted_object *r = map_get(&t->requests, name.p, name.n);
     if (!r || !e->event.status) return;
     if (!r->approved.by && says_approved(e->event.status))
-        r->approved = deed_of(t, e, caller, e->txn.user);
+        r->approved = user_action_of(t, e, caller, e->txn.user);
     buf_auto struct buf pem = BUF_INIT;
     struct tls_peer holder = {0};
     base64_decode(mp_str(doc_path(e->event.status, "certificate")), &pem);

@@ -18,7 +18,7 @@ struct scene {
     struct scratch *t;
     struct callers_known callers;
     uint64_t revision;          /* each has an entry of its own, a second after the one before */
-    uint64_t stuck, free_bytes; /* see drop_look */
+    uint64_t stuck, free_bytes; /* see retention_input */
     struct past_drop last;
     bool pauses;
 };
@@ -119,9 +119,10 @@ static bool decide(struct scene *s, const char *policy, int64_t later_ms, struct
     struct keep_policy p = policy_of(policy);
     struct event e = {
         .type = EVENT_PAST_DROPPED, .kind = kind_namespace, .name = STR("kube-system")};
-    const struct drop_look look = {t->store,    &p,       (int64_t)s->revision * STEP_MS + later_ms,
-                                   s->revision, s->stuck, s->free_bytes,
-                                   &s->last,    s->pauses};
+    const struct retention_input look = {
+        t->store,    &p,       (int64_t)s->revision * STEP_MS + later_ms,
+        s->revision, s->stuck, s->free_bytes,
+        &s->last,    s->pauses};
     assert_ok(t, drop_plan(&look, &e.body, &t->err));
     if (!e.body) return false;
     assert_true(past_drop_read(doc_root(e.body), out));

@@ -183,10 +183,10 @@ static void restore(struct fixture *s)
 
 static void misbehave(struct fixture *s)
 {
-    static void (*const deeds[])(struct fixture *) = {make_or_scale, make_or_scale, delete_set,
-                                                      harm_pod,      harm_pod,      make_orphan,
-                                                      harm_node,     change_leader, restore};
-    deeds[pick(s, sizeof deeds / sizeof *deeds)](s);
+    static void (*const user_actions[])(struct fixture *) = {
+        make_or_scale, make_or_scale, delete_set,    harm_pod, harm_pod,
+        make_orphan,   harm_node,     change_leader, restore};
+    user_actions[pick(s, sizeof user_actions / sizeof *user_actions)](s);
     if (pick(s, 2)) fixture_simulate_nodes(s);
     fixture_advance(s, pick(s, 20) * 10);
 }
@@ -236,11 +236,11 @@ static struct fixture *begin(uint64_t seed)
     return s;
 }
 
-static void run_random(uint64_t seed, unsigned deeds)
+static void run_random(uint64_t seed, unsigned user_actions)
 {
     print_message("seed %llu\n", (unsigned long long)seed);
     struct fixture *s = begin(seed);
-    for (unsigned i = 0; i < deeds; i++) misbehave(s);
+    for (unsigned i = 0; i < user_actions; i++) misbehave(s);
     for (unsigned i = 0; i < NODES; i++) {
         s->dead[i] = NULL;
         revive(s, node_names[i]);

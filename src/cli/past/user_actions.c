@@ -3,8 +3,8 @@
 #include "cli/past/ask/past_list.h"
 #include "cli/past/ask/unrecorded.h"
 #include "cli/past/past.h"
-#include "cli/past/text/deeds_text.h"
 #include "cli/past/text/pager.h"
+#include "cli/past/text/user_actions_text.h"
 #include "proto/log/audit_words.h"
 
 #include <inttypes.h>
@@ -29,14 +29,15 @@ static const char trail_about[] =
     "    kubectl past trail mallory\n"
     "    kubectl past trail mallory --since 2h -o wide";
 
-struct deeds_args {
+struct user_actions_args {
     struct past_cli past;
     const char *since, *until, *user;
     unsigned long long limit;
     struct past_target target;
 };
 
-static int ask_deeds(struct deeds_args *w, const char *path, struct buf *out, struct error *err)
+static int ask_user_actions(struct user_actions_args *w, const char *path, struct buf *out,
+                            struct error *err)
 {
     buf_auto struct buf target = BUF_INIT;
     int rc = past_cli_open(&w->past, err);
@@ -50,26 +51,28 @@ static int ask_deeds(struct deeds_args *w, const char *path, struct buf *out, st
     return rc ? rc : past_cli_list(&w->past, target.data, w->limit, out, err);
 }
 
-static void show_deeds(const struct deeds_args *w, struct mp answer,
-                       void (*put)(struct mp, const struct deeds_style *, struct buf *))
+static void show_user_actions(const struct user_actions_args *w, struct mp answer,
+                              void (*put)(struct mp, const struct user_actions_style *,
+                                          struct buf *))
 {
     buf_auto struct buf text = BUF_INIT;
-    put(answer, &(struct deeds_style){w->past.zone, w->past.wide, output_has_colours()}, &text);
+    put(answer, &(struct user_actions_style){w->past.zone, w->past.wide, output_has_colours()},
+        &text);
     output_show(buf_str(&text));
 }
 
-static void say_what_is_left_out(const struct deeds_args *w, struct mp answer)
+static void say_what_is_left_out(const struct user_actions_args *w, struct mp answer)
 {
     past_cli_say_hidden(answer, "hidden", "Not shown, since they are about objects");
     if (mp_get(answer, "continue").type == MP_STR)
         fprintf(stderr, "Only the newest %llu shown: --limit 0 shows all.\n", w->limit);
 }
 
-static int access_run(struct deeds_args *w, char **words, int count, struct error *err)
+static int access_run(struct user_actions_args *w, char **words, int count, struct error *err)
 {
     buf_auto struct buf packed = BUF_INIT;
     int rc = past_target_parse(words, count, &w->target, err);
-    if (!rc) rc = ask_deeds(w, "/logship/past/access", &packed, err);
+    if (!rc) rc = ask_user_actions(w, "/logship/past/access", &packed, err);
     if (rc) return rc;
     struct mp answer = mp_read_buf(&packed);
     const char *key = w->target.key, *ns = past_cli_namespace(&w->past, &w->target);
@@ -79,7 +82,7 @@ static int access_run(struct deeds_args *w, char **words, int count, struct erro
     if (rc) return rc;
     bool printed = past_cli_print_document(&w->past, buf_str(&packed));
     if (!printed && mp_get(answer, "items").count)
-        show_deeds(w, answer, accesses_put);
+        show_user_actions(w, answer, accesses_put);
     else if (!printed)
         fprintf(stderr, "No access is recorded%s%s%s.\n", ns ? " in the namespace " : "",
                 ns ? ns : "",
@@ -106,19 +109,20 @@ static void say_steps_left_out(struct mp answer)
                 skipped);
 }
 
-static int trail_run(struct deeds_args *w, char **words, int count, struct error *err)
+static int trail_run(struct user_actions_args *w, char **words, int count, struct error *err)
 {
     buf_auto struct buf packed = BUF_INIT;
     if (count + (w->user != NULL) != 1)
         return error_set(err, E_INVALID, "name one user, as in: %s past trail carol", cli_program);
     if (count) w->user = words[0];
     w->past.all = !w->past.ns;
-    int rc = ask_deeds(w, "/logship/past/trail", &packed, err);
+    int rc = ask_user_actions(w, "/logship/past/trail", &packed, err);
     if (rc) return rc;
     struct mp answer = mp_read_buf(&packed);
     bool printed = past_cli_print_document(&w->past, buf_str(&packed));
     bool any = mp_get(answer, "items").count;
-    if (!printed && (any || mp_get(answer, "steps").count > 1)) show_deeds(w, answer, trail_put);
+    if (!printed && (any || mp_get(answer, "steps").count > 1))
+        show_user_actions(w, answer, trail_put);
     if (!printed && !any)
         print_line(
             stderr, "Nothing found that %s did%s.", w->user,
@@ -133,11 +137,11 @@ static int trail_run(struct deeds_args *w, char **words, int count, struct error
     return 0;
 }
 
-static int deeds_main(const char *verb, const char *about,
-                      int (*run)(struct deeds_args *, char **, int, struct error *), int argc,
-                      char **argv)
+static int user_actions_main(const char *verb, const char *about,
+                             int (*run)(struct user_actions_args *, char **, int, struct error *),
+                             int argc, char **argv)
 {
-    struct deeds_args w = {.past.verb = verb, .limit = LIMIT};
+    struct user_actions_args w = {.past.verb = verb, .limit = LIMIT};
     int words = 0;
     const struct option_row rows[] = {
         {"since", OPTION_TEXT, &w.since, "TIME  only from this time or revision on", false},
@@ -158,10 +162,10 @@ static int deeds_main(const char *verb, const char *about,
 
 int past_verb_access(int argc, char **argv)
 {
-    return deeds_main("past access", access_about, access_run, argc, argv);
+    return user_actions_main("past access", access_about, access_run, argc, argv);
 }
 
 int past_verb_trail(int argc, char **argv)
 {
-    return deeds_main("past trail", trail_about, trail_run, argc, argv);
+    return user_actions_main("past trail", trail_about, trail_run, argc, argv);
 }

@@ -1,12 +1,12 @@
-/* The quick replay of a long log: the two readings that a survey needs (actors/objects/world/survey.h). */
+/* The quick replay of a long log: the two readings that a survey needs (actors/objects/world/fast_replay.h). */
 #include "history/replay/replay_internal.h"
 
-#include "actors/objects/world/survey.h"
+#include "actors/objects/world/fast_replay.h"
 #include "history/replay/read_ahead.h"
 
 struct second_reading {
     struct store *store;
-    const struct survey *survey;
+    const struct fast_replay *fast_replay;
     struct store_cursor *cursor;
     uint64_t next; /* of the cursor */
 };
@@ -15,7 +15,7 @@ static int next_needed(void *ctx, struct record *out, struct error *err)
 {
     enum { NEAR = 8 }; /* entries: to read them costs less than a new cursor */
     struct second_reading *r = ctx;
-    uint64_t index = survey_next_needed(r->survey, r->next);
+    uint64_t index = fast_replay_next_needed(r->fast_replay, r->next);
     if (!index) return E_NOTFOUND;
     int rc = 0;
     if (!r->cursor || index > r->next + NEAR) {
@@ -29,30 +29,30 @@ static int next_needed(void *ctx, struct record *out, struct error *err)
     return rc == E_NOTFOUND ? error_wrap(err, E_CONFLICT, "the log has changed") : rc;
 }
 
-static int open_sightings(void *ctx, void **out, struct str bytes, struct error *err)
+static int open_entry_summary(void *ctx, void **out, struct str bytes, struct error *err)
 {
-    struct sightings *s = NULL;
+    struct entry_summary *s = NULL;
     (void)ctx;
-    int rc = sightings_read(&s, bytes, err);
+    int rc = entry_summary_read(&s, bytes, err);
     *out = s;
     return rc;
 }
 
-static void close_sightings(void *entry)
+static void close_entry_summary(void *entry)
 {
-    sightings_free(entry);
+    entry_summary_free(entry);
 }
 
-static int read_first(struct replay *r, struct survey *s, struct error *err)
+static int read_first(struct replay *r, struct fast_replay *s, struct error *err)
 {
-    static const struct read_ahead_opener opener = {open_sightings, close_sightings};
+    static const struct read_ahead_opener opener = {open_entry_summary, close_entry_summary};
     store_cursor_hurry(r->cursor);
     struct read_ahead *ahead = read_ahead_start(replay_next, r, &opener);
     void *entry;
     uint64_t index;
     int rc;
     while (!(rc = read_ahead_next(ahead, &index, &entry, err)) &&
-           !(rc = survey_see(s, index, entry, err)))
+           !(rc = fast_replay_scan(s, index, entry, err)))
         continue;
     read_ahead_stop(ahead);
     store_cursor_close(r->cursor);
@@ -60,28 +60,28 @@ static int read_first(struct replay *r, struct survey *s, struct error *err)
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
-static int open_picks(void *ctx, void **out, struct str bytes, struct error *err)
+static int open_selected_events(void *ctx, void **out, struct str bytes, struct error *err)
 {
-    struct picks *p = NULL;
-    int rc = survey_pick(((const struct second_reading *)ctx)->survey, &p, bytes, err);
+    struct selected_events *p = NULL;
+    int rc = fast_replay_select(((const struct second_reading *)ctx)->fast_replay, &p, bytes, err);
     *out = p;
     return rc;
 }
 
-static void close_picks(void *entry)
+static void close_selected_events(void *entry)
 {
-    picks_free(entry);
+    selected_events_free(entry);
 }
 
-static int read_again(struct replay *r, struct survey *s, struct error *err)
+static int read_again(struct replay *r, struct fast_replay *s, struct error *err)
 {
-    static const struct read_ahead_opener opener = {open_picks, close_picks};
+    static const struct read_ahead_opener opener = {open_selected_events, close_selected_events};
     struct second_reading again = {r->store, s, NULL, r->world->index + 1};
     struct read_ahead *ahead = read_ahead_start(next_needed, &again, &opener);
     void *entry;
     uint64_t index;
     int rc;
-    while (!(rc = read_ahead_next(ahead, &index, &entry, err))) survey_fold(s, entry);
+    while (!(rc = read_ahead_next(ahead, &index, &entry, err))) fast_replay_fold(s, entry);
     read_ahead_stop(ahead);
     store_cursor_close(again.cursor);
     return rc == E_NOTFOUND ? 0 : rc;
@@ -91,10 +91,10 @@ int replay_to_end(struct replay *r, struct error *err)
 {
     int rc = replay_go_on(r, err);
     if (rc) return rc;
-    struct survey *s = survey_begin(r->world);
+    struct fast_replay *s = fast_replay_begin(r->world);
     rc = read_first(r, s, err);
-    survey_choose(s);
+    fast_replay_plan(s);
     if (!rc) rc = read_again(r, s, err);
-    survey_end(s);
+    fast_replay_end(s);
     return rc;
 }

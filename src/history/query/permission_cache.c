@@ -1,4 +1,4 @@
-#include "history/query/known_rights.h"
+#include "history/query/permission_cache.h"
 
 #include "base/mem.h"
 
@@ -9,7 +9,7 @@ struct known_right {
     char key[];
 };
 
-static void forget_answers(struct known_rights *k)
+static void forget_answers(struct permission_cache *k)
 {
     struct known_right *a;
     for (size_t i = 0; (a = map_next(&k->answers, &i));) mem_free(a);
@@ -17,7 +17,7 @@ static void forget_answers(struct known_rights *k)
     k->answers = (struct map){0};
 }
 
-static bool ask_once(struct known_rights *k, enum past_right right, const struct kind *kind,
+static bool ask_once(struct permission_cache *k, enum past_right right, const struct kind *kind,
                      struct str ns, struct str name)
 {
     buf_clear(&k->key);
@@ -36,14 +36,14 @@ static bool ask_once(struct known_rights *k, enum past_right right, const struct
     return a->may;
 }
 
-bool known_rights_may(struct known_rights *k, enum past_right right, const struct kind *kind,
-                      struct str ns, struct str name)
+bool permission_cache_may(struct permission_cache *k, enum past_right right,
+                          const struct kind *kind, struct str ns, struct str name)
 {
     return ask_once(k, right, kind, ns, (struct str){0}) ||
            (name.n && ask_once(k, right, kind, ns, name));
 }
 
-void known_rights_free(struct known_rights *k)
+void permission_cache_free(struct permission_cache *k)
 {
     forget_answers(k);
     buf_free(&k->key);

@@ -1,11 +1,11 @@
-#include "actors/objects/world/picks.h"
+#include "actors/objects/world/selected_events.h"
 
 #include "base/mem.h"
 #include "proto/log/outline.h"
 
 struct picking {
-    struct picks *picks;
-    picks_chosen_fn *chosen;
+    struct selected_events *selected_events;
+    event_filter_fn *chosen;
     const void *ctx;
 };
 
@@ -19,10 +19,10 @@ static bool is_chosen(void *ctx, const struct txn *txn, uint64_t revision, const
 static int pick_event(void *ctx, const struct entry_head *head, const struct txn *txn,
                       uint64_t revision, const struct event *e)
 {
-    struct picks *p = ((struct picking *)ctx)->picks;
+    struct selected_events *p = ((struct picking *)ctx)->selected_events;
     (void)head, (void)txn;
     mem_grow(p->items, p->count, p->cap, 8);
-    p->items[p->count++] = (struct pick){revision, *e};
+    p->items[p->count++] = (struct selected_event){revision, *e};
     doc_ref(e->body);
     doc_ref(e->status);
     doc_ref(e->made_body);
@@ -30,19 +30,19 @@ static int pick_event(void *ctx, const struct entry_head *head, const struct txn
     return 0;
 }
 
-int picks_read(struct picks **out, struct str entry, picks_chosen_fn *chosen, const void *ctx,
-               struct error *err)
+int selected_events_read(struct selected_events **out, struct str entry, event_filter_fn *chosen,
+                         const void *ctx, struct error *err)
 {
-    struct picking p = {mem_new(struct picks), chosen, ctx};
-    int rc = entry_pick(entry, is_chosen, pick_event, &p, &p.picks->head, err);
+    struct picking p = {mem_new(struct selected_events), chosen, ctx};
+    int rc = entry_pick(entry, is_chosen, pick_event, &p, &p.selected_events->head, err);
     if (rc)
-        picks_free(p.picks);
+        selected_events_free(p.selected_events);
     else
-        *out = p.picks;
+        *out = p.selected_events;
     return rc;
 }
 
-void picks_free(struct picks *p)
+void selected_events_free(struct selected_events *p)
 {
     for (size_t i = 0; i < p->count; i++) {
         const struct event *e = &p->items[i].event;

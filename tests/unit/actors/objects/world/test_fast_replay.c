@@ -1,7 +1,7 @@
 /* A fold that leaves out what is needless ends in the state of one that leaves out nothing. */
 #include "actors/follower.h"
 
-#include "actors/objects/world/survey.h"
+#include "actors/objects/world/fast_replay.h"
 #include "proto/codec/json.h"
 #include "proto/log/erased_entry.h"
 
@@ -116,19 +116,20 @@ static struct world *fold_all(const struct random_log *l, unsigned count)
 /* Returns the first error. *folded: how many entries were needed. */
 static int fold_needed(struct world *w, const struct random_log *l, unsigned from, unsigned *folded)
 {
-    struct survey *s = survey_begin(w);
-    struct picks *e;
-    struct sightings *seen;
+    struct fast_replay *s = fast_replay_begin(w);
+    struct selected_events *e;
+    struct entry_summary *seen;
     struct error err = {0};
     int rc = 0;
     for (unsigned i = from; !rc && i < l->count; i++)
-        if (!(rc = sightings_read(&seen, buf_str(&l->entries[i]), &err)))
-            rc = survey_see(s, index_of(i), seen, &err);
-    survey_choose(s);
-    for (uint64_t i = index_of(from); !rc && (i = survey_next_needed(s, i)); i++, ++*folded) {
-        if (!(rc = survey_pick(s, &e, buf_str(&l->entries[i / 2]), &err))) survey_fold(s, e);
+        if (!(rc = entry_summary_read(&seen, buf_str(&l->entries[i]), &err)))
+            rc = fast_replay_scan(s, index_of(i), seen, &err);
+    fast_replay_plan(s);
+    for (uint64_t i = index_of(from); !rc && (i = fast_replay_next_needed(s, i)); i++, ++*folded) {
+        if (!(rc = fast_replay_select(s, &e, buf_str(&l->entries[i / 2]), &err)))
+            fast_replay_fold(s, e);
     }
-    survey_end(s);
+    fast_replay_end(s);
     return rc;
 }
 
@@ -176,12 +177,12 @@ static void random_logs_lead_to_the_same_state(void **state)
 /* A survey looks into a document only if it folds an event with it. Checksums and the chain protect the others. */
 static bool only_documents_are_damaged(struct str entry)
 {
-    struct sightings *seen = NULL;
+    struct entry_summary *seen = NULL;
     struct opened_entry *e = NULL;
     struct error err = {0};
-    bool only = entry_open(&e, entry, &err) && !sightings_read(&seen, entry, &err);
+    bool only = entry_open(&e, entry, &err) && !entry_summary_read(&seen, entry, &err);
     entry_close(e);
-    if (seen) sightings_free(seen);
+    if (seen) entry_summary_free(seen);
     return only;
 }
 

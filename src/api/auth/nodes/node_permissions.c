@@ -1,4 +1,4 @@
-#include "api/auth/nodes/node_rights.h"
+#include "api/auth/nodes/node_permissions.h"
 
 #include "base/mem.h"
 #include "proto/node/local_path.h"
@@ -22,7 +22,7 @@ static const struct node_right {
     const char *group, *resource, *verbs;
     enum scope scope;
     const char *ns; /* NULL: any */
-} rights[] = {
+} permissions[] = {
     {"", "services", READ, ALL, NULL},
     {"node.k8s.io", "runtimeclasses", READ, ALL, NULL},
     {"storage.k8s.io", "csidrivers", READ, ALL, NULL},
@@ -84,8 +84,8 @@ static bool is_resource(const char *resource, const struct rbac_access *a)
 
 static const struct node_right *find_right(const struct rbac_access *a)
 {
-    for (size_t i = 0; i < COUNT_OF(rights) && !a->path.p; i++) {
-        const struct node_right *r = &rights[i];
+    for (size_t i = 0; i < COUNT_OF(permissions) && !a->path.p; i++) {
+        const struct node_right *r = &permissions[i];
         if (is_resource(r->resource, a) && str_is(a->group, r->group) &&
             has_verb(r->verbs, a->verb))
             return r;

@@ -1,4 +1,4 @@
-#include "cli/past/text/deeds_text.h"
+#include "cli/past/text/user_actions_text.h"
 
 #include "base/mem.h"
 #include "base/printable.h"
@@ -22,7 +22,7 @@ static void number_cell(struct grid *g, struct mp number)
 }
 
 /* A record may be written later than what it tells of. */
-static void time_cell(struct grid *g, const struct deeds_style *style, struct mp item)
+static void time_cell(struct grid *g, const struct user_actions_style *style, struct mp item)
 {
     buf_auto struct buf time = BUF_INIT;
     struct str when = mp_str(mp_get(item, "firstTimestamp"));
@@ -31,7 +31,7 @@ static void time_cell(struct grid *g, const struct deeds_style *style, struct mp
     grid_cell(g, GRID_DIM, buf_str(&time));
 }
 
-static void put_titles(struct grid *g, const struct deeds_style *style, bool steps)
+static void put_titles(struct grid *g, const struct user_actions_style *style, bool steps)
 {
     grid_cell(g, GRID_BOLD, STR("REVISION"));
     grid_cell(g, GRID_BOLD, STR("TIME"));
@@ -44,7 +44,8 @@ static void put_titles(struct grid *g, const struct deeds_style *style, bool ste
     grid_end_row(g);
 }
 
-static void put_deed(struct grid *g, const struct deeds_style *style, struct mp item, bool steps)
+static void put_user_action(struct grid *g, const struct user_actions_style *style, struct mp item,
+                            bool steps)
 {
     buf_auto struct buf who = BUF_INIT, what = BUF_INIT;
     struct str text = mp_str(mp_get(item, "text"));
@@ -71,12 +72,12 @@ static void put_deed(struct grid *g, const struct deeds_style *style, struct mp 
     grid_end_row(g);
 }
 
-void accesses_put(struct mp answer, const struct deeds_style *style, struct buf *out)
+void accesses_put(struct mp answer, const struct user_actions_style *style, struct buf *out)
 {
     struct grid g = {0};
     put_titles(&g, style, false);
     for (struct mp_iter it = mp_items(mp_get(answer, "items")); mp_iter_next(&it);)
-        put_deed(&g, style, it.value, false);
+        put_user_action(&g, style, it.value, false);
     grid_write(&g, style->colours, out);
     grid_free(&g);
 }
@@ -99,7 +100,7 @@ static bool step_matters(struct mp answer, struct mp step)
            any_has(mp_get(answer, "steps"), "from", number);
 }
 
-static void put_steps(struct mp answer, const struct deeds_style *style, struct buf *out)
+static void put_steps(struct mp answer, const struct user_actions_style *style, struct buf *out)
 {
     static const char *const titles[] = {"STEP", "FROM", "REVISION", "TIME", "TIE", "EVIDENCE"};
     struct grid g = {0};
@@ -126,15 +127,15 @@ static void put_steps(struct mp answer, const struct deeds_style *style, struct 
     grid_free(&g);
 }
 
-static void put_deeds(struct mp answer, const struct deeds_style *style, bool certain,
-                      struct buf *out)
+static void put_user_actions(struct mp answer, const struct user_actions_style *style, bool certain,
+                             struct buf *out)
 {
     struct grid g = {0};
     unsigned count = 0;
     put_titles(&g, style, true);
     for (struct mp_iter it = mp_items(mp_get(answer, "items")); mp_iter_next(&it);) {
         if (mp_bool(mp_get(it.value, "certain"), false) != certain) continue;
-        put_deed(&g, style, it.value, true);
+        put_user_action(&g, style, it.value, true);
         count++;
     }
     if (count) {
@@ -146,9 +147,9 @@ static void put_deeds(struct mp answer, const struct deeds_style *style, bool ce
     grid_free(&g);
 }
 
-void trail_put(struct mp answer, const struct deeds_style *style, struct buf *out)
+void trail_put(struct mp answer, const struct user_actions_style *style, struct buf *out)
 {
     put_steps(answer, style, out);
-    put_deeds(answer, style, true, out);
-    put_deeds(answer, style, false, out);
+    put_user_actions(answer, style, true, out);
+    put_user_actions(answer, style, false, out);
 }

@@ -1,4 +1,4 @@
-#include "actors/objects/world/survey.h"
+#include "actors/objects/world/fast_replay.h"
 
 #include "actors/objects/world/world_internal.h"
 #include "base/mem.h"
@@ -33,7 +33,7 @@ struct trail {
     char names[]; /* its own, then that of its namespace */
 };
 
-struct survey {
+struct fast_replay {
     struct world *world;
     struct hash_set *trails; /* by kind index: the busy kinds then have small tables */
     unsigned kind_count;
@@ -62,7 +62,7 @@ static bool bit_get(const struct buf *bits, uint64_t n)
     return n / 8 < bits->len && (unsigned char)bits->data[n / 8] >> n % 8 & 1;
 }
 
-static void survey_need(struct survey *s, struct place p)
+static void fast_replay_need(struct fast_replay *s, struct place p)
 {
     bit_set(&s->events, p.event);
     bit_set(&s->entries, p.entry);
@@ -73,7 +73,7 @@ static uint64_t trail_hash(const void *item)
     return ((const struct trail *)item)->hash;
 }
 
-static struct hash_set *trails_of(struct survey *s, const struct kind *kind)
+static struct hash_set *trails_of(struct fast_replay *s, const struct kind *kind)
 {
     if (kind->index < s->kind_count) return &s->trails[kind->index];
     s->trails = mem_resize(s->trails, (kind->index + 1u) * sizeof *s->trails);
@@ -85,14 +85,14 @@ static struct hash_set *trails_of(struct survey *s, const struct kind *kind)
 static bool trail_has_key(const void *item, const void *key)
 {
     const struct trail *t = item;
-    const struct sighting *e = key;
+    const struct event_summary *e = key;
     const struct str name = {t->names, t->name_len}, ns = {t->names + t->name_len, t->ns_len};
     if (t->hash != e->hash || !str_eq_inline(name, (struct str){e->name, e->name_len}))
         return false;
     return e->ns ? t->has_ns && str_eq_inline(ns, (struct str){e->ns, e->ns_len}) : !t->has_ns;
 }
 
-static bool world_has(const struct world *w, const struct sighting *e)
+static bool world_has(const struct world *w, const struct event_summary *e)
 {
     struct actor_key key = {NULL, {e->name, e->name_len}};
     if (!w->revision || (e->ns && !(key.ns = istr_find((struct str){e->ns, e->ns_len}))))
@@ -102,7 +102,7 @@ static bool world_has(const struct world *w, const struct sighting *e)
 }
 
 /* Memory for a trail: that of the last one which ended, if the names fit. */
-static struct trail *trail_take(struct survey *s, size_t names_len)
+static struct trail *trail_take(struct fast_replay *s, size_t names_len)
 {
     struct trail *t = s->spare;
     if (t && t->names_room >= names_len) {
@@ -116,7 +116,7 @@ static struct trail *trail_take(struct survey *s, size_t names_len)
     return t;
 }
 
-static void trail_end(struct survey *s, struct trail *t)
+static void trail_end(struct fast_replay *s, struct trail *t)
 {
     hash_set_remove(trails_of(s, t->kind), t->hash, t);
     if (s->spare_count == SPARES_MAX) {
@@ -128,7 +128,7 @@ static void trail_end(struct survey *s, struct trail *t)
     s->spare_count++;
 }
 
-static struct trail *trail_of(struct survey *s, const struct sighting *e)
+static struct trail *trail_of(struct fast_replay *s, const struct event_summary *e)
 {
     struct trail *t = hash_set_find(trails_of(s, e->kind), e->hash, trail_has_key, e);
     if (t) return t;
@@ -159,10 +159,10 @@ static void trail_replace(struct trail *t, unsigned parts)
 }
 
 /* To fold an event too many does no harm. The oldest goes first, so the object's creation is among them. */
-static void trail_add(struct survey *s, struct trail *t, struct place p, unsigned parts)
+static void trail_add(struct fast_replay *s, struct trail *t, struct place p, unsigned parts)
 {
     if (t->count == OPEN_MAX) {
-        survey_need(s, t->open[0]);
+        fast_replay_need(s, t->open[0]);
         t->folded = true;
         t->parts[0] = 0;
         trail_replace(t, 0);
@@ -171,12 +171,12 @@ static void trail_add(struct survey *s, struct trail *t, struct place p, unsigne
     t->parts[t->count++] = (uint8_t)parts;
 }
 
-static void trail_see(struct survey *s, struct place p, const struct sighting *e)
+static void trail_see(struct fast_replay *s, struct place p, const struct event_summary *e)
 {
     struct trail *t = trail_of(s, e);
     bool applies = t->exists != (e->type == EVENT_CREATED), stays = t->exists;
     if (applies && e->type == EVENT_REMOVED) {
-        if (t->folded) survey_need(s, p);
+        if (t->folded) fast_replay_need(s, p);
         t->count = 0;
         t->exists = t->folded = stays = false;
     } else if (applies) {
@@ -189,7 +189,7 @@ static void trail_see(struct survey *s, struct place p, const struct sighting *e
 
 /* Trails are too many for the processor's cache. Fetches a slot for a later event, and the trail in such a slot for a
  * nearer one. */
-static void fetch_ahead(struct survey *s, const struct sighting *e, uint32_t left)
+static void fetch_ahead(struct fast_replay *s, const struct event_summary *e, uint32_t left)
 {
     enum { NEAR = 12, FAR = 24 };
     if (left > FAR) hash_set_near(trails_of(s, e[FAR].kind), e[FAR].hash);
@@ -204,10 +204,10 @@ static void fetch_ahead(struct survey *s, const struct sighting *e, uint32_t lef
     __builtin_prefetch(t->names + 2 * NAMES_STEP);
 }
 
-static void see_events(struct survey *s, const struct sightings *all)
+static void see_events(struct fast_replay *s, const struct entry_summary *all)
 {
     for (uint32_t i = 0; i < all->head.event_count; i++) {
-        const struct sighting *e = &all->events[i];
+        const struct event_summary *e = &all->events[i];
         uint64_t revision = all->head.first_revision + i;
         struct place p = {revision - s->zero, s->index - s->first_index};
         fetch_ahead(s, e, all->head.event_count - i);
@@ -215,30 +215,31 @@ static void see_events(struct survey *s, const struct sightings *all)
         if (event_changes_object(e->type))
             trail_see(s, p, e);
         else
-            survey_need(s, p);
+            fast_replay_need(s, p);
     }
 }
 
-struct survey *survey_begin(struct world *w)
+struct fast_replay *fast_replay_begin(struct world *w)
 {
-    struct survey *s = mem_new(struct survey);
-    *s = (struct survey){.world = w,
-                         .first_index = w->index + 1,
-                         .zero = w->revision + 1,
-                         .index = w->index,
-                         .revision = w->revision,
-                         .start = w->revision};
+    struct fast_replay *s = mem_new(struct fast_replay);
+    *s = (struct fast_replay){.world = w,
+                              .first_index = w->index + 1,
+                              .zero = w->revision + 1,
+                              .index = w->index,
+                              .revision = w->revision,
+                              .start = w->revision};
     world_begin_bulk(w);
     return s;
 }
 
-int survey_see(struct survey *s, uint64_t index, struct sightings *entry, struct error *err)
+int fast_replay_scan(struct fast_replay *s, uint64_t index, struct entry_summary *entry,
+                     struct error *err)
 {
     const struct entry_head head = entry->head;
     s->index = index;
     int rc = entry_check_place(&head, index, s->revision, err);
     if (!rc) see_events(s, entry);
-    sightings_free(entry);
+    entry_summary_free(entry);
     if (rc) return rc;
     const struct gap gap = {head.first_revision, head.first_revision - 1 - s->revision};
     if (gap.length) buf_append(&s->gaps, &gap, sizeof gap);
@@ -249,13 +250,13 @@ int survey_see(struct survey *s, uint64_t index, struct sightings *entry, struct
     return 0;
 }
 
-void survey_choose(struct survey *s)
+void fast_replay_plan(struct fast_replay *s)
 {
     struct trail *t;
     while (s->kind_count) {
         struct hash_set *trails = &s->trails[--s->kind_count];
         for (size_t at = 0; (t = hash_set_next(trails, &at));) {
-            for (unsigned i = 0; i < t->count; i++) survey_need(s, t->open[i]);
+            for (unsigned i = 0; i < t->count; i++) fast_replay_need(s, t->open[i]);
             mem_free(t);
         }
         hash_set_free(trails);
@@ -266,7 +267,7 @@ void survey_choose(struct survey *s)
     }
 }
 
-uint64_t survey_next_needed(const struct survey *s, uint64_t index)
+uint64_t fast_replay_next_needed(const struct fast_replay *s, uint64_t index)
 {
     for (uint64_t n = index - s->first_index; n / 8 < s->entries.len; n++)
         if (bit_get(&s->entries, n)) return s->first_index + n;
@@ -275,7 +276,7 @@ uint64_t survey_next_needed(const struct survey *s, uint64_t index)
 
 static bool is_needed(const void *ctx, uint64_t revision)
 {
-    const struct survey *s = ctx;
+    const struct fast_replay *s = ctx;
     const struct gap *gaps = (const struct gap *)s->gaps.data;
     uint64_t number = revision - s->start - 1;
     for (size_t i = 0; i < s->gaps.len / sizeof *gaps && gaps[i].end <= revision; i++)
@@ -283,21 +284,22 @@ static bool is_needed(const void *ctx, uint64_t revision)
     return bit_get(&s->events, number);
 }
 
-int survey_pick(const struct survey *s, struct picks **out, struct str entry, struct error *err)
+int fast_replay_select(const struct fast_replay *s, struct selected_events **out, struct str entry,
+                       struct error *err)
 {
-    return picks_read(out, entry, is_needed, s, err);
+    return selected_events_read(out, entry, is_needed, s, err);
 }
 
-void survey_fold(struct survey *s, struct picks *entry)
+void fast_replay_fold(struct fast_replay *s, struct selected_events *entry)
 {
-    world_fold_picks(s->world, entry);
-    picks_free(entry);
+    world_fold_selected_events(s->world, entry);
+    selected_events_free(entry);
 }
 
-void survey_end(struct survey *s)
+void fast_replay_end(struct fast_replay *s)
 {
     struct world *w = s->world;
-    survey_choose(s); /* frees what is left after an error */
+    fast_replay_plan(s); /* frees what is left after an error */
     w->index = s->index;
     w->revision = s->revision;
     for (unsigned i = 0; i < w->kind_count; i++) w->kinds[i].changed = w->revision;

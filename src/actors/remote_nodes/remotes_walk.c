@@ -1,4 +1,4 @@
-#include "actors/remote_nodes/remotes_survey.h"
+#include "actors/remote_nodes/remotes_walk.h"
 
 #include "actors/remote_nodes/remotes_internal.h"
 

@@ -1,4 +1,4 @@
-#include "actors/objects/world/sightings.h"
+#include "actors/objects/world/entry_summary.h"
 
 #include "base/hash.h"
 #include "base/mem.h"
@@ -7,7 +7,7 @@
 #include "proto/log/outline.h"
 
 struct reading {
-    struct sighting *events;
+    struct event_summary *events;
     size_t count, cap;
     struct str ns; /* of the last event; the next one mostly has the same */
     uint64_t ns_hash;
@@ -22,20 +22,21 @@ static int note_event(void *ctx, const struct entry_head *head, const struct txn
     if (!r->count || !str_eq_inline(e->ns, r->ns)) r->ns_hash = 3 * hash_bytes(e->ns.p, e->ns.n);
     r->ns = e->ns;
     struct fold_effect effect = fold_effect_of(e);
-    r->events[r->count++] = (struct sighting){.kind = e->kind,
-                                              .ns = e->ns.p,
-                                              .name = e->name.p,
-                                              .ns_len = (uint32_t)e->ns.n,
-                                              .name_len = (uint32_t)e->name.n,
-                                              .hash = hash_bytes(e->name.p, e->name.n) + r->ns_hash,
-                                              .request = txn->request,
-                                              .type = (uint8_t)e->type,
-                                              .changes = (uint8_t)effect.changes,
-                                              .replaces = (uint8_t)effect.replaces};
+    r->events[r->count++] =
+        (struct event_summary){.kind = e->kind,
+                               .ns = e->ns.p,
+                               .name = e->name.p,
+                               .ns_len = (uint32_t)e->ns.n,
+                               .name_len = (uint32_t)e->name.n,
+                               .hash = hash_bytes(e->name.p, e->name.n) + r->ns_hash,
+                               .request = txn->request,
+                               .type = (uint8_t)e->type,
+                               .changes = (uint8_t)effect.changes,
+                               .replaces = (uint8_t)effect.replaces};
     return 0;
 }
 
-int sightings_read(struct sightings **out, struct str entry, struct error *err)
+int entry_summary_read(struct entry_summary **out, struct str entry, struct error *err)
 {
     struct reading r = {0};
     struct entry_head head;
@@ -44,11 +45,11 @@ int sightings_read(struct sightings **out, struct str entry, struct error *err)
         mem_free(r.events);
         return rc;
     }
-    *out = mem_copy(&(struct sightings){head, r.events}, sizeof **out);
+    *out = mem_copy(&(struct entry_summary){head, r.events}, sizeof **out);
     return 0;
 }
 
-void sightings_free(struct sightings *s)
+void entry_summary_free(struct entry_summary *s)
 {
     wipe_paused = true; /* they hold no values of objects, and are as large as the log */
     mem_free(s->events);

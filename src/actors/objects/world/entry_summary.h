@@ -1,11 +1,11 @@
-/* What a survey (survey.h) has to know of the events of one entry. Decoding costs more than the survey's own work, and
+/* What a survey (fast_replay.h) has to know of the events of one entry. Decoding costs more than the survey's own work, and
  * needs nothing but the entry, so any thread can do it. */
-#ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_SIGHTINGS_H
-#define LOGSHIP_ACTORS_OBJECTS_WORLD_SIGHTINGS_H
+#ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_ENTRY_SUMMARY_H
+#define LOGSHIP_ACTORS_OBJECTS_WORLD_ENTRY_SUMMARY_H
 
 #include "actors/objects/fold/fold.h"
 
-struct sighting {
+struct event_summary {
     const struct kind *kind;
     const char *ns, *name; /* in the entry's bytes; ns is NULL for a kind without namespaces */
     uint32_t ns_len, name_len;
@@ -15,13 +15,13 @@ struct sighting {
     uint8_t changes, replaces; /* as in struct fold_effect */
 };
 
-struct sightings {
+struct entry_summary {
     struct entry_head head;
-    struct sighting *events; /* head.event_count of them */
+    struct event_summary *events; /* head.event_count of them */
 };
 
 /* The bytes must stay until the result is freed. Errors are those of entry_read; documents are not checked. */
-int sightings_read(struct sightings **out, struct str entry, struct error *err);
-void sightings_free(struct sightings *s);
+int entry_summary_read(struct entry_summary **out, struct str entry, struct error *err);
+void entry_summary_free(struct entry_summary *s);
 
 #endif

@@ -1,6 +1,6 @@
 /* Walks through the nodes that are connected to this leader, one step at a time. Core thread only. */
-#ifndef LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_SURVEY_H
-#define LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_SURVEY_H
+#ifndef LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_WALK_H
+#define LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_WALK_H
 
 #include "base/str.h"
 

@@ -6,8 +6,8 @@
  * volumes with logship.io/node=NAME, and these other objects by metadata.name. It may follow GET /logship/network.
  *
  * What depends on the content of a written object is checked later (write/node_restriction.h). Pure. */
-#ifndef LOGSHIP_API_AUTH_NODES_NODE_RIGHTS_H
-#define LOGSHIP_API_AUTH_NODES_NODE_RIGHTS_H
+#ifndef LOGSHIP_API_AUTH_NODES_NODE_PERMISSIONS_H
+#define LOGSHIP_API_AUTH_NODES_NODE_PERMISSIONS_H
 
 #include "api/auth/nodes/node_index.h"
 #include "api/auth/roles/rbac.h"
