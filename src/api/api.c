@@ -1,7 +1,7 @@
 #include "api/api.h"
 
 #include "api/aggregation/backend.h"
-#include "api/auth/audit.h"
+#include "api/auth/access_events.h"
 #include "api/auth/authorizer.h"
 #include "api/auth/caller.h"
 #include "api/auth/credentials/auth.h"
@@ -33,7 +33,7 @@ static void api_tick(uv_timer_t *timer)
     watch_hub_tick(a->watches, now);
     network_feed_tick(a->network, now);
     authorizer_tick(a->authorizer);
-    audit_tick(a->audit, now);
+    access_events_tick(a->access_events, now);
     snapshots_expire(a->snapshots, now);
     past_tick(a, now);
     flows_tick(a->flows, now);
@@ -70,7 +70,7 @@ int api_start(struct api **out, const struct api_options *options, struct error 
     list_init(&a->past_instances);
     a->metrics = options->metrics ? options->metrics : request_metrics_new();
     a->serve = dispatch_serve;
-    a->refused = audit_refused;
+    a->refused = access_note_refusal;
     a->plain_paths = plain_paths;
     int rc = auth_load(&a->auth, options->tokens_file, err);
     if (rc == 0) rc = api_listen(a, err);
@@ -83,7 +83,7 @@ int api_start(struct api **out, const struct api_options *options, struct error 
     randombytes_buf(a->id, sizeof a->id);
     a->callers = caller_cache_new();
     a->equal_pods = equal_pods_new();
-    a->audit = audit_new(a, options->audit);
+    a->access_events = access_events_new(a, options->audit);
     a->snapshots = snapshots_new();
     a->definitions = definitions_new(api_kind_changed, a);
     if (options->front_proxy) a->api_services = api_services_new(options->gate);
@@ -173,7 +173,7 @@ void api_free(struct api *a)
     pod_policies_free(a->pod_policies);
     authorizer_free(a->authorizer);
     openapi_cache_free(a->openapi);
-    audit_free(a->audit);
+    access_events_free(a->access_events);
     caller_cache_free(a->callers);
     equal_pods_free(a->equal_pods);
     auth_free(a->auth);

@@ -1,7 +1,7 @@
 #include "api/dispatch.h"
 
 #include "api/aggregation/aggregation.h"
-#include "api/auth/audit.h"
+#include "api/auth/access_events.h"
 #include "api/auth/authorize.h"
 #include "api/auth/caller.h"
 #include "api/auth/credentials/account_token.h"
@@ -260,7 +260,7 @@ void dispatch_serve(struct request *r)
 static void dispatch_to_master(struct request *r)
 {
     if (!authorize_path(r)) return;
-    if (r->plain->reads_past) audit_past(r, str_of(r->path), http_query(r->x));
+    if (r->plain->reads_past) access_note_history_read(r, str_of(r->path), http_query(r->x));
     plain_path_handler(r->api, r->plain)(r);
 }
 

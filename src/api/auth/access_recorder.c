@@ -1,7 +1,7 @@
 #include "api/auth/access_recorder.h"
 
 #include "api/auth/caller.h"
-#include "api/auth/findings.h"
+#include "api/auth/pending_events.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "proto/object/object_fields.h"
@@ -159,7 +159,7 @@ static void unwritten_send(struct unwritten *u)
     struct doc *body =
         RECORD_DOC(FIELD_OTHERS(doc_root(o->body)), FIELD_TIME("firstTimestamp", o->first_s),
                    FIELD_TIME("lastTimestamp", o->last_s), FIELD_INT("count", o->count));
-    struct command *c = audit_event_command(&o->request, o->client, body);
+    struct command *c = access_event_command(&o->request, o->client, body);
     c->data = u;
     c->done = unwritten_answered;
     u->sent = true;

@@ -1,6 +1,6 @@
 #include "api/auth/authorize.h"
 
-#include "api/auth/audit.h"
+#include "api/auth/access_events.h"
 #include "api/auth/nodes/node_permissions.h"
 #include "api/auth/user_info.h"
 #include "api/routing/verbs.h"
@@ -123,7 +123,8 @@ bool authorize(struct request *r, const struct rbac_access *a)
     if (verdict == ACCESS_UNKNOWN)
         reply_error(r, 503, NULL,
                     "this master has just started and has not read the roles yet; try again");
-    if (verdict != ACCESS_UNKNOWN) audit_decided(r, a, verdict == ACCESS_ALLOWED, buf_str(&why));
+    if (verdict != ACCESS_UNKNOWN)
+        access_note_decision(r, a, verdict == ACCESS_ALLOWED, buf_str(&why));
     if (verdict != ACCESS_REFUSED) return verdict == ACCESS_ALLOWED;
     put_refusal(a, istr_str(r->user), &text);
     if (why.len) buf_printf(&text, ": %s", why.data);

@@ -1,6 +1,6 @@
 #include "api/auth/secret_reads.h"
 
-#include "api/auth/audit.h"
+#include "api/auth/access_events.h"
 #include "api/routing/verbs.h"
 #include "kube/selector/field_selector.h"
 
@@ -13,7 +13,7 @@ static bool shows_secrets(struct request *r, uint32_t verb)
 
 void secret_read_record(struct request *r, uint32_t verb, request_handler *then)
 {
-    if (!audit_records(r, AUDIT_SECRET_READS) || !shows_secrets(r, verb)) {
+    if (!access_events_enabled(r, AUDIT_SECRET_READS) || !shows_secrets(r, verb)) {
         then(r);
         return;
     }
@@ -36,6 +36,6 @@ void secret_read_record(struct request *r, uint32_t verb, request_handler *then)
         buf_append(&selectors, by_label.p, by_label.n);
     }
     access.detail = buf_str(&selectors);
-    audit_access(r, &access, then);
+    access_note_request(r, &access, then);
     field_selector_free(fields);
 }

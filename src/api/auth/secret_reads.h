@@ -4,7 +4,7 @@
 
 #include "api/server/request.h"
 
-/* For every request about Secrets that is authorized. Calls `then` as audit_access does. */
+/* For every request about Secrets that is authorized. Calls `then` as access_note_request does. */
 void secret_read_record(struct request *r, uint32_t verb, request_handler *then);
 
 #endif

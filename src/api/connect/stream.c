@@ -2,7 +2,7 @@
  * WebSocket protocols, which runtimes know, pass unchanged. The newer ones are translated to SPDY. */
 #include "api/connect/stream.h"
 
-#include "api/auth/audit.h"
+#include "api/auth/access_events.h"
 #include "api/auth/authorize.h"
 #include "api/connect/node_call.h"
 #include "api/connect/pod_place.h"
@@ -171,15 +171,16 @@ static void stream_record(struct request *r, const struct object *pod, struct st
         buf_append(&detail, word.p, word.n);
     }
     put_workload(pod, &workload);
-    audit_access(r,
-                 &(struct access_record){.type = forward ? ACCESS_PORT_FORWARD : ACCESS_SHELL,
-                                         .verb = r->route.connect,
-                                         .ns = istr_str(pod->id->ns),
-                                         .name = object_name(pod),
-                                         .container = container,
-                                         .workload = buf_str(&workload),
-                                         .detail = buf_str(&detail)},
-                 stream_recorded);
+    access_note_request(
+        r,
+        &(struct access_record){.type = forward ? ACCESS_PORT_FORWARD : ACCESS_SHELL,
+                                .verb = r->route.connect,
+                                .ns = istr_str(pod->id->ns),
+                                .name = object_name(pod),
+                                .container = container,
+                                .workload = buf_str(&workload),
+                                .detail = buf_str(&detail)},
+        stream_recorded);
 }
 
 static void stream_with_pod(struct request *r, struct fetch *f)

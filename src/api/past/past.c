@@ -1,6 +1,6 @@
 #include "api/past/past.h"
 
-#include "api/auth/audit.h"
+#include "api/auth/access_events.h"
 #include "api/auth/authorize.h"
 #include "api/discovery/openapi_cache.h"
 #include "api/read/snapshot.h"
@@ -31,7 +31,7 @@ static struct api *past_instance_open(struct api *a, const struct past_query *q)
                       .flows = a->flows,
                       .callers = a->callers,
                       .equal_pods = a->equal_pods,
-                      .audit = a->audit,
+                      .access_events = a->access_events,
                       .metrics = a->metrics,
                       .serve = a->serve,
                       .plain_paths = a->plain_paths};
@@ -112,7 +112,7 @@ bool past_record(struct request *r, void (*again)(struct request *r))
     char at[32];
     if (r->traced) return true;
     if (route->kind == kind_secret) {
-        audit_old_route(r, "revision", r->api->revision, again);
+        access_note_old_route(r, "revision", r->api->revision, again);
         return false;
     }
     buf_puts(&what, route->kind->resource);
@@ -122,7 +122,7 @@ bool past_record(struct request *r, void (*again)(struct request *r))
         buf_printf(&what, "%s %.*s", route->ns.n ? " in" : "", (int)(route->ns.n + route->name.n),
                    route->ns.n ? route->ns.p : route->name.p);
     snprintf(at, sizeof at, "revision %llu", (unsigned long long)r->api->revision);
-    audit_past(r, buf_str(&what), str_of(at));
+    access_note_history_read(r, buf_str(&what), str_of(at));
     return true;
 }
 

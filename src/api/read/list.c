@@ -2,7 +2,7 @@
  * that the text of a hundred thousand objects never fills the memory, nor blocks other requests. */
 #include "api/read/list.h"
 
-#include "api/auth/audit.h"
+#include "api/auth/access_events.h"
 #include "api/auth/authorize.h"
 #include "api/encoding/gzip.h"
 #include "api/read/handlers.h"
@@ -363,7 +363,7 @@ static void list_if_unchanged(struct request *r, struct fetch *f)
         list_from_past(r, f->known);
     } else if (authorize_past_quietly(r)) {
         l->listed = f->known;
-        audit_old_route(r, "revision", f->known, list_old_secrets);
+        access_note_old_route(r, "revision", f->known, list_old_secrets);
     } else if (l->token.revision) {
         list_expired(r, l);
     } else {

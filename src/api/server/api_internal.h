@@ -7,7 +7,7 @@
 #include "api/server/api_options.h"
 #include "api/server/task_queue.h"
 
-struct audit;
+struct access_events;
 struct auth;
 struct authorizer;
 struct caller_cache;
@@ -43,12 +43,12 @@ struct api {
     struct caller_cache *callers;
     struct equal_pods *equal_pods;
     struct request_metrics *metrics;
-    struct audit *audit; /* NULL: nothing is recorded */
-    unsigned char id[8]; /* random: the ids of all requests begin with it */
-    uint64_t requests;   /* so far */
+    struct access_events *access_events; /* NULL: nothing is recorded */
+    unsigned char id[8];                 /* random: the ids of all requests begin with it */
+    uint64_t requests;                   /* so far */
     struct task_queue tasks;
     uv_timer_t tick; /* once a second: deadlines, bookmarks, old snapshots */
-    /* Records that webhooks or policies have refused to write this object (auth/audit.h); or NULL. */
+    /* Records that webhooks or policies have refused to write this object (api/auth/access_events.h); or NULL. */
     void (*refused)(struct request *r, struct str name, struct mp by);
     void (*serve)(struct request *r); /* calls the request's handler, once it has its seat */
     const struct plain_path *plain_paths;

@@ -46,20 +46,20 @@ struct api_options {
     struct tls_config *tls; /* NULL: plain HTTP, every client is system:admin (replay, tests) */
     const char *address;    /* host:port; port 0: any free one */
     bool reuse_port;
-    bool open_access;                  /* every authenticated client may do everything: no roles */
-    bool version_1_20;                 /* clients are told that this is Kubernetes 1.20 */
-    unsigned audit;                    /* what is recorded beside changes (auth/audit.h) */
-    struct audit_trail *audit_trail;   /* of all instances, for Kubernetes' audit log; or NULL */
-    const char *tokens_file;           /* CSV: token,user,uid,"group1,group2"; NULL: none */
-    const char *cluster;               /* the cluster's id */
-    const char *master;                /* this master's name */
-    const struct seal_keys *seal_key;  /* for Secrets; NULL: they stay sealed */
-    const struct jwt_key *account_key; /* signs service accounts' tokens; NULL: there are none */
-    struct tls_config *node_tls;       /* for calls to nodes; NULL: logs are not served */
-    const struct derived_ca *front_proxy;      /* for aggregated APIs; NULL: they are not served */
-    const struct flow_limits *flow;            /* one for each class (flow.h); NULL: the default */
-    struct request_metrics *metrics;           /* of all instances of a master; NULL: its own */
-    struct webhook_failures *webhook_failures; /* of all instances of a master; or NULL */
+    bool open_access;  /* every authenticated client may do everything: no roles */
+    bool version_1_20; /* clients are told that this is Kubernetes 1.20 */
+    unsigned audit;    /* what is recorded beside changes (api/auth/access_events.h) */
+    struct audit_trail *audit_trail;      /* of all instances, for Kubernetes' audit log; or NULL */
+    const char *tokens_file;              /* CSV: token,user,uid,"group1,group2"; NULL: none */
+    const char *cluster;                  /* the cluster's id */
+    const char *master;                   /* this master's name */
+    const struct seal_keys *seal_key;     /* for Secrets; NULL: they stay sealed */
+    const struct jwt_key *account_key;    /* signs service accounts' tokens; NULL: there are none */
+    struct tls_config *node_tls;          /* for calls to nodes; NULL: logs are not served */
+    const struct derived_ca *front_proxy; /* for aggregated APIs; NULL: they are not served */
+    const struct flow_limits *flow;       /* one for each class (flow.h); NULL: the default */
+    struct request_metrics *metrics;      /* of all instances of a master; NULL: its own */
+    struct webhook_failures *webhook_failures;         /* of all instances of a master; or NULL */
     request_handler *master_handlers[MASTER_HANDLERS]; /* NULL: there is none */
     void *master_ctx;                                  /* for these */
 };

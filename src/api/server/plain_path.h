@@ -40,7 +40,7 @@ struct plain_path {
     bool shows_objects;        /* refused while this master does not serve its state */
     bool streams;              /* the answer goes on for long, and does not begin with a list */
     bool has_past;             /* also below /logship/at/MOMENT */
-    bool reads_past;           /* who asks is recorded (auth/audit.h) */
+    bool reads_past;           /* who asks is recorded (api/auth/access_events.h) */
     bool refuses_with_message; /* see plain_path_refuse */
 };
 

@@ -46,9 +46,9 @@ struct request {
     struct flow_ticket stream;     /* of a watch or a log: held until it ends */
     struct task task;              /* the next step of long work */
     bool warned;                   /* `headers` has a warning */
-    bool traced;                   /* the log says that it reads old Secrets (auth/audit.h) */
-    bool refreshed;                /* it began again after a linearizable read (dispatch.c) */
-    void *state;                   /* of the verb, freed with the request */
+    bool traced;    /* the log says that it reads old Secrets (api/auth/access_events.h) */
+    bool refreshed; /* it began again after a linearizable read (dispatch.c) */
+    void *state;    /* of the verb, freed with the request */
     void (*state_free)(void *state);
     void (*on_result)(struct request *r, const struct result *result); /* of its command */
     atomic_bool *left; /* set when the client disconnects: for work on other threads; or NULL */

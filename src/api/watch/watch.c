@@ -1,7 +1,7 @@
 /* GET ?watch=true: parses the request and starts the watch. */
 #include "api/watch/watch.h"
 
-#include "api/auth/audit.h"
+#include "api/auth/access_events.h"
 #include "api/auth/authorize.h"
 #include "api/read/list.h"
 #include "api/server/conversion.h"
@@ -101,7 +101,7 @@ static void watch_compared(struct request *r, struct fetch *f)
     if (f->unchanged || !authorize_past_quietly(r))
         watch_begin(w);
     else
-        audit_old_route(r, "since revision", w->at, watch_traced);
+        access_note_old_route(r, "since revision", w->at, watch_traced);
 }
 
 static void watch_open(struct watch *w)

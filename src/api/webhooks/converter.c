@@ -2,7 +2,7 @@
 
 #include "api/server/request.h"
 #include "api/webhooks/admission_review.h"
-#include "api/webhooks/callee.h"
+#include "api/webhooks/webhook_client.h"
 #include "api/webhooks/webhook_failures.h"
 #include "base/mem.h"
 
@@ -33,7 +33,7 @@ struct job {
     struct webhook_converter *of;
     struct conversion *conversion;
     size_t at; /* those before are converted */
-    struct callee_call call;
+    struct webhook_request call;
     char uid[UID_TEXT];
     size_t count, cap; /* of the batch under way */
     struct asked {
@@ -44,7 +44,7 @@ struct job {
 
 struct webhook_converter {
     struct converter base;
-    struct callees callees;
+    struct webhook_clients webhook_clients;
     struct map cache;
     struct list used;
     size_t bytes;
@@ -106,7 +106,7 @@ static void converter_check_closed(struct webhook_converter *w)
 {
     if (!w->closing || w->jobs) return;
     w->closing = false;
-    callees_close(&w->callees);
+    webhook_clients_close(&w->webhook_clients);
     if (w->closed) w->closed(w->closed_arg);
 }
 
@@ -192,7 +192,7 @@ static void job_settle(struct job *j, struct object **converted, const struct er
     struct conversion *c = j->conversion;
     const struct definition *d = c->asked ? c->asked : c->to->definition;
     webhook_failures_note(
-        j->of->callees.failures,
+        j->of->webhook_clients.failures,
         &(struct webhook_call_outcome){kind_crd, str_of(d->identity->key), STR(""), d->webhook,
                                        converted ? &(struct error){0} : why, j->call.status != 0});
     if (!converted) {
@@ -207,7 +207,7 @@ static void job_settle(struct job *j, struct object **converted, const struct er
         if (converted) replace(&c->objects[j->batch[i].index], converted[i]);
     }
     j->count = 0;
-    callee_call_free(&j->call);
+    webhook_request_free(&j->call);
     for (struct list *it; (it = list_shift(&j->waiters));) {
         struct job *waiter = container_of(it, struct job, link);
         if (why->code == E_TIMEOUT) waiter->conversion->err = c->err; /* it has waited as long */
@@ -217,7 +217,7 @@ static void job_settle(struct job *j, struct object **converted, const struct er
     job_step(j);
 }
 
-static void job_answered(struct callee_call *call, const struct error *err)
+static void job_answered(struct webhook_request *call, const struct error *err)
 {
     struct job *j = container_of(call, struct job, call);
     struct object *objects[BATCH_OBJECTS], *converted[BATCH_OBJECTS];
@@ -233,8 +233,9 @@ static void job_ask(struct job *j)
     struct object *objects[BATCH_OBJECTS];
     buf_auto struct buf json = BUF_INIT;
     struct error err = {0};
-    struct callees *all = &j->of->callees;
-    struct callee *to = callee_get(all, mp_get(job_webhook(j), "clientConfig"), &err);
+    struct webhook_clients *all = &j->of->webhook_clients;
+    struct webhook_client *to =
+        webhook_client_get(all, mp_get(job_webhook(j), "clientConfig"), &err);
     if (!to) {
         error_wrap(&err, err.code, "failed");
         job_settle(j, NULL, &err);
@@ -244,7 +245,7 @@ static void job_ask(struct job *j)
     admission_review_uid(j->uid);
     conversion_review_put(&review, &json);
     j->call.done = job_answered;
-    callee_post(all, to, &j->call, buf_str(&json), CALL_MS);
+    webhook_client_post(all, to, &j->call, buf_str(&json), CALL_MS);
 }
 
 static void job_step(struct job *j)
@@ -282,9 +283,10 @@ struct converter *converter_new(const struct service_dialer_options *way,
 {
     struct webhook_converter *w = mem_new(struct webhook_converter);
     w->base = (struct converter){converter_convert, converter_forget};
-    w->callees = (struct callees){.loop = way->loop,
-                                  .failures = failures,
-                                  .dialer = way->node_tls ? service_dialer_new(way) : NULL};
+    w->webhook_clients =
+        (struct webhook_clients){.loop = way->loop,
+                                 .failures = failures,
+                                 .dialer = way->node_tls ? service_dialer_new(way) : NULL};
     list_init(&w->used);
     return &w->base;
 }
@@ -304,6 +306,6 @@ void converter_free(struct converter *c)
     struct webhook_converter *w = container_of(c, struct webhook_converter, base);
     cache_shrink(w, 0);
     map_free(&w->cache);
-    service_dialer_free(w->callees.dialer);
+    service_dialer_free(w->webhook_clients.dialer);
     mem_free(w);
 }

@@ -67,7 +67,8 @@ static struct compiled_policy *compiled_get(struct policy_cache *cache, struct o
 /* --- which policies match --- */
 
 /* `match`: matchConstraints or matchResources. Without rules it is for all requests. */
-static bool matches(const struct reviewing *v, struct mp match, const struct kind_version **version)
+static bool matches(const struct admission_call *v, struct mp match,
+                    const struct kind_version **version)
 {
     const struct subject *s = &v->subject;
     struct mp rules = mp_get(match, "resourceRules"),
@@ -75,7 +76,7 @@ static bool matches(const struct reviewing *v, struct mp match, const struct kin
     bool exact = mp_is(mp_get(match, "matchPolicy"), "Exact");
     *version = rules.count ? subject_match_rules(s, rules, exact) : s->used;
     if (!*version || (excluded.count && subject_match_rules(s, excluded, exact))) return false;
-    return reviewing_selects(v, match);
+    return admission_call_selects(v, match);
 }
 
 static bool mentions_authorizer(struct mp expressions)
@@ -83,7 +84,7 @@ static bool mentions_authorizer(struct mp expressions)
     return expressions.raw.n && memmem(expressions.raw.p, expressions.raw.n, "authorizer", 10);
 }
 
-static void add_use(struct reviewing *v, struct object *policy, struct object *binding,
+static void add_use(struct admission_call *v, struct object *policy, struct object *binding,
                     const struct kind_version *version)
 {
     struct compiled_policy *compiled = compiled_get(&v->w->policies, policy);
@@ -104,7 +105,7 @@ static void add_use(struct reviewing *v, struct object *policy, struct object *b
     v->policies.asks_authorizer |= mentions_authorizer(spec);
 }
 
-static void list_uses(struct reviewing *v)
+static void list_uses(struct admission_call *v)
 {
     const struct review *r = v->r;
     const struct kind_version *version, *any;
@@ -124,10 +125,10 @@ static void list_uses(struct reviewing *v)
 
 struct policy_query {
     struct gate_query query;
-    struct reviewing *v;
+    struct admission_call *v;
     uint64_t roles_known; /* the revision of the table when the query began */
     struct role_update roles;
-    void (*then)(struct reviewing *v);
+    void (*then)(struct admission_call *v);
 };
 
 static void find_on_core(struct gate_query *a, struct system *s)
@@ -143,19 +144,19 @@ static void find_on_core(struct gate_query *a, struct system *s)
 static void found(struct gate_query *a, int status)
 {
     struct policy_query *q = container_of(a, struct policy_query, query);
-    struct reviewing *v = q->v;
+    struct admission_call *v = q->v;
     for (size_t i = 0; i < v->policies.count; i++) {
         struct policy_params *p = v->policies.items[i].params;
         if (p && status) p->wrong = "the parameters could not be read";
         if (p) policy_params_open(p);
     }
     policy_cache_update_roles(&v->w->policies, &q->roles);
-    void (*then)(struct reviewing *) = q->then;
+    void (*then)(struct admission_call *) = q->then;
     mem_free(q);
     then(v);
 }
 
-void policies_find(struct reviewing *v, void (*then)(struct reviewing *v))
+void policies_find(struct admission_call *v, void (*then)(struct admission_call *v))
 {
     bool asks = false;
     list_uses(v);
@@ -174,7 +175,7 @@ void policies_find(struct reviewing *v, void (*then)(struct reviewing *v))
     gate_query(v->w->options.gate, &q->query);
 }
 
-void policies_free(struct reviewing *v)
+void policies_free(struct admission_call *v)
 {
     for (size_t i = 0; i < v->policies.count; i++) {
         compiled_unref(v->policies.items[i].compiled);
@@ -186,7 +187,7 @@ void policies_free(struct reviewing *v)
 /* --- evaluating --- */
 
 /* A parameter as its version shows it. */
-static void put_params(const struct reviewing *v, const struct policy_params *p, size_t i,
+static void put_params(const struct admission_call *v, const struct policy_params *p, size_t i,
                        struct buf *out)
 {
     buf_auto struct buf whole = BUF_INIT, own = BUF_INIT, name = BUF_INIT;
@@ -200,9 +201,9 @@ static void put_params(const struct reviewing *v, const struct policy_params *p,
 }
 
 /* Calls `fn` for each object of parameters, or once without. */
-static void each_input(struct reviewing *v, struct review_view *w, struct policy_use *u,
+static void each_input(struct admission_call *v, struct review_view *w, struct policy_use *u,
                        struct policy_result *result,
-                       void (*fn)(struct reviewing *v, struct policy_use *u,
+                       void (*fn)(struct admission_call *v, struct policy_use *u,
                                   const struct policy_input *in, struct policy_result *result))
 {
     const struct policy_binding binding = {.name = u->binding_name};
@@ -222,11 +223,11 @@ static void each_input(struct reviewing *v, struct review_view *w, struct policy
 
 /* --- what follows --- */
 
-static void refuse(struct reviewing *v, const struct policy_result *result)
+static void refuse(struct admission_call *v, const struct policy_result *result)
 {
     struct review *r = v->r;
     buf_auto struct buf message = BUF_INIT, details = BUF_INIT;
-    const char *name = reviewing_object_name(v);
+    const char *name = admission_call_object_name(v);
     if (!result->is_whole) buf_printf(&message, "%s \"%s\" is forbidden: ", r->kind->key, name);
     buf_puts(&message, result->message.data);
     record_write(&details,
@@ -237,19 +238,19 @@ static void refuse(struct reviewing *v, const struct policy_result *result)
                 &v->refusal);
 }
 
-static void heed(struct reviewing *v, struct policy_result *result)
+static void apply_response(struct admission_call *v, struct policy_result *result)
 {
     buf_auto struct buf annotations = BUF_INIT;
     for (size_t i = 0; i < result->warnings.count; i++)
         record_list_add(&v->warnings, FIELD_TEXT(NULL, result->warnings.items[i].message));
     policy_result_put_annotations(result, &annotations);
     for (struct mp_iter it = mp_items(mp_read_buf(&annotations)); mp_iter_next(&it);)
-        reviewing_annotate(v, it.key, mp_str(it.value));
+        admission_call_annotate(v, it.key, mp_str(it.value));
     if (result->code) refuse(v, result);
     policy_result_free(result);
 }
 
-static void validate(struct reviewing *v, struct policy_use *u, const struct policy_input *in,
+static void validate(struct admission_call *v, struct policy_use *u, const struct policy_input *in,
                      struct policy_result *result)
 {
     (void)v;
@@ -259,7 +260,7 @@ static void validate(struct reviewing *v, struct policy_use *u, const struct pol
 }
 
 struct adoption {
-    struct reviewing *v;
+    struct admission_call *v;
     const struct kind_version *version;
 };
 
@@ -277,7 +278,7 @@ static int adopt(void *context, struct mp changed, struct buf *out, struct error
     return rc;
 }
 
-static void mutate(struct reviewing *v, struct policy_use *u, const struct policy_input *in,
+static void mutate(struct admission_call *v, struct policy_use *u, const struct policy_input *in,
                    struct policy_result *result)
 {
     const struct policy_binding binding = {.name = u->binding_name};
@@ -288,7 +289,7 @@ static void mutate(struct reviewing *v, struct policy_use *u, const struct polic
     if (target.type) mutation_apply(u->policy, &binding, in, &target, &changed, result);
 }
 
-static bool is_ready(const struct reviewing *v, const struct policy_use *u)
+static bool is_ready(const struct admission_call *v, const struct policy_use *u)
 {
     const struct policy_params *p = u->params;
     return (!v->subject.converts || v->subject.shown == u->version) &&
@@ -296,7 +297,7 @@ static bool is_ready(const struct reviewing *v, const struct policy_use *u)
             p->converted || atomic_load(&v->w->options.gate->extensions_wait));
 }
 
-bool policies_evaluate(struct reviewing *v, void (*again)(struct reviewing *v))
+bool policies_evaluate(struct admission_call *v, void (*again)(struct admission_call *v))
 {
     struct policy_uses *uses = &v->policies;
     struct policy_result result = {0};
@@ -309,14 +310,15 @@ bool policies_evaluate(struct reviewing *v, void (*again)(struct reviewing *v))
         bool refused = result.code != 0;
         struct str name = object_name(u->compiled->of);
         each_input(v, &view, u, &result, v->r->phase == REVIEW_VALIDATE ? validate : mutate);
-        if (v->changes != before) reviewing_name(&v->changers, "policy", name);
-        if (result.code && !refused) reviewing_name(&v->refusers, "policy", name);
+        if (v->changes != before) admission_call_name(&v->changers, "policy", name);
+        if (result.code && !refused) admission_call_name(&v->refusers, "policy", name);
         u->changes_seen = v->changes;
     }
     review_view_free(&view);
-    heed(v, &result);
+    apply_response(v, &result);
     if (uses->next == uses->count || v->r->result.http >= 400) return true;
     struct policy_use *u = &uses->items[uses->next];
-    if (reviewing_shows(v, u->version, again)) reviewing_convert_params(v, u->params, again);
+    if (admission_call_shows(v, u->version, again))
+        admission_call_convert_params(v, u->params, again);
     return false;
 }

@@ -13,7 +13,7 @@
 #include "kube/crd/definition.h"
 
 struct rbac;
-struct reviewing;
+struct admission_call;
 
 /* Compiled policies by their names, and the table of roles, as long as they do not change. */
 struct policy_cache {
@@ -46,11 +46,11 @@ struct policy_uses {
 };
 
 /* Finds the policies, and calls `then`, now or later. */
-void policies_find(struct reviewing *v, void (*then)(struct reviewing *v));
-void policies_free(struct reviewing *v);
+void policies_find(struct admission_call *v, void (*then)(struct admission_call *v));
+void policies_free(struct admission_call *v);
 /* Evaluates the rest of them; a refusal is in the review's result. In the second round only those that want another
  * turn after a change. False: one waits for a conversion, after which `again` is called. */
-bool policies_evaluate(struct reviewing *v, void (*again)(struct reviewing *v));
+bool policies_evaluate(struct admission_call *v, void (*again)(struct admission_call *v));
 
 /* --- policy_params.c --- */
 
@@ -92,7 +92,7 @@ struct review_view {
     struct cel_authorizer authorizer;
 };
 /* What expressions see, without parameters; valid until the next call. */
-struct policy_input review_view_make(struct review_view *w, const struct reviewing *v,
+struct policy_input review_view_make(struct review_view *w, const struct admission_call *v,
                                      const struct kind_version *version);
 void review_view_free(struct review_view *w);
 

@@ -6,7 +6,7 @@
 #include "api/server/conversion.h"
 
 /* False: the review is refused. */
-static bool is_converted(struct reviewing *v, const struct conversion *c)
+static bool is_converted(struct admission_call *v, const struct conversion *c)
 {
     if (c->err.code && v->r->result.http < 400)
         result_refuse(&v->r->result, 500, "InternalError", "Internal error occurred: %s",
@@ -14,9 +14,9 @@ static bool is_converted(struct reviewing *v, const struct conversion *c)
     return !c->err.code;
 }
 
-static void convert(struct reviewing *v, const struct definition_version *to,
+static void convert(struct admission_call *v, const struct definition_version *to,
                     struct object *const *objects, size_t count, void (*done)(struct conversion *c),
-                    void (*then)(struct reviewing *v))
+                    void (*then)(struct admission_call *v))
 {
     v->after_conversion = then;
     struct conversion *c = conversion_new(to, objects, count, done, v);
@@ -26,22 +26,22 @@ static void convert(struct reviewing *v, const struct definition_version *to,
 
 static void go_on(struct conversion *c)
 {
-    struct reviewing *v = c->data;
+    struct admission_call *v = c->data;
     conversion_free(c);
     v->after_conversion(v);
 }
 
 static void on_shown(struct conversion *c)
 {
-    struct reviewing *v = c->data;
+    struct admission_call *v = c->data;
     if (is_converted(v, c))
         subject_show(&v->subject, &c->to->served, v->r->old ? c->objects[0] : NULL,
                      v->subject.latest ? c->objects[c->count - 1] : NULL);
     go_on(c);
 }
 
-bool reviewing_shows(struct reviewing *v, const struct kind_version *version,
-                     void (*then)(struct reviewing *v))
+bool admission_call_shows(struct admission_call *v, const struct kind_version *version,
+                          void (*then)(struct admission_call *v))
 {
     const struct subject *s = &v->subject;
     struct object *objects[2];
@@ -55,7 +55,7 @@ bool reviewing_shows(struct reviewing *v, const struct kind_version *version,
 
 static void on_params(struct conversion *c)
 {
-    struct reviewing *v = c->data;
+    struct admission_call *v = c->data;
     struct policy_params *p = v->policies.items[v->policies.next].params;
     struct object **given = p->objects;
     p->objects = c->objects;
@@ -64,8 +64,8 @@ static void on_params(struct conversion *c)
     go_on(c);
 }
 
-void reviewing_convert_params(struct reviewing *v, struct policy_params *p,
-                              void (*then)(struct reviewing *v))
+void admission_call_convert_params(struct admission_call *v, struct policy_params *p,
+                                   void (*then)(struct admission_call *v))
 {
     p->converted = true;
     convert(v, definition_of(p->version->kind), p->objects, p->count, on_params, then);
@@ -73,7 +73,7 @@ void reviewing_convert_params(struct reviewing *v, struct policy_params *p,
 
 static void on_stored(struct conversion *c)
 {
-    struct reviewing *v = c->data;
+    struct admission_call *v = c->data;
     struct review *r = v->r;
     if (is_converted(v, c)) {
         doc_unref(r->body);
@@ -84,7 +84,7 @@ static void on_stored(struct conversion *c)
     go_on(c);
 }
 
-void reviewing_convert_back(struct reviewing *v, void (*then)(struct reviewing *v))
+void admission_call_convert_back(struct admission_call *v, void (*then)(struct admission_call *v))
 {
     struct subject *s = &v->subject;
     const struct definition_version *to = conversion_version_of(s->definition, v->r->next);

@@ -9,7 +9,7 @@ void review_view_free(struct review_view *w)
     buf_free(&w->space);
 }
 
-static void fill(struct review_view *w, const struct reviewing *v,
+static void fill(struct review_view *w, const struct admission_call *v,
                  const struct kind_version *version)
 {
     const struct review *r = v->r;
@@ -24,7 +24,7 @@ static void fill(struct review_view *w, const struct reviewing *v,
         (struct policy_access){v->w->policies.roles, mp_get(mp_read_buf(&w->request), "userInfo")};
 }
 
-struct policy_input review_view_make(struct review_view *w, const struct reviewing *v,
+struct policy_input review_view_make(struct review_view *w, const struct admission_call *v,
                                      const struct kind_version *version)
 {
     if (w->version != version || w->changes != v->changes) fill(w, v, version);

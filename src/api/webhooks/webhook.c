@@ -24,7 +24,7 @@ static bool selects(struct mp selector, struct mp labels)
     return good;
 }
 
-static bool selects_space(const struct reviewing *v, struct mp selector)
+static bool selects_space(const struct admission_call *v, struct mp selector)
 {
     const struct review *r = v->r;
     if (r->kind == kind_namespace)
@@ -34,7 +34,7 @@ static bool selects_space(const struct reviewing *v, struct mp selector)
 }
 
 /* The options of a connection cannot have labels, so no selector but the empty one matches them. */
-static bool selects_object(const struct reviewing *v, struct mp selector)
+static bool selects_object(const struct admission_call *v, struct mp selector)
 {
     const struct subject *s = &v->subject;
     if (v->r->operation == RULE_CONNECT)
@@ -44,7 +44,7 @@ static bool selects_object(const struct reviewing *v, struct mp selector)
            (s->old.len && selects(selector, subject_labels(s, true)));
 }
 
-bool reviewing_selects(const struct reviewing *v, struct mp match)
+bool admission_call_selects(const struct admission_call *v, struct mp match)
 {
     return selects_space(v, mp_get(match, "namespaceSelector")) &&
            selects_object(v, mp_get(match, "objectSelector"));
@@ -65,7 +65,7 @@ bool webhook_meets_conditions(struct webhook *h)
     if (match != MATCH_ERROR) return match == MATCH_YES;
     if (mp_is(mp_get(h->doc, "failurePolicy"), "Ignore")) return false;
     result_refuse(&h->result, 403, "Forbidden", "%s \"%s\" is forbidden: %s", r->kind->key,
-                  reviewing_object_name(h->of), err.text);
+                  admission_call_object_name(h->of), err.text);
     return true;
 }
 
@@ -73,7 +73,7 @@ bool webhook_wants(struct webhook *h)
 {
     h->version = subject_match_rules(&h->of->subject, mp_get(h->doc, "rules"),
                                      mp_is(mp_get(h->doc, "matchPolicy"), "Exact"));
-    return h->version && reviewing_selects(h->of, h->doc);
+    return h->version && admission_call_selects(h->of, h->doc);
 }
 
 /* --- outcomes --- */
@@ -83,7 +83,7 @@ static bool is_check(const struct webhook *h)
     return h->of->r->phase == REVIEW_VALIDATE;
 }
 
-const char *reviewing_object_name(struct reviewing *v)
+const char *admission_call_object_name(struct admission_call *v)
 {
     struct mp metadata = mp_get(mp_read_buf(&v->subject.now), "metadata");
     struct str name = subject_name(&v->subject);
@@ -94,12 +94,12 @@ const char *reviewing_object_name(struct reviewing *v)
     return v->object_name.data;
 }
 
-void reviewing_annotate(struct reviewing *v, struct str key, struct str value)
+void admission_call_annotate(struct admission_call *v, struct str key, struct str value)
 {
     record_list_add_pair(&v->annotations, key, FIELD_TEXT(NULL, value));
 }
 
-void reviewing_name(struct record_list *list, const char *what, struct str name)
+void admission_call_name(struct record_list *list, const char *what, struct str name)
 {
     enum { NAMES_MAX = 32 }; /* the log keeps them */
     mem_auto char *text = mem_printf("%s %.*s", what, STR_ARGS(name));
@@ -111,7 +111,7 @@ void reviewing_name(struct record_list *list, const char *what, struct str name)
 }
 
 /* It could not be asked, or its answer cannot be used. */
-static void heed_failure(struct webhook *h, const char *what, const struct error *err)
+static void apply_response_failure(struct webhook *h, const char *what, const struct error *err)
 {
     if (!mp_is(mp_get(h->doc, "failurePolicy"), "Ignore")) {
         result_refuse(&h->result, 500, "InternalError",
@@ -123,7 +123,7 @@ static void heed_failure(struct webhook *h, const char *what, const struct error
     buf_auto struct buf key = BUF_INIT;
     buf_printf(&key, "failed-open.%s.webhook.admission.k8s.io/round_%u_index_%u",
                is_check(h) ? "validating" : "mutation", h->of->round, h->number);
-    reviewing_annotate(h->of, buf_str(&key), h->name);
+    admission_call_annotate(h->of, buf_str(&key), h->name);
 }
 
 void refusal_put(struct result *result, int http, const char *reason, const char *message,
@@ -143,7 +143,7 @@ void refusal_put(struct result *result, int http, const char *reason, const char
                                       FIELD_VALUE("details", details))));
 }
 
-static void heed_refusal(struct webhook *h, const struct admission_answer *a)
+static void apply_response_refusal(struct webhook *h, const struct admission_answer *a)
 {
     struct str why = a->message.n ? a->message : a->reason;
     int code = a->code < DENIAL_CODE_LEAST || a->code > 599 ? DENIAL_CODE_LEAST : a->code;
@@ -156,13 +156,13 @@ static void heed_refusal(struct webhook *h, const struct admission_answer *a)
 
 static void note_words(struct webhook *h, const struct admission_answer *a)
 {
-    struct reviewing *v = h->of;
+    struct admission_call *v = h->of;
     for (struct mp_iter it = mp_items(a->warnings); mp_iter_next(&it);)
         record_list_add(&v->warnings, OMIT_EMPTY(FIELD_TEXT(NULL, it.value)));
     for (struct mp_iter it = mp_items(a->annotations); mp_iter_next(&it);) {
         buf_auto struct buf key = BUF_INIT;
         buf_printf(&key, "%.*s/%.*s", STR_ARGS(h->name), STR_ARGS(it.key));
-        reviewing_annotate(v, buf_str(&key), mp_str(it.value));
+        admission_call_annotate(v, buf_str(&key), mp_str(it.value));
     }
 }
 
@@ -175,12 +175,12 @@ static void annotate_mutation(struct webhook *h, const char *prefix, struct reco
     buf_printf(&key, "%sround_%u_index_%u", prefix, h->of->round, h->number);
     record_write_json(&value, RECORD(FIELD_TEXT("configuration", h->configuration),
                                      FIELD_TEXT("webhook", h->name), what));
-    if (value.len <= VALUE_MAX) reviewing_annotate(h->of, buf_str(&key), buf_str(&value));
+    if (value.len <= VALUE_MAX) admission_call_annotate(h->of, buf_str(&key), buf_str(&value));
 }
 
-static void heed_patch(struct webhook *h, const struct buf *patch)
+static void apply_response_patch(struct webhook *h, const struct buf *patch)
 {
-    struct reviewing *v = h->of;
+    struct admission_call *v = h->of;
     struct error err = {0};
     unsigned before = v->changes;
     bool was = v->subject.changed;
@@ -191,7 +191,7 @@ static void heed_patch(struct webhook *h, const struct buf *patch)
             "Internal error occurred: the patch of webhook \"%.*s\" cannot be applied: %s",
             STR_ARGS(h->name), err.text);
     v->changes = before + v->subject.changed;
-    if (v->subject.changed) reviewing_name(&v->changers, "webhook", h->name);
+    if (v->subject.changed) admission_call_name(&v->changers, "webhook", h->name);
     if (h->result.http < 400 && mp_read_buf(patch).count)
         annotate_mutation(
             h, AUDIT_PATCH_ANNOTATION,
@@ -202,7 +202,7 @@ static void heed_patch(struct webhook *h, const struct buf *patch)
 static void count_call(const struct webhook *h, const struct error *failure)
 {
     bool failed = failure->code != 0;
-    webhook_failures_note(h->of->w->callees.failures,
+    webhook_failures_note(h->of->w->webhook_clients.failures,
                           &(struct webhook_call_outcome){h->configuration_kind, h->configuration,
                                                          h->name, h->doc, failure,
                                                          h->call.status != 0});
@@ -217,7 +217,7 @@ static void count_call(const struct webhook *h, const struct error *failure)
     webhook_metrics_count(h->of->w->metrics, &o);
 }
 
-void webhook_heed(struct webhook *h, const struct error *err)
+void webhook_apply_response(struct webhook *h, const struct error *err)
 {
     struct admission_answer answer = {0};
     struct error bad = {0};
@@ -230,16 +230,16 @@ void webhook_heed(struct webhook *h, const struct error *err)
                       "request did not complete within requested timeout");
     } else if (err->code) {
         mem_auto char *what = mem_printf("failed to call webhook: Post \"%s\": ", h->call.url);
-        heed_failure(h, what, err);
+        apply_response_failure(h, what, err);
     } else if (admission_answer_read(buf_str(&h->call.answer), version, h->uid, may_patch, &answer,
                                      &bad)) {
-        heed_failure(h, "received invalid webhook response: ", &bad);
+        apply_response_failure(h, "received invalid webhook response: ", &bad);
     } else {
         note_words(h, &answer);
         if (!answer.allowed)
-            heed_refusal(h, &answer);
+            apply_response_refusal(h, &answer);
         else if (answer.patch.len)
-            heed_patch(h, &answer.patch);
+            apply_response_patch(h, &answer.patch);
     }
     if (!is_check(h))
         annotate_mutation(h, "mutation.webhook.admission.k8s.io/",
@@ -247,14 +247,14 @@ void webhook_heed(struct webhook *h, const struct error *err)
     h->changes_seen = h->of->changes;
     count_call(h, err->code ? err : &bad);
     admission_answer_free(&answer);
-    callee_call_free(&h->call);
+    webhook_request_free(&h->call);
 }
 
 /* --- calling --- */
 
-static void call_done(struct callee_call *c, const struct error *err)
+static void call_done(struct webhook_request *c, const struct error *err)
 {
-    reviewing_answered(container_of(c, struct webhook, call), err);
+    admission_call_answered(container_of(c, struct webhook, call), err);
 }
 
 static bool bears_dry_run(const struct webhook *h)
@@ -274,7 +274,7 @@ static unsigned time_for(struct webhook *h)
 
 int webhook_call(struct webhook *h)
 {
-    struct reviewing *v = h->of;
+    struct admission_call *v = h->of;
     struct error err = {0};
     buf_auto struct buf json = BUF_INIT;
     const char *version = admission_review_version(mp_get(h->doc, "admissionReviewVersions"));
@@ -287,7 +287,8 @@ int webhook_call(struct webhook *h)
                       "admission webhook \"%.*s\" does not support dry run", STR_ARGS(h->name));
         return 400;
     }
-    struct callee *to = callee_get(&v->w->callees, mp_get(h->doc, "clientConfig"), &err);
+    struct webhook_client *to =
+        webhook_client_get(&v->w->webhook_clients, mp_get(h->doc, "clientConfig"), &err);
     if (to && !version)
         error_set(&err, E_INVALID,
                   "it knows none of the versions v1 and v1beta1 of AdmissionReview");
@@ -295,11 +296,11 @@ int webhook_call(struct webhook *h)
         admission_review_uid(h->uid);
         admission_review_put(&v->subject, h->version, version, h->uid, &json);
         h->call.done = call_done;
-        callee_post(&v->w->callees, to, &h->call, buf_str(&json), time_for(h));
+        webhook_client_post(&v->w->webhook_clients, to, &h->call, buf_str(&json), time_for(h));
         return 0;
     }
-    heed_failure(h, "", &err);
+    apply_response_failure(h, "", &err);
     count_call(h, &err);
-    callee_call_free(&h->call);
+    webhook_request_free(&h->call);
     return err.code;
 }

@@ -12,7 +12,7 @@ struct webhooks *webhooks_new(const struct webhooks_options *options)
     struct webhooks *w = mem_new(struct webhooks);
     w->options = *options;
     w->metrics = webhook_metrics_new();
-    w->callees = (struct callees){
+    w->webhook_clients = (struct webhook_clients){
         .loop = options->loop, .dialer = options->dialer, .failures = options->failures};
     const struct service_dialer_options way = {options->loop, options->home, options->gate,
                                                options->node_tls};
@@ -23,7 +23,7 @@ struct webhooks *webhooks_new(const struct webhooks_options *options)
 void webhooks_free(struct webhooks *w)
 {
     if (!w) return;
-    callees_close(&w->callees);
+    webhook_clients_close(&w->webhook_clients);
     converter_close(w->converter, NULL, NULL);
     converter_free(w->converter);
     webhook_metrics_free(w->metrics);
@@ -39,7 +39,7 @@ void webhooks_put_metrics(struct webhooks *w, struct buf *out)
 
 /* --- the end --- */
 
-static void reviewing_finish(struct reviewing *v)
+static void admission_call_finish(struct admission_call *v)
 {
     struct review *r = v->r;
     if (v->warnings.count + v->annotations.count + v->changers.count + v->refusers.count)
@@ -49,7 +49,7 @@ static void reviewing_finish(struct reviewing *v)
                        FIELD_LIST("changedBy", &v->changers), FIELD_LIST("refusedBy", &v->refusers),
                        FIELD_IF(v->refusal.len, FIELD_VALUE("refusal", &v->refusal)));
     for (size_t i = 0; i < v->count; i++) {
-        callee_call_free(&v->list[i].call);
+        webhook_request_free(&v->list[i].call);
         buf_free(&v->list[i].refusal);
     }
     buf_free(&v->refusal);
@@ -65,7 +65,7 @@ static void reviewing_finish(struct reviewing *v)
     mem_free(v);
 }
 
-static void reviewing_end(struct reviewing *v)
+static void admission_call_end(struct admission_call *v)
 {
     struct review *r = v->r;
     struct error err = {0};
@@ -75,10 +75,10 @@ static void reviewing_end(struct reviewing *v)
             r->result = v->list[i].result;
             buf_append(&v->refusal, v->list[i].refusal.data, v->list[i].refusal.len);
         }
-        reviewing_name(&v->refusers, "webhook", v->list[i].name);
+        admission_call_name(&v->refusers, "webhook", v->list[i].name);
     }
     if (r->result.http < 400 && v->subject.changed &&
-        !reviewing_shows(v, v->subject.used, reviewing_end))
+        !admission_call_shows(v, v->subject.used, admission_call_end))
         return;
     if (r->result.http < 400 && subject_store(&v->subject, r, &err) && r->result.http < 400)
         result_refuse(
@@ -86,9 +86,9 @@ static void reviewing_end(struct reviewing *v)
             "Internal error occurred: what webhooks made of the object cannot be stored: %s",
             err.text);
     if (r->result.http < 400 && r->changed && r->next && v->subject.converts)
-        reviewing_convert_back(v, reviewing_finish);
+        admission_call_convert_back(v, admission_call_finish);
     else
-        reviewing_finish(v);
+        admission_call_finish(v);
 }
 
 /* --- those that change the object: one after the other --- */
@@ -96,7 +96,7 @@ static void reviewing_end(struct reviewing *v)
 /* In the second round only those that ask for it, and saw an object that others have changed since. */
 static bool is_due(struct webhook *h)
 {
-    const struct reviewing *v = h->of;
+    const struct admission_call *v = h->of;
     bool again = h->called && h->changes_seen < v->changes &&
                  mp_is(mp_get(h->doc, "reinvocationPolicy"), "IfNeeded");
     return (v->round == 0 || again) && webhook_wants(h);
@@ -104,37 +104,37 @@ static bool is_due(struct webhook *h)
 
 static void webhook_settle(struct webhook *h);
 
-static void change_next(struct reviewing *v)
+static void change_next(struct admission_call *v)
 {
     for (; v->round < 2 && v->r->result.http < 400; v->round++, v->next = v->policies.next = 0) {
         if (!policies_evaluate(v, change_next)) return;
         while (v->next < v->count && v->r->result.http < 400) {
             struct webhook *h = &v->list[v->next];
             bool due = is_due(h);
-            if (due && !reviewing_shows(v, h->version, change_next)) return;
+            if (due && !admission_call_shows(v, h->version, change_next)) return;
             v->next++;
             if (!due || !webhook_meets_conditions(h)) continue;
             if (webhook_call(h)) webhook_settle(h);
-            return; /* reviewing_settled goes on */
+            return; /* admission_call_settled goes on */
         }
     }
-    reviewing_end(v);
+    admission_call_end(v);
 }
 
 /* --- those that check it: all at once --- */
 
-static void check_done(struct reviewing *v)
+static void check_done(struct admission_call *v)
 {
-    if (--v->running == 0) reviewing_end(v);
+    if (--v->running == 0) admission_call_end(v);
 }
 
-static void check_rest(struct reviewing *v)
+static void check_rest(struct admission_call *v)
 {
     if (v->r->result.http < 400 && !policies_evaluate(v, check_rest)) return;
     while (v->next < v->count && v->r->result.http < 400) {
         struct webhook *h = &v->list[v->next];
         bool due = webhook_wants(h);
-        if (due && !reviewing_shows(v, h->version, check_rest)) return;
+        if (due && !admission_call_shows(v, h->version, check_rest)) return;
         v->next++;
         if (!due || !webhook_meets_conditions(h)) continue;
         v->running++;
@@ -143,7 +143,7 @@ static void check_rest(struct reviewing *v)
     check_done(v);
 }
 
-static void check_all(struct reviewing *v)
+static void check_all(struct admission_call *v)
 {
     v->running = 1; /* check_rest */
     check_rest(v);
@@ -151,9 +151,9 @@ static void check_all(struct reviewing *v)
 
 /* --- answers --- */
 
-static void reviewing_settled(struct webhook *h, bool own)
+static void admission_call_settled(struct webhook *h, bool own)
 {
-    struct reviewing *v = h->of;
+    struct admission_call *v = h->of;
     if (own) {
         buf_auto struct buf text = BUF_INIT;
         buf_printf(&text,
@@ -165,7 +165,7 @@ static void reviewing_settled(struct webhook *h, bool own)
     if (v->r->phase == REVIEW_VALIDATE)
         check_done(v);
     else if (h->result.http >= 400)
-        reviewing_end(v);
+        admission_call_end(v);
     else
         change_next(v);
 }
@@ -173,14 +173,14 @@ static void reviewing_settled(struct webhook *h, bool own)
 static void webhook_settle(struct webhook *h)
 {
     if (h->unreached)
-        own_pods_find(h, reviewing_settled);
+        own_pods_find(h, admission_call_settled);
     else
-        reviewing_settled(h, false);
+        admission_call_settled(h, false);
 }
 
-void reviewing_answered(struct webhook *h, const struct error *err)
+void admission_call_answered(struct webhook *h, const struct error *err)
 {
-    webhook_heed(h, err);
+    webhook_apply_response(h, err);
     webhook_settle(h);
 }
 
@@ -194,7 +194,7 @@ static size_t count_webhooks(const struct review *r)
     return count;
 }
 
-static void list_webhooks(struct reviewing *v)
+static void list_webhooks(struct admission_call *v)
 {
     const struct review *r = v->r;
     v->list = mem_zalloc((count_webhooks(r) + 1) * sizeof *v->list);
@@ -213,16 +213,16 @@ static void list_webhooks(struct reviewing *v)
 void webhooks_review(struct webhooks *w, struct review *r,
                      void (*done)(void *ctx, struct review *r), void *ctx)
 {
-    struct reviewing *v = mem_new(struct reviewing);
+    struct admission_call *v = mem_new(struct admission_call);
     struct error err = {0};
-    *v = (struct reviewing){.w = w, .r = r, .done = done, .ctx = ctx};
+    *v = (struct admission_call){.w = w, .r = r, .done = done, .ctx = ctx};
     uv_update_time(w->options.loop);
     v->deadline_ms = uv_now(w->options.loop) + r->timeout_ms;
     bool may_convert = !atomic_load(&w->options.gate->extensions_wait);
     if (subject_open(&v->subject, r, w->options.seal_key, may_convert, &err)) {
         result_refuse(&r->result, 500, "InternalError",
                       "Internal error occurred: webhooks cannot be shown the object: %s", err.text);
-        reviewing_end(v);
+        admission_call_end(v);
         return;
     }
     list_webhooks(v);

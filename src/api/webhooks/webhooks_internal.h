@@ -8,16 +8,16 @@
 #define LOGSHIP_API_WEBHOOKS_WEBHOOKS_INTERNAL_H
 
 #include "api/webhooks/admission_review.h"
-#include "api/webhooks/callee.h"
 #include "api/webhooks/condition_cache.h"
 #include "api/webhooks/policies.h"
+#include "api/webhooks/webhook_client.h"
 #include "api/webhooks/webhook_metrics.h"
 #include "api/webhooks/webhooks.h"
 #include "proto/record/record.h"
 
 struct webhooks {
     struct webhooks_options options;
-    struct callees callees;
+    struct webhook_clients webhook_clients;
     struct converter *converter;
     struct webhook_metrics *metrics;
     struct policy_cache policies;
@@ -25,13 +25,13 @@ struct webhooks {
 };
 
 struct webhook {
-    struct reviewing *of;
+    struct admission_call *of;
     struct str name, configuration;
     const struct kind *configuration_kind;
     struct mp doc;                      /* from its configuration */
     const struct kind_version *version; /* that it wants */
     char uid[UID_TEXT];
-    struct callee_call call;
+    struct webhook_request call;
     uint64_t began_us;
     unsigned number; /* among all of the review */
     bool called, unreached;
@@ -41,7 +41,7 @@ struct webhook {
     struct buf refusal;    /* what does not fit into that, from refusal_put */
 };
 
-struct reviewing {
+struct admission_call {
     struct webhooks *w;
     struct review *r;
     struct subject subject;
@@ -53,8 +53,8 @@ struct reviewing {
     struct record_list warnings, annotations;
     struct record_list changers, refusers; /* "webhook NAME", "policy NAME" */
     struct buf refusal;                    /* of the review's result, from refusal_put */
-    struct buf object_name;                /* for reviewing_object_name */
-    void (*after_conversion)(struct reviewing *v);
+    struct buf object_name;                /* for admission_call_object_name */
+    void (*after_conversion)(struct admission_call *v);
     void (*done)(void *ctx, struct review *r);
     void *ctx;
 };
@@ -65,33 +65,33 @@ bool webhook_meets_conditions(struct webhook *h); /* once the object is shown in
 /* Begins its call. Nonzero: there will be none, and it has its result. */
 int webhook_call(struct webhook *h);
 /* Sets the result from the answer, or from why there is none. */
-void webhook_heed(struct webhook *h, const struct error *err);
+void webhook_apply_response(struct webhook *h, const struct error *err);
 /* By the namespaceSelector and objectSelector in `match`: of a webhook, or of the rules of a policy. */
-bool reviewing_selects(const struct reviewing *v, struct mp match);
+bool admission_call_selects(const struct admission_call *v, struct mp match);
 /* The name of the object in a refusal, which may be its generateName. It is valid until the next call. */
-const char *reviewing_object_name(struct reviewing *v);
+const char *admission_call_object_name(struct admission_call *v);
 /* Notes an annotation of the audit: "failed-open.validating.webhook.admission.k8s.io/round_0_index_2". */
-void reviewing_annotate(struct reviewing *v, struct str key, struct str value);
+void admission_call_annotate(struct admission_call *v, struct str key, struct str value);
 
 /* Refuses in `result`, and writes the whole message and the details of the Status to `out`, for the review's notes. */
 void refusal_put(struct result *result, int http, const char *reason, const char *message,
                  struct mp details, struct buf *out);
 
 /* Adds a "webhook" or "policy" to the changers or refusers, once. */
-void reviewing_name(struct record_list *list, const char *what, struct str name);
+void admission_call_name(struct record_list *list, const char *what, struct str name);
 
 /* webhooks.c: goes on after an answer. */
-void reviewing_answered(struct webhook *h, const struct error *err);
+void admission_call_answered(struct webhook *h, const struct error *err);
 
 /* review_conversion.c. True: the subject is shown in this version.
  * Else it is converted, and `then` is called, now or later, perhaps with a refusal in the review. */
-bool reviewing_shows(struct reviewing *v, const struct kind_version *version,
-                     void (*then)(struct reviewing *v));
+bool admission_call_shows(struct admission_call *v, const struct kind_version *version,
+                          void (*then)(struct admission_call *v));
 /* Likewise converts the parameters of the next policy. */
-void reviewing_convert_params(struct reviewing *v, struct policy_params *p,
-                              void (*then)(struct reviewing *v));
+void admission_call_convert_params(struct admission_call *v, struct policy_params *p,
+                                   void (*then)(struct admission_call *v));
 /* Gives the review the changed object in its stored version. */
-void reviewing_convert_back(struct reviewing *v, void (*then)(struct reviewing *v));
+void admission_call_convert_back(struct admission_call *v, void (*then)(struct admission_call *v));
 
 /* own_pods.c. Calls `then` later: is the object one of the pods behind the webhook's Service, or does it make
  * them? */

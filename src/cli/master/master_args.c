@@ -1,7 +1,7 @@
 #include "cli/master/master_args.h"
 
 #include "actors/admission/addresses/service_range.h"
-#include "api/auth/audit.h"
+#include "api/auth/access_events.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/trace.h"

@@ -1,9 +1,9 @@
 /* GET /logship/past/...: questions about the past (history/query/question.h). The
  * answers are made on the thread of history/query/past_thread.h. Clients see only what they may list now, and old
- * values of Secrets only when the log says so (api/auth/audit.h). */
+ * values of Secrets only when the log says so (api/auth/access_events.h). */
 #include "master/endpoints/endpoints.h"
 
-#include "api/auth/audit.h"
+#include "api/auth/access_events.h"
 #include "api/auth/viewer.h"
 #include "api/encoding/status.h"
 #include "api/server/reply.h"
@@ -268,8 +268,8 @@ static void history_request_reply(struct inbox_task *n)
     if (a->status)
         plain_path_refuse(r->x, refusal_code(a->status), a->question.err.text);
     else if (a->secrets.len)
-        audit_old_secrets(r, buf_str(&a->secrets), buf_str(&a->moment), history_request_answer,
-                          history_request_untraced);
+        access_note_old_secrets(r, buf_str(&a->secrets), buf_str(&a->moment),
+                                history_request_answer, history_request_untraced);
     else
         history_request_answer(r);
     request_unref(r);

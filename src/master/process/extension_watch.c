@@ -15,12 +15,12 @@
 enum { LOOK_MS = 1000, FORGET_MS = 5 * 60 * 1000, PROBE_MS = 3000 };
 
 struct webhook_probe {
-    struct callee_call call;
+    struct webhook_request call;
     struct webhook_failures *failures;
     char *key;
 };
 
-static void probe_done(struct callee_call *call, const struct error *err)
+static void probe_done(struct webhook_request *call, const struct error *err)
 {
     struct webhook_probe *p = container_of(call, struct webhook_probe, call);
     (void)err; /* an answer of any status shows that the server is back */
@@ -33,7 +33,7 @@ static void probe_done(struct callee_call *call, const struct error *err)
         f->is_unreachable |= !call->status;
     }
     pthread_mutex_unlock(&p->failures->lock);
-    callee_call_free(&p->call);
+    webhook_request_free(&p->call);
     mem_free(p->key);
     mem_free(p);
 }
@@ -41,14 +41,14 @@ static void probe_done(struct callee_call *call, const struct error *err)
 static void probe_start(struct extension_watch *w, struct webhook_failure *f)
 {
     struct error err = {0};
-    struct callee *to =
-        callee_get(&w->callees, mp_get(mp_read_buf(&f->settings), "clientConfig"), &err);
+    struct webhook_client *to = webhook_client_get(
+        &w->webhook_clients, mp_get(mp_read_buf(&f->settings), "clientConfig"), &err);
     if (!to) return;
     struct webhook_probe *p = mem_new(struct webhook_probe);
     *p = (struct webhook_probe){
         {.done = probe_done, .is_probe = true}, &w->failures, mem_strdup(f->key)};
     f->is_probed = true;
-    callee_post(&w->callees, to, &p->call, STR(""), PROBE_MS);
+    webhook_client_post(&w->webhook_clients, to, &p->call, STR(""), PROBE_MS);
 }
 
 /* A failure says nothing about a webhook that was changed or deleted since. */

@@ -257,7 +257,8 @@ static int loop_open_extensions(struct master *m, struct error *err)
     const struct service_dialer_options way = {m->loop, &m->inbox, &m->core.gate.gate,
                                                m->node_client_tls};
     pthread_mutex_init(&m->extensions.failures.lock, NULL);
-    m->extensions.callees = (struct callees){.loop = m->loop, .dialer = service_dialer_new(&way)};
+    m->extensions.webhook_clients =
+        (struct webhook_clients){.loop = m->loop, .dialer = service_dialer_new(&way)};
     m->reviewer =
         review_thread_new(&(struct review_thread_options){.core = &m->core,
                                                           .core_inbox = &m->inbox,

@@ -43,7 +43,7 @@ struct local_cluster {
     const char *tokens_file;
     const struct jwt_key *account_key; /* or NULL */
     const struct flow_limits *flow;
-    unsigned audit; /* what is recorded (api/auth/audit.h) */
+    unsigned audit; /* what is recorded (api/auth/access_events.h) */
     struct audit_trail *audit_trail;
     request_handler *master_handlers[MASTER_HANDLERS];
     struct api *other_api; /* a second instance, to be stopped too */

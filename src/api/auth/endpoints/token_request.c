@@ -1,7 +1,7 @@
 /* POST serviceaccounts/x/token: issues a bound token, which expires and is not stored in a
  * Secret. */
 #include "api/admission/admit.h"
-#include "api/auth/audit.h"
+#include "api/auth/access_events.h"
 #include "api/auth/authorize.h"
 #include "api/auth/credentials/account_claims.h"
 #include "api/auth/endpoints/handlers.h"
@@ -139,7 +139,7 @@ static void token_issue(struct request *r, const struct object *bound)
     buf_auto struct buf status = BUF_INIT;
     put_status(r, bound, doc, &status);
     record_write(&t->answer, FIELD_EDIT(NULL, doc, FIELD_VALUE("status", &status)));
-    audit_issued(r, t->account, token_answer);
+    access_note_token(r, t->account, token_answer);
 }
 
 static void token_node_found(struct request *r, struct fetch *f)

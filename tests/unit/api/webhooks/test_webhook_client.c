@@ -1,7 +1,7 @@
 /* Calls to the server of a webhook: their deadline, and the connections that they share. */
 #include "net/fixture.h"
 
-#include "api/webhooks/callee.h"
+#include "api/webhooks/webhook_client.h"
 #include "base/files.h"
 #include "net/http_server/http_server.h"
 #include "proto/codec/base64.h"
@@ -11,7 +11,7 @@
 enum { POOL = 32, MANY = POOL + 8, SHORT_MS = 100, FOREVER_MS = 100 * WAIT_MAX_S * 1000 };
 
 struct asked {
-    struct callee_call call;
+    struct webhook_request call;
     struct error err;
     bool done;
 };
@@ -21,8 +21,8 @@ struct scene {
     uv_loop_t loop;
     struct tls_config *tls;
     struct http_server *server;
-    struct callees callees;
-    struct callee *to;
+    struct webhook_clients webhook_clients;
+    struct webhook_client *to;
     struct http_exchange *held[2 * MANY], *trickling;
     unsigned held_count, held_wanted;
     bool all_held, stopped;
@@ -79,8 +79,8 @@ static int setup(void **state)
     base64_encode((struct str){pem, n}, &bundle);
     mem_auto char *url = mem_printf("https://%s/", http_server_address(s->server));
     record_write(&config, RECORD(FIELD_TEXT("url", url), FIELD_TEXT("caBundle", &bundle)));
-    s->callees.loop = &s->loop;
-    s->to = callee_get(&s->callees, mp_read_buf(&config), NULL);
+    s->webhook_clients.loop = &s->loop;
+    s->to = webhook_client_get(&s->webhook_clients, mp_read_buf(&config), NULL);
     assert_non_null(s->to);
     return 0;
 }
@@ -94,7 +94,7 @@ static int teardown(void **state)
 {
     struct scene *s = *state;
     char *peer;
-    callees_close(&s->callees);
+    webhook_clients_close(&s->webhook_clients);
     uv_close((uv_handle_t *)&s->drip, NULL);
     http_server_stop(s->server, on_stopped, s);
     fixture_wait(&s->loop, &s->stopped, "the server to stop");
@@ -106,19 +106,19 @@ static int teardown(void **state)
     return 0;
 }
 
-static void on_done(struct callee_call *c, const struct error *err)
+static void on_done(struct webhook_request *c, const struct error *err)
 {
     struct asked *a = container_of(c, struct asked, call);
     assert_false(a->done);
     a->err = *err;
     a->done = true;
-    callee_call_free(c);
+    webhook_request_free(c);
 }
 
 static void post(struct scene *s, struct asked *a, const char *body, unsigned timeout_ms)
 {
     *a = (struct asked){.call.done = on_done};
-    callee_post(&s->callees, s->to, &a->call, str_of(body), timeout_ms);
+    webhook_client_post(&s->webhook_clients, s->to, &a->call, str_of(body), timeout_ms);
     assert_false(a->done);
 }
 

@@ -1,14 +1,14 @@
-/* What users did, gathered for Events (audit.h): a finding for what one user did alike. Both all findings and
+/* What users did, gathered for Events (access_events.h): a finding for what one user did alike. Both all findings and
  * those of each user are limited, so that nobody hides what others do behind requests of his own. */
-#ifndef LOGSHIP_API_AUTH_FINDINGS_H
-#define LOGSHIP_API_AUTH_FINDINGS_H
+#ifndef LOGSHIP_API_AUTH_PENDING_EVENTS_H
+#define LOGSHIP_API_AUTH_PENDING_EVENTS_H
 
 #include "actors/objects/command/command.h"
 #include "base/map.h"
 
-enum { FINDINGS_MAX = 1000, FINDINGS_OF_USER_MAX = 50 };
+enum { PENDING_EVENTS_MAX = 1000, PENDING_EVENTS_OF_USER_MAX = 50 };
 
-struct finding {
+struct pending_event {
     char *key; /* also the text of the Event */
     const char *reason, *type;
     istr user;
@@ -23,7 +23,7 @@ struct finding {
 };
 
 /* Zeroed: none. */
-struct findings {
+struct pending_events {
     struct map by_key;
     struct map by_user; /* how many each user has */
     unsigned lost;      /* because there were too many */
@@ -31,15 +31,17 @@ struct findings {
 
 /* Finds or makes one. At the user's limit, all others become one finding, "USER others"; NULL: they get
  * none. Returns NULL if there is no room. */
-struct finding *finding_of(struct findings *all, istr user, struct str key, const char *others);
-struct finding *finding_known(const struct findings *all, struct str key); /* or NULL */
-void finding_drop(struct findings *all, struct finding *f);
+struct pending_event *pending_event_of(struct pending_events *all, istr user, struct str key,
+                                       const char *others);
+struct pending_event *pending_event_known(const struct pending_events *all,
+                                          struct str key); /* or NULL */
+void pending_event_drop(struct pending_events *all, struct pending_event *f);
 /* As map_next; the present one may be dropped. */
-struct finding *findings_next(const struct findings *all, size_t *i);
-void findings_clear(struct findings *all);
+struct pending_event *pending_events_next(const struct pending_events *all, size_t *i);
+void pending_events_clear(struct pending_events *all);
 
 /* Creates an Event in kube-system in the name of the audit, for this request of this caller. Takes over the body. */
-struct command *audit_event_command(const struct request_id *request, struct doc *client,
-                                    struct doc *body);
+struct command *access_event_command(const struct request_id *request, struct doc *client,
+                                     struct doc *body);
 
 #endif

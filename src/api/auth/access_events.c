@@ -1,8 +1,8 @@
-#include "api/auth/audit.h"
+#include "api/auth/access_events.h"
 
 #include "api/auth/access_recorder.h"
 #include "api/auth/caller.h"
-#include "api/auth/findings.h"
+#include "api/auth/pending_events.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
 #include "base/mem.h"
@@ -19,19 +19,19 @@ enum {
     DETAILS_MAX = 512  /* bytes */
 };
 
-struct audit {
+struct access_events {
     struct api *api;
     unsigned policy;
-    struct findings findings;
+    struct pending_events pending_events;
     struct rate_limit rate;
     struct list waiting; /* struct secret_read */
     struct access_recorder *accesses;
 };
 
-struct audit *audit_new(struct api *a, unsigned policy)
+struct access_events *access_events_new(struct api *a, unsigned policy)
 {
     if (!policy || a->options.gate->read_only) return NULL;
-    struct audit *t = mem_new(struct audit);
+    struct access_events *t = mem_new(struct access_events);
     t->api = a;
     t->policy = policy;
     t->rate = rate_limit_full(EVENTS_PER_S, EVENTS_BURST);
@@ -40,22 +40,23 @@ struct audit *audit_new(struct api *a, unsigned policy)
     return t;
 }
 
-void audit_free(struct audit *t)
+void access_events_free(struct access_events *t)
 {
     if (!t) return;
-    findings_clear(&t->findings);
+    pending_events_clear(&t->pending_events);
     access_recorder_free(t->accesses);
     mem_free(t);
 }
 
 /* --- Events --- */
 
-static struct doc *event_body(const struct audit *t, const struct finding *f)
+static struct doc *event_body(const struct access_events *t, const struct pending_event *f)
 {
     buf_auto struct buf message = BUF_INIT;
     buf_puts(&message, f->key);
     if (f->details.len) buf_printf(&message, ": %s", f->details.data);
-    if (t->findings.lost) buf_printf(&message, " (%u others were not recorded)", t->findings.lost);
+    if (t->pending_events.lost)
+        buf_printf(&message, " (%u others were not recorded)", t->pending_events.lost);
     struct record_field user = FIELD_MAP(
         "involvedObject", FIELD_TEXT("kind", "User"), FIELD_TEXT("namespace", "kube-system"),
         FIELD_TEXT("name", f->user), FIELD_TEXT("apiVersion", "rbac.authorization.k8s.io/v1"));
@@ -79,15 +80,15 @@ static void event_move(struct command *c, const struct doc *about)
     c->ns = ns.n ? istr_get(ns) : istr_of("default");
 }
 
-static struct command *event_command(struct audit *t, const struct finding *f)
+static struct command *event_command(struct access_events *t, const struct pending_event *f)
 {
-    struct command *c = audit_event_command(&f->request, f->client, event_body(t, f));
+    struct command *c = access_event_command(&f->request, f->client, event_body(t, f));
     if (f->about) event_move(c, f->about);
-    t->findings.lost = 0;
+    t->pending_events.lost = 0;
     return c;
 }
 
-static void finding_write(struct audit *t, struct finding *f, uint64_t now_ms)
+static void pending_event_write(struct access_events *t, struct pending_event *f, uint64_t now_ms)
 {
     gate_command(t->api->options.gate, event_command(t, f), t->api->options.home);
     f->count = 0;
@@ -95,30 +96,30 @@ static void finding_write(struct audit *t, struct finding *f, uint64_t now_ms)
     f->quiet_until_ms = now_ms + PERIOD_MS;
 }
 
-static void secret_reads_expire(struct audit *t, uint64_t now_ms);
+static void secret_reads_expire(struct access_events *t, uint64_t now_ms);
 
-void audit_tick(struct audit *t, uint64_t now_ms)
+void access_events_tick(struct access_events *t, uint64_t now_ms)
 {
-    struct finding *f;
+    struct pending_event *f;
     if (t) secret_reads_expire(t, now_ms);
     if (t) access_recorder_tick(t->accesses, now_ms);
-    for (size_t i = 0; t && (f = findings_next(&t->findings, &i));) {
+    for (size_t i = 0; t && (f = pending_events_next(&t->pending_events, &i));) {
         if (now_ms < f->quiet_until_ms) continue;
         if (!f->count)
-            finding_drop(&t->findings, f);
+            pending_event_drop(&t->pending_events, f);
         else if (rate_limit_take(&t->rate, now_ms))
-            finding_write(t, f, now_ms);
+            pending_event_write(t, f, now_ms);
     }
 }
 
 /* --- findings --- */
 
 /* `others`: what a user did beyond the number of findings that each user may have. */
-static struct finding *finding_add(struct request *r, const struct buf *key, const char *others,
-                                   struct str verb)
+static struct pending_event *pending_event_add(struct request *r, const struct buf *key,
+                                               const char *others, struct str verb)
 {
-    struct findings *all = &r->api->audit->findings;
-    struct finding *f = finding_of(all, r->user, buf_str(key), others);
+    struct pending_events *all = &r->api->access_events->pending_events;
+    struct pending_event *f = pending_event_of(all, r->user, buf_str(key), others);
     if (!f) return NULL;
     f->last_s = gate_wall_s(r->api->options.gate);
     if (!f->count++) f->first_s = f->last_s;
@@ -143,9 +144,10 @@ static bool verb_reads(struct str verb)
     return str_is(verb, "get") || str_is(verb, "list") || str_is(verb, "watch");
 }
 
-void audit_decided(struct request *r, const struct rbac_access *a, bool allowed, struct str reason)
+void access_note_decision(struct request *r, const struct rbac_access *a, bool allowed,
+                          struct str reason)
 {
-    struct audit *t = r->api->audit;
+    struct access_events *t = r->api->access_events;
     request_audit_decided(r, allowed, reason);
     if (allowed || !t ||
         !(t->policy & (verb_reads(a->verb) ? AUDIT_REFUSED_READS : AUDIT_REFUSED_WRITES)))
@@ -159,7 +161,7 @@ void audit_decided(struct request *r, const struct rbac_access *a, bool allowed,
     if (a->subresource.n) buf_putc(&key, '/'), put_name(&key, a->subresource);
     if (a->group.n) buf_puts(&key, " of "), put_name(&key, a->group);
     if (a->ns.n) buf_puts(&key, " in "), put_name(&key, a->ns);
-    struct finding *f = finding_add(r, &key, "may not do many other things", a->verb);
+    struct pending_event *f = pending_event_add(r, &key, "may not do many other things", a->verb);
     if (!f) return;
     f->reason = "Forbidden";
     f->type = "Warning";
@@ -167,7 +169,7 @@ void audit_decided(struct request *r, const struct rbac_access *a, bool allowed,
     put_name(&f->details, f->is_others ? buf_str(&key) : a->name);
 }
 
-static void add_detail(struct finding *f, struct str text)
+static void add_detail(struct pending_event *f, struct str text)
 {
     if (f->details.len >= DETAILS_MAX) {
         if (!str_ends(buf_str(&f->details), "...")) buf_puts(&f->details, ", ...");
@@ -178,7 +180,7 @@ static void add_detail(struct finding *f, struct str text)
 }
 
 /* One Event stands for much else that a user did: only its details say what that was. */
-static void add_told(struct finding *f, struct str about, struct str detail)
+static void add_told(struct pending_event *f, struct str about, struct str detail)
 {
     buf_auto struct buf text = BUF_INIT;
     if (f->is_others) put_name(&text, about);
@@ -187,22 +189,22 @@ static void add_told(struct finding *f, struct str about, struct str detail)
     if (text.len) add_detail(f, buf_str(&text));
 }
 
-void audit_past(struct request *r, struct str what, struct str details)
+void access_note_history_read(struct request *r, struct str what, struct str details)
 {
-    struct audit *t = r->api->audit;
+    struct access_events *t = r->api->access_events;
     if (!t || !(t->policy & AUDIT_PAST)) return;
     buf_auto struct buf key = BUF_INIT;
     put_name(&key, istr_str(r->user));
     buf_puts(&key, " read the past: ");
     put_name(&key, what);
-    struct finding *f = finding_add(r, &key, "read the past of much else", STR("get"));
+    struct pending_event *f = pending_event_add(r, &key, "read the past of much else", STR("get"));
     if (!f) return;
     f->reason = "PastRead";
     f->type = "Normal";
     add_told(f, what, details);
     uint64_t now_ms = uv_now(t->api->options.loop);
     if (now_ms >= f->quiet_until_ms && rate_limit_take(&t->rate, now_ms))
-        finding_write(t, f, now_ms);
+        pending_event_write(t, f, now_ms);
 }
 
 static struct doc *about_object(const struct request *r, struct str name)
@@ -218,9 +220,9 @@ static struct doc *about_object(const struct request *r, struct str name)
     return doc_from_buf(&b);
 }
 
-void audit_refused(struct request *r, struct str name, struct mp by)
+void access_note_refusal(struct request *r, struct str name, struct mp by)
 {
-    struct audit *t = r->api->audit;
+    struct access_events *t = r->api->access_events;
     if (!t || !(t->policy & AUDIT_REFUSED_WRITES) || !r->route.kind) return;
     buf_auto struct buf key = BUF_INIT, verb = BUF_INIT;
     const char *joint = " was refused by ";
@@ -237,7 +239,8 @@ void audit_refused(struct request *r, struct str name, struct mp by)
         buf_puts(&key, joint);
         put_name(&key, mp_str(it.value));
     }
-    struct finding *f = finding_add(r, &key, "may not do many other things", buf_str(&verb));
+    struct pending_event *f =
+        pending_event_add(r, &key, "may not do many other things", buf_str(&verb));
     if (!f) return;
     f->reason = f->is_others ? "Forbidden" : REFUSAL_REASON;
     f->type = "Warning";
@@ -245,7 +248,7 @@ void audit_refused(struct request *r, struct str name, struct mp by)
     add_told(f, buf_str(&key), (struct str){0});
     uint64_t now_ms = uv_now(t->api->options.loop);
     if (now_ms >= f->quiet_until_ms && rate_limit_take(&t->rate, now_ms))
-        finding_write(t, f, now_ms);
+        pending_event_write(t, f, now_ms);
 }
 
 /* Nodes fetch tokens for all their pods again and again, so these share Events. */
@@ -255,8 +258,8 @@ static void node_token_add(struct request *r, const struct object *account, cons
     put_name(&key, istr_str(r->user));
     buf_printf(&key, " got tokens of the service account %s/%s", account->id->ns,
                account->id->name);
-    struct finding *f =
-        finding_add(r, &key, "got tokens of many other service accounts", STR("create"));
+    struct pending_event *f =
+        pending_event_add(r, &key, "got tokens of many other service accounts", STR("create"));
     if (!f) return;
     f->reason = "TokenIssued";
     f->type = "Normal";
@@ -267,20 +270,21 @@ static void node_token_add(struct request *r, const struct object *account, cons
 
 /* --- shells, port-forwards, reads of Secrets, tokens --- */
 
-bool audit_records(const struct request *r, unsigned words)
+bool access_events_enabled(const struct request *r, unsigned words)
 {
-    return r->api->audit && !r->api->live && (r->api->audit->policy & words);
+    return r->api->access_events && !r->api->live && (r->api->access_events->policy & words);
 }
 
-void audit_access(struct request *r, const struct access_record *access, request_handler *then)
+void access_note_request(struct request *r, const struct access_record *access,
+                         request_handler *then)
 {
-    if (audit_records(r, audit_word_of(access->type)))
-        access_recorder_add(r->api->audit->accesses, r, *access, then);
+    if (access_events_enabled(r, audit_word_of(access->type)))
+        access_recorder_add(r->api->access_events->accesses, r, *access, then);
     else
         then(r);
 }
 
-void audit_issued(struct request *r, const struct object *account, request_handler *then)
+void access_note_token(struct request *r, const struct object *account, request_handler *then)
 {
     char id[UID_TEXT];
     request_id_text(r, id);
@@ -291,10 +295,10 @@ void audit_issued(struct request *r, const struct object *account, request_handl
                                          .name = object_name(account),
                                          .detail = str_of(token)};
     if (!r->is_node) {
-        audit_access(r, &access, then);
+        access_note_request(r, &access, then);
         return;
     }
-    if (audit_records(r, AUDIT_NODE_TOKENS)) node_token_add(r, account, id);
+    if (access_events_enabled(r, AUDIT_NODE_TOKENS)) node_token_add(r, account, id);
     then(r);
 }
 
@@ -302,7 +306,7 @@ void audit_issued(struct request *r, const struct object *account, request_handl
 
 struct secret_read {
     struct list link;
-    struct audit *audit;
+    struct access_events *access_events;
     struct request *request; /* NULL: it was answered, because this took too long */
     struct buf key;          /* of its finding */
     uint64_t deadline_ms;
@@ -332,7 +336,7 @@ static void secret_read_answer(struct secret_read *s, const char *why)
     request_unref(r);
 }
 
-static void secret_reads_expire(struct audit *t, uint64_t now_ms)
+static void secret_reads_expire(struct access_events *t, uint64_t now_ms)
 {
     list_each_safe(it, &t->waiting)
     {
@@ -345,13 +349,14 @@ static void secret_reads_expire(struct audit *t, uint64_t now_ms)
 /* From now on the same read is only counted. */
 static void secret_read_remember(const struct secret_read *s)
 {
-    struct finding *f = finding_of(&s->audit->findings, s->request->user, buf_str(&s->key), NULL);
+    struct pending_event *f = pending_event_of(&s->access_events->pending_events, s->request->user,
+                                               buf_str(&s->key), NULL);
     if (!f) return;
     f->reason = "PastRead";
     f->type = "Normal";
     doc_unref(f->client);
     f->client = doc_ref(s->request->client);
-    f->quiet_until_ms = uv_now(s->audit->api->options.loop) + PERIOD_MS;
+    f->quiet_until_ms = uv_now(s->access_events->api->options.loop) + PERIOD_MS;
 }
 
 static void secret_read_written(struct command *c, const struct result *result)
@@ -368,20 +373,20 @@ static void secret_read_written(struct command *c, const struct result *result)
 static void secret_read_write(struct request *r, struct buf *key, void (*then)(struct request *r),
                               void (*otherwise)(struct request *r, const char *why))
 {
-    struct audit *t = r->api->audit;
+    struct access_events *t = r->api->access_events;
     int64_t now_s = gate_wall_s(t->api->options.gate);
-    const struct finding read = {.key = key->data,
-                                 .reason = "PastRead",
-                                 .type = "Normal",
-                                 .user = r->user,
-                                 .count = 1,
-                                 .first_s = now_s,
-                                 .last_s = now_s,
-                                 .request = request_next_id(r),
-                                 .client = r->client};
+    const struct pending_event read = {.key = key->data,
+                                       .reason = "PastRead",
+                                       .type = "Normal",
+                                       .user = r->user,
+                                       .count = 1,
+                                       .first_s = now_s,
+                                       .last_s = now_s,
+                                       .request = request_next_id(r),
+                                       .client = r->client};
     struct command *c = event_command(t, &read);
     struct secret_read *s = mem_new(struct secret_read);
-    *s = (struct secret_read){.audit = t,
+    *s = (struct secret_read){.access_events = t,
                               .request = request_ref(r),
                               .key = *key,
                               .deadline_ms = uv_now(t->api->options.loop) + SECRETS_MS,
@@ -394,35 +399,35 @@ static void secret_read_write(struct request *r, struct buf *key, void (*then)(s
     gate_command(t->api->options.gate, c, t->api->options.home);
 }
 
-void audit_old_secrets(struct request *r, struct str secrets, struct str moment,
-                       void (*then)(struct request *r),
-                       void (*otherwise)(struct request *r, const char *why))
+void access_note_old_secrets(struct request *r, struct str secrets, struct str moment,
+                             void (*then)(struct request *r),
+                             void (*otherwise)(struct request *r, const char *why))
 {
-    struct audit *t = r->api->audit;
+    struct access_events *t = r->api->access_events;
     buf_auto struct buf key = BUF_INIT;
     if (t && (t->policy & AUDIT_PAST) && !r->traced) {
         put_name(&key, istr_str(r->user));
         buf_printf(&key, " read the past: secrets %.*s: %.*s", STR_ARGS(secrets), STR_ARGS(moment));
         caller_record(r, STR("get"));
-        const struct finding *known = finding_known(&t->findings, buf_str(&key));
+        const struct pending_event *known = pending_event_known(&t->pending_events, buf_str(&key));
         if (!known || known->client != r->client ||
             uv_now(t->api->options.loop) >= known->quiet_until_ms) {
             secret_read_write(r, &key, then, otherwise);
             return;
         }
-        finding_add(r, &key, NULL, STR("get"));
+        pending_event_add(r, &key, NULL, STR("get"));
     }
     r->traced = true;
     then(r);
 }
 
-void audit_old_route(struct request *r, const char *moment, uint64_t revision,
-                     void (*then)(struct request *r))
+void access_note_old_route(struct request *r, const char *moment, uint64_t revision,
+                           void (*then)(struct request *r))
 {
     struct str ns = r->route.ns, name = r->route.name;
     mem_auto char *secrets = !ns.n    ? mem_strdup("in all namespaces")
                              : name.n ? mem_printf("%.*s/%.*s", STR_ARGS(ns), STR_ARGS(name))
                                       : mem_printf("in %.*s", STR_ARGS(ns));
     mem_auto char *when = mem_printf("%s %llu", moment, (unsigned long long)revision);
-    audit_old_secrets(r, str_of(secrets), str_of(when), then, NULL);
+    access_note_old_secrets(r, str_of(secrets), str_of(when), then, NULL);
 }

@@ -1,4 +1,4 @@
-#include "api/webhooks/callee.h"
+#include "api/webhooks/webhook_client.h"
 
 #include "api/connect/service_dialer.h"
 #include "base/mem.h"
@@ -16,7 +16,7 @@ enum {
     UNUSED_MS = 10 * 60 * 1000,   /* then the connections are closed */
 };
 
-struct callee {
+struct webhook_client {
     struct uv_loop_s *loop;
     struct service_dialer *dialer;
     char *key; /* the clientConfig's bytes */
@@ -30,7 +30,7 @@ struct callee {
     uint64_t used_ms;
 };
 
-static void callee_free(struct callee *c)
+static void webhook_client_free(struct webhook_client *c)
 {
     for (unsigned i = 0; i < c->idle_count; i++) http_client_close(c->idle[i]);
     tls_config_free(c->tls);
@@ -39,17 +39,17 @@ static void callee_free(struct callee *c)
     mem_free(c);
 }
 
-void callees_close(struct callees *all)
+void webhook_clients_close(struct webhook_clients *all)
 {
-    struct callee *c;
-    for (size_t i = 0; (c = map_next(&all->by_key, &i));) callee_free(c);
+    struct webhook_client *c;
+    for (size_t i = 0; (c = map_next(&all->by_key, &i));) webhook_client_free(c);
     map_free(&all->by_key);
     all->by_key = (struct map){0};
 }
 
 /* --- finding --- */
 
-static int read_url(struct callee *c, struct str url, struct error *err)
+static int read_url(struct webhook_client *c, struct str url, struct error *err)
 {
     static const char scheme[] = "https://";
     if (!str_starts(url, scheme))
@@ -64,7 +64,7 @@ static int read_url(struct callee *c, struct str url, struct error *err)
     return 0;
 }
 
-static int read_service(struct callee *c, struct mp service, struct error *err)
+static int read_service(struct webhook_client *c, struct mp service, struct error *err)
 {
     struct str ns = mp_str(mp_get(service, "namespace")), name = mp_str(mp_get(service, "name")),
                path = mp_str(mp_get(service, "path"));
@@ -78,7 +78,7 @@ static int read_service(struct callee *c, struct mp service, struct error *err)
 }
 
 /* Without a caBundle, the system's authorities count. */
-static int read_authority(struct callee *c, struct str bundle, struct error *err)
+static int read_authority(struct webhook_client *c, struct str bundle, struct error *err)
 {
     buf_auto struct buf pem = BUF_INIT;
     if (bundle.n && !base64_decode(bundle, &pem))
@@ -86,23 +86,24 @@ static int read_authority(struct callee *c, struct str bundle, struct error *err
     return tls_config_from_texts(&c->tls, &(struct tls_client_texts){.ca = buf_str(&pem)}, err);
 }
 
-static void drop_unused(struct callees *all, uint64_t now_ms)
+static void drop_unused(struct webhook_clients *all, uint64_t now_ms)
 {
-    struct callee *c;
+    struct webhook_client *c;
     for (size_t i = 0; (c = map_next(&all->by_key, &i));) {
         if (c->busy_count || now_ms < c->used_ms + UNUSED_MS) continue;
         map_del(&all->by_key, c->key, c->key_len);
-        callee_free(c);
+        webhook_client_free(c);
     }
 }
 
-struct callee *callee_get(struct callees *all, struct mp client_config, struct error *err)
+struct webhook_client *webhook_client_get(struct webhook_clients *all, struct mp client_config,
+                                          struct error *err)
 {
-    struct callee *c = map_get(&all->by_key, client_config.raw.p, client_config.raw.n);
+    struct webhook_client *c = map_get(&all->by_key, client_config.raw.p, client_config.raw.n);
     uint64_t now_ms = uv_now(all->loop);
     if (c) return c;
     drop_unused(all, now_ms); /* a changed webhook is another one */
-    c = mem_new(struct callee);
+    c = mem_new(struct webhook_client);
     c->loop = all->loop;
     c->dialer = all->dialer;
     c->used_ms = now_ms;
@@ -113,7 +114,7 @@ struct callee *callee_get(struct callees *all, struct mp client_config, struct e
         rc = error_set(err, E_INVALID, "this master has no way to Services");
     if (!rc) rc = read_authority(c, mp_str(mp_get(client_config, "caBundle")), err);
     if (rc) {
-        callee_free(c);
+        webhook_client_free(c);
         return NULL;
     }
     c->key_len = client_config.raw.n;
@@ -124,7 +125,7 @@ struct callee *callee_get(struct callees *all, struct mp client_config, struct e
 
 /* --- calling --- */
 
-static struct http_client *take_client(struct callee *c)
+static struct http_client *take_client(struct webhook_client *c)
 {
     c->busy_count++;
     if (c->idle_count) return c->idle[--c->idle_count];
@@ -132,13 +133,13 @@ static struct http_client *take_client(struct callee *c)
     return service_dialer_client(c->dialer, str_of(c->ns), str_of(c->service), c->port, c->tls);
 }
 
-static void call_start(struct callee_call *c, struct http_client *client);
+static void call_start(struct webhook_request *c, struct http_client *client);
 
-static void release_client(struct callee *c, struct http_client *client)
+static void release_client(struct webhook_client *c, struct http_client *client)
 {
     struct list *next = list_shift(&c->waiting);
     if (next) {
-        call_start(container_of(next, struct callee_call, link), client);
+        call_start(container_of(next, struct webhook_request, link), client);
         return;
     }
     c->busy_count--;
@@ -151,31 +152,32 @@ static void release_client(struct callee *c, struct http_client *client)
 static void call_status(struct http_call *h, int status, struct str type)
 {
     (void)type;
-    ((struct callee_call *)http_call_data(h))->status = status;
+    ((struct webhook_request *)http_call_data(h))->status = status;
 }
 
 static void call_body(struct http_call *h, const void *bytes, size_t n)
 {
-    struct callee_call *c = http_call_data(h);
+    struct webhook_request *c = http_call_data(h);
     if (c->answer.len > ANSWER_MAX) return;
     buf_append(&c->answer, bytes, n);
     if (c->answer.len > ANSWER_MAX) http_call_cancel(h);
 }
 
 /* The client does not tell a late answer from a lost one. */
-static bool call_is_late(const struct callee_call *c)
+static bool call_is_late(const struct webhook_request *c)
 {
-    return uv_now(c->callee->loop) >= c->deadline_ms;
+    return uv_now(c->webhook_client->loop) >= c->deadline_ms;
 }
 
 /* It is never 0, which the client takes for no limit. */
-static unsigned call_time_left(const struct callee_call *c)
+static unsigned call_time_left(const struct webhook_request *c)
 {
-    return call_is_late(c) ? 1 : (unsigned)(c->deadline_ms - uv_now(c->callee->loop));
+    return call_is_late(c) ? 1 : (unsigned)(c->deadline_ms - uv_now(c->webhook_client->loop));
 }
 
 /* Where Go's client has words for it, they are used: people search for them. */
-static int call_problem(const struct callee_call *c, const struct error *reason, struct error *err)
+static int call_problem(const struct webhook_request *c, const struct error *reason,
+                        struct error *err)
 {
     if (c->answer.len > ANSWER_MAX)
         return error_set(err, E_TOOBIG, "the answer is larger than 3 MiB");
@@ -192,7 +194,7 @@ static int call_problem(const struct callee_call *c, const struct error *reason,
     return 0;
 }
 
-static void call_send(struct callee_call *c);
+static void call_send(struct webhook_request *c);
 
 static void timer_closed(uv_handle_t *timer)
 {
@@ -201,7 +203,7 @@ static void timer_closed(uv_handle_t *timer)
 
 static void call_done(struct http_call *h, const struct error *reason)
 {
-    struct callee_call *c = http_call_data(h);
+    struct webhook_request *c = http_call_data(h);
     struct error err = {0};
     if (reason->code == E_UNKNOWN && !c->repeated && !call_is_late(c)) {
         c->repeated =
@@ -211,11 +213,11 @@ static void call_done(struct http_call *h, const struct error *reason)
     }
     uv_close((uv_handle_t *)c->timer, timer_closed);
     call_problem(c, reason, &err);
-    release_client(c->callee, c->client);
+    release_client(c->webhook_client, c->client);
     c->done(c, &err);
 }
 
-static void call_send(struct callee_call *c)
+static void call_send(struct webhook_request *c)
 {
     static const struct http_call_events events = {call_status, call_body, call_done};
     static const char headers[] = "Content-Type: application/json\r\n"
@@ -228,10 +230,10 @@ static void call_send(struct callee_call *c)
 /* The client's own limit begins anew with each byte of the answer. */
 static void call_on_deadline(uv_timer_t *timer)
 {
-    http_call_cancel(((struct callee_call *)timer->data)->http);
+    http_call_cancel(((struct webhook_request *)timer->data)->http);
 }
 
-static void call_start(struct callee_call *c, struct http_client *client)
+static void call_start(struct webhook_request *c, struct http_client *client)
 {
     c->client = client;
     uv_timer_start(c->timer, call_on_deadline, call_time_left(c), 0);
@@ -240,18 +242,18 @@ static void call_start(struct callee_call *c, struct http_client *client)
 
 static void call_on_waited(uv_timer_t *timer)
 {
-    struct callee_call *c = timer->data;
+    struct webhook_request *c = timer->data;
     list_remove(&c->link);
-    call_start(c, take_client(c->callee));
+    call_start(c, take_client(c->webhook_client));
 }
 
-void callee_post(struct callees *all, struct callee *to, struct callee_call *c, struct str json,
-                 unsigned timeout_ms)
+void webhook_client_post(struct webhook_clients *all, struct webhook_client *to,
+                         struct webhook_request *c, struct str json, unsigned timeout_ms)
 {
     c->target = mem_printf("%s?timeout=%us", to->path, (timeout_ms + 999) / 1000);
     c->url = mem_printf("https://%s%s", to->address, c->target);
     buf_append(&c->question, json.p, json.n);
-    c->callee = to;
+    c->webhook_client = to;
     to->used_ms = uv_now(all->loop);
     c->deadline_ms = to->used_ms + timeout_ms;
     c->timer = mem_new(uv_timer_t);
@@ -265,11 +267,11 @@ void callee_post(struct callees *all, struct callee *to, struct callee_call *c, 
     }
 }
 
-void callee_call_free(struct callee_call *c)
+void webhook_request_free(struct webhook_request *c)
 {
     mem_free(c->url);
     mem_free(c->target);
     buf_free(&c->question);
     buf_free(&c->answer);
-    *c = (struct callee_call){0};
+    *c = (struct webhook_request){0};
 }

@@ -1,7 +1,7 @@
 /* Reads of old Secrets: the log says who read them before the client gets them. */
 #include "api/local_http.h"
 
-#include "api/auth/audit.h"
+#include "api/auth/access_events.h"
 #include "api/server/request.h"
 #include "net/http_server/http_server.h"
 
@@ -136,7 +136,7 @@ static int setup_all(void **state)
 
 static void tick_after(struct local_cluster *c, uint64_t ms)
 {
-    audit_tick(c->api->audit, uv_now(c->api->options.loop) + ms);
+    access_events_tick(c->api->access_events, uv_now(c->api->options.loop) + ms);
 }
 
 static void repeated_reads_are_counted_for_a_second_event(void **state)
