@@ -26,7 +26,7 @@
 struct core;
 struct erasure_job;
 struct feed_publisher;
-struct node_troubles;
+struct node_problems;
 struct remotes;
 struct retention_job;
 struct scheduler;
@@ -161,7 +161,7 @@ struct core {
     bool has_leader_actors; /* controllers and scheduler run, unless left to others */
     struct scheduler *scheduler;
     struct remotes *remotes;
-    struct node_troubles *node_troubles;
+    struct node_problems *node_problems;
     struct scrub_job *scrub;
     struct erasure_job *erasure;
     struct retention_job *retention;

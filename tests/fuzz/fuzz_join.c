@@ -5,19 +5,19 @@
 #include "master/keys/addresses.h"
 #include "master/keys/seal_key.h"
 #include "net/tls/key_list.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 
 #include <assert.h>
 #include <stdint.h>
 
-static void fuzz_invitation(struct str text)
+static void fuzz_join_token(struct str text)
 {
-    struct invitation t, again;
+    struct join_token t, again;
     buf_auto struct buf written = BUF_INIT;
-    if (invitation_parse(text, &t, NULL)) return;
+    if (join_token_parse(text, &t, NULL)) return;
     buf_printf(&written, "%s.%s.%s.%s%s%s", t.master ? "master" : "node", t.id, t.secret,
                t.authority, t.address[0] ? "@" : "", t.address);
-    int rc = invitation_parse(buf_str(&written), &again, NULL);
+    int rc = join_token_parse(buf_str(&written), &again, NULL);
     assert(!rc && again.master == t.master && strcmp(again.address, t.address) == 0);
 }
 
@@ -72,7 +72,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct str text = {(const char *)data, size};
-    fuzz_invitation(text);
+    fuzz_join_token(text);
     fuzz_options(text);
     fuzz_seal_keys(text);
     fuzz_addresses(text);

@@ -30,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     schema_init();
     struct object *pod = pod_new();
     struct usage_report *report = kubelet_usage_read(mp_read_buf(&summary), find_pod, pod);
-    const struct usage_figure *first;
+    const struct usage_sample *first;
     size_t of_node = usage_find(report, &(struct uid){0}, &first);
     size_t of_pod = usage_find(report, &pod->id->uid, &first);
     assert(of_node <= 1 && of_node + of_pod == report->count);

@@ -21,8 +21,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(node_message_read(frame.data, frame.len, &again, &err) == 0);
     assert(again.type == m.type);
     struct usage_report *usage = usage_read(mp_read(m.usage.p, m.usage.n));
-    const struct usage_figure *figure;
-    if (usage) assert(usage_find(usage, &m.uid, &figure) <= usage->count);
+    const struct usage_sample *sample;
+    if (usage) assert(usage_find(usage, &m.uid, &sample) <= usage->count);
     usage_report_unref(usage);
     struct node_message_need need;
     for (struct mp_iter it = mp_items(mp_read(m.needs.p, m.needs.n));

@@ -61,8 +61,8 @@ static enum claims_state claim_choose(struct scheduler *s, const struct pending 
     if (volume_index_reserved(&s->volumes, claim)) return CLAIMS_WAIT;
     if (selected.n) return str_eq(selected, object_name(node)) ? CLAIMS_WAIT : CLAIMS_FAIL;
     const struct object *class = storage_class_of(system_world(s->system), claim);
-    claim_wish_auto wish = claim_wish_of(claim);
-    const struct object *volume = volume_index_find(&s->volumes, &wish, node, now_ms);
+    claim_needs_auto needs = claim_needs_of(claim);
+    const struct object *volume = volume_index_find(&s->volumes, &needs, node, now_ms);
     if (volume) {
         volume_index_hold(&s->volumes, volume, now_ms + ANSWER_MS);
         send_body(s, volume, volume_body_claimed(volume, claim), p->order);

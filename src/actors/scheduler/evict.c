@@ -157,7 +157,7 @@ static bool fits_in_place_of(struct scheduler *s, const struct pod_view *pod, ui
     struct node_row row = t->rows[node];
     struct pod_volumes freed = *pod->volumes;
     struct pod_view then = *pod;
-    freed.trouble = NULL;
+    freed.problem = NULL;
     then.volumes = &freed;
     row.pods--;
     for (unsigned i = 0; i < t->names.count; i++) row.used.amount[i] -= holder->requests.amount[i];

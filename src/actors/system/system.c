@@ -3,7 +3,7 @@
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
 #include "base/trace.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 
 #include <stdio.h>
 

@@ -37,7 +37,7 @@ static void reading_free(void *state)
 
 /* --- the objects of the answer --- */
 
-static void put_usage(struct buf *out, const struct usage_figure *f)
+static void put_usage(struct buf *out, const struct usage_sample *f)
 {
     char cpu[24];
     buf_auto struct buf memory = BUF_INIT;
@@ -52,7 +52,7 @@ static struct object *metrics_new(const struct kind *kind, const struct object *
 {
     static const struct uid whole_node;
     bool of_pod = kind == kind_podmetrics;
-    const struct usage_figure *f;
+    const struct usage_sample *f;
     size_t count = r ? usage_find(r, of_pod ? &o->id->uid : &whole_node, &f) : 0;
     if (!count) return NULL;
     char window[32];

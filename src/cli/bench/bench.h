@@ -46,14 +46,14 @@ struct bench_target {
     struct control_plane control_plane; /* the leader first */
 };
 typedef int bench_load_fn(const struct bench_request *b, const struct bench_target *t,
-                          void *figures, struct error *err);
+                          void *results, struct error *err);
 /* Starts a cluster (unless b->dir names one), waits for its nodes, runs the load and stops it.
  * Prints errors; returns the exit status. */
-int bench_on_cluster(const struct bench_request *b, bench_load_fn *load, void *figures);
+int bench_on_cluster(const struct bench_request *b, bench_load_fn *load, void *results);
 /* Is a cluster named by a kubeconfig? Only `bench schedule` can measure these. */
 bool bench_is_foreign(const struct bench_request *b);
 
-struct failure_figures {
+struct failure_results {
     uint64_t nodes;           /* that were lost */
     uint64_t displaced;       /* pods that were on them */
     uint64_t failed;          /* pods whose containers have failed */
@@ -63,23 +63,23 @@ struct failure_figures {
 
 enum { BENCH_REST_S = 10 }; /* without a change of a pod: then the masters are at rest */
 
-struct bench_figures {
+struct bench_results {
     double created_per_s, bound_per_s; /* until the last pod was created, or bound */
     double bound_s;            /* from the first request until the last pod was seen bound */
     struct bench_times waited; /* from a pod's creation to its binding, as a watcher sees it */
     uint64_t created, bound, failed;
-    struct failure_figures failures;
+    struct failure_results failures;
     struct pod_cost cost;
     struct log_growth log; /* until the last pod was bound */
     struct cost at_rest;   /* with `memory` */
 };
 
 /* bench_load.c: creates pods through the API and watches until all are bound. */
-bench_load_fn bench_load; /* figures: struct bench_figures */
+bench_load_fn bench_load; /* figures: struct bench_results */
 
 /* bench_list.c: lists all pods, LIST_RUNS times in each format. */
 enum { LIST_FORMS = 2, LIST_RUNS = 5 };
-struct list_figures {
+struct list_results {
     struct {
         double mb, first_ms, mb_per_s[LIST_RUNS];
         uint64_t items;
@@ -87,32 +87,32 @@ struct list_figures {
     double rss_mb, peak_mb;
 };
 bench_load_fn bench_list;
-void bench_list_show(const struct bench_request *b, const struct list_figures *f);
+void bench_list_show(const struct bench_request *b, const struct list_results *f);
 
 /* bench_watch.c: many watches of one namespace. */
-struct watch_figures {
+struct watch_results {
     uint64_t delivered; /* events, over all watches */
     double seconds, cpu_s, kb_each;
     double p50_ms, p99_ms, max_ms; /* from a write's request to an event of it */
 };
 bench_load_fn bench_watch;
-void bench_watch_show(const struct bench_request *b, const struct watch_figures *f);
+void bench_watch_show(const struct bench_request *b, const struct watch_results *f);
 
 /* bench_rollout.c: a rolling update of a Deployment. */
-struct rollout_figures {
+struct rollout_results {
     double seconds;                /* from the change of the template until all old pods are gone */
     uint64_t least, least_allowed; /* available pods meanwhile, and what maxUnavailable allows */
     uint64_t most, most_allowed;   /* pods that are not being deleted; maxSurge */
     struct pod_cost cost;
 };
 bench_load_fn bench_rollout;
-void bench_rollout_show(const struct bench_request *b, const struct rollout_figures *f);
+void bench_rollout_show(const struct bench_request *b, const struct rollout_results *f);
 
-struct place_figures {
+struct place_results {
     double per_s, selector_per_s, shapes_per_s;
 };
 /* bench_place.c: the placement loop alone, in this process. */
-void bench_place(const struct bench_request *b, struct place_figures *out);
+void bench_place(const struct bench_request *b, struct place_results *out);
 /* bench_preempt.c: the same, but all nodes are full, and others have to go for each pod. Per
  * second. */
 double bench_preempt(uint64_t nodes, uint64_t pods);

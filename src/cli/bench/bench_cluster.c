@@ -152,7 +152,7 @@ static int remove_pods(const struct access_options *access, struct error *err)
 }
 
 static int bench_drive(const struct bench_request *b, const char *dir, bench_load_fn *load,
-                       void *figures, struct error *err)
+                       void *results, struct error *err)
 {
     struct cluster_dir d;
     struct bench_target target = {.credentials = ""};
@@ -166,7 +166,7 @@ static int bench_drive(const struct bench_request *b, const char *dir, bench_loa
         rc = remove_pods(&(struct access_options){.kubeconfig = kubeconfig}, err);
     }
     if (!rc) rc = bench_wait_nodes(b, target.address, target.tls, err);
-    if (!rc) rc = load(b, &target, figures, err);
+    if (!rc) rc = load(b, &target, results, err);
     mem_free(target.address);
     return rc;
 }
@@ -179,7 +179,7 @@ bool bench_is_foreign(const struct bench_request *b)
     return a->kubeconfig || a->context || a->server;
 }
 
-static int drive_foreign(const struct bench_request *b, bench_load_fn *load, void *figures,
+static int drive_foreign(const struct bench_request *b, bench_load_fn *load, void *results,
                          struct error *err)
 {
     struct kubeconfig *files =
@@ -203,19 +203,19 @@ static int drive_foreign(const struct bench_request *b, bench_load_fn *load, voi
         return error_set(err, E_NOTFOUND, "--processes %s: not all of them run on this machine",
                          b->processes);
     rc = remove_pods(&b->access, err);
-    if (!rc) rc = load(b, &t, figures, err);
+    if (!rc) rc = load(b, &t, results, err);
     return rc ? rc : remove_pods(&b->access, err);
 }
 
-int bench_on_cluster(const struct bench_request *b, bench_load_fn *load, void *figures)
+int bench_on_cluster(const struct bench_request *b, bench_load_fn *load, void *results)
 {
     struct error err = {0};
     if (bench_is_foreign(b))
-        return drive_foreign(b, load, figures, &err) ? cli_fail("bench", &err) : 0;
+        return drive_foreign(b, load, results, &err) ? cli_fail("bench", &err) : 0;
     char own[] = "/tmp/logship-bench-XXXXXX";
     const char *dir = b->dir ? b->dir : mkdtemp(own);
     int rc = b->dir ? 0 : bench_up(b, dir, &err);
-    if (!rc) rc = bench_drive(b, dir, load, figures, &err);
+    if (!rc) rc = bench_drive(b, dir, load, results, &err);
     if (!b->dir) {
         const char *down[] = {"logship", "down", "--dir", dir, NULL};
         run_logship(b, down);

@@ -170,10 +170,10 @@ struct disruption *disruption_new(const struct bench_request *b, const struct be
     return d;
 }
 
-void disruption_figures(struct disruption *d, struct failure_figures *out)
+void disruption_results(struct disruption *d, struct failure_results *out)
 {
     struct moves *m = &d->moves;
-    *out = (struct failure_figures){.nodes = d->lost,
+    *out = (struct failure_results){.nodes = d->lost,
                                     .displaced = m->displaced,
                                     .failed = m->failed,
                                     .placed = m->placed,

@@ -19,6 +19,6 @@ void disruption_begin(struct disruption *d);
 void disruption_line(struct disruption *d, struct str line); /* of the watch of all pods */
 /* All that was to fail has failed, nodes are back, and all pods have their places. */
 bool disruption_is_over(const struct disruption *d);
-void disruption_figures(struct disruption *d, struct failure_figures *out);
+void disruption_results(struct disruption *d, struct failure_results *out);
 
 #endif

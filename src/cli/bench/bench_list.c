@@ -62,7 +62,7 @@ static int list_read(uv_loop_t *loop, struct http_client *client, unsigned form,
 
 /* Reads the list once more and checks by its text that it is complete: it is too large to parse. */
 static int list_check(uv_loop_t *loop, struct http_client *client, const struct bench_request *b,
-                      unsigned form, struct list_figures *f, struct error *err)
+                      unsigned form, struct list_results *f, struct error *err)
 {
     static const char mark[] = "\"creationTimestamp\":"; /* once in each object */
     struct reading g;
@@ -80,7 +80,7 @@ static int list_check(uv_loop_t *loop, struct http_client *client, const struct 
 }
 
 static int list_measure(uv_loop_t *loop, struct http_client *client, const struct bench_request *b,
-                        unsigned form, struct list_figures *f, struct error *err)
+                        unsigned form, struct list_results *f, struct error *err)
 {
     for (unsigned run = 0; run < LIST_RUNS; run++) {
         struct reading g;
@@ -95,12 +95,12 @@ static int list_measure(uv_loop_t *loop, struct http_client *client, const struc
     return list_check(loop, client, b, form, f, err);
 }
 
-int bench_list(const struct bench_request *b, const struct bench_target *t, void *figures,
+int bench_list(const struct bench_request *b, const struct bench_target *t, void *results,
                struct error *err)
 {
-    struct list_figures *f = figures;
+    struct list_results *f = results;
     struct bench_request set = *b;
-    struct bench_figures made = {0};
+    struct bench_results made = {0};
     uv_loop_t loop;
     set.workload = "replicaset";
     int rc = b->dir ? 0 : bench_load(&set, t, &made, err);
@@ -117,7 +117,7 @@ int bench_list(const struct bench_request *b, const struct bench_target *t, void
     return rc; /* connections are freed with the process */
 }
 
-void bench_list_show(const struct bench_request *b, const struct list_figures *f)
+void bench_list_show(const struct bench_request *b, const struct list_results *f)
 {
     for (unsigned form = 0; form < LIST_FORMS; form++) {
         const char *name = list_forms[form].name;

@@ -281,7 +281,7 @@ static void load_expired(uv_timer_t *timer)
     load_finish(l);
 }
 
-static void load_figures(const struct load *l, struct bench_figures *out)
+static void load_results(const struct load *l, struct bench_results *out)
 {
     double *ms = mem_alloc(l->bound * sizeof *ms);
     uint64_t n = 0;
@@ -361,10 +361,10 @@ static int load_run(struct load *l)
     return l->err.code;
 }
 
-int bench_load(const struct bench_request *b, const struct bench_target *t, void *figures,
+int bench_load(const struct bench_request *b, const struct bench_target *t, void *results,
                struct error *err)
 {
-    struct bench_figures *f = figures;
+    struct bench_results *f = results;
     struct load *l = mem_new(struct load);
     int rc = pod_templates_read(&b->templates, &l->templates, err);
     if (rc) return rc;
@@ -375,8 +375,8 @@ int bench_load(const struct bench_request *b, const struct bench_target *t, void
     struct cost after = control_plane_cost(&t->control_plane);
     f->log = log_meter_stop(meter);
     if (!rc) {
-        load_figures(l, f);
-        if (l->disruption) disruption_figures(l->disruption, &f->failures);
+        load_results(l, f);
+        if (l->disruption) disruption_results(l->disruption, &f->failures);
         f->cost = cost_for_each(&before, &after, b->pods);
     }
     if (!rc && b->memory) rc = load_measure_at_rest(l, &t->control_plane, &f->at_rest);

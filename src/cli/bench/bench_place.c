@@ -33,7 +33,7 @@ static double place_many(const struct bench_request *b, const char *const *bodie
     "\"spec\":{" extra                                                                             \
     "\"containers\":[{\"name\":\"c\",\"resources\":{\"requests\":{\"cpu\":\"" request "\"}}}]}}"
 
-void bench_place(const struct bench_request *b, struct place_figures *out)
+void bench_place(const struct bench_request *b, struct place_results *out)
 {
     static const char *const one[] = {POD("", "10m")};
     static const char *const selector[] = {POD("\"nodeSelector\":{\"disk\":\"ssd\"},", "10m")};

@@ -27,7 +27,7 @@ struct rollout {
     const struct control_plane *control_plane;
     struct cost before;
     uint64_t start_ns; /* of the update; 0: the first pods are still starting */
-    struct rollout_figures *f;
+    struct rollout_results *f;
     int status; /* of the last write */
     struct error err;
 };
@@ -148,7 +148,7 @@ static void rollout_open(struct rollout *r, const struct bench_target *t)
 }
 
 /* Kubernetes' defaults: a quarter may be missing, and a quarter, rounded up, may be added. */
-static int rollout_check(struct rollout_figures *f, uint64_t pods, struct error *err)
+static int rollout_check(struct rollout_results *f, uint64_t pods, struct error *err)
 {
     f->least_allowed = pods - pods / 4;
     f->most_allowed = pods + (pods + 3) / 4;
@@ -160,11 +160,11 @@ static int rollout_check(struct rollout_figures *f, uint64_t pods, struct error 
                      (unsigned long long)f->most, (unsigned long long)f->most_allowed);
 }
 
-int bench_rollout(const struct bench_request *b, const struct bench_target *t, void *figures,
+int bench_rollout(const struct bench_request *b, const struct bench_target *t, void *results,
                   struct error *err)
 {
     struct rollout *r = mem_new(struct rollout);
-    *r = (struct rollout){.b = b, .f = figures, .control_plane = &t->control_plane};
+    *r = (struct rollout){.b = b, .f = results, .control_plane = &t->control_plane};
     int rc = pod_templates_read(&b->templates, &r->templates, err);
     if (rc) return rc;
     rollout_open(r, t);
@@ -176,7 +176,7 @@ int bench_rollout(const struct bench_request *b, const struct bench_target *t, v
     return rollout_check(r->f, b->pods, err); /* connections are freed with the process */
 }
 
-void bench_rollout_show(const struct bench_request *b, const struct rollout_figures *f)
+void bench_rollout_show(const struct bench_request *b, const struct rollout_results *f)
 {
     double per_s = (double)b->pods / f->seconds;
     if (b->json) {

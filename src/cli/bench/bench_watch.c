@@ -184,7 +184,7 @@ static double latency_ms(const struct watching *w, uint64_t percent)
     return w->latency_us[rank] / 1e3;
 }
 
-static void watching_figures(struct watching *w, struct watch_figures *f)
+static void watching_results(struct watching *w, struct watch_results *f)
 {
     qsort(w->latency_us, w->delivered, sizeof *w->latency_us, by_value);
     f->delivered = w->delivered;
@@ -194,10 +194,10 @@ static void watching_figures(struct watching *w, struct watch_figures *f)
     f->max_ms = latency_ms(w, 100);
 }
 
-int bench_watch(const struct bench_request *b, const struct bench_target *t, void *figures,
+int bench_watch(const struct bench_request *b, const struct bench_target *t, void *results,
                 struct error *err)
 {
-    struct watch_figures *f = figures;
+    struct watch_results *f = results;
     struct watching *w = mem_new(struct watching);
     pid_t leader = t->control_plane.pids[0];
     watching_begin(w, b, t);
@@ -215,11 +215,11 @@ int bench_watch(const struct bench_request *b, const struct bench_target *t, voi
     if (!w->err.code) uv_run(&w->loop, UV_RUN_DEFAULT);
     f->cpu_s = process_cpu_s(leader) - cpu_s;
     *err = w->err;
-    if (!err->code) watching_figures(w, f);
+    if (!err->code) watching_results(w, f);
     return err->code; /* connections and tables are freed with the process */
 }
 
-void bench_watch_show(const struct bench_request *b, const struct watch_figures *f)
+void bench_watch_show(const struct bench_request *b, const struct watch_results *f)
 {
     double per_s = (double)f->delivered / f->seconds,
            us_each = f->cpu_s * 1e6 / (double)f->delivered;

@@ -29,7 +29,7 @@ static const char about[] =
     "  logship bench schedule --against ~/.kube/config \\\n"
     "      --processes kube-apiserver,etcd,kube-scheduler        another cluster";
 
-static void show_failures(const struct failure_figures *f)
+static void show_failures(const struct failure_results *f)
 {
     printf("%-28s %llu nodes with %llu pods; containers of %llu pods\n", "failed",
            (unsigned long long)f->nodes, (unsigned long long)f->displaced,
@@ -39,13 +39,13 @@ static void show_failures(const struct failure_figures *f)
            f->after.max_ms);
 }
 
-static void show_schedule(const struct bench_request *b, const struct bench_figures *f)
+static void show_schedule(const struct bench_request *b, const struct bench_results *f)
 {
     const char *protocol = b->http2 ? "HTTP/2" : "HTTP/1.1";
     double pods = (double)b->pods, entries = (double)f->log.entries, events = (double)f->log.events,
            masters_mb = f->at_rest.first_mb + f->at_rest.other_mb;
     if (b->json) {
-        const struct failure_figures *lost = &f->failures;
+        const struct failure_results *lost = &f->failures;
         bench_print(RECORD(
             FIELD_TEXT("bench", "schedule"), FIELD_TEXT("workload", b->workload),
             FIELD_UINT("nodes", b->nodes), FIELD_UINT("pods", b->pods),
@@ -91,15 +91,15 @@ static void show_schedule(const struct bench_request *b, const struct bench_figu
 
 static int bench_schedule(const struct bench_request *b)
 {
-    struct bench_figures figures = {0};
-    int rc = bench_on_cluster(b, bench_load, &figures);
-    if (!rc) show_schedule(b, &figures);
+    struct bench_results results = {0};
+    int rc = bench_on_cluster(b, bench_load, &results);
+    if (!rc) show_schedule(b, &results);
     return rc;
 }
 
 static int bench_updating(const struct bench_request *b)
 {
-    struct rollout_figures f = {0};
+    struct rollout_results f = {0};
     int rc = bench_on_cluster(b, bench_rollout, &f);
     if (rc) return rc;
     bench_rollout_show(b, &f);
@@ -108,7 +108,7 @@ static int bench_updating(const struct bench_request *b)
 
 static int bench_listing(const struct bench_request *b)
 {
-    struct list_figures f = {0};
+    struct list_results f = {0};
     int rc = bench_on_cluster(b, bench_list, &f);
     if (rc) return rc;
     bench_list_show(b, &f);
@@ -117,7 +117,7 @@ static int bench_listing(const struct bench_request *b)
 
 static int bench_watching(const struct bench_request *b)
 {
-    struct watch_figures f = {0};
+    struct watch_results f = {0};
     int rc = bench_on_cluster(b, bench_watch, &f);
     if (rc) return rc;
     bench_watch_show(b, &f);
@@ -155,7 +155,7 @@ static int bench_placement(const struct bench_request *b)
 {
     if (b->full) return bench_preemption(b);
     if (b->anti_affinity || b->spread) return bench_placing_by_rules(b);
-    struct place_figures f;
+    struct place_results f;
     bench_place(b, &f);
     if (b->json) {
         bench_print(PLACE_RESULTS(b, FIELD_ROUNDED("one_shape_per_s", f.per_s),

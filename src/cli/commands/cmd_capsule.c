@@ -22,7 +22,7 @@ static const char about[] =
     "rules\n"
     "are in docs/forks.md.";
 
-static int capsule_check_args(const struct fork_wish *w, const char *path,
+static int capsule_check_args(const struct fork_request *w, const char *path,
                               const struct option_list *words, struct error *err)
 {
     if (!w->ns) return error_set(err, E_INVALID, "a capsule is of one namespace: name it with -n");
@@ -58,7 +58,7 @@ static void capsule_tell(const struct capsule *c, const unsigned counts[STAND_IN
            path);
 }
 
-static int capsule_make(const struct fork_wish *w, const char *path,
+static int capsule_make(const struct fork_request *w, const char *path,
                         const struct option_list *words, struct error *err)
 {
     struct capsule *plain;
@@ -79,7 +79,7 @@ static int capsule_make(const struct fork_wish *w, const char *path,
 static int cmd_capsule(int argc, char **argv)
 {
     static struct option_list words;
-    struct fork_wish w = {0};
+    struct fork_request w = {0};
     const char *path = NULL;
     const struct option_row rows[] = {
         NAMESPACE_OPTIONS(w, "NAME  the namespace"),

@@ -43,7 +43,7 @@ static const char about[] =
 enum { FIRST_PORT = 7443, PORT_STEP = 10, PORT_TRIES = 10 };
 
 struct fork_args {
-    struct fork_wish wish;
+    struct fork_request wanted;
     const char *dir;
     unsigned long long port;
 };
@@ -77,7 +77,7 @@ static int fork_make_cluster(const struct fork_args *w, const struct capsule *ca
 {
     struct cluster_dir original, planned = {.path = (char *)w->dir};
     struct cluster_settings *s = &planned.settings;
-    if (w->wish.from && cluster_dir_open(&original, w->wish.from, NULL, NULL) == 0) {
+    if (w->wanted.from && cluster_dir_open(&original, w->wanted.from, NULL, NULL) == 0) {
         s->kept = passed_options_of_fork(&original.settings.kept);
         memcpy(s->service_range, original.settings.service_range, sizeof s->service_range);
     }
@@ -158,7 +158,7 @@ static int fork_run(const struct fork_args *w, struct forked *f, struct error *e
     while (n > 1 && w->dir[n - 1] == '/') n--;
     mem_auto char *copy = mem_printf("%.*s.original", (int)n, w->dir);
     int rc = folder_check_free(w->dir, err);
-    if (!rc) rc = fork_source_open(&source, &w->wish, copy, err);
+    if (!rc) rc = fork_source_open(&source, &w->wanted, copy, err);
     if (rc) return rc;
     rc = log_source_replay(&at, source.store, source.until, err);
     if (!rc) rc = fork_create(w, &source, replay_world(at), f, err);
@@ -208,22 +208,22 @@ static int cmd_fork(int argc, char **argv)
     for (int i = 1; i < argc; i++)
         if (strcmp(argv[i], "--replay") == 0 || str_starts(str_of(argv[i]), "--replay="))
             return cmd_fork_replay(argc, argv);
-    struct fork_args w = {.wish.secret_names = true};
+    struct fork_args w = {.wanted.secret_names = true};
     const struct option_row rows[] = {
         {"dir", OPTION_TEXT, &w.dir, "DIR  the sandbox, a directory that does not exist yet", true},
-        {"at", OPTION_TEXT, &w.wish.until,
+        {"at", OPTION_TEXT, &w.wanted.until,
          "TIME  such as 10m (ago), 03:12, 2026-01-31T03:12:00Z, or a revision (default: now)",
          false},
-        {"from", OPTION_TEXT, &w.wish.from, FORK_FROM_MEANING, false},
+        {"from", OPTION_TEXT, &w.wanted.from, FORK_FROM_MEANING, false},
         NAMESPACE_OPTIONS(
-            w.wish, "NAME  only this namespace, as far as you may list it (default: the whole "
-                    "cluster, for administrators)"),
+            w.wanted, "NAME  only this namespace, as far as you may list it (default: the whole "
+                      "cluster, for administrators)"),
         {"", OPTION_ROWS, passed_options_rows(PASSED_BY_FORK), "", false},
         {"api-port", OPTION_NUMBER, &w.port,
          "PORT  of the sandbox's API (default: a free one from 7443 on); PORT + 100 and PORT + 200 "
          "are used, too",
          false},
-        ACCESS_OPTIONS(w.wish.access),
+        ACCESS_OPTIONS(w.wanted.access),
     };
     int rc = OPTIONS_PARSE("fork", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;

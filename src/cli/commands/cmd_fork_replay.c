@@ -30,7 +30,7 @@ static const char about[] =
     "the real one: for Pod Security labels, taints, or what is allocatable.";
 
 struct replay_args {
-    struct fork_wish wish;
+    struct fork_request wanted;
     struct option_list files;
     const char *strategy, *output;
     unsigned long long limit;
@@ -113,7 +113,7 @@ static int replay_from(const struct replay_args *a, const char *copy, struct err
     struct fork_source source;
     struct period period;
     struct trial_rules rules = {0};
-    int rc = fork_source_open(&source, &a->wish, copy, err);
+    int rc = fork_source_open(&source, &a->wanted, copy, err);
     if (rc) return rc;
     const struct capsule_head *capsule = source.capsule ? &source.capsule->head : NULL;
     rc = fork_source_period(&source, &period, err);
@@ -175,23 +175,23 @@ static int replay_run(const struct replay_args *a, struct error *err)
 
 int cmd_fork_replay(int argc, char **argv)
 {
-    static struct replay_args a = {.wish.secret_names = true, .limit = 200};
+    static struct replay_args a = {.wanted.secret_names = true, .limit = 200};
     const struct option_row rows[] = {
-        {"replay", OPTION_TEXT, &a.wish.since,
+        {"replay", OPTION_TEXT, &a.wanted.since,
          "TIME  the beginning, such as 7d (ago), 03:12, or a revision", true},
-        {"at", OPTION_TEXT, &a.wish.until, "TIME  the end (default: now)", false},
+        {"at", OPTION_TEXT, &a.wanted.until, "TIME  the end (default: now)", false},
         {"filename", OPTION_LIST, &a.files,
          "PATH  manifests to try: a file, a folder, or -; may be repeated", false},
         {"f", OPTION_LIST, &a.files, "PATH  the same as --filename", false},
         {"scoring-strategy", OPTION_TEXT, &a.strategy,
          "NAME  to try: LeastAllocated or MostAllocated", false},
         NAMESPACE_OPTIONS(
-            a.wish, "NAME  only this namespace, as far as you may list it (default: the whole "
-                    "cluster, for administrators)"),
-        {"from", OPTION_TEXT, &a.wish.from, FORK_FROM_MEANING, false},
+            a.wanted, "NAME  only this namespace, as far as you may list it (default: the whole "
+                      "cluster, for administrators)"),
+        {"from", OPTION_TEXT, &a.wanted.from, FORK_FROM_MEANING, false},
         {"limit", OPTION_NUMBER, &a.limit, "N  lines of the table (default: 200)", false},
         {"o", OPTION_TEXT, &a.output, "json  for programs", false},
-        ACCESS_OPTIONS(a.wish.access),
+        ACCESS_OPTIONS(a.wanted.access),
     };
     int rc = OPTIONS_PARSE("fork --replay", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;

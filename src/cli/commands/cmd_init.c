@@ -11,7 +11,7 @@
 #include "cli/machine/service.h"
 #include "cli/machine/tokens.h"
 #include "net/tls/authority.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 #include "proto/scalar/address.h"
 #include "proto/scalar/timefmt.h"
 

@@ -115,7 +115,7 @@ static int join_check_master(const struct machine *m, struct error *err)
     return rc ? rc : master_setup_check_ports(m, err);
 }
 
-static int join_run(struct machine *m, const struct invitation *token, struct error *err)
+static int join_run(struct machine *m, const struct join_token *token, struct error *err)
 {
     buf_auto struct buf answer = BUF_INIT;
     struct joining j = {token->address, NULL, token, token->master, !m->no_node};
@@ -146,7 +146,7 @@ static int cmd_join(int argc, char **argv)
 {
     static struct machine m;
     buf_auto struct buf text = BUF_INIT;
-    struct invitation token;
+    struct join_token token;
     struct error err = {0};
     int words = 0;
     const struct option_row rows[] = {MACHINE_OPTIONS(m)};
@@ -158,7 +158,7 @@ static int cmd_join(int argc, char **argv)
         buf_puts(&text, argv[1]);
     struct str given = text_trim(buf_str(&text));
     if (str_starts(given, "logship join ")) given = (struct str){given.p + 13, given.n - 13};
-    if (!rc && given.n) rc = invitation_parse(given, &token, &err);
+    if (!rc && given.n) rc = join_token_parse(given, &token, &err);
     if (!rc && (!given.n || !token.address[0]))
         rc = error_set(&err, E_INVALID,
                        "give TOKEN@ADDRESS, as 'logship token create' prints it on a master");

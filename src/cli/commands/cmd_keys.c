@@ -132,7 +132,7 @@ static int keys_rewrite_secret(struct session *s, struct mp secret, struct error
 }
 
 /* A write that changes nothing seals a Secret with the first key. */
-static int keys_seal_anew(const struct keys_command *c, struct error *err)
+static int keys_reencrypt(const struct keys_command *c, struct error *err)
 {
     const struct session_call call = {.method = "GET", .path = "/logship/keys?secrets=old"};
     buf_auto struct buf before = BUF_INIT;
@@ -164,7 +164,7 @@ static int keys_rotate(const struct keys_command *c, struct error *err)
     if (!rc && key.n < KEYS_SHOWN_DIGITS) rc = error_set(err, E_INVALID, "the answer names no key");
     if (!rc) rc = keys_step(c, "use", key, (struct str){0}, &used, err);
     if (!rc) printf("  all masters use the new %s key %.*s\n", kind, KEYS_SHOWN_DIGITS, key.p);
-    if (!rc && c->kind == KEYS_SEAL) rc = keys_seal_anew(c, err);
+    if (!rc && c->kind == KEYS_SEAL) rc = keys_reencrypt(c, err);
     if (!rc)
         printf("%s\nThen remove the old key:  logship keys retire %s\n", after_rotating[c->kind],
                kind);
@@ -174,7 +174,7 @@ static int keys_rotate(const struct keys_command *c, struct error *err)
 static int keys_retire(const struct keys_command *c, struct error *err)
 {
     struct session_answer session_answer_auto a = {0};
-    int rc = c->kind == KEYS_SEAL ? keys_seal_anew(c, err) : 0;
+    int rc = c->kind == KEYS_SEAL ? keys_reencrypt(c, err) : 0;
     if (!rc) rc = keys_step(c, "retire", (struct str){0}, (struct str){0}, &a, err);
     if (!rc)
         printf("  all masters accept only the %s key that they use\n", key_kind_names[c->kind]);

@@ -40,7 +40,7 @@ static int load_capsule(const char *path, struct capsule **out, struct error *er
     return rc ? error_wrap(err, rc, "%s", path) : 0;
 }
 
-int fork_source_extract(const struct fork_wish *w, struct capsule **out, struct error *err)
+int fork_source_extract(const struct fork_request *w, struct capsule **out, struct error *err)
 {
     const struct extract_options options = {.ns = w->ns, .secret_names = w->secret_names};
     struct store *s;
@@ -54,7 +54,8 @@ int fork_source_extract(const struct fork_wish *w, struct capsule **out, struct 
     return rc;
 }
 
-static int source_get_capsule(struct fork_source *s, const struct fork_wish *w, struct error *err)
+static int source_get_capsule(struct fork_source *s, const struct fork_request *w,
+                              struct error *err)
 {
     if (!is_file(w->from)) {
         s->since = w->since ? "1" : NULL; /* all of it */
@@ -68,7 +69,7 @@ static int source_get_capsule(struct fork_source *s, const struct fork_wish *w, 
     return rc;
 }
 
-int fork_source_open(struct fork_source *out, const struct fork_wish *w, const char *copy,
+int fork_source_open(struct fork_source *out, const struct fork_request *w, const char *copy,
                      struct error *err)
 {
     struct fork_source s = {.since = w->since, .until = w->until};

@@ -7,7 +7,7 @@
 #include "history/query/period.h"
 #include "history/sandbox/capsule/capsule.h"
 
-struct fork_wish {
+struct fork_request {
     const char *from; /* a directory or a capsule; NULL: the cluster of `access` */
     struct access_options access;
     const char *ns;            /* NULL: all that there is */
@@ -22,16 +22,16 @@ struct fork_source {
     const char *since, *until; /* the moments of the wish, as they are called in this store */
 };
 /* `copy`: a path that is free, in case the past has to be written somewhere. */
-int fork_source_open(struct fork_source *out, const struct fork_wish *wish, const char *copy,
+int fork_source_open(struct fork_source *out, const struct fork_request *wanted, const char *copy,
                      struct error *err);
 /* Removes the copy. Returns `rc`, unless that is 0 and the copy stays. */
 int fork_source_close(struct fork_source *s, int rc, struct error *err);
 int fork_source_period(const struct fork_source *s, struct period *out, struct error *err);
 
 /* The namespace of the wish, from a directory or a master. */
-int fork_source_extract(const struct fork_wish *wish, struct capsule **out, struct error *err);
+int fork_source_extract(const struct fork_request *wanted, struct capsule **out, struct error *err);
 
-/* For the options of these commands; `w` is a struct fork_wish. */
+/* For the options of these commands; `w` is a struct fork_request. */
 #define FORK_FROM_MEANING                                                                          \
     "PATH  a local cluster, the directory of a master, a backup, or a capsule (default: ask the "  \
     "cluster of the kubeconfig)"

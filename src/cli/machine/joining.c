@@ -9,8 +9,8 @@
 #include "cli/machine/service.h"
 #include "net/tls/csr.h"
 #include "node/identity/join_call.h"
-#include "node/link/join_token.h"
 #include "node/link/masters_seen.h"
+#include "node/link/node_token.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
 
@@ -30,7 +30,7 @@ static int ask_public(const char *master, struct tls_config *tls, struct buf *an
     return join_call(master, tls, JOIN_PATH, (struct str){0}, JOINING_CALL_MS, answer, err);
 }
 
-static int trust_named(const struct invitation *token, struct str pem, struct str own,
+static int trust_named(const struct join_token *token, struct str pem, struct str own,
                        struct tls_config **out, struct error *err)
 {
     key_list_auto struct key_list offered = {0};
@@ -53,7 +53,7 @@ static int trust_named(const struct invitation *token, struct str pem, struct st
 }
 
 /* own: a client certificate and its key, in PEM form; p == NULL: none. */
-static int trust_as(const struct invitation *token, struct str own, struct tls_config **out,
+static int trust_as(const struct join_token *token, struct str own, struct tls_config **out,
                     struct error *err)
 {
     buf_auto struct buf answer = BUF_INIT;
@@ -82,7 +82,7 @@ static int trust_as(const struct invitation *token, struct str own, struct tls_c
                            "is the address the master's own or one of its --tls-san?");
 }
 
-int joining_trust(const struct invitation *token, struct tls_config **out, struct error *err)
+int joining_trust(const struct join_token *token, struct tls_config **out, struct error *err)
 {
     return trust_as(token, (struct str){0}, out, err);
 }
@@ -110,14 +110,14 @@ static int load_key(const struct machine *m, struct key_list *own, struct error 
 static int put_request(const struct machine *m, const struct joining *j, struct buf *json,
                        struct error *err)
 {
-    const struct invitation *t = j->token;
+    const struct join_token *t = j->token;
     const struct options_file *node = &m->node.options;
     key_list_auto struct key_list own = {0};
     buf_auto struct buf request = BUF_INIT, token = BUF_INIT;
     mem_auto char *user = mem_printf(NODE_USER_PREFIX "%s", m->name),
                   *seen_file = mem_printf("%s/masters", node_dir(m));
     struct masters_seen seen = {0};
-    struct join_token listed = {
+    struct node_token listed = {
         0}; /* with which a node that was set up by hand has joined so far */
     const char *cluster = master_setup_option(m, "--cluster");
     struct master_data data = j->as_master ? master_setup_data(m) : (struct master_data){0};
@@ -127,7 +127,7 @@ static int put_request(const struct machine *m, const struct joining *j, struct 
     if (t)
         buf_printf(&token, "%s.%s.%s.%s", t->master ? "master" : "node", t->id, t->secret,
                    t->authority);
-    join_token_open(&listed, options_file_get(node, "--token"),
+    node_token_open(&listed, options_file_get(node, "--token"),
                     options_file_get(node, "--token-file"), NULL);
     masters_seen_load(&seen, seen_file, NULL);
     record_write_json(

@@ -5,15 +5,15 @@
 #include "cli/machine/machine.h"
 #include "net/tls/tls.h"
 #include "proto/codec/mp.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 
 /* A configuration that trusts only the CA that the token names. Nothing secret is sent for it. */
-int joining_trust(const struct invitation *token, struct tls_config **out, struct error *err);
+int joining_trust(const struct join_token *token, struct tls_config **out, struct error *err);
 
 struct joining {
     const char *master; /* its API address */
     struct tls_config *tls;
-    const struct invitation *token; /* NULL: `tls` has an administrator's certificate */
+    const struct join_token *token; /* NULL: `tls` has an administrator's certificate */
     bool as_master, as_node;
 };
 /* Makes the machine's key unless it has one, and repeats the request while the masters say so. */

@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "node/host/interface.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 #include "proto/scalar/names.h"
 
 #include <ctype.h>

@@ -8,7 +8,7 @@
 #include "master/keys/seal_key.h"
 #include "master/members/key_check.h"
 #include "node/host/dial.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 
 #include <unistd.h>
 

@@ -11,7 +11,7 @@
 #include "master/keys/renewal.h"
 #include "net/http_client/http_client.h"
 #include "node/identity/join_call.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 #include "store/store.h"
 
 #include <inttypes.h>
@@ -276,7 +276,7 @@ static int issue_first(const struct machine *m, const struct authority *a, struc
     return rc;
 }
 
-int master_setup_certify(const struct machine *m, bool anew, struct error *err)
+int master_setup_certify(const struct machine *m, bool again, struct error *err)
 {
     authority_auto struct authority a = {0};
     key_list_auto struct key_list own = {0};
@@ -284,7 +284,7 @@ int master_setup_certify(const struct machine *m, bool anew, struct error *err)
     int rc =
         authority_load(&a, master_setup_option(m, "--ca"), master_setup_option(m, "--ca-key"), err);
     if (rc) return rc;
-    if (holder_load(&own, cert, key, NULL) || anew) {
+    if (holder_load(&own, cert, key, NULL) || again) {
         rc = issue_first(m, &a, &own, err);
     } else {
         if (!pki_names_ip(cert, m->address)) rc = authority_issue_again(&a, &own, m->address, err);
@@ -335,9 +335,9 @@ static void show_kubeconfig(const struct machine *m)
         printf("  for kubectl:  export KUBECONFIG=%s\n", file);
 }
 
-int master_setup_start(struct machine *m, bool anew, struct error *err)
+int master_setup_start(struct machine *m, bool again, struct error *err)
 {
-    int rc = service_start(m, &m->master, anew, err);
+    int rc = service_start(m, &m->master, again, err);
     if (!rc) rc = service_await(m, &m->master, MASTER_START_S, master_is_ready, err);
     if (rc) return rc;
     printf("  master m%s serves the API at https://%s\n", master_setup_option(m, "--id"),

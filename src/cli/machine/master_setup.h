@@ -39,14 +39,14 @@ int master_setup_check_new_address(const struct machine *m,
 
 int master_setup_make_keys(const struct machine *m, struct error *err); /* those that are missing */
 int master_setup_take_keys(const struct machine *m, struct mp keys, struct error *err);
-/* A new certificate for its id; or, unless `anew`, one that also names its address if that is missing. Names from
+/* A new certificate for its id; or, unless `again`, one that also names its address if that is missing. Names from
  * --tls-san of earlier commands stay. */
-int master_setup_certify(const struct machine *m, bool anew, struct error *err);
+int master_setup_certify(const struct machine *m, bool again, struct error *err);
 
 /* For calls as this master, which is an administrator. */
 int master_setup_tls(const struct machine *m, struct tls_config **out, struct error *err);
 const char *master_setup_api(const struct machine *m);
 /* Starts it, waits until it serves and votes, and shows kubectl the way. */
-int master_setup_start(struct machine *m, bool anew, struct error *err);
+int master_setup_start(struct machine *m, bool again, struct error *err);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 
 #include <stdio.h>
 #include <stdlib.h>

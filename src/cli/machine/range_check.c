@@ -4,7 +4,7 @@
 #include "cli/machine/network_items.h"
 #include "cli/master/master_args.h"
 #include "node/identity/join_call.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 
 #include <stdio.h>
 

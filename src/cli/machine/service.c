@@ -152,10 +152,10 @@ bool service_is_current(const struct machine *m, const struct service *s)
     return !options_have_changed(m, s) && service_runs(m, s);
 }
 
-int service_start(const struct machine *m, struct service *s, bool anew, struct error *err)
+int service_start(const struct machine *m, struct service *s, bool again, struct error *err)
 {
     /* Stopped first: after an interruption, nothing runs with other options than the file has. */
-    int rc = anew || options_have_changed(m, s) ? service_stop(m, s, err) : 0;
+    int rc = again || options_have_changed(m, s) ? service_stop(m, s, err) : 0;
     if (!rc) rc = service_save(m, s, err);
     if (rc || service_runs(m, s)) return rc;
     const char *unit = unit_to_enable(m, s);

@@ -6,8 +6,8 @@
 #include "cli/machine/machine.h"
 
 int service_save(const struct machine *m, struct service *s, struct error *err); /* its options */
-/* Saves them, too. One that runs is restarted only if they have changed, or if `anew`. */
-int service_start(const struct machine *m, struct service *s, bool anew, struct error *err);
+/* Saves them, too. One that runs is restarted only if they have changed, or if `again`. */
+int service_start(const struct machine *m, struct service *s, bool again, struct error *err);
 bool service_is_current(const struct machine *m,
                         const struct service *s); /* It runs with these options. */
 int service_stop(const struct machine *m, const struct service *s, struct error *err);

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "cli/options/print.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>
@@ -74,9 +74,9 @@ int tokens_list(struct session *s, struct error *err)
 int tokens_revoke(struct session *s, const char *id_or_token, struct error *err)
 {
     struct session_answer session_answer_auto a = {0};
-    struct invitation token;
-    const char *id = invitation_parse(str_of(id_or_token), &token, NULL) ? id_or_token : token.id;
-    if (strlen(id) != INVITATION_ID || strspn(id, "0123456789abcdef") != INVITATION_ID)
+    struct join_token token;
+    const char *id = join_token_parse(str_of(id_or_token), &token, NULL) ? id_or_token : token.id;
+    if (strlen(id) != JOIN_TOKEN_ID || strspn(id, "0123456789abcdef") != JOIN_TOKEN_ID)
         return error_set(err, E_INVALID,
                          "give a token, or its id as 'logship token list' shows it");
     mem_auto char *path = mem_printf(TOKEN_SECRETS "/" JOIN_TOKEN_PREFIX "%s", id);

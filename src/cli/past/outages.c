@@ -5,7 +5,7 @@
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/pager.h"
-#include "cli/past/text/troubles_text.h"
+#include "cli/past/text/symptoms_text.h"
 #include "cli/past/text/values.h"
 #include "history/replay/event_line.h"
 #include "proto/schema/schema.h"

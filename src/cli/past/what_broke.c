@@ -1,7 +1,7 @@
 /* logship past what-broke: what is in trouble, and which change did it. */
 #include "cli/past/ask/past_list.h"
 #include "cli/past/text/pager.h"
-#include "cli/past/text/troubles_text.h"
+#include "cli/past/text/symptoms_text.h"
 
 #include <stdio.h>
 
@@ -18,7 +18,7 @@ static void what_broke_show(const struct past_cli *p, struct mp answer, bool of_
     struct grid g = {0};
     buf_auto struct buf text = BUF_INIT;
     struct mp items = mp_get(answer, "items");
-    put_troubles(p->zone, items, of_all, &g);
+    put_symptoms(p->zone, items, of_all, &g);
     grid_write(&g, output_has_colours(), &text);
     if (!items.count)
         buf_printf(&text,

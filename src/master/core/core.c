@@ -1,7 +1,7 @@
 /* Creates the parts of the core and connects them: committed entries, leadership and proposals. */
 #include "master/core/core_internal.h"
 
-#include "actors/remote_nodes/node_troubles.h"
+#include "actors/remote_nodes/node_problems.h"
 #include "actors/remote_nodes/remotes.h"
 #include "base/mem.h"
 #include "base/trace.h"
@@ -210,7 +210,7 @@ static void core_open_actors(struct core *core)
                                                           .ctx = core,
                                                           .beat = core_beat,
                                                           .beats = core});
-    core->node_troubles = node_troubles_new(core->world);
+    core->node_problems = node_problems_new(core->world);
 }
 
 int core_open(struct core *core, const struct core_options *options, struct error *err)

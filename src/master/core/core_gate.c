@@ -2,7 +2,7 @@
  * status. Commands are in client_command.c, queries about the past in history/. */
 #include "master/core/core_internal.h"
 
-#include "actors/remote_nodes/node_troubles.h"
+#include "actors/remote_nodes/node_problems.h"
 #include "base/mem.h"
 #include "master/queries/history.h"
 
@@ -182,7 +182,7 @@ static void core_gate_nodes(struct core *core, uint64_t leader_slot, struct gate
 {
     const struct member *leader = members_get(&core->members, leader_slot);
     uint64_t awaited = leader ? leader->peer_status.awaited_nodes : core->members.own.awaited_nodes;
-    node_troubles_report(core->node_troubles, out);
+    node_problems_report(core->node_problems, out);
     out->nodes.ready -= awaited < out->nodes.ready ? awaited : out->nodes.ready;
 }
 

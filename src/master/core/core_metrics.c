@@ -19,7 +19,7 @@ static void put_quorum(const struct core *core, struct buf *out)
     const struct {
         const char *name, *type, *help;
         uint64_t value;
-    } figures[] = {
+    } stats[] = {
         {"etcd_server_has_leader", "gauge", "1 if this master knows a leader.", q.leader_id != 0},
         {"etcd_server_is_leader", "gauge", "1 if this master leads.", q.leads},
         {"etcd_server_leader_changes_seen_total", "counter",
@@ -35,9 +35,8 @@ static void put_quorum(const struct core *core, struct buf *out)
          "Log entries and writes of clients that this master could not get committed.",
          core->counts.failed_proposals},
     };
-    for (size_t i = 0; i < COUNT_OF(figures); i++)
-        metric_put(out, figures[i].name, figures[i].type, figures[i].help,
-                   (double)figures[i].value);
+    for (size_t i = 0; i < COUNT_OF(stats); i++)
+        metric_put(out, stats[i].name, stats[i].type, stats[i].help, (double)stats[i].value);
 }
 
 /* Its data may take all that is free on the disk. */

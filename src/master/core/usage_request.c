@@ -118,14 +118,14 @@ static void request_answered(struct usage_request *u, struct mp reports)
 static void answer(struct core *core, uint64_t from, struct mp sequence, struct mp nodes)
 {
     bool leads = system_leads(core->system);
-    buf_auto struct buf message = BUF_INIT, figures = BUF_INIT;
+    buf_auto struct buf message = BUF_INIT, stats = BUF_INIT;
     record_list_auto struct record_list reports = {0};
     for (struct mp_iter it = mp_items(nodes); leads && mp_iter_next(&it);) {
         const struct usage_report *r = report_of(core, istr_find(mp_str(it.value)));
-        buf_clear(&figures);
-        if (r) usage_write(r->window_ms, r->figures, r->count, &figures);
+        buf_clear(&stats);
+        if (r) usage_write(r->window_ms, r->stats, r->count, &stats);
         record_list_add(&reports, FIELD_ARRAY(NULL, FIELD_IF(r, FIELD_INT(NULL, r->at_ms)),
-                                              OMIT_EMPTY(FIELD_VALUE(NULL, &figures)),
+                                              OMIT_EMPTY(FIELD_VALUE(NULL, &stats)),
                                               FIELD_IF(r && r->is_polled, FIELD_BOOL(NULL, true))));
     }
     record_write(&message,

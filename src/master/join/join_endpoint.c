@@ -14,7 +14,7 @@
 #include "master/join/join_rules.h"
 #include "master/keys/keyring.h"
 #include "master/keys/keys_endpoint.h"
-#include "master/nodes/join_tokens.h"
+#include "master/nodes/node_tokens.h"
 #include "net/tls/csr.h"
 #include "proto/codec/json.h"
 #include "proto/object/edit.h"
@@ -32,7 +32,7 @@ struct join_job {
     struct request *request; /* owns the job */
     struct buf body;         /* what `asked` points into */
     struct csr *csr;
-    struct invitation invitation;
+    struct join_token join_token;
     struct join_request asked;
     struct join_plan plan;
     struct object *token, *holder;
@@ -192,7 +192,7 @@ static void join_mark_token(struct join_job *j)
                             FIELD_TEXT(JOIN_KEY, j->asked.key), FIELD_TEXT(JOIN_USED_BY, machine),
                             FIELD_IF(j->has_answer, FIELD_TEXT(JOIN_MEMBER, member))));
     if (!j->has_answer)
-        trace_info("api", "%s uses the master's token %s", machine, j->invitation.id);
+        trace_info("api", "%s uses the master's token %s", machine, j->join_token.id);
     join_write(j, j->token, object_name(j->token),
                edit_doc(j->token->body, "metadata.annotations", buf_str(&annotations)));
 }
@@ -264,7 +264,7 @@ static void join_decide_on_core(struct gate_query *q, struct system *s)
     char uid[UID_TEXT] = "";
     if (system) uid_text(&system->id->uid, uid);
     master_places_take(core, &masters);
-    if (j->asked.token) j->token = find_secret(w, JOIN_TOKEN_PREFIX, str_of(j->invitation.id));
+    if (j->asked.token) j->token = find_secret(w, JOIN_TOKEN_PREFIX, str_of(j->join_token.id));
     j->holder = find_secret(w, JOIN_HOLDER_PREFIX, j->asked.name);
     const struct join_state state = {.cluster = core->options.cluster,
                                      .now_s = gate_wall_s(&core->gate.gate),
@@ -285,7 +285,7 @@ static void join_decided(struct gate_query *q, int status)
     if (status)
         error_set(&j->err, E_TIMEOUT, "the masters have no quorum now: start those that are down");
     if (r->x && !j->err.code && j->asked.token) {
-        mem_auto char *user = mem_printf("system:bootstrap:%s", j->invitation.id);
+        mem_auto char *user = mem_printf("system:bootstrap:%s", j->join_token.id);
         r->user = istr_of(user);
     }
     if (r->x && !j->err.code && r->user) caller_record(r, STR("join"));
@@ -314,12 +314,12 @@ static int join_read_subject(struct join_job *j, struct str pem, struct error *e
 
 static bool is_listed_token(const struct keyring *k, struct str token)
 {
-    struct join_tokens *tokens = NULL;
+    struct node_tokens *tokens = NULL;
     if (!token.n || !k->options->join_token_file ||
-        join_tokens_open(&tokens, k->options->join_token_file, NULL))
+        node_tokens_open(&tokens, k->options->join_token_file, NULL))
         return false;
-    bool listed = join_tokens_allow(tokens, token);
-    join_tokens_close(tokens);
+    bool listed = node_tokens_allow(tokens, token);
+    node_tokens_close(tokens);
     return listed;
 }
 
@@ -329,9 +329,9 @@ static int join_read(struct join_job *j, struct str json, struct error *err)
     struct mp body = mp_read_buf(&j->body);
     struct str token = mp_str(mp_get(body, "token"));
     if (!rc) rc = join_read_subject(j, mp_str(mp_get(body, "request")), err);
-    if (!rc && token.n) rc = invitation_parse(token, &j->invitation, err);
+    if (!rc && token.n) rc = join_token_parse(token, &j->join_token, err);
     if (rc) return E_INVALID;
-    j->asked.token = token.n ? &j->invitation : NULL;
+    j->asked.token = token.n ? &j->join_token : NULL;
     j->asked.administrator = j->request->masters;
     j->asked.is_that_node = j->request->user && !j->request->impersonates &&
                             strcmp(j->request->user, csr_info(j->csr)->subject.common_name) == 0;

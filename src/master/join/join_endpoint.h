@@ -10,7 +10,7 @@
  *
  * /logship/join-tokens is for the group system:masters:
  *   POST ?role=node&seconds=N   {"token", "address"}: a new token, which lasts so long; 0: for ever
- * Tokens are listed and revoked as the Secrets that they are (proto/node/invitation.h). */
+ * Tokens are listed and revoked as the Secrets that they are (proto/node/join_token.h). */
 #ifndef LOGSHIP_MASTER_JOIN_JOIN_ENDPOINT_H
 #define LOGSHIP_MASTER_JOIN_JOIN_ENDPOINT_H
 

@@ -15,7 +15,7 @@ static struct str annotation(const struct object *o, const char *name)
     return o ? mp_str(mp_get(doc_path(o->body, "metadata.annotations"), name)) : (struct str){0};
 }
 
-static void token_digest(const struct invitation *t, struct str expires, const unsigned char *key,
+static void token_digest(const struct join_token *t, struct str expires, const unsigned char *key,
                          char out[DIGEST_TEXT])
 {
     buf_auto struct buf text = BUF_INIT;
@@ -27,7 +27,7 @@ static void token_digest(const struct invitation *t, struct str expires, const u
     sodium_bin2hex(out, DIGEST_TEXT, digest, sizeof digest);
 }
 
-struct doc *join_token_body(const struct invitation *token, int64_t expires_s,
+struct doc *join_token_body(const struct join_token *token, int64_t expires_s,
                             const struct seal_keys *keys)
 {
     char expires[TIME_TEXT] = "", digest[DIGEST_TEXT];
@@ -44,7 +44,7 @@ struct doc *join_token_body(const struct invitation *token, int64_t expires_s,
     return doc_from_buf(&body);
 }
 
-static bool token_is_known(const struct invitation *t, const struct join_state *s)
+static bool token_is_known(const struct join_token *t, const struct join_state *s)
 {
     struct str stored = annotation(s->token, JOIN_DIGEST);
     char digest[DIGEST_TEXT];
@@ -74,7 +74,7 @@ static bool member_is_removed(const struct join_state *s)
 static int decide_token(const struct join_request *q, const struct join_state *s,
                         struct join_plan *plan, struct error *err)
 {
-    const struct invitation *t = q->token;
+    const struct join_token *t = q->token;
     const char *option = t->master ? " --master" : "";
     struct str expires = annotation(s->token, JOIN_EXPIRES), key = annotation(s->token, JOIN_KEY),
                user = annotation(s->token, JOIN_USED_BY);

@@ -14,18 +14,18 @@
 #include "api/encoding/seal.h"
 #include "master/core/member_request.h"
 #include "master/keys/addresses.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 
 /* The body of the Secret that stands for this token. Its digest covers role and end, and is made with the seal key:
  * who can write Secrets cannot make or change a token. expires_s 0: never. */
-struct doc *join_token_body(const struct invitation *token, int64_t expires_s,
+struct doc *join_token_body(const struct join_token *token, int64_t expires_s,
                             const struct seal_keys *keys);
 
 /* An annotation of a master's Node: the IP address at which the other masters reach that machine. */
 #define JOIN_MASTER_ADDRESS "node.logship/master-address"
 
 struct join_request {
-    const struct invitation *token; /* or NULL */
+    const struct join_token *token; /* or NULL */
     bool administrator;             /* it comes from a member of system:masters */
     bool has_listed_token; /* it knows a line of --join-tokens, which is good for any name */
     bool is_that_node;     /* it shows a certificate for the name that it asks for */

@@ -20,7 +20,7 @@ struct token_job {
     struct gate_query query;
     struct keyring *keyring;
     struct request *request;
-    struct invitation token;
+    struct join_token token;
     int64_t expires_s;
     struct doc *body;
 };
@@ -35,7 +35,7 @@ static void token_job_free(void *state)
 
 static void random_digits(char *out, size_t count)
 {
-    unsigned char bytes[INVITATION_SECRET / 2];
+    unsigned char bytes[JOIN_TOKEN_SECRET / 2];
     randombytes_buf(bytes, count / 2);
     sodium_bin2hex(out, count + 1, bytes, count / 2);
 }
@@ -52,7 +52,7 @@ static void token_on_core(struct gate_query *q, struct system *s)
 
 static void token_stored(struct request *r, const struct result *result)
 {
-    const struct invitation *t = &((struct token_job *)r->state)->token;
+    const struct join_token *t = &((struct token_job *)r->state)->token;
     buf_auto struct buf json = BUF_INIT;
     struct error err = {0};
     mem_auto char *text =
@@ -102,8 +102,8 @@ void token_endpoint_serve(struct request *r)
         j->request = request_ref(r);
         j->token.master = master;
         j->expires_s = seconds ? gate_wall_s(r->api->options.gate) + (int64_t)seconds : 0;
-        random_digits(j->token.id, INVITATION_ID);
-        random_digits(j->token.secret, INVITATION_SECRET);
+        random_digits(j->token.id, JOIN_TOKEN_ID);
+        random_digits(j->token.secret, JOIN_TOKEN_SECRET);
         r->state = j;
         r->state_free = token_job_free;
         api_query(r->api, &j->query, FRESH_ANY);

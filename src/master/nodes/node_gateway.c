@@ -208,7 +208,7 @@ int node_gateway_start(struct node_gateway **out, const struct node_gateway_opti
     list_init(&g->links);
     list_init(&g->beating);
     g->edge = (struct remote_edge){.home = options->home, .deliver = gateway_deliver};
-    int rc = options->tokens_file ? join_tokens_open(&g->tokens, options->tokens_file, err) : 0;
+    int rc = options->tokens_file ? node_tokens_open(&g->tokens, options->tokens_file, err) : 0;
     if (rc == 0) {
         struct link_options link = {
             .tls = options->tls,
@@ -220,7 +220,7 @@ int node_gateway_start(struct node_gateway **out, const struct node_gateway_opti
                          gateway_on_accept, g, err);
     }
     if (rc < 0) {
-        join_tokens_close(g->tokens);
+        node_tokens_close(g->tokens);
         mem_free(g);
         return rc;
     }
@@ -241,7 +241,7 @@ static void gateway_finish(struct node_gateway *g)
     for (size_t i = g->report_first; i < g->report_count; i++) remote_report_free(&g->reports[i]);
     mem_free(g->reports);
     map_free(&g->by_id);
-    join_tokens_close(g->tokens);
+    node_tokens_close(g->tokens);
     buf_free(&g->frame);
     node_link_forget_opened(g);
     void (*stopped)(void *) = g->stopped;

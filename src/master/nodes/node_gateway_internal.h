@@ -4,8 +4,8 @@
 #define LOGSHIP_MASTER_NODES_NODE_GATEWAY_INTERNAL_H
 
 #include "base/rate_limit.h"
-#include "master/nodes/join_tokens.h"
 #include "master/nodes/node_gateway.h"
+#include "master/nodes/node_tokens.h"
 #include "net/link/link.h"
 
 #include <uv.h>
@@ -39,7 +39,7 @@ enum { OPENED_SLOTS = 16 };
 struct node_gateway {
     struct node_gateway_options options;
     struct remote_edge edge;
-    struct join_tokens *tokens;
+    struct node_tokens *tokens;
     struct link_listener *listener;
     struct list links;
     struct map by_id; /* id -> node_link */

@@ -3,7 +3,7 @@
 #include "base/trace.h"
 #include "base/wipe.h"
 #include "master/nodes/node_check.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 #include "proto/record/record.h"
 #include "proto/scalar/names.h"
 
@@ -85,7 +85,7 @@ static void node_hello(struct node_link *nl, const struct node_message *m)
     if (m->version != NODE_MESSAGE_VERSION) {
         link_refuse(nl, E_UNSUPPORTED, "this master speaks another version of the node protocol");
     } else if (!node_is_certified(nl, m->name) &&
-               !(g->tokens && join_tokens_allow(g->tokens, m->token))) {
+               !(g->tokens && node_tokens_allow(g->tokens, m->token))) {
         link_refuse(
             nl, E_DENIED,
             m->token.n || !node_shows_certificate(nl)

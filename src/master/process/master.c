@@ -21,7 +21,7 @@
 #include "master/process/review_thread.h"
 #include "net/tls/csr.h"
 #include "net/tls/tls.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 #include "raft/transport/peers.h"
 #include "store/lifecycle/committer.h"
 #include "version.h"

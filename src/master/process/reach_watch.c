@@ -4,7 +4,7 @@
 #include "api/server/advice.h"
 #include "master/core.h"
 #include "net/conn/conn.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 #include "proto/node/kubelet.h"
 
 #include <stdio.h>

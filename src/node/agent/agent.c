@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { POLL_MS = 1000, UPKEEP_MS = 10 * 1000, STOP_MS = 8000 };
+enum { POLL_MS = 1000, HOUSEKEEPING_MS = 10 * 1000, STOP_MS = 8000 };
 
 static struct agent *agent_of(struct master_link *l)
 {
@@ -134,14 +134,14 @@ static void agent_on_poll_timer(uv_timer_t *timer)
 {
     struct agent *a = timer->data;
     agent_poll(a);
-    agent_csi_look(a);
+    agent_csi_poll(a);
     agent_network_look(a);
-    bool due = agent_now_ms(a) - a->tidied_ms >= UPKEEP_MS;
+    bool due = agent_now_ms(a) - a->tidied_ms >= HOUSEKEEPING_MS;
     if (due || a->statics_wait) agent_static_look(a);
     if (!due) return;
     a->tidied_ms = agent_now_ms(a);
     agent_masters_save(a);
-    agent_upkeep(a);
+    agent_housekeeping(a);
     agent_certificate_look(a);
     agent_network_retry(a);
     agent_remove_orphans(a);
@@ -252,7 +252,7 @@ static void agent_free(struct agent *a)
     mem_free(a->dir), mem_free(a->pods_dir), mem_free(a->logs_dir), mem_free(a->seen_file);
     buf_free(&a->usage);
     buf_free(&a->advice);
-    buf_free(&a->manifest_troubles);
+    buf_free(&a->manifest_problems);
     mem_free(a);
 }
 

@@ -12,7 +12,7 @@
  *   agent_orphans.c removes what is left of pods that nobody knows
  *   agent_policies.c  lets pods wait for their network policies
  *   agent_poll.c    finds out which containers have ended, and whether the runtime works
- *   agent_upkeep.c  rotates logs, collects images, evicts pods when the machine runs short
+ *   agent_housekeeping.c  rotates logs, collects images, evicts pods when the machine runs short
  *   agent_static.c  static pods, from files of the node
  *   agent_state.c   saves each pod to a file and loads it after a restart
  *   agent_info.c   capacity and description of the machine
@@ -22,7 +22,7 @@
  *   agent_usage.c   how much CPU and memory containers and the machine use
  *   agent_stats.c   the same as kubelets summarize it
  *   agent_access.c  asks the masters who may use the node's server
- *   agent_figures.c metrics of pods' networks and claims
+ *   agent_pod_stats.c metrics of pods' networks and claims
  *   agent_certificate.c  renews the certificate of the node's server
  *   agent_loopback.c  lets pods reach masters that listen on loopback addresses
  *
@@ -40,7 +40,7 @@
 #include "node/node.h"
 #include "node/pod/eviction.h"
 #include "node/pod/pod_status.h"
-#include "node/runtime/pod_figures.h"
+#include "node/runtime/pod_stats.h"
 #include "node/runtime/runtime.h"
 #include "node/server/server.h"
 
@@ -65,9 +65,9 @@ struct pod_refusal {
 };
 
 /* What a pod's network carries and its claims hold, as of the last upkeep. */
-struct agent_figures {
+struct agent_stats {
     struct pod_traffic traffic;
-    struct claim_figures *claims;
+    struct claim_stats *claims;
     size_t claim_count;
 };
 
@@ -108,7 +108,7 @@ struct agent_pod {
     int64_t renew_s; /* when tokens in its volumes are to be renewed; 0: never */
     uint64_t since_ms; /* the sandbox is there for the agent since then */
     uint64_t told_ms;  /* when the agent learned of it; 0: it has run since, or was known before */
-    struct agent_figures figures;
+    struct agent_stats stats;
     struct buf saved, reported; /* the last state file and the last status sent */
     uv_timer_t wake;            /* the time of the next step or probe */
     struct agent_job *step;     /* in progress, or NULL */
@@ -117,12 +117,12 @@ struct agent_pod {
 
 /* What the agent knows of the cluster's network (agent_network.c). */
 struct agent_network {
-    istr address;            /* of the node */
-    struct pod_network pods; /* no ranges: not known yet, or a network of the user's */
-    struct pod_network told; /* by the masters, perhaps refused */
-    char refused[512];       /* why the node does not take these ranges, or empty */
-    struct ip_range wish[2]; /* --pod-cidr */
-    unsigned wish_count;
+    istr address;              /* of the node */
+    struct pod_network pods;   /* no ranges: not known yet, or a network of the user's */
+    struct pod_network told;   /* by the masters, perhaps refused */
+    char refused[512];         /* why the node does not take these ranges, or empty */
+    struct ip_range wanted[2]; /* --pod-cidr */
+    unsigned wanted_count;
     struct ip_range services[2]; /* of the addresses of Services */
     unsigned service_count;      /* 0: the masters have not said */
     struct ip_range all_pods[2]; /* from which nodes get their ranges */
@@ -131,7 +131,7 @@ struct agent_network {
     char *dir;
     struct network *thread; /* NULL: it does not run */
     pthread_rwlock_t lock;  /* of `thread`, which other threads use */
-    struct buf trouble;     /* why the machine drops pods' packets; empty: it does not */
+    struct buf problem;     /* why the machine drops pods' packets; empty: it does not */
     struct buf unserved;    /* which Ingresses, routes and policies are left out; empty: none */
     /* The masters listen on this machine's loopback addresses: pods need a way there. */
     atomic_bool loopback_masters;
@@ -157,7 +157,7 @@ struct agent {
     char distrust[768];           /* why the node does not obey these masters, or empty */
     struct map pods;              /* uid -> agent_pod */
     struct map statics;           /* uid -> static_pod (agent_static.c) */
-    struct buf manifest_troubles; /* what is wrong with files, a line for each; it is logged once */
+    struct buf manifest_problems; /* what is wrong with files, a line for each; it is logged once */
     bool statics_wait;            /* for the end of an earlier pod with the same name */
     uint64_t sync;   /* number of the connection to the masters, raised at each welcome */
     uint64_t synced; /* the last one in which the masters have sent all pods */
@@ -168,7 +168,7 @@ struct agent {
     uv_timer_t slow;
     bool polling;        /* a job looks at the runtime */
     uint64_t checked_ms; /* when it asked last whether the runtime works */
-    char trouble[512];   /* why the runtime cannot run pods, or empty */
+    char problem[512];   /* why the runtime cannot run pods, or empty */
     struct buf advice;   /* what the runtime said last beside that */
     struct agent_counts counts;
     char certificate[512]; /* what is wrong with that of the server, or empty */
@@ -198,7 +198,7 @@ void agent_send_node_status(struct agent *a);
 void agent_send_node_status_unchanged(struct agent *a); /* its conditions keep their times */
 /* agent_csi.c: after the facts are known; at intervals; after the last job. */
 int agent_csi_open(struct agent *a, struct error *err);
-void agent_csi_look(struct agent *a);
+void agent_csi_poll(struct agent *a);
 void agent_csi_close(struct agent *a);
 /* agent_dir.c: E_LOCKED: another agent uses the directory. */
 int agent_dir_open(struct agent *a, struct error *err);
@@ -283,8 +283,8 @@ void agent_pod_unguard(struct agent *a, const char *ip);
 void agent_network_look(struct agent *a); /* now and then: does the machine drop pods' packets? */
 /* agent_poll.c */
 void agent_poll(struct agent *a);
-/* agent_upkeep.c */
-void agent_upkeep(struct agent *a);
+/* agent_housekeeping.c */
+void agent_housekeeping(struct agent *a);
 /* agent_certificate.c: renews the server's certificate, or says in the Node's status that somebody must. */
 void agent_certificate_look(struct agent *a);
 /* agent_orphans.c: now and then; only while the masters have told which pods exist. */
@@ -305,7 +305,7 @@ void agent_info(struct agent *a);
 int agent_server_start(struct agent *a, struct error *err);
 /* agent_metrics.c */
 void agent_put_metrics(struct agent *a, enum metrics_page page, struct buf *text);
-/* agent_figures.c: what pods' networks carry, and what their claims hold. */
+/* agent_pod_stats.c: what pods' networks carry, and what their claims hold. */
 void agent_put_traffic(const struct agent *a, struct buf *text);
 void agent_put_claims(const struct agent *a, struct buf *text);
 /* agent_usage.c: a report on the time since the last one, until the next call. */

@@ -79,7 +79,7 @@ static void put_access_doc(const struct review *r, const char *subresource, stru
 {
     struct mp user = mp_read_buf(&r->user);
     struct record_field access = FIELD_MAP(
-        "resourceAttributes", FIELD_TEXT("verb", r->question->wish.verb),
+        "resourceAttributes", FIELD_TEXT("verb", r->question->wanted.verb),
         FIELD_TEXT("version", "v1"), FIELD_TEXT("resource", "nodes"),
         FIELD_TEXT("subresource", subresource), FIELD_TEXT("name", r->agent->options.name));
     record_write(doc, RECORD(FIELD_MAP("spec", unless_null("user", mp_get(user, "username")),
@@ -91,7 +91,7 @@ static void put_access_doc(const struct review *r, const char *subresource, stru
 static void review_run(uv_work_t *work)
 {
     struct review *r = work->data;
-    const struct access_wish *w = &r->question->wish;
+    const struct access_attributes *w = &r->question->wanted;
     if (!review_identify(r)) return;
     for (size_t i = 0; i < 2 && w->subresources[i]; i++) {
         buf_auto struct buf doc = BUF_INIT, answer = BUF_INIT;

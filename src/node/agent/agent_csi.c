@@ -33,7 +33,7 @@ static bool in_use_read(struct agent *a)
     return true;
 }
 
-void agent_csi_look(struct agent *a)
+void agent_csi_poll(struct agent *a)
 {
     struct agent_pod *p;
     if (a->stopping) return;
@@ -50,7 +50,7 @@ void agent_csi_look(struct agent *a)
 
 static void csi_on_async(uv_async_t *async)
 {
-    agent_csi_look(async->data);
+    agent_csi_poll(async->data);
 }
 
 int agent_csi_open(struct agent *a, struct error *err)

@@ -52,8 +52,8 @@ void agent_info(struct agent *a)
         .renewal = a->masters.renewal,
         .name = o->name,
         .address = a->network.address,
-        .ranges = a->network.wish,
-        .range_count = a->network.wish_count,
+        .ranges = a->network.wanted,
+        .range_count = a->network.wanted_count,
         .cpu = o->cpu ? o->cpu : a->cpu,
         .memory = o->memory ? o->memory : a->memory,
         .storage = a->storage,
@@ -66,7 +66,7 @@ void agent_info(struct agent *a)
         .os_image = a->os_image,
         .runtime = runtime_version(a->runtime),
         .architecture = a->arch,
-        .not_ready = a->trouble[0] ? a->trouble : NULL,
+        .not_ready = a->problem[0] ? a->problem : NULL,
         .ready_since_s = clock_wall_s(),
     };
 }

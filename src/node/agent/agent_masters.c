@@ -6,7 +6,7 @@
 
 void agent_note_ready(struct agent *a)
 {
-    const char *const reasons[] = {a->distrust, a->network.refused, a->trouble};
+    const char *const reasons[] = {a->distrust, a->network.refused, a->problem};
     a->info.not_ready = NULL;
     for (unsigned i = 0; i < 3 && !a->info.not_ready; i++)
         if (*reasons[i]) a->info.not_ready = reasons[i];

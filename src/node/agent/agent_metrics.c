@@ -177,7 +177,7 @@ static void put_counts(const struct agent *a, struct buf *text)
     const struct {
         const char *name, *help;
         const struct histogram *times;
-    } figures[] = {
+    } stats[] = {
         {"kubelet_pod_start_duration_seconds",
          "Duration from seeing a pod for the first time to the pod starting to run",
          &c->pod_starts},
@@ -185,9 +185,9 @@ static void put_counts(const struct agent *a, struct buf *text)
          &c->relists},
         {"kubelet_pleg_relist_interval_seconds", "Interval between two such lists", &c->intervals},
     };
-    for (size_t i = 0; i < COUNT_OF(figures); i++) {
-        metric_begin(text, figures[i].name, "histogram", figures[i].help);
-        metric_put_histogram(text, figures[i].name, "", figures[i].times);
+    for (size_t i = 0; i < COUNT_OF(stats); i++) {
+        metric_begin(text, stats[i].name, "histogram", stats[i].help);
+        metric_put_histogram(text, stats[i].name, "", stats[i].times);
     }
     cri_put_metrics(text);
     agent_put_claims(a, text);

@@ -134,11 +134,11 @@ static void own_recall(struct agent *a)
     struct agent_network *n = &a->network;
     struct own_file own;
     own_file_read(n->dir, &own);
-    if (!own.range_count && n->wish_count) { /* perhaps an earlier release has run here */
-        pod_device_name(n->wish[0], n->device);
+    if (!own.range_count && n->wanted_count) { /* perhaps an earlier release has run here */
+        pod_device_name(n->wanted[0], n->device);
         network_stop_masquerading(n->device);
-        memcpy(own.ranges, n->wish, sizeof own.ranges);
-        own.range_count = n->wish_count;
+        memcpy(own.ranges, n->wanted, sizeof own.ranges);
+        own.range_count = n->wanted_count;
     }
     memcpy(n->pods.ranges, own.ranges, sizeof own.ranges);
     n->pods.range_count = own.range_count;
@@ -182,14 +182,14 @@ static int device_make_first(struct agent *a, struct error *err)
 int agent_network_open(struct agent *a, struct error *err)
 {
     struct agent_network *n = &a->network;
-    const char *wish = a->options.pod_cidr;
+    const char *wanted = a->options.pod_cidr;
     pthread_rwlockattr_t attributes;
     pthread_rwlockattr_init(&attributes);
     pthread_rwlockattr_setkind_np(&attributes, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
     pthread_rwlock_init(&n->lock, &attributes);
     pthread_rwlockattr_destroy(&attributes);
     n->dir = mem_printf("%s/network", a->dir);
-    if (wish) ip_ranges_parse(str_of(wish), n->wish, &n->wish_count);
+    if (wanted) ip_ranges_parse(str_of(wanted), n->wanted, &n->wanted_count);
     int rc = path_make_dir(n->dir, 0755, err);
     if (takes_part(a)) own_recall(a);
     if (rc == 0) rc = device_make_first(a, err);
@@ -203,7 +203,7 @@ void agent_network_close(struct agent *a)
 {
     network_stop(a->network.thread);
     pthread_rwlock_destroy(&a->network.lock);
-    buf_free(&a->network.trouble);
+    buf_free(&a->network.problem);
     buf_free(&a->network.unserved);
     mem_free(a->network.dir);
 }
@@ -224,8 +224,8 @@ static struct pod_network network_told(const struct agent *a, struct str ranges)
             ip_range_parse(mp_str(it.value), &told.ranges[told.range_count]))
             told.range_count++;
     if (told.range_count) return told;
-    memcpy(told.ranges, a->network.wish, sizeof told.ranges);
-    told.range_count = a->network.wish_count;
+    memcpy(told.ranges, a->network.wanted, sizeof told.ranges);
+    told.range_count = a->network.wanted_count;
     if (!told.range_count) ip_ranges_parse(STR(FORMER_RANGE), told.ranges, &told.range_count);
     return told;
 }
@@ -294,7 +294,7 @@ void agent_network_welcome(struct agent *a, const struct node_message *welcome)
     if (!takes_part(a) || a->distrust[0]) return;
     mtu_choose(a);
     struct pod_network told = n->told = network_told(a, welcome->ranges);
-    if (n->wish_count && !ranges_equal(told.ranges, told.range_count, n->wish, n->wish_count))
+    if (n->wanted_count && !ranges_equal(told.ranges, told.range_count, n->wanted, n->wanted_count))
         trace_warn("node",
                    "%s keeps the pod range that the masters have recorded, not --pod-cidr %s; to "
                    "change it, delete the Node and start this agent again",

@@ -247,7 +247,7 @@ static void pod_on_closed(uv_handle_t *handle)
     buf_free(&p->saved);
     buf_free(&p->reported);
     mem_free(p->containers);
-    mem_free(p->figures.claims);
+    mem_free(p->stats.claims);
     mem_free(p);
 }
 

@@ -73,7 +73,7 @@ void agent_network_look(struct agent *a)
 {
     struct agent_network *n = &a->network;
     bool changed =
-        condition_update(n->thread, network_put_trouble, &n->trouble, &a->info.packets_dropped);
+        condition_update(n->thread, network_put_problem, &n->problem, &a->info.packets_dropped);
     changed |= condition_update(n->thread, network_put_unserved, &n->unserved, &a->info.unserved);
     if (changed) agent_send_node_status(a);
 }

@@ -18,14 +18,14 @@ struct poll {
     struct runtime_list list;
     struct map running, ready; /* ids of containers and sandboxes */
     struct error err;
-    struct buf trouble, advice;
+    struct buf problem, advice;
 };
 
 static void poll_run(uv_work_t *work)
 {
     struct poll *l = work->data;
     struct agent_counts *counts = &l->agent->counts;
-    if (l->check) (void)runtime_check(l->agent->runtime, &l->trouble, &l->advice);
+    if (l->check) (void)runtime_check(l->agent->runtime, &l->problem, &l->advice);
     uint64_t began_us = clock_now_us();
     l->rc = runtime_list(l->agent->runtime, &l->list, &l->err);
     histogram_add(&counts->relists, clock_now_us() - began_us);
@@ -77,11 +77,11 @@ static void pod_compare(const struct poll *l, struct agent_pod *p)
     }
 }
 
-static void poll_note_trouble(struct agent *a, const struct poll *l)
+static void poll_note_problem(struct agent *a, const struct poll *l)
 {
-    const char *now = l->trouble.len ? l->trouble.data : "";
-    if (!strcmp(now, a->trouble)) return;
-    snprintf(a->trouble, sizeof a->trouble, "%s", now);
+    const char *now = l->problem.len ? l->problem.data : "";
+    if (!strcmp(now, a->problem)) return;
+    snprintf(a->problem, sizeof a->problem, "%s", now);
     if (*now)
         trace_warn("node", "%s", now);
     else
@@ -110,7 +110,7 @@ static void poll_done(uv_work_t *work, int status)
     a->jobs--;
     if (!a->stopping) {
         if (l->check) {
-            poll_note_trouble(a, l);
+            poll_note_problem(a, l);
             poll_note_advice(a, l);
         }
         if (l->rc < 0) trace_debug("node", "the runtime lists no containers: %s", l->err.text);
@@ -121,7 +121,7 @@ static void poll_done(uv_work_t *work, int status)
     map_free(&l->running);
     map_free(&l->ready);
     runtime_list_free(&l->list);
-    buf_free(&l->trouble);
+    buf_free(&l->problem);
     buf_free(&l->advice);
     mem_free(l);
 }

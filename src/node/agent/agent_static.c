@@ -156,12 +156,12 @@ static void static_add(struct agent *a, struct manifest *m)
 }
 
 /* Says what is wrong with a file, unless it was said at the last look. */
-static void file_refuse(struct agent *a, const char *path, const char *why, struct buf *troubles)
+static void file_refuse(struct agent *a, const char *path, const char *why, struct buf *problems)
 {
-    const struct buf *told = &a->manifest_troubles;
+    const struct buf *told = &a->manifest_problems;
     mem_auto char *line = mem_printf("static pod %s is not run: %s\n", path, why);
     size_t n = strlen(line);
-    buf_append(troubles, line, n);
+    buf_append(problems, line, n);
     if (told->len && memmem(told->data, told->len, line, n)) return;
     trace_warn("node", "%.*s", (int)n - 1, line);
 }
@@ -178,7 +178,7 @@ static bool name_is_taken(struct agent *a, const struct manifest *m)
     return false;
 }
 
-static void file_read(struct agent *a, const char *path, struct buf *troubles)
+static void file_read(struct agent *a, const char *path, struct buf *problems)
 {
     struct buf buf_auto text = BUF_INIT;
     struct error err = {0};
@@ -187,7 +187,7 @@ static void file_read(struct agent *a, const char *path, struct buf *troubles)
     if (rc == 0 && text.len > MANIFEST_MAX) rc = error_set(&err, E_TOOBIG, "it is too large");
     if (rc == 0) rc = manifest_read(buf_str(&text), a->options.name, path, &m, &err);
     if (rc < 0) {
-        file_refuse(a, path, err.text, troubles);
+        file_refuse(a, path, err.text, problems);
         return;
     }
     struct static_pod *known = map_get(&a->statics, m.uid.bytes, sizeof m.uid.bytes);
@@ -234,7 +234,7 @@ void agent_static_look(struct agent *a)
     const char *dir = a->options.manifests;
     struct static_pod *s;
     DIR *d = dir ? opendir(dir) : NULL;
-    struct buf troubles = BUF_INIT;
+    struct buf problems = BUF_INIT;
     struct dirent *entry;
     if (!dir) remove_forgotten(a);
     if (!d) return; /* perhaps only for now: the pods stay */
@@ -246,11 +246,11 @@ void agent_static_look(struct agent *a)
                                   str_ends(name, ".json") || str_ends(name, ".manifest")))
             continue;
         mem_auto char *path = mem_printf("%s/%s", dir, entry->d_name);
-        file_read(a, path, &troubles);
+        file_read(a, path, &problems);
     }
     closedir(d);
-    buf_free(&a->manifest_troubles);
-    a->manifest_troubles = troubles;
+    buf_free(&a->manifest_problems);
+    a->manifest_problems = problems;
     remove_forgotten(a);
     for (size_t i = 0; (s = map_next(&a->statics, &i));) {
         if (!s->seen)

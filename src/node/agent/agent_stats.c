@@ -45,7 +45,7 @@ static void put_node(const struct agent *a, const struct usage_report *report, i
                      struct buf *out)
 {
     static const struct uid none;
-    const struct usage_figure *own;
+    const struct usage_sample *own;
     struct machine_usage machine;
     agent_measure_machine(&machine);
     struct amounts used = {.cpu_us = machine.cpu_us, .memory = machine.memory};
@@ -63,16 +63,16 @@ static void add_container(const struct agent_pod *p, unsigned i, const struct us
                           int64_t now_s, struct record_list *list, struct amounts *pod)
 {
     const struct worker_container *c = &p->worker.containers[i];
-    const struct usage_figure *figures;
+    const struct usage_sample *stats;
     struct container_usage now;
     if (c->state != CONTAINER_RUNNING ||
         !runtime_measure(p->agent->runtime, &p->brief, c->id, &now))
         return;
     struct amounts used = {.cpu_us = now.cpu_us, .memory = now.memory};
-    size_t count = report ? usage_find(report, &p->uid, &figures) : 0;
+    size_t count = report ? usage_find(report, &p->uid, &stats) : 0;
     for (size_t k = 0; k < count; k++)
-        if (figures[k].container == agent_usage_place(&p->worker, i))
-            used.cpu_rate = figures[k].cpu, used.has_rate = true;
+        if (stats[k].container == agent_usage_place(&p->worker, i))
+            used.cpu_rate = stats[k].cpu, used.has_rate = true;
     record_list_add(list, RECORD(FIELD_TEXT("name", c->name), FIELD_TIME("startTime", c->started_s),
                                  AMOUNTS(used, 0, now_s)));
     pod->cpu_us += used.cpu_us;

@@ -69,7 +69,7 @@ uint32_t agent_usage_place(const struct pod_worker *w, unsigned i)
     return i < w->init_count + w->main_count ? i - w->init_count : i;
 }
 
-static void pod_measure(struct agent_pod *p, uint64_t window_ms, struct usage_figure **figures,
+static void pod_measure(struct agent_pod *p, uint64_t window_ms, struct usage_sample **stats,
                         size_t *count, size_t *cap)
 {
     for (unsigned i = 0; i < p->worker.count; i++) {
@@ -85,9 +85,9 @@ static void pod_measure(struct agent_pod *p, uint64_t window_ms, struct usage_fi
         own->run = c->restarts + 1;
         own->cpu_us = used.cpu_us;
         if (run != own->run) continue;
-        mem_grow(*figures, *count, *cap, 64);
-        (*figures)[(*count)++] =
-            (struct usage_figure){.pod = p->uid,
+        mem_grow(*stats, *count, *cap, 64);
+        (*stats)[(*count)++] =
+            (struct usage_sample){.pod = p->uid,
                                   .memory = used.memory,
                                   .cpu = cpu_rate(before_us, used.cpu_us, window_ms),
                                   .container = agent_usage_place(&p->worker, i)};
@@ -102,18 +102,18 @@ struct str agent_usage(struct agent *a)
     uint64_t window_ms = now_ms > a->measured_ms ? now_ms - a->measured_ms : 1;
     bool first = !a->measured_ms;
     size_t count = 0, cap = 0;
-    struct usage_figure *figures = NULL;
+    struct usage_sample *stats = NULL;
     struct agent_pod *p;
-    mem_grow(figures, count, cap, 64);
-    figures[count++] = (struct usage_figure){.cpu = cpu_rate(a->machine_cpu_us, cpu_us, window_ms),
-                                             .memory = machine.memory};
+    mem_grow(stats, count, cap, 64);
+    stats[count++] = (struct usage_sample){.cpu = cpu_rate(a->machine_cpu_us, cpu_us, window_ms),
+                                           .memory = machine.memory};
     for (size_t i = 0; (p = map_next(&a->pods, &i));)
-        pod_measure(p, window_ms, &figures, &count, &cap);
+        pod_measure(p, window_ms, &stats, &count, &cap);
     buf_clear(&a->usage);
     if (!first)
-        usage_write(window_ms < UINT32_MAX ? (uint32_t)window_ms : UINT32_MAX, figures, count,
+        usage_write(window_ms < UINT32_MAX ? (uint32_t)window_ms : UINT32_MAX, stats, count,
                     &a->usage);
-    mem_free(figures);
+    mem_free(stats);
     a->measured_ms = now_ms;
     a->machine_cpu_us = cpu_us;
     return buf_str(&a->usage);

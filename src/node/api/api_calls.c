@@ -36,28 +36,28 @@ int api_get(struct node_api *api, const char *path, struct buf *answer, struct e
     return api_write(api, "GET", path, (struct str){0}, answer, err);
 }
 
-static void put_token_request(const struct api_token_wish *wish, struct buf *b)
+static void put_token_request(const struct api_token_request *token_request, struct buf *b)
 {
-    struct record_field bound =
-        FIELD_MAP("boundObjectRef", FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "Pod"),
-                  FIELD_TEXT("name", wish->pod), FIELD_TEXT("uid", wish->pod_uid));
-    struct record_field spec =
-        FIELD_MAP("spec", FIELD_ARRAY("audiences", OMIT_EMPTY(FIELD_TEXT(NULL, wish->audience))),
-                  FIELD_INT("expirationSeconds", wish->life_s), bound);
+    struct record_field bound = FIELD_MAP(
+        "boundObjectRef", FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("kind", "Pod"),
+        FIELD_TEXT("name", token_request->pod), FIELD_TEXT("uid", token_request->pod_uid));
+    struct record_field spec = FIELD_MAP(
+        "spec", FIELD_ARRAY("audiences", OMIT_EMPTY(FIELD_TEXT(NULL, token_request->audience))),
+        FIELD_INT("expirationSeconds", token_request->life_s), bound);
     record_write(b, RECORD(FIELD_TEXT("apiVersion", "authentication.k8s.io/v1"),
                            FIELD_TEXT("kind", "TokenRequest"), spec));
 }
 
-int api_request_token(struct node_api *api, const struct api_token_wish *wish, struct buf *answer,
-                      struct error *err)
+int api_request_token(struct node_api *api, const struct api_token_request *token_request,
+                      struct buf *answer, struct error *err)
 {
-    struct str account = wish->account.n ? wish->account : STR("default");
+    struct str account = token_request->account.n ? token_request->account : STR("default");
     if (name_check_dns_subdomain(account))
         return error_set(err, E_INVALID, "invalid serviceAccountName \"%.*s\"", STR_ARGS(account));
     mem_auto char *path = mem_printf("/api/v1/namespaces/%.*s/serviceaccounts/%.*s/token",
-                                     STR_ARGS(wish->ns), STR_ARGS(account));
+                                     STR_ARGS(token_request->ns), STR_ARGS(account));
     struct buf buf_auto body = BUF_INIT;
-    put_token_request(wish, &body);
+    put_token_request(token_request, &body);
     int rc = api_write(api, "POST", path, buf_str(&body), answer, err);
     if (rc == 0 && !mp_str(mp_path(mp_read_buf(answer), "status.token")).n)
         return error_set(err, E_INVALID, "the masters answered without a token");

@@ -16,14 +16,14 @@ int api_write(struct node_api *api, const char *method, const char *path, struct
 int api_status(int status, int wanted, const struct buf *answer, struct error *err);
 
 /* A token of a pod's service account, which ends with the pod. */
-struct api_token_wish {
+struct api_token_request {
     struct str ns, pod, pod_uid;
     struct str account;  /* empty: "default" */
     struct str audience; /* empty: the masters */
     int64_t life_s;
 };
 /* The answer is a TokenRequest that has a status.token. */
-int api_request_token(struct node_api *api, const struct api_token_wish *wish, struct buf *answer,
-                      struct error *err);
+int api_request_token(struct node_api *api, const struct api_token_request *token_request,
+                      struct buf *answer, struct error *err);
 
 #endif

@@ -152,23 +152,23 @@ void cri_put_metrics(struct buf *out)
 {
     static const struct {
         const char *name, *type, *help;
-    } figures[] = {
+    } stats[] = {
         {"kubelet_runtime_operations_total", "counter", "Calls of the container runtime."},
         {"kubelet_runtime_operations_errors_total", "counter", "Those that failed."},
         {"kubelet_runtime_operations_duration_seconds", "histogram", "How long they took."},
     };
     buf_auto struct buf label = BUF_INIT;
     for (int k = 0; k < 3; k++) {
-        metric_begin(out, figures[k].name, figures[k].type, figures[k].help);
+        metric_begin(out, stats[k].name, stats[k].type, stats[k].help);
         for (size_t i = 0; i < COUNT_OF(counts); i++) {
             uint64_t calls = histogram_count(&counts[i].times),
                      failed = atomic_load(&counts[i].failed);
             if (!calls) continue;
             put_operation(methods[i].name, &label);
             if (k == 2)
-                metric_put_histogram(out, figures[k].name, label.data, &counts[i].times);
+                metric_put_histogram(out, stats[k].name, label.data, &counts[i].times);
             else
-                buf_printf(out, "%s{%s} %" PRIu64 "\n", figures[k].name, label.data,
+                buf_printf(out, "%s{%s} %" PRIu64 "\n", stats[k].name, label.data,
                            k ? failed : calls);
         }
     }

@@ -61,7 +61,7 @@ bool csi_close(struct csi *c);
 void csi_announce(struct csi *c);
 
 /* A volume that a pod needs. */
-struct csi_wish {
+struct csi_mount_request {
     struct str ns, pod, pod_uid;
     struct mp pod_spec;
     struct str claim; /* with `volume` */
@@ -78,8 +78,8 @@ struct csi_mounted {
 #define CSI_LIMIT_EXCEEDED "VolumeAttachmentLimitExceeded"
 /* If it fails, the text says what the volume waits for, and the work goes on. E_TOOBIG: the node can attach
  * no more volumes, and the pod is to fail for the reason above. cancel: a descriptor that ends the wait; 0: none. */
-int csi_mount(struct csi *c, const struct csi_wish *wish, int cancel, struct csi_mounted *out,
-              struct error *err);
+int csi_mount(struct csi *c, const struct csi_mount_request *mount_request, int cancel,
+              struct csi_mounted *out, struct error *err);
 /* Would csi_mount now answer otherwise for a volume of this pod? True once for each change. */
 bool csi_has_news(struct csi *c, struct str pod_uid);
 /* The pod needs its volumes no more: they are unmounted in the background. */
@@ -93,11 +93,11 @@ void csi_each_pod(struct csi *c, void (*fn)(void *ctx, struct str pod_uid), void
  * masters neither detach nor release these. */
 void csi_put_in_use(struct csi *c, struct buf *out);
 
-struct csi_figures {
+struct csi_stats {
     bool known; /* its driver has told them */
     uint64_t size, free, used, inodes, inodes_free;
 };
 /* The last measurement. False: this claim of the pod has no volume of a driver. */
-bool csi_measure(struct csi *c, struct str pod_uid, struct str claim, struct csi_figures *out);
+bool csi_measure(struct csi *c, struct str pod_uid, struct str claim, struct csi_stats *out);
 
 #endif

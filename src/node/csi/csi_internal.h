@@ -5,7 +5,7 @@
  *   reports.c       what the agent asks about these uses
  *   registry.c      finds drivers by their sockets
  *   node_objects.c  tells the masters of them: the Node's labels, the CSINode
- *   mount.c, unmount.c, upkeep.c  the jobs: calls for one volume, on a thread of their own
+ *   mount.c, unmount.c, housekeeping.c  the jobs: calls for one volume, on a thread of their own
  *   request.c       what goes into these calls: objects of the API, secrets, tokens
  *   call.c          one call of a driver
  *   paths.c, root.c the files below ROOT, and ROOT itself */
@@ -50,7 +50,7 @@ struct csi_plugin {
     bool busy, registered;
     uint64_t found_ms, due_ms;
     unsigned backoff_ms;
-    struct error trouble; /* why it is not registered */
+    struct error problem; /* why it is not registered */
     struct csi_driver driver;
     struct doc *topology; /* labels for the node */
 };
@@ -66,7 +66,7 @@ struct csi_volume {
     int64_t refused_bytes;  /* it is not expanded to this size again ... */
     uint64_t infeasible_ms; /* ... before this time */
     uint64_t expand_ms;     /* the next look */
-    struct csi_figures figures;
+    struct csi_stats stats;
 };
 
 /* How much of a use may be in the mount table. */
@@ -85,7 +85,7 @@ struct csi_use {
     bool needs_group, republishes;
     bool told;            /* the pod has heard what it waits for */
     bool news;            /* for csi_has_news */
-    struct error trouble; /* of the last attempt; E_BUSY: it waits, and nothing has failed */
+    struct error problem; /* of the last attempt; E_BUSY: it waits, and nothing has failed */
     uint64_t since_ms, due_ms;
     unsigned backoff_ms;
 };
@@ -186,7 +186,7 @@ void csi_redact(struct str text, const struct buf *secrets, struct buf *out);
 
 /* --- paths.c --- */
 
-struct doc *csi_record_new(const struct csi_wish *wish);
+struct doc *csi_record_new(const struct csi_mount_request *mount_request);
 /* Its names can be parts of paths. */
 bool csi_record_is_valid(struct mp record);
 static inline struct str csi_field(struct mp record, const char *name)
@@ -243,7 +243,7 @@ struct csi_job {
     /* For the use, the volume and the driver, when the job is over. */
     bool recorded, needs_group, republishes;
     unsigned disowned;
-    struct csi_figures figures;
+    struct csi_stats stats;
     unsigned unable; /* abilities that the driver has turned out not to have */
 };
 
@@ -276,6 +276,6 @@ int csi_job_mount(struct csi_job *j, struct error *err);
 int csi_job_republish(struct csi_job *j, struct error *err);
 int csi_job_unmount(struct csi_job *j, struct error *err);
 int csi_job_expand(struct csi_job *j, struct error *err);
-int csi_job_upkeep(struct csi_job *j, struct error *err); /* measures, and publishes again */
+int csi_job_housekeeping(struct csi_job *j, struct error *err); /* measures, and publishes again */
 
 #endif

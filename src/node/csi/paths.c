@@ -38,7 +38,7 @@ static pthread_mutex_t directories_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* --- records --- */
 
-struct doc *csi_record_new(const struct csi_wish *w)
+struct doc *csi_record_new(const struct csi_mount_request *w)
 {
     struct str account = mp_str(mp_get(w->pod_spec, "serviceAccountName"));
     struct mp spec = mp_get(w->volume, "spec");

@@ -226,9 +226,9 @@ static void plugin_register(void *arg)
     p->topology = topology;
     if (rc == 0) rc = plugin_enter(p, &err);
     if (rc == 0) err = (struct error){0};
-    if (rc < 0 && !foreign && !c->stopping && strcmp(err.text, p->trouble.text) != 0)
+    if (rc < 0 && !foreign && !c->stopping && strcmp(err.text, p->problem.text) != 0)
         trace_warn("csi", "the plugin at %s cannot register: %s", p->path, err.text);
-    p->trouble = err;
+    p->problem = err;
     answers &= !p->gone; /* a registrar that listens there now is another one */
     uint64_t due_ms = rc == 0   ? clock_now_ms() + c->times.expand_ms
                       : foreign ? UINT64_MAX
@@ -329,9 +329,9 @@ void csi_registry_explain(const struct csi *c, const char *driver, struct error 
 {
     const struct csi_plugin *p;
     for (size_t i = 0; (p = map_next(&c->plugins, &i));) {
-        if (!p->trouble.code || strcmp(p->driver.name, driver) != 0) continue;
+        if (!p->problem.code || strcmp(p->driver.name, driver) != 0) continue;
         error_set(why, E_BUSY, "waiting for the CSI driver %s, which cannot register: %s", driver,
-                  p->trouble.text);
+                  p->problem.text);
         return;
     }
     error_set(why, E_BUSY,

@@ -55,14 +55,14 @@ void csi_put_in_use(struct csi *c, struct buf *out)
     pthread_mutex_unlock(&c->lock);
 }
 
-bool csi_measure(struct csi *c, struct str pod_uid, struct str claim, struct csi_figures *out)
+bool csi_measure(struct csi *c, struct str pod_uid, struct str claim, struct csi_stats *out)
 {
     const struct csi_use *u;
     bool found = false;
     pthread_mutex_lock(&c->lock);
     for (size_t i = 0; !found && (u = map_next(&c->uses, &i));) {
         found = csi_use_is_of(u, pod_uid) && str_eq(csi_field(doc_root(u->record), "claim"), claim);
-        if (found) *out = u->volume->figures;
+        if (found) *out = u->volume->stats;
     }
     pthread_mutex_unlock(&c->lock);
     return found;

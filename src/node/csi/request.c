@@ -161,7 +161,7 @@ int csi_job_secrets(struct csi_job *j, const char *field, struct csi_entries *ou
 static int put_token(struct csi_job *j, struct mp request, struct record_list *out,
                      struct error *err)
 {
-    const struct api_token_wish wish = {
+    const struct api_token_request mount_request = {
         .ns = csi_field(j->record, "namespace"),
         .pod = csi_field(j->record, "pod"),
         .pod_uid = csi_field(j->record, "uid"),
@@ -170,12 +170,12 @@ static int put_token(struct csi_job *j, struct mp request, struct record_list *o
         .life_s = mp_i64(mp_get(request, "expirationSeconds"), TOKEN_LIFE_S),
     };
     struct buf buf_auto answer = BUF_INIT;
-    if (api_request_token(j->csi->options.api, &wish, &answer, err) < 0)
+    if (api_request_token(j->csi->options.api, &mount_request, &answer, err) < 0)
         return error_wrap(err, E_IO, "cannot get a token for the driver");
     struct mp status = mp_get(mp_read_buf(&answer), "status");
     note_secret(j, csi_field(status, "token"));
     record_list_add_pair(
-        out, wish.audience,
+        out, mount_request.audience,
         RECORD(FIELD_TEXT("token", csi_field(status, "token")),
                FIELD_TEXT("expirationTimestamp", csi_field(status, "expirationTimestamp"))));
     return 0;

@@ -135,17 +135,17 @@ void csi_uses_retry(struct csi *c, const char *driver)
 }
 
 /* A pod that waits for the volume tells of it in an Event. For one that has gone, that is done here. */
-static void use_set_trouble(struct csi *c, struct csi_use *u, const struct error *trouble)
+static void use_set_problem(struct csi *c, struct csi_use *u, const struct error *problem)
 {
     struct mp r = doc_root(u->record);
-    if (strcmp(u->trouble.text, trouble->text) == 0) return;
-    u->trouble = *trouble;
-    u->news |= !u->ending && (trouble->code != E_BUSY || u->told);
+    if (strcmp(u->problem.text, problem->text) == 0) return;
+    u->problem = *problem;
+    u->news |= !u->ending && (problem->code != E_BUSY || u->told);
     tell_agent(c);
     if (!u->ending || c->stopping) return;
     mem_auto char *text = mem_printf("Volume \"%.*s\" is not unmounted yet, and the node keeps "
                                      "trying: %s",
-                                     STR_ARGS(csi_field(r, "name")), trouble->text);
+                                     STR_ARGS(csi_field(r, "name")), problem->text);
     trace_warn("csi", "%.*s/%.*s: %s", STR_ARGS(csi_field(r, "namespace")),
                STR_ARGS(csi_field(r, "pod")), text);
     csi_event(c, r, true, "FailedUnmount", text);
@@ -202,24 +202,24 @@ static void job_finish(struct csi_job *j, int rc, const struct error *err)
     u->recorded = j->recorded;
     u->republishes = j->republishes;
     u->disowned = j->disowned;
-    j->volume->figures = j->figures;
+    j->volume->stats = j->stats;
     if (j->run == csi_job_unmount && rc == 0) {
         use_end(c, u);
     } else if (u->ending && j->run != csi_job_unmount) {
         u->due_ms = u->backoff_ms = 0;
     } else if (j->run == csi_job_expand) {
         j->volume->expand_ms = now_ms + c->times.expand_ms;
-    } else if (j->run == csi_job_upkeep) {
+    } else if (j->run == csi_job_housekeeping) {
         u->due_ms = now_ms + c->times.republish_ms;
     } else if (rc < 0) {
         u->due_ms = csi_back_off(c, &u->backoff_ms, job_backoff_steps(j, rc) * c->times.retry_ms);
-        use_set_trouble(c, u, err);
+        use_set_problem(c, u, err);
         /* Aborted means that the driver is still at work on an earlier call, which may mount. */
         if (u->ending && j->status != CSI_ABORTED) use_check_extent(c, u);
     } else {
         u->published = u->news = true;
         u->needs_group = j->needs_group;
-        u->trouble = (struct error){0};
+        u->problem = (struct error){0};
         u->due_ms = now_ms + c->times.republish_ms;
         if (use_can_expand(u)) j->volume->expand_ms = now_ms + c->times.expand_ms;
         tell_agent(c);
@@ -263,7 +263,7 @@ static void job_start(struct csi *c, struct csi_use *u, const struct csi_driver 
                           .recorded = u->recorded,
                           .republishes = u->republishes,
                           .disowned = u->disowned,
-                          .figures = u->volume->figures};
+                          .stats = u->volume->stats};
     list_each(it, &u->volume->uses) j->last &= use_at(it) == u || !use_at(it)->recorded;
     if (!csi_spawn(c, job_run, j)) {
         mem_free(j);
@@ -297,7 +297,7 @@ static void volume_start(struct csi *c, struct csi_volume *v, const struct csi_d
     if (next)
         job_start(c, next, driver,
                   next->ending      ? csi_job_unmount
-                  : next->published ? csi_job_upkeep
+                  : next->published ? csi_job_housekeeping
                                     : csi_job_mount);
     else if (expands && now_ms >= v->expand_ms)
         job_start(c, writer, driver, csi_job_expand);
@@ -314,7 +314,7 @@ static void volume_lacks_driver(struct csi *c, struct csi_volume *v, uint64_t no
         struct csi_use *u = use_at(it);
         /* After a start of the agent, drivers need a moment to register. */
         bool early = u->ending && now_ms < c->opened_ms + c->times.quiet_ms;
-        if (use_urgency(u) > 1 && !early) use_set_trouble(c, u, &why);
+        if (use_urgency(u) > 1 && !early) use_set_problem(c, u, &why);
         if (!u->ending || early || now_ms < u->due_ms) continue;
         use_check_extent(c, u);
         u->due_ms = now_ms + c->times.quiet_ms;
@@ -384,7 +384,7 @@ static void use_await(struct csi *c, const struct csi_use *u, int cancel)
     uint64_t end_ms = u->since_ms + c->times.quiet_ms;
     if (c->waiters == WAITERS_MAX) return;
     c->waiters++;
-    while (!u->published && (!u->trouble.code || u->trouble.code == E_BUSY) && !c->stopping &&
+    while (!u->published && (!u->problem.code || u->problem.code == E_BUSY) && !c->stopping &&
            clock_now_ms() < end_ms && !is_cancelled(cancel))
         csi_wait_until(c, clock_now_ms() + CANCEL_LOOK_MS);
     c->waiters--;
@@ -395,8 +395,8 @@ static int use_result(const struct csi *c, struct csi_use *u, struct csi_mounted
 {
     u->news = false;
     u->told = true;
-    if (!u->published && u->trouble.code)
-        return error_set(err, u->trouble.code, "%s", u->trouble.text);
+    if (!u->published && u->problem.code)
+        return error_set(err, u->problem.code, "%s", u->problem.text);
     if (!u->published)
         return error_set(err, E_BUSY, "waiting for the CSI driver %s, which has not answered yet",
                          u->volume->driver);
@@ -408,10 +408,10 @@ static int use_result(const struct csi *c, struct csi_use *u, struct csi_mounted
     return 0;
 }
 
-int csi_mount(struct csi *c, const struct csi_wish *wish, int cancel, struct csi_mounted *out,
-              struct error *err)
+int csi_mount(struct csi *c, const struct csi_mount_request *mount_request, int cancel,
+              struct csi_mounted *out, struct error *err)
 {
-    struct doc *record = csi_record_new(wish);
+    struct doc *record = csi_record_new(mount_request);
     struct csi_use *u = NULL;
     pthread_mutex_lock(&c->lock);
     int rc = csi_record_is_valid(doc_root(record))
@@ -448,7 +448,7 @@ void csi_release(struct csi *c, struct str pod_uid)
         if (u->ending || !csi_use_is_of(u, pod_uid)) continue;
         csi_paths_mark_ending(c, doc_root(u->record));
         u->ending = true;
-        u->trouble = (struct error){0};
+        u->problem = (struct error){0};
         u->due_ms = u->backoff_ms = 0;
         pthread_cond_broadcast(&c->changed);
     }

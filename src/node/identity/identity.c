@@ -5,7 +5,7 @@
 #include "base/trace.h"
 #include "net/tls/authority.h"
 #include "net/tls/csr.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 #include "proto/record/record.h"
 
 #include <stdio.h>
@@ -24,7 +24,7 @@ struct node_identity {
     uv_thread_t thread;
     unsigned turn;   /* the master that answered last */
     uv_mutex_t lock; /* guards the rest */
-    char trouble[IDENTITY_TROUBLE];
+    char problem[IDENTITY_PROBLEM];
     uv_cond_t changed;
     bool woken, stopping;
     struct known_masters masters;
@@ -76,11 +76,11 @@ static bool identity_load_masters(struct node_identity *i, struct known_masters 
     return runs;
 }
 
-static void identity_note_trouble(struct node_identity *i, const char *text)
+static void identity_note_problem(struct node_identity *i, const char *text)
 {
     uv_mutex_lock(&i->lock);
-    bool is_new = strncmp(i->trouble, text, sizeof i->trouble - 1) != 0;
-    snprintf(i->trouble, sizeof i->trouble, "%.*s", IDENTITY_TROUBLE - 1, text);
+    bool is_new = strncmp(i->problem, text, sizeof i->problem - 1) != 0;
+    snprintf(i->problem, sizeof i->problem, "%.*s", IDENTITY_PROBLEM - 1, text);
     uv_mutex_unlock(&i->lock);
     if (is_new && *text)
         trace_error("node", "%s cannot renew its certificate: %s", i->files.name, text);
@@ -99,7 +99,7 @@ static int identity_round(struct node_identity *i)
     struct error unusable = {0};
     if (tls_config_refresh(i->tls, &unusable) < 0) err = unusable, rc = E_INVALID;
     /* The link tells of masters that do not answer. */
-    if (rc != E_CLOSED && rc != E_BUSY) identity_note_trouble(i, rc ? err.text : "");
+    if (rc != E_CLOSED && rc != E_BUSY) identity_note_problem(i, rc ? err.text : "");
     return rc;
 }
 
@@ -170,10 +170,10 @@ void node_identity_wake(struct node_identity *i)
     if (i) identity_raise(i, &i->woken);
 }
 
-void node_identity_trouble(struct node_identity *i, char out[IDENTITY_TROUBLE])
+void node_identity_problem(struct node_identity *i, char out[IDENTITY_PROBLEM])
 {
     uv_mutex_lock(&i->lock);
-    memcpy(out, i->trouble, IDENTITY_TROUBLE);
+    memcpy(out, i->problem, IDENTITY_PROBLEM);
     uv_mutex_unlock(&i->lock);
 }
 

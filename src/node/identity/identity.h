@@ -24,7 +24,7 @@ void node_identity_stop(
 void node_identity_wake(struct node_identity *i);
 void node_identity_masters(struct node_identity *i, struct known_masters *out); /* any thread */
 /* Why the certificate cannot be renewed, or "". Any thread. */
-enum { IDENTITY_TROUBLE = 400 };
-void node_identity_trouble(struct node_identity *i, char out[IDENTITY_TROUBLE]);
+enum { IDENTITY_PROBLEM = 400 };
+void node_identity_problem(struct node_identity *i, char out[IDENTITY_PROBLEM]);
 
 #endif

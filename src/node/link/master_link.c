@@ -70,7 +70,7 @@ int masters_init(struct masters *m, uv_loop_t *loop, const struct masters_access
         return masters_init_certified(m, access, err);
     if (m->address_count == 0)
         return error_set(err, E_INVALID, "give the address of a master (--master)");
-    int rc = join_token_open(&m->token, access->token, access->token_file, err);
+    int rc = node_token_open(&m->token, access->token, access->token_file, err);
     return rc ? rc : tls_config_client(&m->tls, access->ca_file, err);
 }
 
@@ -126,7 +126,7 @@ static void master_link_on_open(struct link *link)
     struct node_message hello = {
         .type = NODE_MESSAGE_HELLO,
         .version = NODE_MESSAGE_VERSION,
-        .token = str_of(join_token_now(&l->masters->token, uv_now(l->masters->loop))),
+        .token = str_of(node_token_now(&l->masters->token, uv_now(l->masters->loop))),
         .name = str_of(l->name),
         .boot = str_of(l->masters->boot),
     };
@@ -139,9 +139,9 @@ static void master_link_on_open(struct link *link)
 static void master_link_check_renewal(struct master_link *l)
 {
     struct masters *m = l->masters;
-    char now[IDENTITY_TROUBLE];
+    char now[IDENTITY_PROBLEM];
     if (!m->identity) return;
-    node_identity_trouble(m->identity, now);
+    node_identity_problem(m->identity, now);
     if (strcmp(now, m->renewal) == 0) return;
     memcpy(m->renewal, now, sizeof now);
     l->events->renewal_changed(l);
@@ -204,7 +204,7 @@ static void master_link_on_frame(struct link *link, const void *bytes, size_t n)
         break;
     case NODE_MESSAGE_REFUSE: {
         mem_auto char *why = mem_strndup(m.text.p, m.text.n);
-        if (link_trouble_is_news(&l->masters->trouble, why, uv_now(l->masters->loop)))
+        if (link_problem_is_due(&l->masters->problem, why, uv_now(l->masters->loop)))
             trace_error("node", "%s: master %s refuses: %s", l->name, link_address(link), why);
         l->refused = true;
         l->refused_ms = m.retry_ms < REFUSED_RETRY_MS ? (unsigned)m.retry_ms : 0;
@@ -270,7 +270,7 @@ static void master_link_failed(struct master_link *l, const char *address, const
     if (l->refused || l->stopping || why->code == E_NOTLEADER) return;
     node_identity_wake(m->identity);
     if (++l->failures >= m->address_count)
-        link_trouble_say(&m->trouble, l->name, address, why, uv_now(m->loop));
+        link_problem_report(&m->problem, l->name, address, why, uv_now(m->loop));
 }
 
 static void master_link_on_closed(struct link *link, const struct error *why)

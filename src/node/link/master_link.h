@@ -9,8 +9,8 @@
 #include "base/list.h"
 #include "net/link/link.h"
 #include "node/identity/identity.h"
-#include "node/link/join_token.h"
-#include "node/link/link_trouble.h"
+#include "node/link/link_problem.h"
+#include "node/link/node_token.h"
 #include "proto/node/node_message.h"
 
 #include <uv.h>
@@ -21,7 +21,7 @@ struct masters {
     uv_loop_t *loop;
     const char *const *addresses; /* NULL-terminated; borrowed */
     unsigned address_count;
-    struct join_token token;
+    struct node_token token;
     struct tls_config *tls;
     struct node_identity *identity; /* has the addresses; NULL: the node has no certificate */
     struct known_addresses *known;  /* what `addresses` points into then */
@@ -31,8 +31,8 @@ struct masters {
     unsigned connecting;    /* number of attempts in progress */
     struct list waiting;    /* links that wait until they may connect */
     struct buf frame;       /* reused for each message that is sent */
-    struct link_trouble trouble;
-    char renewal[IDENTITY_TROUBLE]; /* why the node's certificate cannot be renewed, or "" */
+    struct link_problem problem;
+    char renewal[IDENTITY_PROBLEM]; /* why the node's certificate cannot be renewed, or "" */
 };
 /* As in struct node_options; borrowed. */
 struct masters_access {

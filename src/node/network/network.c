@@ -188,9 +188,9 @@ void network_pod_down(struct network *n, struct ip ip)
     pod_gate_down(n->gate, ip);
 }
 
-void network_put_trouble(struct network *n, struct buf *out)
+void network_put_problem(struct network *n, struct buf *out)
 {
-    packet_check_put_trouble(n->packet_check, out);
+    packet_check_put_problem(n->packet_check, out);
 }
 
 void network_put_unserved(struct network *n, struct buf *out)

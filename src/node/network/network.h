@@ -26,7 +26,7 @@ void network_stop(struct network *n); /* its rules stay in force */
 /* --- for other threads --- */
 
 /* Appends why pods' packets do not pass this machine, and the cure; nothing if they do. */
-void network_put_trouble(struct network *n, struct buf *out);
+void network_put_problem(struct network *n, struct buf *out);
 /* Appends which objects this node leaves out, and why; nothing if it serves all. */
 void network_put_unserved(struct network *n, struct buf *out);
 /* The node obeys masters that know less than it has seen, or others (node/link/masters_seen.h): they

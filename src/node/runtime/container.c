@@ -359,8 +359,8 @@ static int launch_take_over(const struct launch *l, struct container_made *out)
     return 0;
 }
 
-static int launch_anew(struct launch *l, struct container_made *out, const char **reason,
-                       struct error *err)
+static int launch_again(struct launch *l, struct container_made *out, const char **reason,
+                        struct error *err)
 {
     const struct image_volume_request volumes = {l->p, &l->v, l->spec, launch_volume_image, l};
     int rc = launch_image(l, l->spec, &l->image, reason, err);
@@ -386,7 +386,7 @@ int runtime_start(const struct runtime_pod *p, const char *container, unsigned a
     mem_auto char *logs = mem_printf("%s/%s", l.v.log_dir, container);
     remove_old_logs(logs, attempt);
     int rc = remove_earlier_runs(&l, out, err);
-    if (rc == 0) rc = out->id[0] ? launch_take_over(&l, out) : launch_anew(&l, out, reason, err);
+    if (rc == 0) rc = out->id[0] ? launch_take_over(&l, out) : launch_again(&l, out, reason, err);
     pod_env_free(&l.env);
     image_free(&l.image);
     pod_environment_close(&l.v);

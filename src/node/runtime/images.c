@@ -116,13 +116,13 @@ static int image_pull(const struct images *im, const struct pod_context *pod, co
 
 /* --- the policy --- */
 
-struct image_wish {
+struct image_params {
     const struct image_request *request;
     struct str name, policy;
     char *full;
 };
 
-static int image_from_registry(struct images *im, const struct image_wish *w, struct image *out,
+static int image_from_registry(struct images *im, const struct image_params *w, struct image *out,
                                unsigned *pulled, const char **reason, struct error *err)
 {
     bool always = str_is(w->policy, "Always");
@@ -148,7 +148,7 @@ static int image_from_registry(struct images *im, const struct image_wish *w, st
                             : rc;
 }
 
-static int image_find(struct images *im, const struct image_wish *w, struct image *out,
+static int image_find(struct images *im, const struct image_params *w, struct image *out,
                       unsigned *pulled, const char **reason, struct error *err)
 {
     struct layout_image there;
@@ -173,19 +173,19 @@ static struct str policy_of(struct mp container, const char *full)
 int images_get(struct images *im, const struct image_request *request, struct image *out,
                unsigned *pulled, const char **reason, struct error *err)
 {
-    struct image_wish wish = {.request = request,
-                              .name = mp_str(mp_get(request->container, "image"))};
+    struct image_params wanted = {.request = request,
+                                  .name = mp_str(mp_get(request->container, "image"))};
     struct image found = {0};
     *pulled = 0;
     *reason = "InvalidImageName";
-    int rc = image_name_full(wish.name, &wish.full, err);
+    int rc = image_name_full(wanted.name, &wanted.full, err);
     if (rc < 0) return rc;
-    wish.policy = policy_of(request->container, wish.full);
-    rc = image_find(im, &wish, &found, pulled, reason, err);
+    wanted.policy = policy_of(request->container, wanted.full);
+    rc = image_find(im, &wanted, &found, pulled, reason, err);
     if (rc == 0) {
         images_note_use(im, found.ref);
         *out = found;
     }
-    mem_free(wish.full);
+    mem_free(wanted.full);
     return rc;
 }

@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "node/runtime/allocatable.h"
-#include "node/runtime/upkeep.h"
+#include "node/runtime/housekeeping.h"
 
 #include <unistd.h>
 

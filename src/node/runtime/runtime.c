@@ -6,7 +6,7 @@
 #include "node/host/paths.h"
 #include "node/runtime/cgroup_driver.h"
 #include "node/runtime/conmon_pods.h"
-#include "node/runtime/upkeep.h"
+#include "node/runtime/housekeeping.h"
 #include "proto/scalar/quantity.h"
 
 #include <limits.h>

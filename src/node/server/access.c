@@ -12,7 +12,7 @@ static const char *verb_of(struct str method)
     return "create";
 }
 
-struct access_wish access_wish_of(struct str method, struct str part)
+struct access_attributes access_attributes_of(struct str method, struct str part)
 {
     static const struct {
         const char *part, *subresources[2];
@@ -26,12 +26,12 @@ struct access_wish access_wish_of(struct str method, struct str part)
     };
     /* WebSockets begin with GET, but whoever may only look must not run commands. */
     static const char *const streams[] = {"exec", "attach", "portForward"};
-    struct access_wish wish = {verb_of(method), {"proxy"}};
+    struct access_attributes wanted = {verb_of(method), {"proxy"}};
     for (size_t i = 0; i < COUNT_OF(rows); i++)
         if (str_is(part, rows[i].part))
-            wish =
-                (struct access_wish){wish.verb, {rows[i].subresources[0], rows[i].subresources[1]}};
+            wanted = (struct access_attributes){wanted.verb,
+                                                {rows[i].subresources[0], rows[i].subresources[1]}};
     for (size_t i = 0; i < COUNT_OF(streams); i++)
-        if (str_is(part, streams[i])) wish.verb = "create";
-    return wish;
+        if (str_is(part, streams[i])) wanted.verb = "create";
+    return wanted;
 }

@@ -108,8 +108,8 @@ static void question_key(const struct access_question *q, unsigned char out[BLAK
     key_add(&hash, q->user);
     for (size_t i = 0; q->groups && q->groups[i]; i++) key_add(&hash, q->groups[i]);
     key_add(&hash, NULL);
-    key_add(&hash, q->wish.verb);
-    for (size_t i = 0; i < 2; i++) key_add(&hash, q->wish.subresources[i]);
+    key_add(&hash, q->wanted.verb);
+    for (size_t i = 0; i < 2; i++) key_add(&hash, q->wanted.subresources[i]);
     blake2b_end(&hash, out);
 }
 
@@ -151,7 +151,7 @@ static struct access_request *asked_new(struct node_server *s, struct http_excha
     *q = (struct access_request){.arena = arena, .server = s, .x = x};
     if (str_starts(path, "/")) path.p++, path.n--;
     str_split(&path, '/', &part);
-    q->question.wish = access_wish_of(http_method(x), part);
+    q->question.wanted = access_attributes_of(http_method(x), part);
     return q;
 }
 

@@ -247,7 +247,7 @@ void sim_pod_told(struct sim_node *node, const struct node_message *m)
     pod->generation = m->generation;
     struct str qos_class = mp_str(mp_get(status, "qosClass"));
     if (qos_class.n) pod->qos_class = istr_get(qos_class);
-    bool anew = pod->sync != node->sync;
+    bool from_scratch = pod->sync != node->sync;
     pod->sync = node->sync;
     if (m->deleted_s != 0) {
         if (pod->state != SIM_STOPPING && pod->state != SIM_GONE) {
@@ -266,7 +266,7 @@ void sim_pod_told(struct sim_node *node, const struct node_message *m)
         struct sim_play play = sim_play_of(doc_root(pod->body));
         if (play.lost_ms) master_link_leave(&node->link, play.lost_ms);
     } else if ((pod->state == SIM_RUNNING || pod->state == SIM_EXITED) &&
-               (anew || changed || !mp_is(phase, "Running"))) {
+               (from_scratch || changed || !mp_is(phase, "Running"))) {
         struct buf buf_auto own = BUF_INIT;
         sim_pod_put_status(pod, &own);
         if (!mp_same(mp_read_buf(&own), status)) sim_pod_send_status(pod);

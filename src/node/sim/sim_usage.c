@@ -3,18 +3,18 @@
 
 #include "proto/node/usage.h"
 
-struct figures {
-    struct usage_figure *at; /* the first is the node's own: the sum */
+struct stats {
+    struct usage_sample *at; /* the first is the node's own: the sum */
     size_t count, cap;
 };
 
-static void add_pod(const struct sim_pod *pod, const struct sim_play *play, struct figures *f)
+static void add_pod(const struct sim_pod *pod, const struct sim_play *play, struct stats *f)
 {
     struct mp containers = doc_path(pod->body, "spec.containers");
     if (pod->state != SIM_RUNNING || containers.type != MP_ARRAY) return;
     for (uint32_t i = 0; i < containers.count; i++) {
         mem_grow(f->at, f->count, f->cap, 16);
-        f->at[f->count++] = (struct usage_figure){
+        f->at[f->count++] = (struct usage_sample){
             .pod = pod->uid, .memory = play->memory, .cpu = play->cpu, .container = i};
         f->at[0].cpu += play->cpu;
         f->at[0].memory += play->memory;
@@ -26,10 +26,10 @@ struct str sim_usage(struct sim_node *node)
     static struct buf report;      /* must outlive this call: the caller sends it next */
     const struct doc *last = NULL; /* the pods of one template share their body */
     struct sim_play play = {0};
-    struct figures f = {0};
+    struct stats f = {0};
     struct sim_pod *pod;
     mem_grow(f.at, f.count, f.cap, 16);
-    f.at[f.count++] = (struct usage_figure){0};
+    f.at[f.count++] = (struct usage_sample){0};
     for (size_t i = 0; (pod = map_next(&node->pods, &i));) {
         if (!pod->is_measured) continue;
         if (pod->body != last) play = sim_play_of(doc_root(pod->body));

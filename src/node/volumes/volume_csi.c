@@ -30,7 +30,7 @@ int volume_make_csi(const struct volumes *v, const struct volume *vol, struct mp
     if (!v->csi) return error_set(err, E_UNSUPPORTED, "this node runs no CSI drivers");
     if (lstat(link, &st) == 0) return 0;
     bool claims = pod_claim_name(v->pod->name, vol->spec, claim);
-    const struct csi_wish wish = {
+    const struct csi_mount_request mount_request = {
         .ns = v->pod->ns,
         .pod = v->pod->name,
         .pod_uid = v->pod->uid,
@@ -43,7 +43,7 @@ int volume_make_csi(const struct volumes *v, const struct volume *vol, struct mp
         .link = link,
     };
     struct csi_mounted mounted;
-    int rc = csi_mount(v->csi, &wish, v->cancel, &mounted, err);
+    int rc = csi_mount(v->csi, &mount_request, v->cancel, &mounted, err);
     if (rc < 0) return rc;
     if (mounted.needs_group) rc = volume_give_to_group(v->pod->body, mounted.path, err);
     if (rc == 0 && symlink(mounted.path, link) < 0) rc = files_errno(err, "create", link);

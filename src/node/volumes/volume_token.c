@@ -46,7 +46,7 @@ static int token_request(const struct volumes *v, struct mp source, struct buf *
                          struct error *err)
 {
     const struct pod_context *pod = v->pod;
-    const struct api_token_wish wish = {
+    const struct api_token_request wanted = {
         .ns = pod->ns,
         .pod = pod->name,
         .pod_uid = pod->uid,
@@ -56,7 +56,7 @@ static int token_request(const struct volumes *v, struct mp source, struct buf *
     };
     struct buf buf_auto answer = BUF_INIT;
     int64_t now = clock_wall_s();
-    int rc = api_request_token(v->api, &wish, &answer, err);
+    int rc = api_request_token(v->api, &wanted, &answer, err);
     if (rc < 0) return rc;
     struct mp root = mp_read_buf(&answer);
     struct str token = mp_str(mp_path(root, "status.token"));

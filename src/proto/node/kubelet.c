@@ -53,19 +53,19 @@ int node_server_address(const struct object *node, struct buf *out, struct error
 
 /* --- the summary --- */
 
-struct figures {
-    struct usage_figure *items;
+struct pod_stats {
+    struct usage_sample *items;
     size_t count, cap;
 };
 
-static void figures_add(struct figures *all, struct mp stats, struct uid pod, uint32_t container)
+static void stats_add(struct pod_stats *all, struct mp stats, struct uid pod, uint32_t container)
 {
     int64_t nanocores = mp_i64(mp_path(stats, "cpu.usageNanoCores"), -1),
             memory = mp_i64(mp_path(stats, "memory.workingSetBytes"), -1);
     if (nanocores < 0 || nanocores / 1000 > UINT32_MAX || memory < 0 || memory > INT64_MAX / 1000)
         return;
     mem_grow(all->items, all->count, all->cap, 16);
-    all->items[all->count++] = (struct usage_figure){.pod = pod,
+    all->items[all->count++] = (struct usage_sample){.pod = pod,
                                                      .memory = (uint64_t)memory,
                                                      .cpu = (uint32_t)(nanocores / 1000),
                                                      .container = container};
@@ -94,8 +94,8 @@ static bool container_find(const struct object *pod, struct str name, uint32_t *
 
 struct usage_report *kubelet_usage_read(struct mp summary, kubelet_pod_fn *find_pod, void *ctx)
 {
-    struct figures all = {0};
-    figures_add(&all, mp_get(summary, "node"), (struct uid){0}, 0);
+    struct pod_stats all = {0};
+    stats_add(&all, mp_get(summary, "node"), (struct uid){0}, 0);
     for (struct mp_iter p = mp_items(mp_get(summary, "pods")); mp_iter_next(&p);) {
         struct mp reference = mp_get(p.value, "podRef");
         const struct object *pod = find_pod(ctx, mp_str(mp_get(reference, "namespace")),
@@ -104,7 +104,7 @@ struct usage_report *kubelet_usage_read(struct mp summary, kubelet_pod_fn *find_
         for (struct mp_iter c = mp_items(mp_get(p.value, "containers")); mp_iter_next(&c);) {
             uint32_t place;
             if (container_find(pod, mp_str(mp_get(c.value, "name")), &place))
-                figures_add(&all, c.value, pod->id->uid, place);
+                stats_add(&all, c.value, pod->id->uid, place);
         }
     }
     buf_auto struct buf encoded = BUF_INIT;

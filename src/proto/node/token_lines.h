@@ -5,7 +5,7 @@
 
 #include "base/str.h"
 
-enum { JOIN_TOKEN_MAX = 256 };
+enum { NODE_TOKEN_MAX = 256 };
 
 /* Takes the next token off the file's text; false: there is no more. */
 bool token_lines_next(struct str *text, struct str *token);

@@ -17,13 +17,13 @@ void usage_report_unref(struct usage_report *r)
     if (r && atomic_fetch_sub_explicit(&r->refs, 1, memory_order_acq_rel) == 1) mem_free(r);
 }
 
-void usage_write(uint32_t window_ms, const struct usage_figure *figures, size_t count,
+void usage_write(uint32_t window_ms, const struct usage_sample *stats, size_t count,
                  struct buf *out)
 {
     mp_put_array(out, (uint32_t)(1 + FIELDS * count));
     mp_put_uint(out, window_ms);
     for (size_t i = 0; i < count; i++) {
-        const struct usage_figure *f = &figures[i];
+        const struct usage_sample *f = &stats[i];
         mp_put_bin(out, f->pod.bytes, sizeof f->pod.bytes);
         mp_put_uint(out, f->container);
         mp_put_uint(out, f->cpu);
@@ -33,7 +33,7 @@ void usage_write(uint32_t window_ms, const struct usage_figure *figures, size_t 
 
 static int compare(const void *left, const void *right)
 {
-    const struct usage_figure *a = left, *b = right;
+    const struct usage_sample *a = left, *b = right;
     int order = memcmp(a->pod.bytes, b->pod.bytes, sizeof a->pod.bytes);
     if (order) return order;
     return a->container < b->container ? -1 : a->container > b->container;
@@ -46,7 +46,7 @@ static bool read_number(struct mp_iter *it, uint64_t most, uint64_t *out)
     return *out <= most;
 }
 
-static bool read_figure(struct mp_iter *it, struct usage_figure *out)
+static bool read_sample(struct mp_iter *it, struct usage_sample *out)
 {
     uint64_t container, cpu, memory;
     if (!mp_iter_next(it) || it->value.type != MP_BIN || it->value.s.n != sizeof out->pod)
@@ -69,40 +69,40 @@ struct usage_report *usage_read(struct mp encoded)
         !read_number(&it, UINT32_MAX, &window_ms))
         return NULL;
     uint32_t count = encoded.count / FIELDS;
-    struct usage_report *r = mem_alloc(sizeof *r + count * sizeof *r->figures);
+    struct usage_report *r = mem_alloc(sizeof *r + count * sizeof *r->stats);
     *r = (struct usage_report){.refs = 1, .window_ms = (uint32_t)window_ms, .count = count};
     for (uint32_t i = 0; i < count; i++) {
-        if (read_figure(&it, &r->figures[i])) continue;
+        if (read_sample(&it, &r->stats[i])) continue;
         mem_free(r);
         return NULL;
     }
-    qsort(r->figures, count, sizeof *r->figures, compare);
+    qsort(r->stats, count, sizeof *r->stats, compare);
     return r;
 }
 
 size_t usage_find(const struct usage_report *r, const struct uid *pod,
-                  const struct usage_figure **first)
+                  const struct usage_sample **first)
 {
     uint32_t low = 0, high = r->count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        if (memcmp(r->figures[middle].pod.bytes, pod->bytes, sizeof pod->bytes) < 0)
+        if (memcmp(r->stats[middle].pod.bytes, pod->bytes, sizeof pod->bytes) < 0)
             low = middle + 1;
         else
             high = middle;
     }
-    *first = &r->figures[low];
-    while (high < r->count && uid_equal(&r->figures[high].pod, pod)) high++;
+    *first = &r->stats[low];
+    while (high < r->count && uid_equal(&r->stats[high].pod, pod)) high++;
     return high - low;
 }
 
-struct str usage_container_name(const struct usage_figure *figure, const struct doc *pod_body)
+struct str usage_container_name(const struct usage_sample *sample, const struct doc *pod_body)
 {
     struct mp containers = doc_path(pod_body, "spec.containers");
     uint32_t count = containers.type == MP_ARRAY ? containers.count : 0;
     struct mp container =
-        figure->container < count
-            ? mp_at(containers, figure->container)
-            : mp_at(doc_path(pod_body, "spec.initContainers"), figure->container - count);
+        sample->container < count
+            ? mp_at(containers, sample->container)
+            : mp_at(doc_path(pod_body, "spec.initContainers"), sample->container - count);
     return mp_str(mp_get(container, "name"));
 }

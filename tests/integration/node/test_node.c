@@ -309,7 +309,7 @@ static bool work_is_measured(struct scene *s)
 {
     static const struct uid node;
     struct uid pod = {{s->pods[0].number}};
-    const struct usage_figure *f, *machine;
+    const struct usage_sample *f, *machine;
     struct usage_report *r = usage_read(mp_read(s->usage.data, s->usage.len));
     if (!r) return false;
     bool seen = usage_find(r, &pod, &f) == 2 && f[0].cpu > 50000 && f[1].cpu < f[0].cpu / 4 &&

@@ -1,4 +1,4 @@
-/* Simulates admission webhooks. The answer depends only on the object's label `wish`. Its delay is random: it comes at
+/* Simulates admission webhooks. The answer depends only on the object's label `wanted`. Its delay is random: it comes at
  * once, after the leader has changed, after clients have stopped waiting, or never. This checks that the log does not
  * depend on when an answer arrives. The profile `admission` has other webhooks (webhooks.c). */
 #include "checks/admission.h"
@@ -24,8 +24,8 @@ static void reviewer_answer(void *arg)
 {
     struct review *r = arg;
     struct master_process *proc = r->data;
-    struct mp wish = doc_path(r->next ? r->next->body : r->document, "metadata.labels.wish");
-    if (mp_is(wish, "refuse"))
+    struct mp wanted = doc_path(r->next ? r->next->body : r->document, "metadata.labels.wish");
+    if (mp_is(wanted, "refuse"))
         result_refuse(&r->result, 403, "Forbidden", "admission webhook denied the request");
     else if (r->phase == REVIEW_MUTATE)
         reviewer_change(r);

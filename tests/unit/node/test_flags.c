@@ -1,6 +1,6 @@
 /* What an operator gives a node on its command line, and what a node says when it cannot join. */
 #include "node/link/flags_check.h"
-#include "node/link/link_trouble.h"
+#include "node/link/link_problem.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -63,7 +63,7 @@ static void simulated_nodes_are_checked_too(void **state)
     assert_non_null(strstr(err.text, "100000000 simulated nodes are too many"));
 }
 
-static void each_trouble_has_a_cure(void **state)
+static void each_problem_has_advice(void **state)
 {
     (void)state;
     const struct {
@@ -80,21 +80,21 @@ static void each_trouble_has_a_cure(void **state)
         {{E_TIMEOUT, "h:1: connecting timed out"}, "firewalls"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
-        assert_non_null(strstr(link_trouble_cure(&rows[i].why), rows[i].cure));
+        assert_non_null(strstr(link_problem_advice(&rows[i].why), rows[i].cure));
 }
 
 /* At once, then every half a minute; while causes take turns, every five seconds. */
-static void trouble_is_told_at_a_bounded_rate(void **state)
+static void problem_is_told_at_a_bounded_rate(void **state)
 {
     (void)state;
-    struct link_trouble t = {0};
+    struct link_problem t = {0};
     unsigned same = 0, turns = 0;
-    assert_true(link_trouble_is_news(&t, "a", 1));
-    for (uint64_t ms = 2; ms < 60 * 1000; ms += 10) same += link_trouble_is_news(&t, "a", ms);
+    assert_true(link_problem_is_due(&t, "a", 1));
+    for (uint64_t ms = 2; ms < 60 * 1000; ms += 10) same += link_problem_is_due(&t, "a", ms);
     assert_int_equal(same, 1);
-    t = (struct link_trouble){0};
+    t = (struct link_problem){0};
     for (uint64_t ms = 0; ms < 60 * 1000; ms += 10)
-        turns += link_trouble_is_news(&t, ms % 20 ? "a" : "b", ms);
+        turns += link_problem_is_due(&t, ms % 20 ? "a" : "b", ms);
     assert_in_range(turns, 10, 13);
 }
 
@@ -104,8 +104,8 @@ int main(void)
         cmocka_unit_test(good_flags_are_accepted),
         cmocka_unit_test(a_bad_flag_is_named_with_its_value),
         cmocka_unit_test(simulated_nodes_are_checked_too),
-        cmocka_unit_test(each_trouble_has_a_cure),
-        cmocka_unit_test(trouble_is_told_at_a_bounded_rate),
+        cmocka_unit_test(each_problem_has_advice),
+        cmocka_unit_test(problem_is_told_at_a_bounded_rate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -181,7 +181,7 @@ static void index_write(const char *entries)
     "{\"digest\":\"" digest "\",\"annotations\":{\"org.opencontainers.image.ref.name\":\"" tag     \
     "\"}}"
 
-static void a_layout_is_read_anew_each_time(void **state)
+static void a_layout_is_read_again_each_time(void **state)
 {
     (void)state;
     struct layout_image image;
@@ -310,7 +310,7 @@ int main(void)
         cmocka_unit_test(invalid_names_are_refused),
         cmocka_unit_test(tags_of_a_layout_mean_names),
         cmocka_unit_test(logins_fit_by_registry_and_path),
-        cmocka_unit_test(a_layout_is_read_anew_each_time),
+        cmocka_unit_test(a_layout_is_read_again_each_time),
         cmocka_unit_test(the_variant_for_this_machine_is_taken),
         cmocka_unit_test(damaged_layouts_are_no_images),
         cmocka_unit_test(other_runtimes_take_no_layout),

@@ -425,7 +425,7 @@ static void measure_on_message(struct fake_master *f, struct link *l, const stru
     if (m->type != NODE_MESSAGE_HEARTBEAT) return;
     fake_send(l, m);
     struct usage_report *r = usage_read(mp_read(m->usage.p, m->usage.n));
-    const struct usage_figure *pod, *all;
+    const struct usage_sample *pod, *all;
     assert_non_null(r);
     assert_int_equal(usage_find(r, &node, &all), 1);
     assert_int_equal(usage_find(r, &second, &pod), 0);

@@ -15,7 +15,7 @@ struct usage_scope {
     uint64_t now_ms;
     const struct usage_table *usage; /* NULL: a metrics API has the figures */
     struct map items;                /* of its answer: a pod's name -> struct mp */
-    bool has_figures;                /* of any pod */
+    bool has_stats;                  /* of any pod */
     const struct doc *body;          /* the last body whose request was computed, and the result */
     int64_t request;
     uint64_t flawed; /* the creation of the oldest pod with a flaw */
@@ -81,7 +81,7 @@ static int64_t pod_request(struct usage_scope *q, const struct object *pod)
 static bool pod_used(struct usage_scope *q, const struct object *pod,
                      const struct usage_report *report, int64_t *sum)
 {
-    const struct usage_figure *f;
+    const struct usage_sample *f;
     size_t count = report ? usage_find(report, &pod->id->uid, &f) : 0;
     bool found = false;
     for (size_t i = 0; i < count; i++) {
@@ -90,7 +90,7 @@ static bool pod_used(struct usage_scope *q, const struct object *pod,
         *sum += q->is_cpu ? ((int64_t)f[i].cpu + 999) / 1000 : (int64_t)f[i].memory * 1000;
         found = true;
     }
-    q->has_figures |= count != 0;
+    q->has_stats |= count != 0;
     if (count && !found && is_first_flaw(q, pod))
         error_set(q->err, E_INVALID,
                   "unable to get metrics for resource %.*s: failed to get container metrics: "
@@ -136,7 +136,7 @@ static void measure_remotely(struct usage_scope *q, const struct object *pod,
     if (!item) return;
     info->is_measured =
         q->resource.n ? item_used(q, *item, used) : metric_value(mp_get(*item, "value"), used);
-    q->has_figures |= info->is_measured;
+    q->has_stats |= info->is_measured;
     time_ms(mp_get(*item, "timestamp"), &info->measured_ms);
     if (!duration_parse(mp_str(mp_get(*item, "window")), &window_ns, NULL))
         info->window_ms = window_ns / 1000000;
@@ -222,5 +222,5 @@ int scaler_usage(const struct scaler *s, const struct usage_question *question,
     map_free(&q.items);
     mem_free(items);
     if (q.flawed) return E_INVALID;
-    return q.has_figures ? 0 : explain_missing(question, err);
+    return q.has_stats ? 0 : explain_missing(question, err);
 }

@@ -32,7 +32,7 @@ static void points_forget(struct scaling_points *p, int64_t seconds, uint64_t no
 
 void scaling_history_free(struct scaling_history *h)
 {
-    mem_free(h->wishes.at);
+    mem_free(h->recommendations.at);
     mem_free(h->steps.at);
     *h = (struct scaling_history){0};
 }
@@ -51,12 +51,12 @@ static int64_t window_s(const struct scaling_rules *rules, bool up)
 }
 
 static int32_t stabilize(const struct scaling_history *h, const struct scaling_rules *rules,
-                         int32_t current, int32_t wish, uint64_t now_ms)
+                         int32_t current, int32_t recommendation, uint64_t now_ms)
 {
     int64_t up_s = window_s(rules, true), down_s = window_s(rules, false);
-    int32_t lowest = wish, highest = wish;
-    for (size_t i = 0; i < h->wishes.count; i++) {
-        const struct scaling_point *p = &h->wishes.at[i];
+    int32_t lowest = recommendation, highest = recommendation;
+    for (size_t i = 0; i < h->recommendations.count; i++) {
+        const struct scaling_point *p = &h->recommendations.at[i];
         if (is_within(p, up_s, now_ms) && p->replicas < lowest) lowest = p->replicas;
         if (is_within(p, down_s, now_ms) && p->replicas > highest) highest = p->replicas;
     }
@@ -131,7 +131,7 @@ static int32_t step_limit(const struct scaling_history *h, struct mp rules, int3
 #define WITHIN_RANGE "DesiredWithinRange", "the desired count is within the acceptable range"
 
 static int32_t limit_step(const struct scaling_history *h, const struct scaling_rules *rules,
-                          int32_t current, int32_t wish, uint64_t now_ms,
+                          int32_t current, int32_t recommendation, uint64_t now_ms,
                           struct scaling_reason *why)
 {
     int32_t most = INT32_MAX, least = 0; /* as the speed allows */
@@ -139,37 +139,37 @@ static int32_t limit_step(const struct scaling_history *h, const struct scaling_
         most = current > INT32_MAX / 2   ? INT32_MAX
                : current > FREE_STEP / 2 ? 2 * current
                                          : FREE_STEP;
-    else if (wish > current)
+    else if (recommendation > current)
         most = step_limit(h, direction(rules, true), current, true, now_ms);
-    else if (wish < current)
+    else if (recommendation < current)
         least = step_limit(h, direction(rules, false), current, false, now_ms);
     bool slow_up = most < rules->max;
     bool slow_down = least > rules->min;
     if (!slow_up) most = rules->max;
     if (!slow_down) least = rules->min;
     *why = (struct scaling_reason){false, WITHIN_RANGE};
-    if (wish < least) {
+    if (recommendation < least) {
         *why = slow_down ? (struct scaling_reason){true, TOO_FAST_DOWN}
                          : (struct scaling_reason){true, TOO_FEW};
         return least;
     }
-    if (wish <= most) return wish;
+    if (recommendation <= most) return recommendation;
     *why = slow_up ? (struct scaling_reason){true, TOO_FAST_UP}
                    : (struct scaling_reason){true, TOO_MANY};
     return most;
 }
 
 struct scaling_decision scaling_decide(struct scaling_history *h, const struct scaling_rules *rules,
-                                       int32_t current, int32_t wish, uint64_t now_ms)
+                                       int32_t current, int32_t recommendation, uint64_t now_ms)
 {
     struct scaling_decision d = {0};
     int64_t up_s = window_s(rules, true), down_s = window_s(rules, false);
-    if (!h->wishes.count) points_add(&h->wishes, now_ms, current);
-    int32_t stable = stabilize(h, rules, current, wish, now_ms);
-    points_add(&h->wishes, now_ms, wish);
-    points_forget(&h->wishes, up_s > down_s ? up_s : down_s, now_ms);
-    bool up = rules->behavior.type == MP_MAP && wish >= current;
-    d.stabilized = stabilized_reason(stable != wish, up);
+    if (!h->recommendations.count) points_add(&h->recommendations, now_ms, current);
+    int32_t stable = stabilize(h, rules, current, recommendation, now_ms);
+    points_add(&h->recommendations, now_ms, recommendation);
+    points_forget(&h->recommendations, up_s > down_s ? up_s : down_s, now_ms);
+    bool up = rules->behavior.type == MP_MAP && recommendation >= current;
+    d.stabilized = stabilized_reason(stable != recommendation, up);
     d.replicas = limit_step(h, rules, current, stable, now_ms, &d.limited);
     return d;
 }

@@ -17,8 +17,8 @@ struct scaling_points { /* oldest first; zero: empty */
     size_t count, cap;
 };
 struct scaling_history {
-    struct scaling_points wishes; /* what the metrics asked for */
-    struct scaling_points steps;  /* what was added, or taken away if negative */
+    struct scaling_points recommendations; /* what the metrics asked for */
+    struct scaling_points steps;           /* what was added, or taken away if negative */
 };
 void scaling_history_free(struct scaling_history *h);
 
@@ -38,10 +38,10 @@ struct scaling_decision {
     struct scaling_reason stabilized, limited;
 };
 
-/* `wish`: what the metrics ask for now; it is remembered. The first call also remembers `current`,
+/* `recommendation`: what the metrics ask for now; it is remembered. The first call also remembers `current`,
  * so that a new leader does not scale down before a whole window has passed. */
 struct scaling_decision scaling_decide(struct scaling_history *h, const struct scaling_rules *rules,
-                                       int32_t current, int32_t wish, uint64_t now_ms);
+                                       int32_t current, int32_t recommendation, uint64_t now_ms);
 /* The target was scaled. */
 void scaling_done(struct scaling_history *h, int32_t from, int32_t to, uint64_t now_ms);
 

@@ -98,7 +98,7 @@ static bool has_port(const struct object *service, struct mp wanted)
 }
 
 /* Why requests cannot go to this Service, or NULL. */
-static const char *service_trouble(const struct object *service, struct mp port)
+static const char *service_problem(const struct object *service, struct mp port)
 {
     struct str ip = service ? mp_str(doc_path(service->body, "spec.clusterIP")) : (struct str){0};
     if (!service) return "does not exist";
@@ -116,13 +116,13 @@ static void put_service(struct mp backend, void *arg)
     if (!name.n) return;
     const struct object *o =
         world_get(system_world(m->system), kind_service, m->ingress->id->ns, name);
-    const char *trouble = service_trouble(o, mp_get(service, "port"));
-    if (!trouble) return;
-    buf_printf(&m->services, "%s%.*s %s", m->services.len ? ", " : "", STR_ARGS(name), trouble);
+    const char *problem = service_problem(o, mp_get(service, "port"));
+    if (!problem) return;
+    buf_printf(&m->services, "%s%.*s %s", m->services.len ? ", " : "", STR_ARGS(name), problem);
 }
 
 /* Why it cannot be used for HTTPS, or NULL. */
-static const char *secret_trouble(const struct missing *m, struct str name)
+static const char *secret_problem(const struct missing *m, struct str name)
 {
     const struct token_issuer *issuer = system_token_issuer(m->system);
     struct world *w = system_world(m->system);
@@ -138,10 +138,10 @@ static void put_certificates(struct missing *m)
     struct mp tls = doc_path(m->ingress->body, "spec.tls");
     for (struct mp_iter it = mp_items(tls); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "secretName"));
-        const char *trouble = secret_trouble(m, name);
-        if (!trouble) continue;
+        const char *problem = secret_problem(m, name);
+        if (!problem) continue;
         buf_printf(&m->certificates, "%s%.*s%s%s", m->certificates.len ? ", " : "", STR_ARGS(name),
-                   name.n ? " " : "", trouble);
+                   name.n ? " " : "", problem);
     }
 }
 

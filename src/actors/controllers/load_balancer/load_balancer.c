@@ -162,19 +162,19 @@ static const char *choose(const struct load_balancer *b, const struct object *se
                           struct addresses *out)
 {
     struct str text = mp_str(doc_path(service->body, "spec.loadBalancerIP"));
-    struct ip wish = {0};
+    struct ip needs = {0};
     uint8_t families[2];
     unsigned count = families_of(service, families);
     if (b->pool_error.code) return b->pool_error.text;
-    if (text.n && (!ip_parse(text, &wish) || !address_pool_holds(&b->pool, wish)))
+    if (text.n && (!ip_parse(text, &needs) || !address_pool_holds(&b->pool, needs)))
         return "spec.loadBalancerIP is not in the pool";
-    if (text.n && wish.size != families[0] && (count < 2 || wish.size != families[1]))
+    if (text.n && needs.size != families[0] && (count < 2 || needs.size != families[1]))
         return "spec.loadBalancerIP and the cluster IP are of different IP families";
-    if (text.n && !is_free(b, service, wish))
+    if (text.n && !is_free(b, service, needs))
         return "another Service has the address that it asks for";
     for (unsigned i = 0; i < count; i++) {
-        if (wish.size == families[i])
-            out->ips[out->count++] = wish;
+        if (needs.size == families[i])
+            out->ips[out->count++] = needs;
         else if (choose_one(b, service, families[i], &out->ips[out->count]))
             out->count++;
     }

@@ -136,7 +136,7 @@ static void bound_claim(const struct binder_work *w)
 /* --- claims without a volume --- */
 
 /* Its user, or an administrator, names the volume. */
-static void claim_with_wish(const struct binder_work *w, struct str name)
+static void claim_with_needs(const struct binder_work *w, struct str name)
 {
     const struct object *volume = world_get(w->binder->reconciler.world, kind_pv, NULL, name);
     if (volume && volume_is_for(volume, w->object)) {
@@ -144,8 +144,8 @@ static void claim_with_wish(const struct binder_work *w, struct str name)
         return;
     }
     if (volume && doc_path(volume->body, "spec.claimRef").type != MP_MAP) {
-        claim_wish_auto wish = claim_wish_of(w->object);
-        const char *unmet = claim_wish_unmet(&wish, volume);
+        claim_needs_auto needs = claim_needs_of(w->object);
+        const char *unmet = claim_needs_unmet(&needs, volume);
         if (!unmet) {
             claim_bind(w, volume);
             return;
@@ -206,9 +206,9 @@ static void claim_for_consumer(const struct binder_work *w, const struct object 
         claim_is_pending(w);
         return;
     }
-    claim_wish_auto wish = claim_wish_of(w->object);
+    claim_needs_auto needs = claim_needs_of(w->object);
     const struct object *volume =
-        volume_index_find(&w->binder->volumes, &wish, node, w->item->queue->now_ms);
+        volume_index_find(&w->binder->volumes, &needs, node, w->item->queue->now_ms);
     if (volume)
         claim_bind(w, volume);
     else if (storage_class_provisions(class))
@@ -237,8 +237,8 @@ static void unbound_claim(const struct binder_work *w)
     const struct object *volume = volume_index_reserved(&b->volumes, claim);
     bool waits = storage_class_waits(class);
     if (!volume && !waits) {
-        claim_wish_auto wish = claim_wish_of(claim);
-        volume = volume_index_find(&b->volumes, &wish, NULL, w->item->queue->now_ms);
+        claim_needs_auto needs = claim_needs_of(claim);
+        volume = volume_index_find(&b->volumes, &needs, NULL, w->item->queue->now_ms);
     }
     if (volume) {
         claim_bind(w, volume);
@@ -264,7 +264,7 @@ void claim_reconcile(const struct binder_work *w)
     else if (w->object->deleted_s)
         return;
     else if (name.n)
-        claim_with_wish(w, name);
+        claim_with_needs(w, name);
     else
         unbound_claim(w);
 }

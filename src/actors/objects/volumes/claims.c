@@ -181,26 +181,26 @@ struct str attributes_class_of(const struct object *o)
     return mp_str(doc_path(o->body, "spec.volumeAttributesClassName"));
 }
 
-struct claim_wish claim_wish_of(const struct object *claim)
+struct claim_needs claim_needs_of(const struct object *claim)
 {
     struct mp spec = doc_path(claim->body, "spec"), selector = mp_get(spec, "selector");
-    struct claim_wish w = {.class = storage_class_name(doc_root(claim->body)),
-                           .attributes = attributes_class_of(claim),
-                           .bytes = bytes_of(mp_path(spec, "resources.requests.storage")),
-                           .access_modes = access_modes_of(spec),
-                           .block = is_block(claim),
-                           .selects = selector.type == MP_MAP};
+    struct claim_needs w = {.class = storage_class_name(doc_root(claim->body)),
+                            .attributes = attributes_class_of(claim),
+                            .bytes = bytes_of(mp_path(spec, "resources.requests.storage")),
+                            .access_modes = access_modes_of(spec),
+                            .block = is_block(claim),
+                            .selects = selector.type == MP_MAP};
     if (w.selects && selector_from_doc(selector, &w.selector, NULL)) w.selector = NULL;
     return w;
 }
 
-void claim_wish_free(struct claim_wish *w)
+void claim_needs_free(struct claim_needs *w)
 {
     if (w->selector) selector_free(w->selector);
     w->selector = NULL;
 }
 
-const char *claim_wish_unmet(const struct claim_wish *w, const struct object *volume)
+const char *claim_needs_unmet(const struct claim_needs *w, const struct object *volume)
 {
     if (volume_bytes(volume) < w->bytes) return "requested PV is too small";
     if (!str_eq(storage_class_name(doc_root(volume->body)), w->class))

@@ -44,7 +44,7 @@ struct doc *volume_body_claimed(const struct object *volume, const struct object
 bool volume_reaches(const struct object *volume, const struct object *node);
 
 /* What a claim asks of a volume. */
-struct claim_wish {
+struct claim_needs {
     struct str class;      /* points into the claim */
     struct str attributes; /* the name of its VolumeAttributesClass; likewise */
     int64_t bytes;
@@ -53,9 +53,9 @@ struct claim_wish {
     bool selects;
     struct selector *selector; /* if it selects; NULL: an invalid one, which matches nothing */
 };
-struct claim_wish claim_wish_of(const struct object *claim);
-void claim_wish_free(struct claim_wish *w);
-#define claim_wish_auto __attribute__((cleanup(claim_wish_free))) struct claim_wish
+struct claim_needs claim_needs_of(const struct object *claim);
+void claim_needs_free(struct claim_needs *w);
+#define claim_needs_auto __attribute__((cleanup(claim_needs_free))) struct claim_needs
 
 enum { ACCESS_MODES = 4, ONE_POD = 1 << 3 /* ReadWriteOncePod */ };
 unsigned access_modes_of(struct mp spec);
@@ -66,6 +66,6 @@ bool volume_is_block(const struct object *volume);
 struct str attributes_class_of(const struct object *o);
 
 /* Why a volume cannot serve the claim that names it, in Kubernetes' words; or NULL. */
-const char *claim_wish_unmet(const struct claim_wish *w, const struct object *volume);
+const char *claim_needs_unmet(const struct claim_needs *w, const struct object *volume);
 
 #endif

@@ -219,7 +219,7 @@ void volume_index_restored(struct volume_index *x, struct world *w)
 /* --- looking up --- */
 
 struct volume_search {
-    const struct claim_wish *wish;
+    const struct claim_needs *needs;
     uint64_t now_ms;
     volume_index_fn *fn;
     void *ctx;
@@ -227,28 +227,28 @@ struct volume_search {
 
 static struct object *group_search(const struct volume_group *g, const struct volume_search *s)
 {
-    struct size_key least = {s->wish->bytes, STR("")};
+    struct size_key least = {s->needs->bytes, STR("")};
     for (struct tree_node *n = tree_ceiling(&g->by_size, &least); n; n = tree_next(n)) {
         struct indexed_volume *v = indexed_of(n);
         if (v->held_until_ms > s->now_ms) continue;
-        if (!str_eq(attributes_class_of(v->volume), s->wish->attributes)) continue;
-        if (s->wish->selects &&
-            (!s->wish->selector || !selector_matches(s->wish->selector, object_labels(v->volume))))
+        if (!str_eq(attributes_class_of(v->volume), s->needs->attributes)) continue;
+        if (s->needs->selects && (!s->needs->selector ||
+                                  !selector_matches(s->needs->selector, object_labels(v->volume))))
             continue;
         if (s->fn(s->ctx, v->volume)) return v->volume;
     }
     return NULL;
 }
 
-struct object *volume_index_each(const struct volume_index *x, const struct claim_wish *wish,
+struct object *volume_index_each(const struct volume_index *x, const struct claim_needs *needs,
                                  uint64_t now_ms, volume_index_fn *fn, void *ctx)
 {
-    struct volume_search s = {wish, now_ms, fn, ctx};
+    struct volume_search s = {needs, now_ms, fn, ctx};
     buf_auto struct buf key = BUF_INIT;
     for (int count = 1; count <= ACCESS_MODES && x->groups.count; count++) {
         for (unsigned modes = 1; modes < 1U << ACCESS_MODES; modes++) {
-            if (__builtin_popcount(modes) != count || (wish->access_modes & ~modes)) continue;
-            group_key(&key, wish->class, wish->block, modes);
+            if (__builtin_popcount(modes) != count || (needs->access_modes & ~modes)) continue;
+            group_key(&key, needs->class, needs->block, modes);
             const struct volume_group *g = map_get(&x->groups, key.data, key.len);
             struct object *found = g ? group_search(g, &s) : NULL;
             if (found) return found;
@@ -263,23 +263,23 @@ static bool is_reached(void *ctx, struct object *volume)
     return !node || volume_reaches(volume, node);
 }
 
-struct object *volume_index_find(const struct volume_index *x, const struct claim_wish *wish,
+struct object *volume_index_find(const struct volume_index *x, const struct claim_needs *needs,
                                  const struct object *node, uint64_t now_ms)
 {
-    return volume_index_each(x, wish, now_ms, is_reached, (void *)node);
+    return volume_index_each(x, needs, now_ms, is_reached, (void *)node);
 }
 
 struct object *volume_index_reserved(const struct volume_index *x, const struct object *claim)
 {
     const struct volume_claimant *c = claimant_find(x, claim->id->ns, object_name(claim));
     if (!c) return NULL;
-    claim_wish_auto wish = claim_wish_of(claim);
+    claim_needs_auto needs = claim_needs_of(claim);
     list_each(it, &c->volumes)
     {
         struct object *volume = container_of(it, struct indexed_volume, link)->volume;
         if (!volume->deleted_s && volume_is_for(volume, claim) &&
-            volume_bytes(volume) >= wish.bytes && volume_is_block(volume) == wish.block &&
-            !(wish.access_modes & ~access_modes_of(doc_path(volume->body, "spec"))))
+            volume_bytes(volume) >= needs.bytes && volume_is_block(volume) == needs.block &&
+            !(needs.access_modes & ~access_modes_of(doc_path(volume->body, "spec"))))
             return volume;
     }
     return NULL;

@@ -22,10 +22,10 @@ void volume_index_free(struct volume_index *x); /* leaves it empty */
 /* Calls `fn` for each volume that the claim could have, the best one first, until it returns true.
  * Returns the volume at which it did, or NULL. */
 typedef bool volume_index_fn(void *ctx, struct object *volume);
-struct object *volume_index_each(const struct volume_index *x, const struct claim_wish *wish,
+struct object *volume_index_each(const struct volume_index *x, const struct claim_needs *needs,
                                  uint64_t now_ms, volume_index_fn *fn, void *ctx);
 /* The best volume that this node can use; NULL: any node. */
-struct object *volume_index_find(const struct volume_index *x, const struct claim_wish *wish,
+struct object *volume_index_find(const struct volume_index *x, const struct claim_needs *needs,
                                  const struct object *node, uint64_t now_ms);
 /* The volume whose claimRef names this claim, and that is good for it; or NULL. */
 struct object *volume_index_reserved(const struct volume_index *x, const struct object *claim);

@@ -43,8 +43,8 @@ bool delayed_claim_read(const struct volume_source *from, const struct object *c
     struct object *reserved = volume_index_reserved(from->index, claim);
     struct str node = object_annotation(claim, SELECTED_NODE);
     bool provisions = storage_class_provisions(class);
-    claim_wish_auto wish = claim_wish_of(claim);
-    *out = (struct delayed_claim){.bytes = wish.bytes};
+    claim_needs_auto needs = claim_needs_of(claim);
+    *out = (struct delayed_claim){.bytes = needs.bytes};
     if (reserved) {
         add_candidate(out, reserved);
         return true;
@@ -56,7 +56,7 @@ bool delayed_claim_read(const struct volume_source *from, const struct object *c
     if (node.n) out->node = istr_get(node);
     if (provisions) out->class = object_ref(class);
     if (node.n) return true;
-    volume_index_each(from->index, &wish, from->now_ms, add_candidate, out);
+    volume_index_each(from->index, &needs, from->now_ms, add_candidate, out);
     if (out->count) qsort(out->candidates, out->count, sizeof *out->candidates, by_host);
     return true;
 }

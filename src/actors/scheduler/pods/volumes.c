@@ -16,7 +16,7 @@ bool volumes_claimed(struct mp pod_spec)
     return false;
 }
 
-__attribute__((format(printf, 2, 3))) static void volumes_trouble(struct pod_volumes *v,
+__attribute__((format(printf, 2, 3))) static void volumes_problem(struct pod_volumes *v,
                                                                   const char *format, ...)
 {
     buf_auto struct buf text = BUF_INIT;
@@ -24,7 +24,7 @@ __attribute__((format(printf, 2, 3))) static void volumes_trouble(struct pod_vol
     va_start(args, format);
     buf_vprintf(&text, format, args);
     va_end(args);
-    if (!v->trouble) v->trouble = mem_strndup(text.data, text.len);
+    if (!v->problem) v->problem = mem_strndup(text.data, text.len);
 }
 
 static bool is_zone_label(struct str key)
@@ -50,7 +50,7 @@ static void add_bound(struct world *w, struct pod_volumes *v, const struct objec
     struct str name = mp_str(doc_path(claim->body, "spec.volumeName"));
     const struct object *volume = world_get(w, kind_pv, NULL, name);
     if (!volume || !claim_is_bound(claim)) {
-        volumes_trouble(v,
+        volumes_problem(v,
                         "persistentvolumeclaim \"%s\" bound to non-existent persistentvolume "
                         "\"%.*s\"",
                         claim->id->name, STR_ARGS(name));
@@ -89,7 +89,7 @@ static void add_holders(const struct volume_source *from, struct pod_volumes *v,
         const struct pending *p = queue_find(from->queue, &pods[i]->id->uid);
         if (pods[i] == pod || pod_is_finished(pods[i]) || !(pods[i]->node || (p && p->assumed)))
             continue;
-        if (v->holder && v->holder != pods[i]->id->created_revision) volumes_trouble(v, TAKEN);
+        if (v->holder && v->holder != pods[i]->id->created_revision) volumes_problem(v, TAKEN);
         v->holder = pods[i]->id->created_revision;
     }
 }
@@ -134,13 +134,13 @@ static void add_claim(const struct volume_source *from, struct pod_volumes *v,
     bool named = mp_str(doc_path(claim->body, "spec.volumeName")).n > 0;
     add_holders(from, v, pod, claim);
     if (claim->deleted_s)
-        volumes_trouble(v, "persistentvolumeclaim \"%s\" is being deleted", name);
+        volumes_problem(v, "persistentvolumeclaim \"%s\" is being deleted", name);
     else if (claim_is_bound(claim) || mp_is(status_path(claim->status, "phase"), "Lost"))
         add_bound(from->world, v, claim);
     else if (!named && storage_class_waits(storage_class_of(from->world, claim)))
         add_delayed(from, v, claim);
     else
-        volumes_trouble(v, "pod has unbound immediate PersistentVolumeClaims");
+        volumes_problem(v, "pod has unbound immediate PersistentVolumeClaims");
 }
 
 static void add_volume(const struct volume_source *from, struct pod_volumes *v,
@@ -153,14 +153,14 @@ static void add_volume(const struct volume_source *from, struct pod_volumes *v,
     struct object *claim = world_get(from->world, kind_pvc, pod->id->ns, str_of(name));
     if (claim && !is_named_earlier(pod, volume, name)) add_driver_of(from, v, claim);
     if (!claim && own)
-        volumes_trouble(v,
+        volumes_problem(v,
                         "waiting for ephemeral volume controller to create the "
                         "persistentvolumeclaim \"%s\"",
                         name);
     else if (!claim)
-        volumes_trouble(v, "persistentvolumeclaim \"%s\" not found", name);
+        volumes_problem(v, "persistentvolumeclaim \"%s\" not found", name);
     else if (own && !body_has_owner(claim->body, pod))
-        volumes_trouble(v, "PVC %s/%s was not created for pod %s/%s (pod is not owner)",
+        volumes_problem(v, "PVC %s/%s was not created for pod %s/%s (pod is not owner)",
                         pod->id->ns, name, pod->id->ns, pod->id->name);
     else
         add_claim(from, v, pod, claim);
@@ -183,7 +183,7 @@ static struct digest need_digest(struct digest sum, const struct driver_need *ne
 static struct digest volumes_digest(const struct pod_volumes *v)
 {
     struct digest sum =
-        digest_of(v->trouble ? v->trouble : "", v->trouble ? strlen(v->trouble) : 0);
+        digest_of(v->problem ? v->problem : "", v->problem ? strlen(v->problem) : 0);
     if (v->holder) {
         struct digest_part parts[] = {{&sum, sizeof sum}, {&v->holder, sizeof v->holder}};
         sum = digest_of_parts(parts, 2);
@@ -208,8 +208,8 @@ void volumes_read(const struct volume_source *from, const struct object *pod,
     *out = (struct pod_volumes){.index = from->drivers};
     for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.volumes")); mp_iter_next(&it);)
         add_volume(from, out, pod, it.value);
-    if (out->trouble) out->holder = 0;
-    if (out->holder) volumes_trouble(out, TAKEN);
+    if (out->problem) out->holder = 0;
+    if (out->holder) volumes_problem(out, TAKEN);
     out->digest = volumes_digest(out);
 }
 
@@ -226,13 +226,13 @@ void volumes_free(struct pod_volumes *v)
     mem_free(v->places);
     mem_free(v->delayed);
     mem_free(v->taken);
-    mem_free(v->trouble);
+    mem_free(v->problem);
     *v = (struct pod_volumes){0};
 }
 
 bool volumes_allow_affinity(const struct pod_volumes *v, const struct object *node)
 {
-    if (v->trouble) return false;
+    if (v->problem) return false;
     for (uint32_t i = 0; i < v->count; i++) {
         struct mp required = doc_path(v->places[i], "spec.nodeAffinity.required");
         if (required.type == MP_MAP && !affinity_has_term(required, node)) return false;
@@ -300,7 +300,7 @@ struct pod_with_claims *pod_with_claims_new(const struct volume_source *from,
     memcpy(c->name, pod->id->name, pod->id->name_len);
     c->view = *view;
     volumes_read(from, pod, &c->volumes);
-    if (!c->volumes.trouble && !c->volumes.count && !c->volumes.delayed_count &&
+    if (!c->volumes.problem && !c->volumes.count && !c->volumes.delayed_count &&
         !c->volumes.driver_count)
         return c;
     struct digest_part parts[] = {{&view->shape, sizeof view->shape},

@@ -10,7 +10,7 @@
 
 struct pod_volumes {
     /* Why the pod can run nowhere yet: 'persistentvolumeclaim "x" not found'. NULL: it can */
-    char *trouble;
+    char *problem;
     /* The only trouble is that another pod has a claim for one pod only: the revision that created it. Else 0. */
     uint64_t holder;
     struct doc **places; /* references: the bodies of PersistentVolumes that are not everywhere */

@@ -51,7 +51,7 @@ static void reasons_of_node(struct reasons *r, struct preemption *e, uint32_t no
     const struct node_table *t = &e->placer->nodes;
     const struct node_residents on = residents_on(&e->residents, node);
     const struct demands *d = topology_demands(&e->placer->topology, pod);
-    if ((pod->volumes && pod->volumes->trouble) || !fit_allowed(&t->rows[node], pod) ||
+    if ((pod->volumes && pod->volumes->problem) || !fit_allowed(&t->rows[node], pod) ||
         node_is_too_small(t, &t->rows[node], pod) ||
         (d && obstacle_stays(demands_obstacle(d, node))))
         reasons_add(r, "%s", NO_HELP);

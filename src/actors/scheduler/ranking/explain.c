@@ -109,8 +109,8 @@ void placer_explain(struct placer *placer, const struct pod_view *pod, struct bu
         buf_puts(out, "no nodes available to schedule pods");
         return;
     }
-    if (pod->volumes && pod->volumes->trouble) {
-        buf_printf(out, "0/%u nodes are available: %s.", t->present, pod->volumes->trouble);
+    if (pod->volumes && pod->volumes->problem) {
+        buf_printf(out, "0/%u nodes are available: %s.", t->present, pod->volumes->problem);
         return;
     }
     struct question q = {t, pod, topology_demands(&placer->topology, pod)};

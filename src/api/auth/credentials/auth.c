@@ -6,7 +6,7 @@
 #include "base/trace.h"
 #include "net/tls/tls.h"
 #include "proto/codec/mp.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 
 #include <sodium.h>
 #include <strings.h>

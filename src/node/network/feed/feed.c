@@ -14,8 +14,8 @@ enum {
     SILENT_MS = 30 * 1000, /* the masters say something every 10 s */
     RETRY_MS = 100,        /* doubled with each failure */
     RETRY_MAX_MS = 3000,
-    TROUBLE_TRIES = 20, /* failures in a row that are worth a line in the log */
-    TROUBLE_TEXT = 300,
+    PROBLEM_TRIES = 20, /* failures in a row that are worth a line in the log */
+    PROBLEM_TEXT = 300,
     WAITS_MAX = 100 /* of RETRY_MS */
 };
 
@@ -134,7 +134,7 @@ static void stream_on_status(struct http_call *call, int status, struct str cont
 static void stream_on_body(struct http_call *call, const void *bytes, size_t n)
 {
     struct feed_stream *s = http_call_data(call);
-    if (s->status == 200 || s->bytes.len < TROUBLE_TEXT) buf_append(&s->bytes, bytes, n);
+    if (s->status == 200 || s->bytes.len < PROBLEM_TEXT) buf_append(&s->bytes, bytes, n);
     if (s->status != 200) return;
     struct network_record r;
     struct error err = {0};
@@ -168,11 +168,11 @@ static void stream_on_retry(uv_timer_t *timer)
 
 static void stream_report(const struct feed_stream *s, const struct error *err)
 {
-    if (s->failures % TROUBLE_TRIES) return;
+    if (s->failures % PROBLEM_TRIES) return;
     bool answered = s->status != 200 && s->bytes.len;
     struct str why = answered ? buf_str(&s->bytes) : str_of(err->text);
     trace_warn("network", "no master tells of changes in the cluster's network: %.*s",
-               why.n < TROUBLE_TEXT ? (int)why.n : TROUBLE_TEXT, why.p);
+               why.n < PROBLEM_TEXT ? (int)why.n : PROBLEM_TEXT, why.p);
 }
 
 static void stream_retry(struct feed_stream *s)

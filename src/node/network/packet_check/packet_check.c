@@ -53,7 +53,7 @@ struct packet_check {
     struct buf found;
     unsigned open; /* handles, and the work */
     pthread_mutex_t lock;
-    struct buf trouble; /* guarded by the lock */
+    struct buf problem; /* guarded by the lock */
 };
 
 /* --- what the test says --- */
@@ -76,15 +76,15 @@ static void packet_check_explain(uv_work_t *work)
     }
 }
 
-static void packet_check_note(struct packet_check *p, struct buf trouble)
+static void packet_check_note(struct packet_check *p, struct buf problem)
 {
     pthread_mutex_lock(&p->lock);
-    bool same = str_eq(buf_str(&trouble), buf_str(&p->trouble));
-    struct buf old = p->trouble;
-    p->trouble = trouble;
+    bool same = str_eq(buf_str(&problem), buf_str(&p->problem));
+    struct buf old = p->problem;
+    p->problem = problem;
     pthread_mutex_unlock(&p->lock);
-    if (!same && trouble.len) trace_warn("network", "%s", trouble.data);
-    if (!same && !trouble.len) trace_info("network", "packets of pods pass again");
+    if (!same && problem.len) trace_warn("network", "%s", problem.data);
+    if (!same && !problem.len) trace_info("network", "packets of pods pass again");
     buf_free(&old);
 }
 
@@ -93,7 +93,7 @@ static void packet_check_release(struct packet_check *p)
     if (--p->open) return;
     close(p->device); /* which removes it */
     pthread_mutex_destroy(&p->lock);
-    buf_free(&p->trouble);
+    buf_free(&p->problem);
     mem_free(p);
 }
 
@@ -129,11 +129,11 @@ static void packet_check_judge(struct packet_check *p)
     uv_queue_work(p->test.loop, &p->explaining, packet_check_explain, on_explained);
 }
 
-void packet_check_put_trouble(struct packet_check *p, struct buf *out)
+void packet_check_put_problem(struct packet_check *p, struct buf *out)
 {
     if (!p) return;
     pthread_mutex_lock(&p->lock);
-    buf_append(out, p->trouble.data, p->trouble.len);
+    buf_append(out, p->problem.data, p->problem.len);
     pthread_mutex_unlock(&p->lock);
 }
 

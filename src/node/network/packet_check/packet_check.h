@@ -27,6 +27,6 @@ struct packet_check *packet_check_open(uv_loop_t *loop, const struct view *view,
 void packet_check_close(struct packet_check *p); /* freed when the loop has closed the handles */
 
 /* Any thread: appends why pods' packets are dropped, and the cure; nothing if they pass. */
-void packet_check_put_trouble(struct packet_check *p, struct buf *out);
+void packet_check_put_problem(struct packet_check *p, struct buf *out);
 
 #endif

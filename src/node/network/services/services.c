@@ -160,7 +160,7 @@ static void write_failed(struct services *x, const struct error *err)
     uv_timer_start(&x->write, on_write, x->retry_ms, 0);
 }
 
-static void write_anew(struct services *x, const struct error *why)
+static void write_again(struct services *x, const struct error *why)
 {
     struct error err;
     if (*x->table)
@@ -186,7 +186,7 @@ static void on_write(uv_timer_t *timer)
     x->changed = x->load.working; /* then it follows */
     if (x->load.working) return;
     if (!*x->table || table_change(x, &err))
-        write_anew(x, &err);
+        write_again(x, &err);
     else if (!x->load.working)
         written(x);
 }
@@ -210,7 +210,7 @@ static void on_loaded(struct nft_load *l)
     if (*x->table) { /* it has got the missing chains */
         if (!rc) rc = times_remember(x, x->table, &err);
         if (!rc) rc = nft_commit(x->nft, x->table, x->changes, &err);
-        if (rc) write_anew(x, &err);
+        if (rc) write_again(x, &err);
         if (!rc) written(x);
         return;
     }

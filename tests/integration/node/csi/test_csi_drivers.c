@@ -23,7 +23,7 @@ static void a_driver_is_told_to_the_masters_as_long_as_its_socket_is_there(void 
     assert_true(api_has(NODE_PATH, "'disks.example/zone':'west'"));
 }
 
-static void a_socket_that_is_made_anew_registers_anew(void **state)
+static void a_socket_that_is_made_again_registers_again(void **state)
 {
     (void)state;
     need_mounts();
@@ -142,7 +142,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         node_test(a_driver_is_told_to_the_masters_as_long_as_its_socket_is_there),
-        node_test(a_socket_that_is_made_anew_registers_anew),
+        node_test(a_socket_that_is_made_again_registers_again),
         node_test(a_driver_that_cannot_be_used_is_told_why),
         node_test(of_two_with_one_name_the_newer_or_the_living_one_counts),
         node_test(plugins_that_hang_or_are_of_another_type_hold_up_no_other),

@@ -170,7 +170,7 @@ static void note_pod(void *pods, struct str uid)
 static void the_next_agent_keeps_the_mounts_and_undoes_them_without_the_masters(void **state)
 {
     struct scene s;
-    struct csi_figures figures = {0};
+    struct csi_stats stats = {0};
     struct buf buf_auto pods = BUF_INIT;
     (void)state;
     need_mounts();
@@ -185,8 +185,8 @@ static void the_next_agent_keeps_the_mounts_and_undoes_them_without_the_masters(
     csi_each_pod(node.csi, note_pod, &pods);
     assert_string_equal(pods.data, uids[0]);
     pod_runs(&s);
-    eventually(csi_measure(node.csi, s.pod.uid, STR("data"), &figures) && figures.known);
-    assert_true(figures.size == 1048576 && figures.used == 4096 && figures.inodes_free == 999);
+    eventually(csi_measure(node.csi, s.pod.uid, STR("data"), &stats) && stats.known);
+    assert_true(stats.size == 1048576 && stats.used == 4096 && stats.inodes_free == 999);
     pod_close(&s);
     expect_clean();
     expect_order("Stage Publish Unpublish Unstage");

@@ -101,13 +101,13 @@ static void the_cure_is_for_the_pods_of_all_nodes(void **state)
 static void wait_for(uv_loop_t *loop, struct packet_check *p, const char *text, const char *other)
 {
     uint64_t until = uv_hrtime() + 60000000000ull;
-    struct buf buf_auto trouble = BUF_INIT;
-    while (!trouble.len && uv_hrtime() < until) {
+    struct buf buf_auto problem = BUF_INIT;
+    while (!problem.len && uv_hrtime() < until) {
         uv_run(loop, UV_RUN_ONCE);
-        packet_check_put_trouble(p, &trouble);
+        packet_check_put_problem(p, &problem);
     }
-    if (!trouble.len || !strstr(trouble.data, text) || strstr(trouble.data, other))
-        fail_msg("%s", trouble.len ? trouble.data : "no trouble");
+    if (!problem.len || !strstr(problem.data, text) || strstr(problem.data, other))
+        fail_msg("%s", problem.len ? problem.data : "no trouble");
 }
 
 /* At first it admits the pods of this node, but not those of others. */

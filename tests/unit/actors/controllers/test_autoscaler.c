@@ -45,19 +45,19 @@ static void report(struct fixture *s, const char *only_node, uint32_t cpu_milli,
     uint32_t pods = (uint32_t)fixture_count_pods(s, NULL, true);
     for (struct actor *node = world_first(s->world, kind_node, NULL); node;
          node = world_next(node, NULL)) {
-        struct usage_figure figures[64] = {0};
+        struct usage_sample stats[64] = {0};
         size_t count = 0;
         buf_auto struct buf b = BUF_INIT;
         if (only_node && strcmp(only_node, node->name) != 0) continue;
         for (struct actor *a = world_first(s->world, kind_pod, NULL); a; a = world_next(a, NULL)) {
             if (!a->object->node || strcmp(a->object->node, node->name) != 0) continue;
             for (uint32_t i = 0; i < 2; i++)
-                figures[count++] = (struct usage_figure){.pod = a->object->id->uid,
-                                                         .container = i,
-                                                         .cpu = i ? 0 : cpu_milli * 1000 / pods,
-                                                         .memory = i ? 0 : (mib << 20) / pods};
+                stats[count++] = (struct usage_sample){.pod = a->object->id->uid,
+                                                       .container = i,
+                                                       .cpu = i ? 0 : cpu_milli * 1000 / pods,
+                                                       .memory = i ? 0 : (mib << 20) / pods};
         }
-        usage_write(1000, figures, count, &b);
+        usage_write(1000, stats, count, &b);
         struct usage_report *r = usage_read(mp_read(b.data, b.len));
         r->at_ms = s->wall_ms;
         r->arrived_ms = s->now_ms;
@@ -134,7 +134,7 @@ static void load_scales_up_and_down(void **state)
     fixture_close(s);
 }
 
-static void the_largest_wish_of_several_metrics_counts(void **state)
+static void the_largest_recommendation_of_several_metrics_counts(void **state)
 {
     (void)state;
     struct fixture *s = open_with_web(2);
@@ -151,7 +151,7 @@ static void the_largest_wish_of_several_metrics_counts(void **state)
     fixture_close(s);
 }
 
-static void replicas_are_brought_between_their_bounds_without_figures(void **state)
+static void replicas_are_brought_between_their_bounds_without_stats(void **state)
 {
     (void)state;
     struct fixture *s = open_with_web(1);
@@ -169,7 +169,7 @@ static void replicas_are_brought_between_their_bounds_without_figures(void **sta
     fixture_close(s);
 }
 
-static void missing_figures_are_explained_and_scale_nothing(void **state)
+static void missing_stats_are_explained_and_scale_nothing(void **state)
 {
     (void)state;
     struct fixture *s = open_with_web(4);
@@ -415,9 +415,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(load_scales_up_and_down),
-        cmocka_unit_test(the_largest_wish_of_several_metrics_counts),
-        cmocka_unit_test(replicas_are_brought_between_their_bounds_without_figures),
-        cmocka_unit_test(missing_figures_are_explained_and_scale_nothing),
+        cmocka_unit_test(the_largest_recommendation_of_several_metrics_counts),
+        cmocka_unit_test(replicas_are_brought_between_their_bounds_without_stats),
+        cmocka_unit_test(missing_stats_are_explained_and_scale_nothing),
         cmocka_unit_test(a_missing_request_is_named),
         cmocka_unit_test(metrics_that_others_serve_are_refused_in_kubernetes_words),
         cmocka_unit_test(a_missing_target_is_reported_until_it_exists),

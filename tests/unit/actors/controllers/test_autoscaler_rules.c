@@ -97,7 +97,7 @@ static void a_metric_asks_for_replicas(void **state)
     }
 }
 
-static void without_figures_there_is_no_number(void **state)
+static void without_stats_there_is_no_number(void **state)
 {
     (void)state;
     struct replica_target target = {true, 50, 0.1, 0.1};
@@ -145,9 +145,10 @@ static void random_usage_moves_the_number_its_way(void **state)
         struct replica_count all, some, more;
         assert_null(replica_count(&target, pods, count, current, &all));
         assert_null(replica_count(&target, known, measured, (int32_t)measured, &some));
-        double wish = (double)some.replicas / (double)measured;
-        if (wish > 1) assert_true(all.replicas >= current && all.replicas <= wish * current + 1);
-        if (wish < 1) assert_true(all.replicas <= current);
+        double recommendation = (double)some.replicas / (double)measured;
+        if (recommendation > 1)
+            assert_true(all.replicas >= current && all.replicas <= recommendation * current + 1);
+        if (recommendation < 1) assert_true(all.replicas <= current);
         known[draw(measured)].used += 1 + (int64_t)draw(100);
         assert_null(replica_count(&target, known, measured, (int32_t)measured, &more));
         assert_true(more.replicas >= some.replicas);
@@ -202,7 +203,7 @@ static void a_pod_counts_once_its_usage_is_that_of_its_load(void **state)
 
 static const struct rule_case {
     const char *behavior; /* NULL: none */
-    int32_t current, wish, replicas;
+    int32_t current, recommendation, replicas;
     const char *reason; /* of the limit */
 } rule_cases[] = {
     {NULL, 3, 100, 6, "ScaleUpLimit"},
@@ -231,7 +232,7 @@ static void a_step_keeps_to_the_rules(void **state)
         if (t->behavior) fixture_json(t->behavior, &b);
         struct scaling_rules rules = {2, 20, mp_read(b.data, b.len)};
         struct scaling_history h = {0};
-        struct scaling_decision d = scaling_decide(&h, &rules, t->current, t->wish, 1000);
+        struct scaling_decision d = scaling_decide(&h, &rules, t->current, t->recommendation, 1000);
         if (d.replicas != t->replicas || strcmp(d.limited.reason, t->reason) != 0)
             fail_msg("case %zu: %d, %s", i, d.replicas, d.limited.reason);
         assert_int_equal(d.limited.holds, strcmp(t->reason, "DesiredWithinRange") != 0);
@@ -239,7 +240,7 @@ static void a_step_keeps_to_the_rules(void **state)
     }
 }
 
-static void wishes_are_stabilized_within_their_window(void **state)
+static void recommendations_are_stabilized_within_their_window(void **state)
 {
     (void)state;
     buf_auto struct buf b = BUF_INIT;
@@ -249,7 +250,7 @@ static void wishes_are_stabilized_within_their_window(void **state)
                  "'scaleDown':{'stabilizationWindowSeconds':120,'policies':[" SHARE(100) "]}}",
         &b);
     static const struct {
-        int s, wish, replicas;
+        int s, recommendation, replicas;
         const char *reason;
     } steps[] = {
         {0, 10, 5, "ScaleUpStabilized"}, /* the present number is the first wish */
@@ -262,7 +263,8 @@ static void wishes_are_stabilized_within_their_window(void **state)
     int32_t current = 5;
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         uint64_t now_ms = 1000 + (uint64_t)steps[i].s * 1000;
-        struct scaling_decision d = scaling_decide(&h, &rules, current, steps[i].wish, now_ms);
+        struct scaling_decision d =
+            scaling_decide(&h, &rules, current, steps[i].recommendation, now_ms);
         if (d.replicas != steps[i].replicas || strcmp(d.stabilized.reason, steps[i].reason) != 0)
             fail_msg("second %d: %d, %s", steps[i].s, d.replicas, d.stabilized.reason);
         current = d.replicas;
@@ -284,7 +286,7 @@ static void without_behavior_only_scaling_down_is_stabilized(void **state)
 
 /* Whatever the metrics ask for: the number stays between its bounds, and within any minute no more
  * than PODS(3) come or SHARE(50) go. */
-static void random_wishes_never_break_the_rules(void **state)
+static void random_recommendations_never_break_the_rules(void **state)
 {
     (void)state;
     enum { MIN = 2, MAX = 40, STEPS = 400 };
@@ -303,8 +305,8 @@ static void random_wishes_never_break_the_rules(void **state)
         } past[STEPS + 1] = {{0, (int32_t)(MIN + draw(MAX - MIN + 1))}};
         for (size_t n = 1; n <= STEPS; n++) {
             uint64_t now_ms = past[n - 1].at_ms + 1000 + draw(20000);
-            int32_t current = past[n - 1].replicas, wish = (int32_t)draw(60);
-            int32_t next = scaling_decide(&h, &rules, current, wish, now_ms).replicas;
+            int32_t current = past[n - 1].replicas, recommendation = (int32_t)draw(60);
+            int32_t next = scaling_decide(&h, &rules, current, recommendation, now_ms).replicas;
             if (next != current) scaling_done(&h, current, next, now_ms);
             past[n].at_ms = now_ms;
             past[n].replicas = next;
@@ -322,14 +324,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_metric_asks_for_replicas),
-        cmocka_unit_test(without_figures_there_is_no_number),
+        cmocka_unit_test(without_stats_there_is_no_number),
         cmocka_unit_test(a_tolerance_holds_for_its_direction),
         cmocka_unit_test(random_usage_moves_the_number_its_way),
         cmocka_unit_test(a_pod_counts_once_its_usage_is_that_of_its_load),
         cmocka_unit_test(a_step_keeps_to_the_rules),
-        cmocka_unit_test(wishes_are_stabilized_within_their_window),
+        cmocka_unit_test(recommendations_are_stabilized_within_their_window),
         cmocka_unit_test(without_behavior_only_scaling_down_is_stabilized),
-        cmocka_unit_test(random_wishes_never_break_the_rules),
+        cmocka_unit_test(random_recommendations_never_break_the_rules),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

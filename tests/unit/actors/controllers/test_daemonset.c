@@ -201,7 +201,7 @@ static void a_pod_leads_back_to_the_request_or_the_node(void **state)
     sched_close(&p);
 }
 
-static void pods_stay_on_a_node_in_trouble(void **state)
+static void pods_stay_on_a_node_with_problems(void **state)
 {
     (void)state;
     struct sched_fixture p = sched_open();
@@ -433,7 +433,7 @@ int main(void)
         cmocka_unit_test(each_node_that_fits_gets_a_pod),
         cmocka_unit_test(nodes_come_and_go),
         cmocka_unit_test(a_pod_leads_back_to_the_request_or_the_node),
-        cmocka_unit_test(pods_stay_on_a_node_in_trouble),
+        cmocka_unit_test(pods_stay_on_a_node_with_problems),
         cmocka_unit_test(an_update_replaces_one_pod_after_the_other),
         cmocka_unit_test(several_pods_may_be_unavailable),
         cmocka_unit_test(with_a_surge_the_new_pod_comes_first),

@@ -225,7 +225,7 @@ static void a_kubelet_is_believed_about_its_own_pods(void **state)
     answer(s, summary);
     const struct usage_report *r =
         usage_table_get(system_usage(s->system), istr_of("k1"), s->now_ms);
-    const struct usage_figure *f;
+    const struct usage_sample *f;
     assert_non_null(r);
     assert_int_equal(usage_find(r, &(struct uid){0}, &f), 1);
     assert_true(f->cpu == 1500000 && f->memory == 4096);

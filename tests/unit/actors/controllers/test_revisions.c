@@ -158,7 +158,7 @@ static void revisions_of_others_cause_no_rollout(void **state)
     fixture_close(s);
 }
 
-static void a_deleted_revision_is_made_anew(void **state)
+static void a_deleted_revision_is_made_again(void **state)
 {
     (void)state;
     struct fixture *s = fixture_open(&controller_times_default);
@@ -234,7 +234,7 @@ int main(void)
         cmocka_unit_test(a_revision_is_written_as_kubernetes_writes_it),
         cmocka_unit_test(old_revisions_go_unless_they_are_in_use),
         cmocka_unit_test(revisions_of_others_cause_no_rollout),
-        cmocka_unit_test(a_deleted_revision_is_made_anew),
+        cmocka_unit_test(a_deleted_revision_is_made_again),
         cmocka_unit_test(another_name_is_found_if_one_is_taken),
         cmocka_unit_test(templates_are_compared_by_what_they_mean),
     };

@@ -34,7 +34,7 @@ static void pods_find_their_claims_again(void **state)
     fixture_close(s);
 }
 
-static void a_deleted_claim_is_made_anew_after_its_pod(void **state)
+static void a_deleted_claim_is_made_again_after_its_pod(void **state)
 {
     (void)state;
     struct fixture *s = open_with(1, CLAIMS);
@@ -98,7 +98,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pods_find_their_claims_again),
-        cmocka_unit_test(a_deleted_claim_is_made_anew_after_its_pod),
+        cmocka_unit_test(a_deleted_claim_is_made_again_after_its_pod),
         cmocka_unit_test(claims_can_go_with_their_pods),
         cmocka_unit_test(claims_can_go_with_their_set),
     };

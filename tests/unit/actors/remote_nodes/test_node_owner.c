@@ -1,7 +1,7 @@
 /* Two agents for one node: one runs it, the other is refused and learns where the first is. */
 #include "actors/remote_nodes/remotes_fixture.h"
 
-#include "actors/remote_nodes/node_troubles.h"
+#include "actors/remote_nodes/node_problems.h"
 
 static void joins_from(struct remotes_fixture *p, uint64_t link, const char *id, const char *boot,
                        int host)
@@ -109,12 +109,12 @@ static void owner_answers(struct remotes_fixture *p, uint64_t link)
 static bool shows_conflict(struct remotes_fixture *p, const char *address)
 {
     struct gate_status *status = mem_new(struct gate_status);
-    struct node_troubles *troubles = node_troubles_new(p->s->world);
-    node_troubles_report(troubles, status);
+    struct node_problems *problems = node_problems_new(p->s->world);
+    node_problems_report(problems, status);
     const struct gate_condition *first = &status->nodes.first[0].conditions[0];
     bool shown = status->nodes.troubled && !strcmp(first->type, "AgentConflict") &&
                  strstr(first->message, address);
-    node_troubles_free(troubles);
+    node_problems_free(problems);
     gate_status_free(status);
     mem_free(status);
     return shown;

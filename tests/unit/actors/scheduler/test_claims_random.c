@@ -25,7 +25,7 @@ static void ignore(struct command *c, const struct result *r)
     chaos->refused += r->http >= 400;
 }
 
-static void wish(struct chaos *c, struct command *command)
+static void needs(struct chaos *c, struct command *command)
 {
     command->done = ignore;
     command->data = c;
@@ -48,7 +48,7 @@ static void volume_comes(struct chaos *c)
         "'operator':'In','values':['n%u']}]}]}}}}",
         pick(c, NAMES), reserved, pick(c, 2) ? "disks" : "", 1 + pick(c, 5),
         pick(c, 3) ? "" : ",'ReadOnlyMany'", pick(c, NODES));
-    wish(c, fixture_command(COMMAND_CREATE, kind_pv, text));
+    needs(c, fixture_command(COMMAND_CREATE, kind_pv, text));
 }
 
 static void claim_comes(struct chaos *c)
@@ -60,7 +60,7 @@ static void claim_comes(struct chaos *c)
         mem_printf("{'metadata':{'name':'c%u'},'spec':{%s'storageClassName':'%s','accessModes':["
                    "'ReadWriteOnce'],'resources':{'requests':{'storage':'%uGi'}}}}",
                    pick(c, NAMES), named, classes[pick(c, 3)], 1 + pick(c, 5));
-    wish(c, fixture_command(COMMAND_CREATE, kind_pvc, text));
+    needs(c, fixture_command(COMMAND_CREATE, kind_pvc, text));
 }
 
 static void pod_comes(struct chaos *c)
@@ -70,7 +70,7 @@ static void pod_comes(struct chaos *c)
         "{'name':'a','persistentVolumeClaim':{'claimName':'c%u'}},"
         "{'name':'b','persistentVolumeClaim':{'claimName':'c%u'}}]}}",
         pick(c, NAMES), pick(c, NAMES), pick(c, NAMES));
-    wish(c, fixture_command(COMMAND_CREATE, kind_pod, text));
+    needs(c, fixture_command(COMMAND_CREATE, kind_pod, text));
 }
 
 static void something_goes(struct chaos *c)
@@ -81,7 +81,7 @@ static void something_goes(struct chaos *c)
     snprintf(name, sizeof name, "%c%u", "vcpp"[of], pick(c, NAMES));
     struct command *command = fixture_command_on(COMMAND_DELETE, kinds[of], name);
     command->grace_s = 0;
-    wish(c, command);
+    needs(c, command);
 }
 
 /* An administrator has emptied a released volume and gives it back. */
@@ -94,7 +94,7 @@ static void volume_returns(struct chaos *c)
     struct command *command = fixture_command_on(COMMAND_UPDATE, kind_pv, name);
     command->revision = volume->revision;
     command->body = edit_doc(volume->body, "spec.claimRef", (struct str){0});
-    wish(c, command);
+    needs(c, command);
 }
 
 static void leader_changes(struct chaos *c)
@@ -123,7 +123,7 @@ static void check_claim(struct chaos *c, const struct object *claim, struct map 
 {
     struct str name = mp_str(doc_path(claim->body, "spec.volumeName"));
     const struct object *volume = world_get(c->sched.fixture->world, kind_pv, NULL, name);
-    claim_wish_auto wish = claim_wish_of(claim);
+    claim_needs_auto needs = claim_needs_of(claim);
     if (!claim_is_bound(claim)) return;
     assert_non_null(volume);
     assert_true(volume_is_for(volume, claim));
@@ -131,7 +131,7 @@ static void check_claim(struct chaos *c, const struct object *claim, struct map 
     /* Users may want a smaller one: if each names the other, or if a lost volume is made anew. */
     if (object_annotation(claim, BOUND_BY_CONTROLLER).n &&
         volume->id->created_revision < claim->id->created_revision)
-        assert_true(volume_bytes(volume) >= wish.bytes);
+        assert_true(volume_bytes(volume) >= needs.bytes);
     assert_null(map_put(taken, volume->id->name, volume->id->name_len, (void *)volume));
     c->bound++;
 }
@@ -155,7 +155,7 @@ static void check(struct chaos *c)
                                      .queue = &c->sched.scheduler->queue};
         struct pod_volumes volumes;
         volumes_read(&from, a->object, &volumes);
-        if (!volumes.trouble) assert_true(volumes_allow(&volumes, node));
+        if (!volumes.problem) assert_true(volumes_allow(&volumes, node));
         volumes_free(&volumes);
     }
 }
@@ -165,14 +165,14 @@ static void check_rest(struct chaos *c)
 {
     struct world *w = c->sched.fixture->world;
     for (struct actor *a = world_first(w, kind_pvc, NULL); a; a = world_next(a, NULL)) {
-        claim_wish_auto wish = claim_wish_of(a->object);
-        if (claim_is_bound(a->object) || a->object->deleted_s || wish.class.n ||
+        claim_needs_auto needs = claim_needs_of(a->object);
+        if (claim_is_bound(a->object) || a->object->deleted_s || needs.class.n ||
             mp_str(doc_path(a->object->body, "spec.volumeName")).n)
             continue;
         for (struct actor *v = world_first(w, kind_pv, NULL); v; v = world_next(v, NULL))
             assert_true(!mp_is(status_path(v->object->status, "phase"), "Available") ||
                         doc_path(v->object->body, "spec.claimRef").type == MP_MAP ||
-                        v->object->deleted_s || claim_wish_unmet(&wish, v->object));
+                        v->object->deleted_s || claim_needs_unmet(&needs, v->object));
     }
 }
 

@@ -28,7 +28,7 @@ static void ignore(struct command *c, const struct result *r)
     chaos->refused += r->http >= 400;
 }
 
-static void wish(struct chaos *c, struct command *command)
+static void needs(struct chaos *c, struct command *command)
 {
     command->done = ignore;
     command->data = c;
@@ -79,7 +79,7 @@ static void pod_comes(struct chaos *c)
         cpu[pick(c, 4)], pick(c, 3), ports);
     struct command *command = fixture_command(COMMAND_CREATE, kind_pod, text);
     if (pick(c, 2)) command->api_version = "v1"; /* of a client: it may be placed at once */
-    wish(c, command);
+    needs(c, command);
 }
 
 static void pod_alters(struct chaos *c)
@@ -100,7 +100,7 @@ static void pod_alters(struct chaos *c)
                  (struct str){v.data, v.len});
         command->body = doc_from_buf(&all);
     }
-    wish(c, command);
+    needs(c, command);
 }
 
 static void budget_comes_or_alters(struct chaos *c)
@@ -115,13 +115,13 @@ static void budget_comes_or_alters(struct chaos *c)
         if (command->op == COMMAND_STATUS)
             command->status =
                 fixture_doc(pick(c, 2) ? "{'disruptionsAllowed':0}" : "{'disruptionsAllowed':2}");
-        wish(c, command);
+        needs(c, command);
         return;
     }
     mem_auto char *text = mem_printf("{'metadata':{'name':'%s'},'spec':{'minAvailable':%u,"
                                      "'selector':{'matchLabels':{'app':'%u'}}}}",
                                      name, pick(c, 3), pick(c, 3));
-    wish(c, fixture_command(COMMAND_CREATE, kind, text));
+    needs(c, fixture_command(COMMAND_CREATE, kind, text));
 }
 
 static void goes(struct chaos *c, const struct kind *kind, const char *letter, unsigned of)
@@ -130,7 +130,7 @@ static void goes(struct chaos *c, const struct kind *kind, const char *letter, u
     snprintf(name, sizeof name, "%s%u", letter, pick(c, of));
     struct command *command = fixture_command_on(COMMAND_DELETE, kind, name);
     command->grace_s = pick(c, 3) ? 0 : -1;
-    wish(c, command);
+    needs(c, command);
 }
 
 static void node_comes_or_alters(struct chaos *c)
@@ -163,7 +163,7 @@ static void node_comes_or_alters(struct chaos *c)
         doc_unref(command->body);
         command->body = NULL;
     }
-    wish(c, command);
+    needs(c, command);
 }
 
 static void leadership_is_lost(struct chaos *c)

@@ -37,11 +37,11 @@ static int usage_setup(void **state)
     create_pod(c, "fresh", "n1");
     create_pod(c, "waiting", NULL);
     struct object *web = world_get(c->world, kind_pod, istr_of("default"), STR("web"));
-    struct usage_figure figures[] = {{.cpu = 1500000, .memory = 3ULL << 30},
-                                     {.pod = web->id->uid, .cpu = 250500, .memory = 64 << 20},
-                                     {.pod = web->id->uid, .container = 1, .memory = 1000}};
+    struct usage_sample stats[] = {{.cpu = 1500000, .memory = 3ULL << 30},
+                                   {.pod = web->id->uid, .cpu = 250500, .memory = 64 << 20},
+                                   {.pod = web->id->uid, .container = 1, .memory = 1000}};
     buf_auto struct buf b = BUF_INIT;
-    usage_write(10250, figures, 3, &b);
+    usage_write(10250, stats, 3, &b);
     struct usage_report *r = usage_read(mp_read(b.data, b.len));
     r->at_ms = 1700000000000;
     r->arrived_ms = local_monotonic_ms(&c->host);
@@ -126,7 +126,7 @@ static void a_role_must_name_the_group(void **state)
     assert_int_equal(last_response->status, 403);
 }
 
-static void without_a_leader_there_are_no_figures(void **state)
+static void without_a_leader_there_are_no_stats(void **state)
 {
     struct local_cluster *c = *state;
     c->leaderless = true;
@@ -175,7 +175,7 @@ int main(void)
         TEST(pods_show_what_each_container_uses),
         TEST(one_object_is_read_by_its_name),
         TEST(a_role_must_name_the_group),
-        TEST(without_a_leader_there_are_no_figures),
+        TEST(without_a_leader_there_are_no_stats),
         TEST(leases_of_nodes_show_the_last_heartbeat),
     };
     return cmocka_run_group_tests(tests, make_certificates, remove_certificates);

@@ -115,8 +115,8 @@ static int setup(void **state)
     return 0;
 }
 
-#define FIVE_MINUTES(trouble)                                                                      \
-    "{'key':'node.kubernetes.io/" trouble "','operator':'Exists','effect':'NoExecute',"            \
+#define FIVE_MINUTES(problem)                                                                      \
+    "{'key':'node.kubernetes.io/" problem "','operator':'Exists','effect':'NoExecute',"            \
     "'tolerationSeconds':300}"
 #define DEFAULT_TOLERATIONS                                                                        \
     "'tolerations':[" FIVE_MINUTES("not-ready") "," FIVE_MINUTES("unreachable") "]"

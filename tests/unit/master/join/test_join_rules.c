@@ -16,7 +16,7 @@ static const struct master_places masters = {{{1, true, true, "a:7000", "", ""},
                                               {3, false, false, "c:7000", "", ""}}};
 
 struct scene {
-    struct invitation token;
+    struct join_token token;
     struct object *stored, *other; /* the second stands for a holder, and for a Node */
     struct join_request q;
     struct join_state s;
@@ -35,7 +35,7 @@ static void annotate(struct object *o, const char *name, const char *value)
     o->body = body;
 }
 
-static struct object *token_secret(const struct invitation *token)
+static struct object *token_secret(const struct join_token *token)
 {
     return object_new(ident_new(kind_secret, istr_of(JOIN_NAMESPACE), STR("t")),
                       join_token_body(token, NOW_S + 60, &keys), NULL);

@@ -7,8 +7,8 @@
 
 #include "base/trace.h"
 
-#include "master/nodes/join_tokens.h"
 #include "master/nodes/node_gateway_internal.h"
+#include "master/nodes/node_tokens.h"
 #include "net/link/link.h"
 #include "net/tls/jwt.h"
 #include "net/tls/pki.h"

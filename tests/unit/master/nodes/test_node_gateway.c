@@ -272,9 +272,9 @@ static void usage_is_kept_for_the_leader(void **state)
 {
     struct door *d = *state;
     struct node_message m = hello("first");
-    struct usage_figure figure = {.cpu = 500};
+    struct usage_sample sample = {.cpu = 500};
     buf_auto struct buf usage = BUF_INIT;
-    usage_write(10000, &figure, 1, &usage);
+    usage_write(10000, &sample, 1, &usage);
     node_hello(d, &m);
     UNTIL(d, d->synced == 1);
     struct node_message beat = {.type = NODE_MESSAGE_HEARTBEAT, .usage = {usage.data, usage.len}};
@@ -282,7 +282,7 @@ static void usage_is_kept_for_the_leader(void **state)
     node_send(d, &beat);
     UNTIL(d, usage_table_get(table, istr_of("n1"), d->s->now_ms));
     struct usage_report *r = usage_table_get(table, istr_of("n1"), d->s->now_ms);
-    assert_int_equal(r->figures[0].cpu, 500);
+    assert_int_equal(r->stats[0].cpu, 500);
     assert_null(usage_table_get(table, istr_of("n1"), d->s->now_ms + USAGE_FRESH_MS + 1));
     system_lead(d->s->system, false);
     assert_null(usage_table_get(table, istr_of("n1"), d->s->now_ms));

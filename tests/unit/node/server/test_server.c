@@ -103,8 +103,8 @@ static void on_review(void *ctx, const struct access_question *q, access_then *t
     (void)ctx;
     const char *group = q->groups && q->groups[0] ? q->groups[0] : "";
     snprintf(scene->review, sizeof scene->review, "%s%s%s %s %s %s", q->token ? q->token : "",
-             q->user ? q->user : "", group, q->wish.verb, q->wish.subresources[0],
-             q->wish.subresources[1] ? q->wish.subresources[1] : "");
+             q->user ? q->user : "", group, q->wanted.verb, q->wanted.subresources[0],
+             q->wanted.subresources[1] ? q->wanted.subresources[1] : "");
     scene->reviews++;
     scene->review_then = then;
     scene->review_arg = arg;

@@ -8,24 +8,24 @@
 
 #include "proto/node/usage.h"
 
-static struct usage_figure figure(unsigned char pod, uint32_t container, uint32_t cpu)
+static struct usage_sample sample(unsigned char pod, uint32_t container, uint32_t cpu)
 {
-    return (struct usage_figure){
+    return (struct usage_sample){
         .pod = {{pod, 1}}, .container = container, .cpu = cpu, .memory = (uint64_t)cpu << 20};
 }
 
 static void a_report_is_read_as_it_was_written(void **state)
 {
     (void)state;
-    struct usage_figure figures[] = {
-        figure(7, 1, 71), figure(7, 0, 70), figure(3, 0, 30), {.cpu = 200, .memory = INT64_MAX}};
+    struct usage_sample stats[] = {
+        sample(7, 1, 71), sample(7, 0, 70), sample(3, 0, 30), {.cpu = 200, .memory = INT64_MAX}};
     buf_auto struct buf b = BUF_INIT;
-    usage_write(10000, figures, 4, &b);
+    usage_write(10000, stats, 4, &b);
     struct usage_report *r = usage_read(mp_read(b.data, b.len));
     assert_non_null(r);
     assert_int_equal(r->window_ms, 10000);
-    const struct usage_figure *f;
-    assert_int_equal(usage_find(r, &figures[0].pod, &f), 2);
+    const struct usage_sample *f;
+    assert_int_equal(usage_find(r, &stats[0].pod, &f), 2);
     assert_int_equal(f[0].cpu, 70);
     assert_int_equal(f[1].container, 1);
     assert_true(f[1].memory == 71 << 20);
@@ -39,9 +39,9 @@ static void a_report_is_read_as_it_was_written(void **state)
 static void damaged_reports_are_refused(void **state)
 {
     (void)state;
-    struct usage_figure figures[] = {figure(7, 1, 71), figure(7, 0, 70)};
+    struct usage_sample stats[] = {sample(7, 1, 71), sample(7, 0, 70)};
     buf_auto struct buf b = BUF_INIT;
-    usage_write(10000, figures, 2, &b);
+    usage_write(10000, stats, 2, &b);
     assert_null(usage_read((struct mp){0}));
     for (size_t i = 0; i < b.len; i++) { /* any other byte: refused, or read within bounds */
         char was = b.data[i];
@@ -78,7 +78,7 @@ static void a_container_has_its_name_by_its_place(void **state)
     }
     struct doc *body = doc_from_buf(&b);
     for (uint32_t i = 0; i < 3; i++) {
-        struct usage_figure f = figure(1, i, 1);
+        struct usage_sample f = sample(1, i, 1);
         assert_true(str_is(usage_container_name(&f, body), i == 0 ? "web" : i == 1 ? "proxy" : ""));
     }
     doc_unref(body);

@@ -274,7 +274,7 @@ static void finished_pods_do_not_count(void **state)
     fixture_close(s);
 }
 
-static void a_changed_quota_counts_anew(void **state)
+static void a_changed_quota_counts_again(void **state)
 {
     (void)state;
     struct fixture *s = fixture_open(NULL);
@@ -336,7 +336,7 @@ int main(void)
         cmocka_unit_test(a_scope_counts_pods_that_look_into_other_namespaces),
         cmocka_unit_test(a_scope_counts_claims_by_their_attributes_class),
         cmocka_unit_test(finished_pods_do_not_count),
-        cmocka_unit_test(a_changed_quota_counts_anew),
+        cmocka_unit_test(a_changed_quota_counts_again),
         cmocka_unit_test(an_update_that_moves_a_pod_into_a_scope_needs_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -212,7 +212,7 @@ static void a_claim_can_be_for_one_pod(void **state)
 }
 
 /* Nobody makes the volume: the pod says so after ten minutes. */
-static void a_pod_is_placed_anew_after_a_while(void **state)
+static void a_pod_is_placed_again_after_a_while(void **state)
 {
     (void)state;
     struct sched_fixture p = open_with_nodes(1);
@@ -268,7 +268,7 @@ int main(void)
         cmocka_unit_test(a_pod_needs_all_its_volumes_on_one_node),
         cmocka_unit_test(a_pod_follows_its_provisioner_to_another_node),
         cmocka_unit_test(a_claim_can_be_for_one_pod),
-        cmocka_unit_test(a_pod_is_placed_anew_after_a_while),
+        cmocka_unit_test(a_pod_is_placed_again_after_a_while),
         cmocka_unit_test(a_pod_can_have_claims_of_its_own),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

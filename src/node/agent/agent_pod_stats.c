@@ -5,12 +5,12 @@
 
 #include <inttypes.h>
 
-static void put_traffic(const struct agent *a, bool sent, enum traffic_figure which,
+static void put_traffic(const struct agent *a, bool sent, enum traffic_counter which,
                         struct buf *text)
 {
     static const struct {
         const char *name, *help;
-    } figures[] = {
+    } stats[] = {
         [TRAFFIC_BYTES] = {"bytes", "bytes"},
         [TRAFFIC_PACKETS] = {"packets", "packets"},
         [TRAFFIC_ERRORS] = {"errors", "errors"},
@@ -19,12 +19,12 @@ static void put_traffic(const struct agent *a, bool sent, enum traffic_figure wh
     const struct agent_pod *p;
     const char *way = sent ? "transmit" : "receive";
     buf_auto struct buf name = BUF_INIT, help = BUF_INIT;
-    buf_printf(&name, "container_network_%s_%s_total", way, figures[which].name);
-    buf_printf(&help, "Cumulative count of %s, %s", figures[which].help,
+    buf_printf(&name, "container_network_%s_%s_total", way, stats[which].name);
+    buf_printf(&help, "Cumulative count of %s, %s", stats[which].help,
                sent ? "transmitted" : "received");
     metric_begin(text, name.data, "counter", help.data);
     for (size_t i = 0; (p = map_next(&a->pods, &i));) {
-        const struct pod_traffic *t = &p->figures.traffic;
+        const struct pod_traffic *t = &p->stats.traffic;
         if (!t->interface[0]) continue;
         buf_printf(text, "%s{interface=\"%s\",namespace=\"%s\",pod=\"%s\"} %" PRIu64 "\n",
                    name.data, t->interface, p->brief.ns, p->brief.name,
@@ -35,11 +35,11 @@ static void put_traffic(const struct agent *a, bool sent, enum traffic_figure wh
 void agent_put_traffic(const struct agent *a, struct buf *text)
 {
     for (int sent = 0; sent < 2; sent++)
-        for (int i = 0; i < TRAFFIC_FIGURES; i++)
-            put_traffic(a, sent, (enum traffic_figure)i, text);
+        for (int i = 0; i < TRAFFIC_COUNTERS; i++)
+            put_traffic(a, sent, (enum traffic_counter)i, text);
 }
 
-static uint64_t claim_figure(const struct claim_figures *c, unsigned which)
+static uint64_t claim_stat(const struct claim_stats *c, unsigned which)
 {
     const uint64_t all[] = {c->size,   c->free,        c->used,
                             c->inodes, c->inodes_free, c->inodes - c->inodes_free};
@@ -50,7 +50,7 @@ static uint64_t claim_figure(const struct claim_figures *c, unsigned which)
 struct shared_claim {
     char *key; /* "namespace/name" */
     const char *ns;
-    const struct claim_figures *figures;
+    const struct claim_stats *stats;
 };
 
 static size_t find_claims(const struct agent *a, struct shared_claim **out)
@@ -60,8 +60,8 @@ static size_t find_claims(const struct agent *a, struct shared_claim **out)
     size_t count = 0, cap = 0;
     *out = NULL;
     for (size_t i = 0; (p = map_next(&a->pods, &i));)
-        for (size_t k = 0; k < p->figures.claim_count; k++) {
-            const struct claim_figures *c = &p->figures.claims[k];
+        for (size_t k = 0; k < p->stats.claim_count; k++) {
+            const struct claim_stats *c = &p->stats.claims[k];
             char *key = mem_printf("%s/%s", p->brief.ns, c->name);
             if (map_get(&known, key, strlen(key))) {
                 mem_free(key);
@@ -79,7 +79,7 @@ void agent_put_claims(const struct agent *a, struct buf *text)
 {
     static const struct {
         const char *name, *help;
-    } figures[] = {
+    } stats[] = {
         {"kubelet_volume_stats_capacity_bytes", "Capacity in bytes of the volume"},
         {"kubelet_volume_stats_available_bytes", "Number of available bytes in the volume"},
         {"kubelet_volume_stats_used_bytes", "Number of used bytes in the volume"},
@@ -89,12 +89,12 @@ void agent_put_claims(const struct agent *a, struct buf *text)
     };
     struct shared_claim *claims;
     size_t count = find_claims(a, &claims);
-    for (unsigned f = 0; f < COUNT_OF(figures); f++) {
-        metric_begin(text, figures[f].name, "gauge", figures[f].help);
+    for (unsigned f = 0; f < COUNT_OF(stats); f++) {
+        metric_begin(text, stats[f].name, "gauge", stats[f].help);
         for (size_t i = 0; i < count; i++)
             buf_printf(text, "%s{namespace=\"%s\",persistentvolumeclaim=\"%s\"} %" PRIu64 "\n",
-                       figures[f].name, claims[i].ns, claims[i].figures->name,
-                       claim_figure(claims[i].figures, f));
+                       stats[f].name, claims[i].ns, claims[i].stats->name,
+                       claim_stat(claims[i].stats, f));
     }
     for (size_t i = 0; i < count; i++) mem_free(claims[i].key);
     mem_free(claims);

@@ -1,4 +1,4 @@
-#include "node/link/link_trouble.h"
+#include "node/link/link_problem.h"
 
 #include "base/mem.h"
 #include "base/trace.h"
@@ -32,7 +32,7 @@ static const struct {
     {"unreachable", "there is no way to that address: check it, the network and routes"},
 };
 
-const char *link_trouble_cure(const struct error *why)
+const char *link_problem_advice(const struct error *why)
 {
     if (why->code == E_TOOBIG || why->code == E_INVALID)
         return "no master's port for nodes answers there: " NODE_PORT;
@@ -41,7 +41,7 @@ const char *link_trouble_cure(const struct error *why)
     return "check that it is a master's address for nodes, and see the master's log";
 }
 
-bool link_trouble_is_news(struct link_trouble *t, const char *text, uint64_t now_ms)
+bool link_problem_is_due(struct link_problem *t, const char *text, uint64_t now_ms)
 {
     char cut[sizeof t->said];
     snprintf(cut, sizeof cut, "%s", text);
@@ -52,12 +52,12 @@ bool link_trouble_is_news(struct link_trouble *t, const char *text, uint64_t now
     return true;
 }
 
-void link_trouble_say(struct link_trouble *t, const char *node, const char *address,
-                      const struct error *why, uint64_t now_ms)
+void link_problem_report(struct link_problem *t, const char *node, const char *address,
+                         const struct error *why, uint64_t now_ms)
 {
-    const char *cure = link_trouble_cure(why);
+    const char *cure = link_problem_advice(why);
     bool named = strstr(why->text, address) != NULL;
-    if (link_trouble_is_news(t, cure, now_ms))
+    if (link_problem_is_due(t, cure, now_ms))
         trace_warn("node", "%s cannot join: %s%s%s; %s. It keeps trying.", node,
                    named ? "" : address, named ? "" : ": ", why->text, cure);
 }

@@ -1,7 +1,7 @@
-/* Which nodes have a problem (actors/remote_nodes/node_troubles.h). */
+/* Which nodes have a problem (actors/remote_nodes/node_problems.h). */
 #include "actors/fixture.h"
 
-#include "actors/remote_nodes/node_troubles.h"
+#include "actors/remote_nodes/node_problems.h"
 
 static void report(struct fixture *s, const char *node, const char *conditions)
 {
@@ -9,9 +9,9 @@ static void report(struct fixture *s, const char *node, const char *conditions)
     fixture_set_status(s, kind_node, node, status);
 }
 
-static struct gate_nodes nodes_of(const struct node_troubles *t, struct gate_status *status)
+static struct gate_nodes nodes_of(const struct node_problems *t, struct gate_status *status)
 {
-    node_troubles_report(t, status);
+    node_problems_report(t, status);
     return status->nodes;
 }
 
@@ -26,7 +26,7 @@ static void nodes_are_listed_while_they_have_a_problem(void **state)
     struct fixture *s = fixture_open(&fixture_times);
     fixture_create_node(s, "n1");
     fixture_create(s, kind_node, "{'metadata':{'name':'n2'}}"); /* has not reported yet */
-    struct node_troubles *t = node_troubles_new(s->world);
+    struct node_problems *t = node_problems_new(s->world);
     struct gate_status status = {0};
     struct gate_nodes n = nodes_of(t, &status);
     assert_true(n.count == 2 && n.ready == 1 && n.troubled == 1);
@@ -54,7 +54,7 @@ static void nodes_are_listed_while_they_have_a_problem(void **state)
     n = nodes_of(t, &status);
     assert_true(n.count == 1 && n.ready == 1 && n.troubled == 0);
     gate_status_free(&status);
-    node_troubles_free(t);
+    node_problems_free(t);
     fixture_close(s);
 }
 
@@ -62,7 +62,7 @@ static void the_first_names_are_shown(void **state)
 {
     (void)state;
     struct fixture *s = fixture_open(&fixture_times);
-    struct node_troubles *t = node_troubles_new(s->world);
+    struct node_problems *t = node_problems_new(s->world);
     for (int i = 19; i >= 0; i--) {
         mem_auto char *node = mem_printf("{'metadata':{'name':'n%02d'}}", i * 7 % 20);
         fixture_create(s, kind_node, node);
@@ -75,7 +75,7 @@ static void the_first_names_are_shown(void **state)
         assert_string_equal(n.first[i].name, name);
     }
     gate_status_free(&status);
-    node_troubles_free(t);
+    node_problems_free(t);
     fixture_close(s);
 }
 

@@ -1,4 +1,4 @@
-#include "node/link/join_token.h"
+#include "node/link/node_token.h"
 
 #include "base/buf.h"
 #include "base/text_file.h"
@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static int token_read(struct join_token *t, struct error *err)
+static int token_read(struct node_token *t, struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
     int rc = text_file_read(t->file, &text, err);
@@ -17,16 +17,16 @@ static int token_read(struct join_token *t, struct error *err)
         return error_set(err, E_INVALID, "token file %s is empty", t->file);
     const char *note = memchr(token.p, ' ', token.n); /* "TOKEN # of May" */
     if (note) token.n = (size_t)(note - token.p);
-    if (token.n > JOIN_TOKEN_MAX)
+    if (token.n > NODE_TOKEN_MAX)
         return error_set(err, E_INVALID, "token file %s: a join token has at most %d characters",
-                         t->file, JOIN_TOKEN_MAX);
+                         t->file, NODE_TOKEN_MAX);
     snprintf(t->text, sizeof t->text, "%.*s", STR_ARGS(token));
     return 0;
 }
 
-int join_token_open(struct join_token *t, const char *given, const char *file, struct error *err)
+int node_token_open(struct node_token *t, const char *given, const char *file, struct error *err)
 {
-    *t = (struct join_token){.file = given ? NULL : file};
+    *t = (struct node_token){.file = given ? NULL : file};
     if (!given && !file)
         return error_set(
             err, E_INVALID,
@@ -34,14 +34,14 @@ int join_token_open(struct join_token *t, const char *given, const char *file, s
             "the masters accept (their --join-tokens; DIR/join-token of 'logship up')");
     if (!given) return token_read(t, err);
     struct str token = text_trim(str_of(given)); /* "$(cat FILE)" */
-    if (token.n > JOIN_TOKEN_MAX)
+    if (token.n > NODE_TOKEN_MAX)
         return error_set(err, E_INVALID, "--token: a join token has at most %d characters",
-                         JOIN_TOKEN_MAX);
+                         NODE_TOKEN_MAX);
     snprintf(t->text, sizeof t->text, "%.*s", STR_ARGS(token));
     return 0;
 }
 
-const char *join_token_now(struct join_token *t, uint64_t now_ms)
+const char *node_token_now(struct node_token *t, uint64_t now_ms)
 {
     struct error err = {0};
     bool missed = t->missing;

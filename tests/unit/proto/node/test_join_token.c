@@ -1,6 +1,6 @@
 /* The text that `logship join` is given. */
 #include "base/mem.h"
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -27,8 +27,8 @@ static void addresses_come_as_people_write_them(void **state)
                                            {":1", NULL}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         mem_auto char *text = mem_printf(" master." TOKEN "@%s", cases[i][0]);
-        struct invitation t = {0};
-        assert_int_equal(invitation_parse(str_of(text), &t, NULL), cases[i][1] ? 0 : E_INVALID);
+        struct join_token t = {0};
+        assert_int_equal(join_token_parse(str_of(text), &t, NULL), cases[i][1] ? 0 : E_INVALID);
         assert_string_equal(t.address, cases[i][1] ? cases[i][1] : "");
         assert_int_equal(t.master, cases[i][1] != NULL);
     }
@@ -38,15 +38,15 @@ static void no_part_of_a_token_is_one_and_errors_do_not_show_it(void **state)
 {
     (void)state;
     static const char whole[] = "node." TOKEN;
-    struct invitation t;
+    struct join_token t;
     struct error err = {0};
     for (size_t n = 0; n < sizeof whole - 1; n++) {
-        assert_int_equal(invitation_parse((struct str){whole, n}, &t, &err), E_INVALID);
+        assert_int_equal(join_token_parse((struct str){whole, n}, &t, &err), E_INVALID);
         assert_null(strstr(err.text, SECRET));
     }
-    assert_int_equal(invitation_parse(STR("admin." TOKEN), &t, &err), E_INVALID);
-    assert_int_equal(invitation_parse(STR("node." TOKEN ".0"), &t, &err), E_INVALID);
-    assert_int_equal(invitation_parse(str_of(whole), &t, &err), 0);
+    assert_int_equal(join_token_parse(STR("admin." TOKEN), &t, &err), E_INVALID);
+    assert_int_equal(join_token_parse(STR("node." TOKEN ".0"), &t, &err), E_INVALID);
+    assert_int_equal(join_token_parse(str_of(whole), &t, &err), 0);
     assert_string_equal(t.secret, SECRET);
 }
 

@@ -1,7 +1,7 @@
 /* What a node does now and then for its runtime: rotates logs, collects images, and measures what
  * runs short. Blocking, for worker threads. */
-#ifndef LOGSHIP_NODE_RUNTIME_UPKEEP_H
-#define LOGSHIP_NODE_RUNTIME_UPKEEP_H
+#ifndef LOGSHIP_NODE_RUNTIME_HOUSEKEEPING_H
+#define LOGSHIP_NODE_RUNTIME_HOUSEKEEPING_H
 
 #include "node/pod/eviction.h"
 #include "node/runtime/runtime.h"

@@ -1,5 +1,5 @@
-/* What a pod's network carries (node/runtime/pod_figures.h). */
-#include "node/runtime/pod_figures.h"
+/* What a pod's network carries (node/runtime/pod_stats.h). */
+#include "node/runtime/pod_stats.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

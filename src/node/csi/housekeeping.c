@@ -179,8 +179,8 @@ static void measure_volume(struct csi_job *j)
     r.path = j->paths.target;
     if (j->paths.staging && csi_driver_can(&j->driver, CSI_STAGES))
         r.staging_path = j->paths.staging;
-    struct csi_figures *f = &j->figures;
-    *f = (struct csi_figures){.known = csi_job_call(j, CSI_STATS, &r, &all, NULL) == 0};
+    struct csi_stats *f = &j->stats;
+    *f = (struct csi_stats){.known = csi_job_call(j, CSI_STATS, &r, &all, NULL) == 0};
     if (j->status == CSI_UNIMPLEMENTED) j->unable |= 1U << CSI_MEASURES;
     for (size_t i = 0; all && i < all->n_usages; i++) {
         const Csi__Usage *u = all->usages[i];
@@ -196,7 +196,7 @@ static void measure_volume(struct csi_job *j)
     csi_answer_free(all);
 }
 
-int csi_job_upkeep(struct csi_job *j, struct error *err)
+int csi_job_housekeeping(struct csi_job *j, struct error *err)
 {
     if (csi_driver_can(&j->driver, CSI_MEASURES) && csi_field(j->record, "claim").n)
         measure_volume(j);

@@ -1,4 +1,4 @@
-#include "cli/past/text/troubles_text.h"
+#include "cli/past/text/symptoms_text.h"
 
 #include "base/mem.h"
 #include "cli/past/text/local_time.h"
@@ -7,13 +7,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-struct trouble_page {
+struct symptom_page {
     const struct time_zone *zone;
     bool with_namespaces;
     struct grid *grid;
 };
 
-static void put_line(struct trouble_page *p, enum grid_style style, struct buf *text)
+static void put_line(struct symptom_page *p, enum grid_style style, struct buf *text)
 {
     grid_cell(p->grid, style, buf_str(text));
     grid_end_row(p->grid);
@@ -26,40 +26,40 @@ static void put_field(struct mp map, const char *key, struct buf *out)
     if (text.n) buf_append(out, text.p, text.n);
 }
 
-void put_time_before(struct mp trouble, struct mp change, struct buf *out)
+void put_time_before(struct mp symptom, struct mp change, struct buf *out)
 {
     int64_t began_us = 0, changed_us = 0;
-    time_parse(mp_str(mp_path(trouble, "from.time")), &began_us);
+    time_parse(mp_str(mp_path(symptom, "from.time")), &began_us);
     time_parse(mp_str(mp_get(change, "time")), &changed_us);
     int64_t seconds = (began_us - changed_us) / 1000000;
     buf_printf(out, "%" PRId64 " s %s", seconds < 0 ? -seconds : seconds,
                seconds < 0 ? "after" : "before");
 }
 
-static bool is_unseen(struct mp trouble)
+static bool is_unseen(struct mp symptom)
 {
-    return mp_is(mp_get(trouble, "reason"), "unseen");
+    return mp_is(mp_get(symptom, "reason"), "unseen");
 }
 
 /* --- causes --- */
 
-static void put_sentence(const struct trouble_page *p, struct mp of, struct mp trouble,
+static void put_sentence(const struct symptom_page *p, struct mp of, struct mp symptom,
                          struct buf *out)
 {
     struct str ns = mp_str(mp_get(of, "namespace"));
     put_field(of, "text", out);
-    if (ns.n && (p->with_namespaces || !str_eq(ns, mp_str(mp_get(trouble, "namespace")))))
+    if (ns.n && (p->with_namespaces || !str_eq(ns, mp_str(mp_get(symptom, "namespace")))))
         buf_printf(out, " (in %.*s)", STR_ARGS(ns));
 }
 
-static void put_likely(struct trouble_page *p, struct mp trouble)
+static void put_likely(struct symptom_page *p, struct mp symptom)
 {
     buf_auto struct buf text = BUF_INIT;
     const char *label = "Likely cause: ";
-    for (struct mp_iter it = mp_items(mp_get(trouble, "likely")); mp_iter_next(&it);
+    for (struct mp_iter it = mp_items(mp_get(symptom, "likely")); mp_iter_next(&it);
          label = "And: ") {
         buf_puts(&text, label);
-        put_sentence(p, it.value, trouble, &text);
+        put_sentence(p, it.value, symptom, &text);
         put_line(p, GRID_BOLD, &text);
         buf_puts(&text, "  at ");
         put_local_text(p->zone, mp_str(mp_get(it.value, "time")), &text);
@@ -68,11 +68,11 @@ static void put_likely(struct trouble_page *p, struct mp trouble)
         put_field(it.value, "evidence", &text);
         put_line(p, GRID_PLAIN, &text);
     }
-    if (mp_is(mp_get(trouble, "verdict"), "likely")) return;
-    if (mp_is(mp_get(trouble, "verdict"), "hidden")) {
+    if (mp_is(mp_get(symptom, "verdict"), "likely")) return;
+    if (mp_is(mp_get(symptom, "verdict"), "hidden")) {
         buf_puts(&text, "Likely cause: a change that you may not see");
-    } else if (is_unseen(trouble)) {
-        put_field(trouble, "text", &text);
+    } else if (is_unseen(symptom)) {
+        put_field(symptom, "text", &text);
         buf_puts(&text, "; if something is wrong with it, the cause is unknown");
     } else {
         buf_puts(&text, "Cause unknown: the log has no change that is shown to have done it");
@@ -80,18 +80,18 @@ static void put_likely(struct trouble_page *p, struct mp trouble)
     put_line(p, GRID_BOLD, &text);
 }
 
-static void put_others(struct trouble_page *p, struct mp trouble, const char *key,
+static void put_others(struct symptom_page *p, struct mp symptom, const char *key,
                        const char *title)
 {
     buf_auto struct buf text = BUF_INIT;
-    if (!mp_get(trouble, key).count) return;
+    if (!mp_get(symptom, key).count) return;
     buf_puts(&text, title);
     put_line(p, GRID_PLAIN, &text);
-    for (struct mp_iter it = mp_items(mp_get(trouble, key)); mp_iter_next(&it);) {
+    for (struct mp_iter it = mp_items(mp_get(symptom, key)); mp_iter_next(&it);) {
         buf_puts(&text, "  ");
         put_local_text(p->zone, mp_str(mp_get(it.value, "time")), &text);
         buf_puts(&text, "  ");
-        put_sentence(p, it.value, trouble, &text);
+        put_sentence(p, it.value, symptom, &text);
         if (mp_get(it.value, "evidence").type == MP_STR) {
             buf_puts(&text, "; ");
             put_field(it.value, "evidence", &text);
@@ -102,9 +102,9 @@ static void put_others(struct trouble_page *p, struct mp trouble, const char *ke
 
 /* --- troubles --- */
 
-static void put_pods(struct mp trouble, struct buf *out)
+static void put_pods(struct mp symptom, struct buf *out)
 {
-    struct mp pods = mp_get(trouble, "pods");
+    struct mp pods = mp_get(symptom, "pods");
     const char *joint = "  pods: ";
     for (struct mp_iter it = mp_items(pods); mp_iter_next(&it); joint = ", ") {
         buf_puts(out, joint);
@@ -112,47 +112,47 @@ static void put_pods(struct mp trouble, struct buf *out)
         if (mp_get(it.value, "node").type == MP_STR) buf_puts(out, " on ");
         put_field(it.value, "node", out);
     }
-    int64_t more = mp_i64(mp_get(trouble, "podCount"), 0) - pods.count;
+    int64_t more = mp_i64(mp_get(symptom, "podCount"), 0) - pods.count;
     if (pods.count && more > 0) buf_printf(out, " and %" PRId64 " more", more);
 }
 
-static void put_trouble(struct trouble_page *p, struct mp trouble)
+static void put_symptom(struct symptom_page *p, struct mp symptom)
 {
     buf_auto struct buf text = BUF_INIT;
-    struct str to = mp_str(mp_path(trouble, "to.time"));
+    struct str to = mp_str(mp_path(symptom, "to.time"));
     buf_puts(&text, "Trouble: ");
-    put_sentence(p, trouble, trouble, &text);
+    put_sentence(p, symptom, symptom, &text);
     buf_puts(&text, to.n ? ", from " : ", since ");
-    put_local_text(p->zone, mp_str(mp_path(trouble, "from.time")), &text);
+    put_local_text(p->zone, mp_str(mp_path(symptom, "from.time")), &text);
     if (to.n) buf_puts(&text, " to ");
     if (to.n) put_local_text(p->zone, to, &text);
     put_line(p, to.n ? GRID_YELLOW : GRID_RED, &text);
-    if (mp_get(trouble, "message").type == MP_STR) {
+    if (mp_get(symptom, "message").type == MP_STR) {
         buf_puts(&text, "  ");
-        put_field(trouble, "message", &text);
+        put_field(symptom, "message", &text);
         put_line(p, GRID_PLAIN, &text);
     }
-    put_pods(trouble, &text);
+    put_pods(symptom, &text);
     if (text.len) put_line(p, GRID_PLAIN, &text);
 }
 
 /* The revision of its likely cause; 0: there is none. */
-static int64_t cause_of(struct mp trouble)
+static int64_t cause_of(struct mp symptom)
 {
-    return mp_i64(mp_get(mp_at(mp_get(trouble, "likely"), 0), "revision"), 0);
+    return mp_i64(mp_get(mp_at(mp_get(symptom, "likely"), 0), "revision"), 0);
 }
 
 /* `rest` stands at the first trouble of the paragraph, `told` at its mark. */
-static void put_paragraph(struct trouble_page *p, struct mp_iter rest, bool *told)
+static void put_paragraph(struct symptom_page *p, struct mp_iter rest, bool *told)
 {
     buf_auto struct buf text = BUF_INIT;
     struct mp first = rest.value;
     int64_t cause = cause_of(first), hidden = mp_i64(mp_get(first, "hidden"), 0);
     put_likely(p, first);
-    if (!is_unseen(first)) put_trouble(p, first);
+    if (!is_unseen(first)) put_symptom(p, first);
     for (told++; cause && mp_iter_next(&rest); told++) {
         if (cause_of(rest.value) != cause) continue;
-        put_trouble(p, rest.value);
+        put_symptom(p, rest.value);
         *told = true;
     }
     put_others(p, first, "possible", "Connected, but not shown to have done it:");
@@ -163,13 +163,13 @@ static void put_paragraph(struct trouble_page *p, struct mp_iter rest, bool *tol
     put_line(p, GRID_DIM, &text);
 }
 
-void put_troubles(const struct time_zone *zone, struct mp troubles, bool with_namespaces,
+void put_symptoms(const struct time_zone *zone, struct mp symptoms, bool with_namespaces,
                   struct grid *out)
 {
-    struct trouble_page p = {zone, with_namespaces, out};
-    mem_auto bool *told = mem_zalloc((troubles.count + 1) * sizeof *told);
+    struct symptom_page p = {zone, with_namespaces, out};
+    mem_auto bool *told = mem_zalloc((symptoms.count + 1) * sizeof *told);
     size_t i = 0;
-    for (struct mp_iter it = mp_items(troubles); mp_iter_next(&it); i++) {
+    for (struct mp_iter it = mp_items(symptoms); mp_iter_next(&it); i++) {
         if (told[i]) continue;
         if (i) put_line(&p, GRID_PLAIN, &BUF_INIT);
         put_paragraph(&p, it, &told[i]);

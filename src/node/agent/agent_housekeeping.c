@@ -3,7 +3,7 @@
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
-#include "node/runtime/upkeep.h"
+#include "node/runtime/housekeeping.h"
 #include "proto/object/pod_resources.h"
 
 #include <stdio.h>
@@ -14,27 +14,27 @@ enum {
     EVICT_GRACE_MS = 1000,
 };
 
-struct upkeep_container {
+struct housekeeping_container {
     char name[64], id[WORKER_ID];
     unsigned attempt;
     int64_t disk; /* bytes in its own file system; -1: unknown */
 };
 
 /* A pod that runs, copied for the worker thread, and what was measured. */
-struct upkeep_pod {
+struct housekeeping_pod {
     struct uid uid;
     struct pod_brief brief;
-    struct upkeep_container *containers;
+    struct housekeeping_container *containers;
     size_t count;
     int64_t memory, disk;
     char *full_volume;
-    struct agent_figures figures;
+    struct agent_stats stats;
 };
 
-struct upkeep {
+struct housekeeping {
     uv_work_t work;
     struct agent *agent;
-    struct upkeep_pod *pods;
+    struct housekeeping_pod *pods;
     size_t count;
     bool collect, reclaim; /* look for unused images, and for released volumes */
     bool disk;             /* measure what pods write */
@@ -53,7 +53,7 @@ static void ignore_event(void *ctx, const char *container, bool warning, const c
 
 /* --- on the worker thread --- */
 
-static void measure_disk(struct upkeep *u)
+static void measure_disk(struct housekeeping *u)
 {
     struct container_disk *disks;
     size_t count;
@@ -61,12 +61,12 @@ static void measure_disk(struct upkeep *u)
     if (runtime_list_disk(u->agent->runtime, &disks, &count, NULL) < 0) return;
     for (size_t i = 0; i < count; i++) map_put(&by_id, disks[i].id, strlen(disks[i].id), &disks[i]);
     for (size_t i = 0; i < u->count; i++) {
-        struct upkeep_pod *p = &u->pods[i];
+        struct housekeeping_pod *p = &u->pods[i];
         const struct runtime_pod pod = {
             .runtime = u->agent->runtime, .brief = &p->brief, .event = ignore_event};
         p->disk = runtime_pod_disk(&pod, &p->full_volume);
         for (size_t k = 0; k < p->count; k++) {
-            struct upkeep_container *c = &p->containers[k];
+            struct housekeeping_container *c = &p->containers[k];
             const struct container_disk *d = map_get(&by_id, c->id, strlen(c->id));
             c->disk = d ? d->bytes : -1;
             if (d) p->disk += d->bytes;
@@ -76,19 +76,19 @@ static void measure_disk(struct upkeep *u)
     mem_free(disks);
 }
 
-static void upkeep_run(uv_work_t *work)
+static void housekeeping_run(uv_work_t *work)
 {
-    struct upkeep *u = work->data;
+    struct housekeeping *u = work->data;
     struct runtime *r = u->agent->runtime;
     for (size_t i = 0; i < u->count; i++) {
-        struct upkeep_pod *p = &u->pods[i];
+        struct housekeeping_pod *p = &u->pods[i];
         const struct runtime_pod pod = {.runtime = r, .brief = &p->brief, .event = ignore_event};
         for (size_t k = 0; k < p->count; k++) {
-            const struct upkeep_container *c = &p->containers[k];
+            const struct housekeeping_container *c = &p->containers[k];
             runtime_rotate_log(&pod, c->name, c->attempt, c->id);
         }
-        if (p->count) runtime_pod_traffic(&pod, p->containers[0].id, &p->figures.traffic);
-        p->figures.claim_count = runtime_pod_claims(&pod, &p->figures.claims);
+        if (p->count) runtime_pod_traffic(&pod, p->containers[0].id, &p->stats.traffic);
+        p->stats.claim_count = runtime_pod_claims(&pod, &p->stats.claims);
     }
     runtime_update_cgroups(r);
     if (u->reclaim) runtime_reclaim_volumes(r);
@@ -119,10 +119,10 @@ static int64_t pod_amount(const struct pod_brief *b, const char *which, const ch
     return amount_of_pod(doc_path(b->body, "spec"), which, str_of(resource)).milli / 1000;
 }
 
-static char *container_over_limit(const struct upkeep_pod *p)
+static char *container_over_limit(const struct housekeeping_pod *p)
 {
     for (size_t i = 0; i < p->count; i++) {
-        const struct upkeep_container *c = &p->containers[i];
+        const struct housekeeping_container *c = &p->containers[i];
         for (struct mp_iter it = mp_items(doc_path(p->brief.body, "spec.containers"));
              mp_iter_next(&it);) {
             struct amount limit = amount_of_container(it.value, "limits", STR("ephemeral-storage"));
@@ -135,7 +135,7 @@ static char *container_over_limit(const struct upkeep_pod *p)
     return NULL;
 }
 
-static char *volume_over_limit(const struct upkeep_pod *p)
+static char *volume_over_limit(const struct housekeeping_pod *p)
 {
     struct str limit = {0};
     for (struct mp_iter it = mp_items(doc_path(p->brief.body, "spec.volumes")); mp_iter_next(&it);)
@@ -146,7 +146,7 @@ static char *volume_over_limit(const struct upkeep_pod *p)
 }
 
 /* Ends pods that write more than their own limits allow. */
-static void check_disk_limits(struct agent *a, const struct upkeep_pod *p)
+static void check_disk_limits(struct agent *a, const struct housekeeping_pod *p)
 {
     struct agent_pod *pod = map_get(&a->pods, p->uid.bytes, sizeof p->uid.bytes);
     int64_t limit = pod_amount(&p->brief, "limits", "ephemeral-storage");
@@ -163,12 +163,12 @@ static void check_disk_limits(struct agent *a, const struct upkeep_pod *p)
     if (text) pod_evict(pod, 0, text);
 }
 
-static void evict_one(struct agent *a, const struct upkeep *u)
+static void evict_one(struct agent *a, const struct housekeeping *u)
 {
     const char *resource = eviction_resource(u->scarce);
     struct eviction_candidate *list = mem_zalloc((u->count + 1) * sizeof *list);
     for (size_t i = 0; i < u->count; i++) {
-        const struct upkeep_pod *p = &u->pods[i];
+        const struct housekeeping_pod *p = &u->pods[i];
         list[i] = (struct eviction_candidate){
             .priority = mp_i64(doc_path(p->brief.body, "spec.priority"), 0),
             .used = u->scarce == SIGNAL_MEMORY ? p->memory : p->disk,
@@ -177,7 +177,7 @@ static void evict_one(struct agent *a, const struct upkeep *u)
     }
     int chosen = eviction_choose(list, u->count);
     if (chosen >= 0) {
-        const struct upkeep_pod *p = &u->pods[chosen];
+        const struct housekeeping_pod *p = &u->pods[chosen];
         struct agent_pod *pod = map_get(&a->pods, p->uid.bytes, sizeof p->uid.bytes);
         mem_auto char *text = mem_printf(
             "The node was low on resource: %s. The pod was using %lldKi, its request is %lldKi. ",
@@ -188,7 +188,7 @@ static void evict_one(struct agent *a, const struct upkeep *u)
     mem_free(list);
 }
 
-static void note_pressures(struct agent *a, const struct upkeep *u)
+static void note_pressures(struct agent *a, const struct housekeeping *u)
 {
     bool changed = false;
     a->pressures = u->pressures;
@@ -200,47 +200,47 @@ static void note_pressures(struct agent *a, const struct upkeep *u)
     if (changed) agent_send_node_status(a);
 }
 
-static void take_figures(struct agent *a, struct upkeep_pod *p)
+static void take_stats(struct agent *a, struct housekeeping_pod *p)
 {
     struct agent_pod *pod = map_get(&a->pods, p->uid.bytes, sizeof p->uid.bytes);
     if (!pod) return;
-    struct agent_figures old = pod->figures;
-    pod->figures = p->figures;
-    p->figures = old;
+    struct agent_stats old = pod->stats;
+    pod->stats = p->stats;
+    p->stats = old;
 }
 
-static void upkeep_free(struct upkeep *u)
+static void housekeeping_free(struct housekeeping *u)
 {
     for (size_t i = 0; i < u->count; i++) {
         pod_brief_free(&u->pods[i].brief);
         mem_free(u->pods[i].containers);
         mem_free(u->pods[i].full_volume);
-        mem_free(u->pods[i].figures.claims);
+        mem_free(u->pods[i].stats.claims);
     }
     mem_free(u->pods);
     mem_free(u);
 }
 
-static void upkeep_done(uv_work_t *work, int status)
+static void housekeeping_done(uv_work_t *work, int status)
 {
     (void)status;
-    struct upkeep *u = work->data;
+    struct housekeeping *u = work->data;
     struct agent *a = u->agent;
     a->jobs--;
     a->tidying = false;
     if (!a->stopping) {
         note_pressures(a, u);
-        for (size_t i = 0; i < u->count; i++) take_figures(a, &u->pods[i]);
+        for (size_t i = 0; i < u->count; i++) take_stats(a, &u->pods[i]);
         for (size_t i = 0; u->disk && i < u->count; i++) check_disk_limits(a, &u->pods[i]);
         if (u->scarce != SIGNALS) evict_one(a, u);
     }
-    upkeep_free(u);
+    housekeeping_free(u);
 }
 
 /* Copies a running pod. True: it has limits on what it writes. */
-static bool upkeep_add(struct upkeep *u, const struct agent_pod *p)
+static bool housekeeping_add(struct housekeeping *u, const struct agent_pod *p)
 {
-    struct upkeep_pod *to = &u->pods[u->count++];
+    struct housekeeping_pod *to = &u->pods[u->count++];
     to->uid = p->uid;
     pod_brief_copy(&p->brief, &to->brief);
     to->containers = mem_zalloc((p->worker.count + 1) * sizeof *to->containers);
@@ -248,7 +248,7 @@ static bool upkeep_add(struct upkeep *u, const struct agent_pod *p)
         const struct worker_container *c = &p->worker.containers[i];
         struct container_usage used;
         if (c->state != CONTAINER_RUNNING) continue;
-        struct upkeep_container *copy = &to->containers[to->count++];
+        struct housekeeping_container *copy = &to->containers[to->count++];
         snprintf(copy->name, sizeof copy->name, "%s", c->name);
         snprintf(copy->id, sizeof copy->id, "%s", c->id);
         copy->attempt = c->restarts;
@@ -261,12 +261,12 @@ static bool upkeep_add(struct upkeep *u, const struct agent_pod *p)
     return limited;
 }
 
-void agent_upkeep(struct agent *a)
+void agent_housekeeping(struct agent *a)
 {
     uint64_t now_ms = agent_now_ms(a);
     struct agent_pod *p;
     if (a->tidying || a->stopping) return;
-    struct upkeep *u = mem_new(struct upkeep);
+    struct housekeeping *u = mem_new(struct housekeeping);
     u->work.data = u;
     u->agent = a;
     u->now_ms = now_ms;
@@ -278,10 +278,10 @@ void agent_upkeep(struct agent *a)
     if (u->reclaim) a->reclaimed_ms = now_ms;
     u->pods = mem_zalloc((a->pods.count + 1) * sizeof *u->pods);
     for (size_t i = 0; (p = map_next(&a->pods, &i));) {
-        if (p->worker.sandbox == SANDBOX_READY && !p->worker.stopping && upkeep_add(u, p))
+        if (p->worker.sandbox == SANDBOX_READY && !p->worker.stopping && housekeeping_add(u, p))
             u->disk = true;
     }
     a->tidying = true;
     a->jobs++;
-    uv_queue_work(&a->loop, &u->work, upkeep_run, upkeep_done);
+    uv_queue_work(&a->loop, &u->work, housekeeping_run, housekeeping_done);
 }

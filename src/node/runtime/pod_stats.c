@@ -1,4 +1,4 @@
-#include "node/runtime/pod_figures.h"
+#include "node/runtime/pod_stats.h"
 
 #include "base/mem.h"
 #include "node/csi/csi.h"
@@ -23,10 +23,10 @@ static bool read_interface(struct str line, struct pod_traffic *out)
     if (!name.n || name.n >= sizeof out->interface || str_is(name, "lo")) return false;
     while (count < FIELDS && str_split(&line, ' ', &word))
         if (word.n && !str_to_u64(word, &fields[count++])) return false;
-    if (count < SENT + TRAFFIC_FIGURES) return false;
+    if (count < SENT + TRAFFIC_COUNTERS) return false;
     *out = (struct pod_traffic){0};
     memcpy(out->interface, name.p, name.n);
-    for (unsigned i = 0; i < TRAFFIC_FIGURES; i++) {
+    for (unsigned i = 0; i < TRAFFIC_COUNTERS; i++) {
         out->received[i] = fields[i];
         out->sent[i] = fields[SENT + i];
     }
@@ -58,10 +58,10 @@ bool runtime_pod_traffic(const struct runtime_pod *p, const char *container,
 
 /* Drivers measure their own volumes. Network file systems are left out: one that hangs would stop the node's upkeep. */
 static bool claim_measure(const struct pod_environment *v, struct str volume,
-                          struct claim_figures *out)
+                          struct claim_stats *out)
 {
     struct statvfs fs;
-    struct csi_figures told;
+    struct csi_stats told;
     if (v->volumes.csi && csi_measure(v->volumes.csi, v->context.uid, str_of(out->name), &told)) {
         out->size = told.size, out->free = told.free, out->used = told.used;
         out->inodes = told.inodes, out->inodes_free = told.inodes_free;
@@ -77,7 +77,7 @@ static bool claim_measure(const struct pod_environment *v, struct str volume,
     return true;
 }
 
-size_t runtime_pod_claims(const struct runtime_pod *p, struct claim_figures **out)
+size_t runtime_pod_claims(const struct runtime_pod *p, struct claim_stats **out)
 {
     struct pod_environment v;
     size_t count = 0, cap = 0;
@@ -85,7 +85,7 @@ size_t runtime_pod_claims(const struct runtime_pod *p, struct claim_figures **ou
     pod_environment_open(p, &v);
     for (struct mp_iter it = mp_items(doc_path(p->brief->body, "spec.volumes"));
          mp_iter_next(&it);) {
-        struct claim_figures one = {0};
+        struct claim_stats one = {0};
         if (!pod_claim_name(str_of(p->brief->name), it.value, one.name)) continue;
         if (!claim_measure(&v, mp_str(mp_get(it.value, "name")), &one)) continue;
         mem_grow(*out, count, cap, 2);

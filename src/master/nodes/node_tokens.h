@@ -1,17 +1,17 @@
 /* The tokens with which nodes join: a text file as proto/node/token_lines.h reads it.
  * It is read again when its time or size changes, so tokens are added and withdrawn by editing it.
  * One thread. */
-#ifndef LOGSHIP_MASTER_NODES_JOIN_TOKENS_H
-#define LOGSHIP_MASTER_NODES_JOIN_TOKENS_H
+#ifndef LOGSHIP_MASTER_NODES_NODE_TOKENS_H
+#define LOGSHIP_MASTER_NODES_NODE_TOKENS_H
 
 #include "base/error.h"
 #include "base/str.h"
 
-struct join_tokens;
+struct node_tokens;
 
-int join_tokens_open(struct join_tokens **out, const char *file, struct error *err);
+int node_tokens_open(struct node_tokens **out, const char *file, struct error *err);
 /* Compares in constant time. If the file is missing or cannot be read, no token is allowed. */
-bool join_tokens_allow(struct join_tokens *t, struct str token);
-void join_tokens_close(struct join_tokens *t);
+bool node_tokens_allow(struct node_tokens *t, struct str token);
+void node_tokens_close(struct node_tokens *t);
 
 #endif

@@ -1,4 +1,4 @@
-#include "node/runtime/upkeep.h"
+#include "node/runtime/housekeeping.h"
 
 #include "base/clock.h"
 #include "base/mem.h"

@@ -6,8 +6,8 @@
  *               CA vouches for
  *
  * A cluster keeps each token as a Secret in kube-system. That has a digest in place of the token, and no data. */
-#ifndef LOGSHIP_PROTO_NODE_INVITATION_H
-#define LOGSHIP_PROTO_NODE_INVITATION_H
+#ifndef LOGSHIP_PROTO_NODE_JOIN_TOKEN_H
+#define LOGSHIP_PROTO_NODE_JOIN_TOKEN_H
 
 #include "base/error.h"
 #include "base/str.h"
@@ -30,15 +30,15 @@
 #define NODE_USER_PREFIX "system:node:"
 #define NODE_GROUP       "system:nodes"
 
-enum { INVITATION_ID = 8, INVITATION_SECRET = 32, INVITATION_AUTHORITY = 64 }; /* digits */
+enum { JOIN_TOKEN_ID = 8, JOIN_TOKEN_SECRET = 32, JOIN_TOKEN_CA_ID = 64 }; /* digits */
 
-struct invitation {
+struct join_token {
     bool master;
-    char id[INVITATION_ID + 1], secret[INVITATION_SECRET + 1], authority[INVITATION_AUTHORITY + 1];
+    char id[JOIN_TOKEN_ID + 1], secret[JOIN_TOKEN_SECRET + 1], authority[JOIN_TOKEN_CA_ID + 1];
     char address[272]; /* host:port; "": the text has none */
 };
 /* The port is 6443 unless one is given. The error never repeats the text, which is a secret. */
-int invitation_parse(struct str text, struct invitation *out, struct error *err);
+int join_token_parse(struct str text, struct join_token *out, struct error *err);
 
 /* Of "host:port", without the brackets around an IPv6 address. */
 struct str address_host(const char *address);

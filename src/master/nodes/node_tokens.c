@@ -1,4 +1,4 @@
-#include "master/nodes/join_tokens.h"
+#include "master/nodes/node_tokens.h"
 
 #include "base/mem.h"
 #include "base/text_file.h"
@@ -8,7 +8,7 @@
 #include <sodium.h>
 #include <sys/stat.h>
 
-struct join_tokens {
+struct node_tokens {
     char *file;
     struct timespec changed;
     off_t size;
@@ -16,7 +16,7 @@ struct join_tokens {
 };
 
 /* The time and size are those before reading: if the file changes meanwhile, it is read again. */
-static int tokens_read(struct join_tokens *t, struct error *err)
+static int tokens_read(struct node_tokens *t, struct error *err)
 {
     struct stat st;
     buf_clear(&t->text);
@@ -31,7 +31,7 @@ static int tokens_read(struct join_tokens *t, struct error *err)
     return rc ? error_wrap(err, rc, "join tokens") : 0;
 }
 
-static void tokens_refresh(struct join_tokens *t)
+static void tokens_refresh(struct node_tokens *t)
 {
     struct stat st;
     bool there = stat(t->file, &st) == 0;
@@ -46,23 +46,23 @@ static void tokens_refresh(struct join_tokens *t)
     }
 }
 
-int join_tokens_open(struct join_tokens **out, const char *file, struct error *err)
+int node_tokens_open(struct node_tokens **out, const char *file, struct error *err)
 {
-    struct join_tokens *t = mem_new(struct join_tokens);
+    struct node_tokens *t = mem_new(struct node_tokens);
     t->file = mem_strdup(file);
     int rc = tokens_read(t, err);
     if (rc < 0) {
-        join_tokens_close(t);
+        node_tokens_close(t);
         return rc;
     }
     *out = t;
     return 0;
 }
 
-bool join_tokens_allow(struct join_tokens *t, struct str token)
+bool node_tokens_allow(struct node_tokens *t, struct str token)
 {
     tokens_refresh(t);
-    if (token.n == 0 || token.n > JOIN_TOKEN_MAX) return false;
+    if (token.n == 0 || token.n > NODE_TOKEN_MAX) return false;
     bool allowed = false;
     struct str rest = {t->text.data, t->text.len}, known;
     while (token_lines_next(&rest, &known))
@@ -70,7 +70,7 @@ bool join_tokens_allow(struct join_tokens *t, struct str token)
     return allowed;
 }
 
-void join_tokens_close(struct join_tokens *t)
+void node_tokens_close(struct node_tokens *t)
 {
     if (!t) return;
     mem_free(t->file);

@@ -1,4 +1,4 @@
-#include "actors/remote_nodes/node_troubles.h"
+#include "actors/remote_nodes/node_problems.h"
 
 #include "actors/objects/world/world.h"
 #include "base/map.h"
@@ -10,7 +10,7 @@ struct troubled {
     bool ready;
 };
 
-struct node_troubles {
+struct node_problems {
     struct subscriber subscriber;
     struct world *world;
     struct map by_name;
@@ -47,7 +47,7 @@ static bool node_is_ready(const struct object *node, struct mp *shortage)
     return ready;
 }
 
-static void troubles_forget(struct node_troubles *t, istr name)
+static void problems_forget(struct node_problems *t, istr name)
 {
     struct troubled *old = map_del(&t->by_name, &name, sizeof name);
     if (!old) return;
@@ -55,12 +55,12 @@ static void troubles_forget(struct node_troubles *t, istr name)
     mem_free(old);
 }
 
-static void troubles_look(struct node_troubles *t, const struct object *node)
+static void problems_check(struct node_problems *t, const struct object *node)
 {
     struct mp shortage;
     istr name = istr_get(object_name(node));
     bool ready = node_is_ready(node, &shortage);
-    troubles_forget(t, name);
+    problems_forget(t, name);
     if (ready && shortage.type == MP_END) return;
     struct troubled *now = mem_new(struct troubled);
     *now = (struct troubled){name, ready};
@@ -68,18 +68,18 @@ static void troubles_look(struct node_troubles *t, const struct object *node)
     t->unready += !ready;
 }
 
-static void troubles_changed(struct subscriber *s, const struct change *c)
+static void problems_changed(struct subscriber *s, const struct change *c)
 {
-    struct node_troubles *t = container_of(s, struct node_troubles, subscriber);
+    struct node_problems *t = container_of(s, struct node_problems, subscriber);
     const struct object *node = c->after ? c->after : c->before;
     if (node->id->kind != kind_node) return;
     if (c->after)
-        troubles_look(t, node);
+        problems_check(t, node);
     else
-        troubles_forget(t, istr_get(object_name(node)));
+        problems_forget(t, istr_get(object_name(node)));
 }
 
-static void troubles_clear(struct node_troubles *t)
+static void problems_clear(struct node_problems *t)
 {
     struct troubled *old;
     for (size_t i = 0; (old = map_next(&t->by_name, &i));) mem_free(old);
@@ -88,34 +88,34 @@ static void troubles_clear(struct node_troubles *t)
     t->unready = 0;
 }
 
-static void troubles_restored(struct subscriber *s)
+static void problems_restored(struct subscriber *s)
 {
-    struct node_troubles *t = container_of(s, struct node_troubles, subscriber);
-    troubles_clear(t);
+    struct node_problems *t = container_of(s, struct node_problems, subscriber);
+    problems_clear(t);
     for (struct actor *a = world_first(t->world, kind_node, NULL); a; a = world_next(a, NULL))
-        troubles_look(t, a->object);
+        problems_check(t, a->object);
 }
 
-struct node_troubles *node_troubles_new(struct world *w)
+struct node_problems *node_problems_new(struct world *w)
 {
-    struct node_troubles *t = mem_new(struct node_troubles);
+    struct node_problems *t = mem_new(struct node_problems);
     t->world = w;
     t->subscriber = (struct subscriber){
-        .name = "node-troubles", .changed = troubles_changed, .restored = troubles_restored};
+        .name = "node-troubles", .changed = problems_changed, .restored = problems_restored};
     world_subscribe(w, &t->subscriber);
-    troubles_restored(&t->subscriber);
+    problems_restored(&t->subscriber);
     return t;
 }
 
-void node_troubles_free(struct node_troubles *t)
+void node_problems_free(struct node_problems *t)
 {
     if (!t) return;
     list_remove(&t->subscriber.link);
-    troubles_clear(t);
+    problems_clear(t);
     mem_free(t);
 }
 
-static void troubles_add(struct gate_status *status, struct gate_node *node, struct str type,
+static void problems_add(struct gate_status *status, struct gate_node *node, struct str type,
                          struct mp condition)
 {
     if (node->condition_count == GATE_CONDITIONS_MAX) return; /* only duplicates can be so many */
@@ -127,7 +127,7 @@ static void troubles_add(struct gate_status *status, struct gate_node *node, str
         .is_unknown = !mp_is(value, "True") && !mp_is(value, "False")};
 }
 
-static void troubles_describe(const struct node_troubles *t, istr name, struct gate_status *status,
+static void problems_describe(const struct node_problems *t, istr name, struct gate_status *status,
                               struct gate_node *out)
 {
     struct mp shortage;
@@ -135,18 +135,18 @@ static void troubles_describe(const struct node_troubles *t, istr name, struct g
     *out = (struct gate_node){.name = name};
     if (!node) return;
     if (!node_is_ready(node, &shortage)) {
-        troubles_add(status, out, STR("Ready"), status_condition(node->status, "Ready"));
+        problems_add(status, out, STR("Ready"), status_condition(node->status, "Ready"));
         if (out->conditions[0].is_unknown) return; /* its other conditions are outdated */
     }
     for (struct mp_iter it = mp_items(status_path(node->status, "conditions"));
          mp_iter_next(&it);) {
         struct mp type = mp_get(it.value, "type");
         if (is_shortage(type) && mp_is(mp_get(it.value, "status"), "True"))
-            troubles_add(status, out, mp_str(type), it.value);
+            problems_add(status, out, mp_str(type), it.value);
     }
 }
 
-void node_troubles_report(const struct node_troubles *t, struct gate_status *status)
+void node_problems_report(const struct node_problems *t, struct gate_status *status)
 {
     struct gate_nodes *out = &status->nodes;
     const struct troubled *one;
@@ -162,5 +162,5 @@ void node_troubles_report(const struct node_troubles *t, struct gate_status *sta
         memmove(first + at + 1, first + at, (kept - at - 1) * sizeof *first);
         first[at] = one->name;
     }
-    for (size_t i = 0; i < kept; i++) troubles_describe(t, first[i], status, &out->first[i]);
+    for (size_t i = 0; i < kept; i++) problems_describe(t, first[i], status, &out->first[i]);
 }

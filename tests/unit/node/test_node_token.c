@@ -1,5 +1,5 @@
 /* The token with which a node joins, as people write and replace its file. */
-#include "node/link/join_token.h"
+#include "node/link/node_token.h"
 
 #include "base/mem.h"
 #include "node/host/paths.h"
@@ -21,29 +21,29 @@ static void write_file(const char *text)
 static void a_new_token_in_the_file_counts_at_the_next_join(void **state)
 {
     (void)state;
-    struct join_token t;
+    struct node_token t;
     struct error err = {0};
     write_file("old\n");
-    assert_int_equal(join_token_open(&t, NULL, file, &err), 0);
-    assert_string_equal(join_token_now(&t, 1), "old");
+    assert_int_equal(node_token_open(&t, NULL, file, &err), 0);
+    assert_string_equal(node_token_now(&t, 1), "old");
     write_file("new\nold\n");
-    assert_string_equal(join_token_now(&t, 2), "new");
+    assert_string_equal(node_token_now(&t, 2), "new");
     write_file(""); /* somebody is just writing it */
-    assert_string_equal(join_token_now(&t, 3), "new");
+    assert_string_equal(node_token_now(&t, 3), "new");
     unlink(file);
-    assert_string_equal(join_token_now(&t, 4), "new");
+    assert_string_equal(node_token_now(&t, 4), "new");
     write_file("newer");
-    assert_string_equal(join_token_now(&t, 5), "newer");
+    assert_string_equal(node_token_now(&t, 5), "newer");
 }
 
 static void a_token_on_the_command_line_stays(void **state)
 {
     (void)state;
-    struct join_token t;
+    struct node_token t;
     struct error err = {0};
     write_file("other");
-    assert_int_equal(join_token_open(&t, "given", file, &err), 0);
-    assert_string_equal(join_token_now(&t, 9), "given");
+    assert_int_equal(node_token_open(&t, "given", file, &err), 0);
+    assert_string_equal(node_token_now(&t, 9), "given");
 }
 
 static void a_token_is_read_as_people_save_it(void **state)
@@ -53,12 +53,12 @@ static void a_token_is_read_as_people_save_it(void **state)
         "secret",        "secret\r\n",         "\xEF\xBB\xBFsecret\n",
         "  secret\t \n", "secret  # of May\n", "\n# of May\nsecret\nmore\n",
     };
-    struct join_token t;
+    struct node_token t;
     struct error err = {0};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         write_file(texts[i]);
-        assert_int_equal(join_token_open(&t, NULL, file, &err), 0);
-        assert_string_equal(join_token_now(&t, 1), "secret");
+        assert_int_equal(node_token_open(&t, NULL, file, &err), 0);
+        assert_string_equal(node_token_now(&t, 1), "secret");
     }
 }
 
@@ -66,21 +66,21 @@ static void a_file_without_a_token_is_refused_by_name(void **state)
 {
     (void)state;
     static const char *const texts[] = {"", "\n \n", "# nothing\n", "\xEF\xBB\xBF"};
-    struct join_token t;
+    struct node_token t;
     struct error err = {0};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         write_file(texts[i]);
-        assert_int_equal(join_token_open(&t, NULL, file, &err), E_INVALID);
+        assert_int_equal(node_token_open(&t, NULL, file, &err), E_INVALID);
         assert_non_null(strstr(err.text, file));
     }
-    mem_auto char *long_one = mem_zalloc(JOIN_TOKEN_MAX + 2);
-    memset(long_one, 'x', JOIN_TOKEN_MAX + 1);
+    mem_auto char *long_one = mem_zalloc(NODE_TOKEN_MAX + 2);
+    memset(long_one, 'x', NODE_TOKEN_MAX + 1);
     write_file(long_one);
-    assert_int_equal(join_token_open(&t, NULL, file, &err), E_INVALID);
-    assert_int_equal(join_token_open(&t, long_one, NULL, &err), E_INVALID);
+    assert_int_equal(node_token_open(&t, NULL, file, &err), E_INVALID);
+    assert_int_equal(node_token_open(&t, long_one, NULL, &err), E_INVALID);
     unlink(file);
-    assert_int_equal(join_token_open(&t, NULL, file, &err), E_NOTFOUND);
-    assert_int_equal(join_token_open(&t, NULL, NULL, &err), E_INVALID);
+    assert_int_equal(node_token_open(&t, NULL, file, &err), E_NOTFOUND);
+    assert_int_equal(node_token_open(&t, NULL, NULL, &err), E_INVALID);
 }
 
 int main(void)

@@ -1,4 +1,4 @@
-#include "proto/node/invitation.h"
+#include "proto/node/join_token.h"
 
 #include "base/mem.h"
 #include "base/text_file.h"
@@ -40,7 +40,7 @@ static bool host_is_valid(struct str host)
     return host.n && host.n <= HOST_MAX;
 }
 
-static bool take_address(struct str text, struct invitation *out)
+static bool take_address(struct str text, struct join_token *out)
 {
     struct ip ip;
     uint64_t port = USUAL_API_PORT;
@@ -60,16 +60,16 @@ static bool take_address(struct str text, struct invitation *out)
     return true;
 }
 
-int invitation_parse(struct str text, struct invitation *out, struct error *err)
+int join_token_parse(struct str text, struct join_token *out, struct error *err)
 {
-    struct invitation read = {0};
+    struct join_token read = {0};
     struct str address = text_trim(text), token = {0}, role = {0};
     str_split(&address, '@', &token);
     str_split(&token, '.', &role);
     read.master = str_is(role, "master");
-    if ((!read.master && !str_is(role, "node")) || !take_digits(&token, INVITATION_ID, read.id) ||
-        !take_digits(&token, INVITATION_SECRET, read.secret) ||
-        !take_digits(&token, INVITATION_AUTHORITY, read.authority) || token.p)
+    if ((!read.master && !str_is(role, "node")) || !take_digits(&token, JOIN_TOKEN_ID, read.id) ||
+        !take_digits(&token, JOIN_TOKEN_SECRET, read.secret) ||
+        !take_digits(&token, JOIN_TOKEN_CA_ID, read.authority) || token.p)
         return error_set(
             err, E_INVALID,
             "this is no join token, or only a part of one: it has the form "
