@@ -1,6 +1,6 @@
 /* `logship verify` with masters whose files were changed in every way, by somebody who also made the
  * checksums and the hash chain good again. */
-#include "history/backup/backup_scene.h"
+#include "history/backup/backup_fixture.h"
 
 #include "base/files.h"
 #include "cli/commands/verify.h"
@@ -32,7 +32,7 @@ static void master_close(struct scratch *m)
 static void master_make(struct scratch *t, unsigned id, uint64_t last)
 {
     struct scratch m = master_open(t, id);
-    scene_master(&m, id, last);
+    fixture_master(&m, id, last);
     master_close(&m);
 }
 
@@ -58,7 +58,7 @@ static void master_forge(struct scratch *t, unsigned id, const char *cluster, ch
         r.payload = (struct str){payload.data, payload.len};
         if (r.type == RECORD_REPLACEMENT) /* a restored cluster goes on in a later term */
             assert_ok(&m, store_hard_state_set(m.store, 8, 0, &m.err));
-        scene_append(&m, r);
+        fixture_append(&m, r);
     }
     store_cursor_close(cursor);
     master_close(&from);

@@ -1,10 +1,10 @@
 /* Tests of what the runtime is asked for a container; those of Kubernetes' conformance tests about
  * commands and security contexts are among them. */
-#include "pod_scene.h"
+#include "pod_fixture.h"
 
 #include "node/runtime/config.h"
 
-struct scene {
+struct fixture {
     struct arena *arena;
     struct pod_context pod;
     struct node_offer node;
@@ -12,7 +12,7 @@ struct scene {
     struct container_plan plan;
 };
 
-static void scene_set(struct scene *s, const char *spec, const char *container)
+static void fixture_set(struct fixture *s, const char *spec, const char *container)
 {
     struct error err = {0};
     pod_env_free(&s->env);
@@ -23,7 +23,7 @@ static void scene_set(struct scene *s, const char *spec, const char *container)
 
 static int setup(void **state)
 {
-    struct scene *s = test_calloc(1, sizeof *s);
+    struct fixture *s = test_calloc(1, sizeof *s);
     s->arena = arena_new();
     s->node.memory = (int64_t)8 << 30;
     s->plan = (struct container_plan){.pod = &s->pod,
@@ -39,37 +39,37 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     pod_env_free(&s->env);
     arena_free(s->arena);
     test_free(s);
     return 0;
 }
 
-static const Cri__ContainerConfig *make(struct scene *s, const char *spec, const char *container)
+static const Cri__ContainerConfig *make(struct fixture *s, const char *spec, const char *container)
 {
     Cri__ContainerConfig *config = NULL;
     const char *reason;
     struct error err = {0};
-    scene_set(s, spec, container);
+    fixture_set(s, spec, container);
     if (container_config_make(&s->plan, s->arena, &config, &reason, &err) < 0)
         fail_msg("%s", err.text);
     return config;
 }
 
-static const Cri__ContainerSecurityContext *security(struct scene *s, const char *spec,
+static const Cri__ContainerSecurityContext *security(struct fixture *s, const char *spec,
                                                      const char *container)
 {
     return make(s, spec, container)->of_linux->security_context;
 }
 
-static void assert_refused(struct scene *s, const char *spec, const char *container,
+static void assert_refused(struct fixture *s, const char *spec, const char *container,
                            const char *text)
 {
     Cri__ContainerConfig *config;
     const char *reason = NULL;
     struct error err = {0};
-    scene_set(s, spec, container);
+    fixture_set(s, spec, container);
     assert_true(container_config_make(&s->plan, s->arena, &config, &reason, &err) < 0);
     assert_string_equal(reason, "CreateContainerConfigError");
     assert_string_equal(err.text, text);
@@ -156,7 +156,7 @@ static void container_is_labelled_and_annotated(void **state)
 
 static void hash_follows_name_and_image(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct mp one = json_of(s->arena, "{'name':'a','image':'b','args':['x']}");
     uint32_t hash = container_hash(one);
     assert_int_equal(hash, container_hash(json_of(s->arena, "{'image':'b','name':'a'}")));
@@ -183,7 +183,7 @@ static void signals_have_the_interfaces_numbers(void **state)
 
 static void mounts_and_devices_are_passed_on(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     const struct container_mount mounts[] = {
         {.path = STR("/data"),
          .host_path = "/v/1",
@@ -215,7 +215,7 @@ static void mounts_and_devices_are_passed_on(void **state)
 
 static void users_come_from_the_container_then_the_pod(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     static const char pod[] = "{'spec':{'securityContext':{'runAsUser':1000,'runAsGroup':3000,"
                               "'fsGroup':2000,'supplementalGroups':[7]}}}";
     const Cri__ContainerSecurityContext *c =
@@ -234,7 +234,7 @@ static void users_come_from_the_container_then_the_pod(void **state)
 
 static void group_alone_keeps_the_images_user(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     static const char container[] = "{'securityContext':{'runAsGroup':5}}";
     const Cri__ContainerSecurityContext *c = security(s, "{}", container);
     assert_int_equal(c->run_as_user->value, 0);
@@ -251,7 +251,7 @@ static void group_alone_keeps_the_images_user(void **state)
 
 static void root_is_refused_where_it_must_not_run(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     static const char pod[] = "{'spec':{'securityContext':{'runAsNonRoot':true}}}";
     assert_refused(s, pod, "{'name':'main','securityContext':{'runAsUser':0}}",
                    "container's runAsUser breaks non-root policy" WHERE);
@@ -344,7 +344,7 @@ static void seccomp_profile_is_the_containers_or_the_pods(void **state)
 
 static void apparmor_is_refused_where_the_kernel_has_none(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     static const char local[] = "{'name':'main','securityContext':{'appArmorProfile':{'type':"
                                 "'Localhost','localhostProfile':'mine'}}}";
     static const char old[] = "{'metadata':{'annotations':{'container.apparmor.security.beta."
@@ -367,7 +367,7 @@ static void apparmor_is_refused_where_the_kernel_has_none(void **state)
 
 static void selinux_options_need_selinux(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     static const char pod[] =
         "{'spec':{'securityContext':{'seLinuxOptions':{'level':'s0:c1','type':'spc_t'}}}}";
     assert_null(security(s, pod, "{}")->selinux_options);
@@ -378,7 +378,7 @@ static void selinux_options_need_selinux(void **state)
 
 static void ephemeral_containers_join_their_target(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     s->plan.target_id = "abc";
     const Cri__NamespaceOption *n = security(s, "{}", "{}")->namespace_options;
     assert_int_equal(n->pid, CRI__NAMESPACE_MODE__NAMESPACE_TARGET);

@@ -1,5 +1,5 @@
 /* Tests of the limits that containers and pods get. */
-#include "pod_scene.h"
+#include "pod_fixture.h"
 
 #include "node/runtime/config.h"
 

@@ -1,5 +1,5 @@
 /* Tests of what the runtime is asked for a pod's sandbox, and of the pod's files in /etc. */
-#include "pod_scene.h"
+#include "pod_fixture.h"
 
 #include "node/runtime/config.h"
 

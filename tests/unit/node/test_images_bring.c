@@ -19,7 +19,7 @@
 
 enum { CONTAINERS = 4 };
 
-struct scene {
+struct fixture {
     char dir[40], *path;
     struct grpc_server server;
     struct cri *cri;
@@ -27,7 +27,7 @@ struct scene {
     struct buf container;
 };
 
-static char *in_dir(const struct scene *s, const char *name)
+static char *in_dir(const struct fixture *s, const char *name)
 {
     return mem_printf("%s/%s", s->dir, name);
 }
@@ -41,7 +41,8 @@ static void pack(struct grpc_server *s, const void *message)
 /* The image is there once ctr has imported it. */
 static void containerd(struct grpc_server *server)
 {
-    const struct scene *s = (const struct scene *)((char *)server - offsetof(struct scene, server));
+    const struct fixture *s =
+        (const struct fixture *)((char *)server - offsetof(struct fixture, server));
     mem_auto char *imported = in_dir(s, "imported");
     Cri__VersionResponse version = CRI__VERSION_RESPONSE__INIT;
     Cri__ImageStatusResponse status = CRI__IMAGE_STATUS_RESPONSE__INIT;
@@ -64,7 +65,7 @@ static void containerd(struct grpc_server *server)
         pack(server, &version);
 }
 
-static void write_file(const struct scene *s, const char *name, const char *text, mode_t mode)
+static void write_file(const struct fixture *s, const char *name, const char *text, mode_t mode)
 {
     mem_auto char *path = in_dir(s, name);
     assert_int_equal(path_write(path, str_of(text), mode, NULL), 0);
@@ -72,7 +73,7 @@ static void write_file(const struct scene *s, const char *name, const char *text
 
 static int setup(void **state)
 {
-    struct scene *s = mem_new(struct scene);
+    struct fixture *s = mem_new(struct fixture);
     *state = s;
     strcpy(s->dir, "/tmp/logship-bring-XXXXXX");
     if (!mkdtemp(s->dir)) return 1;
@@ -102,7 +103,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     images_free(s->images);
     cri_free(s->cri);
     grpc_server_end(&s->server);
@@ -115,7 +116,7 @@ static int teardown(void **state)
 }
 
 struct start {
-    struct scene *scene;
+    struct fixture *fixture;
     pthread_t thread;
     int cancel, rc;
     unsigned took_ms, told;
@@ -133,18 +134,18 @@ static void *start_run(void *arg)
     const struct pod_context pod = {0};
     const struct image_request request = {
         .pod = &pod,
-        .container = mp_read(c->scene->container.data, c->scene->container.len),
+        .container = mp_read(c->fixture->container.data, c->fixture->container.len),
         .cancel = c->cancel,
         .bringing = on_bring,
         .ctx = c};
     struct image image = {0};
     const char *reason;
-    c->rc = images_get(c->scene->images, &request, &image, &c->took_ms, &reason, NULL);
+    c->rc = images_get(c->fixture->images, &request, &image, &c->took_ms, &reason, NULL);
     image_free(&image);
     return NULL;
 }
 
-static unsigned calls(const struct scene *s, const char *what)
+static unsigned calls(const struct fixture *s, const char *what)
 {
     mem_auto char *path = in_dir(s, "log");
     buf_auto struct buf log = BUF_INIT;
@@ -156,10 +157,10 @@ static unsigned calls(const struct scene *s, const char *what)
 
 static void one_container_unpacks_an_image_for_all(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct start starts[CONTAINERS];
     for (int i = 0; i < CONTAINERS; i++) {
-        starts[i] = (struct start){.scene = s};
+        starts[i] = (struct start){.fixture = s};
         pthread_create(&starts[i].thread, NULL, start_run, &starts[i]);
     }
     for (int i = 0; i < CONTAINERS; i++) {
@@ -168,7 +169,7 @@ static void one_container_unpacks_an_image_for_all(void **state)
     }
     assert_int_equal(calls(s, "images import"), 1);
     assert_int_equal(calls(s, "snapshots unpack --snapshotter native " MANIFEST), 1);
-    struct start later = {.scene = s};
+    struct start later = {.fixture = s};
     start_run(&later);
     assert_int_equal(later.took_ms, 0);
     assert_int_equal(later.told, 0);
@@ -178,12 +179,12 @@ static void one_container_unpacks_an_image_for_all(void **state)
 
 static void a_pod_that_ends_does_not_wait_for_its_image(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     uint64_t one = 1;
-    struct start ends[2], stays = {.scene = s};
+    struct start ends[2], stays = {.fixture = s};
     setenv("SLOW", "60", 1);
     for (int i = 0; i < 2; i++) { /* the second waits for the first */
-        ends[i] = (struct start){.scene = s, .cancel = eventfd(0, EFD_CLOEXEC)};
+        ends[i] = (struct start){.fixture = s, .cancel = eventfd(0, EFD_CLOEXEC)};
         pthread_create(&ends[i].thread, NULL, start_run, &ends[i]);
         while (!calls(s, "native " MANIFEST)) usleep(10000);
     }

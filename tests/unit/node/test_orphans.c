@@ -16,19 +16,19 @@
 #define B "66666666-7777-8888-9999-aaaaaaaaaaaa"
 
 /* A node's directory, and a runtime that has no sandboxes. */
-struct scene {
+struct fixture {
     char dir[32];
     struct grpc_server server;
     struct runtime r;
 };
 
-static void put(const struct scene *s, const char *path)
+static void put(const struct fixture *s, const char *path)
 {
     mem_auto char *dir = mem_printf("%s/%s", s->dir, path);
     assert_int_equal(path_make_dir(dir, 0755, NULL), 0);
 }
 
-static bool has(const struct scene *s, const char *path)
+static bool has(const struct fixture *s, const char *path)
 {
     mem_auto char *full = mem_printf("%s/%s", s->dir, path);
     return path_exists(full);
@@ -36,7 +36,7 @@ static bool has(const struct scene *s, const char *path)
 
 static int setup(void **state)
 {
-    struct scene *s = mem_new(struct scene);
+    struct fixture *s = mem_new(struct fixture);
     *state = s;
     snprintf(s->dir, sizeof s->dir, "/tmp/orphans-XXXXXX");
     if (!mkdtemp(s->dir)) return 1;
@@ -56,7 +56,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     cri_free(s->r.cri);
     grpc_server_end(&s->server);
     path_remove_tree(s->dir);
@@ -66,7 +66,7 @@ static int teardown(void **state)
 
 static void pods_are_found_by_any_of_their_directories(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct map uids = {0};
     char *uid;
     put(s, "pods/lost+found"), put(s, "logs/a-directory-of-somebody-else-which-is-long");
@@ -80,7 +80,7 @@ static void pods_are_found_by_any_of_their_directories(void **state)
 
 static void nothing_of_a_removed_pod_is_left(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct error err = {0};
     if (runtime_remove_pod(&s->r, A, &err) < 0) fail_msg("%s", err.text);
     assert_false(has(s, "pods/" A));
@@ -91,7 +91,7 @@ static void nothing_of_a_removed_pod_is_left(void **state)
 
 static void pod_stays_while_its_sandboxes_cannot_be_ended(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct error err = {0};
     s->server.status = "14"; /* unavailable */
     assert_true(runtime_remove_pod(&s->r, A, &err) < 0);

@@ -1,5 +1,5 @@
 /* Tests of containers' environments; those of Kubernetes' conformance tests are among them. */
-#include "pod_scene.h"
+#include "pod_fixture.h"
 
 #include "base/mem.h"
 

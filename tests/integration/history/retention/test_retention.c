@@ -14,7 +14,7 @@
 
 enum { STEP_MS = 1000, VALUE_BYTES = 2000, BASE_REST = 64 << 10 /* beside the changes */ };
 
-struct scene {
+struct fixture {
     struct scratch *t;
     struct callers_known callers;
     uint64_t revision;          /* each has an entry of its own, a second after the one before */
@@ -54,7 +54,7 @@ static void the_option_is_read_or_refused_with_its_cause(void **state)
     }
 }
 
-static void append_event(struct scene *s, const char *user, struct event *e)
+static void append_event(struct fixture *s, const char *user, struct event *e)
 {
     struct scratch *t = s->t;
     struct entry_writer w;
@@ -85,7 +85,7 @@ static struct doc *padded(uint64_t value)
     return doc_new(body.data, body.len);
 }
 
-static void append_by(struct scene *s, const char *user)
+static void append_by(struct fixture *s, const char *user)
 {
     struct event e = {.type = s->revision ? EVENT_UPDATED : EVENT_CREATED,
                       .kind = kind_configmap,
@@ -96,15 +96,15 @@ static void append_by(struct scene *s, const char *user)
 }
 
 /* One config map, which a person changes at odd revisions and a controller at even ones. */
-static void append(struct scene *s, unsigned count)
+static void append(struct fixture *s, unsigned count)
 {
     while (count--) append_by(s, s->revision % 2 ? "system:controller" : "carol");
 }
 
-static struct scene scene_begin(struct scratch *t, unsigned count)
+static struct fixture fixture_begin(struct scratch *t, unsigned count)
 {
     static const struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};
-    struct scene s = {.t = t};
+    struct fixture s = {.t = t};
     schema_init();
     scratch_open(t);
     assert_ok(t, store_identity_set(t->store, &identity, &t->err));
@@ -113,7 +113,7 @@ static struct scene scene_begin(struct scratch *t, unsigned count)
 }
 
 /* False: nothing is due. */
-static bool decide(struct scene *s, const char *policy, int64_t later_ms, struct past_drop *out)
+static bool decide(struct fixture *s, const char *policy, int64_t later_ms, struct past_drop *out)
 {
     struct scratch *t = s->t;
     struct keep_policy p = policy_of(policy);
@@ -138,7 +138,7 @@ static void ignore_line(void *ctx, bool damage, const char *line)
     (void)ctx, (void)damage, (void)line;
 }
 
-static uint64_t drop(struct scene *s, const char *policy, int64_t later_ms)
+static uint64_t drop(struct fixture *s, const char *policy, int64_t later_ms)
 {
     struct scratch *t = s->t;
     struct past_drop d;
@@ -175,7 +175,7 @@ static uint64_t expect_kept(struct scratch *t)
 static void an_age_drops_what_is_older_and_then_rests(void **state)
 {
     struct scratch *t = *state;
-    struct scene s = scene_begin(t, 100);
+    struct fixture s = fixture_begin(t, 100);
     struct replay *r;
     assert_int_equal(drop(&s, "", 1000000), 0);
     assert_int_equal(drop(&s, "96s", 0), 0); /* older, but not by an eighth */
@@ -198,7 +198,7 @@ static void an_age_drops_what_is_older_and_then_rests(void **state)
 static void changes_that_are_kept_longer_go_in_their_turn(void **state)
 {
     struct scratch *t = *state;
-    struct scene s = scene_begin(t, 100);
+    struct fixture s = fixture_begin(t, 100);
     drop(&s, "40s,people=forever", 0);
     assert_int_equal(expect_kept(t), 1);
     append(&s, 99);
@@ -213,7 +213,7 @@ static void changes_that_are_kept_longer_go_in_their_turn(void **state)
 static void a_size_bounds_the_log_and_what_is_kept_longer(void **state)
 {
     struct scratch *t = *state;
-    struct scene s = scene_begin(t, 0);
+    struct fixture s = fixture_begin(t, 0);
     struct keyframe_place base;
     for (int round = 0; round < 12; round++) {
         append(&s, 100);
@@ -230,7 +230,7 @@ static void a_size_bounds_the_first_drop_of_a_long_log_and_says_so(void **state)
 {
     static const char policy[] = "1Mi,people=1y";
     struct scratch *t = *state;
-    struct scene s = scene_begin(t, 1500);
+    struct fixture s = fixture_begin(t, 1500);
     struct keyframe_place base;
     struct past_drop d;
     struct keep_policy p = policy_of(policy), larger = policy_of("2Mi,people=1y");
@@ -256,7 +256,7 @@ static void a_size_bounds_the_first_drop_of_a_long_log_and_says_so(void **state)
 static void another_state_than_the_leaders_drops_nothing(void **state)
 {
     struct scratch *t = *state;
-    struct scene s = scene_begin(t, 100);
+    struct fixture s = fixture_begin(t, 100);
     struct past_drop d;
     assert_true(decide(&s, "40s", 0, &d));
     struct past_drop other = d;
@@ -272,7 +272,7 @@ static void another_state_than_the_leaders_drops_nothing(void **state)
 enum { LARGE = 8, LARGE_BYTES = 256 << 10 };
 
 /* Creates or removes config maps that take 2 MiB together. */
-static void append_large(struct scene *s, enum event_type type)
+static void append_large(struct fixture *s, enum event_type type)
 {
     static const char padding[LARGE_BYTES];
     for (unsigned i = 0; i < LARGE; i++) {
@@ -292,7 +292,7 @@ static void append_large(struct scene *s, enum event_type type)
 static void deleted_objects_leave_the_base_only_on_a_disk_that_is_nearly_full(void **state)
 {
     struct scratch *t = *state;
-    struct scene s = scene_begin(t, 0);
+    struct fixture s = fixture_begin(t, 0);
     struct keyframe_place base;
     append_large(&s, EVENT_CREATED);
     assert_true(drop(&s, "1Mi", 0));
@@ -316,7 +316,7 @@ static void deleted_objects_leave_the_base_only_on_a_disk_that_is_nearly_full(vo
 static void a_drop_without_room_is_overtaken_by_later_changes_only(void **state)
 {
     struct scratch *t = *state;
-    struct scene s = scene_begin(t, 0);
+    struct fixture s = fixture_begin(t, 0);
     struct past_drop d;
     append_large(&s, EVENT_CREATED);
     assert_true(decide(&s, "1s", 100000, &d));
@@ -334,7 +334,7 @@ static void a_drop_without_room_is_overtaken_by_later_changes_only(void **state)
 static void a_drop_without_room_is_decided_again_by_another_policy(void **state)
 {
     struct scratch *t = *state;
-    struct scene s = scene_begin(t, 100);
+    struct fixture s = fixture_begin(t, 100);
     struct past_drop d;
     struct keyframe_place base;
     assert_true(decide(&s, "40s,people=forever", 0, &d));
@@ -368,7 +368,7 @@ static void a_drop_that_cannot_finish_leaves_the_room_to_a_later_one(void **stat
     struct past_drop d;
     if (!mount_small_disk(t)) skip();
     t->options.segment_bytes = 8 << 20;
-    struct scene s = scene_begin(t, 400);
+    struct fixture s = fixture_begin(t, 400);
     assert_true(decide(&s, "250s,people=forever", 0, &d));
     leave_free(t, 800 << 10);
     assert_int_equal(drop_carry_out(t->store, &d, NULL, 0, &t->err), E_FULL);
@@ -381,7 +381,7 @@ static void a_drop_that_cannot_finish_leaves_the_room_to_a_later_one(void **stat
     assert_int_equal(umount(t->dir), 0);
 }
 
-static void write_keyframe(struct scene *s)
+static void write_keyframe(struct fixture *s)
 {
     struct scratch *t = s->t;
     struct replay *r;
@@ -395,7 +395,7 @@ static void write_keyframe(struct scene *s)
     replay_close(r);
 }
 
-static void expect_room_made(struct scene *s, uint64_t base, uint64_t newest)
+static void expect_room_made(struct fixture *s, uint64_t base, uint64_t newest)
 {
     struct scratch *t = s->t;
     uint64_t *revisions;
@@ -409,7 +409,7 @@ static void expect_room_made(struct scene *s, uint64_t base, uint64_t newest)
 static void room_is_made_of_old_keyframes_and_of_deleted_objects(void **state)
 {
     struct scratch *t = *state;
-    struct scene s = scene_begin(t, 100);
+    struct fixture s = fixture_begin(t, 100);
     uint64_t base = drop(&s, "40s", 0);
     assert_ok(t, store_hard_state_set(t->store, 1, 0, &t->err));
     append_large(&s, EVENT_CREATED);

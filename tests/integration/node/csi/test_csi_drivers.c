@@ -1,5 +1,5 @@
 /* How drivers register, and where the agent has its directory for them. */
-#include "node/csi/csi_scene.h"
+#include "node/csi/csi_fixture.h"
 
 #define DISKS "'name':'disks.example'"
 

@@ -1,5 +1,5 @@
 /* CSI volumes in pods: failures of the driver, and restarts of the agent and the machine. */
-#include "node/csi/volume_scene.h"
+#include "node/csi/csi_volume_fixture.h"
 
 #include <fcntl.h>
 
@@ -16,11 +16,11 @@ static void every_failure_of_every_call_is_outlived(void **state)
     need_mounts();
     begin("");
     for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
-        struct scene s;
+        struct fixture s;
         for (size_t k = 0; k < 4; k++) fault(0, methods[k], text("%s 1", faults[i]));
         pod_open(&s, 0, DATA);
         pod_runs(&s);
-        expect_text(scene_path(&s, "memory/volumes/v/file"), "data");
+        expect_text(fixture_path(&s, "memory/volumes/v/file"), "data");
         pod_close(&s);
         expect_clean();
         for (size_t k = 0; k < 4; k++)
@@ -31,7 +31,7 @@ static void every_failure_of_every_call_is_outlived(void **state)
 /* The first call has mounted the volume, though it never said so; all later ones are refused for good. */
 static void what_may_be_mounted_is_unmounted_after_its_pod_has_gone(void **state)
 {
-    struct scene s;
+    struct fixture s;
     (void)state;
     need_mounts();
     begin("");
@@ -49,7 +49,7 @@ static void what_may_be_mounted_is_unmounted_after_its_pod_has_gone(void **state
 
 static void a_call_that_hangs_holds_up_neither_its_pods_end_nor_other_pods(void **state)
 {
-    struct scene a, b;
+    struct fixture a, b;
     (void)state;
     need_mounts();
     begin("");
@@ -71,7 +71,7 @@ static void a_call_that_hangs_holds_up_neither_its_pods_end_nor_other_pods(void 
 
 static void a_call_that_outlasts_its_deadline_is_still_undone(void **state)
 {
-    struct scene s;
+    struct fixture s;
     (void)state;
     need_mounts();
     agent_stop();
@@ -89,7 +89,7 @@ static void a_call_that_outlasts_its_deadline_is_still_undone(void **state)
 
 static void a_driver_may_be_missing_or_die_at_any_time(void **state)
 {
-    struct scene s;
+    struct fixture s;
     (void)state;
     need_mounts();
     volume_make("data", "disks.example");
@@ -126,7 +126,7 @@ static void the_node_undoes_mounts_that_their_driver_has_forgotten(void **state)
     need_mounts();
     begin("");
     for (size_t i = 0; i < COUNT_OF(answers); i++) {
-        struct scene s;
+        struct fixture s;
         pod_open(&s, (int)i, DATA);
         pod_runs(&s);
         int busy = open(text("%s/file", target((int)i)), O_RDONLY | O_CLOEXEC);
@@ -142,7 +142,7 @@ static void the_node_undoes_mounts_that_their_driver_has_forgotten(void **state)
 
 static void a_volume_that_was_never_mounted_holds_up_no_deletion(void **state)
 {
-    struct scene s;
+    struct fixture s;
     (void)state;
     need_mounts();
     begin("");
@@ -169,7 +169,7 @@ static void note_pod(void *pods, struct str uid)
 
 static void the_next_agent_keeps_the_mounts_and_undoes_them_without_the_masters(void **state)
 {
-    struct scene s;
+    struct fixture s;
     struct csi_stats stats = {0};
     struct buf buf_auto pods = BUF_INIT;
     (void)state;
@@ -194,7 +194,7 @@ static void the_next_agent_keeps_the_mounts_and_undoes_them_without_the_masters(
 
 static void after_a_restart_of_the_machine_all_is_mounted_again(void **state)
 {
-    struct scene s;
+    struct fixture s;
     (void)state;
     need_mounts();
     begin("");
@@ -206,7 +206,7 @@ static void after_a_restart_of_the_machine_all_is_mounted_again(void **state)
     assert_false(mount_points_has(target(0)) || mount_points_has(staging()));
     agent_start();
     pod_runs(&s);
-    expect_text(scene_path(&s, "memory/volumes/v/file"), "data");
+    expect_text(fixture_path(&s, "memory/volumes/v/file"), "data");
     pod_close(&s);
     expect_clean();
     expect_order("Stage Publish Stage Publish Unpublish Unstage");

@@ -1,5 +1,5 @@
 /* CSI volumes in pods: the order of calls to the driver, attachments, secrets and expansion. */
-#include "node/csi/volume_scene.h"
+#include "node/csi/csi_volume_fixture.h"
 
 #define DATA_READ_ONLY                                                                             \
     "'volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'data','readOnly':true}}]"
@@ -8,7 +8,7 @@
 
 static void a_volume_is_staged_once_and_published_for_each_pod(void **state)
 {
-    struct scene a, b;
+    struct fixture a, b;
     (void)state;
     need_mounts();
     begin("");
@@ -18,7 +18,7 @@ static void a_volume_is_staged_once_and_published_for_each_pod(void **state)
     pod_open(&b, 1, DATA_READ_ONLY);
     pod_runs(&a);
     pod_runs(&b);
-    expect_text(scene_path(&a, "memory/volumes/v/file"), "data");
+    expect_text(fixture_path(&a, "memory/volumes/v/file"), "data");
     expect_call(text("NodeStageVolume id=data staging=%s access=mount,mode:1,type:xfs,flag:noatime "
                      "context=k:v\n",
                      staging()));
@@ -37,7 +37,7 @@ static void a_volume_is_staged_once_and_published_for_each_pod(void **state)
     assert_true(is_in_use());
     pod_close(&a);
     eventually(!files_exists(target(0)));
-    expect_text(scene_path(&b, "memory/volumes/v/file"), "data");
+    expect_text(fixture_path(&b, "memory/volumes/v/file"), "data");
     pod_close(&b);
     expect_clean();
     expect_order("Stage Publish Publish Unpublish Unpublish Unstage");
@@ -46,7 +46,7 @@ static void a_volume_is_staged_once_and_published_for_each_pod(void **state)
 
 static void what_a_driver_does_not_list_is_not_called(void **state)
 {
-    struct scene s;
+    struct fixture s;
     (void)state;
     need_mounts();
     begin("abilities=");
@@ -73,7 +73,7 @@ static void access_modes_and_groups_follow_the_driver(void **state)
     (void)state;
     need_mounts();
     for (unsigned i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct scene s;
+        struct fixture s;
         struct stat st;
         begin(text("abilities=%s limit=%u", cases[i].abilities, i + 1));
         eventually(api_has(CSI_NODE_PATH, text("'count':%u", i + 1)));
@@ -93,7 +93,7 @@ static void access_modes_and_groups_follow_the_driver(void **state)
 
 static void a_claim_for_one_pod_is_not_given_to_a_second(void **state)
 {
-    struct scene a, b;
+    struct fixture a, b;
     (void)state;
     need_mounts();
     begin("");
@@ -110,7 +110,7 @@ static void a_claim_for_one_pod_is_not_given_to_a_second(void **state)
 
 static void a_block_volume_is_a_device(void **state)
 {
-    struct scene s;
+    struct fixture s;
     struct volume_mount device;
     struct buf buf_auto spec = BUF_INIT;
     (void)state;
@@ -120,7 +120,7 @@ static void a_block_volume_is_a_device(void **state)
     api_put(PV_PATH, "{'spec':{'volumeMode':'Block'}}");
     pod_open(&s, 0, DATA);
     pod_runs(&s);
-    scene_json(&spec, quoted("{'name':'v'}"));
+    fixture_json(&spec, quoted("{'name':'v'}"));
     assert_int_equal(volumes_device(&s.v, mp_read_buf(&spec), &device, NULL), 0);
     assert_string_equal(device.host_path,
                         text("%s" PLUGIN "/volumeDevices/publish/pv-data/%s", node.root, uids[0]));
@@ -139,7 +139,7 @@ static void a_block_volume_is_a_device(void **state)
 
 static void an_inline_volume_needs_the_drivers_consent(void **state)
 {
-    struct scene s;
+    struct fixture s;
     (void)state;
     need_mounts();
     begin("");
@@ -152,7 +152,7 @@ static void an_inline_volume_needs_the_drivers_consent(void **state)
     api_put(DRIVER_PATH, "{'spec':{'attachRequired':true,'podInfoOnMount':true,'"
                          "volumeLifecycleModes':['Ephemeral']}}");
     pod_runs(&s);
-    expect_text(scene_path(&s, "memory/volumes/v/text"), "hello");
+    expect_text(fixture_path(&s, "memory/volumes/v/text"), "hello");
     expect_call(text("id=csi-70a94b3b12917306c613b6c5321e415dc2395ebbcdd3972e7a0994b7987d615c"
                      " target=%s/pods/%s/volumes/kubernetes.io~csi/v/mount access=mount,mode:1 "
                      "secrets=key:sesame "
@@ -170,7 +170,7 @@ static void an_inline_volume_needs_the_drivers_consent(void **state)
 
 static void nothing_is_mounted_before_node_and_masters_agree(void **state)
 {
-    struct scene s;
+    struct fixture s;
     (void)state;
     need_mounts();
     volume_make("data", "disks.example");
@@ -212,7 +212,7 @@ static void nothing_is_mounted_before_node_and_masters_agree(void **state)
 
 static void a_secret_reaches_only_its_call_and_no_text(void **state)
 {
-    struct scene s;
+    struct fixture s;
     (void)state;
     need_mounts();
     begin("");
@@ -241,7 +241,7 @@ static void a_secret_reaches_only_its_call_and_no_text(void **state)
 static void tokens_are_renewed_by_publishing_again(void **state)
 {
     static const char token[] = "/api/v1/namespaces/shop/serviceaccounts/web/token";
-    struct scene s;
+    struct fixture s;
     (void)state;
     need_mounts();
     begin("");
@@ -261,7 +261,7 @@ static void tokens_are_renewed_by_publishing_again(void **state)
     fault(0, "NodePublishVolume", "fail 13 0");
     eventually(was_told("web-0 FailedMount"));
     assert_false(was_told("second"));
-    expect_text(scene_path(&s, "memory/volumes/v/file"), "data");
+    expect_text(fixture_path(&s, "memory/volumes/v/file"), "data");
     pod_close(&s);
     expect_clean();
 }
@@ -284,7 +284,7 @@ static void grow(int mib, const char *state)
 
 static void a_volume_grows_before_its_pod_starts_and_while_it_runs(void **state)
 {
-    struct scene s;
+    struct fixture s;
     (void)state;
     need_mounts();
     begin("");
@@ -319,7 +319,7 @@ static void a_volume_grows_whichever_of_its_pods_only_reads(void **state)
     need_mounts();
     begin("");
     for (int reader = 0; reader < 2; reader++) {
-        struct scene pods[2];
+        struct fixture pods[2];
         for (int k = 0; k < 2; k++) {
             pod_open(&pods[k], k, k == reader ? DATA_READ_ONLY : DATA);
             pod_runs(&pods[k]);
@@ -335,7 +335,7 @@ static void a_volume_grows_whichever_of_its_pods_only_reads(void **state)
 
 static void a_volume_of_many_nodes_grows_on_each(void **state)
 {
-    struct scene s;
+    struct fixture s;
     (void)state;
     need_mounts();
     begin("");
@@ -352,7 +352,7 @@ static void a_volume_of_many_nodes_grows_on_each(void **state)
 
 static void a_volume_that_cannot_grow_in_use_is_mounted_all_the_same(void **state)
 {
-    struct scene s;
+    struct fixture s;
     (void)state;
     need_mounts();
     begin("");

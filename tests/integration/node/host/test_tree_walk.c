@@ -5,24 +5,24 @@
 #include "base/mem.h"
 #include "node/host/changer.h"
 #include "node/host/mounts.h"
-#include "node/volumes/scene.h"
+#include "node/volumes/volumes_fixture.h"
 
 #include <fcntl.h>
 
-struct fixture {
+struct scratch {
     char dir[64];
     int fd;
 };
 
-static void fixture_open(struct fixture *f)
+static void scratch_open(struct scratch *f)
 {
-    *f = (struct fixture){.dir = "/tmp/logship-tree.XXXXXX"};
+    *f = (struct scratch){.dir = "/tmp/logship-tree.XXXXXX"};
     assert_non_null(mkdtemp(f->dir));
     f->fd = open(f->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     assert_true(f->fd >= 0);
 }
 
-static void fixture_close(struct fixture *f)
+static void scratch_close(struct scratch *f)
 {
     close(f->fd);
     assert_int_equal(tree_erase(f->dir, NULL), 0);
@@ -46,9 +46,9 @@ static int note(void *data, int parent, const char *name, const struct statx *st
 static void directories_are_visited_after_their_contents(void **state)
 {
     (void)state;
-    struct fixture f;
+    struct scratch f;
     struct buf buf_auto seen = BUF_INIT;
-    fixture_open(&f);
+    scratch_open(&f);
     mkdirat(f.fd, "a", 0755);
     mkdirat(f.fd, "a/b", 0755);
     put_file(f.fd, "a/b/c");
@@ -56,26 +56,26 @@ static void directories_are_visited_after_their_contents(void **state)
     unlinkat(f.fd, "a/b/c2", 0);
     assert_int_equal(tree_walk(f.fd, note, &seen, NULL), 0);
     assert_string_equal(seen.data, "c b/ a/ ");
-    fixture_close(&f);
+    scratch_close(&f);
 }
 
 static void links_are_removed_but_not_followed(void **state)
 {
     (void)state;
-    struct fixture kept, f;
-    fixture_open(&kept);
-    fixture_open(&f);
+    struct scratch kept, f;
+    scratch_open(&kept);
+    scratch_open(&f);
     put_file(kept.fd, "data");
     mkdirat(f.fd, "a", 0755);
     assert_int_equal(symlinkat(kept.dir, f.fd, "link"), 0);
     assert_int_equal(symlinkat(kept.dir, f.fd, "a/link"), 0);
-    fixture_close(&f);
+    scratch_close(&f);
     assert_int_equal(faccessat(kept.fd, "data", F_OK, 0), 0);
     mem_auto char *link = mem_printf("%s.link", kept.dir);
     assert_int_equal(symlink(kept.dir, link), 0);
     assert_int_equal(tree_erase(link, NULL), 0);
     assert_int_equal(faccessat(kept.fd, "data", F_OK, 0), 0);
-    fixture_close(&kept);
+    scratch_close(&kept);
     assert_int_equal(tree_erase("/tmp/logship/no/such/path", NULL), 0);
 }
 
@@ -83,8 +83,8 @@ static void links_are_removed_but_not_followed(void **state)
 static void deep_trees_are_removed(void **state)
 {
     (void)state;
-    struct fixture f;
-    fixture_open(&f);
+    struct scratch f;
+    scratch_open(&f);
     int at = dup(f.fd);
     for (int i = 0; i < 1100; i++) {
         assert_int_equal(mkdirat(at, "deep", 0755), 0);
@@ -93,16 +93,16 @@ static void deep_trees_are_removed(void **state)
         at = next;
     }
     close(at);
-    fixture_close(&f);
+    scratch_close(&f);
 }
 
 static void mounts_are_not_entered(void **state)
 {
     (void)state;
     need_mounts();
-    struct fixture kept, f;
-    fixture_open(&kept);
-    fixture_open(&f);
+    struct scratch kept, f;
+    scratch_open(&kept);
+    scratch_open(&f);
     put_file(kept.fd, "data");
     mkdirat(f.fd, "a", 0755);
     mkdirat(f.fd, "a/mount", 0755);
@@ -127,9 +127,9 @@ static void mounts_are_not_entered(void **state)
     mount_detach(dir);
     mount_detach(file);
     assert_false(mount_points_has(dir));
-    fixture_close(&f);
+    scratch_close(&f);
     assert_int_equal(faccessat(kept.fd, "data", F_OK, 0), 0);
-    fixture_close(&kept);
+    scratch_close(&kept);
 }
 
 /* Removes a volume's directories again and again while others, and links, take their places. */

@@ -16,7 +16,7 @@ static const struct network_self self = {
     .device = "lstest",
 };
 
-struct scene {
+struct fixture {
     struct machine machine;
     uv_loop_t loop;
     struct view *view;
@@ -34,7 +34,7 @@ static void on_done(void *arg, int status)
 }
 
 /* Tells the view, and waits until the rules are in force. */
-static void scene_settle(struct scene *s)
+static void fixture_settle(struct fixture *s)
 {
     static const char labels[] = "\x81\xa3pod\xa1"
                                  "b";
@@ -56,7 +56,7 @@ static void scene_settle(struct scene *s)
         uv_run(&s->loop, UV_RUN_NOWAIT), poll(NULL, 0, 1);
 }
 
-static void put_pod(struct scene *s, const char *ns, char name)
+static void put_pod(struct fixture *s, const char *ns, char name)
 {
     mem_auto char *json = mem_printf(
         "{'metadata':{'labels':{'pod':'%c'}},'spec':{'nodeName':'n1','containers':[{'ports':["
@@ -68,7 +68,7 @@ static void put_pod(struct scene *s, const char *ns, char name)
 
 static int begin(void **state)
 {
-    struct scene *s = mem_new(struct scene);
+    struct fixture *s = mem_new(struct fixture);
     *state = s;
     if (!machine_open(&s->machine)) return mem_free(s), *state = NULL, 0;
     for (int i = 0; i < PODS; i++) {
@@ -87,7 +87,7 @@ static int begin(void **state)
 
 static int end(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     if (!s) return 0;
     policies_close(s->policies);
     reporter_close(s->reporter);
@@ -103,7 +103,7 @@ static int end(void **state)
 }
 
 /* A dropped packet is only known by its silence: expected ones are not waited for as long. */
-static bool reaches(struct scene *s, enum place from, int pod, bool six, uint16_t port,
+static bool reaches(struct fixture *s, enum place from, int pod, bool six, uint16_t port,
                     bool expected)
 {
     struct sockaddr_storage to;
@@ -122,7 +122,7 @@ static bool reaches(struct scene *s, enum place from, int pod, bool six, uint16_
 }
 
 /* "ab" means that a reaches b, o is the outsider, n the node; on port 8080, in capital letters 9090. */
-static void expect(struct scene *s, const char *policy, const char *wanted)
+static void expect(struct fixture *s, const char *policy, const char *wanted)
 {
     static const char clients[] = "noabc"; /* as enum place */
     for (int six = 0; six < 2; six++)
@@ -171,11 +171,11 @@ static void each_policy_lets_through_what_it_says(void **state)
          "oa ob oc ba bc ca cb AB AC"},
         {"y", "'podSelector':{},'policyTypes':['Ingress','Egress']", "oa ob ab ba AB"},
     };
-    struct scene *s = *state;
+    struct fixture *s = *state;
     for (size_t i = 0; s && i < sizeof cases / sizeof *cases; i++) {
         mem_auto char *json = mem_printf("{'metadata':{},'spec':{%s}}", cases[i].spec);
         view_put_object(s->view, "networkpolicies.networking.k8s.io", cases[i].ns, "p", json);
-        scene_settle(s);
+        fixture_settle(s);
         expect(s, cases[i].spec, cases[i].wanted);
         view_put_object(s->view, "networkpolicies.networking.k8s.io", cases[i].ns, "p", NULL);
     }
@@ -183,22 +183,22 @@ static void each_policy_lets_through_what_it_says(void **state)
 
 static void policies_add_up_and_open_connections_stay(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     if (!s) skip();
     view_put_object(s->view, "networkpolicies.networking.k8s.io", "x", "two",
                     "{'metadata':{},'spec':{'podSelector':{'matchLabels':{'pod':'b'}},'ingress':["
                     "{'from':[{'namespaceSelector':{}}]}]}}");
-    scene_settle(s);
+    fixture_settle(s);
     int open = client_open(&s->machine, POD_A, SOCK_STREAM, "10.244.1.3", 8080);
     assert_true(open >= 0);
     int server = accept(s->tcp[1], NULL, NULL);
     view_put_object(s->view, "networkpolicies.networking.k8s.io", "x", "one",
                     "{'metadata':{},'spec':{'podSelector':{}}}");
-    scene_settle(s);
+    fixture_settle(s);
     assert_true(reaches(s, POD_C, 1, false, 8080, true));
     assert_false(reaches(s, POD_B, 0, false, 8080, false));
     view_put_object(s->view, "networkpolicies.networking.k8s.io", "x", "two", NULL);
-    scene_settle(s);
+    fixture_settle(s);
     assert_false(reaches(s, POD_A, 1, false, 8080, false));
     char byte = 0;
     assert_int_equal(send(open, "x", 1, 0), 1);
@@ -207,7 +207,7 @@ static void policies_add_up_and_open_connections_stay(void **state)
     close(open), close(server);
 }
 
-static void policy_create(struct scene *s, const char *ns, const char *name, const char *rules)
+static void policy_create(struct fixture *s, const char *ns, const char *name, const char *rules)
 {
     mem_auto char *json =
         mem_printf("{'metadata':{},'spec':{'podSelector':{},'ingress':[%s]}}", rules);
@@ -245,7 +245,7 @@ static void rule_generate(struct buf *out)
 
 static void nft_accepts_generated_policies(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     const char *given = getenv("SEED");
     unsigned seed = given ? (unsigned)strtoul(given, NULL, 10) : 1;
     struct buf buf_auto summary = BUF_INIT, listing = BUF_INIT;
@@ -256,7 +256,7 @@ static void nft_accepts_generated_policies(void **state)
         struct buf buf_auto rules = BUF_INIT;
         for (int i = 0; i < 40; i++) rule_generate(&rules);
         policy_create(s, "x", "generated", rules.data);
-        scene_settle(s);
+        fixture_settle(s);
         reporter_put_summary(s->reporter, &summary);
         if (summary.len) fail_msg("%s", summary.data);
     }
@@ -270,7 +270,7 @@ static void nft_accepts_generated_policies(void **state)
  * spoils them, so that nft refuses them. */
 static void a_slow_or_refused_policy_holds_up_no_other(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     char dir[] = "/tmp/logship-nft-XXXXXX";
     struct buf buf_auto summary = BUF_INIT;
     if (!s) skip();
@@ -288,7 +288,7 @@ static void a_slow_or_refused_policy_holds_up_no_other(void **state)
     fclose(file);
     assert_int_equal(chmod(script, 0700) | mkdir(hold, 0700) | setenv("PATH", path, 1), 0);
     policy_create(s, "y", "good", "{'ports':[{'port':8080}]}");
-    scene_settle(s);
+    fixture_settle(s);
     policy_create(s, "y", "bad", "{'ports':[{'port':4444},{'port':9090}]}");
     policy_create(s, "x", "new", "");
     bool started = false;
@@ -304,7 +304,7 @@ static void a_slow_or_refused_policy_holds_up_no_other(void **state)
     assert_false(policies_are_written(s->policies));
     assert_false(reaches(s, POD_C, 0, false, 8080, false));
     rmdir(hold);
-    scene_settle(s);
+    fixture_settle(s);
     reporter_put_summary(s->reporter, &summary);
     assert_true(str_starts(buf_str(&summary), "NetworkPolicy y/bad: "));
     assert_true(reaches(s, POD_A, 2, false, 8080, true));

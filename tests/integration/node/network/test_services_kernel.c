@@ -17,7 +17,7 @@ static const struct network_self self = {
 
 enum { PODS = 3 };
 
-struct scene {
+struct fixture {
     struct machine machine;
     uv_loop_t loop;
     struct view *view;
@@ -26,7 +26,7 @@ struct scene {
     uint64_t revision;
 };
 
-static void scene_settle(struct scene *s)
+static void fixture_settle(struct fixture *s)
 {
     view_tell_revision(s->view, ++s->revision);
     while (!services_are_written(s->services)) {
@@ -35,14 +35,14 @@ static void scene_settle(struct scene *s)
     }
 }
 
-static void services_start(struct scene *s)
+static void services_start(struct fixture *s)
 {
     struct error err = {0};
     s->view = view_new(istr_of("n1"));
     if (services_open(&s->services, &s->loop, s->view, &self, &err)) fail_msg("%s", err.text);
 }
 
-static void services_stop(struct scene *s)
+static void services_stop(struct fixture *s)
 {
     services_close(s->services);
     view_free(s->view);
@@ -52,7 +52,7 @@ static void services_stop(struct scene *s)
 
 static int begin(void **state)
 {
-    struct scene *s = mem_new(struct scene);
+    struct fixture *s = mem_new(struct fixture);
     *state = s;
     if (!machine_open(&s->machine)) return mem_free(s), *state = NULL, 0;
     for (int i = 0; i < PODS; i++) {
@@ -66,7 +66,7 @@ static int begin(void **state)
 
 static int end(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     if (!s) return 0;
     services_stop(s);
     uv_loop_close(&s->loop);
@@ -79,7 +79,7 @@ static int end(void **state)
 /* --- objects --- */
 
 /* Both families, for TCP and UDP, port 80 and node port 30080. */
-static void service_put(struct scene *s, const char *type, const char *spec, const char *status)
+static void service_put(struct fixture *s, const char *type, const char *spec, const char *status)
 {
     mem_auto char *json = mem_printf(
         "{'metadata':{},'spec':{'type':'%s','clusterIP':'10.96.0.9','clusterIPs':['10.96.0.9',"
@@ -90,7 +90,7 @@ static void service_put(struct scene *s, const char *type, const char *spec, con
 }
 
 /* `pods` is a text like "ac": these pods are ready. */
-static void endpoints_put(struct scene *s, const char *pods)
+static void endpoints_put(struct fixture *s, const char *pods)
 {
     for (int six = 0; six < 2; six++) {
         buf_auto struct buf b = BUF_INIT;
@@ -111,7 +111,7 @@ static void endpoints_put(struct scene *s, const char *pods)
 /* --- clients --- */
 
 /* Which pod answers a new connection, as 'a' to 'c'; 'r': refused at once; 't': it timed out. */
-static char reach(struct scene *s, enum place from, const char *ip, uint16_t port, char *client)
+static char reach(struct fixture *s, enum place from, const char *ip, uint16_t port, char *client)
 {
     int fd = client_open(&s->machine, from, SOCK_STREAM, ip, port);
     if (fd < 0) return fd == -ECONNREFUSED ? 'r' : 't';
@@ -121,7 +121,7 @@ static char reach(struct scene *s, enum place from, const char *ip, uint16_t por
 }
 
 /* The pods that answer many connections, as "ac". */
-static const char *reach_all(struct scene *s, enum place from, const char *ip, uint16_t port)
+static const char *reach_all(struct fixture *s, enum place from, const char *ip, uint16_t port)
 {
     static char all[8];
     bool seen[128] = {0};
@@ -134,7 +134,7 @@ static const char *reach_all(struct scene *s, enum place from, const char *ip, u
 }
 
 /* Clients with an endpoint that has gone leave it soon after. */
-static void clients_leave(struct scene *s)
+static void clients_leave(struct fixture *s)
 {
     for (int i = 0; i < 300; i++) {
         poll(NULL, 0, 1);
@@ -142,23 +142,23 @@ static void clients_leave(struct scene *s)
     }
 }
 
-static int udp_send(struct scene *s, int fd)
+static int udp_send(struct fixture *s, int fd)
 {
     return send(fd, "x", 1, 0) == 1 ? servers_reached(s->udp, PODS, SOCK_DGRAM, NULL) : -errno;
 }
 
-#define SCENE(state)                                                                               \
-    struct scene *s = *(state);                                                                    \
+#define FIXTURE(state)                                                                             \
+    struct fixture *s = *(state);                                                                  \
     if (!s) skip()
 
 /* --- tests --- */
 
 static void every_client_reaches_every_endpoint(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     service_put(s, "NodePort", "", "");
     endpoints_put(s, "ab");
-    scene_settle(s);
+    fixture_settle(s);
     static const enum place places[] = {NODE, OUTSIDER, POD_A, POD_C};
     for (unsigned i = 0; i < sizeof places / sizeof *places; i++) {
         assert_string_equal(reach_all(s, places[i], "10.96.0.9", 80), "ab");
@@ -173,29 +173,29 @@ static void every_client_reaches_every_endpoint(void **state)
 
 static void ports_without_endpoints_refuse_at_once(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     service_put(s, "NodePort", "", "");
-    scene_settle(s);
+    fixture_settle(s);
     for (int i = 0; i < 20; i++) assert_int_equal(reach(s, POD_A, "10.96.0.9", 80, NULL), 'r');
     assert_int_equal(reach(s, NODE, "10.96.0.9", 80, NULL), 'r');
     assert_int_equal(reach(s, OUTSIDER, "192.0.2.1", 30080, NULL), 'r');
     endpoints_put(s, "a");
-    scene_settle(s);
+    fixture_settle(s);
     assert_int_equal(reach(s, POD_B, "10.96.0.9", 80, NULL), 'a');
     assert_int_equal(reach(s, POD_B, "10.96.0.9", 81, NULL), 'r'); /* not a port of the service */
 }
 
 static void a_local_policy_keeps_the_clients_address(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     char client[IP_TEXT];
     service_put(s, "NodePort", "", "");
     endpoints_put(s, "a");
-    scene_settle(s);
+    fixture_settle(s);
     assert_int_equal(reach(s, OUTSIDER, "192.0.2.1", 30080, client), 'a');
     assert_string_not_equal(client, "192.0.2.2");
     service_put(s, "NodePort", "'externalTrafficPolicy':'Local'", "");
-    scene_settle(s);
+    fixture_settle(s);
     assert_int_equal(reach(s, OUTSIDER, "192.0.2.1", 30080, client), 'a');
     assert_string_equal(client, "192.0.2.2");
     assert_int_equal(reach(s, POD_B, "192.0.2.1", 30080, NULL), 'a');
@@ -203,12 +203,12 @@ static void a_local_policy_keeps_the_clients_address(void **state)
 
 static void affinity_holds_until_the_endpoint_goes(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     static const char *const addresses[] = {"10.96.0.9", "fd96::9"};
     service_put(s, "ClusterIP", "'sessionAffinity':'ClientIP'", "");
     for (int i = 0; i < 2; i++) {
         endpoints_put(s, "abc");
-        scene_settle(s);
+        fixture_settle(s);
         char first = reach(s, OUTSIDER, addresses[i], 80, NULL);
         char other = reach(s, POD_B, addresses[i], 80, NULL);
         assert_string_equal(reach_all(s, OUTSIDER, addresses[i], 80), ((char[]){first, '\0'}));
@@ -216,7 +216,7 @@ static void affinity_holds_until_the_endpoint_goes(void **state)
         for (char c = 'a'; c <= 'c'; c++)
             if (c != first) *at++ = c;
         endpoints_put(s, rest);
-        scene_settle(s);
+        fixture_settle(s);
         char second = first;
         for (int tries = 0; second == first && tries < 50; tries++) {
             clients_leave(s);
@@ -224,29 +224,29 @@ static void affinity_holds_until_the_endpoint_goes(void **state)
         }
         assert_true(strchr(rest, second) && second);
         endpoints_put(s, "abc");
-        scene_settle(s);
+        fixture_settle(s);
         assert_string_equal(reach_all(s, OUTSIDER, addresses[i], 80), ((char[]){second, '\0'}));
         if (other == first) continue;
         assert_string_equal(reach_all(s, POD_B, addresses[i], 80), ((char[]){other, '\0'}));
     }
     service_put(s, "ClusterIP", "", "");
-    scene_settle(s);
+    fixture_settle(s);
     assert_string_equal(reach_all(s, OUTSIDER, "10.96.0.9", 80), "abc");
 }
 
 static void udp_clients_leave_an_endpoint_that_goes(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     service_put(s, "ClusterIP", "", "");
     endpoints_put(s, "a");
-    scene_settle(s);
+    fixture_settle(s);
     int fd = client_open(&s->machine, POD_C, SOCK_DGRAM, "10.96.0.9", 80);
     assert_int_equal(udp_send(s, fd), 0);
     endpoints_put(s, "ab");
-    scene_settle(s);
+    fixture_settle(s);
     assert_int_equal(udp_send(s, fd), 0); /* the same port, so the same connection */
     endpoints_put(s, "b");
-    scene_settle(s);
+    fixture_settle(s);
     int reached = 0;
     for (int tries = 0; reached == 0 && tries < 50; tries++) {
         clients_leave(s);
@@ -258,23 +258,23 @@ static void udp_clients_leave_an_endpoint_that_goes(void **state)
 
 static void load_balancers_admit_their_source_ranges(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     static const char status[] = "{'loadBalancer':{'ingress':[{'ip':'203.0.113.5'}]}}";
     endpoints_put(s, "a");
     service_put(s, "LoadBalancer", "", status);
-    scene_settle(s);
+    fixture_settle(s);
     assert_int_equal(reach(s, OUTSIDER, "203.0.113.5", 80, NULL), 'a');
     service_put(s, "LoadBalancer", "'loadBalancerSourceRanges':['192.0.2.3/32']", status);
-    scene_settle(s);
+    fixture_settle(s);
     assert_int_equal(reach(s, OUTSIDER, "203.0.113.5", 80, NULL), 't');
     service_put(s, "LoadBalancer", "'loadBalancerSourceRanges':['192.0.2.3/32','192.0.2.2/31']",
                 status);
-    scene_settle(s);
+    fixture_settle(s);
     assert_int_equal(reach(s, OUTSIDER, "203.0.113.5", 80, NULL), 'a');
 }
 
 /* What a load balancer is told at the health check port: "HTTP/1.1 200 OK" and so on. */
-static void health_ask(struct scene *s, const char *ip, char out[16])
+static void health_ask(struct fixture *s, const char *ip, char out[16])
 {
     static const char question[] = "GET / HTTP/1.1\r\nHost: n1\r\n\r\n";
     int fd = client_open(&s->machine, OUTSIDER, SOCK_STREAM, ip, 31000);
@@ -293,7 +293,7 @@ static void health_ask(struct scene *s, const char *ip, char out[16])
 /* Another node of the same machine may have answered until now. */
 static void a_health_check_port_in_use_is_tried_again(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     static const char spec[] = "'externalTrafficPolicy':'Local','healthCheckNodePort':31000";
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(31000)};
     int fd = socket(AF_INET, SOCK_STREAM, 0);
@@ -301,7 +301,7 @@ static void a_health_check_port_in_use_is_tried_again(void **state)
     assert_int_equal(bind(fd, (struct sockaddr *)&at, sizeof at), 0);
     assert_int_equal(listen(fd, 1), 0);
     service_put(s, "LoadBalancer", spec, "");
-    scene_settle(s);
+    fixture_settle(s);
     close(fd);
     for (int i = 0; i < 300 && reach(s, OUTSIDER, "192.0.2.1", 31000, NULL) == 'r'; i++) {
         poll(NULL, 0, 10);
@@ -313,42 +313,42 @@ static void a_health_check_port_in_use_is_tried_again(void **state)
 
 static void health_checks_tell_whether_endpoints_are_here(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     static const char spec[] = "'externalTrafficPolicy':'Local','healthCheckNodePort':31000";
     char answer[16];
     service_put(s, "LoadBalancer", spec, "");
-    scene_settle(s);
+    fixture_settle(s);
     health_ask(s, "192.0.2.1", answer);
     assert_string_equal(answer, "HTTP/1.1 503 Se");
     endpoints_put(s, "a");
-    scene_settle(s);
+    fixture_settle(s);
     health_ask(s, "192.0.2.1", answer);
     assert_string_equal(answer, "HTTP/1.1 200 OK");
     health_ask(s, "2001:db8::1", answer);
     assert_string_equal(answer, "HTTP/1.1 200 OK");
     service_put(s, "ClusterIP", "", "");
-    scene_settle(s);
+    fixture_settle(s);
     assert_int_equal(reach(s, OUTSIDER, "192.0.2.1", 31000, NULL), 'r');
 }
 
 static void rules_return_after_another_program_removed_them(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     service_put(s, "ClusterIP", "", "");
     endpoints_put(s, "a");
-    scene_settle(s);
+    fixture_settle(s);
     commands_run("nft", "-f", "flush ruleset\n");
     endpoints_put(s, "b");
-    scene_settle(s);
+    fixture_settle(s);
     assert_string_equal(reach_all(s, POD_C, "10.96.0.9", 80), "b");
 }
 
 static void a_removed_node_leaves_no_rules(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     buf_auto struct buf rules = BUF_INIT;
     service_put(s, "ClusterIP", "", "");
-    scene_settle(s);
+    fixture_settle(s);
     services_remove(self.device);
     assert_int_equal(exec_run(EXEC("nft", "list", "ruleset"), NULL, &rules, NULL), 0);
     assert_int_equal(rules.len, 0);
@@ -357,7 +357,7 @@ static void a_removed_node_leaves_no_rules(void **state)
 /* --- another node on this machine --- */
 
 /* Its address is 10.244.2.1. It may belong to another cluster, so it has a view of its own. */
-static void neighbour_open(struct scene *other)
+static void neighbour_open(struct fixture *other)
 {
     static struct network_self neighbour;
     struct error err = {0};
@@ -372,7 +372,7 @@ static void neighbour_open(struct scene *other)
                      0);
 }
 
-static void neighbour_close(struct scene *other)
+static void neighbour_close(struct fixture *other)
 {
     services_stop(other);
     uv_loop_close(&other->loop);
@@ -383,14 +383,14 @@ static void neighbour_close(struct scene *other)
 /* The neighbour has the same address for a service without endpoints. */
 static void pods_are_served_by_their_own_node(void **state)
 {
-    SCENE(state);
-    struct scene other = {0};
+    FIXTURE(state);
+    struct fixture other = {0};
     service_put(s, "ClusterIP", "", "");
     endpoints_put(s, "b");
-    scene_settle(s);
+    fixture_settle(s);
     neighbour_open(&other);
     service_put(&other, "ClusterIP", "", "");
-    scene_settle(&other);
+    fixture_settle(&other);
     assert_int_equal(reach(s, POD_A, "10.96.0.9", 80, NULL), 'b');
     assert_int_equal(reach(s, POD_B, "10.96.0.9", 80, NULL), 'b');
     neighbour_close(&other);
@@ -398,15 +398,15 @@ static void pods_are_served_by_their_own_node(void **state)
 
 static void pods_reach_node_ports_of_a_neighbour(void **state)
 {
-    SCENE(state);
-    struct scene other = {0};
+    FIXTURE(state);
+    struct fixture other = {0};
     neighbour_open(&other);
     service_put(&other, "NodePort", "'sessionAffinity':'ClientIP'", "");
     endpoints_put(&other, "abc");
-    scene_settle(&other);
+    fixture_settle(&other);
     service_put(s, "ClusterIP", "", "");
     endpoints_put(s, "b");
-    scene_settle(s);
+    fixture_settle(s);
     const char first[] = {reach(s, POD_A, "10.244.2.1", 30080, NULL), '\0'};
     assert_string_equal(reach_all(s, POD_A, "10.244.2.1", 30080), first);
     assert_int_equal(reach(s, POD_A, "10.96.0.9", 80, NULL), 'b');
@@ -416,7 +416,7 @@ static void pods_reach_node_ports_of_a_neighbour(void **state)
 /* --- masters on loopback --- */
 
 /* Who connects there, as the server sees it; -1: nobody. */
-static int master_reached(struct scene *s, int server, enum place from, const char *ip,
+static int master_reached(struct fixture *s, int server, enum place from, const char *ip,
                           uint16_t port)
 {
     int fd = client_open(&s->machine, from, SOCK_STREAM, ip, port);
@@ -429,8 +429,8 @@ static int master_reached(struct scene *s, int server, enum place from, const ch
 /* Their endpoints name the address of a node on their machine. */
 static void a_nodes_address_leads_to_masters_on_loopback(void **state)
 {
-    SCENE(state);
-    struct scene other = {0};
+    FIXTURE(state);
+    struct fixture other = {0};
     struct sockaddr_storage at;
     socklen_t n = socket_address("127.0.0.1", 6443, &at);
     int server = socket_in(&s->machine, NODE, AF_INET, SOCK_STREAM | SOCK_NONBLOCK);
@@ -447,7 +447,7 @@ static void a_nodes_address_leads_to_masters_on_loopback(void **state)
     view_put_slice(other.view, "default", "kubernetes", "kubernetes",
                    "[{'name':'https','port':6443,'protocol':'TCP'}]",
                    "[{'addresses':['10.244.2.1']}]");
-    scene_settle(&other);
+    fixture_settle(&other);
     assert_int_equal(master_reached(s, server, POD_A, "10.244.2.1", 6443), 0);
     assert_int_equal(master_reached(s, server, POD_A, "10.96.0.1", 443), 0);
     assert_int_equal(master_reached(s, server, NODE, "10.244.2.1", 6443), 0);
@@ -459,7 +459,7 @@ static void a_nodes_address_leads_to_masters_on_loopback(void **state)
 /* --- nothing is lost --- */
 
 struct load {
-    struct scene *scene;
+    struct fixture *fixture;
     atomic_bool stop;
     unsigned connections, lost;
 };
@@ -469,24 +469,24 @@ static void *load_run(void *arg)
 {
     struct load *l = arg;
     while (!l->stop) {
-        int fd = client_open(&l->scene->machine, POD_C, SOCK_STREAM, "10.96.0.9", 80);
+        int fd = client_open(&l->fixture->machine, POD_C, SOCK_STREAM, "10.96.0.9", 80);
         l->connections++;
         l->lost += fd < 0;
         if (fd >= 0) close(fd);
-        for (int i = 0; i < PODS; i++) close(accept(l->scene->tcp[i], NULL, NULL));
+        for (int i = 0; i < PODS; i++) close(accept(l->fixture->tcp[i], NULL, NULL));
     }
     return NULL;
 }
 
 static void no_connection_is_lost_while_rules_change_and_the_agent_restarts(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     static const char *const pods[] = {"ab", "b", "abc", "ac", "a"};
-    struct load load = {.scene = s};
+    struct load load = {.fixture = s};
     pthread_t thread;
     service_put(s, "ClusterIP", "", "");
     endpoints_put(s, "a");
-    scene_settle(s);
+    fixture_settle(s);
     int before = client_open(&s->machine, POD_C, SOCK_STREAM, "10.96.0.9", 80);
     int answers = accept(s->tcp[0], NULL, NULL);
     assert_true(before >= 0 && answers >= 0);
@@ -498,7 +498,7 @@ static void no_connection_is_lost_while_rules_change_and_the_agent_restarts(void
             service_put(s, "ClusterIP", "", "");
         }
         endpoints_put(s, pods[i % 5]);
-        scene_settle(s);
+        fixture_settle(s);
     }
     load.stop = true;
     pthread_join(thread, NULL);
@@ -533,12 +533,12 @@ static void tcp_endpoint_remove(const char *ip, uint16_t port, unsigned number)
 /* What a packet finds if a transaction shortens the list between its two lookups. */
 static void a_number_that_has_just_gone_leads_to_the_first_endpoint(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     service_put(s, "NodePort", "'externalTrafficPolicy':'Local'", "");
     endpoints_put(s, "a");
-    scene_settle(s);
+    fixture_settle(s);
     endpoints_put(s, "ab");
-    scene_settle(s);
+    fixture_settle(s);
     tcp_endpoint_remove("10.96.0.9", 80, 1);
     tcp_endpoint_remove("fd96::9", 80, 1);
     tcp_endpoint_remove("192.0.2.1", 30080, OUTSIDE_NUMBERS + 1);
@@ -549,16 +549,16 @@ static void a_number_that_has_just_gone_leads_to_the_first_endpoint(void **state
 
 static void affinity_outlives_a_restart_of_the_agent(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     service_put(s, "ClusterIP", "'sessionAffinity':'ClientIP'", "");
     endpoints_put(s, "abc");
-    scene_settle(s);
+    fixture_settle(s);
     char first = reach(s, OUTSIDER, "10.96.0.9", 80, NULL);
     services_stop(s);
     services_start(s);
     service_put(s, "ClusterIP", "'sessionAffinity':'ClientIP'", "");
     endpoints_put(s, "abc");
-    scene_settle(s);
+    fixture_settle(s);
     assert_string_equal(reach_all(s, OUTSIDER, "10.96.0.9", 80), ((char[]){first, '\0'}));
 }
 
@@ -574,7 +574,7 @@ static void device_make(void)
     commands_run("ip", "-batch", text);
 }
 
-static void assert_connects(struct scene *s, enum place from, const char *ip, enum place to)
+static void assert_connects(struct fixture *s, enum place from, const char *ip, enum place to)
 {
     int server = server_open(&s->machine, to, SOCK_STREAM, 7070), fd = -1;
     for (int i = 0; i < 10 && fd < 0; i++) /* IPv6 links need a moment to find their neighbours. */
@@ -586,7 +586,7 @@ static void assert_connects(struct scene *s, enum place from, const char *ip, en
 
 static void other_addresses_of_the_service_range_are_left_alone(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     device_make();
     commands_run("ip", "-batch",
                  "route add 10.0.0.0/8 via 192.0.2.2\nroute add default via 2001:db8::2\n");
@@ -597,7 +597,7 @@ static void other_addresses_of_the_service_range_are_left_alone(void **state)
     place_enter(&s->machine, NODE);
     service_put(s, "ClusterIP", "", "");
     endpoints_put(s, "a");
-    scene_settle(s);
+    fixture_settle(s);
     assert_connects(s, NODE, "10.100.0.5", OUTSIDER);
     assert_connects(s, NODE, "fd96::5", OUTSIDER);
     assert_connects(s, POD_B, "10.100.0.5", OUTSIDER);
@@ -606,7 +606,7 @@ static void other_addresses_of_the_service_range_are_left_alone(void **state)
     assert_int_equal(reach(s, NODE, "10.96.0.9", 80, NULL), 'a');
 }
 
-static void assert_routed(struct scene *s, bool routed)
+static void assert_routed(struct fixture *s, bool routed)
 {
     static const char *const ips[] = {"10.96.0.9", "fd96::9"};
     for (unsigned i = 0; i < 2; i++)
@@ -618,14 +618,14 @@ static void assert_routed(struct scene *s, bool routed)
 
 static void a_node_without_a_default_route_reaches_services(void **state)
 {
-    SCENE(state);
+    FIXTURE(state);
     device_make();
-    scene_settle(s);
+    fixture_settle(s);
     assert_routed(s, false);
     for (int restart = 0; restart < 2; restart++) {
         service_put(s, "ClusterIP", "", "");
         endpoints_put(s, "a");
-        scene_settle(s);
+        fixture_settle(s);
         assert_routed(s, true);
         if (restart) {
             services_stop(s);
@@ -634,7 +634,7 @@ static void a_node_without_a_default_route_reaches_services(void **state)
         } else {
             view_put_object(s->view, "services", "shop", "web", NULL);
         }
-        scene_settle(s);
+        fixture_settle(s);
         assert_routed(s, false);
     }
 }

@@ -4,7 +4,7 @@
 #define LOGSHIP_TESTS_NODE_VOLUMES_API_TABLE_H
 
 #include "node/api/node_api.h"
-#include "node/volumes/scene.h"
+#include "node/volumes/volumes_fixture.h"
 
 struct answer {
     const char *request; /* "GET /path" */
@@ -34,7 +34,7 @@ int node_api_call(struct node_api *api, const char *method, const char *path, st
         if (strcmp(a->request, request)) continue;
         if (a->status < 0) return error_set(err, a->status, "no master answers");
         struct buf buf_auto b = BUF_INIT;
-        scene_json(&b, a->json);
+        fixture_json(&b, a->json);
         buf_append(answer, b.data, b.len);
         return a->status;
     }
@@ -42,21 +42,21 @@ int node_api_call(struct node_api *api, const char *method, const char *path, st
     return E_IO;
 }
 
-static inline void api_open(struct scene *s, const char *body, const struct answer *table)
+static inline void api_open(struct fixture *s, const char *body, const struct answer *table)
 {
-    scene_open(s, body, "[]");
+    fixture_open(s, body, "[]");
     s->v.api = (struct node_api *)s; /* only compared with NULL */
     answers = table;
     buf_clear(&calls);
 }
 
-static inline void api_close(struct scene *s)
+static inline void api_close(struct fixture *s)
 {
-    scene_close(s);
+    fixture_close(s);
     buf_free(&calls);
 }
 
-static inline void expect_failure(struct scene *s, const char *text)
+static inline void expect_failure(struct fixture *s, const char *text)
 {
     s->err = (struct error){0};
     assert_true(volumes_make(&s->v, &s->err) < 0);

@@ -15,12 +15,12 @@
 
 static bool mount_is_own; /* of the last mount */
 
-static const char *host_path(struct scene *s, bool *readonly)
+static const char *host_path(struct fixture *s, bool *readonly)
 {
     static char path[256];
     struct volume_mount m;
     struct buf buf_auto b = BUF_INIT;
-    scene_json(&b, "{\"name\":\"d\",\"mountPath\":\"/d\"}");
+    fixture_json(&b, "{\"name\":\"d\",\"mountPath\":\"/d\"}");
     if (volumes_mount(&s->v, STR("c"), mp_read(b.data, b.len), 0, NULL, &m, &s->err) < 0)
         fail_msg("%s", s->err.text);
     snprintf(path, sizeof path, "%s", m.host_path);
@@ -35,22 +35,22 @@ static void volumes_on_demand_are_made_once_and_kept(void **state)
     (void)state;
     static const struct answer table[] = {
         {GET_CLAIM, 200, BOUND}, {GET_PV, 200, ON_DEMAND("n1", "pvc-1", "Bound")}, {0}};
-    struct scene s;
+    struct fixture s;
     api_open(&s, CLAIM_POD(""), table);
-    scene_make(&s);
-    assert_int_equal(mode_at(scene_path(&s, "storage/pvc-1")), 0777);
-    assert_string_equal(host_path(&s, NULL), scene_path(&s, "storage/pvc-1"));
+    fixture_make(&s);
+    assert_int_equal(mode_at(fixture_path(&s, "storage/pvc-1")), 0777);
+    assert_string_equal(host_path(&s, NULL), fixture_path(&s, "storage/pvc-1"));
     assert_true(mount_is_own);
-    write_text(scene_path(&s, "storage/pvc-1/file"), "data");
+    write_text(fixture_path(&s, "storage/pvc-1/file"), "data");
     answers = NULL;
-    scene_make(&s); /* an agent that starts again needs no master for it */
+    fixture_make(&s); /* an agent that starts again needs no master for it */
     volumes_remove(&s.v);
-    expect_text(scene_path(&s, "storage/pvc-1/file"), "data");
+    expect_text(fixture_path(&s, "storage/pvc-1/file"), "data");
     answers = table;
     bool readonly;
-    scene_set(&s, CLAIM_POD(",\"readOnly\":true"), "[]");
-    scene_make(&s);
-    assert_string_equal(host_path(&s, &readonly), scene_path(&s, "storage/pvc-1"));
+    fixture_set(&s, CLAIM_POD(",\"readOnly\":true"), "[]");
+    fixture_make(&s);
+    assert_string_equal(host_path(&s, &readonly), fixture_path(&s, "storage/pvc-1"));
     assert_true(readonly);
     api_close(&s);
 }
@@ -84,7 +84,7 @@ static void claims_that_cannot_be_mounted_say_why(void **state)
         {BOUND, "{\"spec\":{\"claimRef\":{\"uid\":\"u1\"},\"volumeMode\":\"Block\"}}",
          "supports volumeMode Block for local", 200, 200},
     };
-    struct scene s;
+    struct fixture s;
     api_open(&s, CLAIM_POD(""), NULL);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct answer table[] = {{GET_CLAIM, cases[i].claim_status, cases[i].claim},
@@ -111,12 +111,12 @@ static void ephemeral_claims_must_be_the_pods_own(void **state)
         {GET_OWN, 200, OWN_CLAIM("6f0c4a56-0000-4000-8000-000000000001")},
         {GET_PV, 200, ON_DEMAND("n1", "pvc-1", "Bound")},
         {0}};
-    struct scene s;
+    struct fixture s;
     api_open(&s, pod, other);
     expect_failure(&s, "error processing PVC shop/web-0-d: not the ephemeral PVC for the pod");
     answers = own;
-    scene_make(&s);
-    assert_true(files_exists(scene_path(&s, "storage/pvc-1")));
+    fixture_make(&s);
+    assert_true(files_exists(fixture_path(&s, "storage/pvc-1")));
     api_close(&s);
 }
 
@@ -128,7 +128,7 @@ static void ephemeral_claims_must_be_the_pods_own(void **state)
 #define LOCAL(path) "\"local\":{\"path\":\"%s/" path "\"}"
 
 /* Makes the pod's volume from a persistent volume with this spec, in which %s is the scene. */
-static int make_from(struct scene *s, const char *pv, const char *node)
+static int make_from(struct fixture *s, const char *pv, const char *node)
 {
     mem_auto char *json = mem_printf("%s", pv);
     for (char *at; (at = strstr(json, "%s"));) {
@@ -153,13 +153,13 @@ static void local_volumes_need_their_node(void **state)
                         "\"matchExpressions\":["                                                   \
                         "{\"key\":\"zone\",\"operator\":\"In\",\"values\":[\"" name "\"]}]}]}}")
     static const char node[] = "{\"metadata\":{\"name\":\"n1\",\"labels\":{\"zone\":\"a\"}}}";
-    struct scene s;
+    struct fixture s;
     schema_init();
     api_open(&s, CLAIM_POD(""), NULL);
     assert_int_equal(make_from(&s, ZONE("b"), node), E_CONFLICT);
     assert_non_null(strstr(s.err.text, "NodeAffinity check failed: no matching NodeSelectorTerms"));
     assert_int_equal(make_from(&s, ZONE("a"), node), 0);
-    assert_string_equal(host_path(&s, NULL), scene_path(&s, "storage"));
+    assert_string_equal(host_path(&s, NULL), fixture_path(&s, "storage"));
     assert_false(mount_is_own);
     api_close(&s);
 }
@@ -168,7 +168,7 @@ static void a_volume_for_one_pod_is_not_shared(void **state)
 {
     (void)state;
     static const char pv[] = PV(LOCAL("storage") ",\"accessModes\":[\"ReadWriteOncePod\"]");
-    struct scene s;
+    struct fixture s;
     api_open(&s, CLAIM_POD(""), NULL);
     mem_auto char *other = mem_printf("%s/other", s.dir);
     assert_int_equal(make_from(&s, pv, "{}"), 0);
@@ -196,42 +196,42 @@ static void local_volumes_belong_to_the_group(void **state)
 #define GROUP_POD(group, policy)                                                                   \
     "{\"spec\":{\"securityContext\":{\"fsGroup\":" group policy "},\"volumes\":[{\"name\":\"d\","  \
     "\"persistentVolumeClaim\":{\"claimName\":\"data\"}}]}}"
-    struct scene s;
+    struct fixture s;
     if (geteuid()) {
         print_message("skipped: only root may give files away\n");
         skip();
     }
     api_open(&s, GROUP_POD("1234", ""), NULL);
-    assert_int_equal(mkdir(scene_path(&s, "storage/dir"), 0700), 0);
-    write_text(scene_path(&s, "storage/dir/file"), "x");
-    write_text(scene_path(&s, "outside"), "x");
-    assert_int_equal(symlink("../outside", scene_path(&s, "storage/link")), 0);
+    assert_int_equal(mkdir(fixture_path(&s, "storage/dir"), 0700), 0);
+    write_text(fixture_path(&s, "storage/dir/file"), "x");
+    write_text(fixture_path(&s, "outside"), "x");
+    assert_int_equal(symlink("../outside", fixture_path(&s, "storage/link")), 0);
     assert_int_equal(make_from(&s, PV(LOCAL("storage")), "{}"), 0);
-    assert_int_equal(group_of(scene_path(&s, "storage/dir/file")), 1234);
-    assert_int_equal(mode_at(scene_path(&s, "storage/dir/file")), 0664);
-    assert_int_equal(mode_at(scene_path(&s, "storage/dir")), 02770);
-    assert_int_equal(group_of(scene_path(&s, "outside")), 0);
+    assert_int_equal(group_of(fixture_path(&s, "storage/dir/file")), 1234);
+    assert_int_equal(mode_at(fixture_path(&s, "storage/dir/file")), 0664);
+    assert_int_equal(mode_at(fixture_path(&s, "storage/dir")), 02770);
+    assert_int_equal(group_of(fixture_path(&s, "outside")), 0);
     volumes_remove(&s.v);
     /* with this policy, a root that fits is enough */
-    assert_int_equal(chown(scene_path(&s, "storage/dir/file"), 0, 0), 0);
-    scene_set(&s, GROUP_POD("1234", ",\"fsGroupChangePolicy\":\"OnRootMismatch\""), "[]");
+    assert_int_equal(chown(fixture_path(&s, "storage/dir/file"), 0, 0), 0);
+    fixture_set(&s, GROUP_POD("1234", ",\"fsGroupChangePolicy\":\"OnRootMismatch\""), "[]");
     assert_int_equal(make_from(&s, PV(LOCAL("storage")), "{}"), 0);
-    assert_int_equal(group_of(scene_path(&s, "storage/dir/file")), 0);
+    assert_int_equal(group_of(fixture_path(&s, "storage/dir/file")), 0);
     volumes_remove(&s.v);
-    scene_set(&s, GROUP_POD("99", ",\"fsGroupChangePolicy\":\"OnRootMismatch\""), "[]");
+    fixture_set(&s, GROUP_POD("99", ",\"fsGroupChangePolicy\":\"OnRootMismatch\""), "[]");
     assert_int_equal(make_from(&s, PV(LOCAL("storage")), "{}"), 0);
-    assert_int_equal(group_of(scene_path(&s, "storage/dir/file")), 99);
+    assert_int_equal(group_of(fixture_path(&s, "storage/dir/file")), 99);
     api_close(&s);
 }
 
 /* A program `mount` that writes its arguments to a file, and fails if there is a file `fail`. */
-static void fake_mount(struct scene *s)
+static void fake_mount(struct fixture *s)
 {
     mem_auto char *script = mem_printf("#!/bin/sh\necho \"$*\" > %s/mounted\n"
                                        "if [ -e %s/fail ]; then echo refused >&2; exit 32; fi\n",
                                        s->dir, s->dir);
-    write_text(scene_path(s, "mount"), script);
-    assert_int_equal(chmod(scene_path(s, "mount"), 0755), 0);
+    write_text(fixture_path(s, "mount"), script);
+    assert_int_equal(chmod(fixture_path(s, "mount"), 0755), 0);
     mem_auto char *path = mem_printf("%s:%s", s->dir, getenv("PATH"));
     setenv("PATH", path, 1);
 }
@@ -239,7 +239,7 @@ static void fake_mount(struct scene *s)
 static void nfs_is_mounted_with_its_options(void **state)
 {
     (void)state;
-    struct scene s;
+    struct fixture s;
     mem_auto char *path = mem_strdup(getenv("PATH"));
     api_open(&s, CLAIM_POD(""), NULL);
     fake_mount(&s);
@@ -250,15 +250,16 @@ static void nfs_is_mounted_with_its_options(void **state)
                      0);
     mem_auto char *claimed =
         mem_printf("-t nfs -o rw,nfsvers=4.1,hard -- nas:/x y %s/memory/volumes/d\n", s.dir);
-    expect_text(scene_path(&s, "mounted"), claimed);
-    scene_set(&s,
-              "{\"spec\":{\"volumes\":[{\"name\":\"n\",\"nfs\":{\"server\":\"fd00::1\",\"path\":\"/"
-              "x\",\"readOnly\":true}}]}}",
-              "[]");
-    scene_make(&s);
+    expect_text(fixture_path(&s, "mounted"), claimed);
+    fixture_set(
+        &s,
+        "{\"spec\":{\"volumes\":[{\"name\":\"n\",\"nfs\":{\"server\":\"fd00::1\",\"path\":\"/"
+        "x\",\"readOnly\":true}}]}}",
+        "[]");
+    fixture_make(&s);
     mem_auto char *direct = mem_printf("-t nfs -o ro -- [fd00::1]:/x %s/memory/volumes/n\n", s.dir);
-    expect_text(scene_path(&s, "mounted"), direct);
-    write_text(scene_path(&s, "fail"), "");
+    expect_text(fixture_path(&s, "mounted"), direct);
+    write_text(fixture_path(&s, "fail"), "");
     expect_failure(&s, "volume \"n\" : mount failed: ");
     assert_non_null(strstr(s.err.text, "refused"));
     setenv("PATH", path, 1);
@@ -268,30 +269,31 @@ static void nfs_is_mounted_with_its_options(void **state)
 static void devices_are_mounted_or_given_as_they_are(void **state)
 {
     (void)state;
-    struct scene s;
+    struct fixture s;
     struct volume_mount m;
     struct buf buf_auto b = BUF_INIT;
     mem_auto char *path = mem_strdup(getenv("PATH"));
     api_open(&s, CLAIM_POD(""), NULL);
     fake_mount(&s);
-    if (mknod(scene_path(&s, "disk0"), S_IFBLK | 0600, makedev(240, 1)) < 0) { /* nobody opens it */
+    if (mknod(fixture_path(&s, "disk0"), S_IFBLK | 0600, makedev(240, 1)) <
+        0) { /* nobody opens it */
         api_close(&s);
         print_message("skipped: only root may make devices\n");
         skip();
     }
-    scene_json(&b, "{\"name\":\"d\",\"devicePath\":\"/dev/x\"}");
+    fixture_json(&b, "{\"name\":\"d\",\"devicePath\":\"/dev/x\"}");
     assert_int_equal(
         make_from(&s, PV("\"local\":{\"path\":\"%s/disk0\",\"fsType\":\"xfs\"}"), "{}"), 0);
     mem_auto char *mounted =
         mem_printf("-t xfs -o rw -- %s/disk0 %s/memory/volumes/d\n", s.dir, s.dir);
-    expect_text(scene_path(&s, "mounted"), mounted);
+    expect_text(fixture_path(&s, "mounted"), mounted);
     assert_int_equal(volumes_device(&s.v, mp_read(b.data, b.len), &m, &s.err), E_INVALID);
     assert_non_null(strstr(s.err.text, "volumeMode Filesystem, but is specified in volumeDevices"));
     volumes_remove(&s.v);
     static const char raw[] = PV(LOCAL("disk0") ",\"volumeMode\":\"Block\"");
     assert_int_equal(make_from(&s, raw, "{}"), 0);
     assert_int_equal(volumes_device(&s.v, mp_read(b.data, b.len), &m, &s.err), 0);
-    assert_string_equal(m.host_path, scene_path(&s, "disk0"));
+    assert_string_equal(m.host_path, fixture_path(&s, "disk0"));
     mem_free(m.host_path);
     assert_int_equal(volumes_mount(&s.v, STR("c"), mp_read(b.data, b.len), 0, NULL, &m, &s.err),
                      E_INVALID);

@@ -1,32 +1,32 @@
 /* Tests of the files of config maps and secrets: their names, modes, and that readers see whole sets. */
-#include "node/volumes/scene.h"
 #include "node/volumes/volume_files.h"
+#include "node/volumes/volumes_fixture.h"
 
 #include <dirent.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdatomic.h>
 
-struct fixture {
+struct scratch {
     char dir[64];
     struct volume_files files;
     struct error err;
 };
 
-static void fixture_open(struct fixture *f)
+static void scratch_open(struct scratch *f)
 {
-    *f = (struct fixture){.dir = "/tmp/logship-files.XXXXXX"};
+    *f = (struct scratch){.dir = "/tmp/logship-files.XXXXXX"};
     assert_non_null(mkdtemp(f->dir));
 }
 
-static void fixture_close(struct fixture *f)
+static void scratch_close(struct scratch *f)
 {
     volume_files_free(&f->files);
     mem_auto char *command = mem_printf("rm -rf %s", f->dir);
     assert_int_equal(system(command), 0);
 }
 
-static void add(struct fixture *f, const char *path, const char *text)
+static void add(struct scratch *f, const char *path, const char *text)
 {
     struct volume_file *file = volume_files_add(&f->files, str_of(path), &f->err);
     if (!file) fail_msg("%s", f->err.text);
@@ -34,12 +34,12 @@ static void add(struct fixture *f, const char *path, const char *text)
     file->mode = 0640;
 }
 
-static void write_files(struct fixture *f)
+static void write_files(struct scratch *f)
 {
     if (volume_files_write(&f->files, f->dir, NOBODY, &f->err) < 0) fail_msg("%s", f->err.text);
 }
 
-static const char *at(struct fixture *f, const char *name)
+static const char *at(struct scratch *f, const char *name)
 {
     static _Thread_local char path[300];
     snprintf(path, sizeof path, "%s/%s", f->dir, name);
@@ -47,7 +47,7 @@ static const char *at(struct fixture *f, const char *name)
 }
 
 /* Names in the directory, apart from "." and "..". */
-static unsigned count_names(struct fixture *f)
+static unsigned count_names(struct scratch *f)
 {
     DIR *d = opendir(f->dir);
     unsigned count = 0;
@@ -59,8 +59,8 @@ static unsigned count_names(struct fixture *f)
 static void files_appear_under_their_paths(void **state)
 {
     (void)state;
-    struct fixture f;
-    fixture_open(&f);
+    struct scratch f;
+    scratch_open(&f);
     add(&f, "key", "1");
     add(&f, "sub//./dir/key", "2");
     add(&f, ".hidden", "");
@@ -73,7 +73,7 @@ static void files_appear_under_their_paths(void **state)
     expect_text(at(&f, "a..b"), "4");
     assert_int_equal(mode_at(at(&f, "key")), 0640);
     assert_int_equal(count_names(&f), 4 + 2);
-    fixture_close(&f);
+    scratch_close(&f);
 }
 
 static void paths_out_of_the_volume_are_refused(void **state)
@@ -81,22 +81,22 @@ static void paths_out_of_the_volume_are_refused(void **state)
     (void)state;
     static const char *const bad[] = {"",       "/etc/passwd", "../x", "a/../../x",
                                       "..data", "..x/y",       ".",    "./"};
-    struct fixture f;
-    fixture_open(&f);
+    struct scratch f;
+    scratch_open(&f);
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         assert_null(volume_files_add(&f.files, str_of(bad[i]), &f.err));
         assert_int_equal(f.err.code, E_INVALID);
     }
     assert_null(volume_files_add(&f.files, STR("a\0b"), &f.err));
-    fixture_close(&f);
+    scratch_close(&f);
 }
 
 static void changes_replace_the_set_and_nothing_else(void **state)
 {
     (void)state;
-    struct fixture f;
+    struct scratch f;
     struct stat before, after;
-    fixture_open(&f);
+    scratch_open(&f);
     add(&f, "a", "1");
     add(&f, "b/c", "1");
     write_files(&f);
@@ -117,13 +117,13 @@ static void changes_replace_the_set_and_nothing_else(void **state)
     volume_files_free(&f.files);
     write_files(&f);
     assert_int_equal(count_names(&f), 3);
-    fixture_close(&f);
+    scratch_close(&f);
 }
 
 enum { FILES = 5, CHANGES = 200 };
 
 struct reader {
-    struct fixture *f;
+    struct scratch *f;
     atomic_bool stop;
     atomic_uint sets, mixtures;
 };
@@ -152,8 +152,8 @@ static void *read_sets(void *data)
 static void readers_never_see_a_mixture(void **state)
 {
     (void)state;
-    struct fixture f;
-    fixture_open(&f);
+    struct scratch f;
+    scratch_open(&f);
     struct reader r = {.f = &f};
     pthread_t thread;
     add(&f, "a", "x");
@@ -172,7 +172,7 @@ static void readers_never_see_a_mixture(void **state)
     atomic_store(&r.stop, true);
     pthread_join(thread, NULL);
     assert_int_equal(r.mixtures, 0);
-    fixture_close(&f);
+    scratch_close(&f);
 }
 
 int main(void)

@@ -1,7 +1,7 @@
 /* Tests that containers which replace directories by links all the time do not lead the node out of
  * their volume: neither with random subPaths, nor when it gives the volume to the pod's group. */
 #include "node/host/changer.h"
-#include "node/volumes/scene.h"
+#include "node/volumes/volumes_fixture.h"
 #include "node/volumes/volumes_internal.h"
 
 /* The directory that is mounted at the path, from the root of its file system on. */
@@ -23,7 +23,7 @@ static void random_sub_paths_stay_in_their_volume(void **state)
 {
     (void)state;
     need_mounts();
-    struct scene s;
+    struct fixture s;
     struct changer c;
     uint64_t random = 4711;
     unsigned mounted = 0;
@@ -31,8 +31,8 @@ static void random_sub_paths_stay_in_their_volume(void **state)
     mem_auto char *volume = mem_printf("%s/volume", c.dir);
     mem_auto char *body = mem_printf(
         "{\"spec\":{\"volumes\":[{\"name\":\"v\",\"hostPath\":{\"path\":\"%s\"}}]}}", volume);
-    scene_open(&s, body, "[]");
-    scene_make(&s);
+    fixture_open(&s, body, "[]");
+    fixture_make(&s);
     bool runs = changer_start(&c, 5);
     for (int i = 0; runs && i < 60; i++) {
         char sub[64];
@@ -41,7 +41,7 @@ static void random_sub_paths_stay_in_their_volume(void **state)
         changer_allow(&c);
         random_path(&random, 5, sub);
         mem_auto char *text = mem_printf("{\"name\":\"v\",\"subPath\":\"%s\"}", sub);
-        scene_json(&json, text);
+        fixture_json(&json, text);
         if (volumes_mount(&s.v, STR("c"), mp_read(json.data, json.len), 0, NULL, &m, NULL) < 0)
             continue;
         mem_auto char *from = mounted_from(m.host_path);
@@ -50,7 +50,7 @@ static void random_sub_paths_stay_in_their_volume(void **state)
         mounted++;
     }
     changer_stop(&c);
-    scene_close(&s);
+    fixture_close(&s);
     changer_remove(&c);
     if (!runs) skip();
     assert_true(mounted > 0);
@@ -63,7 +63,7 @@ static void the_group_gets_nothing_outside(void **state)
     struct changer c;
     struct buf buf_auto pod = BUF_INIT;
     struct error err = {0};
-    scene_json(&pod, body);
+    fixture_json(&pod, body);
     changer_make(&c);
     mem_auto char *volume = mem_printf("%s/volume", c.dir);
     bool runs = changer_start(&c, 6);
@@ -98,7 +98,7 @@ static void tokens_belong_to_a_user_that_all_containers_share(void **state)
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct buf buf_auto pod = BUF_INIT;
-        scene_json(&pod, cases[i].pod);
+        fixture_json(&pod, cases[i].pod);
         assert_int_equal(pod_common_user(mp_read(pod.data, pod.len)), cases[i].user);
     }
 }

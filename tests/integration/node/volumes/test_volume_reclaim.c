@@ -9,12 +9,12 @@ static bool survives(const char *list, const char *pv, int status)
 {
     struct answer table[] = {
         {GET_LIST, status, list}, {GET_PV, 200, pv}, {DELETE_PV, 200, "{}"}, {0}};
-    struct scene s;
+    struct fixture s;
     api_open(&s, "{}", table);
-    assert_int_equal(mkdir(scene_path(&s, "storage/pvc-1"), 0755), 0);
-    write_text(scene_path(&s, "storage/pvc-1/file"), "data");
+    assert_int_equal(mkdir(fixture_path(&s, "storage/pvc-1"), 0755), 0);
+    write_text(fixture_path(&s, "storage/pvc-1/file"), "data");
     volumes_reclaim(s.v.api, "n1", s.storage, s.dir);
-    bool has_data = files_exists(scene_path(&s, "storage/pvc-1/file"));
+    bool has_data = files_exists(fixture_path(&s, "storage/pvc-1/file"));
     bool deleted =
         strstr(calls.data, DELETE_PV " {\"apiVersion\":\"v1\",\"kind\":\"DeleteOptions\","
                                      "\"preconditions\":{\"uid\":\"pv-uid\"}}") != NULL;
@@ -48,7 +48,7 @@ static void a_volume_that_no_pod_has_mounted_goes_too(void **state)
         {GET_PV, 200, ON_DEMAND("n1", "pvc-1", "Released")},
         {DELETE_PV, 200, "{}"},
         {0}};
-    struct scene s;
+    struct fixture s;
     api_open(&s, "{}", table);
     assert_int_equal(rmdir(s.storage), 0);
     volumes_reclaim(s.v.api, "n1", s.storage, s.dir);
@@ -71,20 +71,20 @@ static void a_volume_keeps_its_data_until_its_last_pod_has_stopped(void **state)
         {GET_PV, 200, ON_DEMAND("n1", "pvc-1", "Released")},
         {DELETE_PV, 200, "{}"},
         {0}};
-    struct scene s;
+    struct fixture s;
     api_open(&s,
              "{\"spec\":{\"volumes\":[{\"name\":\"v\",\"persistentVolumeClaim\":"
              "{\"claimName\":\"data\"}}]}}",
              bound);
-    scene_make(&s);
-    write_text(scene_path(&s, "memory/volumes/v/file"), "data");
+    fixture_make(&s);
+    write_text(fixture_path(&s, "memory/volumes/v/file"), "data");
     answers = released;
     volumes_reclaim(s.v.api, "n1", s.storage, s.dir);
-    expect_text(scene_path(&s, "storage/pvc-1/file"), "data");
+    expect_text(fixture_path(&s, "storage/pvc-1/file"), "data");
     assert_null(strstr(calls.data, DELETE_PV));
     volumes_remove(&s.v);
     volumes_reclaim(s.v.api, "n1", s.storage, s.dir);
-    assert_false(files_exists(scene_path(&s, "storage/pvc-1")));
+    assert_false(files_exists(fixture_path(&s, "storage/pvc-1")));
     assert_non_null(strstr(calls.data, DELETE_PV));
     api_close(&s);
 }
@@ -96,7 +96,7 @@ static void a_disk_that_is_not_there_keeps_the_object(void **state)
         {GET_LIST, 200, LIST(ON_DEMAND("n1", "disk2/pvc-1", "Released"))},
         {GET_PV, 200, ON_DEMAND("n1", "disk2/pvc-1", "Released")},
         {0}};
-    struct scene s;
+    struct fixture s;
     api_open(&s, "{}", table);
     volumes_reclaim(s.v.api, "n1", s.storage, s.dir); /* a DELETE would be unexpected */
     api_close(&s);

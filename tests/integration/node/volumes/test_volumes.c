@@ -1,6 +1,6 @@
 /* Tests of a pod's volumes on its node. */
-#include "node/volumes/scene.h"
 #include "node/volumes/volumes.h"
+#include "node/volumes/volumes_fixture.h"
 
 #include <sys/statvfs.h>
 
@@ -9,7 +9,7 @@
     "[" volumes "],\"containers\":[" containers "]}}"
 #define NO_NEEDS "[]"
 
-static void expect_failure(struct scene *s, const char *text)
+static void expect_failure(struct fixture *s, const char *text)
 {
     s->err = (struct error){0};
     assert_true(volumes_make(&s->v, &s->err) < 0);
@@ -19,8 +19,8 @@ static void expect_failure(struct scene *s, const char *text)
 static void config_maps_secrets_and_fields_become_files(void **state)
 {
     (void)state;
-    struct scene s;
-    scene_open(
+    struct fixture s;
+    fixture_open(
         &s,
         POD("{\"name\":\"c\",\"configMap\":{\"name\":\"conf\",\"defaultMode\":256}},"
             "{\"name\":\"s\",\"secret\":{\"secretName\":\"key\",\"items\":[{\"key\":\"k\",\"path\":"
@@ -34,19 +34,19 @@ static void config_maps_secrets_and_fields_become_files(void **state)
             "{\"name\":\"c\",\"resources\":{\"limits\":{\"cpu\":\"250m\"}}}"),
         "[[\"configmaps\",\"conf\",{\"data\":{\"x\":\"1\"},\"binaryData\":{\"y\":\"Mg==\"}}],"
         "[\"secrets\",\"key\",{\"data\":{\"k\":\"c2VjcmV0\"}}],[\"secrets\",\"none\",null]]");
-    scene_make(&s);
-    expect_text(scene_path(&s, "memory/volumes/c/x"), "1");
-    expect_text(scene_path(&s, "memory/volumes/c/y"), "2");
-    assert_int_equal(mode_at(scene_path(&s, "memory/volumes/c/x")), 0400);
-    expect_text(scene_path(&s, "memory/volumes/s/a/b"), "secret");
-    assert_int_equal(mode_at(scene_path(&s, "memory/volumes/s/a/b")), 0600);
-    expect_text(scene_path(&s, "memory/volumes/d/name"), "web-0");
-    expect_text(scene_path(&s, "memory/volumes/d/cpu"), "250");
-    assert_int_equal(mode_at(scene_path(&s, "memory/volumes/d/name")), 0644);
-    expect_text(scene_path(&s, "memory/volumes/p/x"), "1");
-    expect_text(scene_path(&s, "memory/volumes/p/k"), "secret");
-    assert_int_equal(mode_at(scene_path(&s, "memory/volumes/p/k")), 0444);
-    scene_close(&s);
+    fixture_make(&s);
+    expect_text(fixture_path(&s, "memory/volumes/c/x"), "1");
+    expect_text(fixture_path(&s, "memory/volumes/c/y"), "2");
+    assert_int_equal(mode_at(fixture_path(&s, "memory/volumes/c/x")), 0400);
+    expect_text(fixture_path(&s, "memory/volumes/s/a/b"), "secret");
+    assert_int_equal(mode_at(fixture_path(&s, "memory/volumes/s/a/b")), 0600);
+    expect_text(fixture_path(&s, "memory/volumes/d/name"), "web-0");
+    expect_text(fixture_path(&s, "memory/volumes/d/cpu"), "250");
+    assert_int_equal(mode_at(fixture_path(&s, "memory/volumes/d/name")), 0644);
+    expect_text(fixture_path(&s, "memory/volumes/p/x"), "1");
+    expect_text(fixture_path(&s, "memory/volumes/p/k"), "secret");
+    assert_int_equal(mode_at(fixture_path(&s, "memory/volumes/p/k")), 0444);
+    fixture_close(&s);
 }
 
 static void what_is_missing_is_said_as_a_kubelet_does(void **state)
@@ -55,19 +55,19 @@ static void what_is_missing_is_said_as_a_kubelet_does(void **state)
     static const char pod[] = POD("{\"name\":\"c\",\"configMap\":{\"name\":\"conf\",\"items\":[{"
                                   "\"key\":\"k\",\"path\":\"p\"}]}}",
                                   "");
-    struct scene s;
-    scene_open(&s, pod, "[[\"configmaps\",\"conf\",null]]");
+    struct fixture s;
+    fixture_open(&s, pod, "[[\"configmaps\",\"conf\",null]]");
     expect_failure(&s, "MountVolume.SetUp failed for volume \"c\" : configmap \"conf\" not found");
-    scene_set(&s, pod, "[[\"configmaps\",\"conf\",{}]]");
+    fixture_set(&s, pod, "[[\"configmaps\",\"conf\",{}]]");
     expect_failure(&s, "configmap references non-existent config key: k");
-    scene_set(&s, POD("{\"name\":\"h\",\"emptyDir\":{\"medium\":\"HugePages-2Mi\"}}", ""),
-              NO_NEEDS);
+    fixture_set(&s, POD("{\"name\":\"h\",\"emptyDir\":{\"medium\":\"HugePages-2Mi\"}}", ""),
+                NO_NEEDS);
     expect_failure(&s, "\"HugePages-2Mi\" is not supported by this node");
-    scene_set(&s, POD("{\"name\":\"h\",\"cephfs\":{\"monitors\":[]}}", ""), NO_NEEDS);
+    fixture_set(&s, POD("{\"name\":\"h\",\"cephfs\":{\"monitors\":[]}}", ""), NO_NEEDS);
     expect_failure(&s, "no volume plugin matched: this node does not support the type cephfs");
-    scene_set(&s, POD("{\"name\":\"../h\",\"emptyDir\":{}}", ""), NO_NEEDS);
+    fixture_set(&s, POD("{\"name\":\"../h\",\"emptyDir\":{}}", ""), NO_NEEDS);
     expect_failure(&s, "invalid volume name");
-    scene_close(&s);
+    fixture_close(&s);
 }
 
 static void a_refresh_writes_what_has_changed(void **state)
@@ -76,21 +76,22 @@ static void a_refresh_writes_what_has_changed(void **state)
     static const char pod[] = POD("{\"name\":\"gone\",\"configMap\":{\"name\":\"gone\"}},"
                                   "{\"name\":\"c\",\"configMap\":{\"name\":\"conf\"}}",
                                   "");
-    struct scene s;
+    struct fixture s;
     int64_t next = 1;
-    scene_open(&s, pod,
-               "[[\"configmaps\",\"conf\",{\"data\":{\"x\":\"1\"}}],[\"configmaps\",\"gone\",{"
-               "\"data\":{\"y\":\"1\"}}]]");
-    scene_make(&s);
-    scene_set(
+    fixture_open(&s, pod,
+                 "[[\"configmaps\",\"conf\",{\"data\":{\"x\":\"1\"}}],[\"configmaps\",\"gone\",{"
+                 "\"data\":{\"y\":\"1\"}}]]");
+    fixture_make(&s);
+    fixture_set(
         &s, pod,
         "[[\"configmaps\",\"conf\",{\"data\":{\"x\":\"2\"}}],[\"configmaps\",\"gone\",null]]");
     assert_int_equal(volumes_refresh(&s.v, &next, &s.err), E_NOTFOUND);
     assert_non_null(strstr(s.err.text, "configmap \"gone\" not found"));
     assert_int_equal(next, 0);
-    expect_text(scene_path(&s, "memory/volumes/gone/y"), "1"); /* containers keep what they have */
-    expect_text(scene_path(&s, "memory/volumes/c/x"), "2");
-    scene_close(&s);
+    expect_text(fixture_path(&s, "memory/volumes/gone/y"),
+                "1"); /* containers keep what they have */
+    expect_text(fixture_path(&s, "memory/volumes/c/x"), "2");
+    fixture_close(&s);
 }
 
 static void host_paths_are_checked_and_made(void **state)
@@ -113,51 +114,51 @@ static void host_paths_are_checked_and_made(void **state)
         {"host/file", "BlockDevice", "is not a block device", 0},
         {"host/file", "Odd", "Odd is an invalid volume type", 0},
     };
-    struct scene s;
-    scene_open(&s, "{}", NO_NEEDS);
+    struct fixture s;
+    fixture_open(&s, "{}", NO_NEEDS);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        const char *path = scene_path(&s, cases[i].path);
+        const char *path = fixture_path(&s, cases[i].path);
         mem_auto char *pod =
             mem_printf(POD("{\"name\":\"h\",\"hostPath\":{\"path\":\"%s\",\"type\":\"%s\"}}", ""),
                        path, cases[i].type);
-        scene_set(&s, pod, NO_NEEDS);
+        fixture_set(&s, pod, NO_NEEDS);
         if (cases[i].error) {
             expect_failure(&s, cases[i].error);
             continue;
         }
         struct stat st;
-        scene_make(&s);
+        fixture_make(&s);
         assert_int_equal(stat(path, &st), 0);
         assert_int_equal(st.st_mode & S_IFMT, cases[i].made);
     }
-    assert_false(files_exists(scene_path(&s, "host/none")));
-    scene_close(&s);
+    assert_false(files_exists(fixture_path(&s, "host/none")));
+    fixture_close(&s);
 }
 
 static void empty_directories_keep_what_containers_did(void **state)
 {
     (void)state;
-    struct scene s;
+    struct fixture s;
     char *over = NULL;
-    scene_open(&s,
-               POD("{\"name\":\"e\",\"emptyDir\":{\"sizeLimit\":\"64Ki\"}},{\"name\":\"f\"}", ""),
-               NO_NEEDS);
-    scene_make(&s);
-    assert_int_equal(mode_at(scene_path(&s, "disk/e")), 0777);
-    assert_int_equal(mode_at(scene_path(&s, "disk/f")), 0777);
-    assert_int_equal(chmod(scene_path(&s, "disk/e"), 0700), 0);
+    fixture_open(&s,
+                 POD("{\"name\":\"e\",\"emptyDir\":{\"sizeLimit\":\"64Ki\"}},{\"name\":\"f\"}", ""),
+                 NO_NEEDS);
+    fixture_make(&s);
+    assert_int_equal(mode_at(fixture_path(&s, "disk/e")), 0777);
+    assert_int_equal(mode_at(fixture_path(&s, "disk/f")), 0777);
+    assert_int_equal(chmod(fixture_path(&s, "disk/e"), 0700), 0);
     mem_auto char *text = mem_alloc(100001);
     memset(text, 'x', 100000);
     text[100000] = '\0';
     int64_t before = volumes_measure(&s.v, &over);
     assert_null(over);
-    write_text(scene_path(&s, "disk/e/file"), text);
-    scene_make(&s);
-    assert_int_equal(mode_at(scene_path(&s, "disk/e")), 0700);
+    write_text(fixture_path(&s, "disk/e/file"), text);
+    fixture_make(&s);
+    assert_int_equal(mode_at(fixture_path(&s, "disk/e")), 0700);
     assert_true(volumes_measure(&s.v, &over) >= before + 100000);
     assert_string_equal(over, "e");
     mem_free(over);
-    scene_close(&s);
+    fixture_close(&s);
 }
 
 static int64_t size_of(const char *path)
@@ -184,13 +185,13 @@ static void memory_volumes_are_never_swapped_out(void **state)
 {
     (void)state;
     need_mounts();
-    struct scene s;
-    scene_open(&s, POD("{\"name\":\"m\",\"emptyDir\":{\"medium\":\"Memory\"}}", ""), NO_NEEDS);
-    bool known = mount("t", scene_path(&s, "storage"), "tmpfs", 0, "noswap") == 0;
-    if (known) assert_int_equal(umount(scene_path(&s, "storage")), 0);
-    scene_make(&s);
-    assert_int_equal(has_option(scene_path(&s, "memory/volumes/m"), "noswap"), known);
-    scene_close(&s);
+    struct fixture s;
+    fixture_open(&s, POD("{\"name\":\"m\",\"emptyDir\":{\"medium\":\"Memory\"}}", ""), NO_NEEDS);
+    bool known = mount("t", fixture_path(&s, "storage"), "tmpfs", 0, "noswap") == 0;
+    if (known) assert_int_equal(umount(fixture_path(&s, "storage")), 0);
+    fixture_make(&s);
+    assert_int_equal(has_option(fixture_path(&s, "memory/volumes/m"), "noswap"), known);
+    fixture_close(&s);
 }
 
 static void memory_volumes_have_their_size(void **state)
@@ -198,28 +199,28 @@ static void memory_volumes_have_their_size(void **state)
     (void)state;
     need_mounts();
 #define MEMORY(name, more) "{\"name\":\"" name "\",\"emptyDir\":{\"medium\":\"Memory\"" more "}}"
-    struct scene s;
+    struct fixture s;
     struct stat st;
-    scene_open(
+    fixture_open(
         &s,
         POD(MEMORY("small", ",\"sizeLimit\":\"64Ki\"") "," MEMORY("pod", ",\"sizeLimit\":\"1Gi\""),
             "{\"name\":\"a\",\"resources\":{\"limits\":{\"memory\":\"128Ki\"}}},"
             "{\"name\":\"b\",\"resources\":{\"limits\":{\"memory\":\"256Ki\"}}}"),
         NO_NEEDS);
-    scene_make(&s);
-    assert_int_equal(size_of(scene_path(&s, "memory/volumes/small")), 64 * 1024);
-    assert_int_equal(size_of(scene_path(&s, "memory/volumes/pod")), 384 * 1024);
-    assert_int_equal(stat(scene_path(&s, "memory/volumes/small"), &st), 0);
+    fixture_make(&s);
+    assert_int_equal(size_of(fixture_path(&s, "memory/volumes/small")), 64 * 1024);
+    assert_int_equal(size_of(fixture_path(&s, "memory/volumes/pod")), 384 * 1024);
+    assert_int_equal(stat(fixture_path(&s, "memory/volumes/small"), &st), 0);
     assert_int_equal(st.st_mode & 07777, 01777);
-    write_text(scene_path(&s, "memory/volumes/small/file"), "x");
-    scene_make(&s); /* not a second one on top */
-    expect_text(scene_path(&s, "memory/volumes/small/file"), "x");
+    write_text(fixture_path(&s, "memory/volumes/small/file"), "x");
+    fixture_make(&s); /* not a second one on top */
+    expect_text(fixture_path(&s, "memory/volumes/small/file"), "x");
     volumes_remove(&s.v);
-    scene_set(&s, POD(MEMORY("node", ""), "{\"name\":\"a\"}"), NO_NEEDS);
+    fixture_set(&s, POD(MEMORY("node", ""), "{\"name\":\"a\"}"), NO_NEEDS);
     s.pod.allocatable.memory = 512 * 1024; /* the container has no limit */
-    scene_make(&s);
-    assert_int_equal(size_of(scene_path(&s, "memory/volumes/node")), 512 * 1024);
-    scene_close(&s);
+    fixture_make(&s);
+    assert_int_equal(size_of(fixture_path(&s, "memory/volumes/node")), 512 * 1024);
+    fixture_close(&s);
 }
 
 #define GROUP ",\"securityContext\":{\"fsGroup\":1234}"
@@ -227,35 +228,36 @@ static void volumes_belong_to_the_group_of_the_pod(void **state)
 {
     (void)state;
     need_mounts();
-    struct scene s;
+    struct fixture s;
     struct stat st;
-    scene_open(&s,
-               "{\"spec\":{\"volumes\":[{\"name\":\"e\"},{\"name\":\"m\",\"emptyDir\":{\"medium\":"
-               "\"Memory\"}},"
-               "{\"name\":\"c\",\"configMap\":{\"name\":\"conf\",\"defaultMode\":256}}]" GROUP "}}",
-               "[[\"configmaps\",\"conf\",{\"data\":{\"x\":\"1\"}}]]");
-    scene_make(&s);
+    fixture_open(
+        &s,
+        "{\"spec\":{\"volumes\":[{\"name\":\"e\"},{\"name\":\"m\",\"emptyDir\":{\"medium\":"
+        "\"Memory\"}},"
+        "{\"name\":\"c\",\"configMap\":{\"name\":\"conf\",\"defaultMode\":256}}]" GROUP "}}",
+        "[[\"configmaps\",\"conf\",{\"data\":{\"x\":\"1\"}}]]");
+    fixture_make(&s);
     static const char *const dirs[] = {"disk/e", "memory/volumes/m"};
     for (int i = 0; i < 2; i++) {
-        assert_int_equal(stat(scene_path(&s, dirs[i]), &st), 0);
+        assert_int_equal(stat(fixture_path(&s, dirs[i]), &st), 0);
         assert_int_equal(st.st_gid, 1234);
         assert_int_equal(st.st_mode & 07777, i ? 03777 : 02777);
     }
-    assert_int_equal(stat(scene_path(&s, "memory/volumes/c/x"), &st), 0);
+    assert_int_equal(stat(fixture_path(&s, "memory/volumes/c/x"), &st), 0);
     assert_int_equal(st.st_gid, 1234);
     assert_int_equal(st.st_mode & 07777, 0440);
-    scene_close(&s);
+    fixture_close(&s);
 }
 
 /* --- mounts of containers --- */
 
-static int mount_of(struct scene *s, const char *json, const char *const *env,
+static int mount_of(struct fixture *s, const char *json, const char *const *env,
                     struct volume_mount *out)
 {
     struct buf buf_auto b = BUF_INIT;
     struct pod_env vars = {.items = (char **)(uintptr_t)env};
     while (env && env[vars.count]) vars.count++;
-    scene_json(&b, json);
+    fixture_json(&b, json);
     s->err = (struct error){0};
     *out = (struct volume_mount){0};
     return volumes_mount(&s->v, STR("c"), mp_read(b.data, b.len), 3, &vars, out, &s->err);
@@ -264,16 +266,16 @@ static int mount_of(struct scene *s, const char *json, const char *const *env,
 static void whole_volumes_are_mounted_by_their_paths(void **state)
 {
     (void)state;
-    struct scene s;
+    struct fixture s;
     struct volume_mount m;
-    scene_open(&s,
-               POD("{\"name\":\"e\"},{\"name\":\"h\",\"hostPath\":{\"path\":\"/"
-                   "etc\"}},{\"name\":\"c\",\"configMap\":{\"name\":\"conf\"}}",
-                   ""),
-               "[[\"configmaps\",\"conf\",{}]]");
-    scene_make(&s);
+    fixture_open(&s,
+                 POD("{\"name\":\"e\"},{\"name\":\"h\",\"hostPath\":{\"path\":\"/"
+                     "etc\"}},{\"name\":\"c\",\"configMap\":{\"name\":\"conf\"}}",
+                     ""),
+                 "[[\"configmaps\",\"conf\",{}]]");
+    fixture_make(&s);
     assert_int_equal(mount_of(&s, "{\"name\":\"e\",\"readOnly\":true}", NULL, &m), 0);
-    assert_string_equal(m.host_path, scene_path(&s, "disk/e"));
+    assert_string_equal(m.host_path, fixture_path(&s, "disk/e"));
     assert_true(m.readonly && m.own);
     mem_free(m.host_path);
     assert_int_equal(mount_of(&s, "{\"name\":\"h\"}", NULL, &m), 0);
@@ -285,7 +287,7 @@ static void whole_volumes_are_mounted_by_their_paths(void **state)
     mem_free(m.host_path);
     assert_int_equal(mount_of(&s, "{\"name\":\"x\"}", NULL, &m), E_NOTFOUND);
     assert_string_equal(s.err.text, "cannot find volume \"x\" to mount into container \"c\"");
-    scene_close(&s);
+    fixture_close(&s);
 }
 
 static void sub_paths_are_bound_and_released(void **state)
@@ -293,17 +295,17 @@ static void sub_paths_are_bound_and_released(void **state)
     (void)state;
     need_mounts();
     static const char *const env[] = {"POD_NAME=web-0", "EMPTY=", NULL};
-    struct scene s;
+    struct fixture s;
     struct volume_mount m;
-    scene_open(&s, POD("{\"name\":\"e\"},{\"name\":\"c\",\"configMap\":{\"name\":\"conf\"}}", ""),
-               "[[\"configmaps\",\"conf\",{\"data\":{\"x\":\"1\"}}]]");
-    scene_make(&s);
+    fixture_open(&s, POD("{\"name\":\"e\"},{\"name\":\"c\",\"configMap\":{\"name\":\"conf\"}}", ""),
+                 "[[\"configmaps\",\"conf\",{\"data\":{\"x\":\"1\"}}]]");
+    fixture_make(&s);
     assert_int_equal(mount_of(&s, "{\"name\":\"e\",\"subPathExpr\":\"logs/$(POD_NAME)\"}", env, &m),
                      0);
-    write_text(scene_path(&s, "disk/e/logs/web-0/file"), "written");
+    write_text(fixture_path(&s, "disk/e/logs/web-0/file"), "written");
     mem_auto char *file = mem_printf("%s/file", m.host_path);
     expect_text(file, "written");
-    assert_int_equal(mode_at(scene_path(&s, "disk/e/logs/web-0")), 0777);
+    assert_int_equal(mode_at(fixture_path(&s, "disk/e/logs/web-0")), 0777);
     mem_free(m.host_path);
     /* a key of a config map is a link to a file; the same index again replaces the mount */
     assert_int_equal(mount_of(&s, "{\"name\":\"c\",\"subPath\":\"x\"}", NULL, &m), 0);
@@ -311,16 +313,16 @@ static void sub_paths_are_bound_and_released(void **state)
     volumes_release(&s.v, STR("c"));
     assert_false(files_exists(m.host_path));
     mem_free(m.host_path);
-    expect_text(scene_path(&s, "disk/e/logs/web-0/file"), "written");
+    expect_text(fixture_path(&s, "disk/e/logs/web-0/file"), "written");
     assert_int_equal(mount_of(&s, "{\"name\":\"e\",\"subPathExpr\":\"$(NONE)/x\"}", env, &m),
                      E_INVALID);
     assert_non_null(strstr(s.err.text, "missing value for NONE"));
     assert_int_equal(mount_of(&s, "{\"name\":\"e\",\"subPathExpr\":\"$(EMPTY)\"}", env, &m),
                      E_INVALID);
     assert_int_equal(mount_of(&s, "{\"name\":\"e\",\"subPathExpr\":\"$$(NONE)\"}", env, &m), 0);
-    assert_true(files_exists(scene_path(&s, "disk/e/$(NONE)")));
+    assert_true(files_exists(fixture_path(&s, "disk/e/$(NONE)")));
     mem_free(m.host_path);
-    scene_close(&s); /* also removes a subPath that was not released */
+    fixture_close(&s); /* also removes a subPath that was not released */
 }
 
 /* With shared mounts, as on most machines, an unmount below the copy would reach the original. */
@@ -328,25 +330,25 @@ static void a_released_sub_path_leaves_the_hosts_mounts(void **state)
 {
     (void)state;
     need_mounts();
-    struct scene s;
+    struct fixture s;
     struct volume_mount m;
-    scene_open(&s, "{}", NO_NEEDS);
-    const char *disk = scene_path(&s, "storage"), *inner = scene_path(&s, "storage/sub/inner");
+    fixture_open(&s, "{}", NO_NEEDS);
+    const char *disk = fixture_path(&s, "storage"), *inner = fixture_path(&s, "storage/sub/inner");
     assert_int_equal(mount("t", disk, "tmpfs", 0, NULL), 0);
     assert_int_equal(mount(NULL, disk, NULL, MS_SHARED, NULL), 0);
-    assert_int_equal(mkdir(scene_path(&s, "storage/sub"), 0755), 0);
+    assert_int_equal(mkdir(fixture_path(&s, "storage/sub"), 0755), 0);
     assert_int_equal(mkdir(inner, 0755), 0);
     assert_int_equal(mount("t", inner, "tmpfs", 0, NULL), 0);
-    write_text(scene_path(&s, "storage/sub/inner/file"), "mounted");
+    write_text(fixture_path(&s, "storage/sub/inner/file"), "mounted");
     mem_auto char *pod =
         mem_printf(POD("{\"name\":\"h\",\"hostPath\":{\"path\":\"%s\"}}", ""), disk);
-    scene_set(&s, pod, NO_NEEDS);
-    scene_make(&s);
+    fixture_set(&s, pod, NO_NEEDS);
+    fixture_make(&s);
     assert_int_equal(mount_of(&s, "{\"name\":\"h\",\"subPath\":\"sub\"}", NULL, &m), 0);
     mem_auto char *file = mem_printf("%s/inner/file", m.host_path);
     expect_text(file, "mounted");
     assert_int_equal(umount2(m.host_path, MNT_DETACH), 0); /* by whoever cleans up the machine */
-    expect_text(scene_path(&s, "storage/sub/inner/file"), "mounted");
+    expect_text(fixture_path(&s, "storage/sub/inner/file"), "mounted");
     mem_free(m.host_path);
     static const char *const how[] = {"None", "Bidirectional"};
     for (int i = 0; i < 2; i++) {
@@ -355,43 +357,44 @@ static void a_released_sub_path_leaves_the_hosts_mounts(void **state)
         assert_int_equal(mount_of(&s, json, NULL, &m), 0);
         mem_free(m.host_path);
         volumes_release(&s.v, STR("c"));
-        expect_text(scene_path(&s, "storage/sub/inner/file"), "mounted");
+        expect_text(fixture_path(&s, "storage/sub/inner/file"), "mounted");
     }
-    assert_int_equal(umount2(scene_path(&s, "storage"), MNT_DETACH), 0);
-    scene_close(&s);
+    assert_int_equal(umount2(fixture_path(&s, "storage"), MNT_DETACH), 0);
+    fixture_close(&s);
 }
 
 static void sub_paths_do_not_leave_the_volume(void **state)
 {
     (void)state;
     need_mounts();
-    struct scene s;
+    struct fixture s;
     struct volume_mount m;
-    scene_open(&s, POD("{\"name\":\"e\"}", ""), NO_NEEDS);
-    scene_make(&s);
-    assert_int_equal(symlink("/etc", scene_path(&s, "disk/e/out")), 0);
-    assert_int_equal(symlink("../../storage", scene_path(&s, "disk/e/up")), 0);
+    fixture_open(&s, POD("{\"name\":\"e\"}", ""), NO_NEEDS);
+    fixture_make(&s);
+    assert_int_equal(symlink("/etc", fixture_path(&s, "disk/e/out")), 0);
+    assert_int_equal(symlink("../../storage", fixture_path(&s, "disk/e/up")), 0);
     assert_int_equal(mount_of(&s, "{\"name\":\"e\",\"subPath\":\"out\"}", NULL, &m), E_DENIED);
     assert_int_equal(mount_of(&s, "{\"name\":\"e\",\"subPath\":\"up/x\"}", NULL, &m), E_DENIED);
     assert_int_equal(mount_of(&s, "{\"name\":\"e\",\"subPath\":\"../f\"}", NULL, &m), E_INVALID);
-    assert_false(files_exists(scene_path(&s, "storage/x")));
-    scene_close(&s);
+    assert_false(files_exists(fixture_path(&s, "storage/x")));
+    fixture_close(&s);
 }
 
 static void removal_spares_what_is_mounted_in_a_volume(void **state)
 {
     (void)state;
     need_mounts();
-    struct scene s;
-    scene_open(&s, POD("{\"name\":\"e\"}", ""), NO_NEEDS);
-    scene_make(&s);
-    write_text(scene_path(&s, "storage/data"), "kept");
-    assert_int_equal(mkdir(scene_path(&s, "disk/e/mount"), 0755), 0);
+    struct fixture s;
+    fixture_open(&s, POD("{\"name\":\"e\"}", ""), NO_NEEDS);
+    fixture_make(&s);
+    write_text(fixture_path(&s, "storage/data"), "kept");
+    assert_int_equal(mkdir(fixture_path(&s, "disk/e/mount"), 0755), 0);
     assert_int_equal(
-        mount(scene_path(&s, "storage"), scene_path(&s, "disk/e/mount"), NULL, MS_BIND, NULL), 0);
+        mount(fixture_path(&s, "storage"), fixture_path(&s, "disk/e/mount"), NULL, MS_BIND, NULL),
+        0);
     volumes_remove(&s.v);
-    expect_text(scene_path(&s, "storage/data"), "kept");
-    scene_close(&s);
+    expect_text(fixture_path(&s, "storage/data"), "kept");
+    fixture_close(&s);
 }
 
 /* A runtime cannot make a mount point in a read-only volume. */
@@ -404,23 +407,23 @@ static void volumes_can_be_mounted_inside_of_config_maps(void **state)
             "{\"name\":\"c\",\"volumeMounts\":[{\"name\":\"c\",\"mountPath\":\"/conf/\"},"
             "{\"name\":\"e\",\"mountPath\":\"/conf/sub/dir\"},{\"name\":\"f\",\"mountPath\":\"/"
             "conf/file\"}]}");
-    struct scene s;
+    struct fixture s;
     struct volume_mount m;
-    scene_open(&s, pod, "[[\"configmaps\",\"conf\",{\"data\":{\"x\":\"1\"}}]]");
-    scene_make(&s);
+    fixture_open(&s, pod, "[[\"configmaps\",\"conf\",{\"data\":{\"x\":\"1\"}}]]");
+    fixture_make(&s);
     assert_int_equal(mount_of(&s, "{\"name\":\"e\",\"mountPath\":\"/conf/sub/dir\"}", NULL, &m), 0);
     mem_free(m.host_path);
     assert_int_equal(mount_of(&s, "{\"name\":\"f\",\"mountPath\":\"/conf/file\"}", NULL, &m), 0);
     mem_free(m.host_path);
-    scene_set(&s, pod, "[[\"configmaps\",\"conf\",{\"data\":{\"y\":\"1\"}}]]");
-    scene_make(&s);
+    fixture_set(&s, pod, "[[\"configmaps\",\"conf\",{\"data\":{\"y\":\"1\"}}]]");
+    fixture_make(&s);
     struct stat st;
-    assert_int_equal(stat(scene_path(&s, "memory/volumes/c/sub/dir"), &st), 0);
+    assert_int_equal(stat(fixture_path(&s, "memory/volumes/c/sub/dir"), &st), 0);
     assert_true(S_ISDIR(st.st_mode));
-    assert_int_equal(stat(scene_path(&s, "memory/volumes/c/file"), &st), 0);
+    assert_int_equal(stat(fixture_path(&s, "memory/volumes/c/file"), &st), 0);
     assert_true(S_ISREG(st.st_mode));
-    assert_false(files_exists(scene_path(&s, "memory/volumes/c/x")));
-    scene_close(&s);
+    assert_false(files_exists(fixture_path(&s, "memory/volumes/c/x")));
+    fixture_close(&s);
 }
 
 int main(void)

@@ -1,5 +1,5 @@
 /* Calls of a master to Services: through a node to pods that speak TLS, or straight to other machines. */
-#include "api/connect/service_scene.h"
+#include "api/connect/service_fixture.h"
 
 #include "api/connect/service_dialer.h"
 #include "api/connect/service_place.h"
@@ -26,12 +26,12 @@ static int setup_named(void **state, const char *certificate)
 {
     int rc = node_setup(state);
     struct local_cluster *c = *state;
-    memset(&scene, 0, sizeof scene);
+    memset(&fixture, 0, sizeof fixture);
     fixture_pki(NULL);
-    scene_load_tls(certificate, NULL);
+    fixture_load_tls(certificate, NULL);
     assert_int_equal(tls_config_client(&master.tls, fixture_file("ca.crt"), NULL), 0);
     fixture_pki_remove(NULL);
-    scene_start(c, pod_handle);
+    fixture_start(c, pod_handle);
     struct service_dialer_options options = {
         .loop = &c->loop, .home = &c->inbox, .gate = &c->gate, .node_tls = node.client_tls};
     master.dialer = service_dialer_new(&options);
@@ -54,9 +54,9 @@ static int teardown(void **state)
 {
     http_client_close(master.client);
     service_dialer_free(master.dialer);
-    scene_stop();
+    fixture_stop();
     int rc = node_teardown(state);
-    tls_config_free(scene.pod_tls);
+    tls_config_free(fixture.pod_tls);
     tls_config_free(master.tls);
     return rc;
 }
@@ -106,7 +106,7 @@ static void calls_share_a_connection_through_the_node(void **state)
     for (int i = 0; i < 3; i++) assert_int_equal(ask(c), 'a');
     assert_int_equal(node.requests, 1);
     assert_string_equal(node.target, "/connect/default/a/8443");
-    assert_int_equal(scene.pods[0].requests, 3);
+    assert_int_equal(fixture.pods[0].requests, 3);
 }
 
 static void long_bodies_pass_in_both_directions(void **state)
@@ -128,7 +128,7 @@ static void a_lost_connection_leads_to_another_pod(void **state)
     struct local_cluster *c = *state;
     make_service(c, TWO_PODS);
     char first = ask(c);
-    pod_stop(&scene.pods[first - 'a']);
+    pod_stop(&fixture.pods[first - 'a']);
     for (int i = 0; i < 3; i++) assert_int_equal(ask(c), first == 'a' ? 'b' : 'a');
 }
 

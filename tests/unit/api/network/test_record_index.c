@@ -29,7 +29,7 @@ struct reader {
     uint64_t complete; /* the last revision up to which it had everything; 0: never */
     struct buf records[PODS];
 };
-struct scene {
+struct fixture {
     struct record_index index;
     struct pod pods[PODS];
     struct event log[STEPS];
@@ -39,7 +39,7 @@ struct scene {
     unsigned random;
 };
 
-static unsigned draw(struct scene *s, unsigned below)
+static unsigned draw(struct fixture *s, unsigned below)
 {
     s->random = s->random * 1103515245 + 12345;
     return (s->random >> 16) % below;
@@ -70,7 +70,7 @@ static struct object *make_pod(struct ident *id, unsigned label, bool has_addres
     return o;
 }
 
-static void change_pod(struct scene *s)
+static void change_pod(struct fixture *s)
 {
     unsigned i = draw(s, PODS);
     struct pod *p = &s->pods[i];
@@ -82,7 +82,7 @@ static void change_pod(struct scene *s)
     record_index_change(&s->index, p->id, p->now, s->revision);
 }
 
-static void load(struct scene *s)
+static void load(struct fixture *s)
 {
     record_index_free(&s->index);
     for (unsigned i = 0; i < PODS; i++)
@@ -90,7 +90,7 @@ static void load(struct scene *s)
     record_index_loaded(&s->index, s->revision);
 }
 
-static void recall(struct scene *s, uint64_t from)
+static void recall(struct fixture *s, uint64_t from)
 {
     for (unsigned i = 0; i < s->log_count; i++) {
         const struct event *e = &s->log[i];
@@ -100,7 +100,7 @@ static void recall(struct scene *s, uint64_t from)
     record_index_earlier_done(&s->index, from);
 }
 
-static void connect(struct scene *s, struct reader *r)
+static void connect(struct fixture *s, struct reader *r)
 {
     r->place = (struct record_reader){0, r->complete};
     if (r->complete && r->complete < s->index.since && draw(s, 3)) recall(s, r->complete);
@@ -122,7 +122,7 @@ static void take(struct reader *r, struct str bytes)
     }
 }
 
-static void check(const struct scene *s, const struct reader *r)
+static void check(const struct fixture *s, const struct reader *r)
 {
     for (unsigned i = 0; i < PODS; i++) {
         buf_auto struct buf record = BUF_INIT;
@@ -136,7 +136,7 @@ static void check(const struct scene *s, const struct reader *r)
     }
 }
 
-static void read_some(struct scene *s, struct reader *r)
+static void read_some(struct fixture *s, struct reader *r)
 {
     buf_auto struct buf bytes = BUF_INIT;
     if (record_index_lost(&s->index, &r->place)) connect(s, r);
@@ -147,7 +147,7 @@ static void read_some(struct scene *s, struct reader *r)
     check(s, r);
 }
 
-static void step(struct scene *s)
+static void step(struct fixture *s)
 {
     struct reader *r = &s->readers[draw(s, READERS)];
     unsigned what = draw(s, 100);
@@ -168,7 +168,7 @@ static void readers_end_with_what_there_is(void **state)
     (void)state;
     schema_init();
     for (unsigned seed = 1; seed <= 20; seed++) {
-        struct scene *s = mem_new(struct scene);
+        struct fixture *s = mem_new(struct fixture);
         s->random = seed;
         s->revision = 5;
         record_index_init(&s->index);

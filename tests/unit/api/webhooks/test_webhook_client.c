@@ -17,7 +17,7 @@ struct asked {
 };
 
 /* The body of a request says what the server does: "hold", "trickle", or else it answers at once. */
-struct scene {
+struct fixture {
     uv_loop_t loop;
     struct tls_config *tls;
     struct http_server *server;
@@ -32,19 +32,19 @@ struct scene {
 
 static void on_drip(uv_timer_t *timer)
 {
-    struct scene *s = container_of(timer, struct scene, drip);
+    struct fixture *s = container_of(timer, struct fixture, drip);
     if (s->trickling) http_stream_write(s->trickling, " ", 1);
 }
 
 static void on_trickle_end(struct http_exchange *x, void *data)
 {
     (void)x;
-    ((struct scene *)data)->trickling = NULL;
+    ((struct fixture *)data)->trickling = NULL;
 }
 
 static void handle(void *ctx, struct http_exchange *x)
 {
-    struct scene *s = ctx;
+    struct fixture *s = ctx;
     const char *peer = http_peer_address(x);
     if (!map_get(&s->peers, peer, strlen(peer))) {
         char *key = mem_strdup(peer);
@@ -64,7 +64,7 @@ static void handle(void *ctx, struct http_exchange *x)
 
 static int setup(void **state)
 {
-    struct scene *s = *state = mem_new(struct scene);
+    struct fixture *s = *state = mem_new(struct fixture);
     buf_auto struct buf bundle = BUF_INIT, config = BUF_INIT;
     char pem[4096];
     size_t n = 0;
@@ -87,12 +87,12 @@ static int setup(void **state)
 
 static void on_stopped(void *arg)
 {
-    ((struct scene *)arg)->stopped = true;
+    ((struct fixture *)arg)->stopped = true;
 }
 
 static int teardown(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     char *peer;
     webhook_clients_close(&s->webhook_clients);
     uv_close((uv_handle_t *)&s->drip, NULL);
@@ -115,34 +115,34 @@ static void on_done(struct webhook_request *c, const struct error *err)
     webhook_request_free(c);
 }
 
-static void post(struct scene *s, struct asked *a, const char *body, unsigned timeout_ms)
+static void post(struct fixture *s, struct asked *a, const char *body, unsigned timeout_ms)
 {
     *a = (struct asked){.call.done = on_done};
     webhook_client_post(&s->webhook_clients, s->to, &a->call, str_of(body), timeout_ms);
     assert_false(a->done);
 }
 
-static void expect(struct scene *s, struct asked *a, int code)
+static void expect(struct fixture *s, struct asked *a, int code)
 {
     fixture_wait(&s->loop, &a->done, "the end of a call");
     assert_int_equal(a->err.code, code);
     if (code == E_TIMEOUT) assert_string_equal(a->err.text, "context deadline exceeded");
 }
 
-static void wait_until_held(struct scene *s, unsigned count)
+static void wait_until_held(struct fixture *s, unsigned count)
 {
     s->held_wanted = count;
     s->all_held = s->held_count >= count;
     fixture_wait(&s->loop, &s->all_held, "the calls to reach the server");
 }
 
-static void hold(struct scene *s, struct asked *calls, unsigned count)
+static void hold(struct fixture *s, struct asked *calls, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) post(s, &calls[i], "hold", FOREVER_MS);
     wait_until_held(s, count);
 }
 
-static void release(struct scene *s, struct asked *calls)
+static void release(struct fixture *s, struct asked *calls)
 {
     for (unsigned i = 0; i < s->held_count; i++)
         http_reply(s->held[i], 200, "application/json", NULL, "{}", 2);
@@ -152,7 +152,7 @@ static void release(struct scene *s, struct asked *calls)
 
 static void an_answer_that_trickles_runs_out_of_time(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct asked a;
     post(s, &a, "quick", FOREVER_MS); /* so that no handshake uses up the time */
     expect(s, &a, 0);
@@ -162,7 +162,7 @@ static void an_answer_that_trickles_runs_out_of_time(void **state)
 
 static void the_server_is_asked_however_often_it_was_late(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct asked late[5], a;
     for (size_t i = 0; i < COUNT_OF(late); i++) post(s, &late[i], "hold", SHORT_MS);
     for (size_t i = 0; i < COUNT_OF(late); i++) expect(s, &late[i], E_TIMEOUT);
@@ -172,7 +172,7 @@ static void the_server_is_asked_however_often_it_was_late(void **state)
 
 static void the_deadline_holds_while_all_connections_are_busy(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct asked slow[POOL], a;
     hold(s, slow, POOL);
     post(s, &a, "trickle", SHORT_MS);
@@ -182,7 +182,7 @@ static void the_deadline_holds_while_all_connections_are_busy(void **state)
 
 static void slow_calls_do_not_hold_up_others(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct asked slow[POOL], a;
     hold(s, slow, POOL);
     post(s, &a, "quick", 10 * 1000);
@@ -195,7 +195,7 @@ static void slow_calls_do_not_hold_up_others(void **state)
 
 static void a_burst_shares_the_connections(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct asked calls[3 * POOL];
     for (size_t i = 0; i < COUNT_OF(calls); i++) post(s, &calls[i], "quick", FOREVER_MS);
     for (size_t i = 0; i < COUNT_OF(calls); i++) expect(s, &calls[i], 0);
@@ -204,7 +204,7 @@ static void a_burst_shares_the_connections(void **state)
 
 static void surplus_connections_are_closed(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct asked calls[MANY];
     for (unsigned round = 0; round < 2; round++) {
         for (size_t i = 0; i < MANY; i++) post(s, &calls[i], "hold", 10 * 1000);

@@ -1,5 +1,5 @@
 /* A backup is whole or does not exist, whatever the stream and the disk do. */
-#include "history/backup/backup_scene.h"
+#include "history/backup/backup_fixture.h"
 
 #include "base/files.h"
 #include "history/backup/backup_internal.h"
@@ -23,17 +23,17 @@ static void a_backup_has_the_state_and_the_past(void **state)
     buf_auto struct buf stream = BUF_INIT;
     struct backup_info info, loaded;
     struct digest a, b;
-    scene_master(t, 1, 20);
-    scene_stream(t, 0, &stream);
-    assert_ok(t, scene_backup(path, (struct str){stream.data, stream.len}, 7, &info, &t->err));
+    fixture_master(t, 1, 20);
+    fixture_stream(t, 0, &stream);
+    assert_ok(t, fixture_backup(path, (struct str){stream.data, stream.len}, 7, &info, &t->err));
     assert_int_equal(info.revision, 20);
     assert_int_equal(info.time_ms, NOW_MS + 20);
     assert_ok(t, backup_info_load(path, &loaded, &t->err));
     assert_memory_equal(&info, &loaded, sizeof info);
     scratch_close(t);
     for (uint64_t revision = 1; revision <= 20; revision += 6) {
-        assert_ok(t, scene_state(t, t->dir, revision, &a, NULL));
-        assert_ok(t, scene_state(t, path, revision, &b, NULL));
+        assert_ok(t, fixture_state(t, t->dir, revision, &a, NULL));
+        assert_ok(t, fixture_state(t, path, revision, &b, NULL));
         assert_memory_equal(&a, &b, sizeof a);
     }
     assert_memory_equal(&info.chain, &loaded.chain, sizeof a);
@@ -46,11 +46,11 @@ static void a_backup_that_was_cut_short_does_not_exist(void **state)
     buf_auto struct buf stream = BUF_INIT;
     struct backup_info info;
     uint64_t seed = scratch_seed();
-    scene_master(t, 1, 5);
-    scene_stream(t, 0, &stream);
+    fixture_master(t, 1, 5);
+    fixture_stream(t, 0, &stream);
     for (int i = 0; i < scratch_trials(60); i++) {
         struct str part = {stream.data, dice(&seed, stream.len)};
-        assert_int_not_equal(scene_backup(path, part, 1 << 20, &info, &t->err), 0);
+        assert_int_not_equal(fixture_backup(path, part, 1 << 20, &info, &t->err), 0);
         no_backup(path);
     }
 }
@@ -64,10 +64,10 @@ static void an_altered_stream_gives_no_other_state(void **state)
     struct digest good;
     uint64_t seed = scratch_seed();
     unsigned refused = 0, trials = (unsigned)scratch_trials(300);
-    scene_master(t, 1, 5);
-    scene_stream(t, 0, &stream);
+    fixture_master(t, 1, 5);
+    fixture_stream(t, 0, &stream);
     scratch_close(t);
-    (void)scene_state(t, t->dir, UINT64_MAX, &good, NULL);
+    (void)fixture_state(t, t->dir, UINT64_MAX, &good, NULL);
     for (unsigned i = 0; i < trials; i++) {
         struct backup_writer *w;
         size_t at = dice(&seed, stream.len);
@@ -92,15 +92,15 @@ static void a_state_that_the_master_does_not_have_is_refused(void **state)
     mem_auto char *path = beside(t, "copy");
     buf_auto struct buf stream = BUF_INIT;
     struct backup_reader *r;
-    scene_master(t, 1, 5);
-    struct backup_info info = scene_info(t);
+    fixture_master(t, 1, 5);
+    struct backup_info info = fixture_info(t);
     info.revision = 5;
     info.state.lane[0] = 1;
     assert_ok(t, backup_reader_open(&r, t->store, &info, 0, &t->err));
     while (backup_reader_next(r, &stream, &t->err) == 0) continue;
     backup_reader_close(r);
     assert_int_equal(
-        scene_backup(path, (struct str){stream.data, stream.len}, 1 << 20, &info, &t->err),
+        fixture_backup(path, (struct str){stream.data, stream.len}, 1 << 20, &info, &t->err),
         E_CORRUPT);
     assert_says(t, "another state");
     no_backup(path);
@@ -130,15 +130,15 @@ static void what_a_crash_left_is_replaced(void **state)
     buf_auto struct buf stream = BUF_INIT;
     struct backup_writer *w;
     struct backup_info info;
-    scene_master(t, 1, 5);
-    scene_stream(t, 0, &stream);
+    fixture_master(t, 1, 5);
+    fixture_stream(t, 0, &stream);
     assert_ok(t, backup_writer_open(&w, path, &t->err));
     assert_ok(t, backup_writer_take(w, stream.data, stream.len, &t->err));
     struct backup_writer *second;
     assert_int_equal(backup_writer_open(&second, path, &t->err), E_LOCKED);
     backup_writer_free(w); /* as a process that is killed: the files stay */
     assert_true(files_exists(partial));
-    assert_ok(t, scene_backup(path, (struct str){stream.data, stream.len}, 4096, &info, &t->err));
+    assert_ok(t, fixture_backup(path, (struct str){stream.data, stream.len}, 4096, &info, &t->err));
     assert_false(files_exists(partial));
 }
 
@@ -149,9 +149,9 @@ static void no_master_runs_on_a_backup(void **state)
     buf_auto struct buf stream = BUF_INIT;
     struct backup_info info;
     struct store *s;
-    scene_master(t, 1, 3);
-    scene_stream(t, 0, &stream);
-    assert_ok(t, scene_backup(path, (struct str){stream.data, stream.len}, 4096, &info, &t->err));
+    fixture_master(t, 1, 3);
+    fixture_stream(t, 0, &stream);
+    assert_ok(t, fixture_backup(path, (struct str){stream.data, stream.len}, 4096, &info, &t->err));
     struct store_options options = {.dir = path, .create = true};
     assert_int_equal(store_open(&s, &options, &t->err), E_CONFLICT);
     assert_says(t, "logship restore");
@@ -165,20 +165,21 @@ static void the_past_can_be_left_out(void **state)
     buf_auto struct buf stream = BUF_INIT;
     struct backup_info info, again;
     struct digest got;
-    scene_master(t, 1, 20);
-    scene_stream(t, 0, &stream);
-    assert_ok(t, scene_backup(path, (struct str){stream.data, stream.len}, 4096, &info, &t->err));
+    fixture_master(t, 1, 20);
+    fixture_stream(t, 0, &stream);
+    assert_ok(t, fixture_backup(path, (struct str){stream.data, stream.len}, 4096, &info, &t->err));
     scratch_close(t);
     struct scratch copy = {.options = {.dir = path, .read_only = true}};
     scratch_open(&copy);
     for (int round = 0; round < 2; round++) { /* then from a log that begins late */
         buf_clear(&stream);
-        scene_stream(&copy, round ? 0 : UINT64_MAX, &stream);
+        fixture_stream(&copy, round ? 0 : UINT64_MAX, &stream);
         scratch_close(&copy);
         mem_auto char *to = mem_printf("%s%d", small, round);
-        assert_ok(t, scene_backup(to, (struct str){stream.data, stream.len}, 999, &again, &t->err));
+        assert_ok(t,
+                  fixture_backup(to, (struct str){stream.data, stream.len}, 999, &again, &t->err));
         assert_memory_equal(&again, &info, sizeof info);
-        assert_int_equal(scene_state(t, to, UINT64_MAX, &got, NULL), E_NOTFOUND); /* the end */
+        assert_int_equal(fixture_state(t, to, UINT64_MAX, &got, NULL), E_NOTFOUND); /* the end */
         assert_memory_equal(&got, &info.state, sizeof got);
         copy.options.dir = to;
         scratch_open(&copy);

@@ -1,5 +1,5 @@
 /* New masters from a backup or from what is left: what they know, and what clients can still see. */
-#include "history/backup/backup_scene.h"
+#include "history/backup/backup_fixture.h"
 
 #include "base/files.h"
 #include "history/backup/restore.h"
@@ -16,10 +16,10 @@ static void master_at(struct scratch *t, const char *name, uint64_t id, uint64_t
     assert_ok(t, files_make_dirs(dir, &t->err));
     m.options.dir = dir;
     m.options.no_sync = true;
-    scene_master(&m, id, last);
+    fixture_master(&m, id, last);
     if (term) {
         assert_ok(&m, store_hard_state_set(m.store, term, 0, &m.err));
-        scene_append(&m, (struct record){.type = RAFT_BARRIER});
+        fixture_append(&m, (struct record){.type = RAFT_BARRIER});
     }
     scratch_close(&m);
 }
@@ -55,15 +55,15 @@ static void revisions_of_the_lost_cluster_are_never_given_out_again(void **state
     assert_int_equal(r.info.revision, 9);
     assert_true(r.revision > 9 + (uint64_t)DAY_MS); /* a thousand changes a second, and more */
     mem_auto char *old = mem_printf("%s/old/m2", t->dir), *new = mem_printf("%s/new/m4", t->dir);
-    assert_ok(t, scene_state(t, old, 9, &before, NULL));
-    assert_int_equal(scene_state(t, new, UINT64_MAX, &after, &last), E_NOTFOUND);
+    assert_ok(t, fixture_state(t, old, 9, &before, NULL));
+    assert_int_equal(fixture_state(t, new, UINT64_MAX, &after, &last), E_NOTFOUND);
     assert_int_equal(last, r.revision);
     assert_memory_equal(&before, &after, sizeof before);
-    assert_ok(t, scene_state(t, new, 9, &after, NULL)); /* the past is still there */
+    assert_ok(t, fixture_state(t, new, 9, &after, NULL)); /* the past is still there */
     assert_memory_equal(&before, &after, sizeof before);
-    assert_int_equal(scene_state(t, new, 10, &after, NULL), E_GONE);
-    assert_int_equal(scene_state(t, new, r.revision - 1, &after, NULL), E_GONE);
-    assert_ok(t, scene_state(t, new, r.revision, &after, NULL));
+    assert_int_equal(fixture_state(t, new, 10, &after, NULL), E_GONE);
+    assert_int_equal(fixture_state(t, new, r.revision - 1, &after, NULL), E_GONE);
+    assert_ok(t, fixture_state(t, new, r.revision, &after, NULL));
 }
 
 static void a_newer_backup_continues_above_the_restore_of_an_older_one(void **state)
@@ -214,9 +214,9 @@ static void a_state_beyond_the_log_is_not_forgotten(void **state)
     mem_auto char *path = mem_printf("%s/copy", t->dir);
     mem_auto char *command =
         mem_printf("cp %s/copy/keyframes/* %s/old/m2/keyframes/", t->dir, t->dir);
-    scene_master(t, 1, 12);
-    scene_stream(t, 0, &stream);
-    assert_ok(t, scene_backup(path, (struct str){stream.data, stream.len}, 4096, &info, &t->err));
+    fixture_master(t, 1, 12);
+    fixture_stream(t, 0, &stream);
+    assert_ok(t, fixture_backup(path, (struct str){stream.data, stream.len}, 4096, &info, &t->err));
     master_at(t, "old/m2", 2, 5, 0);
     assert_int_equal(system(command), 0);
     assert_ok(t, restore(t, "old", "new", &r));
@@ -290,9 +290,9 @@ static void a_backup_is_restored_unless_it_was_changed(void **state)
     buf_auto struct buf stream = BUF_INIT;
     mem_auto char *path = mem_printf("%s/copy", t->dir);
     mem_auto char *file = mem_printf("%s/backup", path);
-    scene_master(t, 1, 5);
-    scene_stream(t, 0, &stream);
-    assert_ok(t, scene_backup(path, (struct str){stream.data, stream.len}, 4096, &info, &t->err));
+    fixture_master(t, 1, 5);
+    fixture_stream(t, 0, &stream);
+    assert_ok(t, fixture_backup(path, (struct str){stream.data, stream.len}, 4096, &info, &t->err));
     assert_ok(t, restore(t, "copy", "new", &r));
     assert_int_equal(r.info.revision, 5);
     assert_int_equal(r.ids[0], 4);

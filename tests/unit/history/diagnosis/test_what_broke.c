@@ -24,7 +24,7 @@ enum { NOW = 1000 * MINUTE, LATELY = NOW - 5 * MINUTE };
 #define MEMORY(amount) "'resources':{'limits':{'memory':'" amount "'}}"
 
 /* `text` is JSON with ' for ": a status for EVENT_STATUS, else a body. */
-static void write_at(struct scene *s, int64_t at_ms, const char *who, enum event_type type,
+static void write_at(struct fixture *s, int64_t at_ms, const char *who, enum event_type type,
                      const struct kind *kind, const char *name, const char *text)
 {
     mem_auto char *json = text ? mem_strdup(text) : NULL;
@@ -39,16 +39,16 @@ static void write_at(struct scene *s, int64_t at_ms, const char *who, enum event
                           .status = status ? json : NULL});
 }
 
-static void start_pod(struct scene *s, int64_t at_ms, const char *name, const char *body,
+static void start_pod(struct fixture *s, int64_t at_ms, const char *name, const char *body,
                       const char *status)
 {
     write_at(s, at_ms, NODE_CONTROLLER, EVENT_CREATED, kind_pod, name, body);
     write_at(s, at_ms + SECOND, NODE, EVENT_STATUS, kind_pod, name, status);
 }
 
-static struct scene shop_new(void **state, const char *set, const char *pod)
+static struct fixture shop_new(void **state, const char *set, const char *pod)
 {
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     write_at(&s, 0, "setup", EVENT_CREATED, kind_configmap, "cfg",
              "{'data':{'mode':'a','color':'red'}}");
     write_at(&s, 0, "setup", EVENT_CREATED, kind_statefulset, "web", set);
@@ -57,7 +57,7 @@ static struct scene shop_new(void **state, const char *set, const char *pod)
 }
 
 /* `cause` NULL: it is unknown. */
-static void expect_verdict(struct scene *s, const char *reason, const char *cause)
+static void expect_verdict(struct fixture *s, const char *reason, const char *cause)
 {
     mem_auto char *json = ask(s, incident_what_broke, (struct past_params){.ns = "shop"});
     buf_auto struct buf answer = BUF_INIT;
@@ -71,7 +71,7 @@ static void expect_verdict(struct scene *s, const char *reason, const char *caus
 
 static void a_wrong_image(void **state)
 {
-    struct scene s = shop_new(state, SET("'image':'a'"), POD("'image':'a'"));
+    struct fixture s = shop_new(state, SET("'image':'a'"), POD("'image':'a'"));
     write_at(&s, LATELY, "mallory", EVENT_UPDATED, kind_statefulset, "web", SET("'image':'b'"));
     write_at(&s, LATELY, "ivan", EVENT_UPDATED, kind_statefulset, "web",
              SET("'image':'b','args':['-v']"));
@@ -81,7 +81,7 @@ static void a_wrong_image(void **state)
 
 static void an_image_that_has_worked_is_no_cause(void **state)
 {
-    struct scene s = shop_new(state, SET("'image':'a'"), POD("'image':'a'"));
+    struct fixture s = shop_new(state, SET("'image':'a'"), POD("'image':'a'"));
     write_at(&s, LATELY, "ivan", EVENT_UPDATED, kind_statefulset, "web", SET("'image':'b'"));
     start_pod(&s, LATELY, "web-1", POD("'image':'b'"), WELL);
     start_pod(&s, LATELY + MINUTE, "web-2", POD("'image':'b'"), NO_IMAGE);
@@ -90,7 +90,7 @@ static void an_image_that_has_worked_is_no_cause(void **state)
 
 static void a_config_map_that_was_deleted_hours_ago(void **state)
 {
-    struct scene s = shop_new(state, SET(READS_MODE), POD(READS_MODE));
+    struct fixture s = shop_new(state, SET(READS_MODE), POD(READS_MODE));
     write_at(&s, MINUTE, "mallory", EVENT_REMOVED, kind_configmap, "cfg", NULL);
     write_at(&s, LATELY, "ivan", EVENT_UPDATED, kind_statefulset, "web",
              SET(READS_MODE ",'args':['-v']"));
@@ -101,7 +101,7 @@ static void a_config_map_that_was_deleted_hours_ago(void **state)
 
 static void only_the_key_that_is_read_counts(void **state)
 {
-    struct scene s = shop_new(state, SET(READS_MODE), POD(READS_MODE));
+    struct fixture s = shop_new(state, SET(READS_MODE), POD(READS_MODE));
     write_at(&s, LATELY, "mallory", EVENT_UPDATED, kind_configmap, "cfg",
              "{'data':{'mode':'b','color':'red'}}");
     write_at(&s, LATELY, "irene", EVENT_UPDATED, kind_configmap, "cfg",
@@ -112,7 +112,7 @@ static void only_the_key_that_is_read_counts(void **state)
 
 static void a_variable_does_not_reach_a_running_container(void **state)
 {
-    struct scene s = shop_new(state, SET(READS_MODE), POD(READS_MODE));
+    struct fixture s = shop_new(state, SET(READS_MODE), POD(READS_MODE));
     write_at(&s, LATELY, "irene", EVENT_UPDATED, kind_configmap, "cfg", "{'data':{'mode':'b'}}");
     write_at(&s, LATELY, NODE, EVENT_STATUS, kind_pod, "web-0", ENDED("'exitCode':1"));
     expect_verdict(&s, "crash", NULL);
@@ -120,7 +120,7 @@ static void a_variable_does_not_reach_a_running_container(void **state)
 
 static void a_lower_limit_kills_hours_later(void **state)
 {
-    struct scene s = shop_new(state, SET(MEMORY("1Gi")), POD(MEMORY("1Gi")));
+    struct fixture s = shop_new(state, SET(MEMORY("1Gi")), POD(MEMORY("1Gi")));
     write_at(&s, MINUTE, "mallory", EVENT_UPDATED, kind_statefulset, "web", SET(MEMORY("64Mi")));
     start_pod(&s, MINUTE, "web-1", POD(MEMORY("64Mi")), WELL);
     write_at(&s, LATELY, NODE, EVENT_STATUS, kind_pod, "web-1",
@@ -137,7 +137,7 @@ static unsigned draw(uint64_t *seed, size_t below)
 }
 #define one_of(seed, list) (list)[draw((seed), sizeof(list) / sizeof *(list))]
 
-static void write_anything(struct scene *s, uint64_t *seed, int64_t at_ms)
+static void write_anything(struct fixture *s, uint64_t *seed, int64_t at_ms)
 {
     static const char *const keys[] = {"pods",
                                        "pods",
@@ -191,7 +191,7 @@ static void write_anything(struct scene *s, uint64_t *seed, int64_t at_ms)
 }
 
 /* Returns how many causes are named. */
-static unsigned check_answer(struct scene *s, answer_fn *question, struct past_params params)
+static unsigned check_answer(struct fixture *s, answer_fn *question, struct past_params params)
 {
     mem_auto char *json = ask(s, question, params);
     buf_auto struct buf answer = BUF_INIT;
@@ -213,7 +213,7 @@ static unsigned check_answer(struct scene *s, answer_fn *question, struct past_p
 static void a_cause_has_evidence_and_comes_first(void **state)
 {
     enum { ROUNDS = 6, CHANGES = 100 };
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     uint64_t seed = 1;
     unsigned named = 0;
     write_at(&s, LATELY, "ivan", EVENT_CREATED, kind_statefulset, "web", "{}");

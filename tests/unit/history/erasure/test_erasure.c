@@ -11,7 +11,7 @@
 enum { NAMES = 12, VALUES = 4000 };
 
 /* What was written: the value of each change of each object, and which one it has now. */
-struct scene {
+struct fixture {
     struct scratch *t;
     struct past_log log;
     uint64_t seed, revisions, last_erasure;
@@ -64,7 +64,7 @@ static void name_of(unsigned n, char out[16])
 }
 
 /* An old value of the object again, or a new one. */
-static int64_t next_value(struct scene *s, unsigned of)
+static int64_t next_value(struct fixture *s, unsigned of)
 {
     unsigned old = (unsigned)dice(&s->seed, s->value_count + 1);
     if (dice(&s->seed, 4) == 0 && old < s->value_count && s->values[old].of == of &&
@@ -75,7 +75,7 @@ static int64_t next_value(struct scene *s, unsigned of)
     return s->value_count++;
 }
 
-static void add_event(struct scene *s, struct entry_writer *w)
+static void add_event(struct fixture *s, struct entry_writer *w)
 {
     unsigned n = (unsigned)dice(&s->seed, NAMES), what = (unsigned)dice(&s->seed, 8);
     char name[16];
@@ -105,7 +105,7 @@ static void add_event(struct scene *s, struct entry_writer *w)
     doc_unref(e.status);
 }
 
-static void append_entry(struct scene *s, struct entry_writer *w, unsigned events)
+static void append_entry(struct fixture *s, struct entry_writer *w, unsigned events)
 {
     struct scratch *t = s->t;
     buf_auto struct buf entry = BUF_INIT;
@@ -120,7 +120,7 @@ static void append_entry(struct scene *s, struct entry_writer *w, unsigned event
     s->revisions += events;
 }
 
-static void append(struct scene *s, unsigned entries)
+static void append(struct fixture *s, unsigned entries)
 {
     for (unsigned i = 0; i < entries; i++) {
         struct entry_writer w;
@@ -131,11 +131,11 @@ static void append(struct scene *s, unsigned entries)
     }
 }
 
-static struct scene *scene_new(struct scratch *t, uint64_t seed)
+static struct fixture *fixture_new(struct scratch *t, uint64_t seed)
 {
     static const struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};
-    struct scene *s = mem_new(struct scene);
-    *s = (struct scene){.t = t, .seed = seed};
+    struct fixture *s = mem_new(struct fixture);
+    *s = (struct fixture){.t = t, .seed = seed};
     for (unsigned i = 0; i < NAMES; i++) s->now[i] = s->in_status[i] = -1;
     schema_init();
     t->options.no_sync = true;
@@ -147,7 +147,7 @@ static struct scene *scene_new(struct scratch *t, uint64_t seed)
     return s;
 }
 
-static void scene_free(struct scene *s)
+static void fixture_free(struct fixture *s)
 {
     mem_free(s->states);
     mem_free(s);
@@ -160,7 +160,7 @@ static int save_record(void *ctx, struct str record, struct error *err)
     return keyframe_add(ctx, record, err);
 }
 
-static void save_keyframe(struct scene *s)
+static void save_keyframe(struct fixture *s)
 {
     struct scratch *t = s->t;
     struct replay *r;
@@ -183,7 +183,7 @@ static void save_keyframe(struct scene *s)
 }
 
 /* Folds the whole log: every state must be the one that it was. */
-static void check_states(struct scene *s)
+static void check_states(struct fixture *s)
 {
     struct scratch *t = s->t;
     struct world *w = world_new(s->log.cluster[0] ? s->log.cluster : "c");
@@ -206,7 +206,7 @@ static void check_states(struct scene *s)
 }
 
 /* The same from keyframes. */
-static void check_replays(struct scene *s)
+static void check_replays(struct fixture *s)
 {
     struct scratch *t = s->t;
     for (int i = 0; i < 10; i++) {
@@ -261,7 +261,7 @@ static void find_values(bool found[VALUES])
     }
 }
 
-static void check_values(struct scene *s)
+static void check_values(struct fixture *s)
 {
     bool found[VALUES] = {0};
     buf_clear(&all_files);
@@ -274,7 +274,7 @@ static void check_values(struct scene *s)
 
 /* --- erasing --- */
 
-static int plan_until(struct scene *s, unsigned n, const char *until, struct erasure_plan *p,
+static int plan_until(struct fixture *s, unsigned n, const char *until, struct erasure_plan *p,
                       char name[16])
 {
     name_of(n, name);
@@ -289,12 +289,12 @@ static int plan_until(struct scene *s, unsigned n, const char *until, struct era
     return erasure_plan(p, &s->log);
 }
 
-static int plan(struct scene *s, unsigned n, struct erasure_plan *p, char name[16])
+static int plan(struct fixture *s, unsigned n, struct erasure_plan *p, char name[16])
 {
     return plan_until(s, n, NULL, p, name);
 }
 
-static void record_erasure(struct scene *s, const struct erasure_plan *p)
+static void record_erasure(struct fixture *s, const struct erasure_plan *p)
 {
     struct entry_writer w;
     entry_begin(&w);
@@ -307,7 +307,7 @@ static void record_erasure(struct scene *s, const struct erasure_plan *p)
     s->erasures[s->erasure_count++] = s->last_erasure = s->revisions;
 }
 
-static void carry_out(struct scene *s, size_t first)
+static void carry_out(struct fixture *s, size_t first)
 {
     struct scratch *t = s->t;
     assert_ok(t, store_roll(t->store, &t->err));
@@ -316,7 +316,7 @@ static void carry_out(struct scene *s, size_t first)
 }
 
 /* Only what was written up to some revision: the next erasure takes the rest. */
-static void erase_some(struct scene *s, unsigned n)
+static void erase_some(struct fixture *s, unsigned n)
 {
     struct erasure_plan p;
     char name[16];
@@ -330,7 +330,7 @@ static void erase_some(struct scene *s, unsigned n)
     if (!rc && s->erasure_count) carry_out(s, 0);
 }
 
-static bool erase(struct scene *s, unsigned n)
+static bool erase(struct fixture *s, unsigned n)
 {
     struct erasure_plan p;
     char name[16];
@@ -351,7 +351,7 @@ static void old_values_go_and_all_else_stays(void **state)
     for (int trial = 0; trial < trials; trial++) {
         scratch_teardown(state);
         scratch_setup(state);
-        struct scene *s = scene_new(*state, seed + (uint64_t)trial);
+        struct fixture *s = fixture_new(*state, seed + (uint64_t)trial);
         struct scratch *t = s->t;
         for (int round = 0; round < 6; round++) {
             append(s, 40);
@@ -377,14 +377,14 @@ static void old_values_go_and_all_else_stays(void **state)
         check_values(s);
         assert_ok(t, store_verify(t->store, expect_no_damage, NULL, &t->err));
         assert_ok(t, erasures_check(t->store, false, expect_no_damage, NULL, &t->err));
-        scene_free(s);
+        fixture_free(s);
     }
     buf_free(&all_files);
 }
 
 static void a_field_goes_and_the_rest_of_the_document_stays(void **state)
 {
-    struct scene *s = scene_new(*state, 7);
+    struct fixture *s = fixture_new(*state, 7);
     struct scratch *t = s->t;
     struct erasure_plan p;
     char name[16];
@@ -429,7 +429,7 @@ static void a_field_goes_and_the_rest_of_the_document_stays(void **state)
     erasure_plan_free(&again);
     erasure_plan_free(&p);
     buf_free(&all_files);
-    scene_free(s);
+    fixture_free(s);
 }
 
 static void note_damage(void *ctx, bool damage, const char *line)
@@ -440,7 +440,7 @@ static void note_damage(void *ctx, bool damage, const char *line)
 /* Somebody removes values from the log in the same way, but without a record. */
 static void values_that_went_without_a_record_are_damage(void **state)
 {
-    struct scene *s = scene_new(*state, 11);
+    struct fixture *s = fixture_new(*state, 11);
     struct scratch *t = s->t;
     struct erasure_plan p;
     char name[16];
@@ -460,13 +460,13 @@ static void values_that_went_without_a_record_are_damage(void **state)
     assert_int_equal(erasures_check(t->store, false, note_damage, &found, &t->err), E_CORRUPT);
     assert_non_null(strstr(found.data, "the log holds no erasure of them"));
     erasure_plan_free(&p);
-    scene_free(s);
+    fixture_free(s);
 }
 
 /* As the pods of a ReplicaSet do. */
 static void a_shared_document_goes_with_the_last_of_its_objects(void **state)
 {
-    struct scene *s = scene_new(*state, 1);
+    struct fixture *s = fixture_new(*state, 1);
     struct doc *body = doc_with(s->value_count++, "data");
     struct entry_writer w;
     struct erasure_plan p;
@@ -499,7 +499,7 @@ static void a_shared_document_goes_with_the_last_of_its_objects(void **state)
     s->values[0].erased = true;
     check_values(s);
     assert_ok(s->t, erasures_check(s->t->store, false, expect_no_damage, NULL, &s->t->err));
-    scene_free(s);
+    fixture_free(s);
 }
 
 int main(void)

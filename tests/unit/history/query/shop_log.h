@@ -23,14 +23,14 @@ struct step {
     uint64_t cause;
 };
 
-struct scene {
+struct fixture {
     struct scratch *t;
     struct past_log log;
     struct callers_known callers;
     uint64_t revision; /* of the last change */
 };
 
-static inline struct doc *doc_of(struct scene *s, const char *json)
+static inline struct doc *doc_of(struct fixture *s, const char *json)
 {
     buf_auto struct buf b = BUF_INIT;
     if (!json) return NULL;
@@ -38,7 +38,7 @@ static inline struct doc *doc_of(struct scene *s, const char *json)
     return doc_from_buf(&b);
 }
 
-static inline uint64_t add(struct scene *s, const struct step *step)
+static inline uint64_t add(struct fixture *s, const struct step *step)
 {
     struct entry_writer w = {0};
     buf_auto struct buf entry = BUF_INIT;
@@ -70,7 +70,7 @@ static inline uint64_t add(struct scene *s, const struct step *step)
     return s->revision;
 }
 
-static inline struct scene scene_new(struct scratch *t)
+static inline struct fixture fixture_new(struct scratch *t)
 {
     static const struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};
     schema_init();
@@ -78,7 +78,7 @@ static inline struct scene scene_new(struct scratch *t)
     scratch_open(t);
     assert_ok(t, store_identity_set(t->store, &identity, &t->err));
     assert_ok(t, store_hard_state_set(t->store, 1, 0, &t->err));
-    return (struct scene){.t = t, .log.store = t->store};
+    return (struct fixture){.t = t, .log.store = t->store};
 }
 
 static inline bool may_see(struct past_reader *r, enum past_right right, const struct kind *kind,
@@ -92,7 +92,7 @@ static inline bool may_see(struct past_reader *r, enum past_right right, const s
 
 typedef int answer_fn(struct past_question *q, struct past_log *log);
 
-static inline char *ask(struct scene *s, answer_fn *answer, struct past_params params)
+static inline char *ask(struct fixture *s, answer_fn *answer, struct past_params params)
 {
     struct past_reader reader = {.may = may_see};
     struct past_question q = {

@@ -1,7 +1,7 @@
 /* What is said of an outage, and who is named: on logs that the tests write. */
 #include "history/query/shop_log.h"
 
-static char *ask_outages(struct scene *s, const char *since)
+static char *ask_outages(struct fixture *s, const char *since)
 {
     mem_auto char *from = since ? mem_strdup(since) : NULL;
     return ask(s, past_outages, (struct past_params){.ns = "shop", .name = "web", .since = from});
@@ -27,7 +27,7 @@ static char *ask_outages(struct scene *s, const char *since)
 #define POLICY(app) "{\"spec\":{\"podSelector\":{\"matchLabels\":{\"app\":\"" app "\"}}}}"
 
 /* Alice's Deployment has a pod that serves. Returns the revision that its node knows. */
-static uint64_t add_shop(struct scene *s)
+static uint64_t add_shop(struct fixture *s)
 {
     uint64_t deployment = add(s, &(struct step){.who = "alice",
                                                 .type = EVENT_CREATED,
@@ -65,7 +65,7 @@ static uint64_t add_shop(struct scene *s)
     return pod;
 }
 
-static void change_endpoints(struct scene *s, int64_t at_ms, const char *body, uint64_t cause)
+static void change_endpoints(struct fixture *s, int64_t at_ms, const char *body, uint64_t cause)
 {
     add(s, &(struct step){.at_ms = at_ms,
                           .who = ENDPOINTS,
@@ -76,7 +76,7 @@ static void change_endpoints(struct scene *s, int64_t at_ms, const char *body, u
                           .cause = cause});
 }
 
-static uint64_t report(struct scene *s, int64_t at_ms, const char *status, uint64_t cause)
+static uint64_t report(struct fixture *s, int64_t at_ms, const char *status, uint64_t cause)
 {
     return add(s, &(struct step){.at_ms = at_ms,
                                  .who = "system:node:n2",
@@ -87,7 +87,7 @@ static uint64_t report(struct scene *s, int64_t at_ms, const char *status, uint6
                                  .cause = cause});
 }
 
-static void put_policy(struct scene *s, int64_t at_ms, const char *who, const char *name,
+static void put_policy(struct fixture *s, int64_t at_ms, const char *who, const char *name,
                        const char *body)
 {
     add(s, &(struct step){.at_ms = at_ms,
@@ -102,7 +102,7 @@ static void put_policy(struct scene *s, int64_t at_ms, const char *who, const ch
 /* A policy by bob, in carol's name, 16 s before the pod's probe fails; alice made the Deployment an hour ago. */
 static void only_those_who_changed_something_are_named(void **state)
 {
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     uint64_t pod = add_shop(&s);
     int64_t down = 60 * MINUTE;
     add(&s, &(struct step){.at_ms = down - 20 * SECOND,
@@ -140,7 +140,7 @@ static void only_those_who_changed_something_are_named(void **state)
 /* The Endpoints are written together for several changes, and name only the last one. */
 static void nobody_is_named_without_a_change(void **state)
 {
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     uint64_t pod = add_shop(&s), service = s.revision;
     report(&s, 60 * MINUTE, UNREADY, pod);
     change_endpoints(&s, 60 * MINUTE, UNSERVED, service);
@@ -152,7 +152,7 @@ static void nobody_is_named_without_a_change(void **state)
 
 static void an_unknown_reason_is_called_unknown(void **state)
 {
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     uint64_t pod = add_shop(&s);
     change_endpoints(&s, 60 * MINUTE, UNSERVED, pod);
     mem_auto char *json = ask_outages(&s, NULL);
@@ -163,7 +163,7 @@ static void an_unknown_reason_is_called_unknown(void **state)
 /* Erin scales the Deployment to nothing: each step has the one before as its cause. */
 static void the_causes_lead_to_a_person(void **state)
 {
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     add_shop(&s);
     int64_t down = 60 * MINUTE;
     uint64_t scaled = add(&s, &(struct step){.at_ms = down - 2 * SECOND,
@@ -189,7 +189,7 @@ static void the_causes_lead_to_a_person(void **state)
 /* The node is lost twice, and both times its lease gets the last heartbeat. */
 static void each_loss_of_a_node_has_its_own_heartbeat(void **state)
 {
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     char revision[2][24];
     add(&s, &(struct step){.who = "system:node:n2",
                            .type = EVENT_CREATED,
@@ -235,7 +235,7 @@ static void a_lost_node_is_named(void **state)
 {
     static const char marked[] = "{\"phase\":\"Running\",\"conditions\":[{\"type\":\"Ready\","
                                  "\"status\":\"False\",\"reason\":\"NodeNotReady\"}]}";
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     uint64_t pod = add_shop(&s);
     for (int lost = 0; lost < 2; lost++)
         add(&s, &(struct step){.at_ms = 60 * MINUTE,
@@ -253,7 +253,7 @@ static void a_lost_node_is_named(void **state)
 /* While it goes on, the Endpoints change with each pod that is not ready. */
 static void an_outage_began_when_it_began(void **state)
 {
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     uint64_t pod = add_shop(&s), unready = report(&s, 60 * MINUTE, UNREADY, pod);
     change_endpoints(&s, 60 * MINUTE, UNSERVED, unready);
     uint64_t began = s.revision;
@@ -268,7 +268,7 @@ static void an_outage_began_when_it_began(void **state)
 enum { CALM = 20 }; /* what else is written in each minute */
 
 /* The pod fails once a minute: `count` outages. */
-static void fail_often(struct scene *s, unsigned count)
+static void fail_often(struct fixture *s, unsigned count)
 {
     uint64_t pod = add_shop(s);
     for (unsigned i = 0; i < count; i++) {
@@ -296,7 +296,7 @@ static unsigned count_of(const char *text, const char *what)
 static void many_outages_come_in_pages(void **state)
 {
     enum { OUTAGES = 20, LIMIT = 9 };
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     mem_auto char *dir = mem_printf("%s/past-index", s.t->dir);
     fail_often(&s, OUTAGES);
     s.log.index = past_index_new(dir);
@@ -325,7 +325,7 @@ static void many_outages_come_in_pages(void **state)
 
 static void a_difference_names_who_used_the_name(void **state)
 {
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     put_policy(&s, 0, "carol", "deny", POLICY("web"));
     mem_auto char *json = ask(&s, past_diff, (struct past_params){.ns = "shop"});
     expect(json,

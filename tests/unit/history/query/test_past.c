@@ -12,7 +12,7 @@
 
 enum { NAMES = 40, ENTRY_EVENTS = 500 };
 
-struct scene {
+struct fixture {
     struct scratch *t;
     struct past_log log;
     uint64_t revisions;
@@ -50,7 +50,7 @@ static struct doc *caller_called(const char *user)
 }
 
 /* An event that a leader could have written: objects are created, changed and removed. */
-static void add_event(struct scene *s, struct entry_writer *w, unsigned names)
+static void add_event(struct fixture *s, struct entry_writer *w, unsigned names)
 {
     unsigned i = (unsigned)rand() % names, what = (unsigned)rand() % 10;
     char name[16];
@@ -79,7 +79,7 @@ static void add_event(struct scene *s, struct entry_writer *w, unsigned names)
     doc_unref(e.status);
 }
 
-static void append(struct scene *s, unsigned events, unsigned names)
+static void append(struct fixture *s, unsigned events, unsigned names)
 {
     struct scratch *t = s->t;
     struct entry_writer w = {0};
@@ -97,11 +97,11 @@ static void append(struct scene *s, unsigned events, unsigned names)
     s->revisions += events;
 }
 
-static struct scene scene_new(struct scratch *t)
+static struct fixture fixture_new(struct scratch *t)
 {
     static const struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};
     const char *text = getenv("SEED");
-    struct scene s = {.t = t, .seed = text ? (unsigned)atoi(text) : 5};
+    struct fixture s = {.t = t, .seed = text ? (unsigned)atoi(text) : 5};
     srand(s.seed);
     schema_init();
     t->options.no_sync = true;
@@ -122,7 +122,7 @@ static void put_object(const struct object *o, struct buf *out)
 /* An object's state from its own events is that of a replay of the whole cluster. */
 static void states_are_those_of_a_replay(void **state)
 {
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     for (int i = 0; i < 60; i++) append(&s, 1 + (unsigned)rand() % 60, NAMES);
     assert_ok(s.t, past_log_refresh(&s.log, &s.t->err));
     struct object_states states = {.log = &s.log};
@@ -173,7 +173,7 @@ static int add_some(void *ctx, const struct entry_head *head, const struct txn *
     return 0;
 }
 
-static void expect_same_change(struct scene *s, struct object_states *states,
+static void expect_same_change(struct fixture *s, struct object_states *states,
                                const struct past_event *e, struct page_states *page)
 {
     struct object *before, *after, *wanted_before, *wanted_after;
@@ -195,7 +195,7 @@ static void expect_same_change(struct scene *s, struct object_states *states,
 /* Whatever the changes of a page are, they say what all events of their objects say. */
 static void a_page_needs_few_events(void **state)
 {
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     mem_auto char *dir = mem_printf("%s/past-index", s.t->dir);
     for (int i = 0; i < 60; i++) append(&s, 1 + (unsigned)rand() % 120, NAMES);
     for (int i = 0; i < 200; i++) {
@@ -231,7 +231,7 @@ static bool may_all(struct past_reader *r, enum past_right right, const struct k
     return right == PAST_RIGHT_LIST;
 }
 
-static struct buf ask(struct scene *s, struct past_params params)
+static struct buf ask(struct fixture *s, struct past_params params)
 {
     struct past_reader reader = {.may = may_all};
     struct past_question q = {
@@ -252,7 +252,7 @@ static const struct past_params questions[] = {
 };
 enum { QUESTIONS = sizeof questions / sizeof *questions, QUICK = 2 /* also without an index */ };
 
-static void ask_without_index(struct scene *s, int count, struct buf answers[])
+static void ask_without_index(struct fixture *s, int count, struct buf answers[])
 {
     s->log.index = NULL;
     for (int i = 0; i < count; i++) {
@@ -261,7 +261,7 @@ static void ask_without_index(struct scene *s, int count, struct buf answers[])
     }
 }
 
-static void expect_answers(struct scene *s, struct past_index *index, int count,
+static void expect_answers(struct fixture *s, struct past_index *index, int count,
                            const struct buf answers[])
 {
     s->log.index = index;
@@ -284,7 +284,7 @@ static void damage(const char *path, off_t from)
 /* Without files, with them, with a damaged one after a restart, and after more was appended. */
 static void the_index_changes_no_answer(void **state)
 {
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     struct buf answers[QUESTIONS] = {0};
     mem_auto char *dir = mem_printf("%s/past-index", s.t->dir);
     mem_auto char *first = mem_printf("%s/0.index", dir);
@@ -316,7 +316,7 @@ static void the_index_changes_no_answer(void **state)
     callers_forget(&s.callers);
 }
 
-static bool has_group(struct past_index *index, struct scene *s, const char *path)
+static bool has_group(struct past_index *index, struct fixture *s, const char *path)
 {
     while (past_index_work(index, &s->log)) continue;
     return files_exists(path);
@@ -326,7 +326,7 @@ static bool has_group(struct past_index *index, struct scene *s, const char *pat
 static void groups_of_parts_change_no_answer(void **state)
 {
     enum { PART_REVISIONS = 131072, VOLUMES = 70 };
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     struct buf answers[QUESTIONS] = {0};
     mem_auto char *dir = mem_printf("%s/past-index", s.t->dir),
                   *group = mem_printf("%s/0.group", dir), *second = mem_printf("%s/1.group", dir);
@@ -361,7 +361,7 @@ static bool may_not_configmaps(struct past_reader *r, enum past_right right,
 }
 
 /* Adds the items of all pages to `sums`, by second, resource and user. Returns how many changes these are. */
-static int64_t sum_up(struct scene *s, int (*answer)(struct past_question *, struct past_log *),
+static int64_t sum_up(struct fixture *s, int (*answer)(struct past_question *, struct past_log *),
                       struct past_params params, int64_t sums[10][2][3])
 {
     struct past_reader reader = {.may = may_not_configmaps};
@@ -401,7 +401,7 @@ static void activity_counts_what_changes_lists(void **state)
         {.step = "500", .limit = "1000", .user = "root", .since = "700", .until = "1900"},
         {.step = "1000", .limit = "1000", .search = "O1  ALI"},
     };
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     while (s.revisions < 2500) append(&s, 1 + (unsigned)rand() % 60, NAMES);
     assert_ok(s.t, past_log_refresh(&s.log, &s.t->err));
     for (size_t i = 0; i < sizeof asked / sizeof *asked; i++) {
@@ -417,7 +417,7 @@ static void words_and_exceptions_narrow_the_changes(void **state)
 {
     static const struct past_params wrong[] = {
         {.except = "bob"}, {.except = "a/b/"}, {.step = "0"}};
-    struct scene s = scene_new(*state);
+    struct fixture s = fixture_new(*state);
     int64_t sums[10][2][3] = {0};
     for (int i = 0; i < 10; i++) append(&s, 50, NAMES);
     assert_ok(s.t, past_log_refresh(&s.log, &s.t->err));

@@ -10,7 +10,7 @@
 
 enum how { JSON, MERGE, STRATEGIC };
 
-struct scene {
+struct fixture {
     const char *target, *patch, *after; /* after: the document, or the start of the error */
 };
 
@@ -39,7 +39,7 @@ static const char *apply(enum how how, const char *target_json, const char *patc
     return text.data;
 }
 
-static void play(enum how how, const struct scene *scenes, size_t count)
+static void play(enum how how, const struct fixture *scenes, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         int code;
@@ -56,7 +56,7 @@ static void play(enum how how, const struct scene *scenes, size_t count)
 static void json_patches_apply_in_order(void **state)
 {
     (void)state;
-    static const struct scene scenes[] = {
+    static const struct fixture scenes[] = {
         {"{\"a\":1}", "[]", "{\"a\":1}"},
         {"{\"a\":1}",
          "[{\"op\":\"add\",\"path\":\"/b\",\"value\":{\"c\":2}},{\"op\":\"add\",\"path\":\"/b/"
@@ -115,7 +115,7 @@ static void json_patches_apply_in_order(void **state)
 static void json_patches_that_do_not_apply_give_the_reason(void **state)
 {
     (void)state;
-    static const struct scene scenes[] = {
+    static const struct fixture scenes[] = {
         {"{}", "{}", "a JSON patch must be an array"},
         {"{}", "[5]", "a JSON patch is an array of {op"},
         {"{}", "[{\"op\":\"test\",\"path\":\"/a\"}]",
@@ -196,7 +196,7 @@ static void a_patch_cannot_nest_a_document_too_deeply(void **state)
 static void merge_patches_follow_rfc_7386(void **state)
 {
     (void)state;
-    static const struct scene scenes[] = {
+    static const struct fixture scenes[] = {
         {"{\"a\":\"b\"}", "{\"a\":\"c\"}", "{\"a\":\"c\"}"},
         {"{\"a\":\"b\"}", "{\"b\":\"c\"}", "{\"a\":\"b\",\"b\":\"c\"}"},
         {"{\"a\":\"b\",\"b\":\"c\"}", "{\"a\":null}", "{\"b\":\"c\"}"},
@@ -215,7 +215,7 @@ static void merge_patches_follow_rfc_7386(void **state)
 static void strategic_patches_merge_maps_and_replace_plain_lists(void **state)
 {
     (void)state;
-    static const struct scene scenes[] = {
+    static const struct fixture scenes[] = {
         {"{\"metadata\":{\"labels\":{\"a\":\"1\",\"b\":\"2\"}}}",
          "{\"metadata\":{\"labels\":{\"b\":null,\"c\":\"3\"},\"annotations\":{\"x\":\"y\",\"z\":"
          "null}}}",
@@ -240,7 +240,7 @@ static void strategic_patches_merge_maps_and_replace_plain_lists(void **state)
 static void strategic_patches_merge_lists_by_key(void **state)
 {
     (void)state;
-    static const struct scene scenes[] = {
+    static const struct fixture scenes[] = {
         {CONTAINERS("[{\"name\":\"a\",\"image\":\"1\"},{\"name\":\"b\",\"image\":\"2\"}]"),
          CONTAINERS(
              "[{\"name\":\"b\",\"image\":\"3\",\"env\":[{\"name\":\"X\",\"value\":\"y\"}]}]"),
@@ -283,7 +283,7 @@ static void strategic_patches_merge_lists_by_key(void **state)
 static void strategic_directives_order_and_retain(void **state)
 {
     (void)state;
-    static const struct scene scenes[] = {
+    static const struct fixture scenes[] = {
         {CONTAINERS("[{\"name\":\"a\"},{\"name\":\"b\"},{\"name\":\"c\"}]"),
          "{\"spec\":{\"$setElementOrder/"
          "containers\":[{\"name\":\"c\"},{\"name\":\"n\"},{\"name\":\"a\"}],"

@@ -15,7 +15,7 @@ static const struct master_places masters = {{{1, true, true, "a:7000", "", ""},
                                               {2, true, false, "b:7000", "", ""},
                                               {3, false, false, "c:7000", "", ""}}};
 
-struct scene {
+struct fixture {
     struct join_token token;
     struct object *stored, *other; /* the second stands for a holder, and for a Node */
     struct join_request q;
@@ -41,9 +41,9 @@ static struct object *token_secret(const struct join_token *token)
                       join_token_body(token, NOW_S + 60, &keys), NULL);
 }
 
-static void scene_open(struct scene *c, bool master)
+static void fixture_open(struct fixture *c, bool master)
 {
-    *c = (struct scene){.token = {.master = master, .id = "0123abcd", .secret = "secret"}};
+    *c = (struct fixture){.token = {.master = master, .id = "0123abcd", .secret = "secret"}};
     c->stored = token_secret(&c->token);
     c->other = token_secret(&c->token);
     c->q = (struct join_request){.token = &c->token,
@@ -55,13 +55,13 @@ static void scene_open(struct scene *c, bool master)
                                NULL,      &masters, "uid", JOIN_DATA_OURS};
 }
 
-static void scene_close(struct scene *c)
+static void fixture_close(struct fixture *c)
 {
     object_unref(c->stored);
     object_unref(c->other);
 }
 
-static int decide(struct scene *c)
+static int decide(struct fixture *c)
 {
     return join_decide(&c->q, &c->s, &c->plan, &c->err);
 }
@@ -69,8 +69,8 @@ static int decide(struct scene *c)
 static void a_token_is_good_as_it_was_made(void **state)
 {
     (void)state;
-    struct scene c;
-    scene_open(&c, false);
+    struct fixture c;
+    fixture_open(&c, false);
     assert_int_equal(decide(&c), 0);
     assert_true(c.plan.holds_name && !c.plan.uses_token && !c.plan.verb);
     c.s.keys = &(struct seal_keys){2, {{2}, {1}}};
@@ -83,9 +83,9 @@ static void a_token_is_good_as_it_was_made(void **state)
     c.token.master = true;
     annotate(c.stored, JOIN_ROLE, "master");
     assert_int_equal(decide(&c), E_DENIED);
-    scene_close(&c);
+    fixture_close(&c);
 
-    scene_open(&c, false);
+    fixture_open(&c, false);
     c.s.now_s += 60;
     assert_int_equal(decide(&c), E_DENIED);
     assert_non_null(strstr(c.err.text, "has expired"));
@@ -93,14 +93,14 @@ static void a_token_is_good_as_it_was_made(void **state)
     assert_int_equal(decide(&c), E_DENIED);
     c.s.token = NULL;
     assert_int_equal(decide(&c), E_DENIED);
-    scene_close(&c);
+    fixture_close(&c);
 }
 
 static void a_master_s_token_belongs_to_the_first_key(void **state)
 {
     (void)state;
-    struct scene c;
-    scene_open(&c, true);
+    struct fixture c;
+    fixture_open(&c, true);
     assert_int_equal(decide(&c), 0);
     assert_true(c.plan.uses_token && c.plan.verb == MEMBER_ADD);
     annotate(c.stored, JOIN_KEY, "key");
@@ -113,7 +113,7 @@ static void a_master_s_token_belongs_to_the_first_key(void **state)
     c.q.key = STR("key");
     annotate(c.stored, JOIN_MEMBER, "m4"); /* which was removed */
     assert_int_equal(decide(&c), E_DENIED);
-    scene_close(&c);
+    fixture_close(&c);
 }
 
 static void address_and_data_say_which_master_it_is(void **state)
@@ -132,8 +132,8 @@ static void address_and_data_say_which_master_it_is(void **state)
                  {"d:7000", 9, true, 0, MEMBER_ADD, 0},     {"d:7000", 1, false, 0, MEMBER_MOVE, 1},
                  {"d:7000", 9, false, E_DENIED, 0, 0},      {"b:7000", 0, false, E_DENIED, 0, 0}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct scene c;
-        scene_open(&c, true);
+        struct fixture c;
+        fixture_open(&c, true);
         c.q.peer = str_of(cases[i].peer);
         c.q.id = cases[i].data;
         if (!cases[i].token) {
@@ -143,15 +143,15 @@ static void address_and_data_say_which_master_it_is(void **state)
         }
         if (decide(&c) != cases[i].rc || c.plan.verb != cases[i].verb || c.plan.id != cases[i].id)
             fail_msg("case %zu: %s", i, c.err.text);
-        scene_close(&c);
+        fixture_close(&c);
     }
 }
 
 static void data_from_before_a_restore_make_nobody_a_master(void **state)
 {
     (void)state;
-    struct scene c;
-    scene_open(&c, true);
+    struct fixture c;
+    fixture_open(&c, true);
     c.s.data = JOIN_DATA_UNKNOWN;
     c.q.id = 2;
     assert_int_equal(decide(&c), 0);
@@ -165,14 +165,14 @@ static void data_from_before_a_restore_make_nobody_a_master(void **state)
     c.q.token = NULL;
     c.q.administrator = true;
     assert_int_equal(decide(&c), E_DENIED);
-    scene_close(&c);
+    fixture_close(&c);
 }
 
 static void a_name_belongs_to_a_key_while_its_node_exists(void **state)
 {
     (void)state;
-    struct scene c;
-    scene_open(&c, false);
+    struct fixture c;
+    fixture_open(&c, false);
     c.s.node = c.other; /* set up by hand */
     assert_int_equal(decide(&c), E_CONFLICT);
     c.q.has_listed_token = true;
@@ -198,7 +198,7 @@ static void a_name_belongs_to_a_key_while_its_node_exists(void **state)
     assert_false(c.plan.holds_name);
     c.s.node = NULL;
     assert_int_equal(decide(&c), E_DENIED);
-    scene_close(&c);
+    fixture_close(&c);
 }
 
 static void a_reinstalled_master_gets_only_the_node_at_its_address(void **state)
@@ -216,13 +216,13 @@ static void a_reinstalled_master_gets_only_the_node_at_its_address(void **state)
     struct object *node =
         object_new(ident_new(kind_node, NULL, STR("n")), doc_empty(), doc_from_buf(&status));
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct scene c;
-        scene_open(&c, true);
+        struct fixture c;
+        fixture_open(&c, true);
         c.s.node = node;
         c.s.holder = c.other;
         c.q.peer = str_of(cases[i].peer);
         assert_int_equal(decide(&c), cases[i].rc);
-        scene_close(&c);
+        fixture_close(&c);
     }
     object_unref(node);
 }
@@ -230,8 +230,8 @@ static void a_reinstalled_master_gets_only_the_node_at_its_address(void **state)
 static void a_machine_stays_with_its_cluster(void **state)
 {
     (void)state;
-    struct scene c;
-    scene_open(&c, false);
+    struct fixture c;
+    fixture_open(&c, false);
     c.q.cluster = STR("cluster");
     c.q.seen = STR("uid");
     assert_int_equal(decide(&c), 0);
@@ -240,7 +240,7 @@ static void a_machine_stays_with_its_cluster(void **state)
     c.q.seen = STR("");
     c.q.cluster = STR("another");
     assert_int_equal(decide(&c), E_CONFLICT);
-    scene_close(&c);
+    fixture_close(&c);
 }
 
 int main(void)

@@ -9,7 +9,7 @@
 
 enum { HOUR_MS = 3600 * 1000 };
 
-struct scene {
+struct fixture {
     struct members members;
     struct clock_check check;
     uint64_t now_ms;
@@ -17,18 +17,18 @@ struct scene {
     unsigned late_ms; /* how long messages are on their way */
 };
 
-static int64_t correction(struct scene *s)
+static int64_t correction(struct fixture *s)
 {
     return clock_check_correction(&s->check, s->now_ms, s->wall_ms);
 }
 
-static void open_scene(struct scene *s, unsigned masters)
+static void open_fixture(struct fixture *s, unsigned masters)
 {
-    *s = (struct scene){.now_ms = 1000, .wall_ms = 1700000000000};
+    *s = (struct fixture){.now_ms = 1000, .wall_ms = 1700000000000};
     members_init(&s->members, 1, masters);
 }
 
-static void says(struct scene *s, uint64_t slot, int64_t ahead_ms)
+static void says(struct fixture *s, uint64_t slot, int64_t ahead_ms)
 {
     struct member *p = members_get(&s->members, slot);
     p->up = p->known = true;
@@ -37,7 +37,7 @@ static void says(struct scene *s, uint64_t slot, int64_t ahead_ms)
     p->peer_status.clock_ms = s->wall_ms - s->late_ms + ahead_ms;
 }
 
-static void passes(struct scene *s, unsigned ms)
+static void passes(struct fixture *s, unsigned ms)
 {
     s->now_ms += ms;
     s->wall_ms += ms;
@@ -47,13 +47,13 @@ static void passes(struct scene *s, unsigned ms)
 static void the_clock_of_the_majority_is_right(void **state)
 {
     (void)state;
-    struct scene s;
-    open_scene(&s, 3);
+    struct fixture s;
+    open_fixture(&s, 3);
     says(&s, 2, HOUR_MS), says(&s, 3, HOUR_MS + 50);
     passes(&s, 100);
     assert_int_equal(s.check.verdict, CLOCK_WRONG);
     assert_true(correction(&s) >= HOUR_MS && correction(&s) <= HOUR_MS + 50);
-    open_scene(&s, 3);
+    open_fixture(&s, 3);
     says(&s, 2, HOUR_MS), says(&s, 3, 50);
     passes(&s, 100);
     assert_int_equal(s.check.verdict, CLOCK_RIGHT);
@@ -63,8 +63,8 @@ static void the_clock_of_the_majority_is_right(void **state)
 static void two_clocks_cannot_tell_which_is_right(void **state)
 {
     (void)state;
-    struct scene s;
-    open_scene(&s, 3);
+    struct fixture s;
+    open_fixture(&s, 3);
     says(&s, 2, -HOUR_MS);
     passes(&s, 100);
     assert_int_equal(s.check.verdict, CLOCK_UNKNOWN);
@@ -74,8 +74,8 @@ static void two_clocks_cannot_tell_which_is_right(void **state)
 static void what_was_known_holds_while_one_is_away(void **state)
 {
     (void)state;
-    struct scene s;
-    open_scene(&s, 3);
+    struct fixture s;
+    open_fixture(&s, 3);
     says(&s, 2, HOUR_MS), says(&s, 3, HOUR_MS);
     passes(&s, 100);
     members_get(&s.members, 3)->up = false;
@@ -87,8 +87,8 @@ static void what_was_known_holds_while_one_is_away(void **state)
 static void late_messages_are_no_wrong_clocks(void **state)
 {
     (void)state;
-    struct scene s;
-    open_scene(&s, 3);
+    struct fixture s;
+    open_fixture(&s, 3);
     says(&s, 2, 0), says(&s, 3, 0);
     passes(&s, 1000);
     s.late_ms = 5000; /* they waited for this master */
@@ -100,8 +100,8 @@ static void late_messages_are_no_wrong_clocks(void **state)
 static void a_clock_that_is_set_is_followed_at_once(void **state)
 {
     (void)state;
-    struct scene s;
-    open_scene(&s, 3);
+    struct fixture s;
+    open_fixture(&s, 3);
     says(&s, 2, HOUR_MS), says(&s, 3, HOUR_MS);
     passes(&s, 100);
     s.wall_ms += HOUR_MS; /* set right */
@@ -117,8 +117,8 @@ static void a_clock_that_is_set_is_followed_at_once(void **state)
 static void a_clock_that_others_have_set_right_counts_at_once(void **state)
 {
     (void)state;
-    struct scene s;
-    open_scene(&s, 3);
+    struct fixture s;
+    open_fixture(&s, 3);
     says(&s, 2, HOUR_MS), says(&s, 3, 0);
     passes(&s, 1000);
     says(&s, 2, 0), says(&s, 3, HOUR_MS); /* now the other one is wrong */
@@ -128,7 +128,7 @@ static void a_clock_that_others_have_set_right_counts_at_once(void **state)
 }
 
 /* All masters stop for ten minutes, and their monotonic clocks run apart meanwhile. */
-static void stop(struct scene *s)
+static void stop(struct fixture *s)
 {
     s->now_ms += HOUR_MS / 6;
     s->wall_ms += HOUR_MS / 6 + 25000;
@@ -137,8 +137,8 @@ static void stop(struct scene *s)
 static void a_stop_of_all_masters_makes_no_clock_wrong(void **state)
 {
     (void)state;
-    struct scene s;
-    open_scene(&s, 3);
+    struct fixture s;
+    open_fixture(&s, 3);
     says(&s, 2, 0), says(&s, 3, 0);
     passes(&s, 100);
     stop(&s);
@@ -157,8 +157,8 @@ static void a_stop_of_all_masters_makes_no_clock_wrong(void **state)
 static void a_wrong_clock_stays_corrected_after_a_stop(void **state)
 {
     (void)state;
-    struct scene s;
-    open_scene(&s, 3);
+    struct fixture s;
+    open_fixture(&s, 3);
     says(&s, 2, HOUR_MS), says(&s, 3, HOUR_MS);
     passes(&s, 100);
     assert_int_equal(correction(&s), HOUR_MS);

@@ -10,7 +10,7 @@
 enum { MASTERS = 5 };
 
 /* Masters that fold the same revisions. From `wrong_from` on, some make another state. */
-struct scene {
+struct fixture {
     struct members members[MASTERS];
     struct state_check checks[MASTERS];
     unsigned count;
@@ -22,7 +22,7 @@ static struct digest state_at(uint64_t revision, bool wrong)
     return digest_of(parts, sizeof parts);
 }
 
-static void scene_open(struct scene *s, unsigned count)
+static void fixture_open(struct fixture *s, unsigned count)
 {
     s->count = count;
     for (unsigned i = 0; i < count; i++) {
@@ -31,7 +31,7 @@ static void scene_open(struct scene *s, unsigned count)
     }
 }
 
-static void tell_all(struct scene *s, unsigned from, uint64_t revision, bool wrong)
+static void tell_all(struct fixture *s, unsigned from, uint64_t revision, bool wrong)
 {
     struct digest d = state_at(revision, wrong);
     for (unsigned to = 0; to < s->count; to++) {
@@ -43,7 +43,7 @@ static void tell_all(struct scene *s, unsigned from, uint64_t revision, bool wro
 
 /* Bit i of `wrong`: master i makes another state. Each tells the others in the middle and at the
  * end of what it folds, so that some are ahead of others. */
-static void run(struct scene *s, uint64_t from, uint64_t to, unsigned wrong)
+static void run(struct fixture *s, uint64_t from, uint64_t to, unsigned wrong)
 {
     for (unsigned i = 0; i < s->count; i++)
         for (uint64_t r = from; r <= to; r++) {
@@ -54,7 +54,7 @@ static void run(struct scene *s, uint64_t from, uint64_t to, unsigned wrong)
     for (unsigned i = 0; i < s->count; i++) tell_all(s, i, to, wrong & 1u << i);
 }
 
-static void assert_verdicts(struct scene *s, unsigned wrong, enum state_verdict others)
+static void assert_verdicts(struct fixture *s, unsigned wrong, enum state_verdict others)
 {
     for (unsigned i = 0; i < s->count; i++) {
         enum state_verdict v = state_check_judge(&s->checks[i], &s->members[i]);
@@ -65,8 +65,8 @@ static void assert_verdicts(struct scene *s, unsigned wrong, enum state_verdict 
 static void equal_states_agree_however_long_the_log_is(void **state)
 {
     (void)state;
-    static struct scene s;
-    scene_open(&s, 3);
+    static struct fixture s;
+    fixture_open(&s, 3);
     for (uint64_t from = 1; from < 10 * STATE_CHECK_ENTRIES; from += 700) {
         run(&s, from, from + 699, 0);
         assert_verdicts(&s, 0, STATE_AGREES);
@@ -81,8 +81,8 @@ static void the_minority_is_wrong(void **state)
         unsigned count, wrong;
     } cases[] = {{3, 1}, {3, 4}, {5, 2}, {5, 17}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        static struct scene s;
-        scene_open(&s, cases[i].count);
+        static struct fixture s;
+        fixture_open(&s, cases[i].count);
         run(&s, 1, 50, 0);
         run(&s, 51, 100, cases[i].wrong);
         assert_verdicts(&s, cases[i].wrong, STATE_OTHERS_DIFFER);
@@ -96,9 +96,9 @@ static void the_minority_is_wrong(void **state)
 static void the_first_word_of_a_wrong_master_does_not_stop_the_others(void **state)
 {
     (void)state;
-    static struct scene s;
+    static struct fixture s;
     struct digest right = state_at(51, false), wrong = state_at(51, true);
-    scene_open(&s, 3);
+    fixture_open(&s, 3);
     run(&s, 1, 50, 0);
     for (unsigned i = 0; i < 3; i++) state_check_folded(&s.checks[i], 51, i ? &right : &wrong);
     tell_all(&s, 0, 51, true);
@@ -112,8 +112,8 @@ static void the_first_word_of_a_wrong_master_does_not_stop_the_others(void **sta
 static void without_a_majority_nobody_is_wrong(void **state)
 {
     (void)state;
-    static struct scene s;
-    scene_open(&s, 2);
+    static struct fixture s;
+    fixture_open(&s, 2);
     run(&s, 1, 50, 2);
     assert_verdicts(&s, 0, STATE_OTHERS_DIFFER);
     state_check_forget(&s.checks[0], 2);
@@ -123,8 +123,8 @@ static void without_a_majority_nobody_is_wrong(void **state)
 static void a_wrong_master_stays_wrong_when_it_is_cut_off(void **state)
 {
     (void)state;
-    static struct scene s;
-    scene_open(&s, 3);
+    static struct fixture s;
+    fixture_open(&s, 3);
     run(&s, 1, 50, 1);
     assert_verdicts(&s, 1, STATE_OTHERS_DIFFER);
     for (uint64_t slot = 2; slot <= 3; slot++) {
@@ -141,9 +141,9 @@ static void a_wrong_master_stays_wrong_when_it_is_cut_off(void **state)
 static void a_wrong_master_does_not_serve_again_after_a_restart_with_two_of_three(void **state)
 {
     (void)state;
-    static struct scene s;
+    static struct fixture s;
     struct digest right = state_at(51, false), wrong = state_at(51, true);
-    scene_open(&s, 3);
+    fixture_open(&s, 3);
     run(&s, 1, 50, 1);
     for (uint64_t slot = 1; slot <= 3; slot += 2) state_check_forget(&s.checks[1], slot);
     state_check_init(&s.checks[0]);
@@ -159,10 +159,10 @@ static void a_wrong_master_does_not_serve_again_after_a_restart_with_two_of_thre
 static void after_a_keyframe_only_common_revisions_are_compared(void **state)
 {
     (void)state;
-    static struct scene s;
+    static struct fixture s;
     struct digest at_10 = state_at(10, false), at_90 = state_at(90, false);
     struct digest other = state_at(50, true);
-    scene_open(&s, 3);
+    fixture_open(&s, 3);
     state_check_folded(&s.checks[0], 10, &at_10);
     state_check_told(&s.checks[0], 2, 50, &other); /* waits until this master gets there */
     state_check_folded(&s.checks[0], 90, &at_90);  /* but a keyframe skips it */

@@ -43,7 +43,7 @@ int getaddrinfo(const char *host, const char *service, const struct addrinfo *hi
     return 0;
 }
 
-struct scene {
+struct fixture {
     uv_loop_t loop;
     char address[32]; /* where 127.0.0.1 listens */
     int listener;
@@ -53,12 +53,12 @@ struct scene {
 
 static void on_open(struct conn *c)
 {
-    ((struct scene *)conn_owner(c))->open = true;
+    ((struct fixture *)conn_owner(c))->open = true;
 }
 
 static void on_closed(struct conn *c, const struct error *why)
 {
-    struct scene *s = conn_owner(c);
+    struct fixture *s = conn_owner(c);
     s->why = *why;
     s->closed = true;
 }
@@ -67,7 +67,7 @@ static const struct conn_events events = {.open = on_open, .closed = on_closed};
 
 static int begin(void **state)
 {
-    struct scene *s = mem_new(struct scene);
+    struct fixture *s = mem_new(struct fixture);
     assert_int_equal(uv_loop_init(&s->loop), 0);
     s->listener = socket_listen(s->address);
     *state = s;
@@ -76,14 +76,14 @@ static int begin(void **state)
 
 static int end(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     close(s->listener);
     fixture_loop_end(&s->loop);
     mem_free(s);
     return 0;
 }
 
-static struct conn *reach(struct scene *s, const char *host, unsigned ms)
+static struct conn *reach(struct fixture *s, const char *host, unsigned ms)
 {
     mem_auto char *address = mem_printf("%s%s", host, strrchr(s->address, ':'));
     const struct conn_target target = {.address = address, .connect_ms = ms};
@@ -93,7 +93,7 @@ static struct conn *reach(struct scene *s, const char *host, unsigned ms)
 
 static void the_address_that_listens_is_found(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct conn *c = reach(s, "231.test", 5000);
     char own[46];
     fixture_wait(&s->loop, &s->open, "a connection");
@@ -105,7 +105,7 @@ static void the_address_that_listens_is_found(void **state)
 
 static void a_host_without_any_that_listens_is_refused(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     reach(s, "23.test", 5000);
     fixture_wait(&s->loop, &s->closed, "the end");
     assert_false(s->open);
@@ -115,7 +115,7 @@ static void a_host_without_any_that_listens_is_refused(void **state)
 
 static void an_attempt_can_be_given_up_at_any_time(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     for (unsigned turns = 0; turns < 12; turns++) {
         struct conn *c = reach(s, "2345.test", 5000);
         for (unsigned i = 0; i < turns && !s->closed; i++) uv_run(&s->loop, UV_RUN_NOWAIT);
@@ -126,7 +126,7 @@ static void an_attempt_can_be_given_up_at_any_time(void **state)
 
 /* Fills the queue of connections that the server has not accepted, so that further clients wait.
  * Returns the number of sockets that this took. */
-static unsigned queue_fill(const struct scene *s, int sockets[8])
+static unsigned queue_fill(const struct fixture *s, int sockets[8])
 {
     struct sockaddr_in at = {.sin_family = AF_INET,
                              .sin_port = htons((uint16_t)atoi(strrchr(s->address, ':') + 1)),
@@ -143,7 +143,7 @@ static unsigned queue_fill(const struct scene *s, int sockets[8])
 
 static void a_silent_address_leaves_time_for_the_next(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     int sockets[8];
     unsigned count = queue_fill(s, sockets);
     uint64_t start = uv_hrtime();

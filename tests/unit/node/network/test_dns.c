@@ -11,7 +11,7 @@
 
 enum { OURS = 15353, THEIRS = 15354 };
 
-struct scene {
+struct fixture {
     uv_loop_t loop;
     struct view *view;
     struct dns *dns;
@@ -27,9 +27,9 @@ struct scene {
     struct buf answer; /* that the client got */
 };
 
-static void scene_alloc(uv_handle_t *h, size_t wanted, uv_buf_t *buf)
+static void fixture_alloc(uv_handle_t *h, size_t wanted, uv_buf_t *buf)
 {
-    struct scene *s = h->data;
+    struct fixture *s = h->data;
     (void)wanted;
     *buf = uv_buf_init(s->room, sizeof s->room);
 }
@@ -76,7 +76,7 @@ static void stream_on_sent(uv_write_t *w, int status)
 
 static void stream_on_bytes(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
-    struct scene *s = stream->data;
+    struct fixture *s = stream->data;
     if (n <= 2) return;
     buf_clear(&s->written);
     struct buf buf_auto out = BUF_INIT;
@@ -90,18 +90,18 @@ static void stream_on_bytes(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 
 static void stream_on_client(uv_stream_t *server, int status)
 {
-    struct scene *s = server->data;
+    struct fixture *s = server->data;
     assert_int_equal(status, 0);
     uv_tcp_init(&s->loop, &s->stream);
     s->stream.data = s;
     assert_int_equal(uv_accept(server, (uv_stream_t *)&s->stream), 0);
-    uv_read_start((uv_stream_t *)&s->stream, scene_alloc, stream_on_bytes);
+    uv_read_start((uv_stream_t *)&s->stream, fixture_alloc, stream_on_bytes);
 }
 
-static void scene_answer(uv_udp_t *udp, ssize_t n, const uv_buf_t *buf, const struct sockaddr *from,
-                         unsigned flags)
+static void fixture_answer(uv_udp_t *udp, ssize_t n, const uv_buf_t *buf,
+                           const struct sockaddr *from, unsigned flags)
 {
-    struct scene *s = udp->data;
+    struct fixture *s = udp->data;
     (void)flags;
     if (n <= 0 || !from || (buf->base[2] & 0x80)) return;
     s->asked++;
@@ -120,9 +120,9 @@ static void scene_answer(uv_udp_t *udp, ssize_t n, const uv_buf_t *buf, const st
     uv_udp_try_send(udp, &answer, 1, from);
 }
 
-static int scene_open(void **state)
+static int fixture_open(void **state)
 {
-    struct scene *s = mem_new(struct scene);
+    struct fixture *s = mem_new(struct fixture);
     struct sockaddr_in at;
     struct error err = {0};
     uv_loop_init(&s->loop);
@@ -130,7 +130,7 @@ static int scene_open(void **state)
     s->server.data = s;
     uv_ip4_addr("127.0.0.2", THEIRS, &at);
     assert_int_equal(uv_udp_bind(&s->server, (void *)&at, 0), 0);
-    uv_udp_recv_start(&s->server, scene_alloc, scene_answer);
+    uv_udp_recv_start(&s->server, fixture_alloc, fixture_answer);
     uv_tcp_init(&s->loop, &s->streams);
     s->streams.data = s;
     assert_int_equal(uv_tcp_bind(&s->streams, (void *)&at, 0), 0);
@@ -160,9 +160,9 @@ static void close_all(uv_handle_t *h, void *arg)
     if (!uv_is_closing(h)) uv_close(h, NULL);
 }
 
-static int scene_close(void **state)
+static int fixture_close(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     dns_close(s->dns);
     uv_close((uv_handle_t *)&s->server, NULL);
     uv_close((uv_handle_t *)&s->streams, NULL);
@@ -181,7 +181,7 @@ static int scene_close(void **state)
 static void client_on_answer(uv_udp_t *udp, ssize_t n, const uv_buf_t *buf,
                              const struct sockaddr *from, unsigned flags)
 {
-    struct scene *s = udp->data;
+    struct fixture *s = udp->data;
     (void)flags;
     if (n <= 0 || !from) return;
     buf_clear(&s->answer);
@@ -205,7 +205,7 @@ static void question_make(const char *name, uint16_t type, uint16_t id, struct b
 }
 
 /* Sends it over UDP, and runs the loop until there is an answer. */
-static struct str send_question(struct scene *s, const struct buf *message)
+static struct str send_question(struct fixture *s, const struct buf *message)
 {
     struct sockaddr_in at;
     uv_buf_t buf = uv_buf_init(message->data, (unsigned)message->len);
@@ -213,7 +213,7 @@ static struct str send_question(struct scene *s, const struct buf *message)
     s->client.data = s;
     uv_ip4_addr("127.0.0.1", OURS, &at);
     assert_true(uv_udp_try_send(&s->client, &buf, 1, (void *)&at) > 0);
-    uv_udp_recv_start(&s->client, scene_alloc, client_on_answer);
+    uv_udp_recv_start(&s->client, fixture_alloc, client_on_answer);
     buf_clear(&s->answer);
     while (!s->answer.len) uv_run(&s->loop, UV_RUN_ONCE);
     struct str got = {s->answer.data, s->answer.len};
@@ -223,7 +223,7 @@ static struct str send_question(struct scene *s, const struct buf *message)
     return got;
 }
 
-static struct str ask(struct scene *s, const char *name, uint16_t type, uint16_t id)
+static struct str ask(struct fixture *s, const char *name, uint16_t type, uint16_t id)
 {
     struct buf buf_auto message = BUF_INIT;
     question_make(name, type, id, &message);
@@ -233,7 +233,7 @@ static struct str ask(struct scene *s, const char *name, uint16_t type, uint16_t
 }
 
 /* Over TCP, from a socket that lets the loop run. */
-static struct str ask_over_tcp(struct scene *s, const char *name, uint16_t type)
+static struct str ask_over_tcp(struct fixture *s, const char *name, uint16_t type)
 {
     struct buf buf_auto message = BUF_INIT;
     struct sockaddr_in at;
@@ -258,7 +258,7 @@ static struct str ask_over_tcp(struct scene *s, const char *name, uint16_t type)
 
 static void other_names_are_asked_once_and_remembered(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     assert_int_equal(code_of(ask(s, "www.example", DNS_A, 11)), DNS_OK);
     struct str got = ask(s, "www.example", DNS_A, 12);
     assert_int_equal(dns_u16(got, 6), 1);
@@ -270,7 +270,7 @@ static void other_names_are_asked_once_and_remembered(void **state)
 
 static void an_external_name_leads_to_its_address(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct str got = ask(s, "out.shop.svc.cluster.local", DNS_A, 14);
     struct dns_record r;
     struct dns_name target, name;
@@ -288,7 +288,7 @@ static void an_external_name_leads_to_its_address(void **state)
 
 static void an_external_name_with_many_addresses_needs_tcp(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct str got = ask(s, "many.shop.svc.cluster.local", DNS_A, 15);
     assert_true(got.p[2] & 2); /* truncated */
     got = ask_over_tcp(s, "many.shop.svc.cluster.local", DNS_A);
@@ -298,7 +298,7 @@ static void an_external_name_with_many_addresses_needs_tcp(void **state)
 
 static void an_external_name_has_its_mail_servers(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct str got = ask(s, "mail.shop.svc.cluster.local", DNS_MX, 16);
     struct dns_record r;
     struct dns_name name, target;
@@ -317,7 +317,7 @@ static void an_external_name_has_its_mail_servers(void **state)
 
 static void old_servers_are_asked_without_edns(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct buf buf_auto message = BUF_INIT;
     question_make("old.example", DNS_A, 17, &message);
     dns_question_extend(&message);
@@ -331,7 +331,7 @@ static void old_servers_are_asked_without_edns(void **state)
  * error of form. */
 static void questions_of_a_later_edns_are_refused(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct buf buf_auto message = BUF_INIT;
     question_make("web.shop.svc.cluster.local", DNS_A, 18, &message);
     size_t end = message.len;
@@ -352,7 +352,7 @@ static void questions_of_a_later_edns_are_refused(void **state)
 /* A server that forwards to us would keep the question going round for ever. */
 static void questions_that_come_back_are_not_asked_again(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     s->echoes = true;
     for (uint16_t i = 0; i < 3; i++) {
         mem_auto char *name = mem_printf("loop%u.example", i);
@@ -372,7 +372,7 @@ static void questions_that_come_back_are_not_asked_again(void **state)
 /* A client's question may have the id of ours by chance. */
 static void single_questions_that_come_back_do_no_harm(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     for (uint16_t i = 0; i < 5; i++) {
         mem_auto char *loop = mem_printf("loop%u.example", i),
                       *good = mem_printf("good%u.example", i);
@@ -392,7 +392,7 @@ static void count_answer(void *arg, struct str answer)
 /* A pod that repeats one question for ever must not fill the agent's memory. */
 static void a_bounded_number_of_clients_waits(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     enum { FLOOD = 100 * 1000 };
     struct dns_forward_options options = {.loop = &s->loop, .port = THEIRS};
     static const char message[] = "\0\7\1\0\0\1\0\0\0\0\0\0\1a\0\0\1\0\1";
@@ -471,23 +471,24 @@ static void servers_on_loopback_are_left_out(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(other_names_are_asked_once_and_remembered, scene_open,
-                                        scene_close),
-        cmocka_unit_test_setup_teardown(an_external_name_leads_to_its_address, scene_open,
-                                        scene_close),
-        cmocka_unit_test_setup_teardown(an_external_name_with_many_addresses_needs_tcp, scene_open,
-                                        scene_close),
-        cmocka_unit_test_setup_teardown(an_external_name_has_its_mail_servers, scene_open,
-                                        scene_close),
-        cmocka_unit_test_setup_teardown(old_servers_are_asked_without_edns, scene_open,
-                                        scene_close),
-        cmocka_unit_test_setup_teardown(questions_of_a_later_edns_are_refused, scene_open,
-                                        scene_close),
-        cmocka_unit_test_setup_teardown(questions_that_come_back_are_not_asked_again, scene_open,
-                                        scene_close),
-        cmocka_unit_test_setup_teardown(single_questions_that_come_back_do_no_harm, scene_open,
-                                        scene_close),
-        cmocka_unit_test_setup_teardown(a_bounded_number_of_clients_waits, scene_open, scene_close),
+        cmocka_unit_test_setup_teardown(other_names_are_asked_once_and_remembered, fixture_open,
+                                        fixture_close),
+        cmocka_unit_test_setup_teardown(an_external_name_leads_to_its_address, fixture_open,
+                                        fixture_close),
+        cmocka_unit_test_setup_teardown(an_external_name_with_many_addresses_needs_tcp,
+                                        fixture_open, fixture_close),
+        cmocka_unit_test_setup_teardown(an_external_name_has_its_mail_servers, fixture_open,
+                                        fixture_close),
+        cmocka_unit_test_setup_teardown(old_servers_are_asked_without_edns, fixture_open,
+                                        fixture_close),
+        cmocka_unit_test_setup_teardown(questions_of_a_later_edns_are_refused, fixture_open,
+                                        fixture_close),
+        cmocka_unit_test_setup_teardown(questions_that_come_back_are_not_asked_again, fixture_open,
+                                        fixture_close),
+        cmocka_unit_test_setup_teardown(single_questions_that_come_back_do_no_harm, fixture_open,
+                                        fixture_close),
+        cmocka_unit_test_setup_teardown(a_bounded_number_of_clients_waits, fixture_open,
+                                        fixture_close),
         cmocka_unit_test(a_cached_answer_grows_old),
         cmocka_unit_test(a_negative_answer_is_kept_as_its_zone_says),
         cmocka_unit_test(servers_on_loopback_are_left_out),

@@ -16,7 +16,7 @@ struct master {
     int refuses; /* the status to refuse with; 0: none */
 };
 
-struct scene {
+struct fixture {
     uv_loop_t loop;
     struct master masters[2];
     struct node_api *api;
@@ -103,12 +103,12 @@ static const char pod[] = "{\"metadata\":{},\"spec\":{\"containers\":[]},\"statu
         assert_true(condition);                                                                    \
     } while (0)
 
-static bool knows(const struct scene *s, const char *name)
+static bool knows(const struct fixture *s, const char *name)
 {
     return view_find_service(s->view, STR("shop"), str_of(name)) != NULL;
 }
 
-static unsigned pods_known(const struct scene *s)
+static unsigned pods_known(const struct fixture *s)
 {
     unsigned count = 0;
     for (size_t i = 0; view_next_pod(s->view, &i);) count++;
@@ -116,13 +116,13 @@ static unsigned pods_known(const struct scene *s)
 }
 
 /* The master that is asked next for this part. */
-static struct master *asked(struct scene *s, enum view_part part)
+static struct master *asked(struct fixture *s, enum view_part part)
 {
     WAIT(s, s->masters[0].streams[part] || s->masters[1].streams[part]);
     return &s->masters[s->masters[0].streams[part] ? 0 : 1];
 }
 
-static void welcome(struct scene *s, const char *token)
+static void welcome(struct fixture *s, const char *token)
 {
     struct buf buf_auto addresses = BUF_INIT;
     mp_put_array(&addresses, 2);
@@ -133,12 +133,12 @@ static void welcome(struct scene *s, const char *token)
 
 static void hear_settled(struct view_listener *l)
 {
-    container_of(l, struct scene, listener)->settled++;
+    container_of(l, struct fixture, listener)->settled++;
 }
 
 static int setup(void **state)
 {
-    struct scene *s = mem_new(struct scene);
+    struct fixture *s = mem_new(struct fixture);
     *state = s;
     schema_init();
     uv_loop_init(&s->loop);
@@ -160,7 +160,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     feed_close(s->feed);
     for (int i = 0; i < 2; i++) http_server_stop(s->masters[i].server, NULL, NULL);
     uv_run(&s->loop, UV_RUN_DEFAULT);
@@ -172,7 +172,7 @@ static int teardown(void **state)
 }
 
 /* The first master has told of the service "a" at revision 10. */
-static struct master *first_records(struct scene *s)
+static struct master *first_records(struct fixture *s)
 {
     struct master *m = asked(s, VIEW_CLUSTER);
     assert_string_equal(m->since[VIEW_CLUSTER], "0");
@@ -186,7 +186,7 @@ static struct master *first_records(struct scene *s)
 
 static void another_master_goes_on(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct master *m = first_records(s);
     assert_string_equal(m->token, "Bearer one");
     welcome(s, "two");
@@ -213,7 +213,7 @@ static void another_master_goes_on(void **state)
 
 static void a_whole_record_set_replaces_what_was_known(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct master *m = first_records(s);
     http_stream_end(m->streams[VIEW_CLUSTER]);
     WAIT(s, !m->streams[VIEW_CLUSTER]);
@@ -239,7 +239,7 @@ static void a_whole_record_set_replaces_what_was_known(void **state)
 /* One that started on an empty disk, or was put back to an old copy. */
 static void masters_that_know_less_are_not_believed(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct master *m = first_records(s);
     http_stream_end(m->streams[VIEW_CLUSTER]);
     WAIT(s, !m->streams[VIEW_CLUSTER]);
@@ -263,7 +263,7 @@ static void masters_that_know_less_are_not_believed(void **state)
 
 static void what_cannot_be_read_is_asked_for_again(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct master *m = first_records(s);
     http_stream_write(m->streams[VIEW_CLUSTER], "\0\0\0\4oops", 8);
     WAIT(s, !m->streams[VIEW_CLUSTER]);
@@ -274,7 +274,7 @@ static void what_cannot_be_read_is_asked_for_again(void **state)
 
 static void a_master_that_refuses_is_asked_rarely(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct master *m = first_records(s);
     m->refuses = (m == &s->masters[0]) ? 403 : 404;
     s->masters[m == &s->masters[0]].refuses = 503;
@@ -289,7 +289,7 @@ static void a_master_that_refuses_is_asked_rarely(void **state)
 /* With a policy, but without pods, nothing would be allowed. */
 static void pods_are_known_while_there_are_policies(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct master *m = first_records(s);
     assert_null(m->streams[VIEW_PODS]);
     tell(m, VIEW_CLUSTER, kind_networkpolicy, "p", "{\"metadata\":{},\"spec\":{}}");

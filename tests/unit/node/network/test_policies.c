@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-struct scene {
+struct fixture {
     struct view *view;
     struct view_listener listener;
     struct groups groups;
@@ -13,35 +13,35 @@ struct scene {
     int members; /* that were told: added less removed */
 };
 
-static struct scene *scene_of(struct view_listener *l)
+static struct fixture *fixture_of(struct view_listener *l)
 {
-    return container_of(l, struct scene, listener);
+    return container_of(l, struct fixture, listener);
 }
 
 static void on_pod(struct view_listener *l, struct view_pod *pod)
 {
-    groups_put_pod(&scene_of(l)->groups, pod);
+    groups_put_pod(&fixture_of(l)->groups, pod);
 }
 
 static void on_namespace(struct view_listener *l, struct view_namespace *ns)
 {
-    groups_put_namespace(&scene_of(l)->groups, ns);
+    groups_put_namespace(&fixture_of(l)->groups, ns);
 }
 
 static void on_policy(struct view_listener *l, struct view_policy *p)
 {
-    isolation_put_policy(&scene_of(l)->isolation, p);
+    isolation_put_policy(&fixture_of(l)->isolation, p);
 }
 
 static void on_member(void *ctx, const struct group *g, const struct group_member *m, bool added)
 {
     (void)g, (void)m;
-    ((struct scene *)ctx)->members += added ? 1 : -1;
+    ((struct fixture *)ctx)->members += added ? 1 : -1;
 }
 
 static int begin(void **state)
 {
-    struct scene *s = mem_new(struct scene);
+    struct fixture *s = mem_new(struct fixture);
     s->view = view_new(istr_of("n1"));
     s->groups = (struct groups){.view = s->view, .changed = on_member, .ctx = s};
     s->listener = (struct view_listener){.pod = on_pod, .ns = on_namespace, .policy = on_policy};
@@ -52,7 +52,7 @@ static int begin(void **state)
 
 static int end(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     groups_free(&s->groups);
     isolation_free(&s->isolation, s->view);
     view_free(s->view);
@@ -60,7 +60,7 @@ static int end(void **state)
     return 0;
 }
 
-static void put_pod(struct scene *s, const char *ns, const char *name, const char *labels,
+static void put_pod(struct fixture *s, const char *ns, const char *name, const char *labels,
                     const char *ip)
 {
     mem_auto char *json = mem_printf(
@@ -70,7 +70,7 @@ static void put_pod(struct scene *s, const char *ns, const char *name, const cha
     view_put_object(s->view, "pods", ns, name, json);
 }
 
-static struct group *group_of(struct scene *s, const char *ns, const char *namespaces,
+static struct group *group_of(struct fixture *s, const char *ns, const char *namespaces,
                               const char *pods)
 {
     struct buf buf_auto key = BUF_INIT, a = BUF_INIT, b = BUF_INIT;
@@ -84,7 +84,7 @@ static struct group *group_of(struct scene *s, const char *ns, const char *names
 
 static void groups_follow_pods_and_namespaces(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     view_put_object(s->view, "namespaces", "", "x", "{'metadata':{'labels':{'team':'a'}}}");
     view_put_object(s->view, "namespaces", "", "y", "{'metadata':{}}");
     put_pod(s, "x", "p", "{'app':'db'}", "10.1.1.1");
@@ -112,7 +112,7 @@ static void groups_follow_pods_and_namespaces(void **state)
     assert_int_equal(s->members, (int)(all->members.count + of_team->members.count));
 }
 
-static const char *rules_of(struct scene *s, const char *spec, enum policy_direction d,
+static const char *rules_of(struct fixture *s, const char *spec, enum policy_direction d,
                             struct buf *out)
 {
     struct buf buf_auto doc = BUF_INIT;
@@ -133,7 +133,7 @@ static const char *rules_of(struct scene *s, const char *spec, enum policy_direc
 
 static void rules_say_what_the_policy_says(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     struct buf buf_auto out = BUF_INIT;
     assert_string_equal(rules_of(s, "{'podSelector':{}}", INGRESS, &out), "closed");
     assert_string_equal(rules_of(s, "{'podSelector':{}}", EGRESS, &out), "open");
@@ -178,7 +178,7 @@ static void a_rule_costs_its_peers_plus_its_ports(void **state)
 
 static void pods_of_the_same_policies_share_a_chain(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     const struct ip ips[3][2] = {{{4, {10, 1, 1, 1}}}, {{4, {10, 1, 1, 2}}}, {{4, {10, 1, 1, 3}}}};
     const struct mp none = {0};
     struct isolated_pod *pods[3];
@@ -208,7 +208,7 @@ static void pods_of_the_same_policies_share_a_chain(void **state)
 /* As when an agent has restarted, which has not seen the former pod go. */
 static void a_pod_is_isolated_at_both_of_its_addresses(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     const struct ip old[2] = {{4, {10, 1, 1, 1}}, {16, {0xfd, [15] = 1}}};
     const struct ip new[2] = {{4, {10, 1, 1, 1}}, {16, {0xfd, [15] = 2}}};
     const struct mp none = {0};

@@ -8,7 +8,7 @@ static const struct network_self self = {
     .device = "lstest",
 };
 
-struct scene {
+struct fixture {
     struct view *view;
     struct view_listener listener;
     struct frontends frontends;
@@ -17,16 +17,16 @@ struct scene {
 
 static void hear_service(struct view_listener *l, struct view_service *s)
 {
-    frontends_put(&container_of(l, struct scene, listener)->frontends, s);
+    frontends_put(&container_of(l, struct fixture, listener)->frontends, s);
 }
 
-static void scene_settle(struct scene *s)
+static void fixture_settle(struct fixture *s)
 {
     view_tell_revision(s->view, 1);
     model_commit(&s->kernel, &s->frontends);
 }
 
-static void node_put(struct scene *s, const char *name, const char *ip, const char *range,
+static void node_put(struct fixture *s, const char *name, const char *ip, const char *range,
                      const char *zone)
 {
     mem_auto char *json =
@@ -36,7 +36,7 @@ static void node_put(struct scene *s, const char *name, const char *ip, const ch
     view_put_object(s->view, "nodes", "", name, json);
 }
 
-static void scene_open(struct scene *s)
+static void fixture_open(struct fixture *s)
 {
     s->view = view_new(istr_of("n1"));
     s->listener.service = hear_service;
@@ -44,7 +44,7 @@ static void scene_open(struct scene *s)
     frontends_init(&s->frontends, s->view, &self);
 }
 
-static void scene_close(struct scene *s)
+static void fixture_close(struct fixture *s)
 {
     frontends_free(&s->frontends);
     view_free(s->view);
@@ -53,12 +53,12 @@ static void scene_close(struct scene *s)
 
 static int begin(void **state)
 {
-    struct scene *s = mem_new(struct scene);
-    scene_open(s);
+    struct fixture *s = mem_new(struct fixture);
+    fixture_open(s);
     node_put(s, "n1", "192.0.2.1", "10.244.1.0/24", "a");
     node_put(s, "n2", "192.0.2.1", "10.244.2.0/24", "b"); /* on the same machine */
     node_put(s, "n3", "192.0.2.3", "10.244.3.0/24", "b");
-    scene_settle(s);
+    fixture_settle(s);
     frontends_put_node(&s->frontends);
     *state = s;
     return 0;
@@ -66,13 +66,13 @@ static int begin(void **state)
 
 static int end(void **state)
 {
-    scene_close(*state);
+    fixture_close(*state);
     mem_free(*state);
     return 0;
 }
 
 /* `spec` has the fields besides ports and cluster IP. */
-static void service_put(struct scene *s, const char *name, const char *ip, const char *spec)
+static void service_put(struct fixture *s, const char *name, const char *ip, const char *spec)
 {
     mem_auto char *json = mem_printf(
         "{'metadata':{},'spec':{'clusterIP':'%s','clusterIPs':['%s'],'ports':[{'port':80,"
@@ -95,14 +95,14 @@ static const char http[] = "[{'name':'','protocol':'TCP','port':8080}]";
 
 static void a_service_leads_to_its_ready_endpoints(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     service_put(s, "web", "10.96.0.9", "");
-    scene_settle(s);
+    fixture_settle(s);
     assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "refuse");
     view_put_slice(s->view, "shop", "web", "web-1", http,
                    "[" READY("10.244.1.7", "n1") "," READY("10.244.3.7", "n3") "," ENDING(
                        "10.244.3.8", "n3") "]");
-    scene_settle(s);
+    fixture_settle(s);
     assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "10.244.1.7:8080 10.244.3.7:8080");
     assert_leads(s, PATH_INSIDE, "192.0.2.1", 30080, "10.244.1.7:8080 10.244.3.7:8080");
     assert_leads(s, PATH_OUTSIDE, "192.0.2.1", 30080, "nothing");
@@ -110,70 +110,70 @@ static void a_service_leads_to_its_ready_endpoints(void **state)
 
 static void endpoints_that_terminate_serve_while_there_is_no_other(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     service_put(s, "web", "10.96.0.9", "");
     view_put_slice(s->view, "shop", "web", "web-1", http, "[" ENDING("10.244.3.8", "n3") "]");
-    scene_settle(s);
+    fixture_settle(s);
     assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "10.244.3.8:8080");
 }
 
 static void policy_local_takes_endpoints_of_this_node_or_machine(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     service_put(s, "web", "10.96.0.9",
                 "'internalTrafficPolicy':'Local','externalTrafficPolicy':'Local'");
     view_put_slice(s->view, "shop", "web", "web-1", http, "[" READY("10.244.3.7", "n3") "]");
-    scene_settle(s);
+    fixture_settle(s);
     assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "drop");
     assert_leads(s, PATH_OUTSIDE, "192.0.2.1", 30080, "drop");
     assert_leads(s, PATH_INSIDE, "192.0.2.1", 30080, "10.244.3.7:8080");
     view_put_slice(s->view, "shop", "web", "web-2", http,
                    "[" READY("10.244.1.7", "n1") "," READY("10.244.2.7", "n2") "]");
-    scene_settle(s);
+    fixture_settle(s);
     assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "10.244.1.7:8080");
     assert_leads(s, PATH_OUTSIDE, "192.0.2.1", 30080, "10.244.1.7:8080 10.244.2.7:8080");
 }
 
 static void hints_count_if_all_endpoints_have_them(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     service_put(s, "web", "10.96.0.9", "");
     view_put_slice(s->view, "shop", "web", "web-1", http,
                    "[{'addresses':['10.244.3.1'],'hints':{'forZones':[{'name':'a'}]}},"
                    "{'addresses':['10.244.3.2'],'hints':{'forZones':[{'name':'b'}]}}]");
-    scene_settle(s);
+    fixture_settle(s);
     assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "10.244.3.1:8080");
     view_put_slice(s->view, "shop", "web", "web-2", http, "[{'addresses':['10.244.3.3']}]");
-    scene_settle(s);
+    fixture_settle(s);
     assert_leads(s, PATH_INSIDE, "10.96.0.9", 80,
                  "10.244.3.1:8080 10.244.3.2:8080 10.244.3.3:8080");
 }
 
 static void nobody_takes_a_cluster_ip_over(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     service_put(s, "web", "10.96.0.9", "");
     view_put_slice(s->view, "shop", "web", "web-1", http, "[" READY("10.244.1.7", "n1") "]");
     service_put(s, "a-thief", "10.96.0.8", "'externalIPs':['10.96.0.9']");
     view_put_slice(s->view, "shop", "a-thief", "thief-1", http, "[" READY("10.244.3.6", "n3") "]");
-    scene_settle(s);
+    fixture_settle(s);
     assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "10.244.1.7:8080");
 }
 
 static void the_nodes_own_server_answers_for_cluster_dns(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     view_put_object(s->view, "services", "kube-system", "kube-dns",
                     "{'metadata':{},'spec':{'clusterIP':'10.96.0.10','clusterIPs':['10.96.0.10'],"
                     "'ports':[{'port':53,'protocol':'TCP'}]}}");
-    scene_settle(s);
+    fixture_settle(s);
     assert_leads(s, PATH_INSIDE, "10.96.0.10", 53, "10.244.1.1:53");
 }
 
 static void a_change_of_one_endpoint_needs_few_elements(void **state)
 {
     enum { COUNT = 1000 };
-    struct scene *s = *state;
+    struct fixture *s = *state;
     service_put(s, "web", "10.96.0.9", "");
     for (int without = -1; without < COUNT; without += COUNT / 2) {
         buf_auto struct buf list = BUF_INIT;
@@ -184,7 +184,7 @@ static void a_change_of_one_endpoint_needs_few_elements(void **state)
         buf_puts(&list, "]");
         view_put_slice(s->view, "shop", "web", "web-1", http, list.data);
         s->kernel.total_changes = 0;
-        scene_settle(s);
+        fixture_settle(s);
     }
     /* For the address and for the node port: where it leads, and the new endpoint. */
     assert_in_range(s->kernel.total_changes, 1, 12);
@@ -192,13 +192,13 @@ static void a_change_of_one_endpoint_needs_few_elements(void **state)
 
 static void load_balancers_admit_their_source_ranges(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     view_put_object(s->view, "services", "shop", "web",
                     "{'metadata':{},'spec':{'type':'LoadBalancer','clusterIP':'10.96.0.9',"
                     "'clusterIPs':['10.96.0.9'],'ports':[{'port':80,'protocol':'TCP'}],"
                     "'loadBalancerSourceRanges':['198.51.100.0/24','198.51.100.7/32']},"
                     "'status':{'loadBalancer':{'ingress':[{'ip':'203.0.113.5'}]}}}");
-    scene_settle(s);
+    fixture_settle(s);
     assert_non_null(model_find(&s->kernel, SET_GUARDED, "203.0.113.5", IPPROTO_TCP, 80));
     assert_null(model_find(&s->kernel, SET_GUARDED, "10.96.0.9", IPPROTO_TCP, 80));
     mem_auto char *text = model_text(&s->kernel);
@@ -214,7 +214,7 @@ static unsigned pick(unsigned n)
     return (unsigned)rand() % n;
 }
 
-static void random_service(struct scene *s)
+static void random_service(struct fixture *s)
 {
     static const char *const specs[] = {
         "",
@@ -234,7 +234,7 @@ static void random_service(struct scene *s)
         service_put(s, name, ip, specs[pick(sizeof specs / sizeof *specs)]);
 }
 
-static void random_slice(struct scene *s)
+static void random_slice(struct fixture *s)
 {
     char service[8], name[12];
     unsigned n = pick(4), count = pick(6);
@@ -257,32 +257,32 @@ static void random_slice(struct scene *s)
         view_put_slice(s->view, "shop", service, name, http, list.data);
 }
 
-static void check_against_a_fresh_start(struct scene *s)
+static void check_against_a_fresh_start(struct fixture *s)
 {
-    struct scene fresh = {0};
+    struct fixture fresh = {0};
     buf_auto struct buf records = BUF_INIT;
     view_write(s->view, VIEW_CLUSTER, &records);
-    scene_open(&fresh);
+    fixture_open(&fresh);
     view_put_bytes(fresh.view, (struct str){records.data, records.len});
     view_end_sync(fresh.view, VIEW_CLUSTER, 1);
     frontends_put_node(&fresh.frontends);
-    scene_settle(&fresh);
-    scene_settle(s); /* SET_SELF is a transaction behind */
+    fixture_settle(&fresh);
+    fixture_settle(s); /* SET_SELF is a transaction behind */
     mem_auto char *changed = model_text(&s->kernel), *whole = model_text(&fresh.kernel);
     assert_string_equal(changed, whole);
-    scene_close(&fresh);
+    fixture_close(&fresh);
 }
 
 static void any_sequence_of_changes_ends_like_a_fresh_start(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     const char *given = getenv("SEED");
     unsigned seed = given ? (unsigned)atoi(given) : 1;
     print_message("seed %u\n", seed);
     srand(seed);
     for (unsigned step = 1; step <= 3000; step++) {
         for (unsigned i = 1 + pick(4); i; i--) (pick(3) ? random_slice : random_service)(s);
-        scene_settle(s);
+        fixture_settle(s);
         if (step % 50 == 0) check_against_a_fresh_start(s);
     }
     for (unsigned i = 0; i < 4; i++) {
@@ -290,7 +290,7 @@ static void any_sequence_of_changes_ends_like_a_fresh_start(void **state)
         snprintf(name, sizeof name, "s%u", i);
         view_put_object(s->view, "services", "shop", name, NULL);
     }
-    scene_settle(s);
+    fixture_settle(s);
     assert_int_equal(s->frontends.frontends.count, 0);
 }
 

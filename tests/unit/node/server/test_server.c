@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-struct scene {
+struct fixture {
     uv_loop_t loop;
     struct node_server *server;
     struct http_server *behind; /* the runtime's streaming server, and a container's */
@@ -27,14 +27,14 @@ struct scene {
     void *review_arg;
 };
 
-static struct scene *scene;
+static struct fixture *fixture;
 
 /* --- the agent --- */
 
 static void give_url(void)
 {
-    mem_auto char *url = mem_printf("http://%s/exec/TOKEN", http_server_address(scene->behind));
-    scene->then(scene->then_arg, url, NULL);
+    mem_auto char *url = mem_printf("http://%s/exec/TOKEN", http_server_address(fixture->behind));
+    fixture->then(fixture->then_arg, url, NULL);
 }
 
 static void on_stream_url(void *ctx, const struct stream_request *r, stream_url_then *then,
@@ -42,18 +42,18 @@ static void on_stream_url(void *ctx, const struct stream_request *r, stream_url_
 {
     (void)ctx;
     struct error err;
-    scene->asked = *r;
-    scene->then = then;
-    scene->then_arg = arg;
-    scene->command[0] = '\0';
+    fixture->asked = *r;
+    fixture->then = then;
+    fixture->then_arg = arg;
+    fixture->command[0] = '\0';
     for (unsigned i = 0; i < r->command_count; i++) {
-        strncat(scene->command, r->command[i].p, 30);
-        strcat(scene->command, "|");
+        strncat(fixture->command, r->command[i].p, 30);
+        strcat(fixture->command, "|");
     }
     if (str_is(r->container, "gone")) {
         error_set(&err, E_NOTFOUND, "container not found (\"gone\")");
         then(arg, NULL, &err);
-    } else if (!scene->late) {
+    } else if (!fixture->late) {
         give_url();
     }
 }
@@ -70,7 +70,7 @@ static int on_find_log(void *ctx, struct str ns, struct str pod, struct str cont
 static bool on_log_is_over(void *ctx, const struct log_run *run)
 {
     (void)ctx, (void)run;
-    return scene->over;
+    return fixture->over;
 }
 
 static int on_pod_address(void *ctx, struct str ns, struct str pod, char ip[64], struct error *err)
@@ -102,13 +102,13 @@ static void on_review(void *ctx, const struct access_question *q, access_then *t
 {
     (void)ctx;
     const char *group = q->groups && q->groups[0] ? q->groups[0] : "";
-    snprintf(scene->review, sizeof scene->review, "%s%s%s %s %s %s", q->token ? q->token : "",
+    snprintf(fixture->review, sizeof fixture->review, "%s%s%s %s %s %s", q->token ? q->token : "",
              q->user ? q->user : "", group, q->wanted.verb, q->wanted.subresources[0],
              q->wanted.subresources[1] ? q->wanted.subresources[1] : "");
-    scene->reviews++;
-    scene->review_then = then;
-    scene->review_arg = arg;
-    if (scene->answer) then(arg, scene->answer, "as the masters say");
+    fixture->reviews++;
+    fixture->review_then = then;
+    fixture->review_arg = arg;
+    if (fixture->answer) then(arg, fixture->answer, "as the masters say");
 }
 
 /* --- what is behind the node --- */
@@ -129,8 +129,8 @@ static void behind_handle(void *ctx, struct http_exchange *x)
     static const struct http_raw_events events = {.bytes = echo, .closed = echo_closed};
     (void)ctx;
     struct str target = http_target(x), host = http_header(x, "Host");
-    snprintf(scene->target, sizeof scene->target, "%.*s", (int)target.n, target.p);
-    snprintf(scene->host, sizeof scene->host, "%.*s", (int)host.n, host.p);
+    snprintf(fixture->target, sizeof fixture->target, "%.*s", (int)target.n, target.p);
+    snprintf(fixture->host, sizeof fixture->host, "%.*s", (int)host.n, host.p);
     if (str_is(http_path(x), "/exec/TOKEN"))
         http_hijack(x, "Connection: Upgrade\r\nUpgrade: SPDY/3.1\r\n", &events, NULL);
     else
@@ -145,16 +145,16 @@ static int setup(void **state)
     static const char *const masters[] = {"system:masters", NULL};
     fixture_pki(state);
     fixture_issue("ca", "server", masters);
-    scene = mem_new(struct scene);
-    uv_loop_init(&scene->loop);
-    scene->master = fixture_tls("server", TLS_PEER_NONE);
-    scene->other = fixture_tls("alice", TLS_PEER_NONE);
-    assert_int_equal(tls_config_load(&scene->nobody, NULL, NULL, NULL, TLS_PEER_NONE, &err), 0);
+    fixture = mem_new(struct fixture);
+    uv_loop_init(&fixture->loop);
+    fixture->master = fixture_tls("server", TLS_PEER_NONE);
+    fixture->other = fixture_tls("alice", TLS_PEER_NONE);
+    assert_int_equal(tls_config_load(&fixture->nobody, NULL, NULL, NULL, TLS_PEER_NONE, &err), 0);
     struct http_server_options behind = {
-        .loop = &scene->loop, .address = "127.0.0.1:0", .handle = behind_handle};
-    assert_int_equal(http_server_start(&scene->behind, &behind, &err), 0);
+        .loop = &fixture->loop, .address = "127.0.0.1:0", .handle = behind_handle};
+    assert_int_equal(http_server_start(&fixture->behind, &behind, &err), 0);
     struct node_server_options options = {
-        .loop = &scene->loop,
+        .loop = &fixture->loop,
         .name = "n1",
         .address = "127.0.0.1",
         .dir = fixture_dir,
@@ -169,21 +169,21 @@ static int setup(void **state)
                    .review = on_review,
                    .put_metrics = on_metrics},
     };
-    if (node_server_start(&scene->server, &options, &err)) fail_msg("%s", err.text);
+    if (node_server_start(&fixture->server, &options, &err)) fail_msg("%s", err.text);
     return 0;
 }
 
 static int teardown(void **state)
 {
     (void)state;
-    node_server_stop(scene->server);
-    http_server_stop(scene->behind, NULL, NULL);
-    fixture_loop_end(&scene->loop);
-    node_server_free(scene->server);
-    tls_config_free(scene->master);
-    tls_config_free(scene->other);
-    tls_config_free(scene->nobody);
-    mem_free(scene);
+    node_server_stop(fixture->server);
+    http_server_stop(fixture->behind, NULL, NULL);
+    fixture_loop_end(&fixture->loop);
+    node_server_free(fixture->server);
+    tls_config_free(fixture->master);
+    tls_config_free(fixture->other);
+    tls_config_free(fixture->nobody);
+    mem_free(fixture);
     mem_auto char *command = mem_printf("rm -rf '%s'", fixture_dir);
     return system(command);
 }
@@ -246,8 +246,8 @@ static struct http_client *begin(const char *method, const char *target, const c
     static const struct http_call_events events = {on_status, on_body, on_done};
     char address[32];
     *r = (struct result){0};
-    snprintf(address, sizeof address, "127.0.0.1:%u", node_server_port(scene->server));
-    struct http_client *client = http_client_new(&scene->loop, address, tls);
+    snprintf(address, sizeof address, "127.0.0.1:%u", node_server_port(fixture->server));
+    struct http_client *client = http_client_new(&fixture->loop, address, tls);
     struct http_call *call = http_call(client, method, target, headers, NULL, 0, 0, &events, r);
     if (headers) http_call_on_upgrade(call, on_upgraded);
     return client;
@@ -258,8 +258,8 @@ static const char *ask(const char *method, const char *target, const char *heade
 {
     static struct buf body;
     struct result r;
-    struct http_client *client = begin(method, target, headers, scene->master, &r);
-    fixture_wait(&scene->loop, &r.done, target);
+    struct http_client *client = begin(method, target, headers, fixture->master, &r);
+    fixture_wait(&fixture->loop, &r.done, target);
     http_client_close(client);
     buf_free(&body);
     body = r.body;
@@ -273,7 +273,7 @@ static int ask_as(const char *method, const char *target, const char *headers,
 {
     struct result r;
     struct http_client *client = begin(method, target, headers, tls, &r);
-    fixture_wait(&scene->loop, &r.done, target);
+    fixture_wait(&fixture->loop, &r.done, target);
     http_client_close(client);
     buf_free(&r.body);
     return r.status;
@@ -285,49 +285,50 @@ static void clients_get_what_the_masters_allow_them(void **state)
 {
     (void)state;
     assert_string_equal(ask("GET", "/healthz", NULL, 200), "ok"); /* a master */
-    assert_int_equal(ask_as("GET", "/metrics", NULL, scene->nobody), 401);
-    assert_int_equal(scene->reviews, 0);
-    scene->answer = 200;
-    assert_int_equal(ask_as("GET", "/metrics/cadvisor", TOKEN("t1"), scene->nobody), 200);
-    assert_string_equal(scene->review, "t1 get metrics ");
-    assert_int_equal(ask_as("GET", "/stats/summary", TOKEN("t1"), scene->nobody), 200);
-    assert_string_equal(scene->review, "t1 get stats ");
-    assert_int_equal(ask_as("GET", "/runningpods/", NULL, scene->other), 200);
-    assert_string_equal(scene->review, "alicesailors get pods proxy");
-    scene->answer = 403;
-    assert_int_equal(ask_as("GET", "/exec/ns/p/c?command=a&output=1", TOKEN("t1"), scene->nobody),
+    assert_int_equal(ask_as("GET", "/metrics", NULL, fixture->nobody), 401);
+    assert_int_equal(fixture->reviews, 0);
+    fixture->answer = 200;
+    assert_int_equal(ask_as("GET", "/metrics/cadvisor", TOKEN("t1"), fixture->nobody), 200);
+    assert_string_equal(fixture->review, "t1 get metrics ");
+    assert_int_equal(ask_as("GET", "/stats/summary", TOKEN("t1"), fixture->nobody), 200);
+    assert_string_equal(fixture->review, "t1 get stats ");
+    assert_int_equal(ask_as("GET", "/runningpods/", NULL, fixture->other), 200);
+    assert_string_equal(fixture->review, "alicesailors get pods proxy");
+    fixture->answer = 403;
+    assert_int_equal(ask_as("GET", "/exec/ns/p/c?command=a&output=1", TOKEN("t1"), fixture->nobody),
                      403);
-    assert_string_equal(scene->review, "t1 create proxy "); /* who may look may not run commands */
-    scene->answer = 401;
-    assert_int_equal(ask_as("GET", "/metrics", TOKEN("t2"), scene->nobody), 401);
+    assert_string_equal(fixture->review,
+                        "t1 create proxy "); /* who may look may not run commands */
+    fixture->answer = 401;
+    assert_int_equal(ask_as("GET", "/metrics", TOKEN("t2"), fixture->nobody), 401);
 }
 
 static void answers_about_clients_are_kept(void **state)
 {
     (void)state;
-    scene->answer = 200;
+    fixture->answer = 200;
     for (int i = 0; i < 3; i++)
-        assert_int_equal(ask_as("GET", "/metrics", TOKEN("t"), scene->nobody), 200);
-    assert_int_equal(scene->reviews, 1);
-    assert_int_equal(ask_as("GET", "/metrics", TOKEN("T"), scene->nobody), 200);
-    assert_int_equal(ask_as("GET", "/pods", TOKEN("t"), scene->nobody), 200);
-    assert_int_equal(scene->reviews, 3);
-    scene->answer = 503; /* but not that there was none */
+        assert_int_equal(ask_as("GET", "/metrics", TOKEN("t"), fixture->nobody), 200);
+    assert_int_equal(fixture->reviews, 1);
+    assert_int_equal(ask_as("GET", "/metrics", TOKEN("T"), fixture->nobody), 200);
+    assert_int_equal(ask_as("GET", "/pods", TOKEN("t"), fixture->nobody), 200);
+    assert_int_equal(fixture->reviews, 3);
+    fixture->answer = 503; /* but not that there was none */
     for (int i = 0; i < 2; i++)
-        assert_int_equal(ask_as("GET", "/healthz", TOKEN("t"), scene->nobody), 503);
-    assert_int_equal(scene->reviews, 5);
+        assert_int_equal(ask_as("GET", "/healthz", TOKEN("t"), fixture->nobody), 503);
+    assert_int_equal(fixture->reviews, 5);
 }
 
 static void a_client_may_leave_before_the_masters_answer(void **state)
 {
     (void)state;
     struct result r;
-    struct http_client *client = begin("GET", "/metrics", TOKEN("t"), scene->nobody, &r);
-    while (!scene->review_then) uv_run(&scene->loop, UV_RUN_ONCE);
+    struct http_client *client = begin("GET", "/metrics", TOKEN("t"), fixture->nobody, &r);
+    while (!fixture->review_then) uv_run(&fixture->loop, UV_RUN_ONCE);
     http_client_close(client);
-    fixture_wait(&scene->loop, &r.done, "the end of the call");
-    for (int i = 0; i < 50; i++) uv_run(&scene->loop, UV_RUN_NOWAIT), usleep(200);
-    scene->review_then(scene->review_arg, 200, "");
+    fixture_wait(&fixture->loop, &r.done, "the end of the call");
+    for (int i = 0; i < 50; i++) uv_run(&fixture->loop, UV_RUN_NOWAIT), usleep(200);
+    fixture->review_then(fixture->review_arg, 200, "");
     buf_free(&r.body);
 }
 
@@ -337,18 +338,19 @@ static void exec_goes_to_the_url_of_the_runtime(void **state)
     struct result r;
     struct http_client *client =
         begin("POST", "/exec/ns/p/c?command=a%20b&command=c&output=1&error=1&tty=1", upgrade,
-              scene->master, &r);
-    fixture_wait(&scene->loop, &r.joined, "the change of protocol");
+              fixture->master, &r);
+    fixture_wait(&fixture->loop, &r.joined, "the change of protocol");
     http_client_close(client);
     assert_int_equal(r.status, 101);
-    assert_string_equal(scene->command, "a b|c|");
-    assert_int_equal(scene->asked.kind, STREAM_EXEC);
-    assert_true(scene->asked.tty && scene->asked.output);
-    assert_false(scene->asked.input || scene->asked.error); /* runtimes refuse stderr with a tty */
-    assert_string_equal(scene->target, "/exec/TOKEN");
-    assert_string_equal(scene->host, http_server_address(scene->behind));
+    assert_string_equal(fixture->command, "a b|c|");
+    assert_int_equal(fixture->asked.kind, STREAM_EXEC);
+    assert_true(fixture->asked.tty && fixture->asked.output);
+    assert_false(fixture->asked.input ||
+                 fixture->asked.error); /* runtimes refuse stderr with a tty */
+    assert_string_equal(fixture->target, "/exec/TOKEN");
+    assert_string_equal(fixture->host, http_server_address(fixture->behind));
     conn_write(r.conn, "last words", 10);
-    fixture_wait(&scene->loop, &r.ended, "the end");
+    fixture_wait(&fixture->loop, &r.ended, "the end");
     assert_string_equal(r.body.data, "last words");
     buf_free(&r.body);
 }
@@ -371,25 +373,25 @@ static void a_client_may_leave_before_the_runtime_answers(void **state)
 {
     (void)state;
     struct result r;
-    scene->late = true;
+    fixture->late = true;
     struct http_client *client =
-        begin("POST", "/attach/ns/p/c?input=1", upgrade, scene->master, &r);
-    while (!scene->then) uv_run(&scene->loop, UV_RUN_ONCE);
+        begin("POST", "/attach/ns/p/c?input=1", upgrade, fixture->master, &r);
+    while (!fixture->then) uv_run(&fixture->loop, UV_RUN_ONCE);
     http_client_close(client);
-    fixture_wait(&scene->loop, &r.done, "the end of the call");
-    for (int i = 0; i < 50; i++) uv_run(&scene->loop, UV_RUN_NOWAIT), usleep(200);
+    fixture_wait(&fixture->loop, &r.done, "the end of the call");
+    for (int i = 0; i < 50; i++) uv_run(&fixture->loop, UV_RUN_NOWAIT), usleep(200);
     give_url();
-    assert_string_equal(scene->target, ""); /* nobody used it */
+    assert_string_equal(fixture->target, ""); /* nobody used it */
 }
 
 static void requests_reach_containers(void **state)
 {
     (void)state;
-    const char *port = strrchr(http_server_address(scene->behind), ':') + 1;
+    const char *port = strrchr(http_server_address(fixture->behind), ':') + 1;
     mem_auto char *target = mem_printf("/proxy/http/ns/p/%s/a%%2Fb//c/?d=/e", port),
                   *lost = mem_printf("/proxy/http/ns/q/%s/", port);
     assert_string_equal(ask("DELETE", target, NULL, 201), "from the pod");
-    assert_string_equal(scene->target, "/a%2Fb//c/?d=/e");
+    assert_string_equal(fixture->target, "/a%2Fb//c/?d=/e");
     assert_non_null(strstr(ask("GET", lost, NULL, 503), "\"reason\":\"ServiceUnavailable\""));
     char address[32];
     int reserved = socket_deaf(address);
@@ -470,9 +472,9 @@ static void logs_are_also_sent_over_a_websocket(void **state)
                        "dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Protocol: %s\r\n",
                        cases[i].protocol);
         struct http_client *client =
-            begin("GET", "/containerLogs/ns/p/c", headers, scene->master, &r);
-        fixture_wait(&scene->loop, &r.joined, "the change of protocol");
-        fixture_wait(&scene->loop, &r.ended, "the end of the log");
+            begin("GET", "/containerLogs/ns/p/c", headers, fixture->master, &r);
+        fixture_wait(&fixture->loop, &r.joined, "the change of protocol");
+        fixture_wait(&fixture->loop, &r.ended, "the end of the log");
         http_client_close(client);
         assert_string_equal(r.accept, "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
         assert_int_equal(r.body.len, cases[i].n);
@@ -494,19 +496,19 @@ static void a_followed_log_ends_with_the_container_and_breaks_off_with_the_node(
     write_log("1.log", T1 "stdout F one\n");
     for (int stop = 0; stop < 2; stop++) {
         struct http_client *client =
-            begin("GET", "/containerLogs/ns/p/c?follow=true", NULL, scene->master, &r);
-        while (!has(&r, "one\n")) uv_run(&scene->loop, UV_RUN_ONCE);
+            begin("GET", "/containerLogs/ns/p/c?follow=true", NULL, fixture->master, &r);
+        while (!has(&r, "one\n")) uv_run(&fixture->loop, UV_RUN_ONCE);
         write_log("1.log", T2 "stdout F more\n");
-        while (!has(&r, "more\n")) uv_run(&scene->loop, UV_RUN_ONCE);
+        while (!has(&r, "more\n")) uv_run(&fixture->loop, UV_RUN_ONCE);
         write_log("1.log", T2 "stdout F last\n");
-        scene->over = !stop;
-        if (stop) node_server_stop(scene->server);
-        fixture_wait(&scene->loop, &r.done, "the end of the log");
+        fixture->over = !stop;
+        if (stop) node_server_stop(fixture->server);
+        fixture_wait(&fixture->loop, &r.done, "the end of the log");
         http_client_close(client);
         assert_int_equal(r.err.code != 0, stop);
         assert_true(stop || has(&r, "last\n"));
         buf_free(&r.body);
-        scene->over = false;
+        fixture->over = false;
     }
 }
 

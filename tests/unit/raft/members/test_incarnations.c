@@ -7,13 +7,13 @@
 
 #include <sys/stat.h>
 
-struct incarnations_scene {
+struct incarnations_fixture {
     char dir[64];
     struct disk disk;
     struct quorum quorum;
 };
 
-static void scene_open(struct incarnations_scene *s)
+static void fixture_open(struct incarnations_fixture *s)
 {
     struct error err = {0};
     snprintf(s->dir, sizeof s->dir, "/tmp/logship-incarnations-XXXXXX");
@@ -23,7 +23,7 @@ static void scene_open(struct incarnations_scene *s)
     if (store_open(&s->disk.store, &options, &err)) fail_msg("%s", err.text);
 }
 
-static void scene_close(struct incarnations_scene *s)
+static void fixture_close(struct incarnations_fixture *s)
 {
     mem_auto char *command = mem_printf("rm -rf %s", s->dir);
     store_close(s->disk.store);
@@ -31,7 +31,7 @@ static void scene_close(struct incarnations_scene *s)
 }
 
 /* A quorum that has done nothing but count its start. */
-static void scene_start(struct incarnations_scene *s, uint64_t incarnation, uint64_t start_id)
+static void fixture_start(struct incarnations_fixture *s, uint64_t incarnation, uint64_t start_id)
 {
     memset(&s->quorum, 0, sizeof s->quorum);
     s->quorum.options.disk = &s->disk;
@@ -42,46 +42,46 @@ static void scene_start(struct incarnations_scene *s, uint64_t incarnation, uint
 
 static void the_start_id_of_every_incarnation_is_known(void **state)
 {
-    struct incarnations_scene s;
+    struct incarnations_fixture s;
     (void)state;
-    scene_open(&s);
+    fixture_open(&s);
     for (uint64_t incarnation = 1; incarnation <= 5; incarnation++)
-        scene_start(&s, incarnation, incarnation * 100);
+        fixture_start(&s, incarnation, incarnation * 100);
     for (uint64_t incarnation = 1; incarnation <= 5; incarnation++)
         assert_int_equal(incarnations_start_id(&s.quorum, incarnation), incarnation * 100);
     assert_int_equal(incarnations_start_id(&s.quorum, 0), 0);
     assert_int_equal(incarnations_start_id(&s.quorum, 6), 0);
-    scene_close(&s);
+    fixture_close(&s);
 }
 
 static void only_the_newest_incarnations_are_kept(void **state)
 {
     enum { MANY = STORE_INCARNATIONS_MAX + 10 };
-    struct incarnations_scene s;
+    struct incarnations_fixture s;
     (void)state;
-    scene_open(&s);
+    fixture_open(&s);
     for (uint64_t incarnation = 1; incarnation <= MANY; incarnation++)
-        scene_start(&s, incarnation, incarnation * 100);
+        fixture_start(&s, incarnation, incarnation * 100);
     assert_int_equal(incarnations_start_id(&s.quorum, 10), 0);
     assert_int_equal(incarnations_start_id(&s.quorum, 11), 1100);
     assert_int_equal(incarnations_start_id(&s.quorum, MANY), MANY * 100);
-    scene_close(&s);
+    fixture_close(&s);
 }
 
 static void a_start_that_was_not_counted_is_replaced_in_the_list(void **state)
 {
-    struct incarnations_scene s;
+    struct incarnations_fixture s;
     (void)state;
-    scene_open(&s);
-    scene_start(&s, 1, 100);
-    scene_start(&s, 2, 200); /* it ended before it was counted */
-    scene_start(&s, 2, 222);
+    fixture_open(&s);
+    fixture_start(&s, 1, 100);
+    fixture_start(&s, 2, 200); /* it ended before it was counted */
+    fixture_start(&s, 2, 222);
     assert_int_equal(incarnations_start_id(&s.quorum, 1), 100);
     assert_int_equal(incarnations_start_id(&s.quorum, 2), 222);
-    scene_close(&s);
+    fixture_close(&s);
 }
 
-static void scene_random(struct host *host, void *bytes, size_t n)
+static void fixture_random(struct host *host, void *bytes, size_t n)
 {
     (void)host;
     memset(bytes, 7, n);
@@ -91,13 +91,13 @@ static void scene_random(struct host *host, void *bytes, size_t n)
  * wrong start id for it. */
 static void a_start_that_cannot_be_counted_is_not_listed(void **state)
 {
-    struct incarnations_scene s;
-    struct host host = {.random = scene_random};
+    struct incarnations_fixture s;
+    struct host host = {.random = fixture_random};
     struct peer self = {0};
     struct store_incarnations list;
     struct error err;
     (void)state;
-    scene_open(&s);
+    fixture_open(&s);
     memset(&s.quorum, 0, sizeof s.quorum);
     s.quorum.options.disk = &s.disk;
     s.quorum.options.host = &host;
@@ -106,34 +106,34 @@ static void a_start_that_cannot_be_counted_is_not_listed(void **state)
     assert_int_equal(mkdir(in_the_way, 0700), 0);
     assert_int_not_equal(stale_disk_start(&s.quorum, &err), 0);
     assert_int_equal(store_incarnations_get(s.disk.store, &list, &err), E_NOTFOUND);
-    scene_close(&s);
+    fixture_close(&s);
 }
 
 static void a_start_that_was_not_listed_is_unknown(void **state)
 {
-    struct incarnations_scene s;
+    struct incarnations_fixture s;
     (void)state;
-    scene_open(&s);
-    scene_start(&s, 1, 100);
-    scene_start(&s, 4, 400);
+    fixture_open(&s);
+    fixture_start(&s, 1, 100);
+    fixture_start(&s, 4, 400);
     assert_int_equal(incarnations_start_id(&s.quorum, 1), 100);
     assert_int_equal(incarnations_start_id(&s.quorum, 2), 0);
     assert_int_equal(incarnations_start_id(&s.quorum, 3), 0);
     assert_int_equal(incarnations_start_id(&s.quorum, 4), 400);
-    scene_start(&s, 40000, 7);
+    fixture_start(&s, 40000, 7);
     assert_int_equal(incarnations_start_id(&s.quorum, 4), 0);
     assert_int_equal(incarnations_start_id(&s.quorum, 40000), 7);
-    scene_close(&s);
+    fixture_close(&s);
 }
 
 static void a_damaged_list_is_replaced(void **state)
 {
-    struct incarnations_scene s;
+    struct incarnations_fixture s;
     struct store_incarnations list;
     struct error err;
     (void)state;
-    scene_open(&s);
-    scene_start(&s, 1, 100);
+    fixture_open(&s);
+    fixture_start(&s, 1, 100);
     mem_auto char *path = mem_printf("%s/lives", s.dir);
     FILE *f = fopen(path, "r+");
     assert_non_null(f);
@@ -141,10 +141,10 @@ static void a_damaged_list_is_replaced(void **state)
     assert_int_equal(fputc('x', f), 'x');
     fclose(f);
     assert_int_equal(store_incarnations_get(s.disk.store, &list, &err), E_CORRUPT);
-    scene_start(&s, 2, 200);
+    fixture_start(&s, 2, 200);
     assert_int_equal(incarnations_start_id(&s.quorum, 1), 0);
     assert_int_equal(incarnations_start_id(&s.quorum, 2), 200);
-    scene_close(&s);
+    fixture_close(&s);
 }
 
 int main(void)

@@ -1,5 +1,5 @@
 /* A sandbox from an earlier moment: the same objects, without what is good for the original only. */
-#include "history/backup/backup_scene.h"
+#include "history/backup/backup_fixture.h"
 
 #include "history/sandbox/fork/fork.h"
 #include "proto/document_helper.h"
@@ -36,10 +36,10 @@ static void write_secret_and_node(struct scratch *t)
            "{'capacity':{'cpu':'8'},'addresses':[{'type':'InternalIP','address':'192.0.2.7'}]}");
     entry_finish(&w, NOW_MS + 100, LAST + 1, &entry);
     entry_free(&w);
-    scene_append(t, (struct record){.type = RAFT_COMMAND,
-                                    .first_revision = LAST + 1,
-                                    .time_ms = NOW_MS + 100,
-                                    .payload = {entry.data, entry.len}});
+    fixture_append(t, (struct record){.type = RAFT_COMMAND,
+                                      .first_revision = LAST + 1,
+                                      .time_ms = NOW_MS + 100,
+                                      .payload = {entry.data, entry.len}});
 }
 
 /* Forks the open store, and opens what came out. */
@@ -66,7 +66,7 @@ static void it_begins_with_the_earlier_state(void **state)
     struct store *s;
     struct store_identity identity;
     struct digest original;
-    scene_master(t, 1, LAST);
+    fixture_master(t, 1, LAST);
     struct replay *r = fork_at(t, AT, &s);
     const struct world *w = replay_world(r);
     assert_int_equal(world_count(w, kind_configmap), AT);
@@ -78,7 +78,7 @@ static void it_begins_with_the_earlier_state(void **state)
     replay_close(r);
     store_close(s);
     scratch_close(t);
-    assert_ok(t, scene_state(t, t->dir, AT, &original, NULL));
+    assert_ok(t, fixture_state(t, t->dir, AT, &original, NULL));
     assert_memory_equal(&original, &forked, sizeof forked);
 }
 
@@ -98,7 +98,7 @@ static void secrets_and_addresses_stay_behind(void **state)
 {
     struct scratch *t = *state;
     struct store *s;
-    scene_master(t, 1, LAST);
+    fixture_master(t, 1, LAST);
     write_secret_and_node(t);
     struct replay *r = fork_at(t, LAST + 2, &s);
     struct world *w = replay_world(r);
@@ -121,17 +121,17 @@ static void runs_until_now_are_over(void **state)
     struct store *s;
     struct entry_writer w = {0};
     buf_auto struct buf entry = BUF_INIT;
-    scene_master(t, 1, LAST);
+    fixture_master(t, 1, LAST);
     entry_begin(&w);
     entry_txn(&w, &(struct txn){.user = STR("tester")});
     create(&w, kind_cronjob, STR("default"), "{'spec':{'schedule':'* * * * *'}}",
            "{'active':[],'lastScheduleTime':'2001-01-01T00:00:00Z'}");
     entry_finish(&w, NOW_MS + 100, LAST + 1, &entry);
     entry_free(&w);
-    scene_append(t, (struct record){.type = RAFT_COMMAND,
-                                    .first_revision = LAST + 1,
-                                    .time_ms = NOW_MS + 100,
-                                    .payload = {entry.data, entry.len}});
+    fixture_append(t, (struct record){.type = RAFT_COMMAND,
+                                      .first_revision = LAST + 1,
+                                      .time_ms = NOW_MS + 100,
+                                      .payload = {entry.data, entry.len}});
     struct replay *r = fork_at(t, LAST + 1, &s);
     const struct object *cronjob =
         world_get(replay_world(r), kind_cronjob, istr_get(STR("default")), STR("x"));
@@ -156,16 +156,16 @@ static void jobs_have_as_much_time_left_as_then(void **state)
         mem_printf("{'startTime':'%s','active':1,'conditions':[{'type':'Complete',"
                    "'status':'True','lastTransitionTime':'%s'}]}",
                    minute_ago, minute_ago);
-    scene_master(t, 1, LAST);
+    fixture_master(t, 1, LAST);
     entry_begin(&w);
     entry_txn(&w, &(struct txn){.user = STR("tester")});
     create(&w, kind_job, STR("default"), "{'spec':{'activeDeadlineSeconds':100}}", status);
     entry_finish(&w, then_ms, LAST + 1, &entry);
     entry_free(&w);
-    scene_append(t, (struct record){.type = RAFT_COMMAND,
-                                    .first_revision = LAST + 1,
-                                    .time_ms = then_ms,
-                                    .payload = {entry.data, entry.len}});
+    fixture_append(t, (struct record){.type = RAFT_COMMAND,
+                                      .first_revision = LAST + 1,
+                                      .time_ms = then_ms,
+                                      .payload = {entry.data, entry.len}});
     struct replay *r = fork_at(t, LAST + 1, &s);
     const struct object *job =
         world_get(replay_world(r), kind_job, istr_get(STR("default")), STR("x"));
@@ -187,7 +187,7 @@ static void no_server_of_the_original_is_called(void **state)
     buf_auto struct buf entry = BUF_INIT;
     const struct kind *hooks =
         kind_by_key(STR("mutatingwebhookconfigurations.admissionregistration.k8s.io"));
-    scene_master(t, 1, LAST);
+    fixture_master(t, 1, LAST);
     entry_begin(&w);
     entry_txn(&w, &(struct txn){.user = STR("tester")});
     create(&w, hooks, (struct str){0},
@@ -197,10 +197,10 @@ static void no_server_of_the_original_is_called(void **state)
            "{'spec':{'group':'g','conversion':{'strategy':'Webhook','webhook':{}}}}", "{}");
     entry_finish(&w, NOW_MS + 100, LAST + 1, &entry);
     entry_free(&w);
-    scene_append(t, (struct record){.type = RAFT_COMMAND,
-                                    .first_revision = LAST + 1,
-                                    .time_ms = NOW_MS + 100,
-                                    .payload = {entry.data, entry.len}});
+    fixture_append(t, (struct record){.type = RAFT_COMMAND,
+                                      .first_revision = LAST + 1,
+                                      .time_ms = NOW_MS + 100,
+                                      .payload = {entry.data, entry.len}});
     struct replay *r = fork_at(t, LAST + 3, &s);
     struct world *world = replay_world(r);
     assert_int_equal(world_count(world, hooks) + world_count(world, kind_apiservice), 0);
@@ -215,7 +215,7 @@ static void it_begins_at_any_revision(void **state)
 {
     struct scratch *t = *state;
     struct store *s;
-    scene_master(t, 1, LAST);
+    fixture_master(t, 1, LAST);
     write_secret_and_node(t);
     struct replay *r = fork_at(t, LAST + 1, &s);
     struct world *w = replay_world(r);

@@ -1,6 +1,6 @@
 /* A pod for tests of what its node makes of it. Objects are written as JSON with single quotes. */
-#ifndef LOGSHIP_TESTS_NODE_POD_SCENE_H
-#define LOGSHIP_TESTS_NODE_POD_SCENE_H
+#ifndef LOGSHIP_TESTS_NODE_POD_FIXTURE_H
+#define LOGSHIP_TESTS_NODE_POD_FIXTURE_H
 
 #include "base/arena.h"
 #include "node/pod/pod_env.h"

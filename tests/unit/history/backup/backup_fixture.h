@@ -1,6 +1,6 @@
 /* What the tests of backups share: the log of a small cluster, with a state that can be checked. */
-#ifndef LOGSHIP_TESTS_HISTORY_BACKUP_BACKUP_SCENE_H
-#define LOGSHIP_TESTS_HISTORY_BACKUP_BACKUP_SCENE_H
+#ifndef LOGSHIP_TESTS_HISTORY_BACKUP_BACKUP_FIXTURE_H
+#define LOGSHIP_TESTS_HISTORY_BACKUP_BACKUP_FIXTURE_H
 
 #include "store/scratch.h"
 
@@ -14,7 +14,7 @@
 #define CLUSTER "5f0e2c0a-0000-4000-8000-000000000001"
 enum { NOW_MS = 1000000 };
 
-__attribute__((unused)) static void scene_append(struct scratch *t, struct record r)
+__attribute__((unused)) static void fixture_append(struct scratch *t, struct record r)
 {
     uint64_t vote;
     store_hard_state_get(t->store, &r.term, &vote);
@@ -24,7 +24,7 @@ __attribute__((unused)) static void scene_append(struct scratch *t, struct recor
 }
 
 /* Revision n creates the ConfigMap default/m<n>. */
-__attribute__((unused)) static void scene_write(struct scratch *t, uint64_t from, uint64_t to)
+__attribute__((unused)) static void fixture_write(struct scratch *t, uint64_t from, uint64_t to)
 {
     for (uint64_t i = from; i <= to; i++) {
         struct entry_writer w = {0};
@@ -45,15 +45,15 @@ __attribute__((unused)) static void scene_write(struct scratch *t, uint64_t from
         entry_finish(&w, NOW_MS + (int64_t)i, i, &entry);
         entry_free(&w);
         doc_unref(doc);
-        scene_append(t, (struct record){.type = RAFT_COMMAND,
-                                        .first_revision = i,
-                                        .time_ms = NOW_MS + (int64_t)i,
-                                        .payload = {entry.data, entry.len}});
+        fixture_append(t, (struct record){.type = RAFT_COMMAND,
+                                          .first_revision = i,
+                                          .time_ms = NOW_MS + (int64_t)i,
+                                          .payload = {entry.data, entry.len}});
     }
 }
 
 /* The directory of one of three masters, in term 7, with revisions up to `last`. */
-__attribute__((unused)) static void scene_master(struct scratch *t, uint64_t id, uint64_t last)
+__attribute__((unused)) static void fixture_master(struct scratch *t, uint64_t id, uint64_t last)
 {
     struct store_identity identity = {.cluster = CLUSTER, .server_id = id};
     struct raft_configuration conf;
@@ -68,13 +68,13 @@ __attribute__((unused)) static void scene_master(struct scratch *t, uint64_t id,
         raft_configuration_add(&conf, i, address, RAFT_VOTER);
     }
     void *bytes = configuration_write(&conf, &n);
-    scene_append(t, (struct record){.type = RAFT_CHANGE, .payload = {bytes, n}});
+    fixture_append(t, (struct record){.type = RAFT_CHANGE, .payload = {bytes, n}});
     raft_free(bytes);
     raft_configuration_close(&conf);
-    scene_write(t, 1, last);
+    fixture_write(t, 1, last);
 }
 
-__attribute__((unused)) static struct backup_info scene_info(struct scratch *t)
+__attribute__((unused)) static struct backup_info fixture_info(struct scratch *t)
 {
     struct backup_info info = {.cluster = CLUSTER, .last_master = 3};
     info.index = store_bounds(t->store).last_index;
@@ -82,10 +82,11 @@ __attribute__((unused)) static struct backup_info scene_info(struct scratch *t)
 }
 
 /* All that the reader gives for the open store. */
-__attribute__((unused)) static void scene_stream(struct scratch *t, uint64_t since, struct buf *out)
+__attribute__((unused)) static void fixture_stream(struct scratch *t, uint64_t since,
+                                                   struct buf *out)
 {
     struct backup_reader *r;
-    struct backup_info info = scene_info(t);
+    struct backup_info info = fixture_info(t);
     int rc;
     assert_ok(t, backup_reader_open(&r, t->store, &info, since, &t->err));
     while ((rc = backup_reader_next(r, out, &t->err)) == 0) continue;
@@ -94,8 +95,8 @@ __attribute__((unused)) static void scene_stream(struct scratch *t, uint64_t sin
 }
 
 /* Writes a backup from n bytes of a stream, in pieces of `piece` bytes. */
-__attribute__((unused)) static int scene_backup(const char *path, struct str stream, size_t piece,
-                                                struct backup_info *out, struct error *err)
+__attribute__((unused)) static int fixture_backup(const char *path, struct str stream, size_t piece,
+                                                  struct backup_info *out, struct error *err)
 {
     struct backup_writer *w;
     int rc = backup_writer_open(&w, path, err);
@@ -109,9 +110,9 @@ __attribute__((unused)) static int scene_backup(const char *path, struct str str
 }
 
 /* The state at a revision, or at the end (UINT64_MAX), of a directory. */
-__attribute__((unused)) static int scene_state(struct scratch *t, const char *dir,
-                                               uint64_t revision, struct digest *out,
-                                               uint64_t *last)
+__attribute__((unused)) static int fixture_state(struct scratch *t, const char *dir,
+                                                 uint64_t revision, struct digest *out,
+                                                 uint64_t *last)
 {
     struct store *s;
     struct replay *r;

@@ -1,6 +1,6 @@
 /* Pods that speak TLS behind a Service, and the node through which masters reach them. */
-#ifndef LOGSHIP_TESTS_API_CONNECT_SERVICE_SCENE_H
-#define LOGSHIP_TESTS_API_CONNECT_SERVICE_SCENE_H
+#ifndef LOGSHIP_TESTS_API_CONNECT_SERVICE_FIXTURE_H
+#define LOGSHIP_TESTS_API_CONNECT_SERVICE_FIXTURE_H
 
 #include "api/connect/fake_node.h"
 
@@ -16,18 +16,18 @@ static struct {
     struct pod pods[2]; /* "a" and "b" */
     struct tls_config *pod_tls;
     uv_loop_t *loop;
-} scene;
+} fixture;
 
 /* The certificate of the pods is of the CA in fixture_dir, and has this name. Clients need one of `clients_ca`, or
  * none if that is NULL. */
-static inline void scene_load_tls(const char *name, const char *clients_ca)
+static inline void fixture_load_tls(const char *name, const char *clients_ca)
 {
     const char *const names[] = {name, NULL};
     struct pki_request request = {.common_name = "pod", .names = names, .days = 1};
     assert_int_equal(pki_issue(fixture_file("ca.crt"), fixture_file("ca.key"), &request,
                                fixture_file("server.crt"), fixture_file("server.key"), NULL),
                      0);
-    assert_int_equal(tls_config_load(&scene.pod_tls, fixture_file("server.crt"),
+    assert_int_equal(tls_config_load(&fixture.pod_tls, fixture_file("server.crt"),
                                      fixture_file("server.key"),
                                      clients_ca ? fixture_file(clients_ca) : NULL,
                                      clients_ca ? TLS_PEER_REQUIRED : TLS_PEER_NONE, NULL),
@@ -40,47 +40,49 @@ static inline void pod_stop(struct pod *p)
     p->server = NULL;
 }
 
-static inline void scene_refused(void *ctx, struct http_exchange *x, int status, struct str text,
-                                 const struct error *err)
+static inline void fixture_refused(void *ctx, struct http_exchange *x, int status, struct str text,
+                                   const struct error *err)
 {
     (void)ctx, (void)status, (void)text;
     http_reply(x, 503, "text/plain", NULL, err->text, strlen(err->text));
 }
 
-static inline void scene_ended(void *ctx)
+static inline void fixture_ended(void *ctx)
 {
     (void)ctx;
 }
 
 /* /connect/default/POD/8443 */
-static inline void scene_node_answer(struct http_exchange *x)
+static inline void fixture_node_answer(struct http_exchange *x)
 {
     struct str rest = http_path(x), part;
     struct pod *p = NULL;
     for (int i = 0; i < 4; i++) str_split(&rest, '/', &part);
     for (size_t i = 0; i < 2; i++)
-        if (str_is(part, scene.pods[i].name)) p = &scene.pods[i];
+        if (str_is(part, fixture.pods[i].name)) p = &fixture.pods[i];
     if (node.status != 200 || !p) {
         http_reply(x, p ? node.status : 503, "text/plain", NULL, "no such pod", 11);
         return;
     }
-    struct http_forward_options options = {
-        .loop = scene.loop, .address = p->address, .refused = scene_refused, .ended = scene_ended};
+    struct http_forward_options options = {.loop = fixture.loop,
+                                           .address = p->address,
+                                           .refused = fixture_refused,
+                                           .ended = fixture_ended};
     http_forward_bytes(x, &options);
 }
 
 /* `handle` gets the pod as its ctx. */
-static inline void scene_start(struct local_cluster *c,
-                               void (*handle)(void *ctx, struct http_exchange *x))
+static inline void fixture_start(struct local_cluster *c,
+                                 void (*handle)(void *ctx, struct http_exchange *x))
 {
-    node.answer = scene_node_answer;
-    scene.loop = &c->loop;
+    node.answer = fixture_node_answer;
+    fixture.loop = &c->loop;
     make_node(c);
     for (size_t i = 0; i < 2; i++) {
-        struct pod *p = &scene.pods[i];
+        struct pod *p = &fixture.pods[i];
         struct http_server_options options = {.loop = &c->loop,
                                               .address = "127.0.0.1:0",
-                                              .tls = scene.pod_tls,
+                                              .tls = fixture.pod_tls,
                                               .handle = handle,
                                               .ctx = p};
         snprintf(p->name, sizeof p->name, "%c", (char)('a' + i));
@@ -90,9 +92,9 @@ static inline void scene_start(struct local_cluster *c,
     }
 }
 
-static inline void scene_stop(void)
+static inline void fixture_stop(void)
 {
-    for (size_t i = 0; i < 2; i++) pod_stop(&scene.pods[i]);
+    for (size_t i = 0; i < 2; i++) pod_stop(&fixture.pods[i]);
 }
 
 #define POD_ADDRESS(ip, name)                                                                      \

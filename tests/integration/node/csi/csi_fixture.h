@@ -1,7 +1,7 @@
 /* A node with real drivers (tests/support/csi_driver) and short times. The masters' API is a map of objects, which takes the
  * place of the node's real client. JSON is written with single quotes. */
-#ifndef LOGSHIP_TESTS_NODE_CSI_CSI_SCENE_H
-#define LOGSHIP_TESTS_NODE_CSI_CSI_SCENE_H
+#ifndef LOGSHIP_TESTS_NODE_CSI_CSI_FIXTURE_H
+#define LOGSHIP_TESTS_NODE_CSI_CSI_FIXTURE_H
 
 #include "base/clock.h"
 #include "kube/patch/patch.h"
@@ -9,7 +9,7 @@
 #include "node/csi/csi.h"
 #include "node/host/mounts.h"
 #include "node/host/paths.h"
-#include "node/volumes/scene.h"
+#include "node/volumes/volumes_fixture.h"
 #include "proto/node/csi_names.h"
 
 #include <limits.h>

@@ -1,9 +1,9 @@
 /* A volume of the test driver, and pods that use it. */
-#ifndef LOGSHIP_TESTS_NODE_CSI_VOLUME_SCENE_H
-#define LOGSHIP_TESTS_NODE_CSI_VOLUME_SCENE_H
+#ifndef LOGSHIP_TESTS_NODE_CSI_CSI_VOLUME_FIXTURE_H
+#define LOGSHIP_TESTS_NODE_CSI_CSI_VOLUME_FIXTURE_H
 
 #include "base/clock.h"
-#include "node/csi/csi_scene.h"
+#include "node/csi/csi_fixture.h"
 
 #include "node/host/exec.h"
 
@@ -55,21 +55,21 @@ static inline void attach(void)
 static const char *const uids[] = {"6f0c4a56-0000-4000-8000-000000000000",
                                    "6f0c4a56-0000-4000-8000-000000000001"};
 
-static inline void pod_open(struct scene *s, int k, const char *spec)
+static inline void pod_open(struct fixture *s, int k, const char *spec)
 {
-    scene_open(s, quoted(text("{'spec':{%s}}", spec)), "[]");
+    fixture_open(s, quoted(text("{'spec':{%s}}", spec)), "[]");
     s->pod.uid = str_of(uids[k]);
     s->v.api = (struct node_api *)&node;
 }
 
-static inline int pod_try(struct scene *s)
+static inline int pod_try(struct fixture *s)
 {
     s->v.csi = node.csi;
     s->err = (struct error){0};
     return volumes_make(&s->v, &s->err);
 }
 
-static inline void pod_says(struct scene *s, const char *part)
+static inline void pod_says(struct fixture *s, const char *part)
 {
     for (uint64_t end_ms = clock_now_ms() + 60000;; usleep(10000)) {
         int rc = pod_try(s);
@@ -79,10 +79,10 @@ static inline void pod_says(struct scene *s, const char *part)
 }
 #define pod_runs(s) pod_says(s, "")
 
-static inline void pod_close(struct scene *s)
+static inline void pod_close(struct fixture *s)
 {
     s->v.csi = node.csi;
-    scene_close(s);
+    fixture_close(s);
 }
 
 static inline const char *target(int k)

@@ -1,6 +1,6 @@
 /* A pod with its volumes in a directory of its own, for tests. */
-#ifndef LOGSHIP_TESTS_NODE_VOLUMES_SCENE_H
-#define LOGSHIP_TESTS_NODE_VOLUMES_SCENE_H
+#ifndef LOGSHIP_TESTS_NODE_VOLUMES_VOLUMES_FIXTURE_H
+#define LOGSHIP_TESTS_NODE_VOLUMES_VOLUMES_FIXTURE_H
 
 #include "base/files.h"
 #include "base/mem.h"
@@ -17,7 +17,7 @@
 
 #include <cmocka.h>
 
-struct scene {
+struct fixture {
     char dir[64];
     char *disk, *memory, *storage;
     struct buf body, needs;
@@ -26,7 +26,7 @@ struct scene {
     struct error err;
 };
 
-static inline void scene_json(struct buf *out, const char *json)
+static inline void fixture_json(struct buf *out, const char *json)
 {
     struct error err = {0};
     buf_clear(out);
@@ -34,17 +34,17 @@ static inline void scene_json(struct buf *out, const char *json)
 }
 
 /* needs: as the masters send them: [["secrets", "name", {...}]] */
-static inline void scene_set(struct scene *s, const char *body, const char *needs)
+static inline void fixture_set(struct fixture *s, const char *body, const char *needs)
 {
-    scene_json(&s->body, body);
-    scene_json(&s->needs, needs);
+    fixture_json(&s->body, body);
+    fixture_json(&s->needs, needs);
     s->pod.body = mp_read(s->body.data, s->body.len);
     s->pod.needs = mp_read(s->needs.data, s->needs.len);
 }
 
-static inline void scene_open(struct scene *s, const char *body, const char *needs)
+static inline void fixture_open(struct fixture *s, const char *body, const char *needs)
 {
-    *s = (struct scene){.dir = "/tmp/logship-volumes.XXXXXX"};
+    *s = (struct fixture){.dir = "/tmp/logship-volumes.XXXXXX"};
     assert_non_null(mkdtemp(s->dir));
     s->disk = mem_printf("%s/disk", s->dir);
     s->memory = mem_printf("%s/memory", s->dir);
@@ -56,12 +56,12 @@ static inline void scene_open(struct scene *s, const char *body, const char *nee
                                   .node = "n1",
                                   .host_ip = "10.0.0.1",
                                   .pod_ip = "10.1.0.5"};
-    scene_set(s, body, needs);
+    fixture_set(s, body, needs);
     s->v = (struct volumes){
         .pod = &s->pod, .disk = s->disk, .memory = s->memory, .storage = s->storage};
 }
 
-static inline void scene_close(struct scene *s)
+static inline void fixture_close(struct fixture *s)
 {
     volumes_remove(&s->v);
     assert_false(files_exists(s->memory));
@@ -75,13 +75,13 @@ static inline void scene_close(struct scene *s)
     buf_free(&s->needs);
 }
 
-#define scene_make(s)                                                                              \
+#define fixture_make(s)                                                                            \
     do {                                                                                           \
         if (volumes_make(&(s)->v, &(s)->err) < 0) fail_msg("%s", (s)->err.text);                   \
     } while (0)
 
 /* The path of a file in the scene, for one use. */
-static inline const char *scene_path(const struct scene *s, const char *name)
+static inline const char *fixture_path(const struct fixture *s, const char *name)
 {
     static char paths[4][256];
     static unsigned next;

@@ -1,7 +1,7 @@
 /* Test fixture (a scene): one node with real containers, and a fake master that sends it pods and
  * records their statuses. */
-#ifndef LOGSHIP_TESTS_NODE_NODE_SCENE_H
-#define LOGSHIP_TESTS_NODE_NODE_SCENE_H
+#ifndef LOGSHIP_TESTS_NODE_NODE_FIXTURE_H
+#define LOGSHIP_TESTS_NODE_NODE_FIXTURE_H
 
 #include "node/fake_master.h"
 
@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-struct scene_pod {
+struct fixture_pod {
     const char *json;     /* the pod's object */
     unsigned char number; /* its name is pod-NUMBER */
     struct buf status;    /* the last one received */
@@ -22,23 +22,23 @@ struct scene_pod {
     int64_t grace_s;
 };
 
-struct scene {
+struct fixture {
     struct fake_master f;
     struct link *link;
-    struct scene_pod pods[8];
+    struct fixture_pod pods[8];
     unsigned pod_count, hellos;
     char node_port[16];
-    bool (*reached)(struct scene *s); /* what scene_run_until waits for */
-    struct buf needs;                 /* config maps and secrets, sent with each pod */
-    struct buf usage;                 /* the last report of CPU and memory */
-    struct buf node_status;           /* the last one received beside that of a hello */
-    const char *cluster;              /* what the masters know, see NODE_MESSAGE_WELCOME */
+    bool (*reached)(struct fixture *s); /* what fixture_run_until waits for */
+    struct buf needs;                   /* config maps and secrets, sent with each pod */
+    struct buf usage;                   /* the last report of CPU and memory */
+    struct buf node_status;             /* the last one received beside that of a hello */
+    const char *cluster;                /* what the masters know, see NODE_MESSAGE_WELCOME */
     uint64_t revision;
 };
 
-static char scene_root[] = "/tmp/logship-oci-XXXXXX";
-static char *scene_dir; /* the node's directory, shared by all tests */
-static char scene_images[128];
+static char fixture_root[] = "/tmp/logship-oci-XXXXXX";
+static char *fixture_dir; /* the node's directory, shared by all tests */
+static char fixture_images[128];
 
 static inline void json_to_msgpack(const char *json, struct buf *out)
 {
@@ -46,7 +46,7 @@ static inline void json_to_msgpack(const char *json, struct buf *out)
     if (json_parse(json, strlen(json), out, &err) < 0) fail_msg("%s", err.text);
 }
 
-static inline void scene_send_pod(struct scene *s, struct scene_pod *p)
+static inline void fixture_send_pod(struct fixture *s, struct fixture_pod *p)
 {
     struct buf buf_auto body = BUF_INIT;
     char name[16];
@@ -65,7 +65,7 @@ static inline void scene_send_pod(struct scene *s, struct scene_pod *p)
     fake_send(s->link, &m);
 }
 
-static inline void scene_on_hello(struct scene *s, struct link *l, const struct node_message *m)
+static inline void fixture_on_hello(struct fixture *s, struct link *l, const struct node_message *m)
 {
     s->hellos++;
     s->link = l;
@@ -77,16 +77,16 @@ static inline void scene_on_hello(struct scene *s, struct link *l, const struct 
                                         .cluster = str_of(s->cluster),
                                         .revision = s->revision});
     for (unsigned i = 0; i < s->pod_count; i++) {
-        if (!s->pods[i].gone) scene_send_pod(s, &s->pods[i]);
+        if (!s->pods[i].gone) fixture_send_pod(s, &s->pods[i]);
     }
     fake_send(l, &(struct node_message){.type = NODE_MESSAGE_SYNCED});
 }
 
-static inline void scene_on_message(struct fake_master *f, struct link *l,
-                                    const struct node_message *m)
+static inline void fixture_on_message(struct fake_master *f, struct link *l,
+                                      const struct node_message *m)
 {
-    struct scene *s = f->data;
-    if (m->type == NODE_MESSAGE_HELLO) scene_on_hello(s, l, m);
+    struct fixture *s = f->data;
+    if (m->type == NODE_MESSAGE_HELLO) fixture_on_hello(s, l, m);
     if (m->type == NODE_MESSAGE_HEARTBEAT) fake_send(l, &(struct node_message){.type = m->type});
     if (m->usage.n) {
         buf_clear(&s->usage);
@@ -97,7 +97,7 @@ static inline void scene_on_message(struct fake_master *f, struct link *l,
         buf_append(&s->node_status, m->status.p, m->status.n);
     }
     for (unsigned i = 0; i < s->pod_count; i++) {
-        struct scene_pod *p = &s->pods[i];
+        struct fixture_pod *p = &s->pods[i];
         if (m->uid.bytes[0] != p->number) continue;
         if (m->type == NODE_MESSAGE_POD_STOPPED) {
             p->gone = true;
@@ -116,7 +116,7 @@ static inline void scene_on_message(struct fake_master *f, struct link *l,
     if (s->reached(s)) uv_stop(&f->loop);
 }
 
-static inline void scene_start_node(struct scene *s)
+static inline void fixture_start_node(struct fixture *s)
 {
     fflush(NULL);
     s->f.child = fork();
@@ -129,8 +129,8 @@ static inline void scene_start_node(struct scene *s)
                              .masters = masters,
                              .token = "secret",
                              .ca_file = s->f.ca,
-                             .dir = scene_dir,
-                             .images = scene_images,
+                             .dir = fixture_dir,
+                             .images = fixture_images,
                              .address = "127.0.0.1",
                              .pod_cidr = range};
     struct error err = {0};
@@ -139,23 +139,23 @@ static inline void scene_start_node(struct scene *s)
     exit(rc < 0 ? 1 : 0);
 }
 
-static inline void scene_run_until(struct scene *s, bool (*reached)(struct scene *s),
-                                   unsigned limit_ms)
+static inline void fixture_run_until(struct fixture *s, bool (*reached)(struct fixture *s),
+                                     unsigned limit_ms)
 {
     s->reached = reached;
     if (!reached(s)) fake_run(&s->f, limit_ms);
 }
 
-static inline struct scene_pod *scene_add_pod(struct scene *s, const char *json)
+static inline struct fixture_pod *fixture_add_pod(struct fixture *s, const char *json)
 {
     static unsigned pods; /* of all tests: their logs must not meet */
-    struct scene_pod *p = &s->pods[s->pod_count++];
-    *p = (struct scene_pod){.json = json, .number = (unsigned char)(getpid() % 200 + ++pods)};
-    if (s->link) scene_send_pod(s, p);
+    struct fixture_pod *p = &s->pods[s->pod_count++];
+    *p = (struct fixture_pod){.json = json, .number = (unsigned char)(getpid() % 200 + ++pods)};
+    if (s->link) fixture_send_pod(s, p);
     return p;
 }
 
-static inline bool all_pods_stopped(struct scene *s)
+static inline bool all_pods_stopped(struct fixture *s)
 {
     for (unsigned i = 0; i < s->pod_count; i++) {
         if (!s->pods[i].gone) return false;
@@ -163,31 +163,31 @@ static inline bool all_pods_stopped(struct scene *s)
     return true;
 }
 
-static inline void scene_delete_pod(struct scene *s, struct scene_pod *p, int64_t grace_s)
+static inline void fixture_delete_pod(struct fixture *s, struct fixture_pod *p, int64_t grace_s)
 {
     p->deleted = true;
     p->grace_s = grace_s;
-    scene_send_pod(s, p);
+    fixture_send_pod(s, p);
 }
 
-static inline int scene_open(void **state)
+static inline int fixture_open(void **state)
 {
-    struct scene *s = mem_new(struct scene);
+    struct fixture *s = mem_new(struct fixture);
     fake_open(&s->f);
-    s->f.on_message = scene_on_message;
+    s->f.on_message = fixture_on_message;
     s->f.data = s;
     mp_put_array(&s->needs, 0);
     *state = s;
     return 0;
 }
 
-static inline int scene_close(void **state)
+static inline int fixture_close(void **state)
 {
-    struct scene *s = *state;
+    struct fixture *s = *state;
     for (unsigned i = 0; s->link && i < s->pod_count; i++) {
-        if (!s->pods[i].gone && !s->pods[i].deleted) scene_delete_pod(s, &s->pods[i], 0);
+        if (!s->pods[i].gone && !s->pods[i].deleted) fixture_delete_pod(s, &s->pods[i], 0);
     }
-    if (s->link) scene_run_until(s, all_pods_stopped, 120000);
+    if (s->link) fixture_run_until(s, all_pods_stopped, 120000);
     for (unsigned i = 0; i < s->pod_count; i++) buf_free(&s->pods[i].status);
     assert_int_equal(fake_stop_child(&s->f), 0);
     fake_close(&s->f);
@@ -198,24 +198,24 @@ static inline int scene_close(void **state)
     return 0;
 }
 
-static inline struct mp pod_status_field(struct scene *s, unsigned i, const char *path)
+static inline struct mp pod_status_field(struct fixture *s, unsigned i, const char *path)
 {
     return mp_path(mp_read(s->pods[i].status.data, s->pods[i].status.len), path);
 }
 
-static inline struct mp container_status_field(struct scene *s, unsigned pod, unsigned container,
+static inline struct mp container_status_field(struct fixture *s, unsigned pod, unsigned container,
                                                const char *path)
 {
     return mp_path(mp_at(pod_status_field(s, pod, "containerStatuses"), container), path);
 }
 
-static inline void assert_log(struct scene *s, unsigned pod, const char *container, unsigned run,
+static inline void assert_log(struct fixture *s, unsigned pod, const char *container, unsigned run,
                               const char *expect)
 {
     struct uid uid = {{s->pods[pod].number}};
     char text[UID_TEXT];
     uid_text(&uid, text);
-    mem_auto char *path = mem_printf("%s/logs/default_pod-%u_%s/%s/%u.log", scene_dir,
+    mem_auto char *path = mem_printf("%s/logs/default_pod-%u_%s/%s/%u.log", fixture_dir,
                                      s->pods[pod].number, text, container, run);
     char all[4096] = {0};
     FILE *file = fopen(path, "re");
@@ -236,35 +236,35 @@ static inline bool program_is_missing(const char *program)
     return absent;
 }
 
-#define SCENE_TEST(test) cmocka_unit_test_setup_teardown(test, scene_open, scene_close)
+#define FIXTURE_TEST(test) cmocka_unit_test_setup_teardown(test, fixture_open, fixture_close)
 
-enum { SCENE_SKIP = 2 };
+enum { FIXTURE_SKIP = 2 };
 
-/* Creates the node's directory and an image for all tests. Returns 0, SCENE_SKIP or 1 (failed), and
+/* Creates the node's directory and an image for all tests. Returns 0, FIXTURE_SKIP or 1 (failed), and
  * prints the reason. */
-static inline int scene_environment_open(void)
+static inline int fixture_environment_open(void)
 {
-    if (geteuid() != 0) return print_message("skipped: real containers need root\n"), SCENE_SKIP;
+    if (geteuid() != 0) return print_message("skipped: real containers need root\n"), FIXTURE_SKIP;
     if (program_is_missing("containerd") || program_is_missing("umoci") ||
         program_is_missing("busybox"))
-        return SCENE_SKIP;
-    if (program_is_missing("runc") && program_is_missing("crun")) return SCENE_SKIP;
-    if (!mkdtemp(scene_root)) return 1;
-    scene_dir = mem_printf("%s/n1", scene_root);
-    snprintf(scene_images, sizeof scene_images, "%s/images", scene_root);
+        return FIXTURE_SKIP;
+    if (program_is_missing("runc") && program_is_missing("crun")) return FIXTURE_SKIP;
+    if (!mkdtemp(fixture_root)) return 1;
+    fixture_dir = mem_printf("%s/n1", fixture_root);
+    snprintf(fixture_images, sizeof fixture_images, "%s/images", fixture_root);
     mem_auto char *tree = source_tree();
     mem_auto char *make =
-        mem_printf("'%s/scripts/make-image' %s >/dev/null 2>&1", tree, scene_images);
+        mem_printf("'%s/scripts/make-image' %s >/dev/null 2>&1", tree, fixture_images);
     if (system(make) == 0) return 0; // NOLINT: fixed names
     return print_message("the image could not be made\n"), 1;
 }
 
-static inline void scene_environment_close(void)
+static inline void fixture_environment_close(void)
 {
-    (void)node_wipe(scene_dir, NULL); /* after a failed test */
-    mem_auto char *clean = mem_printf("rm -rf --one-file-system %s", scene_root);
-    if (system(clean) != 0) print_message("%s stays\n", scene_root); // NOLINT
-    mem_free(scene_dir);
+    (void)node_wipe(fixture_dir, NULL); /* after a failed test */
+    mem_auto char *clean = mem_printf("rm -rf --one-file-system %s", fixture_root);
+    if (system(clean) != 0) print_message("%s stays\n", fixture_root); // NOLINT
+    mem_free(fixture_dir);
 }
 
 #endif
