@@ -41,7 +41,7 @@ static int work_place(struct work *w)
 {
     prepare_metadata(kind_pod, work_read(&w->structure), (struct str){0}, STR("default"),
                      &w->placed);
-    prepare_new(kind_pod, work_read(&w->placed), (struct mp){0}, &w->begun);
+    prepare_new(kind_pod, work_read(&w->placed), (struct mp){0}, 0, &w->begun);
     return 0;
 }
 
