@@ -35,10 +35,14 @@ static const struct {
     uint32_t verb;
     handler *handle;
 } dispatch_verbs[] = {
-    {VERB_GET, serve_get},       {VERB_LIST, serve_list},
-    {VERB_WATCH, serve_watch},   {VERB_CREATE, serve_create},
-    {VERB_UPDATE, serve_update}, {VERB_PATCH, serve_patch},
-    {VERB_DELETE, serve_delete}, {VERB_DELETECOLLECTION, serve_delete_collection},
+    {.verb = VERB_GET, .handle = serve_get},
+    {.verb = VERB_LIST, .handle = serve_list},
+    {.verb = VERB_WATCH, .handle = serve_watch},
+    {.verb = VERB_CREATE, .handle = serve_create},
+    {.verb = VERB_UPDATE, .handle = serve_update},
+    {.verb = VERB_PATCH, .handle = serve_patch},
+    {.verb = VERB_DELETE, .handle = serve_delete},
+    {.verb = VERB_DELETECOLLECTION, .handle = serve_delete_collection},
 };
 
 /* Subresources that are no part of their object. */
@@ -46,10 +50,10 @@ static const struct {
     const char *subresource;
     handler *handle;
 } dispatch_actions[] = {
-    {"token", serve_token},
-    {"binding", serve_bind},
-    {"log", serve_log},
-    {"eviction", serve_evict},
+    {.subresource = "token", .handle = serve_token},
+    {.subresource = "binding", .handle = serve_bind},
+    {.subresource = "log", .handle = serve_log},
+    {.subresource = "eviction", .handle = serve_evict},
 };
 
 /* --- from a routed request to its handler --- */
@@ -61,9 +65,12 @@ static uint32_t dispatch_verb(struct request *r)
         const char *method;
         uint32_t named, collection;
     } verbs[] = {
-        {"GET", VERB_GET, VERB_LIST}, {"HEAD", VERB_GET, VERB_LIST},
-        {"POST", 0, VERB_CREATE},     {"PUT", VERB_UPDATE, 0},
-        {"PATCH", VERB_PATCH, 0},     {"DELETE", VERB_DELETE, VERB_DELETECOLLECTION},
+        {.method = "GET", .named = VERB_GET, .collection = VERB_LIST},
+        {.method = "HEAD", .named = VERB_GET, .collection = VERB_LIST},
+        {.method = "POST", .named = 0, .collection = VERB_CREATE},
+        {.method = "PUT", .named = VERB_UPDATE, .collection = 0},
+        {.method = "PATCH", .named = VERB_PATCH, .collection = 0},
+        {.method = "DELETE", .named = VERB_DELETE, .collection = VERB_DELETECOLLECTION},
     };
     struct str method = http_method(r->x);
     size_t i = 0;

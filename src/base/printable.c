@@ -10,15 +10,21 @@ struct code_range {
 
 /* The joiners U+200C and U+200D are missing on purpose: several scripts need them. */
 static const struct code_range escaped_codes[] = {
-    {0x00, 0x1f},     {0x7f, 0x9f},     {0x61c, 0x61c},   {0x200b, 0x200b}, {0x200e, 0x200f},
-    {0x2028, 0x202e}, {0x2060, 0x206f}, {0xfeff, 0xfeff}, {0xfff9, 0xfffb}, {NOT_UTF8, NOT_UTF8},
+    {.first = 0x00, .last = 0x1f},     {.first = 0x7f, .last = 0x9f},
+    {.first = 0x61c, .last = 0x61c},   {.first = 0x200b, .last = 0x200b},
+    {.first = 0x200e, .last = 0x200f}, {.first = 0x2028, .last = 0x202e},
+    {.first = 0x2060, .last = 0x206f}, {.first = 0xfeff, .last = 0xfeff},
+    {.first = 0xfff9, .last = 0xfffb}, {.first = NOT_UTF8, .last = NOT_UTF8},
 };
 
 /* These are displayed as a gap. */
 static const struct code_range blank_codes[] = {
-    {' ', ' '},       {0xa0, 0xa0},     {0x115f, 0x1160}, {0x1680, 0x1680},
-    {0x2000, 0x200a}, {0x202f, 0x202f}, {0x205f, 0x205f}, {0x2800, 0x2800},
-    {0x3000, 0x3000}, {0x3164, 0x3164}, {0xffa0, 0xffa0},
+    {.first = ' ', .last = ' '},       {.first = 0xa0, .last = 0xa0},
+    {.first = 0x115f, .last = 0x1160}, {.first = 0x1680, .last = 0x1680},
+    {.first = 0x2000, .last = 0x200a}, {.first = 0x202f, .last = 0x202f},
+    {.first = 0x205f, .last = 0x205f}, {.first = 0x2800, .last = 0x2800},
+    {.first = 0x3000, .last = 0x3000}, {.first = 0x3164, .last = 0x3164},
+    {.first = 0xffa0, .last = 0xffa0},
 };
 
 static bool code_is_in(uint32_t code, const struct code_range *ranges, size_t count)

@@ -10,11 +10,14 @@ static const struct source {
     const char *key, *bindings;
     enum review_phase phase;
 } sources[] = {
-    {"mutatingadmissionpolicies." GROUP, "mutatingadmissionpolicybindings." GROUP, REVIEW_MUTATE},
-    {"mutatingwebhookconfigurations." GROUP, NULL, REVIEW_MUTATE},
-    {"validatingadmissionpolicies." GROUP, "validatingadmissionpolicybindings." GROUP,
-     REVIEW_VALIDATE},
-    {"validatingwebhookconfigurations." GROUP, NULL, REVIEW_VALIDATE},
+    {.key = "mutatingadmissionpolicies." GROUP,
+     .bindings = "mutatingadmissionpolicybindings." GROUP,
+     .phase = REVIEW_MUTATE},
+    {.key = "mutatingwebhookconfigurations." GROUP, .phase = REVIEW_MUTATE},
+    {.key = "validatingadmissionpolicies." GROUP,
+     .bindings = "validatingadmissionpolicybindings." GROUP,
+     .phase = REVIEW_VALIDATE},
+    {.key = "validatingwebhookconfigurations." GROUP, .phase = REVIEW_VALIDATE},
 };
 
 /* Everything that a request can do to a resource. A set of requests has one bit for each action and phase. */
@@ -22,14 +25,22 @@ static const struct action {
     const char *subresource;
     enum rule_operation operation;
 } actions[] = {
-    {"", RULE_CREATE},         {"", RULE_UPDATE},
-    {"", RULE_DELETE},         {"status", RULE_UPDATE},
-    {"scale", RULE_UPDATE},    {"finalize", RULE_UPDATE},
-    {"approval", RULE_UPDATE}, {"ephemeralcontainers", RULE_UPDATE},
-    {"resize", RULE_UPDATE},   {"binding", RULE_CREATE},
-    {"eviction", RULE_CREATE}, {"token", RULE_CREATE},
-    {"exec", RULE_CONNECT},    {"attach", RULE_CONNECT},
-    {"proxy", RULE_CONNECT},   {"portforward", RULE_CONNECT},
+    {.subresource = "", .operation = RULE_CREATE},
+    {.subresource = "", .operation = RULE_UPDATE},
+    {.subresource = "", .operation = RULE_DELETE},
+    {.subresource = "status", .operation = RULE_UPDATE},
+    {.subresource = "scale", .operation = RULE_UPDATE},
+    {.subresource = "finalize", .operation = RULE_UPDATE},
+    {.subresource = "approval", .operation = RULE_UPDATE},
+    {.subresource = "ephemeralcontainers", .operation = RULE_UPDATE},
+    {.subresource = "resize", .operation = RULE_UPDATE},
+    {.subresource = "binding", .operation = RULE_CREATE},
+    {.subresource = "eviction", .operation = RULE_CREATE},
+    {.subresource = "token", .operation = RULE_CREATE},
+    {.subresource = "exec", .operation = RULE_CONNECT},
+    {.subresource = "attach", .operation = RULE_CONNECT},
+    {.subresource = "proxy", .operation = RULE_CONNECT},
+    {.subresource = "portforward", .operation = RULE_CONNECT},
 };
 static const uint64_t known = (uint64_t)1 << 63;
 

@@ -48,10 +48,20 @@ static const char *const slice_names[] = {"kubernetes",   "kubernetes-2", "kuber
 struct bootstrap_objects *bootstrap_objects_new(void)
 {
     const struct bootstrap_object made[] = {
-        {kind_service, "default", "kubernetes", NULL, .make = masters_service,
+        {.kind = kind_service,
+         .ns = "default",
+         .name = "kubernetes",
+         .make = masters_service,
          .place = SERVICE_PLACE_MASTERS},
-        {kind_endpoints, "default", "kubernetes", "subsets", .make = masters_endpoints},
-        {kind_configmap, "kube-system", "extension-apiserver-authentication", "data",
+        {.kind = kind_endpoints,
+         .ns = "default",
+         .name = "kubernetes",
+         .restored = "subsets",
+         .make = masters_endpoints},
+        {.kind = kind_configmap,
+         .ns = "kube-system",
+         .name = "extension-apiserver-authentication",
+         .restored = "data",
          .make = client_ca},
     };
     enum { MADE = COUNT_OF(made), SLICES = COUNT_OF(slice_names) };

@@ -33,7 +33,10 @@ static struct lookup name_keys(struct arena *memory, const struct object *crd, b
     static const struct {
         const char *field;
         bool kind;
-    } fields[] = {{"plural", false}, {"singular", false}, {"kind", true}, {"listKind", true}};
+    } fields[] = {{.field = "plural", .kind = false},
+                  {.field = "singular", .kind = false},
+                  {.field = "kind", .kind = true},
+                  {.field = "listKind", .kind = true}};
     struct lookup keys = {0};
     if (!crd) return keys;
     struct str group = mp_str(doc_path(crd->body, "spec.group"));

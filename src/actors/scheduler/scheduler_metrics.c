@@ -37,9 +37,9 @@ void scheduler_put_metrics(const struct scheduler *s, struct buf *out)
     const struct {
         const char *result;
         uint64_t count;
-    } attempts[] = {{"scheduled", s->counts.bound},
-                    {"unschedulable", s->counts.unschedulable},
-                    {"error", s->counts.refused}};
+    } attempts[] = {{.result = "scheduled", .count = s->counts.bound},
+                    {.result = "unschedulable", .count = s->counts.unschedulable},
+                    {.result = "error", .count = s->counts.refused}};
     put_pending(s, out);
     metric_begin(out, name, "counter",
                  "Attempts to give a pod a node; one that fails counts for all pods like it.");

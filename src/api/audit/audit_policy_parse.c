@@ -14,27 +14,28 @@ struct field {
 };
 
 static const struct field policy_fields[] = {
-    {"apiVersion", FIELD_TEXT}, {"kind", FIELD_TEXT},        {"metadata", FIELD_ANY},
-    {"rules", FIELD_ITEMS},     {"omitStages", FIELD_TEXTS}, {"omitManagedFields", FIELD_FLAG},
-    {NULL, FIELD_ANY},
+    {.name = "apiVersion", .type = FIELD_TEXT},  {.name = "kind", .type = FIELD_TEXT},
+    {.name = "metadata", .type = FIELD_ANY},     {.name = "rules", .type = FIELD_ITEMS},
+    {.name = "omitStages", .type = FIELD_TEXTS}, {.name = "omitManagedFields", .type = FIELD_FLAG},
+    {.name = NULL, .type = FIELD_ANY},
 };
 static const struct field rule_fields[] = {
-    {"level", FIELD_TEXT},
-    {"users", FIELD_TEXTS},
-    {"userGroups", FIELD_TEXTS},
-    {"verbs", FIELD_TEXTS},
-    {"resources", FIELD_ITEMS},
-    {"namespaces", FIELD_TEXTS},
-    {"nonResourceURLs", FIELD_TEXTS},
-    {"omitStages", FIELD_TEXTS},
-    {"omitManagedFields", FIELD_FLAG},
-    {NULL, FIELD_ANY},
+    {.name = "level", .type = FIELD_TEXT},
+    {.name = "users", .type = FIELD_TEXTS},
+    {.name = "userGroups", .type = FIELD_TEXTS},
+    {.name = "verbs", .type = FIELD_TEXTS},
+    {.name = "resources", .type = FIELD_ITEMS},
+    {.name = "namespaces", .type = FIELD_TEXTS},
+    {.name = "nonResourceURLs", .type = FIELD_TEXTS},
+    {.name = "omitStages", .type = FIELD_TEXTS},
+    {.name = "omitManagedFields", .type = FIELD_FLAG},
+    {.name = NULL, .type = FIELD_ANY},
 };
 static const struct field resource_fields[] = {
-    {"group", FIELD_TEXT},
-    {"resources", FIELD_TEXTS},
-    {"resourceNames", FIELD_TEXTS},
-    {NULL, FIELD_ANY},
+    {.name = "group", .type = FIELD_TEXT},
+    {.name = "resources", .type = FIELD_TEXTS},
+    {.name = "resourceNames", .type = FIELD_TEXTS},
+    {.name = NULL, .type = FIELD_ANY},
 };
 
 /* `where`: the path of the map, which ends in a dot, or "". */

@@ -37,7 +37,9 @@ static bool log_check_numbers(struct request *r)
     static const struct {
         const char *param;
         int64_t min;
-    } numbers[] = {{"tailLines", 0}, {"sinceSeconds", 1}, {"limitBytes", 1}};
+    } numbers[] = {{.param = "tailLines", .min = 0},
+                   {.param = "sinceSeconds", .min = 1},
+                   {.param = "limitBytes", .min = 1}};
     for (size_t i = 0; i < COUNT_OF(numbers); i++) {
         struct str text = http_param(r->x, numbers[i].param);
         int64_t value = 0;

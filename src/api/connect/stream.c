@@ -108,10 +108,13 @@ static void stream_put_params(struct request *r, struct buf *target)
 {
     static const struct {
         const char *ours, *node;
-    } flags[] = {{"stdin", "input"}, {"stdout", "output"}, {"stderr", "error"}, {"tty", "tty"}};
+    } flags[] = {{.ours = "stdin", .node = "input"},
+                 {.ours = "stdout", .node = "output"},
+                 {.ours = "stderr", .node = "error"},
+                 {.ours = "tty", .node = "tty"}};
     static const struct {
         const char *ours, *node;
-    } lists[] = {{"command", "command"}, {"ports", "port"}};
+    } lists[] = {{.ours = "command", .node = "command"}, {.ours = "ports", .node = "port"}};
     buf_putc(target, '?');
     for (size_t i = 0; i < COUNT_OF(flags); i++)
         if (request_flag(r, flags[i].ours)) put_param(target, flags[i].node, STR("1"));

@@ -11,10 +11,10 @@ static const char *group_preferred(const struct discovery *d, const struct disco
 {
     static const struct {
         const char *group, *version;
-    } preferred[] = {{"autoscaling", "v1"},
-                     {"batch", "v1beta1"}, /* of CronJobs; Jobs have only v1 */
-                     {"discovery.k8s.io", "v1beta1"},
-                     {"policy", "v1beta1"}};
+    } preferred[] = {{.group = "autoscaling", .version = "v1"},
+                     {.group = "batch", .version = "v1beta1"}, /* of CronJobs; Jobs have only v1 */
+                     {.group = "discovery.k8s.io", .version = "v1beta1"},
+                     {.group = "policy", .version = "v1beta1"}};
     for (size_t i = 0; d->has_legacy_behavior && i < COUNT_OF(preferred); i++)
         if (!strcmp(g->name, preferred[i].group)) return preferred[i].version;
     return g->versions[0];

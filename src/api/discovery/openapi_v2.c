@@ -20,9 +20,10 @@ static const char *openapi_choose(struct str accept, enum openapi_document *out)
     static const struct {
         const char *requested, *answered;
     } forms[] = {
-        {"application/com.github.proto-openapi.spec.v2@v1.0+protobuf", "application/octet-stream"},
-        {"application/com.github.proto-openapi.spec.v2.v1.0+protobuf",
-         "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"},
+        {.requested = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf",
+         .answered = "application/octet-stream"},
+        {.requested = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf",
+         .answered = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"},
     };
     struct media m;
     bool any = true;

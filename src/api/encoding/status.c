@@ -8,22 +8,22 @@ static const struct {
     int code;
     const char *reason;
 } status_reasons[] = {
-    {400, "BadRequest"},
-    {401, "Unauthorized"},
-    {403, "Forbidden"},
-    {404, "NotFound"},
-    {405, "MethodNotAllowed"},
-    {406, "NotAcceptable"},
-    {409, "Conflict"},
-    {410, "Expired"},
-    {413, "RequestEntityTooLarge"},
-    {415, "UnsupportedMediaType"},
-    {422, "Invalid"},
-    {429, "TooManyRequests"},
-    {500, "InternalError"},
-    {503, "ServiceUnavailable"},
-    {504, "Timeout"},
-    {507, "InsufficientStorage"},
+    {.code = 400, .reason = "BadRequest"},
+    {.code = 401, .reason = "Unauthorized"},
+    {.code = 403, .reason = "Forbidden"},
+    {.code = 404, .reason = "NotFound"},
+    {.code = 405, .reason = "MethodNotAllowed"},
+    {.code = 406, .reason = "NotAcceptable"},
+    {.code = 409, .reason = "Conflict"},
+    {.code = 410, .reason = "Expired"},
+    {.code = 413, .reason = "RequestEntityTooLarge"},
+    {.code = 415, .reason = "UnsupportedMediaType"},
+    {.code = 422, .reason = "Invalid"},
+    {.code = 429, .reason = "TooManyRequests"},
+    {.code = 500, .reason = "InternalError"},
+    {.code = 503, .reason = "ServiceUnavailable"},
+    {.code = 504, .reason = "Timeout"},
+    {.code = 507, .reason = "InsufficientStorage"},
 };
 
 const char *status_reason(int code)

@@ -14,14 +14,14 @@ struct workload {
     const char *wanted, *wanted_status, *ready;
 };
 static const struct workload workloads[] = {
-    {&kind_deployment, "spec.replicas", NULL, "readyReplicas"},
-    {&kind_statefulset, "spec.replicas", NULL, "readyReplicas"},
-    {&kind_daemonset, NULL, "desiredNumberScheduled", "numberReady"},
-    {&kind_cronjob, NULL, NULL, NULL},
+    {.kind = &kind_deployment, .wanted = "spec.replicas", .ready = "readyReplicas"},
+    {.kind = &kind_statefulset, .wanted = "spec.replicas", .ready = "readyReplicas"},
+    {.kind = &kind_daemonset, .wanted_status = "desiredNumberScheduled", .ready = "numberReady"},
+    {.kind = &kind_cronjob},
     /* Those above may own those below. */
-    {&kind_job, NULL, "active", "ready"},
-    {&kind_replicaset, "spec.replicas", NULL, "readyReplicas"},
-    {&kind_rc, "spec.replicas", NULL, "readyReplicas"},
+    {.kind = &kind_job, .wanted_status = "active", .ready = "ready"},
+    {.kind = &kind_replicaset, .wanted = "spec.replicas", .ready = "readyReplicas"},
+    {.kind = &kind_rc, .wanted = "spec.replicas", .ready = "readyReplicas"},
 };
 enum { WORKLOADS = COUNT_OF(workloads) };
 
@@ -162,10 +162,10 @@ static const struct {
     const char *name, *opening;
     void (*put)(struct overview_rows *rows, const struct object *o);
 } parts[OVERVIEW_PARTS] = {
-    {"nodes", "\"nodes\":[", put_node},
-    {"workloads", "],\"workloads\":[", put_workload},
-    {"services", "],\"services\":[", put_service},
-    {"pods", "],\"pods\":{", put_pod},
+    {.name = "nodes", .opening = "\"nodes\":[", .put = put_node},
+    {.name = "workloads", .opening = "],\"workloads\":[", .put = put_workload},
+    {.name = "services", .opening = "],\"services\":[", .put = put_service},
+    {.name = "pods", .opening = "],\"pods\":{", .put = put_pod},
 };
 
 static enum overview_part part_of(const struct kind *kind)

@@ -62,10 +62,10 @@ enum {
 const struct connect_subresource *route_connections(const struct kind *kind, unsigned *count)
 {
     static const struct connect_subresource of_pods[] = {
-        {"attach", "PodAttachOptions", STREAM_VERBS},
-        {"exec", "PodExecOptions", STREAM_VERBS},
-        {"portforward", "PodPortForwardOptions", STREAM_VERBS},
-        {"proxy", "PodProxyOptions", PROXY_VERBS},
+        {.name = "attach", .options = "PodAttachOptions", .verbs = STREAM_VERBS},
+        {.name = "exec", .options = "PodExecOptions", .verbs = STREAM_VERBS},
+        {.name = "portforward", .options = "PodPortForwardOptions", .verbs = STREAM_VERBS},
+        {.name = "proxy", .options = "PodProxyOptions", .verbs = PROXY_VERBS},
     };
     static const struct connect_subresource of_nodes = {"proxy", "NodeProxyOptions", PROXY_VERBS},
                                             of_services = {"proxy", "ServiceProxyOptions",

@@ -1,9 +1,14 @@
 #include "api/routing/verbs.h"
 
 const struct verb_name verb_names[VERB_NAMES] = {
-    {VERB_CREATE, "create"}, {VERB_DELETE, "delete"}, {VERB_DELETECOLLECTION, "deletecollection"},
-    {VERB_GET, "get"},       {VERB_LIST, "list"},     {VERB_PATCH, "patch"},
-    {VERB_UPDATE, "update"}, {VERB_WATCH, "watch"},
+    {.bit = VERB_CREATE, .name = "create"},
+    {.bit = VERB_DELETE, .name = "delete"},
+    {.bit = VERB_DELETECOLLECTION, .name = "deletecollection"},
+    {.bit = VERB_GET, .name = "get"},
+    {.bit = VERB_LIST, .name = "list"},
+    {.bit = VERB_PATCH, .name = "patch"},
+    {.bit = VERB_UPDATE, .name = "update"},
+    {.bit = VERB_WATCH, .name = "watch"},
 };
 
 const char *verb_name(uint32_t verb)

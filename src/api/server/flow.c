@@ -4,10 +4,13 @@
 #include "base/mem.h"
 
 const struct flow_limits flow_limits_default[FLOW_CLASSES] = {
-    [FLOW_READ] = {256, 128, 256, 15000},
-    [FLOW_LIST] = {64, 16, 256, 15000}, /* each may hold a snapshot and a full send buffer */
-    [FLOW_WRITE] = {512, 256, 256, 15000},
-    [FLOW_STREAM] = {16384, 8192, 0, 0},
+    [FLOW_READ] = {.seats = 256, .per_flow = 128, .queue = 256, .wait_ms = 15000},
+    [FLOW_LIST] = {.seats = 64,
+                   .per_flow = 16,
+                   .queue = 256,
+                   .wait_ms = 15000}, /* each may hold a snapshot and a full send buffer */
+    [FLOW_WRITE] = {.seats = 512, .per_flow = 256, .queue = 256, .wait_ms = 15000},
+    [FLOW_STREAM] = {.seats = 16384, .per_flow = 8192, .queue = 0},
 };
 
 struct flow_pool {
@@ -41,11 +44,11 @@ static const struct {
     enum flow_level level;
     bool by_namespace; /* the flow ends at the next colon */
 } flow_levels[] = {
-    {"system:serviceaccount:kube-system:", FLOW_SYSTEM, false},
-    {"system:serviceaccount:", FLOW_WORKLOAD, true},
-    {"system:node:", FLOW_SYSTEM, false},
-    {"system:kube-", FLOW_SYSTEM, false},
-    {"", FLOW_USERS, false},
+    {.prefix = "system:serviceaccount:kube-system:", .level = FLOW_SYSTEM},
+    {.prefix = "system:serviceaccount:", .level = FLOW_WORKLOAD, .by_namespace = true},
+    {.prefix = "system:node:", .level = FLOW_SYSTEM},
+    {.prefix = "system:kube-", .level = FLOW_SYSTEM},
+    {.prefix = "", .level = FLOW_USERS},
 };
 
 struct flow_client flow_client_of(struct str user, bool masters)

@@ -105,11 +105,11 @@ static void health_answer(struct request *r, bool quorum, bool bootstrapped,
                           const char *health_problem)
 {
     const struct health_check checks[] = {
-        {"ping", NULL},
-        {"etcd", quorum ? NULL : "no leader confirms reads"},
-        {"masters-agree", health_problem},
-        {"poststarthook/bootstrap-controller",
-         !quorum || bootstrapped ? NULL : "the first objects are being made"},
+        {.name = "ping", .failure = NULL},
+        {.name = "etcd", .failure = quorum ? NULL : "no leader confirms reads"},
+        {.name = "masters-agree", .failure = health_problem},
+        {.name = "poststarthook/bootstrap-controller",
+         .failure = !quorum || bootstrapped ? NULL : "the first objects are being made"},
     };
     enum { COUNT = COUNT_OF(checks) };
     struct str wanted = health_check_name(r);
@@ -169,5 +169,5 @@ void health_ready(struct request *r)
 
 void health_live(struct request *r)
 {
-    health_reply(r, (struct health_check[]){{"ping", NULL}}, 1);
+    health_reply(r, (struct health_check[]){{.name = "ping", .failure = NULL}}, 1);
 }

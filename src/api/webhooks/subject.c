@@ -41,19 +41,37 @@ static int find_versions(struct subject *s, struct error *err)
 static const struct subresource_kind *find_own_kind(const struct review *r)
 {
     static const struct subresource_kind kinds[] = {
-        {"scale", "autoscaling", "autoscaling/v1", "Scale", "autoscaling.v1.Scale"},
-        {"eviction", "policy", "policy/v1", "Eviction", "policy.v1.Eviction"},
-        {"binding", "", "v1", "Binding", "core.v1.Binding"},
-        {"token", "authentication.k8s.io", "authentication.k8s.io/v1", "TokenRequest",
-         "authentication.v1.TokenRequest"},
-        {"exec", "", "v1", "PodExecOptions", NULL},
-        {"attach", "", "v1", "PodAttachOptions", NULL},
-        {"portforward", "", "v1", "PodPortForwardOptions", NULL},
+        {.subresource = "scale",
+         .group = "autoscaling",
+         .api_version = "autoscaling/v1",
+         .kind = "Scale",
+         .type = "autoscaling.v1.Scale"},
+        {.subresource = "eviction",
+         .group = "policy",
+         .api_version = "policy/v1",
+         .kind = "Eviction",
+         .type = "policy.v1.Eviction"},
+        {.subresource = "binding",
+         .group = "",
+         .api_version = "v1",
+         .kind = "Binding",
+         .type = "core.v1.Binding"},
+        {.subresource = "token",
+         .group = "authentication.k8s.io",
+         .api_version = "authentication.k8s.io/v1",
+         .kind = "TokenRequest",
+         .type = "authentication.v1.TokenRequest"},
+        {.subresource = "exec", .group = "", .api_version = "v1", .kind = "PodExecOptions"},
+        {.subresource = "attach", .group = "", .api_version = "v1", .kind = "PodAttachOptions"},
+        {.subresource = "portforward",
+         .group = "",
+         .api_version = "v1",
+         .kind = "PodPortForwardOptions"},
     };
     static const struct subresource_kind proxies[] = {
-        {"proxy", "", "v1", "PodProxyOptions", NULL},
-        {"proxy", "", "v1", "ServiceProxyOptions", NULL},
-        {"proxy", "", "v1", "NodeProxyOptions", NULL},
+        {.subresource = "proxy", .group = "", .api_version = "v1", .kind = "PodProxyOptions"},
+        {.subresource = "proxy", .group = "", .api_version = "v1", .kind = "ServiceProxyOptions"},
+        {.subresource = "proxy", .group = "", .api_version = "v1", .kind = "NodeProxyOptions"},
     };
     for (size_t i = 0; r->subresource && i < COUNT_OF(kinds); i++)
         if (strcmp(kinds[i].subresource, r->subresource) == 0) return &kinds[i];

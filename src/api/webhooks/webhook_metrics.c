@@ -13,11 +13,16 @@ enum { SERIES_MAX = 2000 }; /* of each metric: names of webhooks may come and go
 static const struct {
     const char *name, *type, *help;
 } metrics[] = {
-    {PREFIX "admission_duration_seconds", "histogram", "How long webhooks take."},
-    {PREFIX "request_total", "counter", "Calls of webhooks."},
-    {PREFIX "rejection_count", "counter",
-     "Requests that were refused by webhooks, or for want of their answer."},
-    {PREFIX "fail_open_count", "counter", "Failed calls of webhooks that were passed over."},
+    {.name = PREFIX "admission_duration_seconds",
+     .type = "histogram",
+     .help = "How long webhooks take."},
+    {.name = PREFIX "request_total", .type = "counter", .help = "Calls of webhooks."},
+    {.name = PREFIX "rejection_count",
+     .type = "counter",
+     .help = "Requests that were refused by webhooks, or for want of their answer."},
+    {.name = PREFIX "fail_open_count",
+     .type = "counter",
+     .help = "Failed calls of webhooks that were passed over."},
 };
 enum { DURATION, REQUESTS, REJECTIONS, FAIL_OPEN, METRICS };
 

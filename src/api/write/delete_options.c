@@ -68,9 +68,9 @@ static bool options_propagation(struct request *r, struct mp body, struct delete
     static const struct {
         const char *name;
         enum propagation propagation;
-    } names[] = {{"Background", PROPAGATION_BACKGROUND},
-                 {"Foreground", PROPAGATION_FOREGROUND},
-                 {"Orphan", PROPAGATION_ORPHAN}};
+    } names[] = {{.name = "Background", .propagation = PROPAGATION_BACKGROUND},
+                 {.name = "Foreground", .propagation = PROPAGATION_FOREGROUND},
+                 {.name = "Orphan", .propagation = PROPAGATION_ORPHAN}};
     struct str text = options_param(r, body, "propagationPolicy");
     if (!text.p) text = mp_str(mp_get(body, "propagationPolicy"));
     if (options_orphan(r, body, o) && text.p)

@@ -394,10 +394,10 @@ static bool mutate_patch_type(struct request *r, struct mutation *m)
     static const struct {
         const char *media;
         enum mutation_how how;
-    } types[] = {{"application/json-patch+json", MUTATE_JSON},
-                 {"application/merge-patch+json", MUTATE_MERGE},
-                 {"application/strategic-merge-patch+json", MUTATE_STRATEGIC},
-                 {"application/apply-patch+yaml", MUTATE_APPLY}};
+    } types[] = {{.media = "application/json-patch+json", .how = MUTATE_JSON},
+                 {.media = "application/merge-patch+json", .how = MUTATE_MERGE},
+                 {.media = "application/strategic-merge-patch+json", .how = MUTATE_STRATEGIC},
+                 {.media = "application/apply-patch+yaml", .how = MUTATE_APPLY}};
     struct str header = http_header(r->x, "Content-Type");
     struct media media = {0};
     media_next(&header, &media);

@@ -16,27 +16,39 @@ struct access_options { /* NULL: not given */
 
 /* Rows for OPTIONS_PARSE; `a` is a struct access_options. */
 #define ACCESS_OPTIONS(a)                                                                          \
-    {"kubeconfig", OPTION_TEXT, &(a).kubeconfig,                                                   \
-     "FILE  how to reach the cluster (default: $KUBECONFIG, then ~/.kube/config)", false},         \
-        {"context", OPTION_TEXT, &(a).context, "NAME  this context of the kubeconfig", false},     \
-        {"cluster", OPTION_TEXT, &(a).cluster, "NAME  this cluster of the kubeconfig", false},     \
-        {"server", OPTION_TEXT, &(a).server,                                                       \
-         "URL  ask this master, such as https://192.0.2.1:6443", false},                           \
-        {"s", OPTION_TEXT, &(a).server, "URL  the same as --server", false},                       \
-        {"token", OPTION_TEXT, &(a).token, "TOKEN  bearer token instead of the user's", false},    \
-        {"certificate-authority", OPTION_TEXT, &(a).ca,                                            \
-         "FILE  certificate of the authority that the master's is checked with", false},           \
-        {"client-certificate", OPTION_TEXT, &(a).cert, "FILE  certificate instead of the user's",  \
-         false},                                                                                   \
-        {"client-key", OPTION_TEXT, &(a).key, "FILE  its private key", false},                     \
-        {"tls-server-name", OPTION_TEXT, &(a).tls_server_name,                                     \
-         "NAME  name in the master's certificate, if not that of --server", false},                \
-        {"insecure-skip-tls-verify", OPTION_FLAG, &(a).insecure,                                   \
-         "do not check the master's certificate", false},                                          \
-        {"as", OPTION_TEXT, &(a).as, "USER  act as this user", false},                             \
+    {.name = "kubeconfig",                                                                         \
+     OPTION_IN((a).kubeconfig),                                                                    \
+     .help = "FILE  how to reach the cluster (default: $KUBECONFIG, then ~/.kube/config)"},        \
+        {.name = "context",                                                                        \
+         OPTION_IN((a).context),                                                                   \
+         .help = "NAME  this context of the kubeconfig"},                                          \
+        {.name = "cluster",                                                                        \
+         OPTION_IN((a).cluster),                                                                   \
+         .help = "NAME  this cluster of the kubeconfig"},                                          \
+        {.name = "server",                                                                         \
+         OPTION_IN((a).server),                                                                    \
+         .help = "URL  ask this master, such as https://192.0.2.1:6443"},                          \
+        {.name = "s", OPTION_IN((a).server), .help = "URL  the same as --server"},                 \
+        {.name = "token",                                                                          \
+         OPTION_IN((a).token),                                                                     \
+         .help = "TOKEN  bearer token instead of the user's"},                                     \
+        {.name = "certificate-authority",                                                          \
+         OPTION_IN((a).ca),                                                                        \
+         .help = "FILE  certificate of the authority that the master's is checked with"},          \
+        {.name = "client-certificate",                                                             \
+         OPTION_IN((a).cert),                                                                      \
+         .help = "FILE  certificate instead of the user's"},                                       \
+        {.name = "client-key", OPTION_IN((a).key), .help = "FILE  its private key"},               \
+        {.name = "tls-server-name",                                                                \
+         OPTION_IN((a).tls_server_name),                                                           \
+         .help = "NAME  name in the master's certificate, if not that of --server"},               \
+        {.name = "insecure-skip-tls-verify",                                                       \
+         OPTION_IN((a).insecure),                                                                  \
+         .help = "do not check the master's certificate"},                                         \
+        {.name = "as", OPTION_IN((a).as), .help = "USER  act as this user"},                       \
     {                                                                                              \
-        "as-group", OPTION_LIST, &(a).as_groups,                                                   \
-            "GROUP  and as a member of this group; may be repeated", false                         \
+        .name = "as-group", OPTION_IN((a).as_groups),                                              \
+        .help = "GROUP  and as a member of this group; may be repeated"                            \
     }
 
 /* Finds the cluster and the credentials. *out belongs to `files`. */

@@ -14,8 +14,9 @@ enum { LIST_TIMEOUT_MS = 60000, LIST_SETTLE_S = 5 };
 static const struct {
     const char *name, *accept;
 } list_forms[LIST_FORMS] = {
-    {"JSON", "Accept: application/json\r\n"},
-    {"Table", "Accept: application/json;as=Table;v=v1;g=meta.k8s.io, application/json\r\n"},
+    {.name = "JSON", .accept = "Accept: application/json\r\n"},
+    {.name = "Table",
+     .accept = "Accept: application/json;as=Table;v=v1;g=meta.k8s.io, application/json\r\n"},
 };
 
 struct reading {

@@ -60,30 +60,31 @@ char *cluster_node_port_address(const struct cluster_dir *d, unsigned k)
     return loopback(d->settings.api_port + NODE_PORTS + k - 1);
 }
 
-#define NUMBER(member) offsetof(struct cluster_settings, member), 0
+#define NUMBER(member) .offset = offsetof(struct cluster_settings, member)
 #define TEXT(member)                                                                               \
-    offsetof(struct cluster_settings, member), sizeof((struct cluster_settings *)0)->member
+    .offset = offsetof(struct cluster_settings, member),                                           \
+    .text_size = sizeof((struct cluster_settings *)0)->member
 
 /* The lines of the file, but for the masters' options and the successors. */
 static const struct setting {
     const char *name;
     size_t offset, text_size; /* 0: a number */
 } settings[] = {
-    {"id", TEXT(id)},
-    {"masters", NUMBER(masters)},
-    {"nodes", NUMBER(nodes)},
-    {"sim-nodes", NUMBER(sim_nodes)},
-    {"api-port", NUMBER(api_port)},
-    {"runtime", TEXT(runtime)},
-    {"service-range", TEXT(service_range)},
-    {"pod-range", NUMBER(pod_range)},
-    {"started", NUMBER(started)},
-    {"forked", NUMBER(forked)},
-    {"joining", NUMBER(joining)},
-    {"vacant", NUMBER(vacant)},
-    {"changed", NUMBER(changed)},
-    {"founders", NUMBER(founders)},
-    {"last-founder", NUMBER(last_founder)},
+    {.name = "id", TEXT(id)},
+    {.name = "masters", NUMBER(masters)},
+    {.name = "nodes", NUMBER(nodes)},
+    {.name = "sim-nodes", NUMBER(sim_nodes)},
+    {.name = "api-port", NUMBER(api_port)},
+    {.name = "runtime", TEXT(runtime)},
+    {.name = "service-range", TEXT(service_range)},
+    {.name = "pod-range", NUMBER(pod_range)},
+    {.name = "started", NUMBER(started)},
+    {.name = "forked", NUMBER(forked)},
+    {.name = "joining", NUMBER(joining)},
+    {.name = "vacant", NUMBER(vacant)},
+    {.name = "changed", NUMBER(changed)},
+    {.name = "founders", NUMBER(founders)},
+    {.name = "last-founder", NUMBER(last_founder)},
 };
 enum { SETTINGS = COUNT_OF(settings), ALWAYS_WRITTEN = 6 }; /* the first ones */
 

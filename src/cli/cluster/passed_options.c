@@ -89,7 +89,7 @@ struct option_rows *passed_options_rows(enum passing_verb verb)
     for (size_t i = 0; i < COUNT; i++) {
         if (!table[i].meanings[verb]) continue;
         items[rows.count] = *master_row(i);
-        items[rows.count++].meaning = table[i].meanings[verb];
+        items[rows.count++].help = table[i].meanings[verb];
     }
     return &rows;
 }

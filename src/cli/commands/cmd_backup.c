@@ -174,23 +174,35 @@ static int cmd_backup(int argc, char **argv)
 {
     struct backup_args w = {0};
     const struct option_row rows[] = {
-        {"to", OPTION_TEXT, &w.to, "PATH  the backup, a directory that does not exist yet", true},
-        {"dir", OPTION_TEXT, &w.dir,
-         "DIR  read the files of this cluster, or of this master (no master is asked)", false},
-        {"server", OPTION_TEXT, &w.server, "URL  ask this master, such as https://192.0.2.1:6443",
-         false},
-        {"kubeconfig", OPTION_TEXT, &w.kubeconfig,
-         "FILE  ask its master (default: this machine's master, else $KUBECONFIG, then "
-         "~/.kube/config)",
-         false},
-        {"context", OPTION_TEXT, &w.context, "NAME  this context of the kubeconfig", false},
-        {"ca", OPTION_TEXT, &w.ca, "FILE  certificate of the cluster's CA, for --server", false},
-        {"cert", OPTION_TEXT, &w.cert, "FILE  certificate of an administrator, for --server",
-         false},
-        {"key", OPTION_TEXT, &w.key, "FILE  its private key", false},
-        {"since", OPTION_TEXT, &w.since,
-         "REV  keep the past only from about this revision or time on (default: all of it)", false},
-        {"no-history", OPTION_FLAG, &w.no_history, "keep the state, and little or no past", false},
+        {.name = "to",
+         OPTION_IN(w.to),
+         .help = "PATH  the backup, a directory that does not exist yet",
+         .required = true},
+        {.name = "dir",
+         OPTION_IN(w.dir),
+         .help = "DIR  read the files of this cluster, or of this master (no master is asked)"},
+        {.name = "server",
+         OPTION_IN(w.server),
+         .help = "URL  ask this master, such as https://192.0.2.1:6443"},
+        {.name = "kubeconfig",
+         OPTION_IN(w.kubeconfig),
+         .help = "FILE  ask its master (default: this machine's master, else $KUBECONFIG, then "
+                 "~/.kube/config)"},
+        {.name = "context", OPTION_IN(w.context), .help = "NAME  this context of the kubeconfig"},
+        {.name = "ca",
+         OPTION_IN(w.ca),
+         .help = "FILE  certificate of the cluster's CA, for --server"},
+        {.name = "cert",
+         OPTION_IN(w.cert),
+         .help = "FILE  certificate of an administrator, for --server"},
+        {.name = "key", OPTION_IN(w.key), .help = "FILE  its private key"},
+        {.name = "since",
+         OPTION_IN(w.since),
+         .help =
+             "REV  keep the past only from about this revision or time on (default: all of it)"},
+        {.name = "no-history",
+         OPTION_IN(w.no_history),
+         .help = "keep the state, and little or no past"},
     };
     int rc = OPTIONS_PARSE("backup", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;

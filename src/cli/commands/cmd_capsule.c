@@ -83,16 +83,22 @@ static int cmd_capsule(int argc, char **argv)
     const char *path = NULL;
     const struct option_row rows[] = {
         NAMESPACE_OPTIONS(w, "NAME  the namespace"),
-        {"since", OPTION_TEXT, &w.since,
-         "TIME  the beginning, such as 3h (ago), 03:12, or a revision", true},
-        {"until", OPTION_TEXT, &w.until, "TIME  the end (default: now)", false},
-        {"out", OPTION_TEXT, &path, "FILE  the capsule; it does not exist yet", true},
-        {"mask", OPTION_LIST, &words,
-         "TEXT  is masked too, wherever it stands as a word; may be repeated", false},
-        {"from", OPTION_TEXT, &w.from,
-         "DIR  a local cluster, the directory of a master, or a backup (default: ask the cluster "
-         "of the kubeconfig)",
-         false},
+        {.name = "since",
+         OPTION_IN(w.since),
+         .help = "TIME  the beginning, such as 3h (ago), 03:12, or a revision",
+         .required = true},
+        {.name = "until", OPTION_IN(w.until), .help = "TIME  the end (default: now)"},
+        {.name = "out",
+         OPTION_IN(path),
+         .help = "FILE  the capsule; it does not exist yet",
+         .required = true},
+        {.name = "mask",
+         OPTION_IN(words),
+         .help = "TEXT  is masked too, wherever it stands as a word; may be repeated"},
+        {.name = "from",
+         OPTION_IN(w.from),
+         .help = "DIR  a local cluster, the directory of a master, or a backup (default: ask the "
+                 "cluster of the kubeconfig)"},
         ACCESS_OPTIONS(w.access),
     };
     int rc = OPTIONS_PARSE("capsule", about, rows, argc, argv, NULL);

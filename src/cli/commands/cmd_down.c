@@ -11,9 +11,10 @@ static int cmd_down(int argc, char **argv)
     const char *dir = NULL;
     bool leave = false;
     const struct option_row rows[] = {
-        {"dir", OPTION_TEXT, &dir, "DIR  the cluster's directory", true},
-        {"leave-containers", OPTION_FLAG, &leave,
-         "keep the containers running; 'logship up' takes them over again", false},
+        {.name = "dir", OPTION_IN(dir), .help = "DIR  the cluster's directory", .required = true},
+        {.name = "leave-containers",
+         OPTION_IN(leave),
+         .help = "keep the containers running; 'logship up' takes them over again"},
     };
     int rc = OPTIONS_PARSE("down", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;

@@ -23,10 +23,11 @@ int cmd_node_explain(int argc, char **argv)
     struct explain_question q = {.protocol = IPPROTO_TCP};
     int operands = 0;
     const struct option_row rows[] = {
-        {"dir", OPTION_TEXT, &dir, "DIR  the node's directory", true},
-        {"from", OPTION_TEXT, &q.from,
-         "CLIENT  an address, or a pod as NAMESPACE/NAME (default: the node itself)", false},
-        {"protocol", OPTION_TEXT, &protocol, "NAME  tcp (the default), udp or sctp", false},
+        {.name = "dir", OPTION_IN(dir), .help = "DIR  the node's directory", .required = true},
+        {.name = "from",
+         OPTION_IN(q.from),
+         .help = "CLIENT  an address, or a pod as NAMESPACE/NAME (default: the node itself)"},
+        {.name = "protocol", OPTION_IN(protocol), .help = "NAME  tcp (the default), udp or sctp"},
     };
     int rc = OPTIONS_PARSE("node explain", about, rows, argc, argv, &operands);
     if (rc) return rc > 0 ? 0 : 2;

@@ -210,19 +210,23 @@ static int cmd_fork(int argc, char **argv)
             return cmd_fork_replay(argc, argv);
     struct fork_args w = {.wanted.secret_names = true};
     const struct option_row rows[] = {
-        {"dir", OPTION_TEXT, &w.dir, "DIR  the sandbox, a directory that does not exist yet", true},
-        {"at", OPTION_TEXT, &w.wanted.until,
-         "TIME  such as 10m (ago), 03:12, 2026-01-31T03:12:00Z, or a revision (default: now)",
-         false},
-        {"from", OPTION_TEXT, &w.wanted.from, FORK_FROM_MEANING, false},
+        {.name = "dir",
+         OPTION_IN(w.dir),
+         .help = "DIR  the sandbox, a directory that does not exist yet",
+         .required = true},
+        {.name = "at",
+         OPTION_IN(w.wanted.until),
+         .help =
+             "TIME  such as 10m (ago), 03:12, 2026-01-31T03:12:00Z, or a revision (default: now)"},
+        {.name = "from", OPTION_IN(w.wanted.from), .help = FORK_FROM_MEANING},
         NAMESPACE_OPTIONS(
             w.wanted, "NAME  only this namespace, as far as you may list it (default: the whole "
                       "cluster, for administrators)"),
-        {"", OPTION_ROWS, passed_options_rows(PASSED_BY_FORK), "", false},
-        {"api-port", OPTION_NUMBER, &w.port,
-         "PORT  of the sandbox's API (default: a free one from 7443 on); PORT + 100 and PORT + 200 "
-         "are used, too",
-         false},
+        {.name = "", .type = OPTION_ROWS, .value = passed_options_rows(PASSED_BY_FORK), .help = ""},
+        {.name = "api-port",
+         OPTION_IN(w.port),
+         .help = "PORT  of the sandbox's API (default: a free one from 7443 on); PORT + 100 and "
+                 "PORT + 200 are used, too"},
         ACCESS_OPTIONS(w.wanted.access),
     };
     int rc = OPTIONS_PARSE("fork", about, rows, argc, argv, NULL);

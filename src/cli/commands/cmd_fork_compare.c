@@ -49,10 +49,11 @@ int cmd_fork_compare(int argc, char **argv)
 {
     const char *dir = NULL, *with = NULL;
     const struct option_row rows[] = {
-        {"dir", OPTION_TEXT, &dir, "DIR  the sandbox", true},
-        {"with", OPTION_TEXT, &with,
-         "DIR  another sandbox, or any local cluster (default: the sandbox at its beginning)",
-         false},
+        {.name = "dir", OPTION_IN(dir), .help = "DIR  the sandbox", .required = true},
+        {.name = "with",
+         OPTION_IN(with),
+         .help =
+             "DIR  another sandbox, or any local cluster (default: the sandbox at its beginning)"},
     };
     int rc = OPTIONS_PARSE("fork compare", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;

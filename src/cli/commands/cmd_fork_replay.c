@@ -177,20 +177,24 @@ int cmd_fork_replay(int argc, char **argv)
 {
     static struct replay_args a = {.wanted.secret_names = true, .limit = 200};
     const struct option_row rows[] = {
-        {"replay", OPTION_TEXT, &a.wanted.since,
-         "TIME  the beginning, such as 7d (ago), 03:12, or a revision", true},
-        {"at", OPTION_TEXT, &a.wanted.until, "TIME  the end (default: now)", false},
-        {"filename", OPTION_LIST, &a.files,
-         "PATH  manifests to try: a file, a folder, or -; may be repeated", false},
-        {"f", OPTION_LIST, &a.files, "PATH  the same as --filename", false},
-        {"scoring-strategy", OPTION_TEXT, &a.strategy,
-         "NAME  to try: LeastAllocated or MostAllocated", false},
+        {.name = "replay",
+         OPTION_IN(a.wanted.since),
+         .help = "TIME  the beginning, such as 7d (ago), 03:12, or a revision",
+         .required = true},
+        {.name = "at", OPTION_IN(a.wanted.until), .help = "TIME  the end (default: now)"},
+        {.name = "filename",
+         OPTION_IN(a.files),
+         .help = "PATH  manifests to try: a file, a folder, or -; may be repeated"},
+        {.name = "f", OPTION_IN(a.files), .help = "PATH  the same as --filename"},
+        {.name = "scoring-strategy",
+         OPTION_IN(a.strategy),
+         .help = "NAME  to try: LeastAllocated or MostAllocated"},
         NAMESPACE_OPTIONS(
             a.wanted, "NAME  only this namespace, as far as you may list it (default: the whole "
                       "cluster, for administrators)"),
-        {"from", OPTION_TEXT, &a.wanted.from, FORK_FROM_MEANING, false},
-        {"limit", OPTION_NUMBER, &a.limit, "N  lines of the table (default: 200)", false},
-        {"o", OPTION_TEXT, &a.output, "json  for programs", false},
+        {.name = "from", OPTION_IN(a.wanted.from), .help = FORK_FROM_MEANING},
+        {.name = "limit", OPTION_IN(a.limit), .help = "N  lines of the table (default: 200)"},
+        {.name = "o", OPTION_IN(a.output), .help = "json  for programs"},
         ACCESS_OPTIONS(a.wanted.access),
     };
     int rc = OPTIONS_PARSE("fork --replay", about, rows, argc, argv, NULL);

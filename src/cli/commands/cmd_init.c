@@ -222,20 +222,26 @@ static int cmd_init(int argc, char **argv)
     static struct init_args w;
     struct error err = {0};
     const struct option_row rows[] = {
-        {"masters", OPTION_IN(w.masters),
-         "N  how many there are to be, for the commands that it prints (default: 1)", false},
-        {"cluster-cidr", OPTION_IN(w.pod_ranges),
-         "CIDR[,CIDR]  addresses of pods (default: 10.244.0.0/16)", false},
-        {"service-cluster-ip-range", OPTION_IN(w.service_ranges),
-         "CIDR[,CIDR]  addresses of Services (default: 10.96.0.0/12)", false},
-        {"legacy-behavior", OPTION_IN(w.legacy_behavior),
-         "MODE  disabled: behave as Kubernetes 1.36, without token Secrets and removed API "
-         "versions; enabled (the default): keep them",
-         false},
+        {.name = "masters",
+         OPTION_IN(w.masters),
+         .help = "N  how many there are to be, for the commands that it prints (default: 1)"},
+        {.name = "cluster-cidr",
+         OPTION_IN(w.pod_ranges),
+         .help = "CIDR[,CIDR]  addresses of pods (default: 10.244.0.0/16)"},
+        {.name = "service-cluster-ip-range",
+         OPTION_IN(w.service_ranges),
+         .help = "CIDR[,CIDR]  addresses of Services (default: 10.96.0.0/12)"},
+        {.name = "legacy-behavior",
+         OPTION_IN(w.legacy_behavior),
+         .help = "MODE  disabled: behave as Kubernetes 1.36, without token Secrets and removed API "
+                 "versions; enabled (the default): keep them"},
         MACHINE_OPTIONS(w.machine),
-        {"adopt", OPTION_IN(w.adopts), "take over this machine's master, which was set up by hand",
-         false},
-        {"restore", OPTION_IN(w.backup), "PATH  a backup, or the directory of a master", false},
+        {.name = "adopt",
+         OPTION_IN(w.adopts),
+         .help = "take over this machine's master, which was set up by hand"},
+        {.name = "restore",
+         OPTION_IN(w.backup),
+         .help = "PATH  a backup, or the directory of a master"},
     };
     int rc = OPTIONS_PARSE("init", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;

@@ -246,9 +246,10 @@ static int cmd_move(int argc, char **argv)
 {
     static struct machine m;
     struct error err = {0};
-    const struct option_row rows[] = {
-        {"address", OPTION_IN(m.address), "IP  the new one (default: found by its routes)", false},
-        MACHINE_DIR_OPTIONS(m)};
+    const struct option_row rows[] = {{.name = "address",
+                                       OPTION_IN(m.address),
+                                       .help = "IP  the new one (default: found by its routes)"},
+                                      MACHINE_DIR_OPTIONS(m)};
     int rc = OPTIONS_PARSE("move", about_move, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
     if (move_run(&m, &err)) return cli_fail("move", &err);

@@ -332,12 +332,30 @@ static const struct masters_verb {
     int least, most; /* operands */
     int (*run)(struct masters_args *w, struct error *err);
 } verbs[] = {
-    {"list", about_list, "takes no names", 0, 0, masters_list},
-    {"add", about_add, "give the address of the new master, HOST:PORT, or --dir", 0, 1,
-     masters_add},
-    {"remove", about_remove, "name the master, such as m4", 1, 1, masters_remove},
-    {"move", about_move, "name the master and its new address, such as m2 192.0.2.7:6543", 2, 2,
-     masters_move},
+    {.name = "list",
+     .about = about_list,
+     .usage = "takes no names",
+     .least = 0,
+     .most = 0,
+     .run = masters_list},
+    {.name = "add",
+     .about = about_add,
+     .usage = "give the address of the new master, HOST:PORT, or --dir",
+     .least = 0,
+     .most = 1,
+     .run = masters_add},
+    {.name = "remove",
+     .about = about_remove,
+     .usage = "name the master, such as m4",
+     .least = 1,
+     .most = 1,
+     .run = masters_remove},
+    {.name = "move",
+     .about = about_move,
+     .usage = "name the master and its new address, such as m2 192.0.2.7:6543",
+     .least = 2,
+     .most = 2,
+     .run = masters_move},
 };
 
 static const struct masters_verb *masters_verb(const char *name)
@@ -358,7 +376,7 @@ int cmd_masters(int argc, char **argv)
     struct masters_args w = {0};
     int words = 0;
     const struct option_row rows[] = {
-        {"dir", OPTION_TEXT, &w.dir, "DIR  the directory of a local cluster", false},
+        {.name = "dir", OPTION_IN(w.dir), .help = "DIR  the directory of a local cluster"},
         ACCESS_OPTIONS(w.access),
     };
     mem_auto char *name = mem_printf("master %s", verb->name);

@@ -144,8 +144,11 @@ int cmd_master_replace(int argc, char **argv)
     const char *dir = NULL;
     int words = 0;
     const struct option_row rows[] = {
-        {"dir", OPTION_TEXT, &dir, "DIR  the directory of a local cluster", false},
-        {"", OPTION_ROWS, passed_options_rows(PASSED_BY_REPLACE), "", false},
+        {.name = "dir", OPTION_IN(dir), .help = "DIR  the directory of a local cluster"},
+        {.name = "",
+         .type = OPTION_ROWS,
+         .value = passed_options_rows(PASSED_BY_REPLACE),
+         .help = ""},
     };
     int rc = OPTIONS_PARSE("master replace", about, rows, argc, argv, &words);
     if (rc) return rc > 0 ? 0 : 2;

@@ -195,9 +195,14 @@ static int cmd_restore(int argc, char **argv)
 {
     struct restore_args w = {0};
     const struct option_row rows[] = {
-        {"from", OPTION_TEXT, &w.from, "PATH  a backup, or the directory of a stopped master",
-         true},
-        {"dir", OPTION_TEXT, &w.dir, "DIR  where the new masters' data goes", true},
+        {.name = "from",
+         OPTION_IN(w.from),
+         .help = "PATH  a backup, or the directory of a stopped master",
+         .required = true},
+        {.name = "dir",
+         OPTION_IN(w.dir),
+         .help = "DIR  where the new masters' data goes",
+         .required = true},
     };
     int rc = OPTIONS_PARSE("restore", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;

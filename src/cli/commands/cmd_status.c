@@ -75,12 +75,15 @@ static int cmd_status(int argc, char **argv)
 {
     struct status_args a = {0};
     const struct option_row rows[] = {
-        {"dir", OPTION_TEXT, &a.dir, "DIR  the local cluster that 'logship up' keeps there", false},
-        {"output", OPTION_TEXT, &a.output, "FORMAT  json", false},
-        {"o", OPTION_TEXT, &a.output, "FORMAT  the same as --output", false},
-        {"user", OPTION_TEXT, &a.access.user, "NAME  this user of the kubeconfig", false},
-        {"request-timeout", OPTION_TEXT, &a.timeout,
-         "DURATION  how long to wait for each master (default: 10s; 0: no limit)", false},
+        {.name = "dir",
+         OPTION_IN(a.dir),
+         .help = "DIR  the local cluster that 'logship up' keeps there"},
+        {.name = "output", OPTION_IN(a.output), .help = "FORMAT  json"},
+        {.name = "o", OPTION_IN(a.output), .help = "FORMAT  the same as --output"},
+        {.name = "user", OPTION_IN(a.access.user), .help = "NAME  this user of the kubeconfig"},
+        {.name = "request-timeout",
+         OPTION_IN(a.timeout),
+         .help = "DURATION  how long to wait for each master (default: 10s; 0: no limit)"},
         ACCESS_OPTIONS(a.access),
     };
     int rc = OPTIONS_PARSE("status", about, rows, argc, argv, NULL);

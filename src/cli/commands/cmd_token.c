@@ -41,12 +41,12 @@ static int cmd_token(int argc, char **argv)
     struct token_args w = {.count = 1};
     int words = 0;
     const struct option_row rows[] = {
-        {"master", OPTION_IN(w.master), "create: for a master", false},
-        {"ttl", OPTION_IN(w.ttl),
-         "TIME  create: how long it lasts; 0: for ever (default: 24h; for a master 15m, at most "
-         "1h)",
-         false},
-        {"count", OPTION_IN(w.count), "N  create: so many (default: 1)", false},
+        {.name = "master", OPTION_IN(w.master), .help = "create: for a master"},
+        {.name = "ttl",
+         OPTION_IN(w.ttl),
+         .help = "TIME  create: how long it lasts; 0: for ever (default: 24h; for a master 15m, at "
+                 "most 1h)"},
+        {.name = "count", OPTION_IN(w.count), .help = "N  create: so many (default: 1)"},
         ACCESS_OPTIONS(w.access),
     };
     int rc = OPTIONS_PARSE("token", about, rows, argc, argv, &words);

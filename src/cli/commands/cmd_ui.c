@@ -34,8 +34,8 @@ static int cmd_ui(int argc, char **argv)
     bool quiet = false;
     const struct option_row rows[] = {
         ACCESS_OPTIONS(access),
-        {"port", OPTION_NUMBER, &port, "PORT  on 127.0.0.1 (default: any free one)", false},
-        {"no-browser", OPTION_FLAG, &quiet, "only print the address", false},
+        {.name = "port", OPTION_IN(port), .help = "PORT  on 127.0.0.1 (default: any free one)"},
+        {.name = "no-browser", OPTION_IN(quiet), .help = "only print the address"},
     };
     int links = 0, rc = OPTIONS_PARSE("ui", about, rows, argc, argv, &links);
     if (rc) return rc > 0 ? 0 : 2;

@@ -221,29 +221,40 @@ static int cmd_up(int argc, char **argv)
     struct settings_given *given = &w.given;
     const struct option_row *range = options_find(master_rows, str_of("service-cluster-ip-range"));
     const struct option_row rows[] = {
-        {"dir", OPTION_TEXT, &w.dir, "DIR  the cluster's directory; created if it does not exist",
-         true},
-        {"masters", OPTION_NUMBER, &given->masters,
-         "N  number of masters (default: 3); cannot be changed later", false},
-        {"nodes", OPTION_NUMBER, &given->nodes,
-         "N  number of nodes that run pods (default: 2); more can be added later", false},
-        {"runtime", OPTION_TEXT, &given->runtime,
-         "NAME  of these nodes: oci (containers, the default) or sim (simulated)", false},
-        {"sim-nodes", OPTION_NUMBER, &given->sim_nodes,
-         "N  number of additional, simulated nodes (default: 0)", false},
-        {"sim-delay-ms", OPTION_IN(w.sim_delay),
-         "MS  time that simulated pods take to start (default: 0)", false},
-        {"api-port", OPTION_NUMBER, &given->api_port,
-         "PORT  of the first master's API (default: 6443); PORT + 100 and PORT + 200 are used, too",
-         false},
-        {"", OPTION_ROWS, passed_options_rows(PASSED_BY_UP), "", false},
-        {range->name, range->type, range->value,
-         "CIDR[,CIDR]  from which Services get their addresses, as for 'logship master'. With an "
-         "IPv6 range, pods of new nodes get IPv6 addresses, too. Kept for later starts",
-         false},
-        {"detach", OPTION_FLAG, &w.detach,
-         "return when the nodes have joined, or after 30 s; without it, stop the cluster at Ctrl-C",
-         false},
+        {.name = "dir",
+         OPTION_IN(w.dir),
+         .help = "DIR  the cluster's directory; created if it does not exist",
+         .required = true},
+        {.name = "masters",
+         OPTION_IN(given->masters),
+         .help = "N  number of masters (default: 3); cannot be changed later"},
+        {.name = "nodes",
+         OPTION_IN(given->nodes),
+         .help = "N  number of nodes that run pods (default: 2); more can be added later"},
+        {.name = "runtime",
+         OPTION_IN(given->runtime),
+         .help = "NAME  of these nodes: oci (containers, the default) or sim (simulated)"},
+        {.name = "sim-nodes",
+         OPTION_IN(given->sim_nodes),
+         .help = "N  number of additional, simulated nodes (default: 0)"},
+        {.name = "sim-delay-ms",
+         OPTION_IN(w.sim_delay),
+         .help = "MS  time that simulated pods take to start (default: 0)"},
+        {.name = "api-port",
+         OPTION_IN(given->api_port),
+         .help = "PORT  of the first master's API (default: 6443); PORT + 100 and PORT + 200 are "
+                 "used, too"},
+        {.name = "", .type = OPTION_ROWS, .value = passed_options_rows(PASSED_BY_UP), .help = ""},
+        {.name = range->name,
+         .type = range->type,
+         .value = range->value,
+         .help =
+             "CIDR[,CIDR]  from which Services get their addresses, as for 'logship master'. With "
+             "an IPv6 range, pods of new nodes get IPv6 addresses, too. Kept for later starts"},
+        {.name = "detach",
+         OPTION_IN(w.detach),
+         .help = "return when the nodes have joined, or after 30 s; without it, stop the cluster "
+                 "at Ctrl-C"},
     };
     int rc = OPTIONS_PARSE("up", about_up, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;

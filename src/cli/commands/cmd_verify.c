@@ -129,20 +129,26 @@ static int cmd_verify(int argc, char **argv)
 {
     struct verify_args w = {0};
     const struct option_row rows[] = {
-        {"dir", OPTION_TEXT, &w.dir, "DIR  directory of a cluster, of one master, or a backup",
-         false},
-        {"master", OPTION_TEXT, &w.master, "NAME  check only this master, such as m1", false},
-        {"sign", OPTION_TEXT, &w.sign,
-         "FILE  print the head of the chain, signed with this private key; all else goes to stderr",
-         false},
-        {"anchor", OPTION_TEXT, &w.anchor,
-         "FILE  compare with the signed heads in this file, and say what was changed since", false},
-        {"public-key", OPTION_TEXT, &w.public_key, "FILE  the key that must have signed them",
-         false},
-        {"export", OPTION_FLAG, &w.export,
-         "print all events before the signed head, for tools/check_export.py", false},
-        {"since", OPTION_TEXT, &w.since, "REV  export from this revision or time on", false},
-        {"until", OPTION_TEXT, &w.until, "REV  export up to this revision or time", false},
+        {.name = "dir",
+         OPTION_IN(w.dir),
+         .help = "DIR  directory of a cluster, of one master, or a backup"},
+        {.name = "master", OPTION_IN(w.master), .help = "NAME  check only this master, such as m1"},
+        {.name = "sign",
+         OPTION_IN(w.sign),
+         .help = "FILE  print the head of the chain, signed with this private key; all else goes "
+                 "to stderr"},
+        {.name = "anchor",
+         OPTION_IN(w.anchor),
+         .help =
+             "FILE  compare with the signed heads in this file, and say what was changed since"},
+        {.name = "public-key",
+         OPTION_IN(w.public_key),
+         .help = "FILE  the key that must have signed them"},
+        {.name = "export",
+         OPTION_IN(w.export),
+         .help = "print all events before the signed head, for tools/check_export.py"},
+        {.name = "since", OPTION_IN(w.since), .help = "REV  export from this revision or time on"},
+        {.name = "until", OPTION_IN(w.until), .help = "REV  export up to this revision or time"},
         ACCESS_OPTIONS(w.access),
     };
     int rc = OPTIONS_PARSE("verify", about, rows, argc, argv, NULL);

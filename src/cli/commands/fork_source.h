@@ -36,9 +36,9 @@ int fork_source_extract(const struct fork_request *wanted, struct capsule **out,
     "PATH  a local cluster, the directory of a master, a backup, or a capsule (default: ask the "  \
     "cluster of the kubeconfig)"
 #define NAMESPACE_OPTIONS(w, meaning)                                                              \
-    {"namespace", OPTION_TEXT, &(w).ns, meaning, false},                                           \
+    {.name = "namespace", OPTION_IN((w).ns), .help = meaning},                                     \
     {                                                                                              \
-        "n", OPTION_TEXT, &(w).ns, "NAME  the same as --namespace", false                          \
+        .name = "n", OPTION_IN((w).ns), .help = "NAME  the same as --namespace"                    \
     }
 
 #endif

@@ -10,11 +10,11 @@
 
 static const struct {
     const char *word, *key;
-} outcomes[TRIAL_OUTCOMES] = {{"refused", "refused"},
-                              {"warned", "warned"},
-                              {"changed", "changed"},
-                              {"placed elsewhere", "placedElsewhere"},
-                              {"without a node", "withoutNode"}};
+} outcomes[TRIAL_OUTCOMES] = {{.word = "refused", .key = "refused"},
+                              {.word = "warned", .key = "warned"},
+                              {.word = "changed", .key = "changed"},
+                              {.word = "placed elsewhere", .key = "placedElsewhere"},
+                              {.word = "without a node", .key = "withoutNode"}};
 
 void capsule_put_hidden(const struct capsule_head *head, struct buf *out)
 {

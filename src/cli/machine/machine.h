@@ -32,32 +32,41 @@ struct machine {
 };
 
 #define MACHINE_DIR_OPTIONS(m)                                                                     \
-    {"config-dir", OPTION_IN((m).config_dir),                                                      \
-     "DIR  for options, keys and certificates (default: " MACHINE_CONFIG_DIR                       \
-     "); with another one, systemd is not used",                                                   \
-     false},                                                                                       \
+    {.name = "config-dir",                                                                         \
+     OPTION_IN((m).config_dir),                                                                    \
+     .help = "DIR  for options, keys and certificates (default: " MACHINE_CONFIG_DIR               \
+             "); with another one, systemd is not used"},                                          \
     {                                                                                              \
-        "data-dir", OPTION_IN((m).data_dir), "DIR  for data (default: " MACHINE_DATA_DIR ")",      \
-            false                                                                                  \
+        .name = "data-dir", OPTION_IN((m).data_dir),                                               \
+        .help = "DIR  for data (default: " MACHINE_DATA_DIR ")"                                    \
     }
 #define MACHINE_OPTIONS(m)                                                                         \
-    {"address", OPTION_IN((m).address),                                                            \
-     "IP  at which other machines reach this one (default: found by its routes)", false},          \
-        {"name", OPTION_IN((m).name), "NAME  of its node (default: its host name)", false},        \
-        {"no-node", OPTION_IN((m).no_node), "a master that runs no pods", false},                  \
-        {"api-port", OPTION_IN((m).api_port), "PORT  of a master's API (default: 6443)", false},   \
-        {"tls-san", OPTION_IN((m).names),                                                          \
-         "NAME  another name or address for a master's certificate, such as that of a load "       \
-         "balancer; may be repeated",                                                              \
-         false},                                                                                   \
-        {"allow-range-overlap", OPTION_IN((m).allows_range_overlap),                               \
-         "go on although the pod or Service range contains an address, a gateway or a name "       \
-         "server of this machine",                                                                 \
-         false},                                                                                   \
-        {"master-arg", OPTION_IN((m).master_words),                                                \
-         "OPTION  for 'logship master', as in --master-arg=--edges=2; may be repeated", false},    \
-        {"node-arg", OPTION_IN((m).node_words),                                                    \
-         "OPTION  for 'logship node', as in --node-arg=--label=zone=a; may be repeated", false},   \
+    {.name = "address",                                                                            \
+     OPTION_IN((m).address),                                                                       \
+     .help = "IP  at which other machines reach this one (default: found by its routes)"},         \
+        {.name = "name",                                                                           \
+         OPTION_IN((m).name),                                                                      \
+         .help = "NAME  of its node (default: its host name)"},                                    \
+        {.name = "no-node", OPTION_IN((m).no_node), .help = "a master that runs no pods"},         \
+        {.name = "api-port",                                                                       \
+         OPTION_IN((m).api_port),                                                                  \
+         .help = "PORT  of a master's API (default: 6443)"},                                       \
+        {.name = "tls-san",                                                                        \
+         OPTION_IN((m).names),                                                                     \
+         .help =                                                                                   \
+             "NAME  another name or address for a master's certificate, such as that of a load "   \
+             "balancer; may be repeated"},                                                         \
+        {.name = "allow-range-overlap",                                                            \
+         OPTION_IN((m).allows_range_overlap),                                                      \
+         .help =                                                                                   \
+             "go on although the pod or Service range contains an address, a gateway or a name "   \
+             "server of this machine"},                                                            \
+        {.name = "master-arg",                                                                     \
+         OPTION_IN((m).master_words),                                                              \
+         .help = "OPTION  for 'logship master', as in --master-arg=--edges=2; may be repeated"},   \
+        {.name = "node-arg",                                                                       \
+         OPTION_IN((m).node_words),                                                                \
+         .help = "OPTION  for 'logship node', as in --node-arg=--label=zone=a; may be repeated"},  \
         MACHINE_DIR_OPTIONS(m)
 
 /* Reads the files of options that there are, and writes nothing. */

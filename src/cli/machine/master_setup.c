@@ -225,9 +225,9 @@ int master_setup_make_keys(const struct machine *m, struct error *err)
     static const struct {
         const char *option;
         int (*save)(const struct machine *m, struct str text, struct error *err);
-    } kinds[KEY_KINDS] = {[KEYS_AUTHORITY] = {"--ca-key", make_authority},
-                          [KEYS_ACCOUNT] = {"--account-key", save_account_keys},
-                          [KEYS_SEAL] = {"--seal-key", save_seal_keys}};
+    } kinds[KEY_KINDS] = {[KEYS_AUTHORITY] = {.option = "--ca-key", .save = make_authority},
+                          [KEYS_ACCOUNT] = {.option = "--account-key", .save = save_account_keys},
+                          [KEYS_SEAL] = {.option = "--seal-key", .save = save_seal_keys}};
     int rc = 0;
     for (unsigned kind = 0; !rc && kind < KEY_KINDS; kind++) {
         buf_auto struct buf text = BUF_INIT;

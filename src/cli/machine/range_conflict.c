@@ -5,8 +5,9 @@ enum { ROUTE_BITS_MIN = 4 };
 
 static const struct {
     const char *name, *option;
-} uses[RANGE_USES] = {[RANGE_PODS] = {"pod", "--cluster-cidr"},
-                      [RANGE_SERVICES] = {"Service", "--service-cluster-ip-range"}};
+} uses[RANGE_USES] = {
+    [RANGE_PODS] = {.name = "pod", .option = "--cluster-cidr"},
+    [RANGE_SERVICES] = {.name = "Service", .option = "--service-cluster-ip-range"}};
 
 const char *range_option(enum range_use use)
 {

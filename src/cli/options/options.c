@@ -16,7 +16,7 @@ static void options_help(const char *verb, const char *about, const struct optio
     printf("usage: %s %s [options]\n\n%s\n\noptions:\n", cli_program, verb, about);
     for (size_t i = 0; i < count; i++) {
         char left[64];
-        const char *meaning = rows[i].meaning, *dashes = rows[i].name[1] ? "--" : "-";
+        const char *meaning = rows[i].help, *dashes = rows[i].name[1] ? "--" : "-";
         if (rows[i].type == OPTION_FLAG) {
             snprintf(left, sizeof left, "%s%s", dashes, rows[i].name);
         } else {

@@ -37,7 +37,7 @@ struct option_row {
     void *value;
     /* For --help, as "DIR  where everything is kept": the first word stands for the value. Flags have
      * no such word. */
-    const char *meaning;
+    const char *help;
     bool required;
 };
 
@@ -48,10 +48,10 @@ struct option_rows {
 
 /* Type and value of a row: a variable or member, whose type the compiler tells; or a function that reads it. */
 #define OPTION_IN(v)                                                                               \
-    _Generic((v), const char *: OPTION_TEXT, unsigned long: OPTION_NUMBER, unsigned long long: OPTION_NUMBER, \
-        unsigned: OPTION_UNSIGNED, bool: OPTION_FLAG, struct option_list: OPTION_LIST), &(v)
+    .type = _Generic((v), const char *: OPTION_TEXT, unsigned long: OPTION_NUMBER, unsigned long long: OPTION_NUMBER, \
+        unsigned: OPTION_UNSIGNED, bool: OPTION_FLAG, struct option_list: OPTION_LIST), .value = &(v)
 #define OPTION_READ_BY(function)                                                                   \
-    OPTION_READER, &(struct option_reader)                                                         \
+    .type = OPTION_READER, .value = &(struct option_reader)                                        \
     {                                                                                              \
         .read = (function)                                                                         \
     }

@@ -257,14 +257,23 @@ int past_verb_bisect(int argc, char **argv)
     struct bisect_args w = {.q.past = &w.past};
     int words = 0, own = 1;
     const struct option_row rows[] = {
-        {"good", OPTION_TEXT, &w.q.good, "TIME  a time or revision at which all was well", true},
-        {"bad", OPTION_TEXT, &w.q.bad, "TIME  a later one at which it was not (default: now)",
-         false},
-        {"for", OPTION_TEXT, &w.wait_for, "CONDITION  the condition, as for kubectl wait", false},
-        {"selector", OPTION_TEXT, &w.q.selector,
-         "LABELS  the objects of the type with these labels", false},
-        {"l", OPTION_TEXT, &w.q.selector, "LABELS  the same as --selector", false},
-        {"all", OPTION_FLAG, &w.every, "all objects of the type (default without a name)", false},
+        {.name = "good",
+         OPTION_IN(w.q.good),
+         .help = "TIME  a time or revision at which all was well",
+         .required = true},
+        {.name = "bad",
+         OPTION_IN(w.q.bad),
+         .help = "TIME  a later one at which it was not (default: now)"},
+        {.name = "for",
+         OPTION_IN(w.wait_for),
+         .help = "CONDITION  the condition, as for kubectl wait"},
+        {.name = "selector",
+         OPTION_IN(w.q.selector),
+         .help = "LABELS  the objects of the type with these labels"},
+        {.name = "l", OPTION_IN(w.q.selector), .help = "LABELS  the same as --selector"},
+        {.name = "all",
+         OPTION_IN(w.every),
+         .help = "all objects of the type (default without a name)"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

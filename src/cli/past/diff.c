@@ -130,10 +130,16 @@ int past_verb_diff(int argc, char **argv)
     bool no_consequences = false;
     int words = 0;
     const struct option_row rows[] = {
-        {"since", OPTION_TEXT, &since, "TIME  the earlier time or revision", true},
-        {"until", OPTION_TEXT, &until, "TIME  the later time or revision (default: now)", false},
-        {"no-consequences", OPTION_FLAG, &no_consequences,
-         "without objects that only controllers and nodes changed", false},
+        {.name = "since",
+         OPTION_IN(since),
+         .help = "TIME  the earlier time or revision",
+         .required = true},
+        {.name = "until",
+         OPTION_IN(until),
+         .help = "TIME  the later time or revision (default: now)"},
+        {.name = "no-consequences",
+         OPTION_IN(no_consequences),
+         .help = "without objects that only controllers and nodes changed"},
         PAST_OPTIONS(p),
     };
     struct error err = {0};

@@ -194,10 +194,12 @@ int past_verb_drift(int argc, char **argv)
 {
     struct drift_args w = {0};
     const struct option_row rows[] = {
-        {"filename", OPTION_LIST, &w.files, "FILE  manifests; may be repeated", false},
-        {"f", OPTION_LIST, &w.files, "FILE  the same as --filename", false},
-        {"recursive", OPTION_FLAG, &w.recursive, "also folders below those of --filename", false},
-        {"R", OPTION_FLAG, &w.recursive, "the same as --recursive", false},
+        {.name = "filename", OPTION_IN(w.files), .help = "FILE  manifests; may be repeated"},
+        {.name = "f", OPTION_IN(w.files), .help = "FILE  the same as --filename"},
+        {.name = "recursive",
+         OPTION_IN(w.recursive),
+         .help = "also folders below those of --filename"},
+        {.name = "R", OPTION_IN(w.recursive), .help = "the same as --recursive"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

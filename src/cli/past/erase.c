@@ -128,10 +128,13 @@ int past_verb_erase(int argc, char **argv)
     struct erase_args w = {0};
     int words = 0;
     const struct option_row rows[] = {
-        {"field", OPTION_LIST, &w.fields,
-         "FIELD  only this field, such as data.carol; may be repeated", false},
-        {"until", OPTION_TEXT, &w.until, "TIME  only versions up to this time or revision", false},
-        {"dry-run", OPTION_FLAG, &w.dry_run, "only say what would be erased", false},
+        {.name = "field",
+         OPTION_IN(w.fields),
+         .help = "FIELD  only this field, such as data.carol; may be repeated"},
+        {.name = "until",
+         OPTION_IN(w.until),
+         .help = "TIME  only versions up to this time or revision"},
+        {.name = "dry-run", OPTION_IN(w.dry_run), .help = "only say what would be erased"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

@@ -184,8 +184,8 @@ int past_verb_outages(int argc, char **argv)
     const char *since = NULL, *until = NULL;
     int words = 0;
     const struct option_row rows[] = {
-        {"since", OPTION_TEXT, &since, "TIME  from this time or revision on", false},
-        {"until", OPTION_TEXT, &until, "TIME  up to this time or revision", false},
+        {.name = "since", OPTION_IN(since), .help = "TIME  from this time or revision on"},
+        {.name = "until", OPTION_IN(until), .help = "TIME  up to this time or revision"},
         PAST_OPTIONS(p),
     };
     struct error err = {0};

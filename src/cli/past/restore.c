@@ -200,13 +200,16 @@ int past_verb_restore(int argc, char **argv)
     struct restore_args w = {0};
     int words = 0;
     const struct option_row rows[] = {
-        {"as-of", OPTION_TEXT, &w.as_of,
-         "TIME  as it was at this time or revision (default: before it was deleted)", false},
-        {"dry-run", OPTION_FLAG, &w.dry_run,
-         "only show what would be done, field by field; with -o yaml as manifests", false},
-        {"remove-added", OPTION_FLAG, &w.remove_added,
-         "of a namespace, also delete what was added since then; claims stay, with their data",
-         false},
+        {.name = "as-of",
+         OPTION_IN(w.as_of),
+         .help = "TIME  as it was at this time or revision (default: before it was deleted)"},
+        {.name = "dry-run",
+         OPTION_IN(w.dry_run),
+         .help = "only show what would be done, field by field; with -o yaml as manifests"},
+        {.name = "remove-added",
+         OPTION_IN(w.remove_added),
+         .help =
+             "of a namespace, also delete what was added since then; claims stay, with their data"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

@@ -93,13 +93,18 @@ int past_verb_search(int argc, char **argv)
     struct search_args w = {.past.verb = "past search", .limit = LIMIT};
     int words = 0;
     const struct option_row rows[] = {
-        {"since", OPTION_TEXT, &w.since,
-         "TIME  only in versions that were written from this time or revision on", false},
-        {"until", OPTION_TEXT, &w.until,
-         "TIME  only in versions that were written up to this time or revision", false},
-        {"limit", OPTION_NUMBER, &w.limit,
-         "N  stop after about so many finds (default: 1000; 0: never)", false},
-        {"continue", OPTION_TEXT, &w.past.resume, "PLACE  go on where a search has stopped", false},
+        {.name = "since",
+         OPTION_IN(w.since),
+         .help = "TIME  only in versions that were written from this time or revision on"},
+        {.name = "until",
+         OPTION_IN(w.until),
+         .help = "TIME  only in versions that were written up to this time or revision"},
+        {.name = "limit",
+         OPTION_IN(w.limit),
+         .help = "N  stop after about so many finds (default: 1000; 0: never)"},
+        {.name = "continue",
+         OPTION_IN(w.past.resume),
+         .help = "PLACE  go on where a search has stopped"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

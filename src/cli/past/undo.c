@@ -292,16 +292,23 @@ int past_verb_undo(int argc, char **argv)
     struct undo_args w = {0};
     int words = 0;
     const struct option_row rows[] = {
-        {"since", OPTION_TEXT, &w.since, "TIME  take back changes from this time or revision on",
-         true},
-        {"until", OPTION_TEXT, &w.until, "TIME  and up to this one (default: now)", false},
-        {"user", OPTION_LIST, &w.users, "NAME  only changes by this user; may be repeated", false},
-        {"not-user", OPTION_LIST, &w.spared,
-         "NAME  not those by this user, such as an operator; may be repeated", false},
-        {"request", OPTION_TEXT, &w.request, "ID  only changes of this request (Audit-Id)", false},
-        {"dry-run", OPTION_FLAG, &w.dry_run, "only show what would be done", false},
-        {"yes", OPTION_FLAG, &w.yes, "do not ask", false},
-        {"y", OPTION_FLAG, &w.yes, "the same as --yes", false},
+        {.name = "since",
+         OPTION_IN(w.since),
+         .help = "TIME  take back changes from this time or revision on",
+         .required = true},
+        {.name = "until", OPTION_IN(w.until), .help = "TIME  and up to this one (default: now)"},
+        {.name = "user",
+         OPTION_IN(w.users),
+         .help = "NAME  only changes by this user; may be repeated"},
+        {.name = "not-user",
+         OPTION_IN(w.spared),
+         .help = "NAME  not those by this user, such as an operator; may be repeated"},
+        {.name = "request",
+         OPTION_IN(w.request),
+         .help = "ID  only changes of this request (Audit-Id)"},
+        {.name = "dry-run", OPTION_IN(w.dry_run), .help = "only show what would be done"},
+        {.name = "yes", OPTION_IN(w.yes), .help = "do not ask"},
+        {.name = "y", OPTION_IN(w.yes), .help = "the same as --yes"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

@@ -144,11 +144,12 @@ static int user_actions_main(const char *verb, const char *about,
     struct user_actions_args w = {.past.verb = verb, .limit = LIMIT};
     int words = 0;
     const struct option_row rows[] = {
-        {"since", OPTION_TEXT, &w.since, "TIME  only from this time or revision on", false},
-        {"until", OPTION_TEXT, &w.until, "TIME  only up to this time or revision", false},
-        {"user", OPTION_TEXT, &w.user, "NAME  of this user", false},
-        {"limit", OPTION_NUMBER, &w.limit, "N  at most so many lines (default: 1000; 0: all)",
-         false},
+        {.name = "since", OPTION_IN(w.since), .help = "TIME  only from this time or revision on"},
+        {.name = "until", OPTION_IN(w.until), .help = "TIME  only up to this time or revision"},
+        {.name = "user", OPTION_IN(w.user), .help = "NAME  of this user"},
+        {.name = "limit",
+         OPTION_IN(w.limit),
+         .help = "N  at most so many lines (default: 1000; 0: all)"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

@@ -61,10 +61,13 @@ int past_verb_what_broke(int argc, char **argv)
     const char *since = NULL, *until = NULL;
     int words = 0;
     const struct option_row rows[] = {
-        {"since", OPTION_TEXT, &since,
-         "TIME  leave out troubles that were over before (default: an hour before --until)", false},
-        {"until", OPTION_TEXT, &until,
-         "TIME  as it was known at this time or revision (default: now)", false},
+        {.name = "since",
+         OPTION_IN(since),
+         .help =
+             "TIME  leave out troubles that were over before (default: an hour before --until)"},
+        {.name = "until",
+         OPTION_IN(until),
+         .help = "TIME  as it was known at this time or revision (default: now)"},
         PAST_OPTIONS(p),
     };
     struct error err = {0};

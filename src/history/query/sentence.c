@@ -142,9 +142,9 @@ static bool put_failure(const struct object *o, struct buf *out)
 {
     static const struct {
         const char *type, *status, *words;
-    } failures[] = {{"ReplicaFailure", "True", "lacks pods"},
-                    {"Progressing", "False", "does not come up"},
-                    {"Failed", "True", "failed"}};
+    } failures[] = {{.type = "ReplicaFailure", .status = "True", .words = "lacks pods"},
+                    {.type = "Progressing", .status = "False", .words = "does not come up"},
+                    {.type = "Failed", .status = "True", .words = "failed"}};
     enum { FAILURES = COUNT_OF(failures) };
     for (struct mp_iter it = mp_items(o ? status_path(o->status, "conditions") : (struct mp){0});
          mp_iter_next(&it);)

@@ -72,15 +72,17 @@ static int64_t count_restarts(struct mp object)
 
 enum { READY, REPLICAS };
 static const struct counter counters[] = {
-    [READY] = {"ready",
-               {"status.readyReplicas", "status.numberReady", "status.ready"},
-               count_ready},
-    [REPLICAS] = {"replicas", {"spec.replicas", "status.desiredNumberScheduled"}, count_one},
-    {"available", {"status.availableReplicas", "status.numberAvailable"}, NULL},
-    {"updated", {"status.updatedReplicas", "status.updatedNumberScheduled"}, NULL},
-    {"restarts", {NULL}, count_restarts},
-    {"endpoints", {NULL}, count_endpoints},
-    {"count", {NULL}, count_one},
+    [READY] = {.name = "ready",
+               .paths = {"status.readyReplicas", "status.numberReady", "status.ready"},
+               .count = count_ready},
+    [REPLICAS] = {.name = "replicas",
+                  .paths = {"spec.replicas", "status.desiredNumberScheduled"},
+                  .count = count_one},
+    {.name = "available", .paths = {"status.availableReplicas", "status.numberAvailable"}},
+    {.name = "updated", .paths = {"status.updatedReplicas", "status.updatedNumberScheduled"}},
+    {.name = "restarts", .paths = {NULL}, .count = count_restarts},
+    {.name = "endpoints", .paths = {NULL}, .count = count_endpoints},
+    {.name = "count", .paths = {NULL}, .count = count_one},
 };
 
 static int64_t count_in(const struct counter *c, struct mp object)
@@ -142,9 +144,13 @@ static int read_comparison(struct predicate *p, struct str text, struct error *e
     static const struct {
         const char *sign;
         unsigned accepts;
-    } signs[] = {{"==", EQUAL},        {"!=", LESS | GREATER}, {">=", GREATER | EQUAL},
-                 {"<=", LESS | EQUAL}, {"=", EQUAL},           {">", GREATER},
-                 {"<", LESS}};
+    } signs[] = {{.sign = "==", .accepts = EQUAL},
+                 {.sign = "!=", .accepts = LESS | GREATER},
+                 {.sign = ">=", .accepts = GREATER | EQUAL},
+                 {.sign = "<=", .accepts = LESS | EQUAL},
+                 {.sign = "=", .accepts = EQUAL},
+                 {.sign = ">", .accepts = GREATER},
+                 {.sign = "<", .accepts = LESS}};
     if (!text.n) return 0;
     for (size_t i = 0; !p->accepts && i < COUNT_OF(signs); i++)
         if (skip(&text, signs[i].sign)) p->accepts = signs[i].accepts;

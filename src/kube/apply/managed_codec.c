@@ -135,12 +135,12 @@ static void manager_write(const struct manager *m, struct buf *out)
         const char *key;
         struct str text;
     } texts[] = {
-        {"manager", m->name},
-        {"operation", m->applies ? STR("Apply") : STR("Update")},
-        {"apiVersion", m->api_version},
-        {"time", m->time},
-        {"fieldsType", STR("FieldsV1")},
-        {"subresource", m->subresource},
+        {.key = "manager", .text = m->name},
+        {.key = "operation", .text = m->applies ? STR("Apply") : STR("Update")},
+        {.key = "apiVersion", .text = m->api_version},
+        {.key = "time", .text = m->time},
+        {.key = "fieldsType", .text = STR("FieldsV1")},
+        {.key = "subresource", .text = m->subresource},
     };
     enum { TEXTS = COUNT_OF(texts) };
     uint32_t pairs = 1;

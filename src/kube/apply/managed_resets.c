@@ -6,19 +6,25 @@
 static const struct {
     const char *kind, *subresource, *paths;
 } exceptions[] = {
-    {"APIService", "status", "metadata,spec"},
-    {"CertificateSigningRequest", "approval", "spec,status.certificate"},
-    {"CertificateSigningRequest", "status", "spec,status.conditions"},
-    {"CustomResourceDefinition", "status", "metadata,spec"},
-    {"Deployment", "status", "metadata.labels,spec"},
-    {"FlowSchema", "status", "metadata,spec"},
-    {"Pod", "resize", ""},
-    {"Pod", "status", "metadata.deletionTimestamp,metadata.ownerReferences,spec"},
-    {"PriorityLevelConfiguration", "status", "metadata,spec"},
-    {"ResourceClaim", "status", "metadata,spec"},
-    {"ServiceCIDR", "status", "metadata,spec"},
-    {"ValidatingAdmissionPolicy", "status", "metadata,spec"},
-    {"VolumeAttachment", "status", "metadata,spec"},
+    {.kind = "APIService", .subresource = "status", .paths = "metadata,spec"},
+    {.kind = "CertificateSigningRequest",
+     .subresource = "approval",
+     .paths = "spec,status.certificate"},
+    {.kind = "CertificateSigningRequest",
+     .subresource = "status",
+     .paths = "spec,status.conditions"},
+    {.kind = "CustomResourceDefinition", .subresource = "status", .paths = "metadata,spec"},
+    {.kind = "Deployment", .subresource = "status", .paths = "metadata.labels,spec"},
+    {.kind = "FlowSchema", .subresource = "status", .paths = "metadata,spec"},
+    {.kind = "Pod", .subresource = "resize", .paths = ""},
+    {.kind = "Pod",
+     .subresource = "status",
+     .paths = "metadata.deletionTimestamp,metadata.ownerReferences,spec"},
+    {.kind = "PriorityLevelConfiguration", .subresource = "status", .paths = "metadata,spec"},
+    {.kind = "ResourceClaim", .subresource = "status", .paths = "metadata,spec"},
+    {.kind = "ServiceCIDR", .subresource = "status", .paths = "metadata,spec"},
+    {.kind = "ValidatingAdmissionPolicy", .subresource = "status", .paths = "metadata,spec"},
+    {.kind = "VolumeAttachment", .subresource = "status", .paths = "metadata,spec"},
 };
 
 const char *managed_reset_paths(const struct writer *w)

@@ -276,11 +276,21 @@ static struct cel_value list_sort(CEL_CALL)
 
 /* Functions of lists whose items have an order. */
 #define ORDERED_LIST(type)                                                                         \
-    {"isSorted", "list(" type ").() bool", list_is_sorted, CEL_COST_TRAVERSE, 0},                  \
-        {"min", "list(" type ").() " type, list_min, CEL_COST_TRAVERSE, 0},                        \
-        {"max", "list(" type ").() " type, list_max, CEL_COST_TRAVERSE, 0},                        \
+    {.name = "isSorted",                                                                           \
+     .signature = "list(" type ").() bool",                                                        \
+     .run = list_is_sorted,                                                                        \
+     .cost = CEL_COST_TRAVERSE},                                                                   \
+        {.name = "min",                                                                            \
+         .signature = "list(" type ").() " type,                                                   \
+         .run = list_min,                                                                          \
+         .cost = CEL_COST_TRAVERSE},                                                               \
+        {.name = "max",                                                                            \
+         .signature = "list(" type ").() " type,                                                   \
+         .run = list_max,                                                                          \
+         .cost = CEL_COST_TRAVERSE},                                                               \
     {                                                                                              \
-        "sort", "list(" type ").() list(" type ")", list_sort, CEL_COST_SORT, 34                   \
+        .name = "sort", .signature = "list(" type ").() list(" type ")", .run = list_sort,         \
+        .cost = CEL_COST_SORT, .since = 34                                                         \
     }
 
 const struct cel_function_row cel_library_lists[] = {
@@ -292,18 +302,64 @@ const struct cel_function_row cel_library_lists[] = {
     ORDERED_LIST("bytes"),
     ORDERED_LIST("timestamp"),
     ORDERED_LIST("duration"),
-    {"sum", "list(int).() int", list_sum_int, CEL_COST_TRAVERSE, 0},
-    {"sum", "list(uint).() uint", list_sum_uint, CEL_COST_TRAVERSE, 0},
-    {"sum", "list(double).() double", list_sum_double, CEL_COST_TRAVERSE, 0},
-    {"sum", "list(duration).() duration", list_sum_duration, CEL_COST_TRAVERSE, 0},
-    {"indexOf", "list(A).(A) int", list_index, CEL_COST_TRAVERSE, 0},
-    {"lastIndexOf", "list(A).(A) int", list_last_index, CEL_COST_TRAVERSE, 0},
-    {"includes", "list(A).(A) bool", list_includes, CEL_COST_TRAVERSE, 37},
-    {"lists.range", "(int) list(int)", list_range, CEL_COST_NEW_LIST, 34},
-    {"slice", "list(A).(int, int) list(A)", list_slice, CEL_COST_NEW_LIST, 34},
-    {"flatten", "list(list(A)).() list(A)", list_flatten, CEL_COST_FLATTEN, 34},
-    {"flatten", "list(dyn).(int) list(dyn)", list_flatten, CEL_COST_FLATTEN, 34},
-    {"reverse", "list(A).() list(A)", list_reverse, CEL_COST_NEW_LIST, 34},
-    {"distinct", "list(A).() list(A)", list_distinct, CEL_COST_SORT, 34},
+    {.name = "sum",
+     .signature = "list(int).() int",
+     .run = list_sum_int,
+     .cost = CEL_COST_TRAVERSE},
+    {.name = "sum",
+     .signature = "list(uint).() uint",
+     .run = list_sum_uint,
+     .cost = CEL_COST_TRAVERSE},
+    {.name = "sum",
+     .signature = "list(double).() double",
+     .run = list_sum_double,
+     .cost = CEL_COST_TRAVERSE},
+    {.name = "sum",
+     .signature = "list(duration).() duration",
+     .run = list_sum_duration,
+     .cost = CEL_COST_TRAVERSE},
+    {.name = "indexOf",
+     .signature = "list(A).(A) int",
+     .run = list_index,
+     .cost = CEL_COST_TRAVERSE},
+    {.name = "lastIndexOf",
+     .signature = "list(A).(A) int",
+     .run = list_last_index,
+     .cost = CEL_COST_TRAVERSE},
+    {.name = "includes",
+     .signature = "list(A).(A) bool",
+     .run = list_includes,
+     .cost = CEL_COST_TRAVERSE,
+     .since = 37},
+    {.name = "lists.range",
+     .signature = "(int) list(int)",
+     .run = list_range,
+     .cost = CEL_COST_NEW_LIST,
+     .since = 34},
+    {.name = "slice",
+     .signature = "list(A).(int, int) list(A)",
+     .run = list_slice,
+     .cost = CEL_COST_NEW_LIST,
+     .since = 34},
+    {.name = "flatten",
+     .signature = "list(list(A)).() list(A)",
+     .run = list_flatten,
+     .cost = CEL_COST_FLATTEN,
+     .since = 34},
+    {.name = "flatten",
+     .signature = "list(dyn).(int) list(dyn)",
+     .run = list_flatten,
+     .cost = CEL_COST_FLATTEN,
+     .since = 34},
+    {.name = "reverse",
+     .signature = "list(A).() list(A)",
+     .run = list_reverse,
+     .cost = CEL_COST_NEW_LIST,
+     .since = 34},
+    {.name = "distinct",
+     .signature = "list(A).() list(A)",
+     .run = list_distinct,
+     .cost = CEL_COST_SORT,
+     .since = 34},
     {0},
 };

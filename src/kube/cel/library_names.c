@@ -45,19 +45,19 @@ static const char *check_date_time(struct str s)
 }
 
 static const struct cel_format_rule rules[] = {
-    {"dns1123Label", name_check_dns_label, false},
-    {"dns1123Subdomain", name_check_dns_subdomain, false},
-    {"dns1035Label", name_check_dns_1035, false},
-    {"dns1123LabelPrefix", name_check_dns_label, true},
-    {"dns1123SubdomainPrefix", name_check_dns_subdomain, true},
-    {"dns1035LabelPrefix", name_check_dns_1035, true},
-    {"qualifiedName", name_check_qualified, false},
-    {"labelValue", name_check_label_value, false},
-    {"uri", check_uri, false},
-    {"uuid", check_uuid, false},
-    {"byte", check_byte, false},
-    {"date", check_date, false},
-    {"datetime", check_date_time, false},
+    {.name = "dns1123Label", .check = name_check_dns_label},
+    {.name = "dns1123Subdomain", .check = name_check_dns_subdomain},
+    {.name = "dns1035Label", .check = name_check_dns_1035},
+    {.name = "dns1123LabelPrefix", .check = name_check_dns_label, .is_prefix = true},
+    {.name = "dns1123SubdomainPrefix", .check = name_check_dns_subdomain, .is_prefix = true},
+    {.name = "dns1035LabelPrefix", .check = name_check_dns_1035, .is_prefix = true},
+    {.name = "qualifiedName", .check = name_check_qualified},
+    {.name = "labelValue", .check = name_check_label_value},
+    {.name = "uri", .check = check_uri},
+    {.name = "uuid", .check = check_uuid},
+    {.name = "byte", .check = check_byte},
+    {.name = "date", .check = check_date},
+    {.name = "datetime", .check = check_date_time},
 };
 
 static struct cel_value rule(unsigned i)
@@ -109,9 +109,10 @@ static struct cel_value format_validate(CEL_CALL)
     return cel_some(run, cel_list(messages.items, messages.count));
 }
 
-#define FORMAT(name, i)                                                                            \
+#define FORMAT(called, i)                                                                          \
     {                                                                                              \
-        "format." name, "() format", format_##i, CEL_COST_ONE, 31                                  \
+        .name = "format." called, .signature = "() format", .run = format_##i,                     \
+        .cost = CEL_COST_ONE, .since = 31                                                          \
     }
 
 const struct cel_function_row cel_library_names[] = {
@@ -128,8 +129,15 @@ const struct cel_function_row cel_library_names[] = {
     FORMAT("byte", 10),
     FORMAT("date", 11),
     FORMAT("datetime", 12),
-    {"format.named", "(string) optional(format)", format_named, CEL_COST_ONE, 31},
-    {"validate", "format.(string) optional(list(string))", format_validate, CEL_COST_FORMAT_RULE,
-     31},
+    {.name = "format.named",
+     .signature = "(string) optional(format)",
+     .run = format_named,
+     .cost = CEL_COST_ONE,
+     .since = 31},
+    {.name = "validate",
+     .signature = "format.(string) optional(list(string))",
+     .run = format_validate,
+     .cost = CEL_COST_FORMAT_RULE,
+     .since = 31},
     {0},
 };

@@ -210,30 +210,60 @@ static struct cel_value type_of_value(CEL_CALL)
 }
 
 #define ORDERED(type)                                                                              \
-    {"_<_", "(" type ", " type ") bool", less, CEL_COST_ONE, 0},                                   \
-        {"_<=_", "(" type ", " type ") bool", less_equal, CEL_COST_ONE, 0},                        \
-        {"_>_", "(" type ", " type ") bool", greater, CEL_COST_ONE, 0},                            \
+    {.name = "_<_", .signature = "(" type ", " type ") bool", .run = less, .cost = CEL_COST_ONE},  \
+        {.name = "_<=_",                                                                           \
+         .signature = "(" type ", " type ") bool",                                                 \
+         .run = less_equal,                                                                        \
+         .cost = CEL_COST_ONE},                                                                    \
+        {.name = "_>_",                                                                            \
+         .signature = "(" type ", " type ") bool",                                                 \
+         .run = greater,                                                                           \
+         .cost = CEL_COST_ONE},                                                                    \
     {                                                                                              \
-        "_>=_", "(" type ", " type ") bool", greater_equal, CEL_COST_ONE, 0                        \
+        .name = "_>=_", .signature = "(" type ", " type ") bool", .run = greater_equal,            \
+        .cost = CEL_COST_ONE                                                                       \
     }
 #define ORDERED_TEXT(type)                                                                         \
-    {"_<_", "(" type ", " type ") bool", less, CEL_COST_ORDER, 0},                                 \
-        {"_<=_", "(" type ", " type ") bool", less_equal, CEL_COST_ORDER, 0},                      \
-        {"_>_", "(" type ", " type ") bool", greater, CEL_COST_ORDER, 0},                          \
+    {.name = "_<_",                                                                                \
+     .signature = "(" type ", " type ") bool",                                                     \
+     .run = less,                                                                                  \
+     .cost = CEL_COST_ORDER},                                                                      \
+        {.name = "_<=_",                                                                           \
+         .signature = "(" type ", " type ") bool",                                                 \
+         .run = less_equal,                                                                        \
+         .cost = CEL_COST_ORDER},                                                                  \
+        {.name = "_>_",                                                                            \
+         .signature = "(" type ", " type ") bool",                                                 \
+         .run = greater,                                                                           \
+         .cost = CEL_COST_ORDER},                                                                  \
     {                                                                                              \
-        "_>=_", "(" type ", " type ") bool", greater_equal, CEL_COST_ORDER, 0                      \
+        .name = "_>=_", .signature = "(" type ", " type ") bool", .run = greater_equal,            \
+        .cost = CEL_COST_ORDER                                                                     \
     }
 #define ORDERED_MIXED(a, b)                                                                        \
-    {"_<_", "(" a ", " b ") bool", less, CEL_COST_ONE, 28},                                        \
-        {"_<=_", "(" a ", " b ") bool", less_equal, CEL_COST_ONE, 28},                             \
-        {"_>_", "(" a ", " b ") bool", greater, CEL_COST_ONE, 28},                                 \
+    {.name = "_<_",                                                                                \
+     .signature = "(" a ", " b ") bool",                                                           \
+     .run = less,                                                                                  \
+     .cost = CEL_COST_ONE,                                                                         \
+     .since = 28},                                                                                 \
+        {.name = "_<=_",                                                                           \
+         .signature = "(" a ", " b ") bool",                                                       \
+         .run = less_equal,                                                                        \
+         .cost = CEL_COST_ONE,                                                                     \
+         .since = 28},                                                                             \
+        {.name = "_>_",                                                                            \
+         .signature = "(" a ", " b ") bool",                                                       \
+         .run = greater,                                                                           \
+         .cost = CEL_COST_ONE,                                                                     \
+         .since = 28},                                                                             \
     {                                                                                              \
-        "_>=_", "(" a ", " b ") bool", greater_equal, CEL_COST_ONE, 28                             \
+        .name = "_>=_", .signature = "(" a ", " b ") bool", .run = greater_equal,                  \
+        .cost = CEL_COST_ONE, .since = 28                                                          \
     }
 
 const struct cel_function_row cel_library_operators[] = {
-    {"_==_", "(A, A) bool", equal, CEL_COST_EQUAL, 0},
-    {"_!=_", "(A, A) bool", not_equal, CEL_COST_EQUAL, 0},
+    {.name = "_==_", .signature = "(A, A) bool", .run = equal, .cost = CEL_COST_EQUAL},
+    {.name = "_!=_", .signature = "(A, A) bool", .run = not_equal, .cost = CEL_COST_EQUAL},
     ORDERED("bool"),
     ORDERED("int"),
     ORDERED("uint"),
@@ -248,42 +278,81 @@ const struct cel_function_row cel_library_operators[] = {
     ORDERED_MIXED("uint", "double"),
     ORDERED_MIXED("double", "int"),
     ORDERED_MIXED("double", "uint"),
-    {"@in", "(A, list(A)) bool", in_list, CEL_COST_IN_LIST, 0},
-    {"@in", "(A, map(A, B)) bool", in_map, CEL_COST_ONE, 0},
-    {"!_", "(bool) bool", not, CEL_COST_ONE, 0},
-    {"-_", "(int) int", negate, CEL_COST_ONE, 0},
-    {"-_", "(double) double", negate, CEL_COST_ONE, 0},
-    {"_+_", "(int, int) int", add_int, CEL_COST_ONE, 0},
-    {"_+_", "(uint, uint) uint", add_uint, CEL_COST_ONE, 0},
-    {"_+_", "(double, double) double", add_double, CEL_COST_ONE, 0},
-    {"_+_", "(string, string) string", add_text, CEL_COST_ADD_TEXT, 0},
-    {"_+_", "(bytes, bytes) bytes", add_text, CEL_COST_ADD_TEXT, 0},
-    {"_+_", "(list(A), list(A)) list(A)", cel_list_add, CEL_COST_ADD_LIST, 0},
-    {"_+_", "(timestamp, duration) timestamp", add_time, CEL_COST_ONE, 0},
-    {"_+_", "(duration, timestamp) timestamp", add_time, CEL_COST_ONE, 0},
-    {"_+_", "(duration, duration) duration", add_int, CEL_COST_ONE, 0},
-    {"_-_", "(int, int) int", subtract_int, CEL_COST_ONE, 0},
-    {"_-_", "(uint, uint) uint", subtract_uint, CEL_COST_ONE, 0},
-    {"_-_", "(double, double) double", subtract_double, CEL_COST_ONE, 0},
-    {"_-_", "(timestamp, timestamp) duration", subtract_time, CEL_COST_ONE, 0},
-    {"_-_", "(timestamp, duration) timestamp", subtract_duration, CEL_COST_ONE, 0},
-    {"_-_", "(duration, duration) duration", subtract_int, CEL_COST_ONE, 0},
-    {"_*_", "(int, int) int", multiply_int, CEL_COST_ONE, 0},
-    {"_*_", "(uint, uint) uint", multiply_uint, CEL_COST_ONE, 0},
-    {"_*_", "(double, double) double", multiply_double, CEL_COST_ONE, 0},
-    {"_/_", "(int, int) int", divide_int, CEL_COST_ONE, 0},
-    {"_/_", "(uint, uint) uint", divide_uint, CEL_COST_ONE, 0},
-    {"_/_", "(double, double) double", divide_double, CEL_COST_ONE, 0},
-    {"_%_", "(int, int) int", modulo_int, CEL_COST_ONE, 0},
-    {"_%_", "(uint, uint) uint", modulo_uint, CEL_COST_ONE, 0},
-    {"size", "(string) int", size, CEL_COST_ONE, 0},
-    {"size", "(bytes) int", size, CEL_COST_ONE, 0},
-    {"size", "(list(A)) int", size, CEL_COST_ONE, 0},
-    {"size", "(map(A, B)) int", size, CEL_COST_ONE, 0},
-    {"size", "string.() int", size, CEL_COST_ONE, 0},
-    {"size", "bytes.() int", size, CEL_COST_ONE, 0},
-    {"size", "list(A).() int", size, CEL_COST_ONE, 0},
-    {"size", "map(A, B).() int", size, CEL_COST_ONE, 0},
-    {"type", "(A) type(A)", type_of_value, CEL_COST_ONE, 0},
+    {.name = "@in", .signature = "(A, list(A)) bool", .run = in_list, .cost = CEL_COST_IN_LIST},
+    {.name = "@in", .signature = "(A, map(A, B)) bool", .run = in_map, .cost = CEL_COST_ONE},
+    {.name = "!_", .signature = "(bool) bool", .run = not, .cost = CEL_COST_ONE},
+    {.name = "-_", .signature = "(int) int", .run = negate, .cost = CEL_COST_ONE},
+    {.name = "-_", .signature = "(double) double", .run = negate, .cost = CEL_COST_ONE},
+    {.name = "_+_", .signature = "(int, int) int", .run = add_int, .cost = CEL_COST_ONE},
+    {.name = "_+_", .signature = "(uint, uint) uint", .run = add_uint, .cost = CEL_COST_ONE},
+    {.name = "_+_",
+     .signature = "(double, double) double",
+     .run = add_double,
+     .cost = CEL_COST_ONE},
+    {.name = "_+_",
+     .signature = "(string, string) string",
+     .run = add_text,
+     .cost = CEL_COST_ADD_TEXT},
+    {.name = "_+_",
+     .signature = "(bytes, bytes) bytes",
+     .run = add_text,
+     .cost = CEL_COST_ADD_TEXT},
+    {.name = "_+_",
+     .signature = "(list(A), list(A)) list(A)",
+     .run = cel_list_add,
+     .cost = CEL_COST_ADD_LIST},
+    {.name = "_+_",
+     .signature = "(timestamp, duration) timestamp",
+     .run = add_time,
+     .cost = CEL_COST_ONE},
+    {.name = "_+_",
+     .signature = "(duration, timestamp) timestamp",
+     .run = add_time,
+     .cost = CEL_COST_ONE},
+    {.name = "_+_",
+     .signature = "(duration, duration) duration",
+     .run = add_int,
+     .cost = CEL_COST_ONE},
+    {.name = "_-_", .signature = "(int, int) int", .run = subtract_int, .cost = CEL_COST_ONE},
+    {.name = "_-_", .signature = "(uint, uint) uint", .run = subtract_uint, .cost = CEL_COST_ONE},
+    {.name = "_-_",
+     .signature = "(double, double) double",
+     .run = subtract_double,
+     .cost = CEL_COST_ONE},
+    {.name = "_-_",
+     .signature = "(timestamp, timestamp) duration",
+     .run = subtract_time,
+     .cost = CEL_COST_ONE},
+    {.name = "_-_",
+     .signature = "(timestamp, duration) timestamp",
+     .run = subtract_duration,
+     .cost = CEL_COST_ONE},
+    {.name = "_-_",
+     .signature = "(duration, duration) duration",
+     .run = subtract_int,
+     .cost = CEL_COST_ONE},
+    {.name = "_*_", .signature = "(int, int) int", .run = multiply_int, .cost = CEL_COST_ONE},
+    {.name = "_*_", .signature = "(uint, uint) uint", .run = multiply_uint, .cost = CEL_COST_ONE},
+    {.name = "_*_",
+     .signature = "(double, double) double",
+     .run = multiply_double,
+     .cost = CEL_COST_ONE},
+    {.name = "_/_", .signature = "(int, int) int", .run = divide_int, .cost = CEL_COST_ONE},
+    {.name = "_/_", .signature = "(uint, uint) uint", .run = divide_uint, .cost = CEL_COST_ONE},
+    {.name = "_/_",
+     .signature = "(double, double) double",
+     .run = divide_double,
+     .cost = CEL_COST_ONE},
+    {.name = "_%_", .signature = "(int, int) int", .run = modulo_int, .cost = CEL_COST_ONE},
+    {.name = "_%_", .signature = "(uint, uint) uint", .run = modulo_uint, .cost = CEL_COST_ONE},
+    {.name = "size", .signature = "(string) int", .run = size, .cost = CEL_COST_ONE},
+    {.name = "size", .signature = "(bytes) int", .run = size, .cost = CEL_COST_ONE},
+    {.name = "size", .signature = "(list(A)) int", .run = size, .cost = CEL_COST_ONE},
+    {.name = "size", .signature = "(map(A, B)) int", .run = size, .cost = CEL_COST_ONE},
+    {.name = "size", .signature = "string.() int", .run = size, .cost = CEL_COST_ONE},
+    {.name = "size", .signature = "bytes.() int", .run = size, .cost = CEL_COST_ONE},
+    {.name = "size", .signature = "list(A).() int", .run = size, .cost = CEL_COST_ONE},
+    {.name = "size", .signature = "map(A, B).() int", .run = size, .cost = CEL_COST_ONE},
+    {.name = "type", .signature = "(A) type(A)", .run = type_of_value, .cost = CEL_COST_ONE},
     {0},
 };

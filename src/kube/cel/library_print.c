@@ -263,6 +263,10 @@ static struct cel_value string_format(CEL_CALL)
 }
 
 const struct cel_function_row cel_library_print[] = {
-    {"format", "string.(list(dyn)) string", string_format, CEL_COST_QUOTE, 29},
+    {.name = "format",
+     .signature = "string.(list(dyn)) string",
+     .run = string_format,
+     .cost = CEL_COST_QUOTE,
+     .since = 29},
     {0},
 };

@@ -35,8 +35,20 @@ static struct cel_value sets_intersects(CEL_CALL)
 }
 
 const struct cel_function_row cel_library_sets[] = {
-    {"sets.contains", "(list(A), list(A)) bool", sets_contains, CEL_COST_SETS, 29},
-    {"sets.equivalent", "(list(A), list(A)) bool", sets_equivalent, CEL_COST_SETS_BOTH, 29},
-    {"sets.intersects", "(list(A), list(A)) bool", sets_intersects, CEL_COST_SETS, 29},
+    {.name = "sets.contains",
+     .signature = "(list(A), list(A)) bool",
+     .run = sets_contains,
+     .cost = CEL_COST_SETS,
+     .since = 29},
+    {.name = "sets.equivalent",
+     .signature = "(list(A), list(A)) bool",
+     .run = sets_equivalent,
+     .cost = CEL_COST_SETS_BOTH,
+     .since = 29},
+    {.name = "sets.intersects",
+     .signature = "(list(A), list(A)) bool",
+     .run = sets_intersects,
+     .cost = CEL_COST_SETS,
+     .since = 29},
     {0},
 };

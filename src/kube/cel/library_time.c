@@ -123,10 +123,11 @@ static struct cel_value duration_milliseconds(CEL_CALL)
     return cel_int(args[0].i / 1000000);
 }
 
-#define WITH_ZONE(name, function)                                                                  \
-    {name, "timestamp.() int", function, CEL_COST_ONE, 0},                                         \
+#define WITH_ZONE(called, function)                                                                \
+    {.name = called, .signature = "timestamp.() int", .run = function, .cost = CEL_COST_ONE},      \
     {                                                                                              \
-        name, "timestamp.(string) int", function, CEL_COST_ONE, 0                                  \
+        .name = called, .signature = "timestamp.(string) int", .run = function,                    \
+        .cost = CEL_COST_ONE                                                                       \
     }
 
 const struct cel_function_row cel_library_time[] = {
@@ -140,9 +141,21 @@ const struct cel_function_row cel_library_time[] = {
     WITH_ZONE("getMinutes", time_minutes),
     WITH_ZONE("getSeconds", time_seconds),
     WITH_ZONE("getMilliseconds", time_milliseconds),
-    {"getHours", "duration.() int", duration_hours, CEL_COST_ONE, 0},
-    {"getMinutes", "duration.() int", duration_minutes, CEL_COST_ONE, 0},
-    {"getSeconds", "duration.() int", duration_seconds, CEL_COST_ONE, 0},
-    {"getMilliseconds", "duration.() int", duration_milliseconds, CEL_COST_ONE, 0},
+    {.name = "getHours",
+     .signature = "duration.() int",
+     .run = duration_hours,
+     .cost = CEL_COST_ONE},
+    {.name = "getMinutes",
+     .signature = "duration.() int",
+     .run = duration_minutes,
+     .cost = CEL_COST_ONE},
+    {.name = "getSeconds",
+     .signature = "duration.() int",
+     .run = duration_seconds,
+     .cost = CEL_COST_ONE},
+    {.name = "getMilliseconds",
+     .signature = "duration.() int",
+     .run = duration_milliseconds,
+     .cost = CEL_COST_ONE},
     {0},
 };

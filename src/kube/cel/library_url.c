@@ -94,13 +94,19 @@ static struct cel_value url_query(CEL_CALL)
 }
 
 const struct cel_function_row cel_library_url[] = {
-    {"url", "(string) url", string_to_url, CEL_COST_TEXT, 0},
-    {"isURL", "(string) bool", is_url, CEL_COST_ONE, 0},
-    {"getScheme", "url.() string", url_scheme, CEL_COST_ONE, 0},
-    {"getHost", "url.() string", url_host, CEL_COST_ONE, 0},
-    {"getHostname", "url.() string", url_hostname, CEL_COST_ONE, 0},
-    {"getPort", "url.() string", url_port, CEL_COST_ONE, 0},
-    {"getEscapedPath", "url.() string", url_path, CEL_COST_ONE, 0},
-    {"getQuery", "url.() map(string, list(string))", url_query, CEL_COST_ONE, 0},
+    {.name = "url", .signature = "(string) url", .run = string_to_url, .cost = CEL_COST_TEXT},
+    {.name = "isURL", .signature = "(string) bool", .run = is_url, .cost = CEL_COST_ONE},
+    {.name = "getScheme", .signature = "url.() string", .run = url_scheme, .cost = CEL_COST_ONE},
+    {.name = "getHost", .signature = "url.() string", .run = url_host, .cost = CEL_COST_ONE},
+    {.name = "getHostname",
+     .signature = "url.() string",
+     .run = url_hostname,
+     .cost = CEL_COST_ONE},
+    {.name = "getPort", .signature = "url.() string", .run = url_port, .cost = CEL_COST_ONE},
+    {.name = "getEscapedPath", .signature = "url.() string", .run = url_path, .cost = CEL_COST_ONE},
+    {.name = "getQuery",
+     .signature = "url.() map(string, list(string))",
+     .run = url_query,
+     .cost = CEL_COST_ONE},
     {0},
 };

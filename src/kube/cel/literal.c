@@ -7,9 +7,11 @@ struct escape {
     char letter;
     char value;
 };
-static const struct escape escapes[] = {{'a', '\a'}, {'b', '\b'}, {'f', '\f'},  {'n', '\n'},
-                                        {'r', '\r'}, {'t', '\t'}, {'v', '\v'},  {'\\', '\\'},
-                                        {'?', '?'},  {'"', '"'},  {'\'', '\''}, {'`', '`'}};
+static const struct escape escapes[] = {
+    {.letter = 'a', .value = '\a'}, {.letter = 'b', .value = '\b'},  {.letter = 'f', .value = '\f'},
+    {.letter = 'n', .value = '\n'}, {.letter = 'r', .value = '\r'},  {.letter = 't', .value = '\t'},
+    {.letter = 'v', .value = '\v'}, {.letter = '\\', .value = '\\'}, {.letter = '?', .value = '?'},
+    {.letter = '"', .value = '"'},  {.letter = '\'', .value = '\''}, {.letter = '`', .value = '`'}};
 
 /* Reads this number of digits; false if there are others. */
 static bool read_digits(struct str s, size_t at, unsigned count, unsigned base, uint32_t *out)

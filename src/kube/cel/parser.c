@@ -138,14 +138,16 @@ struct operator
 {
     const char *sign, *name;
 };
-static const struct operator products[] = {{"*", "_*_"}, {"/", "_/_"}, {"%", "_%_"}, {0}};
-static const struct operator sums[] = {{"+", "_+_"}, {"-", "_-_"}, {0}};
-static const struct operator relations[] = {{"==", "_==_"},
-                                            {"!=", "_!=_"},
-                                            {"<=", "_<=_"},
-                                            {">=", "_>=_"},
-                                            {"<", "_<_"},
-                                            {">", "_>_"},
+static const struct operator products[] = {
+    {.sign = "*", .name = "_*_"}, {.sign = "/", .name = "_/_"}, {.sign = "%", .name = "_%_"}, {0}};
+static const struct operator sums[] = {
+    {.sign = "+", .name = "_+_"}, {.sign = "-", .name = "_-_"}, {0}};
+static const struct operator relations[] = {{.sign = "==", .name = "_==_"},
+                                            {.sign = "!=", .name = "_!=_"},
+                                            {.sign = "<=", .name = "_<=_"},
+                                            {.sign = ">=", .name = "_>=_"},
+                                            {.sign = "<", .name = "_<_"},
+                                            {.sign = ">", .name = "_>_"},
                                             {0}};
 
 static const struct operator* operator_next(const struct parser *p, const struct operator* level)

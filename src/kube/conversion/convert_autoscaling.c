@@ -16,16 +16,30 @@ static const struct saved_part {
     const char *type, *stored;      /* the value's type in the annotation, and as stored */
     bool list, capitals;            /* capitals: its field names begin with a capital letter */
 } saved_parts[] = {
-    {ANNOTATION_PREFIX "behavior", "spec", "behavior",
-     "autoscaling.v2.HorizontalPodAutoscalerBehavior",
-     "autoscaling.v2.HorizontalPodAutoscalerBehavior", false, true},
-    {ANNOTATION_PREFIX "metrics", "spec", "metrics", "autoscaling.v2beta1.MetricSpec",
-     "autoscaling.v2.MetricSpec", true, false},
-    {ANNOTATION_PREFIX "current-metrics", "status", "currentMetrics",
-     "autoscaling.v2beta1.MetricStatus", "autoscaling.v2.MetricStatus", true, false},
-    {ANNOTATION_PREFIX "conditions", "status", "conditions",
-     "autoscaling.v2.HorizontalPodAutoscalerCondition",
-     "autoscaling.v2.HorizontalPodAutoscalerCondition", true, false},
+    {.key = ANNOTATION_PREFIX "behavior",
+     .part = "spec",
+     .field = "behavior",
+     .type = "autoscaling.v2.HorizontalPodAutoscalerBehavior",
+     .stored = "autoscaling.v2.HorizontalPodAutoscalerBehavior",
+     .capitals = true},
+    {.key = ANNOTATION_PREFIX "metrics",
+     .part = "spec",
+     .field = "metrics",
+     .type = "autoscaling.v2beta1.MetricSpec",
+     .stored = "autoscaling.v2.MetricSpec",
+     .list = true},
+    {.key = ANNOTATION_PREFIX "current-metrics",
+     .part = "status",
+     .field = "currentMetrics",
+     .type = "autoscaling.v2beta1.MetricStatus",
+     .stored = "autoscaling.v2.MetricStatus",
+     .list = true},
+    {.key = ANNOTATION_PREFIX "conditions",
+     .part = "status",
+     .field = "conditions",
+     .type = "autoscaling.v2.HorizontalPodAutoscalerCondition",
+     .stored = "autoscaling.v2.HorizontalPodAutoscalerCondition",
+     .list = true},
 };
 enum { SAVED_BEHAVIOR = 1, SAVED_ALL = COUNT_OF(saved_parts) };
 
@@ -34,8 +48,14 @@ static const struct cpu_target {
     const char *part, *field;     /* in autoscaling/v1 */
     const char *metrics, *values; /* in the stored form */
 } cpu_targets[] = {
-    {"spec", "targetCPUUtilizationPercentage", "metrics", "target"},
-    {"status", "currentCPUUtilizationPercentage", "currentMetrics", "current"},
+    {.part = "spec",
+     .field = "targetCPUUtilizationPercentage",
+     .metrics = "metrics",
+     .values = "target"},
+    {.part = "status",
+     .field = "currentCPUUtilizationPercentage",
+     .metrics = "currentMetrics",
+     .values = "current"},
 };
 
 static struct mp cpu_utilization(const struct cpu_target *s, struct mp metric)

@@ -139,9 +139,9 @@ static struct mp common_of(struct mp versions, const char *key)
 
 static const struct {
     const char *common, *own;
-} common_fields[] = {{"validation", "schema"},
-                     {"subresources", "subresources"},
-                     {"additionalPrinterColumns", "additionalPrinterColumns"}};
+} common_fields[] = {{.common = "validation", .own = "schema"},
+                     {.common = "subresources", .own = "subresources"},
+                     {.common = "additionalPrinterColumns", .own = "additionalPrinterColumns"}};
 enum { COMMON_FIELDS = COUNT_OF(common_fields) };
 
 static void put_beta_versions(struct mp versions, struct buf *out)

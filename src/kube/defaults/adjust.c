@@ -96,11 +96,11 @@ static const struct adjustment {
     const char *part; /* NULL: the whole object */
     adjust_fn *fn;
 } adjustments[] = {
-    {&kind_service, "spec", adjust_service},
-    {&kind_pod, "spec", adjust_pod},
-    {&kind_pvc, "spec", adjust_claim},
-    {&kind_daemonset, NULL, adjust_daemonset},
-    {&kind_serviceaccount, NULL, adjust_serviceaccount},
+    {.kind = &kind_service, .part = "spec", .fn = adjust_service},
+    {.kind = &kind_pod, .part = "spec", .fn = adjust_pod},
+    {.kind = &kind_pvc, .part = "spec", .fn = adjust_claim},
+    {.kind = &kind_daemonset, .fn = adjust_daemonset},
+    {.kind = &kind_serviceaccount, .fn = adjust_serviceaccount},
 };
 
 static const struct adjustment *adjustment_of(const struct kind *kind)

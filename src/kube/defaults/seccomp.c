@@ -6,9 +6,9 @@
 static const struct {
     const char *annotation, *type; /* several annotations mean one type; the first is written */
 } profiles[] = {
-    {"unconfined", "Unconfined"},
-    {"runtime/default", "RuntimeDefault"},
-    {"docker/default", "RuntimeDefault"},
+    {.annotation = "unconfined", .type = "Unconfined"},
+    {.annotation = "runtime/default", .type = "RuntimeDefault"},
+    {.annotation = "docker/default", .type = "RuntimeDefault"},
 };
 enum { PROFILE_COUNT = COUNT_OF(profiles) };
 

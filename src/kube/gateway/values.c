@@ -156,7 +156,10 @@ int64_t gateway_duration_ms(struct str text)
     static const struct {
         const char *name;
         int64_t ms;
-    } units[] = {{"ms", 1}, {"h", 3600 * 1000}, {"m", 60 * 1000}, {"s", 1000}};
+    } units[] = {{.name = "ms", .ms = 1},
+                 {.name = "h", .ms = 3600 * 1000},
+                 {.name = "m", .ms = 60 * 1000},
+                 {.name = "s", .ms = 1000}};
     int64_t total = 0;
     if (!text.n) return -1;
     while (text.n) {

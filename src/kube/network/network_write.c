@@ -238,18 +238,18 @@ static const struct {
     const struct kind *const *kind; /* NULL: of the Gateway API */
     void (*put)(const struct object *o, struct buf *out);
 } writers[NETWORK_TYPES] = {
-    [NETWORK_NODE] = {&kind_node, put_node},
-    [NETWORK_NAMESPACE] = {&kind_namespace, put_namespace},
-    [NETWORK_SERVICE] = {&kind_service, put_service},
-    [NETWORK_SLICE] = {&kind_endpointslice, put_slice},
-    [NETWORK_POLICY] = {&kind_networkpolicy, put_policy},
-    [NETWORK_POD] = {&kind_pod, put_pod},
-    [NETWORK_INGRESS] = {&kind_ingress, put_ingress},
-    [NETWORK_CLASS] = {&kind_ingressclass, put_class},
-    [NETWORK_GATEWAY_CLASS] = {NULL, put_gateway},
-    [NETWORK_GATEWAY] = {NULL, put_gateway},
-    [NETWORK_ROUTE] = {NULL, put_gateway},
-    [NETWORK_GRANT] = {NULL, put_gateway},
+    [NETWORK_NODE] = {.kind = &kind_node, .put = put_node},
+    [NETWORK_NAMESPACE] = {.kind = &kind_namespace, .put = put_namespace},
+    [NETWORK_SERVICE] = {.kind = &kind_service, .put = put_service},
+    [NETWORK_SLICE] = {.kind = &kind_endpointslice, .put = put_slice},
+    [NETWORK_POLICY] = {.kind = &kind_networkpolicy, .put = put_policy},
+    [NETWORK_POD] = {.kind = &kind_pod, .put = put_pod},
+    [NETWORK_INGRESS] = {.kind = &kind_ingress, .put = put_ingress},
+    [NETWORK_CLASS] = {.kind = &kind_ingressclass, .put = put_class},
+    [NETWORK_GATEWAY_CLASS] = {.kind = NULL, .put = put_gateway},
+    [NETWORK_GATEWAY] = {.kind = NULL, .put = put_gateway},
+    [NETWORK_ROUTE] = {.kind = NULL, .put = put_gateway},
+    [NETWORK_GRANT] = {.kind = NULL, .put = put_gateway},
 };
 
 enum network_type network_type_of(const struct kind *kind)

@@ -17,7 +17,7 @@ enum spec_type {
     SPEC_AFFINITY
 };
 
-#define SPEC(type, member) SPEC_##type, offsetof(struct service_spec, member)
+#define SPEC(as, member) .type = SPEC_##as, .offset = offsetof(struct service_spec, member)
 static const struct spec_field {
     const char *name;
     const char *usual; /* the value that most have, and that is left out */
@@ -25,17 +25,17 @@ static const struct spec_field {
     enum spec_type type;
     size_t offset;
 } spec_fields[] = {
-    {"clusterIP", NULL, NULL, SPEC(IP, cluster_ips)},
-    {"clusterIPs", NULL, NULL, SPEC(TWO_IPS, cluster_ips)},
-    {"type", "ClusterIP", "ExternalName", SPEC(IS, is_external_name)},
-    {"externalName", NULL, NULL, SPEC(TEXT, external_name)},
-    {"externalIPs", NULL, NULL, SPEC(IPS, external_ips)},
-    {"sessionAffinity", "None", "ClientIP", SPEC(IS, has_affinity)},
-    {"sessionAffinityConfig", NULL, NULL, SPEC(AFFINITY, affinity_s)},
-    {"internalTrafficPolicy", "Cluster", "Local", SPEC(IS, internal_local)},
-    {"externalTrafficPolicy", "Cluster", "Local", SPEC(IS, external_local)},
-    {"healthCheckNodePort", NULL, NULL, SPEC(PORT, health_port)},
-    {"loadBalancerSourceRanges", NULL, NULL, SPEC(RANGES, sources)},
+    {.name = "clusterIP", SPEC(IP, cluster_ips)},
+    {.name = "clusterIPs", SPEC(TWO_IPS, cluster_ips)},
+    {.name = "type", .usual = "ClusterIP", .is = "ExternalName", SPEC(IS, is_external_name)},
+    {.name = "externalName", SPEC(TEXT, external_name)},
+    {.name = "externalIPs", SPEC(IPS, external_ips)},
+    {.name = "sessionAffinity", .usual = "None", .is = "ClientIP", SPEC(IS, has_affinity)},
+    {.name = "sessionAffinityConfig", SPEC(AFFINITY, affinity_s)},
+    {.name = "internalTrafficPolicy", .usual = "Cluster", .is = "Local", SPEC(IS, internal_local)},
+    {.name = "externalTrafficPolicy", .usual = "Cluster", .is = "Local", SPEC(IS, external_local)},
+    {.name = "healthCheckNodePort", SPEC(PORT, health_port)},
+    {.name = "loadBalancerSourceRanges", SPEC(RANGES, sources)},
 };
 enum { SPEC_FIELDS = COUNT_OF(spec_fields) };
 

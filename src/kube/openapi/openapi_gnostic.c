@@ -3,21 +3,23 @@
 #include "base/mem.h"
 
 /* The three kinds of fields: a scalar, a message, and a map of messages. */
-#define PLAIN(key, number, form)                                                                   \
+#define PLAIN(k, n, f)                                                                             \
     {                                                                                              \
-        key, number, form, 0, NULL, 0, 0                                                           \
+        .key = k, .number = n, .form = f                                                           \
     }
-#define PART(key, number, form, wrap, of)                                                          \
+#define PART(k, n, f, w, type)                                                                     \
     {                                                                                              \
-        key, number, form, wrap, of, 0, 0                                                          \
+        .key = k, .number = n, .form = f, .wrap = w, .of = type                                    \
     }
-#define NAMED(key, number, of, inner, entry)                                                       \
+#define NAMED(k, n, type, i, e)                                                                    \
     {                                                                                              \
-        key, number, FORM_NAMED, 0, of, inner, entry                                               \
+        .key = k, .number = n, .form = FORM_NAMED, .of = type, .inner = i, .entry = e              \
     }
-#define MESSAGE(name, number)                                                                      \
-    static const struct message_type name = {                                                      \
-        name##_fields, sizeof name##_fields / sizeof *name##_fields, number, NULL}
+#define MESSAGE(name, n)                                                                           \
+    static const struct message_type name = {.fields = name##_fields,                              \
+                                             .count =                                              \
+                                                 sizeof name##_fields / sizeof *name##_fields,     \
+                                             .extensions = n}
 
 static const struct message_type schema;
 

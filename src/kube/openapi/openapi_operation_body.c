@@ -156,9 +156,9 @@ void openapi_put_operation_responses(struct spec *s, const struct kind_operation
         bool given;
         const char *code, *description;
     } codes[] = {
-        {true, "200", "OK"},
-        {o->op->created, "201", "Created"},
-        {o->op->accepted, "202", "Accepted"},
+        {.given = true, .code = "200", .description = "OK"},
+        {.given = o->op->created, .code = "201", .description = "Created"},
+        {.given = o->op->accepted, .code = "202", .description = "Accepted"},
     };
     spec_key(s, "responses");
     spec_map(s);

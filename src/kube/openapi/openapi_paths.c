@@ -9,9 +9,12 @@ static const struct path_form {
     enum operation_place place;
     bool watch, all_namespaces, named;
 } path_forms[] = {
-    {PLACE_COLLECTION, false, false, false},    {PLACE_OBJECT, false, false, true},
-    {PLACE_ALL_NAMESPACES, false, true, false}, {PLACE_WATCH, true, false, false},
-    {PLACE_WATCH_OBJECT, true, false, true},    {PLACE_WATCH_ALL_NAMESPACES, true, true, false},
+    {.place = PLACE_COLLECTION},
+    {.place = PLACE_OBJECT, .named = true},
+    {.place = PLACE_ALL_NAMESPACES, .all_namespaces = true},
+    {.place = PLACE_WATCH, .watch = true},
+    {.place = PLACE_WATCH_OBJECT, .watch = true, .named = true},
+    {.place = PLACE_WATCH_ALL_NAMESPACES, .watch = true, .all_namespaces = true},
 };
 
 static void path_text(const struct kind_version *v, const struct path_form *form, const char *sub,

@@ -106,15 +106,15 @@ void openapi_type_name(const char *type, struct buf *out)
     static const struct {
         const char *begin, *package;
     } packages[] = {
-        {"apis.", "io.k8s.apimachinery.pkg."},
-        {"api.", "io.k8s.apimachinery.pkg."},
-        {"util.", "io.k8s.apimachinery.pkg."},
-        {"runtime.", "io.k8s.apimachinery.pkg."},
-        {"version.", "io.k8s.apimachinery.pkg."},
-        {"internal.", "io.k8s.api.apiserver"},
-        {"apiextensions.", "io.k8s.apiextensions-apiserver.pkg.apis."},
-        {"apiregistration.", "io.k8s.kube-aggregator.pkg.apis."},
-        {"", "io.k8s.api."},
+        {.begin = "apis.", .package = "io.k8s.apimachinery.pkg."},
+        {.begin = "api.", .package = "io.k8s.apimachinery.pkg."},
+        {.begin = "util.", .package = "io.k8s.apimachinery.pkg."},
+        {.begin = "runtime.", .package = "io.k8s.apimachinery.pkg."},
+        {.begin = "version.", .package = "io.k8s.apimachinery.pkg."},
+        {.begin = "internal.", .package = "io.k8s.api.apiserver"},
+        {.begin = "apiextensions.", .package = "io.k8s.apiextensions-apiserver.pkg.apis."},
+        {.begin = "apiregistration.", .package = "io.k8s.kube-aggregator.pkg.apis."},
+        {.begin = "", .package = "io.k8s.api."},
     };
     size_t i = 0;
     while (!str_starts(str_of(type), packages[i].begin)) i++;

@@ -9,9 +9,12 @@ static const struct {
     const char *type; /* the last part of its name */
     enum any_form form;
 } any_forms[] = {
-    {"CustomResourceSubresourceStatus", ANY_EMPTY},   {"StorageVersionSpec", ANY_EMPTY},
-    {"JSONSchemaPropsOrArray", ANY_OR_LIST},          {"JSONSchemaPropsOrBool", ANY_OR_BOOL},
-    {"JSONSchemaPropsOrStringArray", ANY_OR_STRINGS}, {"[]string", ANY_TEXTS},
+    {.type = "CustomResourceSubresourceStatus", .form = ANY_EMPTY},
+    {.type = "StorageVersionSpec", .form = ANY_EMPTY},
+    {.type = "JSONSchemaPropsOrArray", .form = ANY_OR_LIST},
+    {.type = "JSONSchemaPropsOrBool", .form = ANY_OR_BOOL},
+    {.type = "JSONSchemaPropsOrStringArray", .form = ANY_OR_STRINGS},
+    {.type = "[]string", .form = ANY_TEXTS},
 };
 
 enum any_form protobuf_any_form(const struct field *f)

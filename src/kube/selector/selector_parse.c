@@ -182,8 +182,10 @@ static int selector_add_expression(struct selector *s, struct mp expression, str
     static const struct {
         const char *text;
         enum selector_op op;
-    } operators[] = {
-        {"In", OP_IN}, {"NotIn", OP_NOTIN}, {"Exists", OP_EXISTS}, {"DoesNotExist", OP_ABSENT}};
+    } operators[] = {{.text = "In", .op = OP_IN},
+                     {.text = "NotIn", .op = OP_NOTIN},
+                     {.text = "Exists", .op = OP_EXISTS},
+                     {.text = "DoesNotExist", .op = OP_ABSENT}};
     struct str name = mp_str(mp_get(expression, "operator"));
     for (size_t i = 0; i < COUNT_OF(operators); i++) {
         if (!str_is(name, operators[i].text)) continue;

@@ -17,9 +17,11 @@ static enum token_type token_of_special(struct str text)
         const char *text;
         enum token_type type;
     } specials[] = {
-        {"=", TOKEN_EQUALS}, {"==", TOKEN_DOUBLE_EQUALS}, {"!=", TOKEN_NOT_EQUALS},
-        {"!", TOKEN_NOT},    {">", TOKEN_GREATER},        {"<", TOKEN_LESS},
-        {",", TOKEN_COMMA},  {"(", TOKEN_OPEN},           {")", TOKEN_CLOSE},
+        {.text = "=", .type = TOKEN_EQUALS},      {.text = "==", .type = TOKEN_DOUBLE_EQUALS},
+        {.text = "!=", .type = TOKEN_NOT_EQUALS}, {.text = "!", .type = TOKEN_NOT},
+        {.text = ">", .type = TOKEN_GREATER},     {.text = "<", .type = TOKEN_LESS},
+        {.text = ",", .type = TOKEN_COMMA},       {.text = "(", .type = TOKEN_OPEN},
+        {.text = ")", .type = TOKEN_CLOSE},
     };
     for (size_t i = 0; i < COUNT_OF(specials); i++)
         if (str_is(text, specials[i].text)) return specials[i].type;

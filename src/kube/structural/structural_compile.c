@@ -106,9 +106,12 @@ static void compile_numbers(struct mp schema, struct structural_rules *r)
     const struct {
         const char *key;
         int64_t *slot;
-    } counts[] = {{"minLength", &r->min_length},         {"maxLength", &r->max_length},
-                  {"minItems", &r->min_items},           {"maxItems", &r->max_items},
-                  {"minProperties", &r->min_properties}, {"maxProperties", &r->max_properties}};
+    } counts[] = {{.key = "minLength", .slot = &r->min_length},
+                  {.key = "maxLength", .slot = &r->max_length},
+                  {.key = "minItems", .slot = &r->min_items},
+                  {.key = "maxItems", .slot = &r->max_items},
+                  {.key = "minProperties", .slot = &r->min_properties},
+                  {.key = "maxProperties", .slot = &r->max_properties}};
     for (size_t i = 0; i < COUNT_OF(counts); i++)
         *counts[i].slot = mp_i64(mp_get(schema, counts[i].key), -1);
     r->has_minimum = number_of(mp_get(schema, "minimum"), &r->minimum);

@@ -86,39 +86,44 @@ static bool format_any(struct str s)
 
 #define HEX "[0-9a-fA-F]"
 static const struct structural_format formats[] = {
-    {"bsonobjectid", NULL, HEX "{24}"},
-    {"byte", format_byte, NULL},
-    {"cidr", format_cidr, NULL},
-    {"creditcard", NULL,
-     "(?:4[0-9]{12}(?:[0-9]{3})?|5[1-5][0-9]{14}|6(?:011|5[0-9]{2})[0-9]{12}|3[47][0-9]{13}|"
-     "3(?:0[0-5]|[68][0-9])[0-9]{11}|(?:2131|1800|35[0-9]{3})[0-9]{11})"},
-    {"date", format_date, NULL},
-    {"date-time", format_date_time, NULL},
-    {"datetime", format_date_time, NULL},
-    {"duration", NULL,
-     "[-+]?(?:0|(?:(?:[0-9]+(?:\\.[0-9]*)?|\\.[0-9]+)(?:ns|us|µs|μs|ms|s|m|h))+|"
-     "[0-9]+ *(?:ns|us|µs|ms|s|m|h|d|w|sec|secs|second|seconds|min|mins|minute|minutes|hr|hrs|"
-     "hour|hours|day|days|wk|wks|week|weeks))"},
-    {"email", NULL, "[^@\\s<>]+@[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?"},
-    {"hexcolor", NULL, "#?(?:" HEX "{3}|" HEX "{6})"},
-    {"hostname", NULL,
-     "[A-Za-z0-9](?:[A-Za-z0-9-]{0,62})(?:\\.[A-Za-z0-9](?:[A-Za-z0-9-]{0,62}))*\\.?"},
-    {"ipv4", format_ipv4, NULL},
-    {"ipv6", format_ipv6, NULL},
-    {"isbn", NULL, "(?:[0-9][ -]?){9}[0-9X]|(?:[0-9][ -]?){12}[0-9]"},
-    {"isbn10", NULL, "(?:[0-9][ -]?){9}[0-9X]"},
-    {"isbn13", NULL, "(?:[0-9][ -]?){12}[0-9]"},
-    {"k8s-long-name", format_long_name, NULL},
-    {"k8s-short-name", format_short_name, NULL},
-    {"mac", NULL, HEX "{2}(?:[:-]" HEX "{2}){5}|(?:" HEX "{4}\\.){2}" HEX "{4}"},
-    {"password", format_any, NULL},
-    {"rgbcolor", NULL, "rgb\\(\\s*[0-9]{1,3}\\s*,\\s*[0-9]{1,3}\\s*,\\s*[0-9]{1,3}\\s*\\)"},
-    {"ssn", NULL, "[0-9]{3}[- ]?[0-9]{2}[- ]?[0-9]{4}"},
-    {"uri", NULL, "(?:[A-Za-z][A-Za-z0-9+.-]*:[^\\s]+|/[^\\s]*)"},
-    {"uuid", NULL, HEX "{8}-?" HEX "{4}-?" HEX "{4}-?" HEX "{4}-?" HEX "{12}"},
-    {"uuid3", NULL, HEX "{8}-?" HEX "{4}-?3" HEX "{3}-?" HEX "{4}-?" HEX "{12}"},
-    {"uuid4", NULL, HEX "{8}-?" HEX "{4}-?4" HEX "{3}-?[89abAB]" HEX "{3}-?" HEX "{12}"},
-    {"uuid5", NULL, HEX "{8}-?" HEX "{4}-?5" HEX "{3}-?[89abAB]" HEX "{3}-?" HEX "{12}"},
+    {.name = "bsonobjectid", .pattern = HEX "{24}"},
+    {.name = "byte", .check = format_byte},
+    {.name = "cidr", .check = format_cidr},
+    {.name = "creditcard",
+     .pattern =
+         "(?:4[0-9]{12}(?:[0-9]{3})?|5[1-5][0-9]{14}|6(?:011|5[0-9]{2})[0-9]{12}|3[47][0-9]{13}|"
+         "3(?:0[0-5]|[68][0-9])[0-9]{11}|(?:2131|1800|35[0-9]{3})[0-9]{11})"},
+    {.name = "date", .check = format_date},
+    {.name = "date-time", .check = format_date_time},
+    {.name = "datetime", .check = format_date_time},
+    {.name = "duration",
+     .pattern =
+         "[-+]?(?:0|(?:(?:[0-9]+(?:\\.[0-9]*)?|\\.[0-9]+)(?:ns|us|µs|μs|ms|s|m|h))+|"
+         "[0-9]+ *(?:ns|us|µs|ms|s|m|h|d|w|sec|secs|second|seconds|min|mins|minute|minutes|hr|hrs|"
+         "hour|hours|day|days|wk|wks|week|weeks))"},
+    {.name = "email", .pattern = "[^@\\s<>]+@[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?"},
+    {.name = "hexcolor", .pattern = "#?(?:" HEX "{3}|" HEX "{6})"},
+    {.name = "hostname",
+     .pattern = "[A-Za-z0-9](?:[A-Za-z0-9-]{0,62})(?:\\.[A-Za-z0-9](?:[A-Za-z0-9-]{0,62}))*\\.?"},
+    {.name = "ipv4", .check = format_ipv4},
+    {.name = "ipv6", .check = format_ipv6},
+    {.name = "isbn", .pattern = "(?:[0-9][ -]?){9}[0-9X]|(?:[0-9][ -]?){12}[0-9]"},
+    {.name = "isbn10", .pattern = "(?:[0-9][ -]?){9}[0-9X]"},
+    {.name = "isbn13", .pattern = "(?:[0-9][ -]?){12}[0-9]"},
+    {.name = "k8s-long-name", .check = format_long_name},
+    {.name = "k8s-short-name", .check = format_short_name},
+    {.name = "mac", .pattern = HEX "{2}(?:[:-]" HEX "{2}){5}|(?:" HEX "{4}\\.){2}" HEX "{4}"},
+    {.name = "password", .check = format_any},
+    {.name = "rgbcolor",
+     .pattern = "rgb\\(\\s*[0-9]{1,3}\\s*,\\s*[0-9]{1,3}\\s*,\\s*[0-9]{1,3}\\s*\\)"},
+    {.name = "ssn", .pattern = "[0-9]{3}[- ]?[0-9]{2}[- ]?[0-9]{4}"},
+    {.name = "uri", .pattern = "(?:[A-Za-z][A-Za-z0-9+.-]*:[^\\s]+|/[^\\s]*)"},
+    {.name = "uuid", .pattern = HEX "{8}-?" HEX "{4}-?" HEX "{4}-?" HEX "{4}-?" HEX "{12}"},
+    {.name = "uuid3", .pattern = HEX "{8}-?" HEX "{4}-?3" HEX "{3}-?" HEX "{4}-?" HEX "{12}"},
+    {.name = "uuid4",
+     .pattern = HEX "{8}-?" HEX "{4}-?4" HEX "{3}-?[89abAB]" HEX "{3}-?" HEX "{12}"},
+    {.name = "uuid5",
+     .pattern = HEX "{8}-?" HEX "{4}-?5" HEX "{3}-?[89abAB]" HEX "{3}-?" HEX "{12}"},
 };
 enum { FORMATS = COUNT_OF(formats) };
 

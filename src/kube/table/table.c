@@ -34,8 +34,14 @@ static void add_column(struct record_list *list, const struct column *c)
 void table_put_columns(const struct kind *kind, bool without_legacy, struct buf *json)
 {
     static const struct column plain[] = {
-        {"Name", "string", "name", "The object's name within its namespace", 0},
-        {"Created At", "date", "", "When the object was created", 0},
+        {.name = "Name",
+         .type = "string",
+         .format = "name",
+         .description = "The object's name within its namespace"},
+        {.name = "Created At",
+         .type = "date",
+         .format = "",
+         .description = "When the object was created"},
     };
     const struct column *columns = kind->column_count ? kind->columns : plain;
     unsigned count = kind->column_count ? kind->column_count : 2;
@@ -48,10 +54,22 @@ void table_put_columns(const struct kind *kind, bool without_legacy, struct buf 
 void table_put_scale_columns(struct buf *json)
 {
     static const struct column columns[] = {
-        {"Name", "string", "", "The object's name within its namespace", 0},
-        {"Desired", "integer", "", "How many replicas the object should have", 0},
-        {"Available", "integer", "", "How many replicas it has", 0},
-        {"Age", "string", "", "How long ago the object was created", 0},
+        {.name = "Name",
+         .type = "string",
+         .format = "",
+         .description = "The object's name within its namespace"},
+        {.name = "Desired",
+         .type = "integer",
+         .format = "",
+         .description = "How many replicas the object should have"},
+        {.name = "Available",
+         .type = "integer",
+         .format = "",
+         .description = "How many replicas it has"},
+        {.name = "Age",
+         .type = "string",
+         .format = "",
+         .description = "How long ago the object was created"},
     };
     record_list_auto struct record_list list = {0};
     for (size_t i = 0; i < COUNT_OF(columns); i++) add_column(&list, &columns[i]);

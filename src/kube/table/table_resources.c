@@ -151,10 +151,10 @@ static void put_modes(struct buf *out, struct mp modes)
 {
     static const struct {
         const char *mode, *shown;
-    } known[] = {{"ReadWriteOnce", "RWO"},
-                 {"ReadOnlyMany", "ROX"},
-                 {"ReadWriteMany", "RWX"},
-                 {"ReadWriteOncePod", "RWOP"}};
+    } known[] = {{.mode = "ReadWriteOnce", .shown = "RWO"},
+                 {.mode = "ReadOnlyMany", .shown = "ROX"},
+                 {.mode = "ReadWriteMany", .shown = "RWX"},
+                 {.mode = "ReadWriteOncePod", .shown = "RWOP"}};
     for (size_t i = 0; i < COUNT_OF(known); i++) {
         bool has = false;
         for (struct mp_iter it = mp_items(modes); mp_iter_next(&it);)

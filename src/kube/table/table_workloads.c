@@ -97,11 +97,11 @@ static void table_put_target(struct mp metric, struct mp known, struct buf *out)
     static const struct {
         const char *type, *field;
         bool shows_name, shows_average;
-    } sources[] = {{"Resource", "resource", true, false},
-                   {"ContainerResource", "containerResource", true, false},
-                   {"Pods", "pods", false, false},
-                   {"Object", "object", false, true},
-                   {"External", "external", false, true}};
+    } sources[] = {{.type = "Resource", .field = "resource", .shows_name = true},
+                   {.type = "ContainerResource", .field = "containerResource", .shows_name = true},
+                   {.type = "Pods", .field = "pods"},
+                   {.type = "Object", .field = "object", .shows_average = true},
+                   {.type = "External", .field = "external", .shows_average = true}};
     size_t i = 0, last = COUNT_OF(sources) - 1;
     while (i < last && !mp_is(mp_get(metric, "type"), sources[i].type)) i++;
     struct mp source = mp_get(metric, sources[i].field), target = mp_get(source, "target");

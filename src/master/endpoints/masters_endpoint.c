@@ -23,10 +23,10 @@
 /* What a POST asks for, by the name of its parameter. */
 static const struct {
     const char *parameter, *result;
-} verbs[] = {[MEMBER_REPLACE] = {"replace", "replaced"},
-             [MEMBER_ADD] = {"add", "added"},
-             [MEMBER_REMOVE] = {"remove", "removed"},
-             [MEMBER_MOVE] = {"move", "moved"}};
+} verbs[] = {[MEMBER_REPLACE] = {.parameter = "replace", .result = "replaced"},
+             [MEMBER_ADD] = {.parameter = "add", .result = "added"},
+             [MEMBER_REMOVE] = {.parameter = "remove", .result = "removed"},
+             [MEMBER_MOVE] = {.parameter = "move", .result = "moved"}};
 enum { VERBS = COUNT_OF(verbs) };
 
 /* A request on its way to the core's thread and back. */

@@ -31,13 +31,13 @@ void keys_reply(struct request *r, const struct buf *json, const struct error *e
     static const struct {
         int code, http;
         const char *reason;
-    } refusals[] = {{E_INVALID, 400, NULL},
-                    {E_DENIED, 403, NULL},
-                    {E_NOTFOUND, 404, NULL},
-                    {E_CONFLICT, 409, NULL},
-                    {E_BUSY, 409, "Busy"},
-                    {E_IO, 500, NULL},
-                    {E_FULL, 507, "InsufficientStorage"}};
+    } refusals[] = {{.code = E_INVALID, .http = 400},
+                    {.code = E_DENIED, .http = 403},
+                    {.code = E_NOTFOUND, .http = 404},
+                    {.code = E_CONFLICT, .http = 409},
+                    {.code = E_BUSY, .http = 409, .reason = "Busy"},
+                    {.code = E_IO, .http = 500},
+                    {.code = E_FULL, .http = 507, .reason = "InsufficientStorage"}};
     size_t i = 0, count = COUNT_OF(refusals);
     while (i < count && refusals[i].code != err->code) i++;
     if (err->code)

@@ -51,9 +51,14 @@ static const struct signer {
     bool server;
     const char *(*objection)(const struct csr_info *f); /* to a request; NULL: there is none */
 } signers[] = {
-    {"kubernetes.io/kube-apiserver-client", "client auth", false, client_objection},
-    {KUBELET_CLIENT_SIGNER, "client auth", false, kubelet_client_objection},
-    {KUBELET_SERVING_SIGNER, "server auth", true, kubelet_serving_objection},
+    {.name = "kubernetes.io/kube-apiserver-client",
+     .usage = "client auth",
+     .objection = client_objection},
+    {.name = KUBELET_CLIENT_SIGNER, .usage = "client auth", .objection = kubelet_client_objection},
+    {.name = KUBELET_SERVING_SIGNER,
+     .usage = "server auth",
+     .server = true,
+     .objection = kubelet_serving_objection},
 };
 
 static const struct signer *find_signer(struct str name)

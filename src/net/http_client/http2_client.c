@@ -153,8 +153,8 @@ static void connection_on_closed(struct conn *c, const struct error *reason)
 static nghttp2_session *http2_client_frames(struct http2_client *h)
 {
     static const nghttp2_settings_entry settings[] = {
-        {NGHTTP2_SETTINGS_ENABLE_PUSH, 0},
-        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, HTTP2_CALL_WINDOW},
+        {.settings_id = NGHTTP2_SETTINGS_ENABLE_PUSH, .value = 0},
+        {.settings_id = NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, .value = HTTP2_CALL_WINDOW},
     };
     nghttp2_session_callbacks *on;
     nghttp2_session *frames = NULL;

@@ -36,9 +36,9 @@ static nghttp2_session *new_frames(struct http2 *h)
 void http2_start(struct http_session *s)
 {
     static const nghttp2_settings_entry settings[] = {
-        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, HTTP2_STREAMS_MAX},
-        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, HTTP2_STREAM_WINDOW},
-        {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, HTTP_HEAD_MAX},
+        {.settings_id = NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, .value = HTTP2_STREAMS_MAX},
+        {.settings_id = NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, .value = HTTP2_STREAM_WINDOW},
+        {.settings_id = NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, .value = HTTP_HEAD_MAX},
     };
     struct http2 *h = mem_new(struct http2);
     h->session = s;

@@ -11,16 +11,20 @@ struct http_refusal {
 };
 
 static const struct http_refusal http_refusals[] = {
-    {400, "BadRequest", "the request is malformed"},
-    {401, "Unauthorized", "Unauthorized"},
-    {408, "Timeout", "the request did not arrive in time"},
-    {413, "RequestEntityTooLarge", "the request body is too large"},
-    {414, "BadRequest", "the request target is too long"},
-    {417, "BadRequest", "only \\\"Expect: 100-continue\\\" is understood"},
-    {431, "BadRequest", "the request headers are too large"},
-    {501, "BadRequest", "the method or transfer encoding is not supported"},
-    {503, "ServiceUnavailable", "too many connections or requests"},
-    {505, "BadRequest", "only HTTP/1.0 and HTTP/1.1 are understood"},
+    {.status = 400, .reason = "BadRequest", .message = "the request is malformed"},
+    {.status = 401, .reason = "Unauthorized", .message = "Unauthorized"},
+    {.status = 408, .reason = "Timeout", .message = "the request did not arrive in time"},
+    {.status = 413, .reason = "RequestEntityTooLarge", .message = "the request body is too large"},
+    {.status = 414, .reason = "BadRequest", .message = "the request target is too long"},
+    {.status = 417,
+     .reason = "BadRequest",
+     .message = "only \\\"Expect: 100-continue\\\" is understood"},
+    {.status = 431, .reason = "BadRequest", .message = "the request headers are too large"},
+    {.status = 501,
+     .reason = "BadRequest",
+     .message = "the method or transfer encoding is not supported"},
+    {.status = 503, .reason = "ServiceUnavailable", .message = "too many connections or requests"},
+    {.status = 505, .reason = "BadRequest", .message = "only HTTP/1.0 and HTTP/1.1 are understood"},
 };
 
 void http_incomplete_begin(struct http_session *s)

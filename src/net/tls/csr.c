@@ -194,11 +194,12 @@ void csr_ca_free(struct csr_ca *ca)
 static bool add_uses(X509 *cert, X509 *ca, const struct csr_grant *grant)
 {
     const struct pki_extension extensions[] = {
-        {NID_basic_constraints, "critical,CA:FALSE"},
-        {NID_key_usage, grant->enciphers ? "critical,digitalSignature,keyEncipherment"
-                                         : "critical,digitalSignature"},
-        {NID_ext_key_usage, grant->server ? "serverAuth" : "clientAuth"},
-        {NID_authority_key_identifier, "keyid"},
+        {.nid = NID_basic_constraints, .value = "critical,CA:FALSE"},
+        {.nid = NID_key_usage,
+         .value = grant->enciphers ? "critical,digitalSignature,keyEncipherment"
+                                   : "critical,digitalSignature"},
+        {.nid = NID_ext_key_usage, .value = grant->server ? "serverAuth" : "clientAuth"},
+        {.nid = NID_authority_key_identifier, .value = "keyid"},
     };
     return pki_add_extensions(cert, ca, extensions, COUNT_OF(extensions));
 }

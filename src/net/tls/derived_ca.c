@@ -9,14 +9,14 @@
 
 enum { DERIVED_EXTENSIONS = 3 };
 static const struct pki_extension derived_authority[DERIVED_EXTENSIONS] = {
-    {NID_basic_constraints, "critical,CA:TRUE"},
-    {NID_key_usage, "critical,digitalSignature,keyCertSign"},
-    {NID_subject_key_identifier, "hash"},
+    {.nid = NID_basic_constraints, .value = "critical,CA:TRUE"},
+    {.nid = NID_key_usage, .value = "critical,digitalSignature,keyCertSign"},
+    {.nid = NID_subject_key_identifier, .value = "hash"},
 };
 static const struct pki_extension derived_client[DERIVED_EXTENSIONS] = {
-    {NID_key_usage, "critical,digitalSignature"},
-    {NID_ext_key_usage, "clientAuth"},
-    {NID_authority_key_identifier, "keyid:always"},
+    {.nid = NID_key_usage, .value = "critical,digitalSignature"},
+    {.nid = NID_ext_key_usage, .value = "clientAuth"},
+    {.nid = NID_authority_key_identifier, .value = "keyid:always"},
 };
 
 static EVP_PKEY *derived_key(struct str secret, const char *name)

@@ -26,21 +26,22 @@ enum {
 };
 
 static const struct pki_extension pki_ca_extensions[] = {
-    {NID_basic_constraints, "critical,CA:TRUE"},
-    {NID_key_usage, "critical,digitalSignature,keyEncipherment,keyCertSign,cRLSign"},
-    {NID_subject_key_identifier, "hash"},
-    {NID_authority_key_identifier, "keyid"},
+    {.nid = NID_basic_constraints, .value = "critical,CA:TRUE"},
+    {.nid = NID_key_usage,
+     .value = "critical,digitalSignature,keyEncipherment,keyCertSign,cRLSign"},
+    {.nid = NID_subject_key_identifier, .value = "hash"},
+    {.nid = NID_authority_key_identifier, .value = "keyid"},
 };
 
 static const struct pki_extension pki_leaf_extensions[] = {
-    {NID_basic_constraints, "critical,CA:FALSE"},
-    {NID_key_usage, "critical,digitalSignature,keyEncipherment"},
-    {NID_ext_key_usage, "serverAuth,clientAuth"},
-    {NID_subject_key_identifier, "hash"},
+    {.nid = NID_basic_constraints, .value = "critical,CA:FALSE"},
+    {.nid = NID_key_usage, .value = "critical,digitalSignature,keyEncipherment"},
+    {.nid = NID_ext_key_usage, .value = "serverAuth,clientAuth"},
+    {.nid = NID_subject_key_identifier, .value = "hash"},
 };
 
 static const struct pki_extension pki_issued_extensions[] = {
-    {NID_authority_key_identifier, "keyid"},
+    {.nid = NID_authority_key_identifier, .value = "keyid"},
 };
 
 #define PKI_COUNT(table) (sizeof(table) / sizeof(table)[0])

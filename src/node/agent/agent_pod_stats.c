@@ -11,10 +11,10 @@ static void put_traffic(const struct agent *a, bool sent, enum traffic_counter w
     static const struct {
         const char *name, *help;
     } stats[] = {
-        [TRAFFIC_BYTES] = {"bytes", "bytes"},
-        [TRAFFIC_PACKETS] = {"packets", "packets"},
-        [TRAFFIC_ERRORS] = {"errors", "errors"},
-        [TRAFFIC_DROPPED] = {"packets_dropped", "packets that were dropped"},
+        [TRAFFIC_BYTES] = {.name = "bytes", .help = "bytes"},
+        [TRAFFIC_PACKETS] = {.name = "packets", .help = "packets"},
+        [TRAFFIC_ERRORS] = {.name = "errors", .help = "errors"},
+        [TRAFFIC_DROPPED] = {.name = "packets_dropped", .help = "packets that were dropped"},
     };
     const struct agent_pod *p;
     const char *way = sent ? "transmit" : "receive";
@@ -80,12 +80,13 @@ void agent_put_claims(const struct agent *a, struct buf *text)
     static const struct {
         const char *name, *help;
     } stats[] = {
-        {"kubelet_volume_stats_capacity_bytes", "Capacity in bytes of the volume"},
-        {"kubelet_volume_stats_available_bytes", "Number of available bytes in the volume"},
-        {"kubelet_volume_stats_used_bytes", "Number of used bytes in the volume"},
-        {"kubelet_volume_stats_inodes", "Maximum number of inodes in the volume"},
-        {"kubelet_volume_stats_inodes_free", "Number of free inodes in the volume"},
-        {"kubelet_volume_stats_inodes_used", "Number of used inodes in the volume"},
+        {.name = "kubelet_volume_stats_capacity_bytes", .help = "Capacity in bytes of the volume"},
+        {.name = "kubelet_volume_stats_available_bytes",
+         .help = "Number of available bytes in the volume"},
+        {.name = "kubelet_volume_stats_used_bytes", .help = "Number of used bytes in the volume"},
+        {.name = "kubelet_volume_stats_inodes", .help = "Maximum number of inodes in the volume"},
+        {.name = "kubelet_volume_stats_inodes_free", .help = "Number of free inodes in the volume"},
+        {.name = "kubelet_volume_stats_inodes_used", .help = "Number of used inodes in the volume"},
     };
     struct shared_claim *claims;
     size_t count = find_claims(a, &claims);

@@ -153,9 +153,15 @@ void cri_put_metrics(struct buf *out)
     static const struct {
         const char *name, *type, *help;
     } stats[] = {
-        {"kubelet_runtime_operations_total", "counter", "Calls of the container runtime."},
-        {"kubelet_runtime_operations_errors_total", "counter", "Those that failed."},
-        {"kubelet_runtime_operations_duration_seconds", "histogram", "How long they took."},
+        {.name = "kubelet_runtime_operations_total",
+         .type = "counter",
+         .help = "Calls of the container runtime."},
+        {.name = "kubelet_runtime_operations_errors_total",
+         .type = "counter",
+         .help = "Those that failed."},
+        {.name = "kubelet_runtime_operations_duration_seconds",
+         .type = "histogram",
+         .help = "How long they took."},
     };
     buf_auto struct buf label = BUF_INIT;
     for (int k = 0; k < 3; k++) {

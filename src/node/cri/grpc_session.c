@@ -191,8 +191,9 @@ struct grpc_session *grpc_session_new(const struct grpc_request *r)
     s->status = -1;
     s->http = http_new(s);
     /* Larger windows: an answer of megabytes is not held up for each 64 KiB. */
-    const nghttp2_settings_entry settings[] = {{NGHTTP2_SETTINGS_ENABLE_PUSH, 0},
-                                               {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, WINDOW}};
+    const nghttp2_settings_entry settings[] = {
+        {.settings_id = NGHTTP2_SETTINGS_ENABLE_PUSH, .value = 0},
+        {.settings_id = NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, .value = WINDOW}};
     if (nghttp2_submit_settings(s->http, NGHTTP2_FLAG_NONE, settings, 2)) abort();
     if (nghttp2_session_set_local_window_size(s->http, NGHTTP2_FLAG_NONE, 0, WINDOW)) abort();
     request_submit(s, r);

@@ -14,22 +14,31 @@ enum { AGAIN_MS = 30 * 1000, OTHER_MS = 5 * 1000 };
 static const struct {
     const char *reason, *cure;
 } cures[] = {
-    {"certificate required", "this is no port for nodes: " NODE_PORT},
-    {"alert", "the master refuses this connection: " NODE_PORT},
-    {"hostname mismatch", "its certificate has another name: give --master a name or address that "
-                          "is in the certificate"},
-    {"IP address mismatch", "its certificate has another address: give --master a name or address "
-                            "that is in the certificate"},
-    {"certificate has expired", "issue the masters a new certificate, or set this machine's clock"},
-    {"certificate is not yet valid", "set this machine's clock"},
-    {"certificate", "--ca must be the certificate of the CA that signed the master's certificate "
-                    "(DIR/pki/ca.crt of 'logship up')"},
-    {"TLS", "no master's port for nodes answers there: " NODE_PORT},
-    {"refused", "nothing listens there: start that master, or correct the address; " NODE_PORT},
-    {"unknown node or service", "no such host name: correct --master, or the machine's DNS"},
-    {"name resolution", "the machine's DNS does not answer: repair it, or give --master an IP"},
-    {"timed out", "nothing answers: check the address, the network and firewalls"},
-    {"unreachable", "there is no way to that address: check it, the network and routes"},
+    {.reason = "certificate required", .cure = "this is no port for nodes: " NODE_PORT},
+    {.reason = "alert", .cure = "the master refuses this connection: " NODE_PORT},
+    {.reason = "hostname mismatch",
+     .cure = "its certificate has another name: give --master a name or address that "
+             "is in the certificate"},
+    {.reason = "IP address mismatch",
+     .cure = "its certificate has another address: give --master a name or address "
+             "that is in the certificate"},
+    {.reason = "certificate has expired",
+     .cure = "issue the masters a new certificate, or set this machine's clock"},
+    {.reason = "certificate is not yet valid", .cure = "set this machine's clock"},
+    {.reason = "certificate",
+     .cure = "--ca must be the certificate of the CA that signed the master's certificate "
+             "(DIR/pki/ca.crt of 'logship up')"},
+    {.reason = "TLS", .cure = "no master's port for nodes answers there: " NODE_PORT},
+    {.reason = "refused",
+     .cure = "nothing listens there: start that master, or correct the address; " NODE_PORT},
+    {.reason = "unknown node or service",
+     .cure = "no such host name: correct --master, or the machine's DNS"},
+    {.reason = "name resolution",
+     .cure = "the machine's DNS does not answer: repair it, or give --master an IP"},
+    {.reason = "timed out",
+     .cure = "nothing answers: check the address, the network and firewalls"},
+    {.reason = "unreachable",
+     .cure = "there is no way to that address: check it, the network and routes"},
 };
 
 const char *link_problem_advice(const struct error *why)

@@ -10,11 +10,21 @@ static const struct {
     const char *name, *resource;
     enum pressure pressure;
 } signals[SIGNALS] = {
-    [SIGNAL_MEMORY] = {"memory.available", "memory", PRESSURE_MEMORY},
-    [SIGNAL_DISK] = {"nodefs.available", "ephemeral-storage", PRESSURE_DISK},
-    [SIGNAL_INODES] = {"nodefs.inodesFree", "inodes", PRESSURE_DISK},
-    [SIGNAL_IMAGE_DISK] = {"imagefs.available", "ephemeral-storage", PRESSURE_DISK},
-    [SIGNAL_PROCESSES] = {"pid.available", "pids", PRESSURE_PROCESSES},
+    [SIGNAL_MEMORY] = {.name = "memory.available",
+                       .resource = "memory",
+                       .pressure = PRESSURE_MEMORY},
+    [SIGNAL_DISK] = {.name = "nodefs.available",
+                     .resource = "ephemeral-storage",
+                     .pressure = PRESSURE_DISK},
+    [SIGNAL_INODES] = {.name = "nodefs.inodesFree",
+                       .resource = "inodes",
+                       .pressure = PRESSURE_DISK},
+    [SIGNAL_IMAGE_DISK] = {.name = "imagefs.available",
+                           .resource = "ephemeral-storage",
+                           .pressure = PRESSURE_DISK},
+    [SIGNAL_PROCESSES] = {.name = "pid.available",
+                          .resource = "pids",
+                          .pressure = PRESSURE_PROCESSES},
 };
 
 const char *eviction_resource(enum eviction_signal signal)

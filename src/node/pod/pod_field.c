@@ -138,15 +138,16 @@ bool pod_field(const struct pod_context *p, struct str path, struct buf *out)
         const char *path;
         struct str value;
     } fields[] = {
-        {"metadata.name", p->name},
-        {"metadata.namespace", p->ns},
-        {"metadata.uid", p->uid},
-        {"spec.nodeName", str_of(p->node)},
-        {"spec.serviceAccountName", mp_str(mp_path(p->body, "spec.serviceAccountName"))},
-        {"status.hostIP", str_of(p->host_ip)},
-        {"status.hostIPs", str_of(p->host_ip)},
-        {"status.podIP", str_of(p->pod_ip)},
-        {"status.podIPs", str_of(p->pod_ips ? p->pod_ips : p->pod_ip)},
+        {.path = "metadata.name", .value = p->name},
+        {.path = "metadata.namespace", .value = p->ns},
+        {.path = "metadata.uid", .value = p->uid},
+        {.path = "spec.nodeName", .value = str_of(p->node)},
+        {.path = "spec.serviceAccountName",
+         .value = mp_str(mp_path(p->body, "spec.serviceAccountName"))},
+        {.path = "status.hostIP", .value = str_of(p->host_ip)},
+        {.path = "status.hostIPs", .value = str_of(p->host_ip)},
+        {.path = "status.podIP", .value = str_of(p->pod_ip)},
+        {.path = "status.podIPs", .value = str_of(p->pod_ips ? p->pod_ips : p->pod_ip)},
     };
     for (size_t i = 0; i < COUNT_OF(fields); i++) {
         if (!str_is(path, fields[i].path)) continue;

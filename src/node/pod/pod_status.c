@@ -135,12 +135,18 @@ static void list_conditions(struct pod_info *f, struct record_list *conditions, 
     const char *why = completed ? "PodCompleted" : "ContainersNotReady";
     const char *text = completed ? NULL : unready.data;
     const struct condition list[] = {
-        {"PodReadyToStartContainers", NULL, NULL, &f->sandbox, NULL},
-        {"Initialized", "ContainersNotInitialized", inits.data, &f->initialized,
-         completed ? "PodCompleted" : NULL},
-        {"Ready", ready ? "ReadinessGatesNotReady" : why, ready ? gate : text, &f->ready, NULL},
-        {"ContainersReady", why, text, &f->containers_ready, NULL},
-        {"DisruptionTarget", NULL, NULL, &f->disrupted, "TerminationByKubelet"},
+        {.type = "PodReadyToStartContainers", .state = &f->sandbox},
+        {.type = "Initialized",
+         .reason = "ContainersNotInitialized",
+         .message = inits.data,
+         .state = &f->initialized,
+         .good_reason = completed ? "PodCompleted" : NULL},
+        {.type = "Ready",
+         .reason = ready ? "ReadinessGatesNotReady" : why,
+         .message = ready ? gate : text,
+         .state = &f->ready},
+        {.type = "ContainersReady", .reason = why, .message = text, .state = &f->containers_ready},
+        {.type = "DisruptionTarget", .state = &f->disrupted, .good_reason = "TerminationByKubelet"},
     };
     add_conditions(conditions, list, COUNT_OF(list), told, f);
     add_resize_conditions(f, conditions);

@@ -94,14 +94,14 @@ static enum start_failure start_failure(const char *reason)
         const char *reason;
         enum start_failure means;
     } known[] = {
-        {"ErrImagePull", FAILURE_IMAGE},
-        {"RegistryUnavailable", FAILURE_IMAGE},
-        {"SignatureValidationFailed", FAILURE_IMAGE},
-        {"InvalidImageName", FAILURE_CONFIG},
-        {"ErrImageNeverPull", FAILURE_CONFIG},
-        {"ImageInspectError", FAILURE_CONFIG},
-        {"CreateContainerConfigError", FAILURE_CONFIG},
-        {"CreateContainerError", FAILURE_CONFIG},
+        {.reason = "ErrImagePull", .means = FAILURE_IMAGE},
+        {.reason = "RegistryUnavailable", .means = FAILURE_IMAGE},
+        {.reason = "SignatureValidationFailed", .means = FAILURE_IMAGE},
+        {.reason = "InvalidImageName", .means = FAILURE_CONFIG},
+        {.reason = "ErrImageNeverPull", .means = FAILURE_CONFIG},
+        {.reason = "ImageInspectError", .means = FAILURE_CONFIG},
+        {.reason = "CreateContainerConfigError", .means = FAILURE_CONFIG},
+        {.reason = "CreateContainerError", .means = FAILURE_CONFIG},
     };
     for (size_t i = 0; i < COUNT_OF(known); i++) {
         if (!strcmp(reason, known[i].reason)) return known[i].means;

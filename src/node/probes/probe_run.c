@@ -326,11 +326,11 @@ enum probe_result probe_run(const struct probe_call *call, struct buf *text)
     static const struct {
         const char *field;
         enum probe_result (*run)(const struct probe_call *, struct mp, struct buf *);
-    } kinds[] = {{"exec", run_exec},
-                 {"httpGet", run_http},
-                 {"tcpSocket", run_tcp},
-                 {"grpc", run_grpc},
-                 {"sleep", run_sleep}};
+    } kinds[] = {{.field = "exec", .run = run_exec},
+                 {.field = "httpGet", .run = run_http},
+                 {.field = "tcpSocket", .run = run_tcp},
+                 {.field = "grpc", .run = run_grpc},
+                 {.field = "sleep", .run = run_sleep}};
     for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         struct mp action = mp_get(call->handler, kinds[i].field);
         if (action.type == MP_MAP) return kinds[i].run(call, action, text);

@@ -71,10 +71,10 @@ static void add_labels(const struct container_plan *plan, struct arena *arena,
         const char *key;
         struct str value;
     } labels[] = {
-        {"io.kubernetes.pod.name", plan->pod->name},
-        {"io.kubernetes.pod.namespace", plan->pod->ns},
-        {"io.kubernetes.pod.uid", plan->pod->uid},
-        {"io.kubernetes.container.name", mp_str(mp_get(plan->container, "name"))},
+        {.key = "io.kubernetes.pod.name", .value = plan->pod->name},
+        {.key = "io.kubernetes.pod.namespace", .value = plan->pod->ns},
+        {.key = "io.kubernetes.pod.uid", .value = plan->pod->uid},
+        {.key = "io.kubernetes.container.name", .value = mp_str(mp_get(plan->container, "name"))},
     };
     for (unsigned i = 0; i < COUNT_OF(labels); i++)
         CONFIG_ADD(arena, config, labels,

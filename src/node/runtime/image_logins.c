@@ -59,7 +59,8 @@ static void secret_read(const struct pod_context *pod, struct str name, struct i
 {
     static const struct {
         const char *key, *below;
-    } forms[] = {{".dockerconfigjson", "auths"}, {".dockercfg", NULL}};
+    } forms[] = {{.key = ".dockerconfigjson", .below = "auths"},
+                 {.key = ".dockercfg", .below = NULL}};
     for (size_t i = 0; i < 2; i++) {
         struct buf buf_auto json = BUF_INIT, config = BUF_INIT;
         if (!pod_need_value(pod->needs, "secrets", name, str_of(forms[i].key), &json) ||

@@ -17,12 +17,12 @@ struct access_attributes access_attributes_of(struct str method, struct str part
     static const struct {
         const char *part, *subresources[2];
     } rows[] = {
-        {"stats", {"stats"}},
-        {"metrics", {"metrics"}},
-        {"pods", {"pods", "proxy"}},
-        {"runningpods", {"pods", "proxy"}},
-        {"healthz", {"healthz", "proxy"}},
-        {"configz", {"configz", "proxy"}},
+        {.part = "stats", .subresources = {"stats"}},
+        {.part = "metrics", .subresources = {"metrics"}},
+        {.part = "pods", .subresources = {"pods", "proxy"}},
+        {.part = "runningpods", .subresources = {"pods", "proxy"}},
+        {.part = "healthz", .subresources = {"healthz", "proxy"}},
+        {.part = "configz", .subresources = {"configz", "proxy"}},
     };
     /* WebSockets begin with GET, but whoever may only look must not run commands. */
     static const char *const streams[] = {"exec", "attach", "portForward"};

@@ -96,13 +96,13 @@ int volume_check_host_path(struct mp source, struct error *err)
         const char *type;
         mode_t format;
         const char *text;
-    } types[] = {{"Directory", S_IFDIR, "a directory"},
-                 {"DirectoryOrCreate", S_IFDIR, "a directory"},
-                 {"File", S_IFREG, "a file"},
-                 {"FileOrCreate", S_IFREG, "a file"},
-                 {"Socket", S_IFSOCK, "a socket file"},
-                 {"CharDevice", S_IFCHR, "a character device"},
-                 {"BlockDevice", S_IFBLK, "a block device"}};
+    } types[] = {{.type = "Directory", .format = S_IFDIR, .text = "a directory"},
+                 {.type = "DirectoryOrCreate", .format = S_IFDIR, .text = "a directory"},
+                 {.type = "File", .format = S_IFREG, .text = "a file"},
+                 {.type = "FileOrCreate", .format = S_IFREG, .text = "a file"},
+                 {.type = "Socket", .format = S_IFSOCK, .text = "a socket file"},
+                 {.type = "CharDevice", .format = S_IFCHR, .text = "a character device"},
+                 {.type = "BlockDevice", .format = S_IFBLK, .text = "a block device"}};
     struct str path = mp_str(mp_get(source, "path")), type = mp_str(mp_get(source, "type"));
     if (!path.n || path.p[0] != '/' || memchr(path.p, '\0', path.n)) {
         return error_set(err, E_INVALID, "hostPath \"%.*s\" is not absolute", STR_ARGS(path));

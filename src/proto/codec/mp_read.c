@@ -179,8 +179,8 @@ struct mp_extent {
 #define MP_BELOWS(n) MP_BELOW(n), MP_BELOW((n) + 1), MP_BELOW((n) + 2), MP_BELOW((n) + 3)
 
 static const struct mp_extent mp_extents[256] = {
-    [0x00 ... 0x7f] = {1, 0},
-    [0xe0 ... 0xff] = {1, 0},
+    [0x00 ... 0x7f] = {.size = 1, .below = 0},
+    [0xe0 ... 0xff] = {.size = 1, .below = 0},
     MP_BELOWS(0),
     MP_BELOWS(4),
     MP_BELOWS(8),
@@ -193,8 +193,8 @@ static const struct mp_extent mp_extents[256] = {
     MP_TEXTS(20),
     MP_TEXTS(24),
     MP_TEXTS(28),
-    [0xc0] = {1, 0},
-    [0xc2 ... 0xc3] = {1, 0},
+    [0xc0] = {.size = 1, .below = 0},
+    [0xc2 ... 0xc3] = {.size = 1, .below = 0},
 };
 
 /* A loop and no recursion, so that depth costs no stack. */

@@ -8,11 +8,15 @@
 static const struct {
     const char *bytes, *name;
 } spaces[] = {
-    {"\xc2\xa0", "a no-break space"},           {"\xe2\x80\xaf", "a no-break space"},
-    {"\xe2\x80\x87", "a no-break space"},       {"\xe3\x80\x80", "a full-width space"},
-    {"\xe2\x80\x82", "a wide space"},           {"\xe2\x80\x83", "a wide space"},
-    {"\xe2\x80\x89", "a thin space"},           {"\xe2\x80\x8b", "an invisible character"},
-    {"\xef\xbb\xbf", "an invisible character"},
+    {.bytes = "\xc2\xa0", .name = "a no-break space"},
+    {.bytes = "\xe2\x80\xaf", .name = "a no-break space"},
+    {.bytes = "\xe2\x80\x87", .name = "a no-break space"},
+    {.bytes = "\xe3\x80\x80", .name = "a full-width space"},
+    {.bytes = "\xe2\x80\x82", .name = "a wide space"},
+    {.bytes = "\xe2\x80\x83", .name = "a wide space"},
+    {.bytes = "\xe2\x80\x89", .name = "a thin space"},
+    {.bytes = "\xe2\x80\x8b", .name = "an invisible character"},
+    {.bytes = "\xef\xbb\xbf", .name = "an invisible character"},
 };
 enum { SPACES = COUNT_OF(spaces) };
 

@@ -6,16 +6,16 @@ static const struct {
     const char *word;
     unsigned policy;
 } audit_words[] = {
-    {"none", 0},
-    {"tokens", AUDIT_TOKENS},
-    {"node-tokens", AUDIT_NODE_TOKENS},
-    {"refused-writes", AUDIT_REFUSED_WRITES},
-    {"refused-reads", AUDIT_REFUSED_READS},
-    {"past", AUDIT_PAST},
-    {"shells", AUDIT_SHELLS},
-    {"port-forwards", AUDIT_PORT_FORWARDS},
-    {"secret-reads", AUDIT_SECRET_READS},
-    {"all", AUDIT_ALL},
+    {.word = "none", .policy = 0},
+    {.word = "tokens", .policy = AUDIT_TOKENS},
+    {.word = "node-tokens", .policy = AUDIT_NODE_TOKENS},
+    {.word = "refused-writes", .policy = AUDIT_REFUSED_WRITES},
+    {.word = "refused-reads", .policy = AUDIT_REFUSED_READS},
+    {.word = "past", .policy = AUDIT_PAST},
+    {.word = "shells", .policy = AUDIT_SHELLS},
+    {.word = "port-forwards", .policy = AUDIT_PORT_FORWARDS},
+    {.word = "secret-reads", .policy = AUDIT_SECRET_READS},
+    {.word = "all", .policy = AUDIT_ALL},
 };
 enum { AUDIT_WORDS = COUNT_OF(audit_words) };
 

@@ -85,11 +85,14 @@ static int form_names(struct mp metadata, struct object_parts *out, struct error
         struct str key;
         const char *path;
         struct str *slot;
-    } texts[] = {{STR("name"), "metadata.name", &out->name},
-                 {STR("namespace"), "metadata.namespace", &out->ns},
-                 {STR("generateName"), "metadata.generateName", &out->generate_name},
-                 {STR("uid"), "metadata.uid", &out->uid},
-                 {STR("resourceVersion"), "metadata.resourceVersion", &out->resource_version}};
+    } texts[] = {
+        {.key = STR("name"), .path = "metadata.name", .slot = &out->name},
+        {.key = STR("namespace"), .path = "metadata.namespace", .slot = &out->ns},
+        {.key = STR("generateName"), .path = "metadata.generateName", .slot = &out->generate_name},
+        {.key = STR("uid"), .path = "metadata.uid", .slot = &out->uid},
+        {.key = STR("resourceVersion"),
+         .path = "metadata.resourceVersion",
+         .slot = &out->resource_version}};
     enum { TEXTS = COUNT_OF(texts) };
     bool seen[TEXTS + 1] = {false}; /* of duplicate keys the first counts, as in mp_get */
     int rc = 0;

@@ -10,8 +10,8 @@ const char *const resizable_names[RESIZABLE_COUNT] = {"cpu", "memory"};
 
 static const struct {
     const char *specs, *statuses;
-} container_lists[] = {{"containers", "containerStatuses"},
-                       {"initContainers", "initContainerStatuses"}};
+} container_lists[] = {{.specs = "containers", .statuses = "containerStatuses"},
+                       {.specs = "initContainers", .statuses = "initContainerStatuses"}};
 
 /* --- comparing --- */
 

@@ -161,11 +161,12 @@ static int parse_fields(struct str text, struct cron *c, struct error *err)
         uint64_t *bits;
         bool *star;
         struct str text;
-    } fields[] = {{&minute_field, &c->minutes, &(bool){0}, {0}},
-                  {&hour_field, &c->hours, &(bool){0}, {0}},
-                  {&day_field, &c->days, &c->any_day, {0}},
-                  {&month_field, &c->months, &(bool){0}, {0}},
-                  {&weekday_field, &c->weekdays, &c->any_weekday, {0}}};
+    } fields[] = {
+        {.field = &minute_field, .bits = &c->minutes, .star = &(bool){0}, .text = {0}},
+        {.field = &hour_field, .bits = &c->hours, .star = &(bool){0}, .text = {0}},
+        {.field = &day_field, .bits = &c->days, .star = &c->any_day, .text = {0}},
+        {.field = &month_field, .bits = &c->months, .star = &(bool){0}, .text = {0}},
+        {.field = &weekday_field, .bits = &c->weekdays, .star = &c->any_weekday, .text = {0}}};
     enum { FIELDS = COUNT_OF(fields) };
     struct str rest = text, word;
     size_t count = 0;
@@ -194,9 +195,11 @@ static int parse_word(struct str text, struct cron *c, struct error *err)
 {
     static const struct {
         const char *word, *fields;
-    } words[] = {{"@yearly", "0 0 1 1 *"}, {"@annually", "0 0 1 1 *"}, {"@monthly", "0 0 1 * *"},
-                 {"@weekly", "0 0 * * 0"}, {"@daily", "0 0 * * *"},    {"@midnight", "0 0 * * *"},
-                 {"@hourly", "0 * * * *"}};
+    } words[] = {
+        {.word = "@yearly", .fields = "0 0 1 1 *"},  {.word = "@annually", .fields = "0 0 1 1 *"},
+        {.word = "@monthly", .fields = "0 0 1 * *"}, {.word = "@weekly", .fields = "0 0 * * 0"},
+        {.word = "@daily", .fields = "0 0 * * *"},   {.word = "@midnight", .fields = "0 0 * * *"},
+        {.word = "@hourly", .fields = "0 * * * *"}};
     for (size_t i = 0; i < COUNT_OF(words); i++)
         if (str_is(text, words[i].word)) return parse_fields(str_of(words[i].fields), c, err);
     if (str_starts(text, EVERY)) return parse_every(text, c, err);

@@ -50,9 +50,11 @@ static uint64_t unit_ns(struct str unit)
     static const struct {
         const char *name;
         uint64_t ns;
-    } units[] = {{"ns", 1},           {"us", 1000},      {"\xc2\xb5s", 1000}, /* the micro sign */
-                 {"\xce\xbcs", 1000},                                         /* the Greek letter */
-                 {"ms", 1000000},     {"s", 1000000000}, {"m", 60000000000},  {"h", 3600000000000}};
+    } units[] = {{.name = "ns", .ns = 1},           {.name = "us", .ns = 1000},
+                 {.name = "\xc2\xb5s", .ns = 1000}, /* the micro sign */
+                 {.name = "\xce\xbcs", .ns = 1000}, /* the Greek letter */
+                 {.name = "ms", .ns = 1000000},     {.name = "s", .ns = 1000000000},
+                 {.name = "m", .ns = 60000000000},  {.name = "h", .ns = 3600000000000}};
     for (size_t i = 0; i < COUNT_OF(units); i++)
         if (str_is(unit, units[i].name)) return units[i].ns;
     return 0;

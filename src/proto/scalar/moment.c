@@ -28,8 +28,9 @@ bool moment_parse_age(struct str text, int64_t *out_s)
     static const struct {
         char name;
         int32_t seconds;
-    } units[] = {{'y', 365 * DAY_S}, {'w', 7 * DAY_S}, {'d', DAY_S},
-                 {'h', 3600},        {'m', 60},        {'s', 1}};
+    } units[] = {{.name = 'y', .seconds = 365 * DAY_S}, {.name = 'w', .seconds = 7 * DAY_S},
+                 {.name = 'd', .seconds = DAY_S},       {.name = 'h', .seconds = 3600},
+                 {.name = 'm', .seconds = 60},          {.name = 's', .seconds = 1}};
     enum { UNITS = COUNT_OF(units) };
     int64_t sum = 0;
     size_t unit = 0;

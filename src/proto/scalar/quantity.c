@@ -23,11 +23,15 @@ struct suffix {
     char text[3];
     int power; /* of ten or of two */
 };
-static const struct suffix decimal_suffixes[] = {{"n", -9}, {"u", -6}, {"m", -3}, {"", 0},
-                                                 {"k", 3},  {"M", 6},  {"G", 9},  {"T", 12},
-                                                 {"P", 15}, {"E", 18}};
-static const struct suffix binary_suffixes[] = {{"", 0},    {"Ki", 10}, {"Mi", 20}, {"Gi", 30},
-                                                {"Ti", 40}, {"Pi", 50}, {"Ei", 60}};
+static const struct suffix decimal_suffixes[] = {
+    {.text = "n", .power = -9}, {.text = "u", .power = -6}, {.text = "m", .power = -3},
+    {.text = "", .power = 0},   {.text = "k", .power = 3},  {.text = "M", .power = 6},
+    {.text = "G", .power = 9},  {.text = "T", .power = 12}, {.text = "P", .power = 15},
+    {.text = "E", .power = 18}};
+static const struct suffix binary_suffixes[] = {
+    {.text = "", .power = 0},    {.text = "Ki", .power = 10}, {.text = "Mi", .power = 20},
+    {.text = "Gi", .power = 30}, {.text = "Ti", .power = 40}, {.text = "Pi", .power = 50},
+    {.text = "Ei", .power = 60}};
 enum {
     DECIMAL_COUNT = COUNT_OF(decimal_suffixes),
     BINARY_COUNT = COUNT_OF(binary_suffixes),

@@ -151,11 +151,15 @@ void time_put_age(int64_t s, struct buf *out)
         int64_t until, unit, rest;
         char name, rest_name;
     } steps[] = {
-        {2 * MINUTE, 1, 0, 's', 0},          {10 * MINUTE, MINUTE, 1, 'm', 's'},
-        {3 * HOUR, MINUTE, 0, 'm', 0},       {8 * HOUR, HOUR, MINUTE, 'h', 'm'},
-        {2 * DAY, HOUR, 0, 'h', 0},          {8 * DAY, DAY, HOUR, 'd', 'h'},
-        {2 * (int64_t)YEAR, DAY, 0, 'd', 0}, {8 * (int64_t)YEAR, YEAR, DAY, 'y', 'd'},
-        {INT64_MAX, YEAR, 0, 'y', 0},
+        {.until = 2 * MINUTE, .unit = 1, .rest = 0, .name = 's'},
+        {.until = 10 * MINUTE, .unit = MINUTE, .rest = 1, .name = 'm', .rest_name = 's'},
+        {.until = 3 * HOUR, .unit = MINUTE, .rest = 0, .name = 'm'},
+        {.until = 8 * HOUR, .unit = HOUR, .rest = MINUTE, .name = 'h', .rest_name = 'm'},
+        {.until = 2 * DAY, .unit = HOUR, .rest = 0, .name = 'h'},
+        {.until = 8 * DAY, .unit = DAY, .rest = HOUR, .name = 'd', .rest_name = 'h'},
+        {.until = 2 * (int64_t)YEAR, .unit = DAY, .rest = 0, .name = 'd'},
+        {.until = 8 * (int64_t)YEAR, .unit = YEAR, .rest = DAY, .name = 'y', .rest_name = 'd'},
+        {.until = INT64_MAX, .unit = YEAR, .rest = 0, .name = 'y'},
     };
     if (s < -1) {
         buf_puts(out, TIME_AGE_INVALID);

@@ -33,7 +33,7 @@ static void each_is_a_text_or_number_that_a_master_takes(void **state)
         assert_true(rows->count > 0);
         for (size_t i = 0; i < rows->count; i++) {
             assert_null(option_text(&rows->items[i]));
-            assert_non_null(strstr(rows->items[i].meaning, "  "));
+            assert_non_null(strstr(rows->items[i].help, "  "));
         }
     }
 }

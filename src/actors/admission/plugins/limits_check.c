@@ -89,7 +89,9 @@ static void check_ratio(struct findings *f, const struct usage *u, struct str en
 static const struct {
     const char *field;
     void (*check)(struct findings *f, const struct usage *u, struct str enforced);
-} constraints[] = {{"min", check_min}, {"max", check_max}, {"maxLimitRequestRatio", check_ratio}};
+} constraints[] = {{.field = "min", .check = check_min},
+                   {.field = "max", .check = check_max},
+                   {.field = "maxLimitRequestRatio", .check = check_ratio}};
 
 typedef struct amount amount_fn(struct mp of, const char *which, struct str resource);
 

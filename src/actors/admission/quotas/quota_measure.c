@@ -14,18 +14,18 @@ static const struct {
     const char *name;
     enum measure_of of;
 } known[] = {
-    {"configmaps", MEASURE_COUNT},
-    {"persistentvolumeclaims", MEASURE_COUNT},
-    {"replicationcontrollers", MEASURE_COUNT},
-    {"resourcequotas", MEASURE_COUNT},
-    {"secrets", MEASURE_COUNT},
-    {"services", MEASURE_COUNT},
-    {"pods", MEASURE_PODS},
-    {"cpu", MEASURE_REQUEST},
-    {"memory", MEASURE_REQUEST},
-    {"ephemeral-storage", MEASURE_REQUEST},
-    {"services.nodeports", MEASURE_NODE_PORTS},
-    {"services.loadbalancers", MEASURE_LOAD_BALANCERS},
+    {.name = "configmaps", .of = MEASURE_COUNT},
+    {.name = "persistentvolumeclaims", .of = MEASURE_COUNT},
+    {.name = "replicationcontrollers", .of = MEASURE_COUNT},
+    {.name = "resourcequotas", .of = MEASURE_COUNT},
+    {.name = "secrets", .of = MEASURE_COUNT},
+    {.name = "services", .of = MEASURE_COUNT},
+    {.name = "pods", .of = MEASURE_PODS},
+    {.name = "cpu", .of = MEASURE_REQUEST},
+    {.name = "memory", .of = MEASURE_REQUEST},
+    {.name = "ephemeral-storage", .of = MEASURE_REQUEST},
+    {.name = "services.nodeports", .of = MEASURE_NODE_PORTS},
+    {.name = "services.loadbalancers", .of = MEASURE_LOAD_BALANCERS},
 };
 
 static bool cut_prefix(struct str *name, const char *prefix)

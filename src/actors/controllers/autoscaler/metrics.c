@@ -205,11 +205,23 @@ static const struct source {
     const char *reason; /* of the condition, when there is no result */
     metric_fn *evaluate;
 } sources[] = {
-    {"Resource", "resource", "FailedGetResourceMetric", resource_metric},
-    {"ContainerResource", "containerResource", "FailedGetContainerResourceMetric", resource_metric},
-    {"Pods", "pods", "FailedGetPodsMetric", pods_metric},
-    {"Object", "object", "FailedGetObjectMetric", object_metric},
-    {"External", "external", "FailedGetExternalMetric", external_metric},
+    {.type = "Resource",
+     .field = "resource",
+     .reason = "FailedGetResourceMetric",
+     .evaluate = resource_metric},
+    {.type = "ContainerResource",
+     .field = "containerResource",
+     .reason = "FailedGetContainerResourceMetric",
+     .evaluate = resource_metric},
+    {.type = "Pods", .field = "pods", .reason = "FailedGetPodsMetric", .evaluate = pods_metric},
+    {.type = "Object",
+     .field = "object",
+     .reason = "FailedGetObjectMetric",
+     .evaluate = object_metric},
+    {.type = "External",
+     .field = "external",
+     .reason = "FailedGetExternalMetric",
+     .evaluate = external_metric},
 };
 
 static const struct source *source_of(struct mp metric)

@@ -5,18 +5,18 @@
 static const struct {
     const char *name, *renamed;
 } renamed[] = {
-    {"endpoint", "endpoints-controller"},
-    {"endpointslicemirroring", "endpointslice-mirroring-controller"},
-    {"garbagecollector", "garbage-collector-controller"},
-    {"horizontalpodautoscaling", "horizontal-pod-autoscaler-controller"},
-    {"root-ca-cert-publisher", "root-ca-certificate-publisher-controller"},
-    {"pvc-protection", "persistentvolumeclaim-protection-controller"},
-    {"pv-protection", "persistentvolume-protection-controller"},
-    {"nodeipam", "node-ipam-controller"},
-    {"csrapproving", "certificatesigningrequest-approving-controller"},
-    {"csrsigning", "certificatesigningrequest-signing-controller"},
-    {"csrcleaner", "certificatesigningrequest-cleaner-controller"},
-    {"scheduler", "kube-scheduler"},
+    {.name = "endpoint", .renamed = "endpoints-controller"},
+    {.name = "endpointslicemirroring", .renamed = "endpointslice-mirroring-controller"},
+    {.name = "garbagecollector", .renamed = "garbage-collector-controller"},
+    {.name = "horizontalpodautoscaling", .renamed = "horizontal-pod-autoscaler-controller"},
+    {.name = "root-ca-cert-publisher", .renamed = "root-ca-certificate-publisher-controller"},
+    {.name = "pvc-protection", .renamed = "persistentvolumeclaim-protection-controller"},
+    {.name = "pv-protection", .renamed = "persistentvolume-protection-controller"},
+    {.name = "nodeipam", .renamed = "node-ipam-controller"},
+    {.name = "csrapproving", .renamed = "certificatesigningrequest-approving-controller"},
+    {.name = "csrsigning", .renamed = "certificatesigningrequest-signing-controller"},
+    {.name = "csrcleaner", .renamed = "certificatesigningrequest-cleaner-controller"},
+    {.name = "scheduler", .renamed = "kube-scheduler"},
 };
 
 bool selection_names(struct str word, const char *name)

@@ -8,13 +8,13 @@ static const struct automatic_toleration {
     const char *key, *effect;
     bool host_network; /* only for pods that use the node's network */
 } automatic[] = {
-    {"node.kubernetes.io/not-ready", "NoExecute", false},
-    {"node.kubernetes.io/unreachable", "NoExecute", false},
-    {"node.kubernetes.io/disk-pressure", "NoSchedule", false},
-    {"node.kubernetes.io/memory-pressure", "NoSchedule", false},
-    {"node.kubernetes.io/pid-pressure", "NoSchedule", false},
-    {"node.kubernetes.io/unschedulable", "NoSchedule", false},
-    {"node.kubernetes.io/network-unavailable", "NoSchedule", true},
+    {.key = "node.kubernetes.io/not-ready", .effect = "NoExecute"},
+    {.key = "node.kubernetes.io/unreachable", .effect = "NoExecute"},
+    {.key = "node.kubernetes.io/disk-pressure", .effect = "NoSchedule"},
+    {.key = "node.kubernetes.io/memory-pressure", .effect = "NoSchedule"},
+    {.key = "node.kubernetes.io/pid-pressure", .effect = "NoSchedule"},
+    {.key = "node.kubernetes.io/unschedulable", .effect = "NoSchedule"},
+    {.key = "node.kubernetes.io/network-unavailable", .effect = "NoSchedule", .host_network = true},
 };
 enum { AUTOMATIC = COUNT_OF(automatic) };
 

@@ -17,7 +17,8 @@ enum { DNS_PORT = 53, SERVERS_MAX = 100 };
 static const struct dns_family {
     const char *slice, *address_type;
     uint8_t ip_size;
-} dns_families[] = {{"kube-dns-nodes-ipv4", "IPv4", 4}, {"kube-dns-nodes-ipv6", "IPv6", 16}};
+} dns_families[] = {{.slice = "kube-dns-nodes-ipv4", .address_type = "IPv4", .ip_size = 4},
+                    {.slice = "kube-dns-nodes-ipv6", .address_type = "IPv6", .ip_size = 16}};
 
 struct node_dns {
     struct reconciler reconciler;

@@ -6,8 +6,8 @@
 static const struct {
     const char *stable, *beta;
 } label_pairs[] = {
-    {"kubernetes.io/arch", "beta.kubernetes.io/arch"},
-    {"kubernetes.io/os", "beta.kubernetes.io/os"},
+    {.stable = "kubernetes.io/arch", .beta = "beta.kubernetes.io/arch"},
+    {.stable = "kubernetes.io/os", .beta = "beta.kubernetes.io/os"},
 };
 
 static struct doc *body_with_label(const struct doc *body, const char *key, struct mp value)

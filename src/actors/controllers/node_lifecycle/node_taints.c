@@ -10,16 +10,35 @@
 static const struct {
     const char *condition, *status, *key, *effect;
 } taint_rules[] = {
-    {"Ready", "False", TAINT("not-ready"), "NoSchedule"},
-    {"Ready", "False", TAINT("not-ready"), "NoExecute"},
-    {"Ready", NULL, TAINT("not-ready"), "NoSchedule"}, /* the node has not reported yet */
-    {"Ready", "Unknown", TAINT("unreachable"), "NoSchedule"},
-    {"Ready", "Unknown", TAINT("unreachable"), "NoExecute"},
-    {"MemoryPressure", "True", TAINT("memory-pressure"), "NoSchedule"},
-    {"DiskPressure", "True", TAINT("disk-pressure"), "NoSchedule"},
-    {"PIDPressure", "True", TAINT("pid-pressure"), "NoSchedule"},
-    {"NetworkUnavailable", "True", TAINT("network-unavailable"), "NoSchedule"},
-    {NULL, NULL, TAINT("unschedulable"), "NoSchedule"}, /* spec.unschedulable */
+    {.condition = "Ready", .status = "False", .key = TAINT("not-ready"), .effect = "NoSchedule"},
+    {.condition = "Ready", .status = "False", .key = TAINT("not-ready"), .effect = "NoExecute"},
+    {.condition = "Ready",
+     .key = TAINT("not-ready"),
+     .effect = "NoSchedule"}, /* the node has not reported yet */
+    {.condition = "Ready",
+     .status = "Unknown",
+     .key = TAINT("unreachable"),
+     .effect = "NoSchedule"},
+    {.condition = "Ready", .status = "Unknown", .key = TAINT("unreachable"), .effect = "NoExecute"},
+    {.condition = "MemoryPressure",
+     .status = "True",
+     .key = TAINT("memory-pressure"),
+     .effect = "NoSchedule"},
+    {.condition = "DiskPressure",
+     .status = "True",
+     .key = TAINT("disk-pressure"),
+     .effect = "NoSchedule"},
+    {.condition = "PIDPressure",
+     .status = "True",
+     .key = TAINT("pid-pressure"),
+     .effect = "NoSchedule"},
+    {.condition = "NetworkUnavailable",
+     .status = "True",
+     .key = TAINT("network-unavailable"),
+     .effect = "NoSchedule"},
+    {.condition = NULL,
+     .key = TAINT("unschedulable"),
+     .effect = "NoSchedule"}, /* spec.unschedulable */
 };
 enum { TAINT_RULES = COUNT_OF(taint_rules) };
 

@@ -14,7 +14,9 @@ enum { LEEWAY_S = 60 };
 static const struct {
     const struct kind *const *kind;
     const char *claim;
-} bindable[] = {{&kind_node, "node"}, {&kind_pod, "pod"}, {&kind_secret, "secret"}};
+} bindable[] = {{.kind = &kind_node, .claim = "node"},
+                {.kind = &kind_pod, .claim = "pod"},
+                {.kind = &kind_secret, .claim = "secret"}};
 enum { BINDABLE = COUNT_OF(bindable) };
 
 const struct kind *account_bound_kind(struct str api_version, struct str kind)

@@ -103,12 +103,12 @@ static const struct {
     const char *kind;
     void (*answer)(struct request *r);
 } reviews[] = {
-    {"TokenReview", answer_token},
-    {"SelfSubjectReview", answer_self},
-    {"SelfSubjectAccessReview", review_own_access},
-    {"SubjectAccessReview", review_access},
-    {"LocalSubjectAccessReview", review_access},
-    {"SelfSubjectRulesReview", review_own_rules},
+    {.kind = "TokenReview", .answer = answer_token},
+    {.kind = "SelfSubjectReview", .answer = answer_self},
+    {.kind = "SelfSubjectAccessReview", .answer = review_own_access},
+    {.kind = "SubjectAccessReview", .answer = review_access},
+    {.kind = "LocalSubjectAccessReview", .answer = review_access},
+    {.kind = "SelfSubjectRulesReview", .answer = review_own_rules},
 };
 
 static void review_validated(struct request *r, struct mp doc)

@@ -17,12 +17,12 @@ static struct invalid_field selector_invalid_field(struct mp resource)
         const char *selector;
         struct invalid_field both, neither;
     } selectors[] = {
-        {"fieldSelector",
-         {"spec.resourceAttributes.fieldSelector.rawSelector", TWO_FORMS},
-         {"spec.resourceAttributes.fieldSelector.requirements", NO_FORM}},
-        {"labelSelector",
-         {"spec.resourceAttributes.labelSelector.rawSelector", TWO_FORMS},
-         {"spec.resourceAttributes.labelSelector.requirements", NO_FORM}},
+        {.selector = "fieldSelector",
+         .both = {"spec.resourceAttributes.fieldSelector.rawSelector", TWO_FORMS},
+         .neither = {"spec.resourceAttributes.fieldSelector.requirements", NO_FORM}},
+        {.selector = "labelSelector",
+         .both = {"spec.resourceAttributes.labelSelector.rawSelector", TWO_FORMS},
+         .neither = {"spec.resourceAttributes.labelSelector.requirements", NO_FORM}},
     };
     for (size_t i = 0; i < COUNT_OF(selectors); i++) {
         struct mp selector = mp_get(resource, selectors[i].selector);

@@ -9,8 +9,9 @@ int past_cli_object_verb(const char *verb, const char *about, past_object_fn *ru
     const char *as_of = NULL;
     int words = 0;
     const struct option_row rows[] = {
-        {"as-of", OPTION_TEXT, &as_of, "TIME  as it was at this time or revision (default: now)",
-         false},
+        {.name = "as-of",
+         OPTION_IN(as_of),
+         .help = "TIME  as it was at this time or revision (default: now)"},
         PAST_OPTIONS(p),
     };
     struct error err = {0};

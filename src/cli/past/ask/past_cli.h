@@ -21,14 +21,19 @@ struct past_cli {
 };
 
 #define PAST_OPTIONS(p)                                                                            \
-    {"namespace", OPTION_TEXT, &(p).ns, "NS  namespace (default: that of the context)", false},    \
-        {"n", OPTION_TEXT, &(p).ns, "NS  the same as --namespace", false},                         \
-        {"all-namespaces", OPTION_FLAG, &(p).all, "in all namespaces", false},                     \
-        {"A", OPTION_FLAG, &(p).all, "the same as --all-namespaces", false},                       \
-        {"output", OPTION_TEXT, &(p).output,                                                       \
-         "FORMAT  json, yaml, or wide for texts in full length", false},                           \
-        {"o", OPTION_TEXT, &(p).output, "FORMAT  the same as --output", false},                    \
-        {"utc", OPTION_FLAG, &(p).utc, "show times in UTC, not in this machine's zone", false},    \
+    {.name = "namespace",                                                                          \
+     OPTION_IN((p).ns),                                                                            \
+     .help = "NS  namespace (default: that of the context)"},                                      \
+        {.name = "n", OPTION_IN((p).ns), .help = "NS  the same as --namespace"},                   \
+        {.name = "all-namespaces", OPTION_IN((p).all), .help = "in all namespaces"},               \
+        {.name = "A", OPTION_IN((p).all), .help = "the same as --all-namespaces"},                 \
+        {.name = "output",                                                                         \
+         OPTION_IN((p).output),                                                                    \
+         .help = "FORMAT  json, yaml, or wide for texts in full length"},                          \
+        {.name = "o", OPTION_IN((p).output), .help = "FORMAT  the same as --output"},              \
+        {.name = "utc",                                                                            \
+         OPTION_IN((p).utc),                                                                       \
+         .help = "show times in UTC, not in this machine's zone"},                                 \
         ACCESS_OPTIONS((p).access)
 
 /* Before the options are parsed: people type --dry-run=client and --dry-run=server, as for kubectl. */

@@ -11,37 +11,37 @@ struct given_field {
 };
 
 static const struct given_field given[] = {
-    {"", "metadata.uid"},
-    {"", "metadata.resourceVersion"},
-    {"", "metadata.generation"},
-    {"", "metadata.creationTimestamp"},
-    {"", "metadata.deletionTimestamp"},
-    {"", "metadata.deletionGracePeriodSeconds"},
-    {"", "metadata.selfLink"},
-    {"", "metadata.managedFields"},
-    {"pods", "spec.nodeName"},
-    {"persistentvolumeclaims", "spec.volumeName"},
-    {"serviceaccounts", "secrets"}, /* their tokens, which are made anew */
+    {.key = "", .path = "metadata.uid"},
+    {.key = "", .path = "metadata.resourceVersion"},
+    {.key = "", .path = "metadata.generation"},
+    {.key = "", .path = "metadata.creationTimestamp"},
+    {.key = "", .path = "metadata.deletionTimestamp"},
+    {.key = "", .path = "metadata.deletionGracePeriodSeconds"},
+    {.key = "", .path = "metadata.selfLink"},
+    {.key = "", .path = "metadata.managedFields"},
+    {.key = "pods", .path = "spec.nodeName"},
+    {.key = "persistentvolumeclaims", .path = "spec.volumeName"},
+    {.key = "serviceaccounts", .path = "secrets"}, /* their tokens, which are made anew */
 };
 
 /* What a live object keeps, although the past one had another value: it cannot be changed. */
 static const struct given_field kept[] = {
-    {"", "metadata.uid"},
-    {"", "metadata.resourceVersion"},
-    {"", "metadata.generation"},
-    {"", "metadata.creationTimestamp"},
-    {"", "metadata.managedFields"},
-    {"", "metadata.ownerReferences"},
-    {"", "metadata.finalizers"},
-    {"", "status"},
-    {"pods", "spec.nodeName"},
-    {"services", "spec.clusterIP"},
-    {"services", "spec.clusterIPs"},
-    {"persistentvolumeclaims", "spec.volumeName"},
-    {"persistentvolumes", "spec.claimRef"},
-    {"serviceaccounts", "secrets"},
-    {"jobs.batch", "spec.selector"},
-    {"jobs.batch", "spec.template.metadata.labels"},
+    {.key = "", .path = "metadata.uid"},
+    {.key = "", .path = "metadata.resourceVersion"},
+    {.key = "", .path = "metadata.generation"},
+    {.key = "", .path = "metadata.creationTimestamp"},
+    {.key = "", .path = "metadata.managedFields"},
+    {.key = "", .path = "metadata.ownerReferences"},
+    {.key = "", .path = "metadata.finalizers"},
+    {.key = "", .path = "status"},
+    {.key = "pods", .path = "spec.nodeName"},
+    {.key = "services", .path = "spec.clusterIP"},
+    {.key = "services", .path = "spec.clusterIPs"},
+    {.key = "persistentvolumeclaims", .path = "spec.volumeName"},
+    {.key = "persistentvolumes", .path = "spec.claimRef"},
+    {.key = "serviceaccounts", .path = "secrets"},
+    {.key = "jobs.batch", .path = "spec.selector"},
+    {.key = "jobs.batch", .path = "spec.template.metadata.labels"},
 };
 
 /* Labels and annotations by which the cluster ties an object to another one. */

@@ -12,11 +12,11 @@
 
 static const struct {
     const char *planned, *done;
-} action_words[] = {[UNDO_CREATE] = {"create", "created"},
-                    [UNDO_CHANGE] = {"change", "changed"},
-                    [UNDO_REPLACE] = {"replace", "deleted and created again"},
-                    [UNDO_DELETE] = {"delete", "deleted"},
-                    [UNDO_NONE] = {"none", ""}};
+} action_words[] = {[UNDO_CREATE] = {.planned = "create", .done = "created"},
+                    [UNDO_CHANGE] = {.planned = "change", .done = "changed"},
+                    [UNDO_REPLACE] = {.planned = "replace", .done = "deleted and created again"},
+                    [UNDO_DELETE] = {.planned = "delete", .done = "deleted"},
+                    [UNDO_NONE] = {.planned = "none", .done = ""}};
 
 static void put_name(const struct undo_step *step, const struct undo_style *style, struct buf *out)
 {

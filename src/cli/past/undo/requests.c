@@ -26,9 +26,9 @@ static int check_right(struct past_cli *p, struct undo_step *step, enum undo_act
 {
     static const struct {
         const char *verb, *refusal;
-    } needs[] = {[UNDO_CREATE] = {"create", "you may not create it"},
-                 [UNDO_CHANGE] = {"update", "you may not update it"},
-                 [UNDO_DELETE] = {"delete", "you may not delete it"}};
+    } needs[] = {[UNDO_CREATE] = {.verb = "create", .refusal = "you may not create it"},
+                 [UNDO_CHANGE] = {.verb = "update", .refusal = "you may not update it"},
+                 [UNDO_DELETE] = {.verb = "delete", .refusal = "you may not delete it"}};
     session_answer_auto struct session_answer answer = {0};
     bool named = action != UNDO_CREATE;
     /* Roles in a namespace count for the namespace itself. */

@@ -74,11 +74,11 @@ static void mask_program(struct stand_ins *s, struct str name, struct buf *out)
 
 static bool is_private(struct ip ip)
 {
-    static const struct ip_range ranges[] = {{{4, {10}}, 8},
-                                             {{4, {172, 16}}, 12},
-                                             {{4, {192, 168}}, 16},
-                                             {{4, {100, 64}}, 10},
-                                             {{16, {0xfc}}, 7}};
+    static const struct ip_range ranges[] = {{.first = {4, {10}}, .bits = 8},
+                                             {.first = {4, {172, 16}}, .bits = 12},
+                                             {.first = {4, {192, 168}}, .bits = 16},
+                                             {.first = {4, {100, 64}}, .bits = 10},
+                                             {.first = {16, {0xfc}}, .bits = 7}};
     for (size_t i = 0; i < COUNT_OF(ranges); i++)
         if (ip_range_holds(ranges[i], ip)) return true;
     return false;

@@ -207,18 +207,18 @@ bool breaks_sysctls(struct pod_check *c)
     static const struct {
         unsigned since;
         const char *name;
-    } safe[] = {{0, "kernel.shm_rmid_forced"},
-                {0, "net.ipv4.ip_local_port_range"},
-                {0, "net.ipv4.tcp_syncookies"},
-                {0, "net.ipv4.ping_group_range"},
-                {0, "net.ipv4.ip_unprivileged_port_start"},
-                {27, "net.ipv4.ip_local_reserved_ports"},
-                {29, "net.ipv4.tcp_keepalive_time"},
-                {29, "net.ipv4.tcp_fin_timeout"},
-                {29, "net.ipv4.tcp_keepalive_intvl"},
-                {29, "net.ipv4.tcp_keepalive_probes"},
-                {32, "net.ipv4.tcp_rmem"},
-                {32, "net.ipv4.tcp_wmem"}};
+    } safe[] = {{.since = 0, .name = "kernel.shm_rmid_forced"},
+                {.since = 0, .name = "net.ipv4.ip_local_port_range"},
+                {.since = 0, .name = "net.ipv4.tcp_syncookies"},
+                {.since = 0, .name = "net.ipv4.ping_group_range"},
+                {.since = 0, .name = "net.ipv4.ip_unprivileged_port_start"},
+                {.since = 27, .name = "net.ipv4.ip_local_reserved_ports"},
+                {.since = 29, .name = "net.ipv4.tcp_keepalive_time"},
+                {.since = 29, .name = "net.ipv4.tcp_fin_timeout"},
+                {.since = 29, .name = "net.ipv4.tcp_keepalive_intvl"},
+                {.since = 29, .name = "net.ipv4.tcp_keepalive_probes"},
+                {.since = 32, .name = "net.ipv4.tcp_rmem"},
+                {.since = 32, .name = "net.ipv4.tcp_wmem"}};
     c->reason = "forbidden sysctls";
     for (struct mp_iter it = mp_items(mp_get(context_of(c->spec), "sysctls")); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name"));

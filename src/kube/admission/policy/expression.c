@@ -58,9 +58,10 @@ int expression_compile(const struct expression_terms *terms, struct str text_of,
 {
     /* A variable without a name cannot be used. */
     struct cel_variable variables[POLICY_VARIABLE_COUNT] = {
-        [POLICY_OBJECT] = {STR("object"), terms->object_type ? terms->object_type : &any},
-        [POLICY_REQUEST] = {STR("request"), &request},
-        [POLICY_NAMESPACE] = {STR("namespaceObject"), &namespace_object},
+        [POLICY_OBJECT] = {.name = STR("object"),
+                           .type = terms->object_type ? terms->object_type : &any},
+        [POLICY_REQUEST] = {.name = STR("request"), .type = &request},
+        [POLICY_NAMESPACE] = {.name = STR("namespaceObject"), .type = &namespace_object},
     };
     variables[POLICY_OLD_OBJECT] =
         (struct cel_variable){STR("oldObject"), variables[POLICY_OBJECT].type};

@@ -10,7 +10,9 @@ static unsigned code_of(const char *reason)
     static const struct {
         const char *reason;
         unsigned code;
-    } codes[] = {{"Unauthorized", 401}, {"Forbidden", 403}, {"RequestEntityTooLarge", 413}};
+    } codes[] = {{.reason = "Unauthorized", .code = 401},
+                 {.reason = "Forbidden", .code = 403},
+                 {.reason = "RequestEntityTooLarge", .code = 413}};
     for (size_t i = 0; i < COUNT_OF(codes); i++)
         if (strcmp(codes[i].reason, reason) == 0) return codes[i].code;
     return 422;

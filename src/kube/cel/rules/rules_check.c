@@ -106,10 +106,14 @@ static void put_error(struct checker *c, const struct cel_rule *r, struct mp val
     static const struct {
         const char *reason, *text;
         bool shows_value, shows_message;
-    } reasons[] = {{"FieldValueInvalid", "Invalid value", true, true},
-                   {"FieldValueDuplicate", "Duplicate value", true, false},
-                   {"FieldValueForbidden", "Forbidden", false, true},
-                   {"FieldValueRequired", "Required value", false, true}};
+    } reasons[] = {
+        {.reason = "FieldValueInvalid",
+         .text = "Invalid value",
+         .shows_value = true,
+         .shows_message = true},
+        {.reason = "FieldValueDuplicate", .text = "Duplicate value", .shows_value = true},
+        {.reason = "FieldValueForbidden", .text = "Forbidden", .shows_message = true},
+        {.reason = "FieldValueRequired", .text = "Required value", .shows_message = true}};
     unsigned i = 0;
     while (strcmp(reasons[i].reason, r->reason) != 0) i++;
     buf_puts(out, reasons[i].text);

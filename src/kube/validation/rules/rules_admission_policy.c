@@ -164,11 +164,14 @@ void check_mutation(struct checker *c, const struct check_scope *at)
     static const struct {
         const char *type, *field, *missing, *unwanted;
     } forms[] = {
-        {"ApplyConfiguration", "applyConfiguration",
-         "must be specified when patchType is ApplyConfiguration",
-         "must not be specified when patchType is JSONPatch"},
-        {"JSONPatch", "jsonPatch", "must be specified when patchType is JSONPatch",
-         "must not be specified when patchType is ApplyConfiguration"},
+        {.type = "ApplyConfiguration",
+         .field = "applyConfiguration",
+         .missing = "must be specified when patchType is ApplyConfiguration",
+         .unwanted = "must not be specified when patchType is JSONPatch"},
+        {.type = "JSONPatch",
+         .field = "jsonPatch",
+         .missing = "must be specified when patchType is JSONPatch",
+         .unwanted = "must not be specified when patchType is ApplyConfiguration"},
     };
     struct mp type = check_get(at, "patchType");
     if (!mp_is(type, forms[0].type) && !mp_is(type, forms[1].type)) return;

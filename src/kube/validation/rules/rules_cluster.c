@@ -211,10 +211,11 @@ void check_new_event(struct checker *c, const struct check_scope *at)
     const struct {
         const char *field, *reported_as;
         size_t max_length;
-    } needed[] = {{"reportingComponent", reporter, 0},
-                  {"reportingInstance", "reportingInstance", 128},
-                  {"action", "action", 128},
-                  {"reason", "reason", 128}};
+    } needed[] = {
+        {.field = "reportingComponent", .reported_as = reporter, .max_length = 0},
+        {.field = "reportingInstance", .reported_as = "reportingInstance", .max_length = 128},
+        {.field = "action", .reported_as = "action", .max_length = 128},
+        {.field = "reason", .reported_as = "reason", .max_length = 128}};
     enum { MESSAGE_MAX = 1024 };
     if (check_get(at, "eventTime").type == MP_END) return;
     if (mp_str(check_get(at, "message")).n > MESSAGE_MAX)

@@ -65,11 +65,11 @@ static const struct secret_type {
     const char *type, *keys[2];
     bool any, json;
 } secret_types[] = {
-    {"kubernetes.io/dockercfg", {".dockercfg"}, false, true},
-    {"kubernetes.io/dockerconfigjson", {".dockerconfigjson"}, false, true},
-    {"kubernetes.io/basic-auth", {"username", "password"}, true, false},
-    {"kubernetes.io/ssh-auth", {"ssh-privatekey"}, false, false},
-    {"kubernetes.io/tls", {"tls.crt", "tls.key"}, false, false},
+    {.type = "kubernetes.io/dockercfg", .keys = {".dockercfg"}, .json = true},
+    {.type = "kubernetes.io/dockerconfigjson", .keys = {".dockerconfigjson"}, .json = true},
+    {.type = "kubernetes.io/basic-auth", .keys = {"username", "password"}, .any = true},
+    {.type = "kubernetes.io/ssh-auth", .keys = {"ssh-privatekey"}},
+    {.type = "kubernetes.io/tls", .keys = {"tls.crt", "tls.key"}},
 };
 
 static void secret_json(struct checker *c, const char *at, struct mp value)

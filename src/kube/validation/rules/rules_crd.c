@@ -127,7 +127,10 @@ static void crd_immutable(struct checker *c, struct mp spec, struct mp old)
     static const struct {
         const char *path;
         bool once_established;
-    } fields[] = {{"group", false}, {"names.plural", false}, {"names.kind", true}, {"scope", true}};
+    } fields[] = {{.path = "group", .once_established = false},
+                  {.path = "names.plural", .once_established = false},
+                  {.path = "names.kind", .once_established = true},
+                  {.path = "scope", .once_established = true}};
     bool established =
         condition_is_true(mp_path(c->old_root, "status.conditions"), STR("Established"));
     for (size_t i = 0; i < COUNT_OF(fields); i++) {

@@ -54,12 +54,12 @@ static void check_forbidden_fields(struct crd_schema_walk *w, struct mp schema)
     static const struct {
         const char *field, *why;
     } fields[] = {
-        {"$ref", "$ref is not supported"},
-        {"additionalItems", "additionalItems is not supported"},
-        {"definitions", "definitions is not supported"},
-        {"dependencies", "dependencies is not supported"},
-        {"id", "id is not supported"},
-        {"patternProperties", "patternProperties is not supported"},
+        {.field = "$ref", .why = "$ref is not supported"},
+        {.field = "additionalItems", .why = "additionalItems is not supported"},
+        {.field = "definitions", .why = "definitions is not supported"},
+        {.field = "dependencies", .why = "dependencies is not supported"},
+        {.field = "id", .why = "id is not supported"},
+        {.field = "patternProperties", .why = "patternProperties is not supported"},
     };
     for (size_t i = 0; i < COUNT_OF(fields); i++)
         if (mp_get(schema, fields[i].field).type > MP_NIL)

@@ -8,19 +8,19 @@
 static const struct {
     const char *field, *why;
 } skeleton_only[] = {
-    {"additionalProperties", "must be undefined to be structural"},
-    {"default", "must be undefined to be structural"},
-    {"description", "must be empty to be structural"},
-    {"nullable", "must be false to be structural"},
-    {"title", "must be empty to be structural"},
-    {"type", "must be empty to be structural"},
-    {"x-kubernetes-embedded-resource", "must be false to be structural"},
-    {"x-kubernetes-int-or-string", "must be false to be structural"},
-    {"x-kubernetes-list-map-keys", "must be empty to be structural"},
-    {"x-kubernetes-list-type", "must be undefined to be structural"},
-    {"x-kubernetes-map-type", "must be undefined to be structural"},
-    {"x-kubernetes-preserve-unknown-fields", "must be false to be structural"},
-    {"x-kubernetes-validations", "must be empty to be structural"},
+    {.field = "additionalProperties", .why = "must be undefined to be structural"},
+    {.field = "default", .why = "must be undefined to be structural"},
+    {.field = "description", .why = "must be empty to be structural"},
+    {.field = "nullable", .why = "must be false to be structural"},
+    {.field = "title", .why = "must be empty to be structural"},
+    {.field = "type", .why = "must be empty to be structural"},
+    {.field = "x-kubernetes-embedded-resource", .why = "must be false to be structural"},
+    {.field = "x-kubernetes-int-or-string", .why = "must be false to be structural"},
+    {.field = "x-kubernetes-list-map-keys", .why = "must be empty to be structural"},
+    {.field = "x-kubernetes-list-type", .why = "must be undefined to be structural"},
+    {.field = "x-kubernetes-map-type", .why = "must be undefined to be structural"},
+    {.field = "x-kubernetes-preserve-unknown-fields", .why = "must be false to be structural"},
+    {.field = "x-kubernetes-validations", .why = "must be empty to be structural"},
 };
 
 static bool is_set(struct mp v)

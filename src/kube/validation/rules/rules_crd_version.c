@@ -13,9 +13,9 @@ static void version_scale(struct checker *c, const char *at, struct mp scale)
     static const struct {
         const char *field, *below;
         bool required;
-    } paths[] = {{"specReplicasPath", ".spec.", true},
-                 {"statusReplicasPath", ".status.", true},
-                 {"labelSelectorPath", ".s", false}};
+    } paths[] = {{.field = "specReplicasPath", .below = ".spec.", .required = true},
+                 {.field = "statusReplicasPath", .below = ".status.", .required = true},
+                 {.field = "labelSelectorPath", .below = ".s"}};
     if (scale.type != MP_MAP) return;
     for (size_t i = 0; i < COUNT_OF(paths); i++) {
         struct mp value = mp_get(scale, paths[i].field);

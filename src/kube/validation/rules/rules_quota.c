@@ -194,12 +194,23 @@ static const struct range_order {
     const char *low, *low_name, *high, *high_name;
     bool reports_high;
 } range_orders[] = {
-    {"min", "min", "max", "max", false},
-    {"min", "min", "defaultRequest", "default request", true},
-    {"defaultRequest", "default request", "max", "max", false},
-    {"defaultRequest", "default request", "default", "default limit", false},
-    {"min", "min", "default", "default", true},
-    {"default", "default", "max", "max", false},
+    {.low = "min", .low_name = "min", .high = "max", .high_name = "max"},
+    {.low = "min",
+     .low_name = "min",
+     .high = "defaultRequest",
+     .high_name = "default request",
+     .reports_high = true},
+    {.low = "defaultRequest", .low_name = "default request", .high = "max", .high_name = "max"},
+    {.low = "defaultRequest",
+     .low_name = "default request",
+     .high = "default",
+     .high_name = "default limit"},
+    {.low = "min",
+     .low_name = "min",
+     .high = "default",
+     .high_name = "default",
+     .reports_high = true},
+    {.low = "default", .low_name = "default", .high = "max", .high_name = "max"},
 };
 
 static void range_check(struct checker *c, const struct check_scope *at,

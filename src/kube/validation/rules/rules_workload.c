@@ -8,12 +8,16 @@ static const struct {
     const char *type, *empty, *deadline;
     bool optional; /* the selector may be missing; then the template does not match */
 } workload_texts[] = {
-    {"apps.v1.DaemonSetSpec", "empty selector is invalid for daemonset",
-     "activeDeadlineSeconds in DaemonSet is not Supported", true},
-    {"apps.v1.StatefulSetSpec", "empty selector is invalid for statefulset",
-     "activeDeadlineSeconds in StatefulSet is not Supported", false},
-    {NULL, "empty selector is invalid for deployment",
-     "activeDeadlineSeconds in ReplicaSet is not Supported", false},
+    {.type = "apps.v1.DaemonSetSpec",
+     .empty = "empty selector is invalid for daemonset",
+     .deadline = "activeDeadlineSeconds in DaemonSet is not Supported",
+     .optional = true},
+    {.type = "apps.v1.StatefulSetSpec",
+     .empty = "empty selector is invalid for statefulset",
+     .deadline = "activeDeadlineSeconds in StatefulSet is not Supported"},
+    {.type = NULL,
+     .empty = "empty selector is invalid for deployment",
+     .deadline = "activeDeadlineSeconds in ReplicaSet is not Supported"},
 };
 
 static size_t workload_texts_of(const struct check_scope *at)

@@ -11,10 +11,25 @@ static const struct layout {
     uint16_t type;
     uint8_t fixed, strings, names;
 } layouts[] = {
-    {DNS_NS, 0, 0, 1},  {DNS_CNAME, 0, 0, 1}, {DNS_SOA, 0, 0, 2}, {7, 0, 0, 1},      {8, 0, 0, 1},
-    {9, 0, 0, 1},       {DNS_PTR, 0, 0, 1},   {14, 0, 0, 2},      {DNS_MX, 2, 0, 1}, {17, 0, 0, 2},
-    {18, 2, 0, 1},      {21, 2, 0, 1},        {24, 18, 0, 1},     {26, 2, 0, 2},     {30, 0, 0, 1},
-    {DNS_SRV, 6, 0, 1}, {35, 4, STRINGS, 1},  {36, 2, 0, 1},      {39, 0, 0, 1},
+    {.type = DNS_NS, .fixed = 0, .strings = 0, .names = 1},
+    {.type = DNS_CNAME, .fixed = 0, .strings = 0, .names = 1},
+    {.type = DNS_SOA, .fixed = 0, .strings = 0, .names = 2},
+    {.type = 7, .fixed = 0, .strings = 0, .names = 1},
+    {.type = 8, .fixed = 0, .strings = 0, .names = 1},
+    {.type = 9, .fixed = 0, .strings = 0, .names = 1},
+    {.type = DNS_PTR, .fixed = 0, .strings = 0, .names = 1},
+    {.type = 14, .fixed = 0, .strings = 0, .names = 2},
+    {.type = DNS_MX, .fixed = 2, .strings = 0, .names = 1},
+    {.type = 17, .fixed = 0, .strings = 0, .names = 2},
+    {.type = 18, .fixed = 2, .strings = 0, .names = 1},
+    {.type = 21, .fixed = 2, .strings = 0, .names = 1},
+    {.type = 24, .fixed = 18, .strings = 0, .names = 1},
+    {.type = 26, .fixed = 2, .strings = 0, .names = 2},
+    {.type = 30, .fixed = 0, .strings = 0, .names = 1},
+    {.type = DNS_SRV, .fixed = 6, .strings = 0, .names = 1},
+    {.type = 35, .fixed = 4, .strings = STRINGS, .names = 1},
+    {.type = 36, .fixed = 2, .strings = 0, .names = 1},
+    {.type = 39, .fixed = 0, .strings = 0, .names = 1},
 };
 
 bool dns_record_data(struct str m, const struct dns_record *r, struct buf *out)

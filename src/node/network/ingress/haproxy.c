@@ -64,11 +64,11 @@ static void files_make(const struct haproxy *h, const char *dir, const struct ro
     const struct {
         const char *name;
         const struct buf *bytes;
-    } maps[] = {{"exact.map", &r->exact},
-                {"prefix.map", &r->prefix},
-                {"hosts.map", &r->hosts},
-                {"path-exact.map", &r->path_exact},
-                {"path-prefix.map", &r->path_prefix}};
+    } maps[] = {{.name = "exact.map", .bytes = &r->exact},
+                {.name = "prefix.map", .bytes = &r->prefix},
+                {.name = "hosts.map", .bytes = &r->hosts},
+                {.name = "path-exact.map", .bytes = &r->path_exact},
+                {.name = "path-prefix.map", .bytes = &r->path_prefix}};
     struct buf buf_auto configuration = BUF_INIT;
     struct route_port *ports = mem_alloc((r->port_count + 2) * sizeof *ports);
     struct certificate_lists lists = {0};

@@ -12,8 +12,9 @@ enum {
 
 enum { SET_SELF, SET_INGRESS = 2, SET_EGRESS = 4, SETS_FIXED = 6 };
 static const struct nft_set fixed_sets[SETS_FIXED] = {
-    {"self4", NFT_PLAIN},    {"self6", NFT_PLAIN},   {"ingress4", NFT_PLAIN},
-    {"ingress6", NFT_PLAIN}, {"egress4", NFT_PLAIN}, {"egress6", NFT_PLAIN}};
+    {.name = "self4", .form = NFT_PLAIN},    {.name = "self6", .form = NFT_PLAIN},
+    {.name = "ingress4", .form = NFT_PLAIN}, {.name = "ingress6", .form = NFT_PLAIN},
+    {.name = "egress4", .form = NFT_PLAIN},  {.name = "egress6", .form = NFT_PLAIN}};
 static const unsigned maps[DIRECTIONS] = {[INGRESS] = SET_INGRESS, [EGRESS] = SET_EGRESS};
 
 /* --- the elements of pods --- */

@@ -13,14 +13,15 @@ enum { PAIRS_MAX = 16 };
 static const struct family {
     uint8_t ip_size;
     const char *ip, *type, *number;
-} families[2] = {{4, "ip", "ipv4_addr", "4"}, {16, "ip6", "ipv6_addr", "6"}};
+} families[2] = {{.ip_size = 4, .ip = "ip", .type = "ipv4_addr", .number = "4"},
+                 {.ip_size = 16, .ip = "ip6", .type = "ipv6_addr", .number = "6"}};
 
 static const struct {
     uint8_t number;
     const char *match;
-} protocols[3] = {{IPPROTO_TCP, "meta l4proto tcp th dport"},
-                  {IPPROTO_UDP, "meta l4proto udp th dport"},
-                  {IPPROTO_SCTP, "meta l4proto sctp th dport"}};
+} protocols[3] = {{.number = IPPROTO_TCP, .match = "meta l4proto tcp th dport"},
+                  {.number = IPPROTO_UDP, .match = "meta l4proto udp th dport"},
+                  {.number = IPPROTO_SCTP, .match = "meta l4proto sctp th dport"}};
 
 static const char *const side[DIRECTIONS] = {"saddr", "daddr"}; /* where the peer is */
 

@@ -24,12 +24,12 @@ static const struct {
     const char *event_reason; /* NULL: no Event */
     bool in_summary;
 } notice_forms[] = {
-    [NOTICE_REFUSED] = {"NotServed", true},
-    [NOTICE_CERTIFICATE_REFUSED] = {"CertificateNotUsable", true},
-    [NOTICE_PATH_TAKEN] = {"PathTaken", false},
-    [NOTICE_TLS_HOST_TAKEN] = {"TLSHostTaken", false},
-    [NOTICE_CERTIFICATE_MISSING] = {NULL, false},
-    [NOTICE_NODE_FAILURE] = {NULL, true},
+    [NOTICE_REFUSED] = {.event_reason = "NotServed", .in_summary = true},
+    [NOTICE_CERTIFICATE_REFUSED] = {.event_reason = "CertificateNotUsable", .in_summary = true},
+    [NOTICE_PATH_TAKEN] = {.event_reason = "PathTaken", .in_summary = false},
+    [NOTICE_TLS_HOST_TAKEN] = {.event_reason = "TLSHostTaken", .in_summary = false},
+    [NOTICE_CERTIFICATE_MISSING] = {.event_reason = NULL, .in_summary = false},
+    [NOTICE_NODE_FAILURE] = {.event_reason = NULL, .in_summary = true},
 };
 
 /* A notice that is true now. */
