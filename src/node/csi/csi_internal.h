@@ -2,6 +2,7 @@
  *
  *   csi.c           the thread that starts all work when it is due
  *   uses.c          which pod uses which volume, and what is to be done next
+ *   use_state.c     the states of a use, and the transitions between them
  *   reports.c       what the agent asks about these uses
  *   registry.c      finds drivers by their sockets
  *   node_objects.c  tells the masters of them: the Node's labels, the CSINode
@@ -17,6 +18,7 @@
 #include "base/mem.h"
 #include "csi.pb-c.h"
 #include "node/csi/csi.h"
+#include "node/csi/use_state.h"
 #include "proto/object/doc.h"
 
 #include <pthread.h>
@@ -76,10 +78,10 @@ enum csi_extent { CSI_UNMOUNTED, CSI_STAGED, CSI_PUBLISHED };
 struct csi_use {
     struct list link; /* in its volume, oldest first */
     struct csi_volume *volume;
-    char *key;          /* "UID.NAME" */
-    struct doc *record; /* all that a later agent needs; see csi_record_new */
-    bool recorded;      /* that is on disk: a driver may have been called */
-    bool wanted, published, ending, busy;
+    char *key;                /* "UID.NAME" */
+    struct doc *record;       /* all that a later agent needs; see csi_record_new */
+    enum csi_use_state state; /* Only use_advance (uses.c) changes the state. */
+    bool busy;
     enum csi_extent extent;
     unsigned disowned; /* how often the driver has denied a mount that was there (unmount.c) */
     bool needs_group, republishes;
@@ -91,6 +93,11 @@ struct csi_use {
 };
 
 #define use_at(link_) container_of(link_, struct csi_use, link)
+
+static inline const struct csi_use_state_info *csi_use_info(const struct csi_use *u)
+{
+    return &csi_use_states[u->state];
+}
 
 struct csi {
     struct csi_options options; /* owns its texts */

@@ -9,7 +9,7 @@ bool csi_is_mounted(struct csi *c, struct str pod_uid)
     bool mounted = false;
     pthread_mutex_lock(&c->lock);
     for (size_t i = 0; !mounted && (u = map_next(&c->uses, &i));) {
-        bool first_attempt_runs = u->busy && !u->recorded;
+        bool first_attempt_runs = u->busy && !csi_use_info(u)->recorded;
         mounted = (u->extent == CSI_PUBLISHED || first_attempt_runs) && csi_use_is_of(u, pod_uid);
     }
     pthread_mutex_unlock(&c->lock);
@@ -21,7 +21,7 @@ void csi_each_pod(struct csi *c, void (*fn)(void *ctx, struct str pod_uid), void
     const struct csi_use *u;
     pthread_mutex_lock(&c->lock);
     for (size_t i = 0; (u = map_next(&c->uses, &i));)
-        if (!u->ending) fn(ctx, csi_field(doc_root(u->record), "uid"));
+        if (!csi_use_info(u)->released) fn(ctx, csi_field(doc_root(u->record), "uid"));
     pthread_mutex_unlock(&c->lock);
 }
 

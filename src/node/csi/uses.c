@@ -65,15 +65,21 @@ static struct csi_use *use_find(const struct csi *c, struct mp record)
     return map_get(&c->uses, key, strlen(key));
 }
 
-static struct csi_use *use_add(struct csi *c, struct doc *record)
+static struct csi_use *use_add(struct csi *c, struct doc *record, enum csi_use_state state)
 {
     struct csi_use *u = mem_new(struct csi_use);
+    u->state = state;
     u->record = doc_ref(record);
     u->key = csi_record_key(doc_root(record));
     u->volume = volume_of(c, doc_root(record));
     list_push(&u->volume->uses, &u->link);
     map_put(&c->uses, u->key, strlen(u->key), u);
     return u;
+}
+
+static void use_advance(struct csi_use *u, enum csi_use_event event)
+{
+    u->state = csi_use_state_after(u->state, event);
 }
 
 static void use_free(struct csi *c, struct csi_use *u)
@@ -97,17 +103,23 @@ static void use_end(struct csi *c, struct csi_use *u)
     tell_agent(c);
 }
 
+/* The link is on a tmpfs, so a missing link means that the machine may have restarted and lost the mount. */
+static enum csi_use_state loaded_use_state(struct mp record, bool ending)
+{
+    if (ending) return CSI_USE_UNMOUNTING;
+    struct stat st;
+    struct str field = csi_field(record, "link");
+    mem_auto char *link = mem_strndup(field.p, field.n);
+    return lstat(link, &st) == 0 ? CSI_USE_PUBLISHED : CSI_USE_RECOVERED;
+}
+
 static void use_load(struct csi *c, struct doc *record, bool ending)
 {
-    struct stat st;
     struct mp r = doc_root(record);
-    mem_auto char *link = mem_strndup(csi_field(r, "link").p, csi_field(r, "link").n);
-    struct csi_use *u = use_find(c, r) ? NULL : use_add(c, record);
-    if (u) {
-        u->recorded = u->republishes = true;
-        u->ending = ending;
-        u->published = !ending && lstat(link, &st) == 0; /* else the machine may have restarted */
-        u->volume->staged |= u->published;
+    if (!use_find(c, r)) {
+        struct csi_use *u = use_add(c, record, loaded_use_state(r, ending));
+        u->republishes = true;
+        u->volume->staged |= u->state == CSI_USE_PUBLISHED;
         u->extent = CSI_PUBLISHED;
         u->volume->attached |= mp_bool(mp_get(r, "attached"), false);
     }
@@ -140,9 +152,9 @@ static void use_set_problem(struct csi *c, struct csi_use *u, const struct error
     struct mp r = doc_root(u->record);
     if (strcmp(u->problem.text, problem->text) == 0) return;
     u->problem = *problem;
-    u->news |= !u->ending && (problem->code != E_BUSY || u->told);
+    u->news |= !csi_use_info(u)->released && (problem->code != E_BUSY || u->told);
     tell_agent(c);
-    if (!u->ending || c->stopping) return;
+    if (!csi_use_info(u)->released || c->stopping) return;
     mem_auto char *text = mem_printf("Volume \"%.*s\" is not unmounted yet, and the node keeps "
                                      "trying: %s",
                                      STR_ARGS(csi_field(r, "name")), problem->text);
@@ -183,7 +195,7 @@ void csi_job_note_mounting(struct csi_job *j)
 static bool use_can_expand(const struct csi_use *u)
 {
     struct mp r = doc_root(u->record);
-    return u->published && !u->ending && csi_field(r, "claim").n &&
+    return u->state == CSI_USE_PUBLISHED && csi_field(r, "claim").n &&
            !mp_bool(mp_get(r, "readOnly"), false);
 }
 
@@ -199,13 +211,13 @@ static void job_finish(struct csi_job *j, int rc, const struct error *err)
     struct csi *c = j->csi;
     struct csi_use *u = j->use;
     uint64_t now_ms = clock_now_ms();
-    u->recorded = j->recorded;
+    if (j->recorded) use_advance(u, CSI_ON_RECORD);
     u->republishes = j->republishes;
     u->disowned = j->disowned;
     j->volume->stats = j->stats;
     if (j->run == csi_job_unmount && rc == 0) {
         use_end(c, u);
-    } else if (u->ending && j->run != csi_job_unmount) {
+    } else if (csi_use_info(u)->released && j->run != csi_job_unmount) {
         u->due_ms = u->backoff_ms = 0;
     } else if (j->run == csi_job_expand) {
         j->volume->expand_ms = now_ms + c->times.expand_ms;
@@ -215,9 +227,10 @@ static void job_finish(struct csi_job *j, int rc, const struct error *err)
         u->due_ms = csi_back_off(c, &u->backoff_ms, job_backoff_steps(j, rc) * c->times.retry_ms);
         use_set_problem(c, u, err);
         /* Aborted means that the driver is still at work on an earlier call, which may mount. */
-        if (u->ending && j->status != CSI_ABORTED) use_check_extent(c, u);
+        if (csi_use_info(u)->released && j->status != CSI_ABORTED) use_check_extent(c, u);
     } else {
-        u->published = u->news = true;
+        use_advance(u, CSI_ON_PUBLISH);
+        u->news = true;
         u->needs_group = j->needs_group;
         u->problem = (struct error){0};
         u->due_ms = now_ms + c->times.republish_ms;
@@ -260,11 +273,12 @@ static void job_start(struct csi *c, struct csi_use *u, const struct csi_driver 
                           .driver = *driver,
                           .record = doc_root(u->record),
                           .last = true,
-                          .recorded = u->recorded,
+                          .recorded = csi_use_info(u)->recorded,
                           .republishes = u->republishes,
                           .disowned = u->disowned,
                           .stats = u->volume->stats};
-    list_each(it, &u->volume->uses) j->last &= use_at(it) == u || !use_at(it)->recorded;
+    list_each(it, &u->volume->uses) j->last &=
+        use_at(it) == u || !csi_use_info(use_at(it))->recorded;
     if (!csi_spawn(c, job_run, j)) {
         mem_free(j);
         return;
@@ -273,11 +287,11 @@ static void job_start(struct csi *c, struct csi_use *u, const struct csi_driver 
     u->volume->busy = u->busy = true;
 }
 
-/* Unmounts go before mounts, and these before the upkeep of what is mounted. 0: nothing is to be done. */
-static unsigned use_urgency(const struct csi_use *u)
-{
-    return u->ending ? 3 : u->published ? 1 : u->wanted ? 2 : 0;
-}
+static int (*const job_for_work[])(struct csi_job *j, struct error *err) = {
+    [CSI_WORK_HOUSEKEEPING] = csi_job_housekeeping,
+    [CSI_WORK_MOUNT] = csi_job_mount,
+    [CSI_WORK_UNMOUNT] = csi_job_unmount,
+};
 
 static void volume_start(struct csi *c, struct csi_volume *v, const struct csi_driver *driver,
                          uint64_t now_ms, uint64_t *next_ms)
@@ -287,18 +301,16 @@ static void volume_start(struct csi *c, struct csi_volume *v, const struct csi_d
     {
         struct csi_use *u = use_at(it);
         if (use_can_expand(u)) writer = u;
-        if (!use_urgency(u)) continue;
+        enum csi_work work = csi_use_info(u)->work;
+        if (work == CSI_WORK_NONE) continue;
         if (now_ms < u->due_ms)
             csi_due_by(next_ms, u->due_ms);
-        else if (!next || use_urgency(u) > use_urgency(next))
+        else if (!next || work > csi_use_info(next)->work)
             next = u;
     }
     bool expands = writer && csi_driver_can(driver, CSI_EXPANDS);
     if (next)
-        job_start(c, next, driver,
-                  next->ending      ? csi_job_unmount
-                  : next->published ? csi_job_housekeeping
-                                    : csi_job_mount);
+        job_start(c, next, driver, job_for_work[csi_use_info(next)->work]);
     else if (expands && now_ms >= v->expand_ms)
         job_start(c, writer, driver, csi_job_expand);
     else if (expands)
@@ -312,10 +324,11 @@ static void volume_lacks_driver(struct csi *c, struct csi_volume *v, uint64_t no
     list_each(it, &v->uses)
     {
         struct csi_use *u = use_at(it);
+        const struct csi_use_state_info *info = csi_use_info(u);
         /* After a start of the agent, drivers need a moment to register. */
-        bool early = u->ending && now_ms < c->opened_ms + c->times.quiet_ms;
-        if (use_urgency(u) > 1 && !early) use_set_problem(c, u, &why);
-        if (!u->ending || early || now_ms < u->due_ms) continue;
+        bool early = info->released && now_ms < c->opened_ms + c->times.quiet_ms;
+        if (info->work >= CSI_WORK_MOUNT && !early) use_set_problem(c, u, &why);
+        if (!info->released || early || now_ms < u->due_ms) continue;
         use_check_extent(c, u);
         u->due_ms = now_ms + c->times.quiet_ms;
     }
@@ -326,7 +339,7 @@ void csi_uses_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms)
     struct csi_use *u;
     struct csi_volume *v;
     for (size_t i = 0; (u = map_next(&c->uses, &i));)
-        if (u->ending && !u->recorded && !u->busy) use_end(c, u); /* no driver knows of it */
+        if (u->state == CSI_USE_CANCELLED && !u->busy) use_end(c, u); /* no driver knows of it */
     for (size_t i = 0; (v = map_next(&c->volumes, &i));) {
         const struct csi_plugin *p = map_get(&c->drivers, v->driver, strlen(v->driver));
         if (v->busy) continue;
@@ -351,7 +364,7 @@ static int use_check_alone(const struct csi *c, struct mp record, struct error *
     if (!v || !mp_bool(mp_get(record, "onePod"), false)) return 0;
     list_each(it, &v->uses)
     {
-        if (use_at(it)->ending) continue;
+        if (csi_use_info(use_at(it))->released) continue;
         return error_set(err, E_BUSY,
                          "volume uses the ReadWriteOncePod access mode and is already in use by "
                          "another pod");
@@ -363,16 +376,18 @@ static int use_want(struct csi *c, struct doc *record, struct csi_use **out, str
 {
     struct mp r = doc_root(record);
     struct csi_use *u = use_find(c, r);
-    if (u && u->ending) return error_set(err, E_BUSY, "the volume is still being unmounted");
+    if (u && csi_use_info(u)->released)
+        return error_set(err, E_BUSY, "the volume is still being unmounted");
     if (u && !str_eq(csi_field(doc_root(u->record), "handle"), csi_field(r, "handle")))
         return error_set(err, E_CONFLICT,
                          "an inline volume and a PersistentVolume of this pod have the same name: "
                          "rename the first");
     int rc = u ? 0 : use_check_alone(c, r, err);
     if (rc < 0) return rc;
-    if (!u) u = use_add(c, record);
-    if (!u->wanted) u->since_ms = clock_now_ms();
-    u->wanted = true;
+    bool starts_waiting = !u || u->state == CSI_USE_RECOVERED;
+    if (!u) u = use_add(c, record, CSI_USE_REQUESTED);
+    if (starts_waiting) u->since_ms = clock_now_ms();
+    use_advance(u, CSI_ON_REQUEST);
     pthread_cond_broadcast(&c->changed);
     *out = u;
     return 0;
@@ -384,8 +399,8 @@ static void use_await(struct csi *c, const struct csi_use *u, int cancel)
     uint64_t end_ms = u->since_ms + c->times.quiet_ms;
     if (c->waiters == WAITERS_MAX) return;
     c->waiters++;
-    while (!u->published && (!u->problem.code || u->problem.code == E_BUSY) && !c->stopping &&
-           clock_now_ms() < end_ms && !is_cancelled(cancel))
+    while (u->state != CSI_USE_PUBLISHED && (!u->problem.code || u->problem.code == E_BUSY) &&
+           !c->stopping && clock_now_ms() < end_ms && !is_cancelled(cancel))
         csi_wait_until(c, clock_now_ms() + CANCEL_LOOK_MS);
     c->waiters--;
 }
@@ -395,9 +410,9 @@ static int use_result(const struct csi *c, struct csi_use *u, struct csi_mounted
 {
     u->news = false;
     u->told = true;
-    if (!u->published && u->problem.code)
+    if (u->state != CSI_USE_PUBLISHED && u->problem.code)
         return error_set(err, u->problem.code, "%s", u->problem.text);
-    if (!u->published)
+    if (u->state != CSI_USE_PUBLISHED)
         return error_set(err, E_BUSY, "waiting for the CSI driver %s, which has not answered yet",
                          u->volume->driver);
     struct arena *arena = arena_new();
@@ -445,9 +460,9 @@ void csi_release(struct csi *c, struct str pod_uid)
     struct csi_use *u;
     pthread_mutex_lock(&c->lock);
     for (size_t i = 0; (u = map_next(&c->uses, &i));) {
-        if (u->ending || !csi_use_is_of(u, pod_uid)) continue;
+        if (csi_use_info(u)->released || !csi_use_is_of(u, pod_uid)) continue;
         csi_paths_mark_ending(c, doc_root(u->record));
-        u->ending = true;
+        use_advance(u, CSI_ON_RELEASE);
         u->problem = (struct error){0};
         u->due_ms = u->backoff_ms = 0;
         pthread_cond_broadcast(&c->changed);
