@@ -81,12 +81,14 @@ struct csi_use {
     char *key;                /* "UID.NAME" */
     struct doc *record;       /* all that a later agent needs; see csi_record_new */
     enum csi_use_state state; /* Only use_advance (uses.c) changes the state. */
-    bool busy;
     enum csi_extent extent;
     unsigned disowned; /* how often the driver has denied a mount that was there (unmount.c) */
-    bool needs_group, republishes;
-    bool told;            /* the pod has heard what it waits for */
-    bool news;            /* for csi_has_news */
+    /* These attributes are independent of the state. */
+    bool job_running;     /* A job points to this use, so the use must not be freed. */
+    bool needs_group;     /* The agent applies the pod's fsGroup, because the driver does not. */
+    bool republishes;     /* The CSIDriver sets requiresRepublish, or is assumed to. */
+    bool result_returned; /* csi_mount has returned, so the pod knows what it is waiting for. */
+    bool has_news;        /* The result of csi_mount has changed since the pod last checked. */
     struct error problem; /* of the last attempt; E_BUSY: it waits, and nothing has failed */
     uint64_t since_ms, due_ms;
     unsigned backoff_ms;

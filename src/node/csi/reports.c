@@ -9,7 +9,7 @@ bool csi_is_mounted(struct csi *c, struct str pod_uid)
     bool mounted = false;
     pthread_mutex_lock(&c->lock);
     for (size_t i = 0; !mounted && (u = map_next(&c->uses, &i));) {
-        bool first_attempt_runs = u->busy && !csi_use_info(u)->recorded;
+        bool first_attempt_runs = u->job_running && !csi_use_info(u)->recorded;
         mounted = (u->extent == CSI_PUBLISHED || first_attempt_runs) && csi_use_is_of(u, pod_uid);
     }
     pthread_mutex_unlock(&c->lock);

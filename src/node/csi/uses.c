@@ -152,7 +152,7 @@ static void use_set_problem(struct csi *c, struct csi_use *u, const struct error
     struct mp r = doc_root(u->record);
     if (strcmp(u->problem.text, problem->text) == 0) return;
     u->problem = *problem;
-    u->news |= !csi_use_info(u)->released && (problem->code != E_BUSY || u->told);
+    u->has_news |= !csi_use_info(u)->released && (problem->code != E_BUSY || u->result_returned);
     tell_agent(c);
     if (!csi_use_info(u)->released || c->stopping) return;
     mem_auto char *text = mem_printf("Volume \"%.*s\" is not unmounted yet, and the node keeps "
@@ -230,7 +230,7 @@ static void job_finish(struct csi_job *j, int rc, const struct error *err)
         if (csi_use_info(u)->released && j->status != CSI_ABORTED) use_check_extent(c, u);
     } else {
         use_advance(u, CSI_ON_PUBLISH);
-        u->news = true;
+        u->has_news = true;
         u->needs_group = j->needs_group;
         u->problem = (struct error){0};
         u->due_ms = now_ms + c->times.republish_ms;
@@ -251,7 +251,7 @@ static void job_run(void *arg)
     struct csi_plugin *p = map_get(&c->drivers, j->driver.name, strlen(j->driver.name));
     if (p) p->driver.abilities &= ~j->unable;
     jobs_of(c, j->driver.name)->count--;
-    j->volume->busy = j->use->busy = false;
+    j->volume->busy = j->use->job_running = false;
     job_finish(j, rc, &err);
     pthread_mutex_unlock(&c->lock);
     arena_free(j->arena);
@@ -277,14 +277,16 @@ static void job_start(struct csi *c, struct csi_use *u, const struct csi_driver 
                           .republishes = u->republishes,
                           .disowned = u->disowned,
                           .stats = u->volume->stats};
-    list_each(it, &u->volume->uses) j->last &=
-        use_at(it) == u || !csi_use_info(use_at(it))->recorded;
+    list_each(it, &u->volume->uses)
+    {
+        if (use_at(it) != u && csi_use_info(use_at(it))->recorded) j->last = false;
+    }
     if (!csi_spawn(c, job_run, j)) {
         mem_free(j);
         return;
     }
     jobs->count++;
-    u->volume->busy = u->busy = true;
+    u->volume->busy = u->job_running = true;
 }
 
 static int (*const job_for_work[])(struct csi_job *j, struct error *err) = {
@@ -338,8 +340,9 @@ void csi_uses_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms)
 {
     struct csi_use *u;
     struct csi_volume *v;
+    /* No driver knows of a cancelled use whose job has finished, so there is nothing to unmount. */
     for (size_t i = 0; (u = map_next(&c->uses, &i));)
-        if (u->state == CSI_USE_CANCELLED && !u->busy) use_end(c, u); /* no driver knows of it */
+        if (u->state == CSI_USE_CANCELLED && !u->job_running) use_end(c, u);
     for (size_t i = 0; (v = map_next(&c->volumes, &i));) {
         const struct csi_plugin *p = map_get(&c->drivers, v->driver, strlen(v->driver));
         if (v->busy) continue;
@@ -408,8 +411,8 @@ static void use_await(struct csi *c, const struct csi_use *u, int cancel)
 static int use_result(const struct csi *c, struct csi_use *u, struct csi_mounted *out,
                       struct error *err)
 {
-    u->news = false;
-    u->told = true;
+    u->has_news = false;
+    u->result_returned = true;
     if (u->state != CSI_USE_PUBLISHED && u->problem.code)
         return error_set(err, u->problem.code, "%s", u->problem.text);
     if (u->state != CSI_USE_PUBLISHED)
@@ -447,8 +450,8 @@ bool csi_has_news(struct csi *c, struct str pod_uid)
     bool news = false;
     pthread_mutex_lock(&c->lock);
     for (size_t i = 0; (u = map_next(&c->uses, &i));) {
-        if (!u->news || !csi_use_is_of(u, pod_uid)) continue;
-        u->news = false;
+        if (!u->has_news || !csi_use_is_of(u, pod_uid)) continue;
+        u->has_news = false;
         news = true;
     }
     pthread_mutex_unlock(&c->lock);
