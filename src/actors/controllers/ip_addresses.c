@@ -3,7 +3,7 @@
  * waits for this controller. The queue holds Services and IPAddresses. */
 #include "actors/admission/addresses/service_families.h"
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/format_gate.h"
+#include "actors/controllers/common/feature_gate.h"
 #include "actors/controllers/common/reconciler.h"
 #include "proto/object/ip_address.h"
 #include "proto/object/object_fields.h"
@@ -13,7 +13,7 @@ enum { BLOCKED_RETRY_MS = 30 * 1000 };
 
 struct ip_addresses {
     struct reconciler reconciler;
-    struct format_gate gate;
+    struct feature_gate gate;
 };
 
 struct cluster_ips {
@@ -97,7 +97,7 @@ static void reconcile_service(struct reconciler *r, struct work_item *item,
     }
 }
 
-static struct format_gate *gate_of(struct reconciler *r)
+static struct feature_gate *gate_of(struct reconciler *r)
 {
     return &container_of(r, struct ip_addresses, reconciler)->gate;
 }
@@ -152,7 +152,7 @@ static void ip_addresses_add_all(struct reconciler *r)
 static void ip_addresses_turn(struct reconciler *r, uint64_t now_ms)
 {
     (void)now_ms;
-    format_gate_check(gate_of(r), r, LOG_FORMAT_EXTENSIONS);
+    feature_gate_check(gate_of(r), r, FEATURE_EXTENSIONS);
 }
 
 static const struct reconciler_type ip_addresses_type = {.name = "ip-addresses",

@@ -1,7 +1,7 @@
 /* Keeps the ServiceCIDR `kubernetes` equal to the masters' --service-cluster-ip-range, and gives every
  * ServiceCIDR its condition Ready. Services get no addresses from the others, so these are not ready. */
 #include "actors/controllers/common/commands.h"
-#include "actors/controllers/common/format_gate.h"
+#include "actors/controllers/common/feature_gate.h"
 #include "actors/controllers/common/reconciler.h"
 #include "proto/object/condition.h"
 #include "proto/object/ip_address.h"
@@ -10,10 +10,10 @@
 
 struct service_cidrs {
     struct reconciler reconciler;
-    struct format_gate gate;
+    struct feature_gate gate;
 };
 
-static struct format_gate *gate_of(struct reconciler *r)
+static struct feature_gate *gate_of(struct reconciler *r)
 {
     return &container_of(r, struct service_cidrs, reconciler)->gate;
 }
@@ -90,7 +90,7 @@ static void service_cidrs_add_all(struct reconciler *r)
 static void service_cidrs_turn(struct reconciler *r, uint64_t now_ms)
 {
     (void)now_ms;
-    format_gate_check(gate_of(r), r, LOG_FORMAT_EXTENSIONS);
+    feature_gate_check(gate_of(r), r, FEATURE_EXTENSIONS);
 }
 
 static const struct reconciler_type service_cidrs_type = {.name = "service-cidrs",

@@ -54,7 +54,7 @@ static bool pod_group_explain(struct scheduler *s, struct pod_group *group, uint
     placer_explain(&s->placer, pod, &why);
     s->placer.work += pod->only_node ? 1 : nodes->count;
     group->first_half = why.len;
-    if (system_format(s->system) >= LOG_FORMAT_NOMINATION)
+    if (system_has_feature(s->system, FEATURE_NOMINATION))
         preemption_explain(&s->preemption, pod, &why);
     group->message_sequence = nodes->sequence;
     group->message_ms = now_ms;

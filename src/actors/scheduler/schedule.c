@@ -80,7 +80,7 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
         pod_bind(s, p, s->placer.nodes.rows[index].name);
         return 1;
     }
-    bool may = system_format(s->system) >= LOG_FORMAT_NOMINATION &&
+    bool may = system_has_feature(s->system, FEATURE_NOMINATION) &&
                preemption_possible(&s->preemption, pod) &&
                (!tried || preemption_helped(&s->preemption, pod, since));
     unsigned sent = may ? evict_for(s, p) : 0;

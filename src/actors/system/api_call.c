@@ -5,7 +5,7 @@
 
 bool api_calls_possible(const struct system *s)
 {
-    return system_get_options(s)->api_caller && system_format(s) >= LOG_FORMAT_EXTENSIONS;
+    return system_get_options(s)->api_caller && system_has_feature(s, FEATURE_EXTENSIONS);
 }
 
 struct object *api_call_service(struct system *s, struct str name)

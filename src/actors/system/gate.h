@@ -140,17 +140,20 @@ struct gate {
     atomic_llong correction_ms; /* of this machine's clock: see gate_wall_s */
     /* Objects are neither read nor written here for now; the status says why. */
     atomic_bool not_serving;
-    /* A master of an earlier build takes writes, too, and does not know the rules of custom kinds or Pod
-     * Security: they are not enforced yet. */
-    atomic_bool enforcement_waits;
-    /* Not all masters know aggregated APIs and conversion webhooks yet (LOG_FORMAT_EXTENSIONS). */
-    atomic_bool extensions_wait;
+    /* The set of features that not all masters have yet, during an upgrade. Read it with gate_has_feature. */
+    atomic_uint missing_features;
     /* Which requests the rules of webhooks and policies may match (admission/rule_index.h); NULL: none. */
     const struct rule_filter *rules;
     /* A gate to the past: who a client is, and what it may do, follows from this later state, so that
      * nobody gets rights back. NULL: from the gate's own. Core thread only. */
     struct world *live;
 };
+
+/* Returns whether all masters have the feature (proto/log/features.h). Any thread may call it. */
+static inline bool gate_has_feature(const struct gate *g, enum feature f)
+{
+    return !(atomic_load(&g->missing_features) & feature_bit(f));
+}
 
 static inline struct world *gate_live(const struct gate *g, struct system *s)
 {

@@ -27,10 +27,10 @@ struct gate_member {
     uint64_t format;
     uint64_t revision;      /* of its data */
     int64_t clock_ahead_ms; /* of this master's wall clock; 0 also if it is not connected */
-    uint64_t erased;    /* the revision of the last erasure that it has carried out on its files */
-    bool erases_shared; /* see struct peer_status */
-    unsigned audit;     /* its --audit (proto/log/audit_words.h) */
-    bool not_serving;   /* it does not serve clients now */
+    uint64_t erased;   /* the revision of the last erasure that it has carried out on its files */
+    uint32_t features; /* The set of features that its version has (proto/log/features.h). */
+    unsigned audit;    /* its --audit (proto/log/audit_words.h) */
+    bool not_serving;  /* it does not serve clients now */
     uint64_t disk_free_bytes, disk_bytes; /* where its data are */
     uint64_t disk_full_s; /* until that disk is full, as it fills now; 0: not foreseen */
     int64_t certificate_s, authority_s; /* when these expire (struct peer_status) */
@@ -68,7 +68,7 @@ struct gate_status {
     char leader[64], self[64]; /* "m2" */
     const char *role;
     uint64_t term, revision, applied_index, commit_index, keyframe_index;
-    uint64_t log_format;   /* which all masters know */
+    uint64_t level;        /* The cluster level (proto/log/features.h). */
     uint64_t last_erasure; /* its revision; 0: there was none */
     struct digest digest;  /* of the state at `revision` */
     bool leads, low_space;

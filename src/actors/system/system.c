@@ -40,7 +40,7 @@ struct system *system_new(const struct system_options *options)
     list_init(&s->reviewed);
     list_init(&s->refused);
     entry_begin(&s->open);
-    s->known_format = LOG_FORMAT_NEWEST;
+    s->supported_level = LEVEL_NEWEST;
     return s;
 }
 
@@ -102,13 +102,13 @@ void system_set_space(struct system *s, enum system_space space)
     s->space = space;
 }
 
-void system_set_format(struct system *s, uint64_t known_by_all)
+void system_set_supported_level(struct system *s, uint64_t supported)
 {
-    s->known_format = known_by_all;
+    s->supported_level = supported;
 }
-uint64_t system_format(const struct system *s)
+uint64_t system_level(const struct system *s)
 {
-    return s->world->format > s->known_format ? s->world->format : s->known_format;
+    return s->world->format > s->supported_level ? s->world->format : s->supported_level;
 }
 
 /* Refuses a command whose documents are too large: it would make the whole entry too large, and all
@@ -143,7 +143,7 @@ static bool has_erasure(const struct list *commands)
 /* An erasure names entries as the one before it has left them, so they come one at a time. */
 static bool system_refuses_erasure(struct system *s, struct command *c)
 {
-    if (system_format(s) < LOG_FORMAT_ERASURES)
+    if (!system_has_feature(s, FEATURE_ERASURES))
         command_refuse(c, 409, "Conflict", system_erasure_unknown);
     else if (has_erasure(&s->open_commands) || has_erasure(&s->in_flight_commands))
         command_refuse(c, 429, "TooManyRequests", "another erasure is being recorded; try again");
@@ -157,7 +157,7 @@ static void system_place(struct system *s, struct command *c, struct event *e)
 {
     struct pod_placer *placer = s->world->placer;
     if (!placer || c->kind != kind_pod || e->type != EVENT_CREATED || e->node.n ||
-        !c->api_version || system_format(s) < LOG_FORMAT_PLACED)
+        !c->api_version || !system_has_feature(s, FEATURE_PLACED_PODS))
         return;
     /* A binding that a rule matches has to be a request of its own. */
     const struct rule_target binding = {kind_pod, STR("binding"), RULE_CREATE};

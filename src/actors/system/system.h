@@ -105,13 +105,16 @@ enum system_space {
 };
 void system_set_space(struct system *s, enum system_space space);
 
-/* The newest format of the log (enum log_format) that every master is known to read; at first the
- * newest of this build. What the log has reached is never undone. */
-void system_set_format(struct system *s, uint64_t known_by_all);
-/* Why an erasure is refused while the format is older. */
+/* Sets the highest level (proto/log/features.h) that all masters support. The default is LEVEL_NEWEST. */
+void system_set_supported_level(struct system *s, uint64_t supported);
+/* Returns the cluster level, which the next entry carries as its format. It is never below the committed level. */
+uint64_t system_level(const struct system *s);
+static inline bool system_has_feature(const struct system *s, enum feature f)
+{
+    return level_has_feature(system_level(s), f);
+}
+/* The message with which an erasure is rejected while the cluster lacks FEATURE_ERASURES. */
 extern const char system_erasure_unknown[];
-/* The format of the next entry: newer events and meanings must not be used. */
-uint64_t system_format(const struct system *s);
 
 /* Called by the quorum: when leadership changes; for each committed entry, on every master; with
  * the outcome of this master's proposal. */

@@ -149,7 +149,7 @@ void batch_propose(struct system *s)
     s->in_flight_events = s->open.event_count;
     buf_clear(&s->entry);
     s->open.known = &s->callers;
-    s->open.format = system_format(s);
+    s->open.format = system_level(s);
     entry_finish(&s->open, batch_time(s), first, &s->entry);
     int64_t time_ms = s->proposed_ms = s->open_time_ms;
     batch_reset(s);

@@ -16,7 +16,7 @@ struct system {
     struct usage_table usage;
     bool leads, in_flight;
     enum system_space space;
-    uint64_t known_format;
+    uint64_t supported_level;
     struct entry_writer open;       /* the next entry */
     struct callers_known callers;   /* that are in the log since this master leads */
     struct list open_commands;      /* the commands whose events are in it */

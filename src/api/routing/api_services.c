@@ -120,7 +120,7 @@ void api_services_follow(struct api_services *t, const struct feed_batch *b)
 
 size_t api_services_count(const struct api_services *t)
 {
-    return t && t->count && !atomic_load(&t->gate->extensions_wait) ? t->count : 0;
+    return t && t->count && gate_has_feature(t->gate, FEATURE_EXTENSIONS) ? t->count : 0;
 }
 
 struct api_service *api_services_at(const struct api_services *t, size_t i)

@@ -29,7 +29,7 @@ bool request_converts(const struct request *r)
 {
     const struct api *a = r->api->live ? r->api->live : r->api;
     return r->definition && r->definition->webhook.type == MP_MAP &&
-           !atomic_load(&a->options.gate->extensions_wait);
+           gate_has_feature(a->options.gate, FEATURE_EXTENSIONS);
 }
 
 bool request_must_convert(const struct request *r, const struct object *o)

@@ -294,7 +294,7 @@ static bool is_ready(const struct admission_call *v, const struct policy_use *u)
     const struct policy_params *p = u->params;
     return (!v->subject.converts || v->subject.shown == u->version) &&
            (!p || p->wrong || !p->definition || p->definition->webhook.type != MP_MAP ||
-            p->converted || atomic_load(&v->w->options.gate->extensions_wait));
+            p->converted || !gate_has_feature(v->w->options.gate, FEATURE_EXTENSIONS));
 }
 
 bool policies_evaluate(struct admission_call *v, void (*again)(struct admission_call *v))

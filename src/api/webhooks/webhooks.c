@@ -218,7 +218,7 @@ void webhooks_review(struct webhooks *w, struct review *r,
     *v = (struct admission_call){.w = w, .r = r, .done = done, .ctx = ctx};
     uv_update_time(w->options.loop);
     v->deadline_ms = uv_now(w->options.loop) + r->timeout_ms;
-    bool may_convert = !atomic_load(&w->options.gate->extensions_wait);
+    bool may_convert = gate_has_feature(w->options.gate, FEATURE_EXTENSIONS);
     if (subject_open(&v->subject, r, w->options.seal_key, may_convert, &err)) {
         result_refuse(&r->result, 500, "InternalError",
                       "Internal error occurred: webhooks cannot be shown the object: %s", err.text);

@@ -34,7 +34,8 @@ static bool would_violate(const struct pod_standard *s, struct mp pod, struct bu
 static bool will_be_refused(struct request *r, const struct pod_policy *p, struct mp pod)
 {
     buf_auto struct buf unused = BUF_INIT;
-    return r->route.kind == kind_pod && !atomic_load(&r->api->options.gate->enforcement_waits) &&
+    return r->route.kind == kind_pod &&
+           gate_has_feature(r->api->options.gate, FEATURE_ENFORCEMENT) &&
            would_violate(&p->enforce, pod, &unused);
 }
 

@@ -26,7 +26,7 @@ static void write_find_custom_errors(struct request *r, struct mp doc, struct mp
         reply_warn(r,
                    STR("the conversion webhook of its definition is not called until all masters "
                        "have been upgraded"));
-    if (atomic_load(&r->api->options.gate->enforcement_waits)) {
+    if (!gate_has_feature(r->api->options.gate, FEATURE_ENFORCEMENT)) {
         validate_document(r->route.kind, doc, old, sub, errors);
         if (v->rules)
             reply_warn(r, STR("the rules of its definition (x-kubernetes-validations) are not "

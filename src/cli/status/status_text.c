@@ -35,10 +35,11 @@ static void put_own_problem(struct buf *line, const struct time_zone *zone, stru
     buf_free(line);
 }
 
-/* Such a master has no concerns about others, and an upgrade must not go on while one of them is missing. */
-static bool is_of_earlier_build(struct mp status)
+/* An older master does not report problems of other masters. The caller then has to look for them, because an upgrade
+ * must not continue while a master is down. */
+static bool reports_health(struct mp status)
 {
-    return mp_get(status, "nodes").type == MP_END;
+    return mp_get(status, "nodes").type != MP_END;
 }
 
 /* Returns their number. */
@@ -48,7 +49,7 @@ static unsigned put_problems(struct mp status, const struct time_zone *zone, str
     struct buf line = BUF_INIT;
     for (struct mp_iter it = mp_items(mp_get(status, "concerns")); mp_iter_next(&it); count++)
         put_problem(mp_str(it.value), zone, out);
-    if (!is_of_earlier_build(status)) return count;
+    if (reports_health(status)) return count;
     for (struct mp_iter it = mp_items(mp_get(status, "masters")); mp_iter_next(&it);) {
         if (is_up(it.value)) continue;
         advice_put_problem(&line, ADVICE(ADVICE_START_MASTER), "%.*s is down",
@@ -212,7 +213,7 @@ void status_put_screen(struct mp status, const struct time_zone *zone, bool colo
     put_masters(status, colours, out);
     int64_t nodes = mp_i64(mp_path(status, "nodes.count"), 0),
             ready = mp_i64(mp_path(status, "nodes.ready"), 0);
-    if (is_of_earlier_build(status))
+    if (!reports_health(status))
         buf_puts(out, "\nThe master that was asked runs an earlier release, which does not tell of "
                       "nodes, disks and certificates.\n");
     else

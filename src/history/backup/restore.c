@@ -93,7 +93,8 @@ static int restore_skip_revisions(struct restore *r, struct error *err)
     r->result.revision = revision_bound(backup, r->options.now_ms);
     if (r->result.revision < r->earlier.revision) r->result.revision = r->earlier.revision;
     entry_begin(&writer);
-    writer.format = LOG_FORMAT_GAPS; /* else earlier builds would take the gap for damage */
+    writer.format = feature_level(
+        FEATURE_REVISION_GAPS); /* else earlier builds would take the gap for damage */
     entry_finish(&writer, r->options.now_ms, r->result.revision + 1, &entry);
     entry_free(&writer);
     struct record record = {.type = RAFT_COMMAND,

@@ -57,7 +57,7 @@ static int check_read_record(struct erasure_check *c, const struct record *r)
         c->records[c->count++] = (struct erased_record){
             r->index, erased.head, digest_of(r->payload.p, r->payload.n), false};
     }
-    if (head.format < LOG_FORMAT_ERASURES) return 0;
+    if (!level_has_feature(head.format, FEATURE_ERASURES)) return 0;
     return entry_find(r->payload, is_erasure, take_erasure, c, c->err);
 }
 

@@ -88,6 +88,20 @@ static void agreement_check_state(struct core *core)
     }
 }
 
+/* Works out which features the cluster has now, and passes that on to the parts that depend on it. */
+static void agreement_update_features(struct core *core)
+{
+    uint64_t supported = core->options.guards_off & GUARD_FORMATS
+                             ? core->members.own.format
+                             : members_supported_level(&core->members);
+    system_set_supported_level(core->system, retention_job_limit_level(core->retention, supported));
+    uint32_t features =
+        members_features(&core->members, system_level(core->system), core_now_ms(core));
+    atomic_store(&core->gate.gate.missing_features, ~features);
+    quorum_allow_changes(core->quorum, features & feature_bit(FEATURE_MEMBER_LISTS));
+    admission_set_security(core->world->admission, features & feature_bit(FEATURE_ENFORCEMENT));
+}
+
 void agreement_tick(struct core *core)
 {
     uint32_t off = core->options.guards_off;
@@ -96,18 +110,10 @@ void agreement_tick(struct core *core)
         agreement_check_seal_key(core);
         agreement_check_account_key(core);
     }
-    uint64_t known =
-        off & GUARD_FORMATS ? core->members.own.format : members_format(&core->members);
-    system_set_format(core->system, retention_job_format(core->retention, known));
-    quorum_allow_changes(core->quorum, members_know_lists(&core->members));
+    agreement_update_features(core);
     unsigned effects = health_effects(&core->health_problems);
     quorum_stand_back(core->quorum, effects & HEALTH_NEVER_LEADING   ? STAND_BACK_ALWAYS
                                     : effects & HEALTH_AVOID_LEADING ? STAND_BACK_IF_POSSIBLE
                                                                      : STAND_BACK_NOT);
     atomic_store(&core->gate.gate.not_serving, (effects & HEALTH_NOT_SERVING) != 0);
-    bool enforce = members_all_enforce(&core->members, core->world->format, core_now_ms(core));
-    atomic_store(&core->gate.gate.enforcement_waits, !enforce);
-    atomic_store(&core->gate.gate.extensions_wait,
-                 system_format(core->system) < LOG_FORMAT_EXTENSIONS);
-    admission_set_security(core->world->admission, enforce);
 }

@@ -253,11 +253,11 @@ int core_open(struct core *core, const struct core_options *options, struct erro
     state_check_init(&core->state_check);
     members_init(&core->members, core->options.id, options->server_count);
     core->members.own = options->peer_status;
-    if (!core->members.own.format) core->members.own.format = LOG_FORMAT_NEWEST;
+    if (!core->members.own.format) core->members.own.format = LEVEL_NEWEST;
     core->retention = retention_job_new(core);
     core->members.own.erased = store_erased_get(core->store);
-    core->members.own.erases_shared = true;
-    core->members.own.enforces = core->members.own.member_lists = true;
+    for (enum feature f = 0; f < FEATURE_COUNT; f++)
+        core->members.own.announced[f] = feature_table[f].announced != ANNOUNCED_NEVER;
     return 0;
 }
 

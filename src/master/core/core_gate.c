@@ -157,7 +157,7 @@ static void core_gate_members(const struct core *core, struct gate_status *out)
         m->format = f->format;
         m->revision = p ? f->revision : core->world->revision;
         m->erased = f->erased;
-        m->erases_shared = f->erases_shared;
+        m->features = peer_status_features(f);
         m->audit = (unsigned)f->audit;
         m->not_serving = p ? f->not_serving : atomic_load(&core->gate.gate.not_serving);
         m->clock_ahead_ms = clock_check_ahead_ms(&core->clock.check, id);
@@ -198,7 +198,7 @@ static void core_gate_status(struct gate *gate, struct gate_status *out)
                                 .commit_index = q.commit_index,
                                 .keyframe_index = q.keyframe_index,
                                 .digest = core->world->digest,
-                                .log_format = system_format(core->system),
+                                .level = system_level(core->system),
                                 .last_erasure = world_last_erasure(core->world),
                                 .leads = q.leads,
                                 .data_dir = core->options.data_dir,

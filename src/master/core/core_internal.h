@@ -101,7 +101,7 @@ void erasure_job_tick(struct erasure_job *job);
 struct retention_job *retention_job_new(struct core *core);
 void retention_job_tick(struct retention_job *job);
 /* The format in which entries are written if all masters know this one. */
-uint64_t retention_job_format(const struct retention_job *job, uint64_t known);
+uint64_t retention_job_limit_level(const struct retention_job *job, uint64_t known);
 
 /* How this master gets whole data again. The others can replace it only if they are a majority without it. */
 static inline struct advice core_advice_for_lost_data(const struct core *core)

@@ -56,9 +56,9 @@ struct retention_job *retention_job_new(struct core *core)
 
 /* With --keep-past, the log takes the format for drops as soon as all masters know it. At the first drop one of them
  * may be down, and a leader that has started since cannot know which build that one runs. */
-uint64_t retention_job_format(const struct retention_job *job, uint64_t known)
+uint64_t retention_job_limit_level(const struct retention_job *job, uint64_t known)
 {
-    return known == LOG_FORMAT_DROPS && !job->policy.text[0] ? LOG_FORMAT_DROPS - 1 : known;
+    return known == feature_level(FEATURE_DROPS) && !job->policy.text[0] ? known - 1 : known;
 }
 
 static void job_submit(struct retention_job *job, void (*work)(struct bulk_job *),
@@ -196,8 +196,8 @@ static bool masters_agree(struct retention_job *job)
     struct core *core = job->core;
     unsigned agreeing;
     const char *other = who_differs(job, &agreeing);
-    bool known = core->world->format >= LOG_FORMAT_DROPS ||
-                 members_format(&core->members) >= LOG_FORMAT_DROPS;
+    bool known = level_has_feature(core->world->format, FEATURE_DROPS) ||
+                 level_has_feature(members_supported_level(&core->members), FEATURE_DROPS);
     uint64_t now_ms = core_now_ms(core);
     const char *unheard = !other && !known ? who_is_unheard(core) : NULL;
     if (!other && !unheard) job->differs_since_ms = now_ms;
@@ -321,7 +321,7 @@ static void plan_send(struct retention_job *job)
     /* Deciding the same drop by a new policy is no attempt to overtake it, so no pause follows. */
     if (job->input.stuck && strcmp(job->drop.policy, job->policy.text) == 0)
         job->overtake_due_ms = core_now_ms(core) + FULL_RETRY_MS;
-    system_set_format(core->system, members_format(&core->members));
+    system_set_supported_level(core->system, members_supported_level(&core->members));
     system_send(core->system, c);
 }
 

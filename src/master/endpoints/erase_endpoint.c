@@ -130,7 +130,7 @@ static uint64_t erased_here(const struct gate_status *s)
 static void erasing_begin(struct request *r, struct fetch *f)
 {
     struct erasing *e = r->state;
-    if (f->status->log_format < LOG_FORMAT_ERASURES) {
+    if (!level_has_feature(f->status->level, FEATURE_ERASURES)) {
         reply_error(r, 409, NULL, "%s", system_erasure_unknown);
         return;
     }
@@ -140,7 +140,7 @@ static void erasing_begin(struct request *r, struct fetch *f)
         return;
     }
     for (unsigned i = 0; i < f->status->member_count; i++)
-        if (!f->status->members[i].erases_shared)
+        if (!(f->status->members[i].features & feature_bit(FEATURE_SHARED_ERASURES)))
             memcpy(e->plan.keeps_shared, f->status->members[i].name, sizeof e->plan.keeps_shared);
     e->plan.after = f->status->last_erasure;
     e->plan.at_least = f->status->revision;

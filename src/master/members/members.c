@@ -106,18 +106,7 @@ bool member_is_silent(const struct member *p, uint64_t now_ms)
     return p->up && !p->known && now_ms - p->up_ms >= MEMBERS_SILENT_MS;
 }
 
-bool members_all_enforce(const struct members *m, uint64_t log_format, uint64_t now_ms)
-{
-    for (unsigned i = 0; i < m->count; i++) {
-        const struct member *p = &m->slots[i];
-        bool lacks =
-            p->known ? !p->peer_status.enforces : log_format <= 1 && member_is_silent(p, now_ms);
-        if (i + 1 != m->self && p->up && lacks) return false;
-    }
-    return true;
-}
-
-uint64_t members_format(const struct members *m)
+uint64_t members_supported_level(const struct members *m)
 {
     uint64_t least = m->own.format;
     for (unsigned i = 0; i < m->count; i++) {
@@ -130,9 +119,32 @@ uint64_t members_format(const struct members *m)
     return least ? least : 1;
 }
 
-bool members_know_lists(const struct members *m)
+static bool member_lacks_feature(const struct member *p, enum feature f, uint64_t level,
+                                 uint64_t now_ms)
 {
+    if (feature_table[f].announced == ANNOUNCED_BY_ALL_MASTERS)
+        return !peer_status_has_feature(&p->peer_status, f);
+    if (!p->up) return false;
+    if (p->known) return !peer_status_has_feature(&p->peer_status, f);
+    /* Only versions of the first level send no status. At a higher level, silence is a fault of the network. */
+    return level <= LEVEL_FIRST && member_is_silent(p, now_ms);
+}
+
+static bool members_announce(const struct members *m, enum feature f, uint64_t level,
+                             uint64_t now_ms)
+{
+    if (feature_table[f].announced == ANNOUNCED_NEVER) return false;
     for (unsigned i = 0; i < m->count; i++)
-        if (members_is_peer(m, i) && !m->slots[i].peer_status.member_lists) return false;
+        if (members_is_peer(m, i) && member_lacks_feature(&m->slots[i], f, level, now_ms))
+            return false;
     return true;
+}
+
+uint32_t members_features(const struct members *m, uint64_t level, uint64_t now_ms)
+{
+    uint32_t features = 0;
+    for (enum feature f = 0; f < FEATURE_COUNT; f++)
+        if (level_has_feature(level, f) || members_announce(m, f, level, now_ms))
+            features |= feature_bit(f);
+    return features;
 }

@@ -54,15 +54,11 @@ bool members_receive(struct members *m, uint64_t slot, struct str message, uint6
  * Call it at each tick. */
 uint32_t members_gone(struct members *m, uint64_t now_ms);
 uint64_t members_newest_revision(const struct members *m); /* of those that are connected */
-/* All masters read entries that list them, by what each said last. False while one has said nothing. */
-bool members_know_lists(const struct members *m);
-/* The newest format of the log that all masters know; 1 while one has not said it, also after it was
- * connected again. */
-uint64_t members_format(const struct members *m);
-/* Every master that can take writes enforces rules of custom kinds and Pod Security. Else a client would
- * get another answer from each. A master that sends no facts may be of a build that does not, but only while the log
- * has the first format, the only one that such a build reads. Later its silence is a fault of the network. */
-bool members_all_enforce(const struct members *m, uint64_t log_format, uint64_t now_ms);
+/* Returns the highest level (proto/log/features.h) that all masters support. A master that has not sent its status
+ * since it last connected counts as LEVEL_FIRST, because it may have been restarted with an older version. */
+uint64_t members_supported_level(const struct members *m);
+/* Returns the set of features that a cluster at this level has, including those that its masters announce by name. */
+uint32_t members_features(const struct members *m, uint64_t level, uint64_t now_ms);
 /* Connected, but of a build that sends no facts: nothing is known about it, which is no error. */
 bool member_is_silent(const struct member *p, uint64_t now_ms);
 

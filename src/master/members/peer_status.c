@@ -4,6 +4,14 @@
 
 #define NAME "facts"
 
+uint32_t peer_status_features(const struct peer_status *s)
+{
+    uint32_t features = 0;
+    for (enum feature f = 0; f < FEATURE_COUNT; f++)
+        if (peer_status_has_feature(s, f)) features |= feature_bit(f);
+    return features;
+}
+
 int peer_status_find_key(const struct peer_status *f, enum key_kind kind,
                          const struct fingerprint *key)
 {
@@ -25,7 +33,7 @@ static const struct record_layout peer_status_layout = LAYOUT_MAP(peer_status,
     MEMBER_BYTES(peer_status, digest, "digest"),
     MEMBER(peer_status, agreeing, "agreeing"),
     MEMBER(peer_status, erased, "erased"),
-    MEMBER(peer_status, enforces, "enforces"),
+    MEMBER(peer_status, announced[FEATURE_ENFORCEMENT], "enforces"),
     MEMBER(peer_status, not_serving, "withheld"),
     MEMBER(peer_status, disk_free_bytes, "diskFree"),
     MEMBER(peer_status, disk_bytes, "diskSize"),
@@ -34,12 +42,12 @@ static const struct record_layout peer_status_layout = LAYOUT_MAP(peer_status,
     MEMBER(peer_status, certificate_s, "certificateExpires"),
     MEMBER(peer_status, authority_s, "authorityExpires"),
     MEMBER(peer_status, health_problems, "concerns"),
-    MEMBER(peer_status, member_lists, "memberLists"),
+    MEMBER(peer_status, announced[FEATURE_MEMBER_LISTS], "memberLists"),
     MEMBER(peer_status, node_address, "nodeAddress"),
     MEMBER(peer_status, api_address, "apiAddress"),
     MEMBER_BYTES(peer_status, keys, "keys"),
     MEMBER(peer_status, keep_past, "keepPast"),
-    MEMBER(peer_status, erases_shared, "erasesShared"),
+    MEMBER(peer_status, announced[FEATURE_SHARED_ERASURES], "erasesShared"),
     MEMBER(peer_status, audit, "audit"),
     MEMBER(peer_status, host, "host", .empty = RECORD_EMPTY_OMITTED),
     MEMBER(peer_status, awaited_nodes, "awaitedNodes", .empty = RECORD_EMPTY_OMITTED));

@@ -11,6 +11,7 @@
 #include "base/digest.h"
 #include "base/fingerprint.h"
 #include "base/str.h"
+#include "proto/log/features.h"
 #include "proto/log/past_drop.h"
 
 enum { PEER_HOST_MAX = 72, PEER_ADDRESS_MAX = 264 };
@@ -30,8 +31,8 @@ struct peer_status {
     struct digest digest;  /* of that state */
     uint64_t agreeing;     /* masters that have the same state, itself included (state_check.h) */
     uint64_t erased;       /* the revision of the last erasure that it has carried out */
-    /* It enforces what earlier builds only stored: rules of custom kinds, and Pod Security. */
-    bool enforces;
+    /* The features that the sender announces by name. Read this with peer_status_has_feature. */
+    bool announced[FEATURE_COUNT];
     bool not_serving;                     /* it does not serve clients now */
     uint64_t disk_free_bytes, disk_bytes; /* where its data are */
     uint64_t data_bytes;                  /* how much these are */
@@ -41,19 +42,25 @@ struct peer_status {
     int64_t certificate_s, authority_s;
     /* What is wrong with it: a line for each (health.h). peer_status_read points it into the message. */
     struct str health_problems;
-    bool member_lists; /* it reads entries that list the masters (raft/wire/member_list.h) */
     char node_address[PEER_ADDRESS_MAX]; /* at which it accepts nodes */
     char api_address[PEER_ADDRESS_MAX];
     /* All keys that it accepts, that which it uses first. The CA's only with --manage-keys. */
     struct fingerprint keys[KEY_KINDS][PEER_KEYS_MAX];
     char keep_past[KEEP_PAST_TEXT]; /* its --keep-past */
-    bool erases_shared;             /* it knows `shared` of an erasure (proto/log/erasure.h) */
     uint64_t audit;                 /* its --audit (proto/log/audit_words.h) */
     char host[PEER_HOST_MAX];       /* the name of its machine */
     uint64_t
         awaited_nodes; /* it leads, and has not yet heard of so many nodes that are stored as ready */
 };
 
+/* Returns whether the version that the sender runs has the feature. */
+static inline bool peer_status_has_feature(const struct peer_status *s, enum feature f)
+{
+    return level_has_feature(s->format, f) || s->announced[f];
+}
+
+/* Returns the set of all features for which peer_status_has_feature is true. */
+uint32_t peer_status_features(const struct peer_status *s);
 /* The place of the key in its list, or -1. */
 int peer_status_find_key(const struct peer_status *f, enum key_kind kind,
                          const struct fingerprint *key);

@@ -5,7 +5,8 @@ enum { RETRY_MS = 5000 }; /* on a full disk */
 void directory_format_tick(struct directory_format *d, struct core *core)
 {
     uint64_t format = core->world->format;
-    if (format <= LOG_FORMAT_ERASURES || format <= d->marked || core_now_ms(core) < d->retry_ms)
+    if (format <= feature_level(FEATURE_ERASURES) || format <= d->marked ||
+        core_now_ms(core) < d->retry_ms)
         return;
     if (store_identity_raise(core->store, format, NULL))
         d->retry_ms = core_now_ms(core) + RETRY_MS;

@@ -6,9 +6,10 @@
 
 enum { FIELDS = 5 };
 
+enum { FORMAT = 4 }; /* An erased entry is always written at the level of FEATURE_ERASURES. */
+
 /* An array of five, the format, and a digest where other entries have their time. */
-static const char beginning[] = {(char)(0x90 | FIELDS), LOG_FORMAT_ERASURES, (char)0xc4,
-                                 sizeof(struct digest)};
+static const char beginning[] = {(char)(0x90 | FIELDS), FORMAT, (char)0xc4, sizeof(struct digest)};
 
 const struct digest *erased_entry_chain(struct str bytes, struct digest *out)
 {

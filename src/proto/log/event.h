@@ -30,6 +30,7 @@
 
 #include "base/error.h"
 #include "proto/log/callers.h"
+#include "proto/log/features.h"
 #include "proto/object/condition.h"
 #include "proto/object/object.h"
 
@@ -75,26 +76,6 @@ static inline bool event_changes_object(enum event_type type)
 {
     return type != EVENT_ERASED && type != EVENT_PAST_DROPPED;
 }
-
-/* Formats of the log: what a build has to know to read an entry, and to fold it to the same state as
- * all others. The leader writes the newest format that all masters know, so a change takes effect
- * with an entry, and not when a binary is restarted. A fold that has to change asks for the format
- * of the entry. */
-enum log_format {
-    LOG_FORMAT_FIRST = 1,
-    LOG_FORMAT_NOMINATION = 2, /* Unschedulable may say where room is made for the pod */
-    LOG_FORMAT_GAPS = 2,       /* an entry without events may leave out revisions */
-    LOG_FORMAT_JOB_LABELS = 3, /* Created may write a job's name and uid into two labels each */
-    LOG_FORMAT_ERASURES = 4,   /* old values can be erased: Erased, erased_entry.h, doc_store */
-    /* A custom object's body may name its version; APIServices with a server take effect. */
-    LOG_FORMAT_EXTENSIONS = 5,
-    LOG_FORMAT_PLACED = 5, /* Created may say who has placed the pod */
-    LOG_FORMAT_SPLIT = 5,  /* split_status.h */
-    /* PastDropped, and erasures of what has expired. Written only once --keep-past drops something, so that until
-     * then there is a way back to builds without it. */
-    LOG_FORMAT_DROPS = 6,
-    LOG_FORMAT_NEWEST = LOG_FORMAT_DROPS,
-};
 
 struct event {
     enum event_type type;
@@ -145,7 +126,7 @@ void event_binding_of(const struct event *created, struct event *binding, struct
  * entry_finish. Equal documents are written once; the writer holds a reference to each until the
  * entry is finished or freed. */
 struct entry_writer {
-    uint64_t format;     /* enum log_format; 0: the first */
+    uint64_t format;     /* features.h; 0: the first */
     struct buf events;   /* the encoded transactions so far */
     struct buf docs;     /* struct doc *, in the order of their index */
     struct buf statuses; /* uint32_t: the numbers of those that nodes report of pods */

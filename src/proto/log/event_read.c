@@ -70,11 +70,11 @@ static int reader_head(struct reader *r, struct str bytes)
     if (!mp_take_header(&r->at, MP_ARRAY, &all) || all.count < ENTRY_FIELDS ||
         !mp_take_uint(&r->at, &format) || !format)
         return error_set(r->err, E_CORRUPT, "not an entry");
-    if (format > LOG_FORMAT_NEWEST)
+    if (format > LEVEL_NEWEST)
         return error_set(r->err, E_UNSUPPORTED,
                          "the log has format %llu since all masters knew it, and this build knows "
                          "up to %d: start a newer build",
-                         (unsigned long long)format, LOG_FORMAT_NEWEST);
+                         (unsigned long long)format, LEVEL_NEWEST);
     r->head.format = format;
     if (!mp_take_header(&r->at, MP_INT, &time) || !mp_take_uint(&r->at, &r->head.first_revision))
         return error_set(r->err, E_CORRUPT, "head of the entry is damaged");

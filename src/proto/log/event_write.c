@@ -184,10 +184,11 @@ void entry_finish(struct entry_writer *w, int64_t time_ms, uint64_t first_revisi
     entry_end_txn(w);
     buf_reserve(out, entry_size(w) + 64);
     mp_put_array(out, ENTRY_FIELDS + (w->callers.count ? CALLER_FIELDS : 0));
-    mp_put_uint(out, w->format ? w->format : LOG_FORMAT_FIRST);
+    mp_put_uint(out, w->format ? w->format : LEVEL_FIRST);
     mp_put_int(out, time_ms);
     mp_put_uint(out, first_revision);
-    size_t statuses = w->format >= LOG_FORMAT_SPLIT ? w->statuses.len / sizeof(uint32_t) : 0;
+    size_t statuses =
+        level_has_feature(w->format, FEATURE_SPLIT_STATUS) ? w->statuses.len / sizeof(uint32_t) : 0;
     split_status_put_docs(docs, w->doc_count, (const uint32_t *)w->statuses.data,
                           (uint32_t)statuses, out);
     mp_put_array(out, w->txn_count);

@@ -91,7 +91,7 @@ void kept_entry_write(uint64_t revision, int64_t time_ms, const struct txn *txn,
     if (e->body && event_changes_object(e->type)) bare.body = none;
     if (e->status) bare.status = none;
     entry_begin(&w);
-    w.format = LOG_FORMAT_DROPS;
+    w.format = feature_level(FEATURE_DROPS);
     entry_txn(&w, txn);
     entry_event(&w, &bare);
     entry_finish(&w, time_ms, revision, out);

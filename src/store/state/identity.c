@@ -44,7 +44,7 @@ static int identity_read_format(const char *dir, struct store_identity *out, uin
         file.check != identity_crc(&file.identity))
         return error_set(err, E_CORRUPT, "identity: checksum mismatch");
     *format = file.format;
-    if (*format < STORE_FORMAT_FIRST || *format > LOG_FORMAT_NEWEST)
+    if (*format < STORE_FORMAT_FIRST || *format > LEVEL_NEWEST)
         return error_set(err, E_UNSUPPORTED,
                          "%s was written by a version of logship with another format, and nothing "
                          "was changed: start the newer "

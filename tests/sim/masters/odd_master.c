@@ -60,7 +60,7 @@ void odd_master_options(struct master_process *proc, struct core_options *o)
     proc->issuer = (struct sim_token_issuer){
         {.issue = odd_master_issue, .root_ca = odd_master_root_ca}, proc->m};
     o->token_issuer = &proc->issuer.base;
-    if (starts_as(proc->m, ODD_BUILD)) o->peer_status.format = LOG_FORMAT_FIRST;
+    if (starts_as(proc->m, ODD_BUILD)) o->peer_status.format = LEVEL_FIRST;
     if (!g || g->odd_start != ODD_SEAL_KEY) return;
     const struct seal_keys *key = odd_master_seal_key(proc->m);
     o->peer_status.seal_key =

@@ -20,5 +20,5 @@ void job_decide(struct world *w, const struct actor *a, const struct command *c,
     if (c->op != COMMAND_CREATE || !out->count) return;
     struct event *e = &out->events[0];
     e->embeds_uid = selects_itself(doc_path(e->body, "spec"));
-    e->embeds_prefixed = e->embeds_uid && w->format >= LOG_FORMAT_JOB_LABELS;
+    e->embeds_prefixed = e->embeds_uid && level_has_feature(w->format, FEATURE_JOB_LABELS);
 }

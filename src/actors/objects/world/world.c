@@ -32,7 +32,7 @@ struct world *world_new(const char *cluster)
     list_init(&w->subscribers);
     w->by_uid.hash = actor_uid_hash;
     w->requests = requests_new();
-    w->format = LOG_FORMAT_FIRST;
+    w->format = LEVEL_FIRST;
     return w;
 }
 

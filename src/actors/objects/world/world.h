@@ -50,7 +50,7 @@ struct world {
     uint64_t revision;         /* of the last folded event */
     uint64_t index;            /* of the last folded entry */
     int64_t time_ms;           /* of the last folded entry */
-    uint64_t format;           /* of the log: the newest so far (enum log_format) */
+    uint64_t format;           /* of the log: the newest so far (features.h) */
     uint64_t borrowed;         /* world_borrow: the revision of the image; else 0 */
     struct digest digest;      /* the sum of all versions that are sealed */
     bool bulk;                 /* between world_begin_bulk and world_end_bulk */

@@ -108,7 +108,7 @@ int world_image_write(struct world_image *image, world_record_fn *sink, void *ct
                       struct error *err)
 {
     struct image_writer iw = {.sink = sink, .ctx = ctx, .keys = arena_new()};
-    bool first = image->format <= LOG_FORMAT_FIRST;
+    bool first = image->format <= LEVEL_FIRST;
     bool erased = image->erasures.len;
     mp_put_array(&iw.record, first ? 3 : 4 + erased);
     mp_put_z(&iw.record, "w");

@@ -97,7 +97,7 @@ static int read_state(struct capsule *c, const struct capsule_form *form, struct
     int rc =
         world_restore(w, w->revision, w->index, w->time_ms, next_state_record, &records, NULL, err);
     if (rc) return rc;
-    if (w->format > LOG_FORMAT_NEWEST) return E_UNSUPPORTED;
+    if (w->format > LEVEL_NEWEST) return E_UNSUPPORTED;
     capsule_each_object(w, check_object, &check);
     if (check.wrong || !str_is(form->cluster, w->cluster) || w->erasures.len || w->drop.body)
         return error_set(err, E_CORRUPT, "its state is not that of one namespace");

@@ -67,7 +67,8 @@ struct dry_run *dry_run_new(struct world *w)
     d->host = (struct host){dry_monotonic_ms, dry_wall_ms, dry_random};
     d->reviewer.review = dry_review;
     d->gate.query = dry_query;
-    atomic_store(&d->gate.extensions_wait, true); /* so no conversion webhook is called */
+    atomic_store(&d->gate.missing_features,
+                 feature_bit(FEATURE_EXTENSIONS)); /* so no conversion webhook is called */
     d->system = system_new(
         &(struct system_options){.world = w, .host = &d->host, .reviewer = &d->reviewer});
     d->policies = webhooks_new(&(struct webhooks_options){.loop = &d->loop, .gate = &d->gate});

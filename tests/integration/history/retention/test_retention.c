@@ -63,7 +63,7 @@ static void append_event(struct fixture *s, const char *user, struct event *e)
     struct txn txn = {.user = str_of(user), .client = doc_new(caller.data, caller.len)};
     int64_t time_ms = (int64_t)++s->revision * STEP_MS;
     entry_begin(&w);
-    w.format = LOG_FORMAT_DROPS;
+    w.format = feature_level(FEATURE_DROPS);
     w.known = &s->callers;
     entry_txn(&w, &txn);
     entry_event(&w, e);

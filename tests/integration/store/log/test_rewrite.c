@@ -20,8 +20,8 @@ static bool changes(uint64_t index)
 /* The beginning of an entry that lost documents (proto/log/erased_entry.h). */
 static void put_changed(uint64_t index, const struct digest *chain, struct buf *out)
 {
-    static const char beginning[] = {(char)0x95, LOG_FORMAT_ERASURES, (char)0xc4,
-                                     sizeof(struct digest)};
+    const char beginning[] = {(char)0x95, (char)feature_level(FEATURE_ERASURES), (char)0xc4,
+                              sizeof(struct digest)};
     buf_append(out, beginning, sizeof beginning);
     buf_append(out, chain, sizeof *chain);
     buf_printf(out, "changed %" PRIu64, index);

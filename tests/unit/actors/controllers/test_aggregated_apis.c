@@ -116,13 +116,13 @@ static void nobody_is_called_until_all_masters_know_aggregated_apis(void **state
 {
     (void)state;
     struct fixture *s = open_with_caller();
-    s->world->format = LOG_FORMAT_ERASURES;
-    system_set_format(s->system, LOG_FORMAT_ERASURES);
+    s->world->format = feature_level(FEATURE_ERASURES);
+    system_set_supported_level(s->system, feature_level(FEATURE_ERASURES));
     add_outside_service(s);
     add_api(s, "ex.com", "v1");
     fixture_advance(s, 3000);
     assert_int_equal(server.count, 0);
-    system_set_format(s->system, LOG_FORMAT_NEWEST);
+    system_set_supported_level(s->system, LEVEL_NEWEST);
     fixture_advance(s, 1500);
     answer(s, "GET", API, "{}");
     expect(s, "True", "Passed");

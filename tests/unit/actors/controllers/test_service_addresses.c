@@ -126,14 +126,14 @@ static void nothing_is_written_until_all_masters_know_the_kinds(void **state)
 {
     (void)state;
     struct fixture *s = fixture_open(NULL);
-    s->world->format = LOG_FORMAT_ERASURES;
-    system_set_format(s->system, LOG_FORMAT_ERASURES);
+    s->world->format = feature_level(FEATURE_ERASURES);
+    system_set_supported_level(s->system, feature_level(FEATURE_ERASURES));
     create_service(s, "a", "10.96.0.77");
     fixture_delete(s, kind_servicecidr, "kubernetes");
     fixture_advance(s, 100);
     assert_false(fixture_has(s, kind_ipaddress, "10.96.0.77"));
     assert_false(fixture_has(s, kind_servicecidr, "kubernetes"));
-    system_set_format(s->system, LOG_FORMAT_NEWEST);
+    system_set_supported_level(s->system, LEVEL_NEWEST);
     fixture_advance(s, 100);
     assert_true(belongs_to(s, "10.96.0.77", "a") && is_ready(s, "kubernetes", "True"));
     fixture_close(s);

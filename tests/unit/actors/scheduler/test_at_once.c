@@ -73,8 +73,8 @@ static void not_before_all_masters_know_the_format(void **state)
 {
     (void)state;
     struct sched_fixture p = with_one_node();
-    system_set_format(p.fixture->system, LOG_FORMAT_PLACED - 1);
-    p.fixture->world->format = LOG_FORMAT_PLACED - 1;
+    system_set_supported_level(p.fixture->system, feature_level(FEATURE_PLACED_PODS) - 1);
+    p.fixture->world->format = feature_level(FEATURE_PLACED_PODS) - 1;
     send_pod(&p, "a", ONE_CPU, NULL);
     sched_advance(&p, 50);
     assert_log(&p, "Created a by tester;Bound a by system:kube-scheduler;");

@@ -69,10 +69,10 @@ static void an_older_master_would_not_understand_it(void **state)
 {
     (void)state;
     struct fixture *s = fixture_open(&controller_times_default);
-    s->world->format = LOG_FORMAT_JOB_LABELS;
-    system_set_format(s->system, LOG_FORMAT_JOB_LABELS);
+    s->world->format = feature_level(FEATURE_JOB_LABELS);
+    system_set_supported_level(s->system, feature_level(FEATURE_JOB_LABELS));
     assert_conflict(fixture_send(s, erasure("m", 0)), "upgrade them all");
-    system_set_format(s->system, LOG_FORMAT_ERASURES);
+    system_set_supported_level(s->system, feature_level(FEATURE_ERASURES));
     assert_int_equal(fixture_send(s, erasure("m", 0)).http, 200);
     fixture_close(s);
 }

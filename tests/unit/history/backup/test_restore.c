@@ -133,7 +133,7 @@ static void earlier_builds_see_that_they_need_a_newer_one(void **state)
     scratch_open(t);
     assert_ok(t, replay_open(&replay, t->store, UINT64_MAX, &t->err));
     assert_int_equal(replay_to(replay, UINT64_MAX, &t->err), E_NOTFOUND);
-    assert_int_equal(replay_world(replay)->format, LOG_FORMAT_GAPS);
+    assert_int_equal(replay_world(replay)->format, feature_level(FEATURE_REVISION_GAPS));
     replay_close(replay);
 }
 

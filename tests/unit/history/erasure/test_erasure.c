@@ -110,7 +110,7 @@ static void append_entry(struct fixture *s, struct entry_writer *w, unsigned eve
     struct scratch *t = s->t;
     buf_auto struct buf entry = BUF_INIT;
     int64_t time_ms = 1000000 + (int64_t)s->revisions;
-    w->format = LOG_FORMAT_ERASURES;
+    w->format = feature_level(FEATURE_ERASURES);
     entry_finish(w, time_ms, s->revisions + 1, &entry);
     entry_free(w);
     uint64_t index = store_bounds(t->store).last_index + 1;

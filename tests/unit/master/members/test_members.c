@@ -171,18 +171,56 @@ static void a_master_that_went_back_to_an_earlier_build_holds_the_format_back(vo
     struct str peer_status = written(&example, &message);
     members_init(&m, 1, 3);
     m.own.format = 9;
-    assert_int_equal(members_format(&m), 1);
+    assert_int_equal(members_supported_level(&m), 1);
     for (uint64_t slot = 2; slot <= 3; slot++) {
         members_connection(&m, slot, true, 1000);
         assert_true(members_receive(&m, slot, peer_status, 1000));
     }
-    assert_int_equal(members_format(&m), 7);
+    assert_int_equal(members_supported_level(&m), 7);
     members_connection(&m, 2, false, 2000);
-    assert_int_equal(members_format(&m), 7); /* what it said last */
+    assert_int_equal(members_supported_level(&m), 7); /* what it said last */
     members_connection(&m, 2, true, 3000);
-    assert_int_equal(members_format(&m), 1);
+    assert_int_equal(members_supported_level(&m), 1);
     assert_true(members_receive(&m, 2, peer_status, 3100));
-    assert_int_equal(members_format(&m), 7);
+    assert_int_equal(members_supported_level(&m), 7);
+}
+
+static bool has(const struct members *m, enum feature f, uint64_t level, uint64_t now_ms)
+{
+    return members_features(m, level, now_ms) & feature_bit(f);
+}
+
+/* A new leader may never have heard from a master that is down, and must not take a feature back because of that. */
+static void the_committed_level_decides_whatever_the_masters_have_said(void **state)
+{
+    (void)state;
+    struct members m;
+    members_init(&m, 1, 3);
+    members_connection(&m, 2, true, 1000);
+    for (enum feature f = 0; f < FEATURE_COUNT; f++) {
+        assert_true(has(&m, f, feature_level(f), 1000 + MEMBERS_SILENT_MS));
+        assert_false(has(&m, f, LEVEL_FIRST, 1000 + MEMBERS_SILENT_MS));
+    }
+}
+
+static void below_its_level_a_feature_needs_the_announcement_of_every_master(void **state)
+{
+    (void)state;
+    struct members m;
+    struct peer_status announcing = example;
+    announcing.format = feature_level(FEATURE_MEMBER_LISTS) - 1;
+    announcing.announced[FEATURE_MEMBER_LISTS] = true;
+    buf_auto struct buf message = BUF_INIT;
+    struct str status = written(&announcing, &message);
+    members_init(&m, 1, 3);
+    for (uint64_t slot = 2; slot <= 3; slot++) {
+        assert_false(has(&m, FEATURE_MEMBER_LISTS, announcing.format, 1000));
+        members_connection(&m, slot, true, 1000);
+        assert_true(members_receive(&m, slot, status, 1000));
+    }
+    assert_true(has(&m, FEATURE_MEMBER_LISTS, announcing.format, 1000));
+    assert_false(has(&m, FEATURE_SHARED_ERASURES, announcing.format, 1000));
+    assert_false(has(&m, FEATURE_EXTENSIONS, announcing.format, 1000));
 }
 
 /* Else the answer to a write would depend on the master that a client asks. */
@@ -191,25 +229,25 @@ static void enforcement_waits_for_the_last_master_of_an_earlier_build(void **sta
     (void)state;
     struct members m;
     struct peer_status new = example, old = example;
-    new.enforces = true;
-    old.enforces = false;
+    new.format = old.format = feature_level(FEATURE_ENFORCEMENT) - 1;
+    new.announced[FEATURE_ENFORCEMENT] = true;
     buf_auto struct buf knows = BUF_INIT, lacks = BUF_INIT;
     struct str with = written(&new, &knows), without = written(&old, &lacks);
     members_init(&m, 1, 3);
-    assert_true(members_all_enforce(&m, 1, 1000)); /* nobody else takes writes */
+    assert_true(has(&m, FEATURE_ENFORCEMENT, 1, 1000)); /* nobody else takes writes */
     members_connection(&m, 2, true, 1000);
     members_connection(&m, 3, true, 1000);
     assert_true(members_receive(&m, 2, with, 1000));
     assert_true(members_receive(&m, 3, without, 1000));
-    assert_false(members_all_enforce(&m, 1, 1000));
+    assert_false(has(&m, FEATURE_ENFORCEMENT, 1, 1000));
     assert_true(members_receive(&m, 3, with, 2000));
-    assert_true(members_all_enforce(&m, 1, 2000));
+    assert_true(has(&m, FEATURE_ENFORCEMENT, 1, 2000));
     members_connection(&m, 3, false, 3000);
     members_connection(&m, 3, true, 4000);
-    assert_true(members_all_enforce(&m, 1, 4000));
-    assert_false(members_all_enforce(&m, 1, 4000 + MEMBERS_SILENT_MS)); /* it says nothing */
-    assert_true(
-        members_all_enforce(&m, 2, 4000 + MEMBERS_SILENT_MS)); /* no such build reads this log */
+    assert_true(has(&m, FEATURE_ENFORCEMENT, 1, 4000));
+    assert_false(has(&m, FEATURE_ENFORCEMENT, 1, 4000 + MEMBERS_SILENT_MS)); /* it says nothing */
+    assert_true(has(&m, FEATURE_ENFORCEMENT, 2,
+                    4000 + MEMBERS_SILENT_MS)); /* no such build reads this log */
 }
 
 static void a_master_is_gone_when_it_has_not_answered_for_a_while(void **state)
@@ -272,6 +310,8 @@ int main(void)
         cmocka_unit_test(a_status_goes_out_on_each_connection_on_changes_and_each_second),
         cmocka_unit_test(a_silent_master_is_unknown_and_the_last_status_of_a_master_is_kept),
         cmocka_unit_test(a_master_that_went_back_to_an_earlier_build_holds_the_format_back),
+        cmocka_unit_test(the_committed_level_decides_whatever_the_masters_have_said),
+        cmocka_unit_test(below_its_level_a_feature_needs_the_announcement_of_every_master),
         cmocka_unit_test(enforcement_waits_for_the_last_master_of_an_earlier_build),
         cmocka_unit_test(a_master_is_gone_when_it_has_not_answered_for_a_while),
     };

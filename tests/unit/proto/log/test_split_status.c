@@ -91,8 +91,8 @@ static void any_mix_of_statuses_is_read_as_it_was_written(void **state)
             unsigned x = (unsigned)rand_r(&random);
             report_add(&r, images[x % 5], x / 5 % 20, x / 100 % 3);
         }
-        reports_write(&r, LOG_FORMAT_SPLIT - 1, &whole);
-        reports_write(&r, LOG_FORMAT_SPLIT, &split);
+        reports_write(&r, feature_level(FEATURE_SPLIT_STATUS) - 1, &whole);
+        reports_write(&r, feature_level(FEATURE_SPLIT_STATUS), &split);
         assert_reads_as(&whole, &r);
         assert_reads_as(&split, &r);
         assert_true(split.len <= whole.len);
@@ -106,8 +106,8 @@ static void the_form_is_written_once_and_only_in_the_new_format(void **state)
     struct reports r = {0};
     buf_auto struct buf whole = BUF_INIT, split = BUF_INIT;
     for (unsigned i = 0; i < PODS_MAX; i++) report_add(&r, "a", i, 0);
-    reports_write(&r, LOG_FORMAT_SPLIT - 1, &whole);
-    reports_write(&r, LOG_FORMAT_SPLIT, &split);
+    reports_write(&r, feature_level(FEATURE_SPLIT_STATUS) - 1, &whole);
+    reports_write(&r, feature_level(FEATURE_SPLIT_STATUS), &split);
     for (struct mp_iter it = mp_items(mp_at(mp_read_buf(&whole), 3)); mp_iter_next(&it);)
         assert_int_equal(it.value.type, MP_BIN);
     assert_in_range(split.len / PODS_MAX, 40, 70);
@@ -134,7 +134,7 @@ static void an_erasure_takes_own_values_at_once_and_the_form_with_its_last_statu
     struct reports r = {0};
     buf_auto struct buf entry = BUF_INIT;
     for (unsigned i = 0; i < 4; i++) report_add(&r, i < 2 ? "private" : "public", 100 + i, 0);
-    reports_write(&r, LOG_FORMAT_SPLIT, &entry);
+    reports_write(&r, feature_level(FEATURE_SPLIT_STATUS), &entry);
     erase(&entry, &r, 1);
     assert_false(holds(&entry, "10.0.0.100"));
     assert_true(holds(&entry, "private"));
@@ -160,7 +160,7 @@ static void damage_at_any_byte_gives_an_error_or_a_document(void **state)
     buf_auto struct buf entry = BUF_INIT;
     unsigned refused = 0;
     for (unsigned i = 0; i < 2; i++) report_add(&r, "a", i, 0);
-    reports_write(&r, LOG_FORMAT_SPLIT, &entry);
+    reports_write(&r, feature_level(FEATURE_SPLIT_STATUS), &entry);
     for (size_t at = 0; at < entry.len * sizeof values; at++) {
         mem_auto char *copy = mem_copy(entry.data, entry.len);
         copy[at / sizeof values] = (char)values[at % sizeof values];

@@ -85,7 +85,7 @@ static void log_make(struct random_log *l, uint64_t seed)
         unsigned events = below(l, 20) ? 1 + below(l, EVENTS_MAX) : 0;
         if (!events) l->revision += (uint64_t)below(l, 3) << 40;
         entry_begin(&w);
-        w.format = 1 + below(l, LOG_FORMAT_NEWEST);
+        w.format = 1 + below(l, LEVEL_NEWEST);
         for (unsigned i = 0; i < events; i++) add_event(l, &w);
         entry_finish(&w, 1000 + 100 * l->count, l->revision + 1, entry);
         entry_free(&w);

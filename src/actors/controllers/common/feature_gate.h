@@ -1,0 +1,21 @@
+/* Holds a reconciler back during an upgrade until the cluster has a feature (proto/log/features.h), because older
+ * masters would not know the kinds that it writes. Only the core thread may use it. */
+#ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_FEATURE_GATE_H
+#define LOGSHIP_ACTORS_CONTROLLERS_COMMON_FEATURE_GATE_H
+
+#include "actors/controllers/common/reconciler.h"
+
+struct feature_gate {
+    bool open; /* the reconciler drops its items until then */
+};
+
+/* Call it before each turn. When the gate opens, the reconciler gets all its items again. */
+static inline void feature_gate_check(struct feature_gate *gate, struct reconciler *r,
+                                      enum feature needed)
+{
+    bool was_open = gate->open;
+    gate->open = system_has_feature(r->system, needed);
+    if (gate->open && !was_open) r->type->add_all(r);
+}
+
+#endif

@@ -1,0 +1,96 @@
+/* The cluster level and the table of features. Together they answer "do all masters know this?" during an upgrade.
+ *
+ * Each version of Logship supports levels up to LEVEL_NEWEST, and reports that number to the other masters. The leader
+ * writes the lowest number of all masters into every log entry, where it is called the entry's format. The highest
+ * format in the committed log is the cluster level. It never decreases, and an older version refuses to open such a
+ * log. A feature is therefore switched on at the same entry on every master, and stays on while masters are down or
+ * restart.
+ *
+ * To add a feature that older versions would misread, raise LEVEL_NEWEST and add a row with the new level. Then check
+ * for the feature where it is used:
+ *
+ *     in a fold, or when reading the log      level_has_feature, with the format of the entry
+ *     on the core thread                      system_has_feature (actors/system/system.h)
+ *     on any other thread                     gate_has_feature (actors/system/gate.h) */
+#ifndef LOGSHIP_PROTO_LOG_FEATURES_H
+#define LOGSHIP_PROTO_LOG_FEATURES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { LEVEL_FIRST = 1, LEVEL_NEWEST = 6 };
+
+enum feature {
+    FEATURE_NOMINATION,
+    FEATURE_REVISION_GAPS,
+    FEATURE_JOB_LABELS,
+    FEATURE_ERASURES,
+    FEATURE_EXTENSIONS,
+    FEATURE_PLACED_PODS,
+    FEATURE_SPLIT_STATUS,
+    FEATURE_ENFORCEMENT,
+    FEATURE_MEMBER_LISTS,
+    FEATURE_DROPS,
+    FEATURE_SHARED_ERASURES,
+    FEATURE_COUNT
+};
+
+/* Three features were released without a level of their own, so masters announce them by name in their peer status.
+ * This says whose announcements switch such a feature on below its level. New features must not use it. */
+enum feature_announcers {
+    ANNOUNCED_NEVER,
+    ANNOUNCED_BY_ALL_MASTERS,
+    /* The feature changes only how requests are answered, so a master that is down does not matter. */
+    ANNOUNCED_BY_CONNECTED_MASTERS,
+};
+
+struct feature_row {
+    /* Every version that supports this level has the feature. */
+    uint64_t level;
+    enum feature_announcers announced;
+};
+
+static const struct feature_row feature_table[FEATURE_COUNT] = {
+    /* An Unschedulable event may name the node on which preemption makes space for the pod. */
+    [FEATURE_NOMINATION] = {.level = 2},
+    /* An entry without events may skip revisions, which a restore from a backup needs. */
+    [FEATURE_REVISION_GAPS] = {.level = 2},
+    /* Folding the creation of a Job writes its name and UID into two labels each. */
+    [FEATURE_JOB_LABELS] = {.level = 3},
+    /* Old values can be erased from the log (erased_entry.h). */
+    [FEATURE_ERASURES] = {.level = 4},
+    /* Conversion webhooks and aggregated APIs take effect, and ServiceCIDRs and IPAddresses are written. */
+    [FEATURE_EXTENSIONS] = {.level = 5},
+    /* The event that creates a pod may also bind it to a node. */
+    [FEATURE_PLACED_PODS] = {.level = 5},
+    /* Pod statuses in one entry may share their common part (split_status.h). */
+    [FEATURE_SPLIT_STATUS] = {.level = 5},
+    /* Admission webhooks and policies, validation rules of CRDs and Pod Security are enforced. Without agreement on
+     * this, the response to a write would depend on the master that receives it. */
+    [FEATURE_ENFORCEMENT] = {.level = 5, .announced = ANNOUNCED_BY_CONNECTED_MASTERS},
+    /* Log entries may list the masters, so that masters can be added and removed (raft/wire/member_list.h). */
+    [FEATURE_MEMBER_LISTS] = {.level = 5, .announced = ANNOUNCED_BY_ALL_MASTERS},
+    /* Old history can be dropped. A cluster moves to this level only if it runs with --keep-past, so that other
+     * clusters can still be rolled back to an older version. */
+    [FEATURE_DROPS] = {.level = 6},
+    /* An erasure may cover a document that several objects share (erasure.h). Only some versions of level 6 have it. */
+    [FEATURE_SHARED_ERASURES] = {.level = 7, .announced = ANNOUNCED_BY_ALL_MASTERS},
+};
+
+static inline uint64_t feature_level(enum feature f)
+{
+    return feature_table[f].level;
+}
+
+static inline bool level_has_feature(uint64_t level, enum feature f)
+{
+    return level >= feature_level(f);
+}
+
+/* A set of features is a mask of these bits. */
+static inline uint32_t feature_bit(enum feature f)
+{
+    return UINT32_C(1) << f;
+}
+
+#endif
