@@ -5,7 +5,9 @@ install(TARGETS logship RUNTIME)
 install(CODE "
   file(CREATE_LINK logship
        \$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_BINDIR}/kubectl-past SYMBOLIC)")
-install(DIRECTORY ${CMAKE_SOURCE_DIR}/examples DESTINATION ${CMAKE_INSTALL_DOCDIR})
+# Messages of the program refer to pages of the manual.
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs ${CMAKE_SOURCE_DIR}/examples DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES ${CMAKE_SOURCE_DIR}/CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright)
 install(PROGRAMS ${CMAKE_SOURCE_DIR}/scripts/make-image DESTINATION ${CMAKE_INSTALL_DATADIR}/logship)
 install(FILES logship.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME logship)

@@ -18,9 +18,8 @@ static const char about[] =
     "\n"
     "It holds what you may list now, but no Secrets. People, their groups and addresses, and\n"
     "credentials that can be recognised are replaced by stand-ins, such as person-1. What cannot\n"
-    "be recognised stays: look into the file with grep, and name more with --mask. The exact "
-    "rules\n"
-    "are in docs/forks.md.";
+    "be recognised stays: look into the file with grep, and name more with --mask. The exact\n"
+    "rules are in docs/reference/capsule-masking.md.";
 
 static int capsule_check_args(const struct fork_request *w, const char *path,
                               const struct option_list *words, struct error *err)
@@ -48,7 +47,8 @@ static void capsule_tell(const struct capsule *c, const unsigned counts[STAND_IN
            "Masked: %u people, %u groups, %u programs, %u addresses, %u credentials, %u texts of "
            "--mask. "
            "Secrets are left out.\n%s%s"
-           "Other personal data may be left: docs/forks.md says what is not masked.\n"
+           "Other personal data may be left: docs/reference/capsule-masking.md says what is not "
+           "masked.\n"
            "open:  logship fork --from %s --dir /tmp/fork\n",
            path, (bytes + 1023) / 1024, c->head.ns, from, until, c->revision - c->state->revision,
            counts[STAND_IN_PERSON], counts[STAND_IN_GROUP], counts[STAND_IN_PROGRAM],

@@ -1,4 +1,4 @@
-/* This machine as a member of a cluster: what `logship init`, `join` and `move` have in common. docs/install.md lists
+/* This machine as a member of a cluster: what `logship init`, `join` and `move` have in common. docs/operations/install.md lists
  * its files. Its texts live until the program ends. */
 #ifndef LOGSHIP_CLI_MACHINE_MACHINE_H
 #define LOGSHIP_CLI_MACHINE_MACHINE_H

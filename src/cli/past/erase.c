@@ -14,8 +14,8 @@ static const char about[] =
     "then sees (erased), by whom and when; all other changes are still proved by the log. What "
     "the\n"
     "object holds now is not past yet and stays: change or delete it first. Objects that had the\n"
-    "same name before count, too. Backups are not changed: see 'kubectl past erase' in "
-    "docs/past.md.\n"
+    "same name before count, too. Backups are not changed: see\n"
+    "docs/concepts/history.md.\n"
     "\n"
     "    kubectl past erase secret/db --dry-run\n"
     "    kubectl past erase cm/customers --field data.carol";

@@ -1,4 +1,4 @@
-/* To make something work, delete its line here and in docs/unsupported.md. */
+/* To make something work, delete its line here and in docs/reference/unsupported.md. */
 #include "kube/validation/without_effect.h"
 
 #include "base/mem.h"

@@ -1,4 +1,4 @@
-/* Legacy behavior is what Kubernetes 1.20 did, 1.36 no longer does, and a working program may rely on: docs/api.md
+/* Legacy behavior is what Kubernetes 1.20 did, 1.36 no longer does, and a working program may rely on: docs/reference/legacy-behavior.md
  * lists it. A cluster has it unless a label on the namespace kube-system disables it. The setting is a label there
  * because that namespace cannot be deleted and is created before any object that depends on the setting. Pure. */
 #ifndef LOGSHIP_PROTO_OBJECT_LEGACY_BEHAVIOR_H

@@ -5,7 +5,7 @@
  *     into force beside it;
  *   - when the last list is applied, so that lists in the logs differ by one step at most;
  *   - as one step, which makes one voter more or one less at most.
- * docs/consensus.md says why this is enough.
+ * docs/internals/consensus.md says why this is enough.
  *
  * A master that was added is a learner first. When it has caught up with the log, the leader makes it a
  * voter by a change of its own. Core's thread. */

@@ -13,7 +13,7 @@
  *   - A master that has caught up votes for whoever asks, whatever its own log says of it: only the
  *     candidate's list counts. The vote of a new voter may be needed to commit its own entry.
  *
- * docs/consensus.md says why this is safe. member_change.h makes the changes. Core's thread. */
+ * docs/internals/consensus.md says why this is safe. member_change.h makes the changes. Core's thread. */
 #ifndef LOGSHIP_RAFT_MEMBERS_ROSTER_H
 #define LOGSHIP_RAFT_MEMBERS_ROSTER_H
 

@@ -3,7 +3,7 @@
  * Each master holds one of nine member slots, under an id that no other master ever had. A learner
  * gets the log and has no vote yet. A list changes in steps, each of which makes one voter more or one
  * less at most. So every majority of the voters before has a master in common with every majority
- * after it (docs/consensus.md). */
+ * after it (docs/internals/consensus.md). */
 #ifndef LOGSHIP_RAFT_WIRE_MEMBER_LIST_H
 #define LOGSHIP_RAFT_WIRE_MEMBER_LIST_H
 

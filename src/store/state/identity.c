@@ -48,7 +48,7 @@ static int identity_read_format(const char *dir, struct store_identity *out, uin
         return error_set(err, E_UNSUPPORTED,
                          "%s was written by a version of logship with another format, and nothing "
                          "was changed: start the newer "
-                         "build again, or see \"The way back\" in docs/install.md",
+                         "build again, or see \"Roll back\" in docs/operations/upgrade.md",
                          dir);
     *out = file.identity;
     return 0;

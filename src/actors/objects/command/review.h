@@ -1,4 +1,4 @@
-/* Reviews: one phase of the admission of one request by webhooks and policies (docs/admission.md).
+/* Reviews: one phase of the admission of one request by webhooks and policies (docs/concepts/admission.md).
  *
  * Every write is admitted in Kubernetes' order: defaults, built-in mutation, the mutating phase, the server's own
  * fields, validation, the validating phase, quotas. The core thread never waits for a webhook and evaluates no policy.

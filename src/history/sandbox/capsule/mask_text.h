@@ -1,4 +1,4 @@
-/* Finds people, addresses and credentials in free text. docs/forks.md lists the rules. Pure; linear in the text. */
+/* Finds people, addresses and credentials in free text. docs/reference/capsule-masking.md lists the rules. Pure; linear in the text. */
 #ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASK_TEXT_H
 #define LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASK_TEXT_H
 

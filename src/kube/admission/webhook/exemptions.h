@@ -1,5 +1,5 @@
 /* The few writes that admission webhooks and policies do not see, so that a cluster can recover from a broken one.
- * docs/admission.md lists them for users. Pure. */
+ * docs/concepts/admission.md lists them for users. Pure. */
 #ifndef LOGSHIP_KUBE_ADMISSION_WEBHOOK_EXEMPTIONS_H
 #define LOGSHIP_KUBE_ADMISSION_WEBHOOK_EXEMPTIONS_H
 

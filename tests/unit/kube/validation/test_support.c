@@ -1,4 +1,4 @@
-/* What nodes cannot do is refused when a pod is created, and docs/pod-fields.md says so. */
+/* What nodes cannot do is refused when a pod is created, and docs/reference/pod-fields.md says so. */
 #include "kube/validation/validate_helper.h"
 
 #include "base/files.h"
@@ -92,7 +92,7 @@ static void read_page(struct buf *out)
 {
     struct error err;
     mem_auto char *tree = source_tree();
-    mem_auto char *path = mem_printf("%s/docs/pod-fields.md", tree);
+    mem_auto char *path = mem_printf("%s/docs/reference/pod-fields.md", tree);
     if (files_read_all(path, out, &err)) fail_msg("%s", err.text);
     buf_putc(out, '\0');
 }
