@@ -49,7 +49,7 @@ def section(program: str, *verb: str) -> str:
 
 
 def verbs_of(program: str, *verb: str) -> list[str]:
-    return re.findall(r"^  ([a-z]+) +\S", help_of(program, *verb), re.M)
+    return re.findall(r"^  ([a-z][a-z-]*) +\S", help_of(program, *verb), re.M)
 
 
 def main(program: str, version: str, output: str) -> None:

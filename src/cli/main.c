@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "base/zone_files.h"
+#include "cli/options/options.h"
 #include "proto/scalar/time_zone.h"
 #include "proto/schema/schema.h"
 #include "version.h"
@@ -13,11 +14,28 @@
 #include <string.h>
 #include <sys/prctl.h>
 
+static int print_version(void)
+{
+    return puts("logship " LOGSHIP_VERSION " (commit " LOGSHIP_COMMIT
+                ")\nbuild " LOGSHIP_BUILD_VERSION) < 0;
+}
+
+static int cmd_version(int argc, char **argv)
+{
+    int rc = options_parse("version", "Prints the version and the commit of this program.", NULL, 0,
+                           argc, argv, NULL);
+    if (rc) return rc > 0 ? 0 : 2;
+    return print_version();
+}
+
+static const struct verb verb_version = {
+    .name = "version", .summary = "prints the version of this program", .run = cmd_version};
+
 static const struct verb *const verbs[] = {
     &verb_up,        &verb_down,   &verb_init,    &verb_join,     &verb_token,   &verb_keys,
     &verb_move,      &verb_status, &verb_log,     &verb_past,     &verb_ui,      &verb_replay,
     &verb_verify,    &verb_backup, &verb_restore, &verb_fork,     &verb_capsule, &verb_bench,
-    &verb_preflight, &verb_master, &verb_node,    &verb_simnodes,
+    &verb_preflight, &verb_master, &verb_node,    &verb_simnodes, &verb_version,
 };
 
 static int usage(FILE *out)
@@ -59,9 +77,7 @@ int main(int argc, char **argv)
     if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0 ||
         strcmp(argv[1], "help") == 0)
         return usage(stdout);
-    if (strcmp(argv[1], "--version") == 0)
-        return puts("logship " LOGSHIP_VERSION " (commit " LOGSHIP_COMMIT
-                    ")\nbuild " LOGSHIP_BUILD_VERSION) < 0;
+    if (strcmp(argv[1], "--version") == 0) return print_version();
     for (size_t i = 0; i < COUNT_OF(verbs); i++)
         if (strcmp(argv[1], verbs[i]->name) == 0) return verbs[i]->run(argc - 1, argv + 1);
     fprintf(stderr, "logship: there is no verb '%s'\n\n", argv[1]);

@@ -46,6 +46,7 @@ class Installed(unittest.TestCase):
         commit = run("git", "rev-parse", "HEAD", cwd=TOP).strip()
         self.assertRegex(run(self.logship, "--version"),
                          rf"^logship 0\.1\.0 \(commit {commit}\)\nbuild 0\.1\.0\+\d{{8}}\.\d{{6}}\.{commit[:8]}\n$")
+        self.assertEqual(run(self.logship, "version"), run(self.logship, "--version"))
 
     def package_version(self, source):
         script = source / "print.cmake"
@@ -77,6 +78,11 @@ class Installed(unittest.TestCase):
         self.assertIn("replay", verbs)
         for verb in verbs:
             self.assertIn(f".SS logship {verb} ", manual)
+        questions = run("bash", "-c", f"PATH={self.prefix}/bin:$PATH; source {completion}; "
+                        "COMP_WORDS=(logship past ''); COMP_CWORD=2; _logship; echo ${COMPREPLY[@]}").split()
+        self.assertIn("what-broke", questions)
+        for question in questions:
+            self.assertIn(f".SS logship past {question} ".replace("-", "\\-"), manual)
         options = run("bash", "-c", f"PATH={self.prefix}/bin:$PATH; source {completion}; "
                       "COMP_WORDS=(logship replay --unt); COMP_CWORD=2; _logship; echo ${COMPREPLY[@]}")
         self.assertEqual(options.split(), ["--until"])

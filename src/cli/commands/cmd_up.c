@@ -227,7 +227,8 @@ static int cmd_up(int argc, char **argv)
          .required = true},
         {.name = "masters",
          OPTION_IN(given->masters),
-         .help = "N  number of masters (default: 3); cannot be changed later"},
+         .help =
+             "N  number of masters of a new cluster (default: 3); see also 'logship master add'"},
         {.name = "nodes",
          OPTION_IN(given->nodes),
          .help = "N  number of nodes that run pods (default: 2); more can be added later"},
