@@ -178,6 +178,8 @@ endif()
 target_link_libraries(logship PRIVATE module_cli)
 set_target_properties(logship PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 add_dependencies(logship version_header)
+# With the build directory on PATH, this link makes `kubectl past` work without an installation.
+file(CREATE_LINK logship ${CMAKE_BINARY_DIR}/kubectl-past SYMBOLIC)
 add_subdirectory(packaging)
 
 if(BUILD_TESTING)
