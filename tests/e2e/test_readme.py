@@ -1,4 +1,4 @@
-"""The commands of README.md and docs/install.md work as they stand, and so do the manifests of all pages."""
+"""The commands of the README and of the installation guide work, and so do the manifests of all pages."""
 import contextlib
 import os
 import re
@@ -9,7 +9,7 @@ import unittest
 from cluster import Cluster, eventually
 from doc_examples import PAGES, TOP, manifests
 
-FOLDERS = ("/tmp/ship", "/tmp/logship-demo")  # of the clusters that these commands start
+FOLDERS = ("/tmp/logship-demo",)  # of the cluster that these commands start
 # A namespace of its own for everything: the ports are free, and nothing outlives the test.
 SANDBOX = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 PREPARE = "; ".join(["set -euo pipefail", "ip link set lo up",
@@ -19,24 +19,10 @@ PRIVATE_BUILD = ('layer=$(mktemp -d); mount -t tmpfs none "$layer"; mkdir "$laye
                  'mount -t overlay -o "lowerdir=build,upperdir=$layer/upper,workdir=$layer/work" none build')
 
 
-def commands(page, heading):
-    """The lines of the code blocks below a heading, up to the next one."""
-    text = (TOP / page).read_text()
-    section = re.search(rf"^{re.escape(heading)}\n(.*?)(?=^#|\Z)", text, re.M | re.S)
-    return [line[4:] for line in section[1].splitlines() if line.startswith("    ")]
-
-
-def script_of(lines):
-    """Leaves out the tests, which would run this one. Runs the demo twice, as people do."""
-    for line in lines:
-        command = line.split("  #")[0].strip()
-        if command == "scripts/test":
-            continue
-        if command == "build/logship ui":  # runs until it is stopped
-            command = f"timeout --signal INT 5 {command} || [ $? = 124 ]"
-        yield command
-        if command == "scripts/demo":
-            yield command
+def commands(page):
+    """The commands in the page's first shell block."""
+    block = re.search(r"^```sh\n(.*?)^```$", (TOP / page).read_text(), re.M | re.S)
+    return [line.split("  #")[0].strip() for line in block[1].splitlines()]
 
 
 def remove_empty(folders):
@@ -49,8 +35,13 @@ class Commands(unittest.TestCase):
     @unittest.skipUnless(os.geteuid() == 0, "only root can run containers")
     def test_readme(self):
         self.addCleanup(remove_empty, FOLDERS)
-        script = [*script_of(commands("README.md", "# Logship"))]
-        self.assertEqual(script.count("scripts/demo"), 2)
+        demo, tests = commands("README.md")
+        self.assertEqual(tests, "scripts/test")  # It is left out, because it would run this test.
+        stop = re.search(r"`(build/logship down .*?)`", (TOP / "README.md").read_text())[1]
+        # The demo runs twice, as people run it. test_manual runs the rest of the tutorial.
+        script = [*commands("docs/tutorial.md"), demo, demo, "export KUBECONFIG=/tmp/logship-demo/kubeconfig",
+                  "PATH=$PWD/build:$PATH kubectl past why deploy/web",
+                  "timeout --signal INT 5 build/logship ui || [ $? = 124 ]", stop]
         text = "\n".join([PREPARE, PRIVATE_BUILD, *script])
         done = subprocess.run([*SANDBOX, "bash", "-xc", text], cwd=TOP, text=True, timeout=600,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
@@ -58,6 +49,10 @@ class Commands(unittest.TestCase):
         self.assertEqual(len(re.findall(r"^from outside .*->  hello from web-", done.stdout, re.M)), 2, done.stdout)
         self.assertRegex(done.stdout, r"(?m)^n1 +Ready")
         self.assertRegex(done.stdout, r"http://127\.0\.0\.1:\d+/")
+
+    def test_the_readme_shows_output_that_test_manual_checks(self):
+        shown = re.search(r"^```console\n(.*?)^```$", (TOP / "README.md").read_text(), re.M | re.S)[1].splitlines()
+        self.assertEqual(set(shown) - set((TOP / "docs/tutorial.md").read_text().splitlines()), set())
 
     def test_keys_of_an_installation(self):
         """Python 3.13 checks certificates as strictly as this option does."""
