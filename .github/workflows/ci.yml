@@ -1,0 +1,24 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    container:
+      image: debian:12
+      # The tests create namespaces, cgroups and containers, and overlayfs cannot be stacked on the container's root.
+      options: --privileged --volume /tmp
+    steps:
+      - run: apt-get update && apt-get install --yes ca-certificates git python3
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The upgrade tests build an earlier release.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE" && .ci/run
