@@ -6,3 +6,8 @@ foreach(source ${benches})
   target_link_libraries(${name} PRIVATE module_master module_node)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 endforeach()
+
+# CI compiles the programs without linking them, so that they keep up with the interfaces that they use.
+add_library(benchmark_objects OBJECT EXCLUDE_FROM_ALL ${benches})
+target_link_libraries(benchmark_objects PRIVATE module_master module_node)
+target_compile_options(benchmark_objects PRIVATE -O0)

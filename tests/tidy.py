@@ -13,6 +13,7 @@ FUNCTION_MAX = 80
 COLUMNS_MAX = 120
 
 FILE_NAME = re.compile(r"(?<![\w./<*$-])(?:[a-z_]\w*/)*[a-z_]\w*\.(?:c|h|cpp|tsv|py|md)(?![\w*])")
+INVENTED_NAMES = ("tests/fuzz/corpus/", "tests/style/test_style.py")
 
 BANNED = {
     r"\bstrcpy\(": "snprintf or buf_puts",
@@ -31,10 +32,12 @@ HAND_WRITING = {
     "msgpack": re.compile(r"mp_(put_map|put_array|begin)\("),
     "JSON": re.compile(r"""\\"(?<=[{,]..)[\w%]+\\":|buf_put[cs]\([^,]*, ['"]\{['"]\)"""),
 }
+TABLE = re.compile(r"^(?:\}|(?:static )?const struct \w+) \w+\[\w*\] = \{\n.*?\};$", re.M | re.S)
+POSITIONAL_ROW = re.compile(r"^    (?:\[\w+\] = )?\{(?![.\s]|0\}|[A-Z_]+\()", re.M)
 TABLES = [  # a page, what it lists, and how it names that
-    ("ARCHITECTURE.md", "src/*/*/", "`{}`"),
-    ("ARCHITECTURE.md", "src/node/network/*/", "`{}`"),
-    ("README.md", "docs/*.md", "[docs/{}.md]"),
+    ("ARCHITECTURE.md", "src/*/", "`src/{}`"),
+    ("docs/internals/source-tree.md", "src/*/*/", "`{}`"),
+    ("docs/internals/source-tree.md", "src/node/network/*/", "`{}`"),
     ("tests/README.md", "tests/e2e/test_*.py", "| `{}` |"),
 ]
 
@@ -50,13 +53,20 @@ def check_function_lengths(path, lines, report):
             start = None
 
 
+def check_table_rows(path, text, report):
+    """The rows of a table of structs name their fields. A row may also begin with a macro that does so."""
+    for table in TABLE.finditer(text):
+        for row in POSITIONAL_ROW.finditer(table[0]):
+            report(path, text.count("\n", 0, table.start() + row.start()) + 1, "name the fields of this row")
+
+
 def check_file_names(report):
     """Every file that a comment or a document names must exist."""
     listing = subprocess.run(["git", "ls-files"], cwd=TOP, capture_output=True, text=True, check=True)
     tracked = listing.stdout.splitlines()
     known = {"/".join(path.split("/")[i:]) for path in tracked for i in range(path.count("/") + 1)}
     for path in tracked:
-        if path.startswith("tests/fuzz/corpus/") or not path.endswith((".c", ".h", ".cpp", ".md", ".tsv", ".py")):
+        if path.startswith(INVENTED_NAMES) or not path.endswith((".c", ".h", ".cpp", ".md", ".tsv", ".py")):
             continue
         text = (TOP / path).read_text(encoding="utf-8")
         is_code = path.endswith((".c", ".h", ".cpp"))
@@ -122,6 +132,8 @@ def main():
         if len(lines) > LINES_MAX:
             report(path, len(lines), f"file of {len(lines)} lines; at most {LINES_MAX} are allowed")
         check_function_lengths(path, lines, report)
+        if not path.startswith("src/history/diagnosis/"):
+            check_table_rows(path, "\n".join(lines), report)
         for n, line in enumerate(lines, 1):
             if len(line) > COLUMNS_MAX:
                 report(path, n, f"line of {len(line)} columns; at most {COLUMNS_MAX} are allowed")

@@ -1,4 +1,4 @@
-"""The test driver (tests/support/csi_driver), and the part of Kubernetes' sidecars: each makes the requests of the real one,
+"""The test driver (csi_driver), and the part of Kubernetes' sidecars: each makes the requests of the real one,
 in protobuf, under an account that has only its rights. `step` does once what is to be done."""
 import os
 import pathlib

@@ -16,6 +16,7 @@ PYTHON_TESTS = sys.executable, "tests/runner/python_tests.py"
 FIXED_SEED = "1"
 NEEDS = {  # by the trait that asks for them
     "needs-package": ("release:manual", RELEASE_FOLDER_IDLE),
+    "needs-benchmarks": ("release:benchmark_objects",),
     "needs-earlier": ("earlier:logship",),
     "needs-sanitized": ("sanitized:logship",),
     "needs-csi-driver": ("release:csi-test-driver",),
@@ -46,6 +47,8 @@ def style_jobs() -> Iterator[Job]:
     yield Job("style/c-format", ("scripts/lint-c",), needs=packages, quick=True)
     yield Job("style/python", ("scripts/lint-python",), needs=packages, quick=True)
     yield Job("style/source", (sys.executable, "tests/tidy.py"), quick=True)
+    for check in "words", "manual":
+        yield Job(f"style/{check}", (sys.executable, f"tests/style/{check}.py"), quick=True)
     yield Job("style/layers", (sys.executable, "tests/layers.py", "build"), needs=("release:logship",), quick=True)
     yield Job("style/ui", ("npm", "--prefix", "ui", "run", "--silent", "check"), needs=ui, quick=True)
 
@@ -78,7 +81,7 @@ def c_unit_jobs(build: str) -> Iterator[Job]:
 
 def other_unit_jobs() -> Iterator[Job]:
     yield Job("unit/ui", ("npm", "--prefix", "ui", "test", "--silent"), needs=("setup/ui",), quick=True)
-    for folder in "differential", "faults", "runner":
+    for folder in "differential", "faults", "runner", "style":
         for file in sorted((TOP / "tests" / folder).glob("test_*.py")):
             yield Job(f"unit/{folder}/{topic_of(file)}", (*PYTHON_TESTS, f"tests/{folder}", file.stem),
                       needs=("setup/packages",), quick=True)

@@ -1,0 +1,63 @@
+"""Checks the links of all Markdown files, and the form of the manual's pages. e2e/test_manual runs their commands."""
+import posixpath
+import re
+import sys
+from collections.abc import Iterator
+
+from pages import TOP, anchors, line_of, prose, tracked, without_blocks
+
+WORDS_MAX = 2000
+CELL_WORDS_MAX = 30
+INDEX = "docs/README.md"
+GENERATED = "docs/reference/differences.md"  # It has one row for each difference, however many there are.
+LINK = re.compile(r"\]\((?![a-z]+:)([^)#\s]*)(?:#([^)\s]*))?\)")
+COMMIT_ID = re.compile(r"\b(?=[0-9a-f]*[a-f])(?=[0-9a-f]*\d)[0-9a-f]{7,40}\b")
+
+
+def target_of(path: str, link: re.Match[str]) -> str:
+    return posixpath.normpath(posixpath.join(posixpath.dirname(path), link[1])) if link[1] else path
+
+
+def broken_links(path: str, pages: dict[str, str], files: set[str]) -> Iterator[str]:
+    text = without_blocks(pages[path])
+    for link in LINK.finditer(text):
+        target = target_of(path, link)
+        if target not in files:
+            yield f"{path}:{line_of(text, link)}: links to the missing file {target}"
+        elif link[2] and link[2] not in anchors(pages.get(target, "")):
+            yield f"{path}:{line_of(text, link)}: {target} has no heading #{link[2]}"
+
+
+def bad_form(path: str, page: str) -> Iterator[str]:
+    if (words := len(page.split())) > WORDS_MAX and path != GENERATED:
+        yield f"{path}:1: {words} words; split the page so that each has at most {WORDS_MAX}"
+    if path.startswith("docs/guides/") and not re.search(r"^1\. ", page, re.MULTILINE):
+        yield f"{path}:1: a guide needs numbered steps"
+    text = prose(page)
+    for found in COMMIT_ID.finditer(text):
+        yield f"{path}:{line_of(text, found)}: the commit {found[0]} belongs in CHANGELOG.md, not in the manual"
+    for row in re.finditer(r"^\|.*", text, re.MULTILINE):
+        if max(len(cell.split()) for cell in row[0].split("|")) > CELL_WORDS_MAX:
+            yield f"{path}:{line_of(text, row)}: a table cell is a phrase; move the rest below the table"
+
+
+def violations(pages: dict[str, str], files: set[str]) -> Iterator[str]:
+    listed = {INDEX, *(target_of(INDEX, link) for link in LINK.finditer(pages[INDEX]))}
+    for path, page in pages.items():
+        yield from broken_links(path, pages, files)
+        if path.startswith("docs/"):
+            yield from bad_form(path, page)
+            if path not in listed:
+                yield f"{INDEX}:1: does not list {path}"
+
+
+def main() -> int:
+    pages = {path: (TOP / path).read_text() for path in tracked("*.md")}
+    files = set(tracked())
+    found = list(violations(pages, files | {posixpath.dirname(file) for file in files}))
+    print("\n".join(found) if found else f"{len(pages)} pages have working links")
+    return 1 if found else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,35 @@
+"""The style checks find what they are meant to find, and nothing else."""
+import unittest
+
+import manual
+import words
+
+
+class Words(unittest.TestCase):
+    def lines(self, path, content):
+        return [int(found.split(":")[1]) for found in words.violations(path, content)]
+
+    def test_names_and_comments_are_checked_but_not_strings(self):
+        source = 'int node_rights;\nputs("no rights");\n/* Prints "no rights". */\n/* Uses processor\n * time. */\n'
+        self.assertEqual(self.lines("a.c", source), [1, 4])
+
+    def test_prose_is_checked_but_not_code(self):
+        self.assertEqual(self.lines("a.md", "```\nTrouble: x\n```\n`rights`\ncopyrights\nCustom kinds\n"), [6])
+
+
+class Manual(unittest.TestCase):
+    def found(self, page, index="[A](guides/a.md)"):
+        pages = {manual.INDEX: index, "docs/guides/a.md": "# The `top` (1)\n1. Step\n" + page}
+        return [found.split(": ", 1)[1] for found in manual.violations(pages, {*pages, "LICENSE"})]
+
+    def test_a_good_page(self):
+        self.assertEqual(self.found("[a](#the-top-1) [b](../README.md) [c](../../LICENSE) [d](https://a.test/b)"), [])
+
+    def test_each_fault(self):
+        for page, wanted in (("[a](b.md)", "missing file docs/guides/b.md"), ("[a](#top)", "no heading #top"),
+                             ("word " * manual.WORDS_MAX, "split the page"), ("since 0d868acb", "the commit"),
+                             ("| a | " + "word " * 40 + "|", "a table cell")):
+            self.assertRegex("\n".join(self.found(page)), rf"\A.*{wanted}.*\Z")
+
+    def test_a_page_that_the_index_does_not_list(self):
+        self.assertEqual(self.found("", index=""), ["does not list docs/guides/a.md"])
