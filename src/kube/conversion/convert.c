@@ -1,12 +1,13 @@
-/* Walks a document along two types at once, that of a version and that of the stored form, and
- * applies the entries of conversions.tsv. */
+/* Converts a document by walking it along two type trees at once, that of an API version and that of the stored form,
+ * and applying the entries of conversions.tsv. */
 #include "kube/conversion/convert.h"
 #include "base/mem.h"
 #include "proto/schema/schema_tables.h"
 
 struct conversion_walk {
     enum conversion how;
-    const struct type *type, *stored; /* of the present object, in the version and as stored */
+    /* The types of the current object in the API version and in the stored form. */
+    const struct type *type, *stored;
 };
 
 static void convert_object(const struct conversion_walk *w, struct mp v, struct buf *out);
@@ -18,7 +19,8 @@ static convert_fn *convert_function(const struct type *t)
     return NULL;
 }
 
-/* The entry for a field of the version; NULL: the field has the same name in the stored form. */
+/* Returns the conversion entry for a field of the API version, or NULL if the field has the same name in the stored
+ * form. */
 static const struct type_conversion *find_conversion(const struct type *t, struct str name)
 {
     for (unsigned i = 0; i < t->conversion_count; i++)
@@ -44,7 +46,8 @@ static bool is_nested_object(const struct type *t, struct str stored)
     return false;
 }
 
-/* Appends a field's value. `f` is the field in the version, `stored` the one in the stored form. */
+/* Appends the converted value of a field. `f` describes the field in the API version, and `stored` describes it in the
+ * stored form. */
 static void convert_field(enum conversion how, const struct field *f, const struct field *stored,
                           struct mp v, struct buf *out)
 {
@@ -74,8 +77,8 @@ static const struct field *find_nested_field(const struct type *stored,
     return outer && outer->type ? type_field(outer->type, str_of(entry->stored)) : NULL;
 }
 
-/* Appends the objects that only the stored form has, with the version's fields that belong
- * there. */
+/* Appends the nested objects that exist only in the stored form, filled with the fields of the API version that move
+ * into them. Returns how many objects it appended. */
 static uint32_t convert_nest(const struct conversion_walk *w, struct mp v, struct buf *out)
 {
     const struct type *t = w->type;
@@ -105,7 +108,8 @@ static uint32_t convert_nest(const struct conversion_walk *w, struct mp v, struc
     return outers;
 }
 
-/* The reverse: appends the fields of such an object beside it. */
+/* Reverses convert_nest by appending the fields of the nested object `outer` directly to its parent. Returns how many
+ * fields it appended. */
 static uint32_t convert_flatten(const struct conversion_walk *w, struct str outer, struct mp v,
                                 struct buf *out)
 {
@@ -138,7 +142,8 @@ static uint32_t convert_fields_to_stored(const struct conversion_walk *w, struct
     return count + convert_nest(w, v, out);
 }
 
-/* Fields that the version does not have are left out, unless a function may still use them. */
+/* Fields that the API version does not have are omitted, unless the type has a conversion function, which may have
+ * produced them. */
 static uint32_t convert_fields_from_stored(const struct conversion_walk *w, struct mp v,
                                            struct buf *out)
 {
@@ -167,8 +172,8 @@ static void convert_fields(const struct conversion_walk *w, struct mp v, struct 
         (w->how == TO_STORED ? convert_fields_to_stored : convert_fields_from_stored)(w, v, out));
 }
 
-/* A conversion function expects the members of its object in stored form: it runs after their
- * conversion to the stored form, and before the conversion from it. */
+/* A conversion function expects the members of its object to be in the stored form. It therefore runs after the members
+ * have been converted to the stored form, and before they are converted from it. */
 static void convert_object(const struct conversion_walk *w, struct mp v, struct buf *out)
 {
     convert_fn *function = convert_function(w->type);
@@ -208,7 +213,8 @@ void convert_from_stored(const struct kind_version *v, struct mp doc, struct buf
     convert_value_from(v->type, v->kind->versions[0].type, doc, out);
 }
 
-/* Takes the next name of a path, up to a dot; *index gets the "[...]" that may follow it. */
+/* Consumes the next component of a dotted path and returns its name. Sets *index to the "[...]" suffix of the
+ * component, if it has one. */
 static struct str field_step(const char **rest, struct str *index)
 {
     const char *p = *rest;

@@ -1,11 +1,12 @@
-/* Alpha versions of RBAC subjects and runtime classes, where they differ by more than names. */
+/* Conversion functions for the alpha versions of RBAC subjects and RuntimeClasses, which differ from the stored form by
+ * more than field names. */
 #include "kube/conversion/convert.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
 
 #define RBAC "rbac.authorization.k8s.io"
 
-/* ---- subjects: the alpha version has apiVersion (group and version), the stored form apiGroup */
+/* ---- RBAC subjects: the alpha version has apiVersion (group and version) where the stored form has apiGroup */
 
 static struct str group_of(struct str api_version)
 {
@@ -31,7 +32,7 @@ void convert_rbac_subject(enum conversion how, struct mp object, struct buf *out
                              FIELD_TEXT("apiVersion", group.n ? buf_str(&text) : STR("v1"))));
 }
 
-/* ---- runtime classes: the fields of the alpha version's spec are stored at the top level */
+/* ---- RuntimeClasses: the fields in the spec of the alpha version are stored at the top level */
 
 convert_fn convert_runtime_class;
 void convert_runtime_class(enum conversion how, struct mp object, struct buf *out)

@@ -1,6 +1,6 @@
-/* HorizontalPodAutoscalers: autoscaling/v1 has one metric, the CPU utilization. It keeps whatever
- * else the stored form has as JSON in annotations. autoscaling/v2beta1 keeps only the behavior
- * there. */
+/* Conversion functions for HorizontalPodAutoscalers. autoscaling/v1 has only one metric, the CPU utilization, and
+ * carries the rest of the stored form as JSON in annotations. autoscaling/v2beta1 needs an annotation only for
+ * spec.behavior. */
 #include "base/mem.h"
 #include "kube/conversion/convert.h"
 #include "proto/codec/json.h"
@@ -10,11 +10,15 @@
 
 #define ANNOTATION_PREFIX "autoscaling.alpha.kubernetes.io/"
 
-/* A part of the stored form that older versions keep in an annotation. */
+/* A field of the stored form that older API versions carry in an annotation. */
 static const struct saved_part {
-    const char *key, *part, *field; /* the annotation; spec or status; the field in it */
-    const char *type, *stored;      /* the value's type in the annotation, and as stored */
-    bool list, capitals;            /* capitals: its field names begin with a capital letter */
+    /* The key of the annotation, the part of the object ("spec" or "status"), and the field in that part. */
+    const char *key, *part, *field;
+    /* The names of the value's type in the annotation and in the stored form. */
+    const char *type, *stored;
+    /* `list` is set if the value is an array. `capitals` is set if the field names in the annotation are
+     * capitalized. */
+    bool list, capitals;
 } saved_parts[] = {
     {.key = ANNOTATION_PREFIX "behavior",
      .part = "spec",
@@ -43,10 +47,12 @@ static const struct saved_part {
 };
 enum { SAVED_BEHAVIOR = 1, SAVED_ALL = COUNT_OF(saved_parts) };
 
-/* Where CPU utilization is: a field of its own in autoscaling/v1, a metric in the stored form. */
+/* The location of the CPU utilization, which is a dedicated field in autoscaling/v1 and a metric in the stored form. */
 static const struct cpu_target {
-    const char *part, *field;     /* in autoscaling/v1 */
-    const char *metrics, *values; /* in the stored form */
+    /* "spec" or "status", and the field in it that holds the utilization in autoscaling/v1. */
+    const char *part, *field;
+    /* The list of metrics in the stored form, and the field of a metric that holds its values. */
+    const char *metrics, *values;
 } cpu_targets[] = {
     {.part = "spec",
      .field = "targetCPUUtilizationPercentage",
@@ -72,8 +78,8 @@ static const struct cpu_target *cpu_target_in(struct str part)
 
 /* ---- to the stored form */
 
-/* Reads an annotation's text as a value of the stored form. False: the text is not valid, and the
- * annotation stays as it is. */
+/* Parses the text of an annotation and appends the value in the stored form. Returns false if the text is invalid, in
+ * which case the caller keeps the annotation unchanged. */
 static bool saved_part_read(const struct saved_part *n, struct str text, struct buf *out)
 {
     const struct type *type = type_by_name(n->type), *stored = type_by_name(n->stored);
@@ -96,7 +102,8 @@ static bool saved_part_read(const struct saved_part *n, struct str text, struct 
     return true;
 }
 
-/* The metrics from the annotation, and the CPU utilization after them. */
+/* Appends the list of metrics with its key: first the metrics from the annotation, then the CPU utilization. Returns
+ * the number of pairs appended, which is 0 if there are no metrics. */
 static uint32_t cpu_target_put_metrics(const struct cpu_target *s, struct mp utilization,
                                        const struct buf *saved, struct buf *out)
 {
@@ -113,7 +120,7 @@ static uint32_t cpu_target_put_metrics(const struct cpu_target *s, struct mp uti
     return 1;
 }
 
-/* Appends spec or status, completed from the annotations. */
+/* Appends the spec or the status in the stored form, including the fields that were read from annotations. */
 static void part_put_stored(struct str name, struct mp part, const struct buf *saved,
                             unsigned known, struct buf *out)
 {
@@ -136,7 +143,8 @@ static void part_put_stored(struct str name, struct mp part, const struct buf *s
 
 /* ---- from the stored form */
 
-/* Appends the list without the CPU utilization, which has a field of its own. */
+/* Appends a list in the form used by its annotation. The CPU utilization metric is skipped because autoscaling/v1 has a
+ * dedicated field for it. */
 static void saved_part_put_list(const struct saved_part *n, struct mp list, struct buf *out)
 {
     const struct type *type = type_by_name(n->type), *stored = type_by_name(n->stored);
@@ -195,8 +203,8 @@ static void part_put_version(struct str name, struct mp part, unsigned known, st
 
 /* ---- both directions */
 
-/* Appends the annotations. Those that hold parts of the object are dropped in the stored form, and
- * added in the others. */
+/* Appends the annotations. The annotations that carry fields of the object are removed when converting to the stored
+ * form, and added when converting from it. */
 static uint32_t annotations_put(enum conversion how, struct mp object, const struct buf *saved,
                                 unsigned known, struct buf *out)
 {

@@ -1,6 +1,6 @@
-/* CustomResourceDefinitions of apiextensions/v1beta1. They may hold schema, subresources and
- * printer columns once for all versions, and preserve unknown fields by default; the stable form
- * has both in each version, and prunes by default. */
+/* Converts CustomResourceDefinitions between apiextensions/v1beta1 and the stable, stored form. A beta CRD may specify
+ * the schema, subresources and printer columns once for all its versions, and preserves unknown fields by default. A
+ * stable CRD specifies them in each version, and prunes unknown fields by default. */
 #include "base/mem.h"
 #include "kube/conversion/convert.h"
 #include "proto/record/record.h"
@@ -20,7 +20,8 @@ static void schemas_preserve_unknown(struct mp properties, struct buf *out)
     }
 }
 
-/* Beta schemas may lack "type": then properties imply an object, and items an array. */
+/* Returns the type to add to a beta schema that omits "type", or NULL if there is none to add. Properties imply an
+ * object, and items imply an array. */
 static const char *schema_implied_type(struct mp schema, bool root)
 {
     bool has_type = mp_get(schema, "type").type != MP_END;
@@ -30,8 +31,7 @@ static const char *schema_implied_type(struct mp schema, bool root)
     return has_type ? NULL : root || fields ? "object" : items ? "array" : NULL;
 }
 
-/* Appends the schema with x-kubernetes-preserve-unknown-fields on each object in it, and on each
- * value of any type. */
+/* Appends the schema with x-kubernetes-preserve-unknown-fields set on every object and every untyped value in it. */
 static void schema_preserve_unknown(struct mp schema, bool root, struct buf *out)
 {
     if (schema.type != MP_MAP && !root) {
@@ -66,7 +66,8 @@ static void schema_preserve_unknown(struct mp schema, bool root, struct buf *out
     mp_end_map(out, mark, count + (uint32_t)(implied != NULL) + (uint32_t)(object && !open));
 }
 
-/* Appends "schema" with the version's own schema or the common one; false: there is none. */
+/* Appends the key "schema" with the version's own schema, or otherwise with the one common to all versions. Returns
+ * false if there is no schema to append. */
 static bool put_schema(struct mp own, struct mp common, bool preserves, struct buf *out)
 {
     struct mp validation = own.type == MP_MAP ? own : common;
@@ -128,7 +129,8 @@ static void put_versions(struct mp spec, struct buf *out)
     put_version(spec, mp_read_buf(&only), out);
 }
 
-/* What all versions have alike under this key; MP_END: they differ. The beta form shows it once. */
+/* Returns the value of `key` if it is identical in all versions, or MP_END if it differs. The beta form shows an
+ * identical value only once. */
 static struct mp common_of(struct mp versions, const char *key)
 {
     struct mp first = mp_get(mp_at(versions, 0), key);
@@ -174,8 +176,8 @@ static void put_beta_columns(struct mp columns, struct buf *out)
         convert_value_from(beta, stable, it.value, out);
 }
 
-/* Whether each schema preserves unknown fields everywhere already, so that the beta form's
- * preserveUnknownFields: true changes nothing. */
+/* Returns whether every schema already preserves unknown fields everywhere, so that `preserveUnknownFields: true` in
+ * the beta form changes nothing. */
 static bool preserves_unknown(struct mp versions)
 {
     bool keeps = true;

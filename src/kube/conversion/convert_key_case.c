@@ -1,5 +1,5 @@
-/* Kubernetes stores some values in annotations with the field names of its Go structs, which begin
- * with a capital letter. */
+/* Changes the case of the first letter of map keys. Kubernetes stores some values in annotations with the field names
+ * of its Go structs, which are capitalized. */
 #include "kube/conversion/convert.h"
 
 #include "base/mem.h"

@@ -1,16 +1,19 @@
-/* Beta versions of ingresses and endpoint slices, where they differ by more than names. */
+/* Conversion functions for the beta versions of Ingresses and EndpointSlices, which differ from the stored form by more
+ * than field names. */
 #include "kube/conversion/convert.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
 
-/* Kubernetes shows servicePort 0 for a backend that is a resource: that is no service. */
+/* Kubernetes shows servicePort 0 for a backend that refers to a resource, so a port of 0 does not indicate a
+ * Service. */
 static bool backend_has_service(struct mp name, struct mp port)
 {
     return mp_str(name).n || port.type == MP_STR || mp_i64(port, 0);
 }
 
 convert_fn convert_ingress_backend;
-/* The beta versions' serviceName and servicePort are one object in the stable version. */
+/* The fields serviceName and servicePort of the beta versions correspond to the object `service` in the stable
+ * version. */
 void convert_ingress_backend(enum conversion how, struct mp object, struct buf *out)
 {
     struct mp service = mp_get(object, "service"), name, port;
@@ -38,8 +41,8 @@ void convert_ingress_backend(enum conversion how, struct mp object, struct buf *
 static const char topology_zone[] = "topology.kubernetes.io/zone";
 static const char topology_host[] = "kubernetes.io/hostname";
 
-/* The beta version keeps zone and host name as labels in `topology`; the stored form has fields for
- * both, and keeps the other labels in `deprecatedTopology`. */
+/* The beta version has the zone and the hostname as labels in `topology`. The stored form has a field for each of them,
+ * and keeps the remaining labels in `deprecatedTopology`. */
 static void endpoint_put_stored(struct mp object, struct buf *out)
 {
     struct mp labels = mp_get(object, "topology"), host = mp_get(labels, topology_host);

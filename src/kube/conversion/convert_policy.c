@@ -1,6 +1,6 @@
-/* PodDisruptionBudgets: an empty selector selects no pod in policy/v1beta1, and every pod in the
- * stable version. Where a version lacks one of the two meanings, it is expressed by a label that no
- * pod has: Exists selects none, DoesNotExist selects all. */
+/* Converts the selector of a PodDisruptionBudget. An empty selector selects no pods in policy/v1beta1, but all pods in
+ * the stable version. Each version expresses the other meaning with a requirement on a label that no pod has: Exists
+ * selects no pods, and DoesNotExist selects all pods. */
 #include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
 
@@ -12,7 +12,7 @@ static bool is_empty(struct mp selector)
            !mp_get(selector, "matchExpressions").count;
 }
 
-/* Whether the selector is just this operator on the label. */
+/* Returns whether the selector consists of a single requirement that applies `operator` to the special label. */
 static bool is_label_expression(struct mp selector, const char *operator)
 {
     struct mp list = mp_get(selector, "matchExpressions"), first = mp_at(list, 0);

@@ -60,9 +60,9 @@ struct object *object_with_documents(const struct object *o, struct doc *body, s
     return next;
 }
 
-/* --- the question --- */
+/* --- the request --- */
 
-/* An object that is being created has no uid and no time yet. */
+/* An object that is still being created has no UID and no creation time yet. */
 static bool is_new(const struct object *o)
 {
     return uid_equal(&o->id->uid, &(struct uid){{0}});
@@ -98,7 +98,7 @@ void conversion_review_put(const struct conversion_review *c, struct buf *json)
     buf_puts(json, "]}}");
 }
 
-/* --- the answer --- */
+/* --- the response --- */
 
 static int check_field(struct mp doc, const char *path, const char *wanted, struct error *err)
 {

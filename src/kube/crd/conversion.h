@@ -1,39 +1,45 @@
-/* Custom objects whose versions differ, so that a webhook has to convert between them: which version an object is in,
- * and the ConversionReview (apiextensions.k8s.io) that asks for another. Pure.
+/* Support for custom resources that a conversion webhook converts between versions. This file determines which version
+ * an object is in, writes the ConversionReview (apiextensions.k8s.io) that requests another version, and reads the
+ * response. It does no I/O.
  *
- * The body of such an object names its version, in the field apiVersion that other bodies lack. A converted object is
- * a copy of the same revision with other documents, which name the new version. */
+ * The body of such an object records its version in the field apiVersion, which other bodies do not have. A converted
+ * object is a copy with the same revision, whose body and status are in the new version. */
 #ifndef LOGSHIP_KUBE_CRD_CONVERSION_H
 #define LOGSHIP_KUBE_CRD_CONVERSION_H
 
 #include "kube/crd/definition.h"
 
-/* "example.com/v1". An object that was written before there was a webhook is in the form that its last writer used,
- * or else in the first version that was stored. */
+/* Returns the API version that the object is in, such as "example.com/v1". An object that was written before the CRD
+ * had a webhook does not record its version. It is assumed to be in the version that its last writer used according to
+ * managedFields, or otherwise in the CRD's oldest stored version. */
 struct str conversion_source(const struct definition *d, const struct object *o);
-/* The same as a version of the definition; NULL: it no longer has it. */
+/* Returns the version of the definition that conversion_source names, or NULL if the CRD no longer has that version. */
 const struct definition_version *conversion_version_of(const struct definition *d,
                                                        const struct object *o);
 static inline bool conversion_is_needed(const struct definition_version *to, const struct object *o)
 {
     return !str_is(conversion_source(to->definition, o), to->served.api_version);
 }
-/* Takes the reference to the body, and returns one to a body that names this version. */
+/* Returns a new reference to a copy of `body` whose apiVersion names the version `v`. It consumes the caller's
+ * reference to `body`. */
 struct doc *conversion_name_version(struct doc *body, const struct definition_version *v);
 
-/* A copy of the object with these documents, whose references it takes. */
+/* Returns a copy of the object with the given body and status. It takes over the caller's references to both. */
 struct object *object_with_documents(const struct object *o, struct doc *body, struct doc *status);
 
 struct conversion_review {
     const struct definition_version *to;
-    const char *version; /* of the review: "v1" or "v1beta1" */
+    /* The API version of the ConversionReview itself, "v1" or "v1beta1". */
+    const char *version;
     const char *uid;
     struct object *const *objects;
     size_t count;
 };
 void conversion_review_put(const struct conversion_review *c, struct buf *json);
-/* Sets out[0..count) to new references, pruned and with the defaults of their version. Of metadata only labels and
- * annotations are taken from the answer. On failure `out` has nothing, and the text follows the kind in a sentence. */
+/* Reads the webhook's response and sets out[0..count) to new references to the converted objects, which are pruned and
+ * defaulted for their new version. Only the labels and annotations are taken from the metadata in the response. On
+ * failure, `out` holds no references, and the error text is worded to follow "conversion webhook for VERSION,
+ * Kind=KIND". */
 int conversion_review_read(const struct conversion_review *c, struct str json, struct object **out,
                            struct error *err);
 

@@ -1,4 +1,4 @@
-/* Compiles a CustomResourceDefinition, and compares its versions by name. */
+/* Compiles a CustomResourceDefinition, and orders its versions by the priority of their names. */
 #include "kube/crd/definition_internal.h"
 
 #include "base/arena.h"
@@ -9,10 +9,11 @@
 
 enum { VERSIONS_MAX = 100 };
 
-/* The parts of a version's name. v2beta10 has the major number 2, the stage beta and the minor
- * number 10. Stable versions rank first, then beta, alpha, and names of any other form. */
+/* A parsed version name. For example, v2beta10 has the major number 2, the stage beta and the minor number 10. Stable
+ * versions rank first, followed by beta versions, alpha versions, and names of any other form. */
 struct version_rank {
-    unsigned stage; /* 3: stable, 2: beta, 1: alpha, 0: another form */
+    /* 3 for stable, 2 for beta, 1 for alpha, and 0 for a name of any other form. */
+    unsigned stage;
     long major, minor;
 };
 

@@ -1,15 +1,14 @@
-/* A compiled CustomResourceDefinition (CRD).
+/* A compiled CustomResourceDefinition (CRD), called a definition.
  *
- * A definition holds for a custom kind what kinds.tsv and types.tsv hold for the built-in ones:
- * names, verbs, subresources, printer columns, and for each version a type tree and a structural
- * schema. It is compiled from one revision of the CRD object and never changes, so any thread may
- * read it. Code that keeps it longer than a call takes a reference. A changed CRD is compiled into
- * a new definition.
+ * A definition holds for a custom resource what kinds.tsv and types.tsv hold for the built-in kinds: names, verbs,
+ * subresources, printer columns, and for each version a type tree and a structural schema. It is compiled from one
+ * revision of the CRD object and never changes, so any thread may read it. Code that keeps it beyond a call must take a
+ * reference. A changed CRD is compiled into a new definition.
  *
- * A custom kind has several `struct kind`. The log, worlds and actors know only its identity, which
- * kind_by_key() returns for "plural.group". Each version of a definition has a complete one of its
- * own, with the key and index of the identity. Two different pointers can thus mean the same kind:
- * compare kinds by index where one of them may come from a definition. */
+ * A custom resource has more than one `struct kind`. The log, worlds and actors know only its identity, which is the
+ * minimal kind that kind_by_key() returns for "plural.group". Each version of a definition has a separate, complete
+ * kind with the same key and index as the identity. Two different pointers can therefore mean the same kind, so compare
+ * kinds by index if either of them may come from a definition. */
 #ifndef LOGSHIP_KUBE_CRD_DEFINITION_H
 #define LOGSHIP_KUBE_CRD_DEFINITION_H
 
@@ -20,72 +19,82 @@ struct cel_rules;
 struct jsonpath;
 struct structural;
 
-/* Where the scale subresource finds its values: dotted paths from the object's root
- * ("spec.replicas"). */
+/* The fields that the scale subresource uses, as dotted paths from the root of the object, such as "spec.replicas". */
 struct definition_scale {
     const char *spec_replicas, *status_replicas;
-    const char *selector; /* leads to a label selector as text; NULL: there is none */
+    /* The path of a label selector in string form, or NULL if there is none. */
+    const char *selector;
 };
 
-/* One version. `kind` has `served` as its only version, and served.kind points back, so that
- * generic code works with either as with those of a built-in kind. */
+/* One version of a CRD. `kind` has `served` as its only version, and served.kind points back to `kind`, so that generic
+ * code can use both exactly as it does for a built-in kind. */
 struct definition_version {
     struct kind kind;
-    struct kind_version served; /* type: compiled from the schema, never NULL */
+    /* The API version. Its `type` is compiled from the schema and is never NULL. */
+    struct kind_version served;
     struct definition *definition;
     bool is_served, is_storage, deprecated;
-    const char *warning;   /* sent to clients of a deprecated version; NULL: the usual text */
-    const char *list_kind; /* "CronTabList" */
-    struct mp schema;      /* openAPIV3Schema, a slice of the CRD's body; MP_END: none */
-    const struct structural *structural; /* the compiled schema; never NULL */
-    const struct cel_rules *rules;       /* of the schema; NULL: none */
-    /* Why some of them cannot be checked, or NULL: an older build stored any text. */
+    /* The warning for clients of a deprecated version, or NULL to use the default text. */
+    const char *warning;
+    const char *list_kind; /* The kind of a list of these objects, such as "CronTabList". */
+    /* The openAPIV3Schema as a slice of the CRD's body, or MP_END if there is none. */
+    struct mp schema;
+    const struct structural *structural; /* The compiled schema, which is never NULL. */
+    /* The compiled CEL validation rules of the schema, or NULL if it has none. */
+    const struct cel_rules *rules;
+    /* The first error from compiling the validation rules, or NULL if all of them compiled. A stored CRD can have
+     * invalid rules because older versions of Logship accepted any text. */
     const char *bad_rules;
     bool has_scale;
     struct definition_scale scale;
-    /* Fields that field selectors may name ("spec.color"), ended by NULL. */
+    /* The NULL-terminated list of fields that field selectors may name, such as "spec.color". */
     const char *const *selectable;
-    const struct jsonpath *const *cells; /* one for each of kind.columns; NULL: an empty cell */
+    /* The JSONPath for each of kind.columns. A NULL entry yields an empty cell. */
+    const struct jsonpath *const *cells;
 };
 
 struct definition {
     atomic_uint refs;
     bool shared;
-    struct digest key; /* of a shared one: the digest of the CRD object */
+    /* The digest of the CRD object. It is set only if the definition is shared. */
+    struct digest key;
     const struct kind *identity;
-    struct doc *body;     /* of the CRD; the schemas are slices of it */
-    struct arena *memory; /* holds everything that the versions point to */
-    struct uid uid;       /* of the CRD */
-    uint64_t revision;    /* of the CRD object that was compiled */
-    bool established;     /* its objects are served */
-    bool terminating;     /* the CRD is being deleted: no new objects are accepted */
-    struct mp webhook;    /* spec.conversion.webhook; MP_END: versions differ only in their names */
-    /* New objects are stored in the first; the other is the oldest of status.storedVersions. */
+    struct doc *body;     /* The body of the CRD. The schemas of the versions are slices of it. */
+    struct arena *memory; /* The arena that holds everything the versions point to. */
+    struct uid uid;       /* The UID of the CRD. */
+    uint64_t revision;    /* The revision of the CRD object that was compiled. */
+    bool established;     /* The CRD has the condition Established, so its objects are served. */
+    bool terminating;     /* The CRD is being deleted, so no new objects are accepted. */
+    /* The value of spec.conversion.webhook, or MP_END if the versions differ only in name. */
+    struct mp webhook;
+    /* `storage` is the version in which new objects are stored. `first_stored` is the oldest version in
+     * status.storedVersions. */
     const struct definition_version *storage, *first_stored;
     unsigned version_count;
-    /* In Kubernetes' order of preference; versions that are not served are included. */
+    /* All versions, including those that are not served, in the order of Kubernetes version priority. */
     struct definition_version versions[];
 };
 
-/* E_INVALID: validation would have refused this CRD. */
+/* Compiles the CRD and sets *out to a new reference. Returns E_INVALID for a CRD that validation would have
+ * rejected. */
 int definition_compile(const struct object *crd, struct definition **out, struct error *err);
-/* The same, but whoever asks for the same version of a CRD gets the same definition: threads and
- * replays of earlier states share its schemas and rules. */
+/* Works like definition_compile, but all callers that pass the same revision of a CRD get the same definition. Threads
+ * and replays of earlier states thereby share its schemas and rules. */
 int definition_share(const struct object *crd, struct definition **out, struct error *err);
 struct definition *definition_ref(struct definition *d);
-void definition_unref(struct definition *d); /* NULL is fine */
+void definition_unref(struct definition *d); /* Releases a reference. `d` may be NULL. */
 
-/* The version of this name ("v1beta1"), served or not; or NULL. */
+/* Returns the version with this name, such as "v1beta1", whether or not it is served. Returns NULL if there is none. */
 const struct definition_version *definition_version(const struct definition *d, struct str version);
-/* Orders names as Kubernetes prefers versions: v2, v1, v1beta2, v1beta1, v1alpha1, then all others
- * by name. */
+/* Compares two version names by Kubernetes version priority, and returns a negative number if `a` comes first. The
+ * order is v2, v1, v1beta2, v1beta1, v1alpha1, followed by all other names alphabetically. */
 int definition_version_compare(const char *a, const char *b);
 
-/* The version that this kind belongs to. The kind must be custom and come from a definition; an
- * identity has no version. */
+/* Returns the CRD version that contains this kind. The kind must be custom and must come from a definition. It must not
+ * be an identity (a result of kind_by_key), which belongs to no version. */
 static inline const struct definition_version *definition_of(const struct kind *k)
 {
-    return (const struct definition_version *)k; /* kind is its first member */
+    return (const struct definition_version *)k; /* `kind` is the first member of the struct. */
 }
 static inline const char *const *definition_selectable(const struct kind *k)
 {

@@ -1,5 +1,5 @@
-/* The state of a definition while it is compiled. definition.c reads the CRD as a whole,
- * definition_version.c each of its versions. Private to these two files. */
+/* Private declarations for compiling a CRD into a definition. definition.c reads the CRD as a whole,
+ * definition_version.c reads each of its versions, and definition_share.c shares the result. */
 #ifndef LOGSHIP_KUBE_CRD_DEFINITION_INTERNAL_H
 #define LOGSHIP_KUBE_CRD_DEFINITION_INTERNAL_H
 
@@ -7,16 +7,19 @@
 
 struct definition_builder {
     struct definition *d;
-    struct mp spec, names; /* names: status.acceptedNames, or spec.names as long as that is empty */
+    /* `spec` is the CRD's spec. `names` is status.acceptedNames, or spec.names while that is still empty. */
+    struct mp spec, names;
     struct error *err;
 };
 
-/* It is about to be freed: nobody may get it any more. */
+/* Removes a shared definition that is about to be freed from the table of definitions in use, so that definition_share
+ * cannot return it. */
 void definition_share_end(struct definition *d);
 
-/* A copy that lives as long as the definition; `otherwise` if `v` is no text or empty. */
+/* Returns a copy of the string `v` that lives as long as the definition, or `otherwise` if `v` is empty or not a
+ * string. */
 const char *build_text(struct definition_builder *b, struct mp v, const char *otherwise);
-/* Fills in `v` from its entry in spec.versions. */
+/* Fills in `v` from `given`, its entry in spec.versions. */
 int build_version(struct definition_builder *b, struct definition_version *v, const char *name,
                   struct mp given);
 

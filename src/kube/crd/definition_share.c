@@ -1,4 +1,5 @@
-/* Definitions that are in use, by the version of the CRD that they come from. */
+/* The process-wide table of compiled CRDs that are in use, which lets users of the same CRD revision share one
+ * definition. */
 #include "kube/crd/definition_internal.h"
 
 #include "base/map.h"
@@ -6,9 +7,9 @@
 #include <pthread.h>
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct map in_use; /* by their keys */
+static struct map in_use; /* Maps the digest of a CRD object to its definition. */
 
-/* False: its last user has just left. */
+/* Takes a reference to `d`. Returns false if the last reference has just been released and `d` is about to be freed. */
 static bool take(struct definition *d)
 {
     unsigned refs = atomic_load_explicit(&d->refs, memory_order_relaxed);

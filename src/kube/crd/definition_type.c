@@ -1,4 +1,4 @@
-/* Derives a type tree, as the built-in kinds have one, from a compiled schema. */
+/* Derives a type tree, like those of the built-in kinds, from the compiled schema of a CRD. */
 #include "kube/crd/definition_type.h"
 
 #include "base/buf.h"
@@ -22,7 +22,7 @@ static enum scalar scalar_type(const struct structural *s)
         return SCALAR_BOOL;
     case STRUCTURAL_INT_OR_STRING:
         return SCALAR_INT_OR_STRING;
-    default: /* also lists of lists, which struct field cannot express */
+    default: /* This includes lists of lists, which struct field cannot express. */
         return SCALAR_ANY;
     }
 }
@@ -38,7 +38,7 @@ static bool is_object(const struct structural *s)
     return s && s->type == STRUCTURAL_OBJECT && !is_map(s);
 }
 
-/* Sets the type of a list's or map's elements. */
+/* Sets the element type of the list or map field `f` from the element schema `s`. */
 static void set_element_type(struct arena *memory, const struct structural *s, const char *name,
                              struct field *f)
 {
@@ -101,7 +101,8 @@ static int by_name(const void *a, const void *b)
     return strcmp(x->name, y->name);
 }
 
-/* The fields of every object. They replace what the schema says about them. */
+/* Adds apiVersion, kind and metadata, which every object has, and returns their number. They override whatever the
+ * schema says about these fields. */
 static unsigned add_object_fields(struct field *out)
 {
     out[0] = (struct field){.name = "apiVersion", .shape = SHAPE_SCALAR, .scalar = SCALAR_STRING};
@@ -116,7 +117,7 @@ static bool is_object_field(struct str name)
     return str_is(name, "apiVersion") || str_is(name, "kind") || str_is(name, "metadata");
 }
 
-/* Server-side apply needs the defaults of the keys by which the items of a list are told apart.
+/* The type records scalar defaults because server-side apply needs the defaults of the keys that identify list items.
  * Documents get their defaults from structural_default instead. */
 static void add_defaults(struct arena *memory, const struct structural *s, struct type *t)
 {

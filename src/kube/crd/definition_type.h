@@ -1,4 +1,4 @@
-/* The type tree of a custom kind, which patches and server-side apply walk. Private to
+/* Builds the type tree of a custom resource, which patches and server-side apply walk. This header is private to
  * definition*.c. */
 #ifndef LOGSHIP_KUBE_CRD_DEFINITION_TYPE_H
 #define LOGSHIP_KUBE_CRD_DEFINITION_TYPE_H
@@ -6,7 +6,7 @@
 #include "kube/structural/structural.h"
 #include "proto/schema/schema.h"
 
-/* The type of the whole object, with apiVersion, kind and metadata. */
+/* Returns the type of the whole object, including apiVersion, kind and metadata. It is allocated in `memory`. */
 const struct type *definition_type(struct arena *memory, const struct structural *s,
                                    const char *name);
 

@@ -1,4 +1,4 @@
-/* Compiles one version of a definition: kind, schema, subresources and printer columns. */
+/* Compiles one version of a CRD: its kind, schema, subresources and printer columns. */
 #include "base/arena.h"
 #include "kube/cel/rules/rules.h"
 #include "kube/crd/definition_internal.h"

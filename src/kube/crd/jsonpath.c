@@ -1,4 +1,4 @@
-/* A path is parsed into steps, which are followed by recursion. */
+/* Parses a JSONPath into a sequence of steps, and evaluates the steps recursively. */
 #include "kube/crd/jsonpath.h"
 
 enum step_type { STEP_FIELD, STEP_INDEX, STEP_ALL, STEP_FILTER };
@@ -6,9 +6,10 @@ enum { STEPS_MAX = 32 };
 
 struct step {
     enum step_type type;
-    struct str name; /* STEP_FIELD */
-    int64_t index;   /* STEP_INDEX; negative: from the end */
-    /* STEP_FILTER: selects the items whose value at `below` exists, equals or differs. */
+    struct str name; /* The field name of a STEP_FIELD. */
+    int64_t index;   /* The array index of a STEP_INDEX. A negative index counts from the end. */
+    /* A STEP_FILTER selects the items in which the value at the path `below` exists, equals `value` or differs from it,
+     * depending on `compare`. */
     const struct jsonpath *below;
     enum { FILTER_EXISTS, FILTER_EQUALS, FILTER_DIFFERS } compare;
     struct mp value;
@@ -46,7 +47,7 @@ static bool skip_token(struct parser *in, const char *token)
     return true;
 }
 
-/* A name after a dot. A backslash escapes the next character. */
+/* Parses the field name that follows a dot. A backslash escapes the next character. */
 static int parse_name(struct parser *in, struct step *s)
 {
     char *name = arena_alloc(in->memory, (size_t)(in->end - in->p) + 1);
@@ -60,7 +61,7 @@ static int parse_name(struct parser *in, struct step *s)
     return n ? 0 : parse_error(in, "a name is missing");
 }
 
-/* 'text' or "text". A backslash escapes the next character. */
+/* Parses a string in single or double quotes. A backslash escapes the next character. */
 static int parse_quoted(struct parser *in, struct str *out)
 {
     char quote = *in->p++;
@@ -99,7 +100,7 @@ static int parse_literal(struct parser *in, struct mp *out)
     return 0;
 }
 
-/* The rest of a filter after "[?(", such as @.type=="Ready")] */
+/* Parses the rest of a filter after the opening "[?(", for example `@.type=="Ready")]`. */
 static int parse_filter(struct parser *in, struct step *s)
 {
     *s = (struct step){.type = STEP_FILTER};
@@ -148,7 +149,7 @@ static int parse_path(struct parser *in, const char *stop, const struct jsonpath
 {
     struct step steps[STEPS_MAX];
     unsigned count = 0;
-    bool dot = skip_token(in, "."); /* a single dot is the root itself */
+    bool dot = skip_token(in, "."); /* A lone dot selects the root itself. */
     if (++in->depth > 8) return parse_error(in, "filters are nested too deeply");
     for (; path_continues(in, stop); dot = skip_token(in, ".")) {
         if (count == STEPS_MAX) return parse_error(in, "the path is too long");

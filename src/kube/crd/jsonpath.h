@@ -10,10 +10,10 @@
 
 struct jsonpath;
 
-/* The leading dot of `text` is optional. E_INVALID: the path cannot be parsed. */
+/* Compiles the path `text`, whose leading dot is optional. Returns E_INVALID if it cannot be parsed. */
 int jsonpath_compile(struct arena *memory, struct str text, const struct jsonpath **out,
                      struct error *err);
-/* The first value that the path selects, or MP_END. */
+/* Returns the first value that the path selects in `root`, or MP_END if it selects none. */
 struct mp jsonpath_first(const struct jsonpath *path, struct mp root);
 
 #endif

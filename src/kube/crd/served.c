@@ -4,8 +4,8 @@
 #include "proto/record/record.h"
 #include "proto/schema/schema_prune.h"
 
-/* Appends {"metadata": ...}, pruned as for a built-in kind. Wrapping it in a type with this one
- * field makes error texts begin with "metadata". */
+/* Appends {"metadata": ...}, with the metadata pruned as for a built-in kind. The value is wrapped in a type with this
+ * single field so that error messages start with "metadata". */
 static int custom_metadata(struct mp metadata, struct buf *out, struct causes *unknown,
                            struct error *err)
 {

@@ -1,20 +1,20 @@
-/* Documents of built-in and custom kinds, as a version of the kind serves them.
+/* Prunes and writes documents for one served API version, whether the kind is built in or a custom resource.
  *
- * A built-in kind has its type in the schema, a custom one the structural schema of its definition.
- * These functions hide the difference from the API. Pure. */
+ * A built-in kind is described by a type in the schema tables, and a custom resource by the structural schema of its
+ * CRD. These functions hide that difference from the API server. They do no I/O. */
 #ifndef LOGSHIP_KUBE_CRD_SERVED_H
 #define LOGSHIP_KUBE_CRD_SERVED_H
 
 #include "kube/crd/definition.h"
 #include "proto/schema/causes.h"
 
-/* As schema_prune. Of a custom object, only metadata has its types checked here; a value of the
- * wrong type elsewhere is left to validation. `applied`: the document is an apply configuration, in
- * which a null has a meaning and stays. */
+/* Appends the document without its unknown fields, like schema_prune. For a custom resource, only the types in metadata
+ * are checked here, and a value of the wrong type elsewhere is left to validation. `applied` says that the document is
+ * an apply configuration, in which a null is meaningful and is kept. */
 int served_prune(const struct kind_version *served, struct mp doc, bool applied, struct buf *out,
                  struct causes *unknown, struct error *err);
-/* As object_put_doc. A custom object is pruned and gets its defaults by the present schema, which
- * may be newer than the stored object. */
+/* Appends the whole object as a document, like object_put_doc. A custom resource is also pruned and defaulted according
+ * to the current schema, which may be newer than the stored object. */
 void served_put_doc(const struct object *o, const struct kind_version *served, struct buf *out);
 
 #endif

@@ -7,11 +7,11 @@
 
 #include <stdio.h>
 
-/* Appends the pairs of a merge patch for the spec or the whole object, and returns how many. */
+/* Appends the key-value pairs of a merge patch for the spec or the whole object, and returns their number. */
 typedef uint32_t adjust_fn(struct mp now, struct mp old, struct buf *patch);
 
-/* A client that replaces a pod may leave out what was filled in after its creation: the priority and
- * the ephemeral containers stay, and the default tolerations are added again. */
+/* A client that replaces a pod may omit fields that were filled in for it. The pod therefore keeps its priority,
+ * preemption policy and ephemeral containers, and the default tolerations are added again. */
 static uint32_t adjust_pod(struct mp spec, struct mp old, struct buf *patch)
 {
     static const char *const kept[] = {"priority", "preemptionPolicy", "ephemeralContainers"};
@@ -33,7 +33,7 @@ static uint32_t adjust_pod(struct mp spec, struct mp old, struct buf *patch)
     return pairs;
 }
 
-/* An annotation counts the changes of a daemon set's template. Clients cannot set it. */
+/* Maintains the annotation that counts the changes to a DaemonSet's template. Clients cannot change it in an update. */
 static uint32_t adjust_daemonset(struct mp doc, struct mp old, struct buf *patch)
 {
     bool updates = old.type == MP_MAP;
@@ -49,8 +49,7 @@ static uint32_t adjust_daemonset(struct mp doc, struct mp old, struct buf *patch
     return 1;
 }
 
-/* The secrets of a service account are in its namespace, so only the name of a reference is
- * kept. */
+/* The Secrets of a ServiceAccount are always in its own namespace, so each reference is reduced to its name. */
 static uint32_t adjust_serviceaccount(struct mp doc, struct mp old, struct buf *patch)
 {
     struct mp secrets = mp_get(doc, "secrets");
@@ -75,8 +74,8 @@ static bool claims_always_had(struct mp source)
            (str_is(group, "snapshot.storage.k8s.io") && mp_is(kind, "VolumeSnapshot"));
 }
 
-/* Clients know one of two fields for what a claim is filled from, and find it in both. The older one
- * takes only claims and snapshots: anything else in it is dropped. */
+/* The data source of a PersistentVolumeClaim has two fields, and a client may know only one, so each is copied to the
+ * other. The older field, dataSource, accepts only claims and snapshots, and any other source in it is dropped. */
 static uint32_t adjust_claim(struct mp spec, struct mp old, struct buf *patch)
 {
     struct mp source = mp_get(spec, "dataSource"), ref = mp_get(spec, "dataSourceRef");
@@ -93,7 +92,7 @@ static uint32_t adjust_claim(struct mp spec, struct mp old, struct buf *patch)
 
 static const struct adjustment {
     const struct kind *const *kind;
-    const char *part; /* NULL: the whole object */
+    const char *part; /* The top-level field that `fn` adjusts, or NULL for the whole object. */
     adjust_fn *fn;
 } adjustments[] = {
     {.kind = &kind_service, .part = "spec", .fn = adjust_service},

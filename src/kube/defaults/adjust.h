@@ -1,21 +1,21 @@
-/* Adjusts the document of a write by kind, after the defaults and before validation. An update
- * keeps values that the cluster has allocated and the client left out, and loses fields that have
- * no meaning any more. Kubernetes does this in PrepareForCreate and PrepareForUpdate. Pure. */
+/* Makes kind-specific adjustments to the document of a create or update, after defaulting and before validation. An
+ * update keeps the values that the cluster has allocated and the client omitted, and loses the fields that no longer
+ * apply. Kubernetes does this in PrepareForCreate and PrepareForUpdate. These functions do no I/O. */
 #ifndef LOGSHIP_KUBE_DEFAULTS_ADJUST_H
 #define LOGSHIP_KUBE_DEFAULTS_ADJUST_H
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
 
-/* This annotation counts the changes of a DaemonSet's template. */
+/* This annotation counts the changes to a DaemonSet's pod template. */
 #define TEMPLATE_GENERATION "deprecated.daemonset.template.generation"
 
-/* Appends the adjusted document. Both documents have the stored form; old.type == MP_END: the
- * object is new. False: nothing changes, and nothing is appended. */
+/* Appends the adjusted `doc`. `old` is the stored document, or MP_END if the object is new, and both are in the stored
+ * form. Returns false and appends nothing if no adjustment is needed. */
 bool adjust_write(const struct kind *kind, struct mp doc, struct mp old, struct buf *out);
 
-/* adjust_service.c: appends the pairs of a merge patch for `spec`, and returns how many. Private to
- * adjust*.c. */
+/* Appends the key-value pairs of a merge patch that adjusts the spec of a Service, and returns their number. It is
+ * implemented in adjust_service.c and is private to adjust*.c. */
 uint32_t adjust_service(struct mp spec, struct mp old, struct buf *patch);
 
 #endif

@@ -1,12 +1,12 @@
-/* Updates of services. Addresses and node ports that the client leaves out are kept, and are
- * dropped when the new type of the service has none. */
+/* Adjusts updates of Services. Cluster IPs and node ports that the client omits are kept. They are dropped when the
+ * Service changes to a type that has none. */
 #include "kube/defaults/adjust.h"
 
 #include "base/map.h"
 #include "proto/record/record.h"
 
 struct service_update {
-    struct mp now, old; /* specs */
+    struct mp now, old; /* The spec that is being written, and the stored spec. */
     bool updates;
     struct buf *patch;
     uint32_t pairs;
@@ -22,7 +22,7 @@ static void put(struct service_update *u, const char *key, struct str value)
     u->pairs++;
 }
 
-/* Removes a field, if the document has it. */
+/* Adds the removal of a field to the patch, if the new spec has that field. */
 static void drop(struct service_update *u, const char *key)
 {
     if (mp_get(u->now, key).type != MP_END) put(u, key, (struct str){0});
@@ -61,8 +61,8 @@ static bool has_health_port(struct mp spec)
            mp_is(mp_get(spec, "externalTrafficPolicy"), "Local");
 }
 
-/* A service that becomes an external name has no families, unless the client has set new ones:
- * validation must see these. (Admission fills in families that are missing.) */
+/* A Service that changes to type ExternalName loses its IP family fields. New values from the client are kept so that
+ * validation sees them. (Admission fills in missing families.) */
 static void adjust_families(struct service_update *u)
 {
     static const char *const fields[] = {"ipFamilies", "ipFamilyPolicy"};
@@ -89,7 +89,7 @@ static void adjust_addresses(struct service_update *u)
     bool same_ip = same(ip, old_ip), same_ips;
     if (empty(old_ips)) old_ips = list_of(old_ip, &old_own);
     same_ips = same(ips, old_ips);
-    /* Clients that know only clusterIP change or keep the list with it. */
+    /* A client may know only clusterIP, so clusterIPs is kept or changed together with that field. */
     if (u->updates && same_ip && empty(ips))
         ips = old_ips;
     else if (!same_ip && same_ips)
@@ -131,14 +131,14 @@ static struct str name_of(struct mp port)
     return name.p ? name : STR("");
 }
 
-/* Adds the port with this node port; 0: without one. */
+/* Adds a copy of `port` to the list with the given nodePort, or without one if `node_port` is 0. */
 static void add_port(struct record_list *list, struct mp port, int64_t node_port)
 {
     record_list_add(list, RECORD(FIELD_OTHERS(port), OMIT_EMPTY(FIELD_INT("nodePort", node_port))));
 }
 
-/* Ports without a node port keep that of the old port of the same name, unless the client has given
- * the number to another port. */
+/* A port without a nodePort inherits the one from the old port of the same name, unless the client has assigned that
+ * number to another port. */
 static void keep_node_ports(struct service_update *u, struct mp ports)
 {
     struct port_set used = {{0}};
@@ -164,7 +164,8 @@ static void keep_node_ports(struct service_update *u, struct mp ports)
     if (kept) put(u, "ports", record_list_end(&list).raw);
 }
 
-/* Drops all node ports. If the client has set a new one, all stay, so that validation sees it. */
+/* Removes all node ports. If the client has set a new node port, none is removed, so that validation sees the new
+ * one. */
 static void drop_node_ports(struct service_update *u, struct mp ports)
 {
     struct port_set before = {{0}};

@@ -19,7 +19,7 @@ static bool has_defaults_below(const struct field *f)
     return f && f->type && f->type->defaults_below;
 }
 
-/* Copies a value and fills in the objects within it. */
+/* Copies the value of a field, and fills in the defaults of the objects within it. */
 static void apply_to_value(const struct default_scope *at, const struct field *f, struct mp v,
                            struct buf *out)
 {
@@ -41,7 +41,8 @@ static void apply_to_value(const struct default_scope *at, const struct field *f
     }
 }
 
-/* Appends the field's key and computed value; neither if the function returns no value. */
+/* Appends the field's key and its computed value. If the default function yields no value, this appends nothing and
+ * returns false. */
 static bool put_computed(const struct default_scope *at, const struct type_default *def,
                          struct mp given, struct buf *out)
 {
@@ -52,8 +53,8 @@ static bool put_computed(const struct default_scope *at, const struct type_defau
     return false;
 }
 
-/* Copies the fields that the document has and returns how many. Neighbouring pairs that do not
- * change are copied in one piece. `present` marks the defaults that are not needed. */
+/* Copies the fields that the document has, and returns their number. Adjacent pairs that do not change are copied in
+ * one piece. Sets present[i] if the document has a value for the field of default i. */
 static uint32_t put_present_fields(const struct default_scope *at, bool *present, struct buf *out)
 {
     uint32_t count = 0;
@@ -70,7 +71,7 @@ static uint32_t put_present_fields(const struct default_scope *at, bool *present
         if (!always && !nothing && !has_defaults_below(f)) continue;
         mp_put_raw(out, (struct str){same, (size_t)(pair - same)});
         same = it.c.p;
-        if (nothing) continue; /* Kubernetes cannot tell an empty text from a missing one */
+        if (nothing) continue; /* Kubernetes treats an empty string as a missing value. */
         if (always) {
             count += put_computed(at, def, it.value, out);
             continue;

@@ -1,18 +1,19 @@
-/* Fills in the fields that a document leaves out: the values and functions of defaults.tsv, or the
- * defaults in the schema of a custom kind. Pure. */
+/* Fills in defaults for the fields that a document omits. A built-in kind gets the values and functions listed in
+ * defaults.tsv, and a custom resource gets the defaults in its schema. These functions do no I/O. */
 #ifndef LOGSHIP_KUBE_DEFAULTS_DEFAULTS_H
 #define LOGSHIP_KUBE_DEFAULTS_DEFAULTS_H
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
 
-/* Appends the document, which has the stored form, with its defaults. */
+/* Appends `doc`, which must be in the stored form, with its defaults filled in. */
 void defaults_apply(const struct kind *kind, struct mp doc, struct buf *out);
-/* The same with legacy behavior: a pod template in the host's network also gets host ports. If `old`, the stored
- * document or MP_END, has the same template without them, it gets none, because that would replace all pods. */
+/* Works like defaults_apply, but with the legacy behavior that a pod template with hostNetwork also gets default host
+ * ports. `old` is the stored document or MP_END. If `old` has the same template without host ports, they are not added,
+ * because the changed template would replace all pods. */
 void defaults_apply_legacy(const struct kind *kind, struct mp doc, struct mp old, struct buf *out);
-/* Applies the defaults to a document in the form of a version that is not the stored one: some versions have
- * defaults of their own. */
+/* Appends `doc`, which is in an API version other than the stored one, with the defaults that are specific to that
+ * version filled in. */
 void defaults_apply_version(const struct kind_version *version, struct mp doc, struct buf *out);
 
 #endif

@@ -1,10 +1,10 @@
-/* Fields that exist twice: as one address for old clients, and as a list for new ones. A missing
- * one is filled in from the other. If they differ, the single address wins. */
+/* Defaults for fields that exist in two forms: a single address for old clients, and a list for new ones. If one form
+ * is missing, it is filled in from the other. If they disagree, the single address wins. */
 #include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
 
-/* The names of both fields. `key` is the field of a list item that holds the address; NULL: the
- * items are plain texts. */
+/* The names of the single field and the list field. `key` is the field of a list item that holds the address, or NULL
+ * if the items are plain strings. */
 struct address_pair {
     const char *one, *many, *key;
 };

@@ -1,4 +1,4 @@
-/* Defaults of CustomResourceDefinitions: names that are derived from the kind. */
+/* Defaults for the names in a CustomResourceDefinition that are derived from its kind. */
 #include "proto/schema/schema_tables.h"
 
 #include <ctype.h>

@@ -8,7 +8,8 @@
 #include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
 
-/* Appends `given`, or `fallback` if that is missing or empty. */
+/* Appends `given`, or the map `fallback` if `given` is missing or empty. Returns false if there is nothing to
+ * append. */
 static bool put_or_default(struct mp given, struct mp fallback, struct buf *out)
 {
     if ((given.type != MP_MAP || !given.count) && fallback.type == MP_MAP && fallback.count)
@@ -18,15 +19,16 @@ static bool put_or_default(struct mp given, struct mp fallback, struct buf *out)
     return true;
 }
 
-/* The core adds a label with the job's uid to the template of a new job. The job copies the labels
- * only after that. */
+/* The core thread adds a label with the Job's UID to the template of a new Job. The Job must not copy the template's
+ * labels until that label is present. */
 static bool labels_are_incomplete(struct mp job, struct mp labels)
 {
     return !mp_bool(mp_path(job, "spec.manualSelector"), false) &&
            mp_get(labels, "controller-uid").type == MP_END;
 }
 
-/* Replication controllers and jobs without labels get those of their template, and a namespace gets its name. */
+/* ReplicationControllers and Jobs without labels get the labels of their template. A Namespace gets a label with its
+ * name. */
 default_fn default_labels;
 bool default_labels(const struct default_scope *at, struct mp given, struct buf *out)
 {
@@ -45,8 +47,8 @@ bool default_labels(const struct default_scope *at, struct mp given, struct buf 
     return put_or_default(given, labels, out);
 }
 
-/* In Kubernetes a DaemonSet has this annotation as soon as it is decoded, so a client that writes one without it owns
- * it. adjust_write then sets the real number. */
+/* In Kubernetes, a DaemonSet gets the template generation annotation as soon as it is decoded, so a client that writes
+ * a DaemonSet without the annotation becomes its field manager. adjust_write sets the real number afterwards. */
 default_fn default_annotations;
 bool default_annotations(const struct default_scope *at, struct mp given, struct buf *out)
 {
@@ -57,7 +59,7 @@ bool default_annotations(const struct default_scope *at, struct mp given, struct
     return true;
 }
 
-/* Drops repeated owner references. */
+/* Removes duplicate owner references. */
 default_fn default_owners;
 bool default_owners(const struct default_scope *at, struct mp given, struct buf *out)
 {
@@ -85,7 +87,7 @@ bool default_allocatable(const struct default_scope *at, struct mp given, struct
     return put_or_default(given, mp_get(at->object, "capacity"), out);
 }
 
-/* Drops a field that Kubernetes does not store: a write-only one, or one of a disabled feature. */
+/* Drops a field that Kubernetes does not store because it is write-only or belongs to a disabled feature. */
 default_fn default_dropped;
 bool default_dropped(const struct default_scope *at, struct mp given, struct buf *out)
 {
@@ -95,7 +97,7 @@ bool default_dropped(const struct default_scope *at, struct mp given, struct buf
     return false;
 }
 
-/* The values of stringData are encoded into data and replace those of the same key. */
+/* The values in a Secret's stringData are base64-encoded into `data`, where they replace values with the same key. */
 default_fn default_secret_data;
 bool default_secret_data(const struct default_scope *at, struct mp given, struct buf *out)
 {
@@ -153,7 +155,8 @@ bool default_allocate_node_ports(const struct default_scope *at, struct mp given
     return true;
 }
 
-/* Ingresses have addresses of the same type, but no mode. */
+/* Only Services get a default ipMode. The load balancer addresses of an Ingress share the same type, but have no
+ * mode. */
 default_fn default_ip_mode;
 bool default_ip_mode(const struct default_scope *at, struct mp given, struct buf *out)
 {
@@ -179,7 +182,8 @@ bool default_affinity_config(const struct default_scope *at, struct mp given, st
     return true;
 }
 
-/* The rules of an autoscaler, with the `standard` ones (JSON) for those that it does not set. */
+/* Appends the scaling rules of an autoscaler. Fields that `given` does not set are taken from `standard`, a JSON
+ * text. */
 static bool put_scaling_rules(const char *standard, struct mp given, struct buf *out)
 {
     buf_auto struct buf rules = BUF_INIT;
@@ -211,7 +215,7 @@ bool default_scale_down(const struct default_scope *at, struct mp given, struct 
                              given, out);
 }
 
-/* One device, unless all are asked for. */
+/* A device request asks for one device by default, unless its allocation mode asks for all of them. */
 default_fn default_device_count;
 bool default_device_count(const struct default_scope *at, struct mp given, struct buf *out)
 {

@@ -6,14 +6,14 @@
 
 #include <ctype.h>
 
-/* Whether this spec is that of a pod, not of a template. */
+/* Returns whether the scope is the spec of a Pod, as opposed to the spec of a pod template. */
 static bool is_in_pod(const struct default_scope *spec)
 {
     return spec && spec->outer && !strcmp(spec->type->name, "core.v1.PodSpec") &&
            !strcmp(spec->outer->type->name, "core.v1.Pod");
 }
 
-/* The tag of an image. Without one it is "latest", or empty if the image has a digest. */
+/* Returns the tag of an image reference. If it has no tag, the result is "latest", or empty if it has a digest. */
 static struct str image_tag(struct str image)
 {
     const char *digest = image.n ? memchr(image.p, '@', image.n) : NULL;
@@ -26,7 +26,7 @@ static struct str image_tag(struct str image)
     return tag.n || digest ? tag : STR("latest");
 }
 
-/* 64 hexadecimal digits are the id of a local image, which no registry can have as a name. */
+/* A string of 64 hexadecimal digits is the ID of a local image, and is not a valid image name in any registry. */
 static bool image_is_id(struct str image)
 {
     enum { ID_DIGITS = 64 };
@@ -35,7 +35,8 @@ static bool image_is_id(struct str image)
     return image.n == ID_DIGITS && digits == ID_DIGITS;
 }
 
-/* Kubernetes finds no tag in a name that it cannot parse, such as a placeholder that a webhook is to replace. */
+/* Returns whether Kubernetes would fail to parse the image reference, and therefore find no tag in it. An example is a
+ * placeholder that a webhook is meant to replace. */
 static bool image_is_malformed(struct str image)
 {
     const char *slash = memchr(image.p, '/', image.n);
@@ -92,7 +93,8 @@ bool default_service_links(const struct default_scope *at, struct mp given, stru
     return true;
 }
 
-/* serviceAccount is the old name of serviceAccountName. Each gets the value of the other. */
+/* serviceAccount is the deprecated name of serviceAccountName. Both fields get the same value, and serviceAccountName
+ * wins if both are set. */
 default_fn default_service_account;
 bool default_service_account(const struct default_scope *at, struct mp given, struct buf *out)
 {
@@ -104,7 +106,8 @@ bool default_service_account(const struct default_scope *at, struct mp given, st
     return true;
 }
 
-/* What the containers together request of a resource that the pod as a whole has no request for. */
+/* Returns the sum of the containers' requests for CPU or memory. The result is empty for other resources, and if
+ * `given`, the pod-level requests, already includes the resource. */
 static struct amount requested_below(const struct default_scope *spec, struct mp given,
                                      struct str resource)
 {
@@ -126,8 +129,8 @@ static void list_requested_below(const struct default_scope *spec, struct mp giv
     }
 }
 
-/* In a pod, a resource with a limit and no request requests as much as its limit. For the pod as a
- * whole (spec.resources), the requests of its containers go before that. */
+/* In a Pod, the request for a resource defaults to its limit. For pod-level resources (spec.resources), the sum of the
+ * containers' requests takes precedence over the limit. */
 default_fn default_requests;
 bool default_requests(const struct default_scope *at, struct mp given, struct buf *out)
 {

@@ -1,10 +1,10 @@
-/* Defaults that only some versions of a kind have, and those of autoscalers. */
+/* Defaults that only some API versions of a kind have, and the defaults of HorizontalPodAutoscalers. */
 #include "base/mem.h"
 #include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
 
-/* The beta version of certificate requests may leave out the signer. Kubernetes then derives it
- * from the request's content; we do not, and use the general one. */
+/* The beta version of a CertificateSigningRequest may omit the signer. Kubernetes then derives it from the content of
+ * the request, whereas Logship always uses the generic legacy signer. */
 default_fn default_csr_signer;
 bool default_csr_signer(const struct default_scope *at, struct mp given, struct buf *out)
 {
@@ -14,7 +14,7 @@ bool default_csr_signer(const struct default_scope *at, struct mp given, struct 
     return true;
 }
 
-/* An autoscaler without metrics aims at 80% of the CPU that its pods request. */
+/* An autoscaler without metrics targets 80% of the CPU that its pods request. */
 default_fn default_autoscaler_metrics;
 bool default_autoscaler_metrics(const struct default_scope *at, struct mp given, struct buf *out)
 {
@@ -28,7 +28,8 @@ bool default_autoscaler_metrics(const struct default_scope *at, struct mp given,
     return true;
 }
 
-/* Older versions have no type of a target; it follows from which value is set. */
+/* In API versions before autoscaling/v2, a metric target may lack a type, so the type is derived from which value is
+ * set. */
 default_fn default_metric_target;
 bool default_metric_target(const struct default_scope *at, struct mp given, struct buf *out)
 {

@@ -1,9 +1,8 @@
-/* Defaults of workloads, limit ranges, network policies and roles that are computed from other
- * fields. */
+/* Defaults that are computed from other fields, for workloads, LimitRanges, NetworkPolicies and RBAC objects. */
 #include "proto/record/record.h"
 #include "proto/schema/schema_tables.h"
 
-/* Only the strategy RollingUpdate, which is the default, has settings. */
+/* Only the RollingUpdate strategy has parameters to fill in, and it is also the default strategy. */
 static bool is_rolling_update(const struct default_scope *at)
 {
     struct mp type = mp_get(at->object, "type");
@@ -40,7 +39,7 @@ bool default_statefulset_rolling_update(const struct default_scope *at, struct m
     return true;
 }
 
-/* Templates of claims within another object have an apiVersion and a kind. */
+/* A PersistentVolumeClaim that is embedded in another object as a template gets an apiVersion and a kind. */
 default_fn default_claim_version;
 bool default_claim_version(const struct default_scope *at, struct mp given, struct buf *out)
 {
@@ -57,7 +56,7 @@ bool default_claim_kind(const struct default_scope *at, struct mp given, struct 
     return at->outer;
 }
 
-/* The defaults below apply to jobs, not to the job templates of cron jobs. */
+/* The Job defaults apply only to Jobs, and not to the job template of a CronJob. */
 static bool is_of_job(const struct default_scope *at)
 {
     return at->outer && !strcmp(at->outer->type->name, "batch.v1.Job");
@@ -111,8 +110,8 @@ bool default_job_parallelism(const struct default_scope *at, struct mp given, st
     return put_job_number(at, 1, out);
 }
 
-/* A job with parallelism and without completions is done when one of its pods succeeds. So
- * completions gets its default only if parallelism is missing, too. */
+/* A Job that sets parallelism but not completions is complete when one of its pods succeeds. To preserve that meaning,
+ * completions gets its default only if parallelism is also missing. */
 default_fn default_job_completions;
 bool default_job_completions(const struct default_scope *at, struct mp given, struct buf *out)
 {
@@ -120,7 +119,8 @@ bool default_job_completions(const struct default_scope *at, struct mp given, st
     return mp_get(at->object, "parallelism").type == MP_END && put_job_number(at, 1, out);
 }
 
-/* Appends the pairs of all maps. The first map that has a key decides its value. */
+/* Appends a map with the pairs of all `maps`. If several have the same key, the first one wins. Returns false if the
+ * result is empty. */
 static bool put_union(const struct mp *maps, size_t count, struct buf *out)
 {
     record_list_auto struct record_list pairs = {0};

@@ -4,7 +4,8 @@
 #include "proto/record/record.h"
 
 static const struct {
-    const char *annotation, *type; /* several annotations mean one type; the first is written */
+    /* Several annotation values can map to one type. The first is used for writing. */
+    const char *annotation, *type;
 } profiles[] = {
     {.annotation = "unconfined", .type = "Unconfined"},
     {.annotation = "runtime/default", .type = "RuntimeDefault"},

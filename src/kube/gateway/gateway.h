@@ -1,81 +1,93 @@
-/* The rules of the Gateway API: which routes use which listeners of a Gateway, and what cannot be
- * served. The leader writes the answers into statuses, and the nodes that are proxies act on them,
- * so both ask these functions. Pure.
+/* The rules of the Gateway API, which decide which routes attach to which listeners of a Gateway, and which
+ * configurations cannot be served. The leader writes the results into the status of each object, and the nodes that act
+ * as proxies apply them, so both call these functions. They do no I/O.
  *
- *   kinds.c      the kinds, which are defined by CustomResourceDefinitions of every cluster
- *   hostname.c   which hostnames cover which
- *   reference.c  references to other objects, also of other namespaces
+ *   kinds.c      the Gateway API kinds, whose CRDs every cluster has
+ *   hostname.c   hostname matching, including wildcards
+ *   reference.c  references to other objects, including those in other namespaces
  *   listener.c   the listeners of a Gateway
- *   attach.c     from a route's parentRef to listeners
- *   values.c     what an HTTPRoute asks for and proxies cannot do */
+ *   attach.c     the listeners that a route's parentRef selects
+ *   values.c     detection of HTTPRoute settings that the proxies do not support */
 #ifndef LOGSHIP_KUBE_GATEWAY_GATEWAY_H
 #define LOGSHIP_KUBE_GATEWAY_GATEWAY_H
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
 
-#define GATEWAY_GROUP      "gateway.networking.k8s.io"
-#define GATEWAY_CONTROLLER "logship.io/gateway" /* spec.controllerName of the classes served here */
+#define GATEWAY_GROUP "gateway.networking.k8s.io"
+/* The spec.controllerName of the GatewayClasses that Logship serves. */
+#define GATEWAY_CONTROLLER "logship.io/gateway"
 
 enum gateway_kind {
     GATEWAY_CLASS,
     GATEWAY_GATEWAY,
-    GATEWAY_ROUTE, /* HTTPRoute */
-    GATEWAY_GRANT, /* ReferenceGrant */
+    GATEWAY_ROUTE, /* An HTTPRoute. */
+    GATEWAY_GRANT, /* A ReferenceGrant. */
     GATEWAY_KINDS
 };
-const struct kind *gateway_kind(enum gateway_kind k); /* its identity */
-/* GATEWAY_KINDS: it is none of them. */
+/* Returns the kind as kind_by_key does, without any CRD version. */
+const struct kind *gateway_kind(enum gateway_kind k);
+/* Returns which Gateway API kind this is, or GATEWAY_KINDS if it is none of them. */
 enum gateway_kind gateway_kind_of(const struct kind *kind);
 
-/* Why something is refused, in the standard's words and in ours. reason NULL: nothing is wrong. */
+/* Describes why a Gateway, listener or route is rejected. `reason` is the condition reason that the Gateway API
+ * defines, or NULL if nothing is wrong. `text` is Logship's own explanation. */
 struct gateway_fault {
     const char *reason, *text;
-    struct str subject; /* what the text is about; may be empty */
+    struct str subject; /* The name or value that `text` refers to. It may be empty. */
 };
 
-/* --- hostnames: "" is any host, "*.example.com" all hosts below example.com --- */
+/* --- hostnames: "" matches any host, and "*.example.com" matches all subdomains of example.com --- */
 
-bool hostname_is_valid(struct str name); /* no empty label; a star only as the first one */
+/* Returns whether `name` is a lowercase hostname without empty labels. Only the first label may be the wildcard "*". */
+bool hostname_is_valid(struct str name);
 bool hostname_covers(struct str pattern, struct str hostname);
-/* The hosts that both mean; p NULL: there are none. */
+/* Returns the hostname or pattern for the hosts that match both `a` and `b`. The result has p == NULL if no host
+ * matches both. */
 struct str hostname_common(struct str a, struct str b);
 
-/* --- what else the rules depend on --- */
+/* --- lookups of other objects, and proxy ports --- */
 
 struct gateway_reference {
-    struct str from_kind, from_ns; /* a kind of the Gateway API */
+    /* The kind and namespace of the referring object, which is of a Gateway API kind. */
+    struct str from_kind, from_ns;
     struct str group, kind, ns, name;
 };
 enum gateway_service {
     SERVICE_ABSENT,
     SERVICE_WITHOUT_PORT,
-    SERVICE_WANTS_TLS, /* by the port's appProtocol; only the leader tells */
+    /* The port's appProtocol requires TLS. Only the leader's lookup reports this. */
+    SERVICE_WANTS_TLS,
     SERVICE_FOUND
 };
 enum gateway_protocol { PORT_UNUSED, PORT_HTTP, PORT_HTTPS };
 
-/* Implemented over the leader's world and over a node's view. */
+/* The callbacks through which the Gateway rules look up other objects. The leader implements them on its world, and a
+ * node implements them on its view of the network. */
 struct gateway_lookup {
-    struct mp (*labels)(const struct gateway_lookup *f, struct str ns); /* of a namespace */
+    /* Returns the labels of a namespace. */
+    struct mp (*labels)(const struct gateway_lookup *f, struct str ns);
     bool (*granted)(const struct gateway_lookup *f, const struct gateway_reference *r);
     enum gateway_service (*service)(const struct gateway_lookup *f, struct str ns, struct str name,
                                     int64_t port);
     bool (*secret)(const struct gateway_lookup *f, struct str ns, struct str name);
-    const unsigned char *ports; /* enum gateway_protocol, by port */
+    /* The enum gateway_protocol of each proxy port, indexed by port number. */
+    const unsigned char *ports;
 };
 
-/* Does a ReferenceGrant of the reference's namespace allow it? */
+/* Returns whether a ReferenceGrant allows the reference. The grant must be from the namespace of the referenced
+ * object. */
 bool grant_allows(struct mp grant_spec, const struct gateway_reference *r);
 
 enum { GATEWAY_PORTS = 65536 };
-/* All Gateways share the ports of the proxies. The first one that names a port decides whether it
- * speaks TLS: add them in the order of their age. 80 and 443 are as Ingresses need them. */
+/* These two functions build the table of the protocol on each proxy port. All Gateways share these ports, and the first
+ * Gateway that uses a port decides whether it speaks TLS, so add the Gateways from oldest to newest. Ports 80 and 443
+ * are preset to HTTP and HTTPS for Ingresses. */
 void gateway_ports_init(unsigned char ports[GATEWAY_PORTS]);
 void gateway_ports_add(unsigned char ports[GATEWAY_PORTS], struct mp gateway_spec);
-/* Frees a port that no Gateway names any more, unless Ingresses need it. */
+/* Marks a port that no Gateway uses any longer as unused, unless it is one of the ports for Ingresses. */
 void gateway_ports_release(unsigned char ports[GATEWAY_PORTS], int64_t port);
-/* Returns PORT_UNUSED for a protocol that proxies do not speak. */
+/* Returns the protocol of a listener, or PORT_UNUSED if the proxies do not support it. */
 enum gateway_protocol gateway_listener_protocol(struct mp listener);
 
 /* --- listeners --- */
@@ -84,12 +96,12 @@ struct gateway_listener {
     struct str name, hostname;
     uint16_t port;
     bool tls;
-    bool takes_routes; /* HTTPRoutes */
+    bool takes_routes; /* The listener accepts HTTPRoutes. */
     struct mp spec;
     struct gateway_fault accepted, conflict, refs;
 };
 enum { GATEWAY_LISTENERS_MAX = 64 };
-/* Reads the listeners of a Gateway; returns their number. */
+/* Reads and checks the listeners in the spec of a Gateway in the namespace `ns`, and returns their number. */
 unsigned gateway_listeners(const struct gateway_lookup *f, struct str ns, struct mp spec,
                            struct gateway_listener out[GATEWAY_LISTENERS_MAX]);
 static inline bool listener_is_served(const struct gateway_listener *l)
@@ -97,32 +109,35 @@ static inline bool listener_is_served(const struct gateway_listener *l)
     return !l->accepted.reason && !l->conflict.reason && l->takes_routes &&
            (!l->refs.reason || !l->tls);
 }
-/* What the whole Gateway asks for and proxies cannot do. */
+/* Checks a Gateway for Gateway-wide settings that the proxies do not support, and returns the first such fault. */
 struct gateway_fault gateway_check(struct mp spec);
-/* The reference to a listener's certificate; `ns`: of the Gateway. */
+/* Parses an item of a listener's certificateRefs. `ns` is the namespace of the Gateway. */
 struct gateway_reference certificate_reference(struct str ns, struct mp certificate_ref);
 
 /* --- routes --- */
 
-/* Of the matches that routes have for one path of a host, so many are tried: the most precise ones. Each
- * costs a proxy time for every request, and there may be many paths below it that need the same ones. */
+/* The maximum number of route matches that a proxy tries for one path of a host. The most specific matches are the ones
+ * tried. The limit exists because each match costs the proxy time on every request, and many longer paths may have to
+ * repeat the same matches. */
 enum { GATEWAY_MATCHES_MAX = 1024 };
 
-/* Does the parentRef of an object in `ns` name this Gateway? */
+/* Returns whether a parentRef of an object in the namespace `ns` refers to the given Gateway. */
 bool parent_is(struct mp parent_ref, struct str ns, struct str gateway_ns, struct str gateway);
-/* Bit i: the route uses listener i. 0: none, and why. */
+/* Returns the listeners to which a route attaches through `parent_ref`, as a mask in which bit i stands for
+ * listeners[i]. If the mask is 0, *why holds the reason. */
 uint64_t gateway_attach(const struct gateway_lookup *f, struct str gateway_ns,
                         const struct gateway_listener *listeners, unsigned count,
                         struct str route_ns, struct mp route_spec, struct mp parent_ref,
                         struct gateway_fault *why);
-/* A value that cannot be served: then the whole route is refused. */
+/* Checks an HTTPRoute for settings that the proxies cannot serve, and returns the first such fault. Any fault rejects
+ * the whole route. */
 struct gateway_fault route_check(struct mp route_spec);
-/* The first backend that cannot be used. */
+/* Returns the fault of the first backend of an HTTPRoute that cannot be used, if there is one. */
 struct gateway_fault route_check_refs(const struct gateway_lookup *f, struct str ns,
                                       struct mp route_spec);
 struct gateway_fault backend_check(const struct gateway_lookup *f, struct str ns,
                                    struct mp backend_ref);
-/* A duration such as "1m30s500ms"; -1: it is none. */
+/* Parses a duration such as "1m30s500ms" into milliseconds. Returns -1 if the text is not a duration. */
 int64_t gateway_duration_ms(struct str text);
 
 #endif

@@ -116,7 +116,7 @@ static struct gateway_fault check_refs(const struct gateway_lookup *f, struct st
     return fault;
 }
 
-/* Of two listeners with the same port; hostnames may differ only by their protocol's rules. */
+/* Marks both listeners as conflicting if they use the same port with different protocols or with the same hostname. */
 static void check_conflict(struct gateway_listener *a, struct gateway_listener *b)
 {
     struct gateway_fault fault = {0};

@@ -4,7 +4,7 @@
 
 static const struct gateway_fault fine;
 
-/* --- texts that become a part of the proxy's configuration --- */
+/* --- strings that become part of the proxy's configuration --- */
 
 static bool is_token(struct str name)
 {
@@ -26,7 +26,8 @@ static bool is_line(struct str text)
 
 /* --- fields --- */
 
-/* Fields of newer versions of the standard must not be ignored. `known` is separated by blanks. */
+/* Rejects any field that is not in `known`, a space-separated list, so that fields from newer versions of the Gateway
+ * API are not silently ignored. */
 static struct gateway_fault check_fields(struct mp map, const char *known)
 {
     for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
@@ -83,7 +84,7 @@ static struct gateway_fault check_modifier(struct mp modifier)
     return fault;
 }
 
-/* A prefix can only be replaced if there is one. */
+/* Returns whether no match is an exact path. A filter can replace a path prefix only if the rule matches by prefix. */
 static bool has_prefixes(struct mp matches)
 {
     for (struct mp_iter it = mp_items(matches); mp_iter_next(&it);)

@@ -1,5 +1,5 @@
-/* The bodies of the network's records: what masters write and nodes read. New members go last, and
- * are optional. */
+/* The msgpack layouts of the bodies of network records, which masters write and nodes read. A new member must be added
+ * last and must be optional. */
 #include "kube/network/network_record.h"
 
 const struct record_layout network_node_layout =
@@ -29,7 +29,7 @@ const struct record_layout network_record_layout = LAYOUT_ARRAY(
     MEMBER(network_port, name, "name"), MEMBER(network_port, protocol, "protocol"),                \
         MEMBER(network_port, port, "port")
 const struct record_layout network_port_layout = LAYOUT_ARRAY(network_port, PORT_MEMBERS);
-/* Reads the ports of slices and pods, too. */
+/* This layout can also read the ports of slices and pods, because its additional members are optional. */
 const struct record_layout network_service_port_layout = LAYOUT_ARRAY(
     network_port, PORT_MEMBERS, MEMBER(network_port, node_port, "node port", .optional = true),
     MEMBER(network_port, h2c, "h2c", .empty = RECORD_EMPTY_OMITTED));

@@ -1,4 +1,4 @@
-/* From an object of the API to the record that tells nodes about it. */
+/* Encodes an API object as the network record that is sent to nodes. */
 #include "kube/network/network_record.h"
 
 #include "base/map.h"
@@ -12,7 +12,8 @@
 
 #include <netinet/in.h>
 
-/* The texts `field` of the items, as an array that lives as long as `list`. */
+/* Returns an array with the string `field` of each item, or with the items themselves if `field` is NULL. The array
+ * lives as long as `list`. */
 static struct mp texts_of(struct mp items, const char *field, struct record_list *list)
 {
     for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
@@ -132,7 +133,7 @@ static void put_service(const struct object *o, struct buf *out)
 /* --- slices --- */
 
 struct node_names {
-    struct map indices; /* name -> index + 1 */
+    struct map indices; /* Maps a node name to its index plus one. */
     struct record_list names;
 };
 
@@ -232,10 +233,11 @@ static void put_pod(const struct object *o, struct buf *out)
     record_write(out, FIELD_STRUCT(NULL, &network_pod_layout, &pod));
 }
 
-/* --- all --- */
+/* --- whole records --- */
 
 static const struct {
-    const struct kind *const *kind; /* NULL: of the Gateway API */
+    /* The kind of the objects, or NULL for a Gateway API kind. */
+    const struct kind *const *kind;
     void (*put)(const struct object *o, struct buf *out);
 } writers[NETWORK_TYPES] = {
     [NETWORK_NODE] = {.kind = &kind_node, .put = put_node},
@@ -267,7 +269,8 @@ const struct kind *network_kind_of(enum network_type type)
     return type < NETWORK_TYPES && writers[type].kind ? *writers[type].kind : NULL;
 }
 
-/* The slices that name the nodes' DNS servers are for kube-proxy: each node of ours asks its own server. */
+/* The EndpointSlices that list the nodes' DNS servers exist only for kube-proxy. They are not sent, because each
+ * Logship node queries its own DNS server. */
 static bool slice_affects_nodes(const struct object *o)
 {
     struct mp manager = mp_get(object_labels(o), "endpointslice.kubernetes.io/managed-by");

@@ -20,8 +20,8 @@ enum spec_type {
 #define SPEC(as, member) .type = SPEC_##as, .offset = offsetof(struct service_spec, member)
 static const struct spec_field {
     const char *name;
-    const char *usual; /* the value that most have, and that is left out */
-    const char *is;    /* of SPEC_IS: the value that makes the member true */
+    const char *usual; /* The most common value, which is omitted when the field is written. */
+    const char *is;    /* For SPEC_IS, this is the value that makes the boolean member true. */
     enum spec_type type;
     size_t offset;
 } spec_fields[] = {
@@ -39,7 +39,7 @@ static const struct spec_field {
 };
 enum { SPEC_FIELDS = COUNT_OF(spec_fields) };
 
-/* Users may write spaces around a range, which nodes do not expect. */
+/* Users may write spaces around a CIDR range. They are trimmed here because nodes do not expect them. */
 static struct mp spec_trim_ranges(struct mp given, struct record_list *trimmed)
 {
     for (struct mp_iter it = mp_items(given); mp_iter_next(&it);)
@@ -57,7 +57,7 @@ void service_spec_write(struct mp spec, struct buf *out)
         if (f->type == SPEC_RANGES && v.count) v = spec_trim_ranges(v, &ranges);
         table[i] = FIELD_IF(!f->usual || !mp_is(v, f->usual), OMIT_EMPTY(FIELD_VALUE(f->name, v)));
     }
-    /* clusterIP repeats the first of clusterIPs, which only old Services lack. */
+    /* clusterIP repeats the first item of clusterIPs, so it is sent only for old Services that lack the list. */
     if (mp_get(spec, "clusterIPs").type == MP_ARRAY) table[0] = FIELD_NONE;
     record_write(out, RECORD_FIELD(NULL, MAP, .fields = table));
 }

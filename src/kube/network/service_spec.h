@@ -1,5 +1,5 @@
-/* The fields of a Service's spec that nodes obey. A new one is a member here and a row in
- * service_spec.c: masters then send it, and nodes find it in view_service.spec. Pure. */
+/* The fields of a Service's spec that nodes apply. To add a field, add a member here and a row in service_spec.c.
+ * Masters then send the field, and nodes find it in view_service.spec. These functions do no I/O. */
 #ifndef LOGSHIP_KUBE_NETWORK_SERVICE_SPEC_H
 #define LOGSHIP_KUBE_NETWORK_SERVICE_SPEC_H
 
@@ -18,19 +18,23 @@ struct spec_ranges {
 struct service_spec {
     struct ip cluster_ips[2];
     bool is_external_name;
-    char *external_name; /* not NULL if it is one */
+    char *external_name; /* This is never NULL if is_external_name is set. */
     struct spec_ips external_ips;
     bool has_affinity;
-    uint32_t affinity_s;                 /* of clients' addresses; 0: none */
-    bool internal_local, external_local; /* traffic policies */
-    uint16_t health_port;                /* healthCheckNodePort, or 0 */
-    struct spec_ranges sources;          /* loadBalancerSourceRanges; none: all */
+    /* The timeout of the ClientIP session affinity in seconds, or 0 if there is no affinity. */
+    uint32_t affinity_s;
+    /* Whether internalTrafficPolicy and externalTrafficPolicy are Local. */
+    bool internal_local, external_local;
+    uint16_t health_port; /* The healthCheckNodePort, or 0 if there is none. */
+    /* The loadBalancerSourceRanges. An empty list allows all sources. */
+    struct spec_ranges sources;
 };
 
-/* Appends a map with these fields of `spec`, unless they have their usual values. */
+/* Appends a map with the fields of `spec` that nodes apply. Fields that have their most common value are omitted. */
 void service_spec_write(struct mp spec, struct buf *out);
-/* Reads such a map into a spec that is empty. */
+/* Reads a map from service_spec_write into `out`, which must be empty. */
 void service_spec_read(struct mp fields, struct service_spec *out);
-void service_spec_free(struct service_spec *spec); /* it is empty then */
+/* Frees the members of `spec` and leaves it empty. */
+void service_spec_free(struct service_spec *spec);
 
 #endif

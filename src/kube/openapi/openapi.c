@@ -1,4 +1,4 @@
-/* Assembles whole documents from paths, definitions and the fixed parts. */
+/* Assembles whole OpenAPI documents from paths, definitions and the fixed parts. */
 #include "kube/openapi/openapi.h"
 
 #include "kube/openapi/openapi_foreign.h"
@@ -11,7 +11,8 @@
 
 #include <pthread.h>
 
-/* Key-value pairs of a map without its head, which needs the total count. */
+/* The key-value pairs of a msgpack map without the map header, which can be written only once the total count is
+ * known. */
 struct openapi_part {
     struct buf pairs;
     uint32_t count;
@@ -39,8 +40,8 @@ static void part_put_types(struct openapi_part *part, bool v3, const struct open
     part->count += s.entries;
 }
 
-/* Adds a kind's paths and its list definition. Definitions of built-in types are added apart from
- * this, since kinds share them; a custom kind's own definition is added here. */
+/* Adds a kind's paths and the definition of its list. A custom resource's own definition is also added here. The
+ * definitions of built-in types are added separately, because several kinds share them. */
 static void openapi_add(const struct openapi_kind *k, bool v3, struct openapi_part *paths,
                         struct openapi_part *definitions)
 {
@@ -49,7 +50,8 @@ static void openapi_add(const struct openapi_kind *k, bool v3, struct openapi_pa
     if (k->version->kind->verbs & VERB_LIST) part_write(definitions, v3, openapi_put_list, k);
 }
 
-/* Bindings are posted and never stored, so the schema tables have no kind for them. */
+/* Bindings are posted but never stored, so the schema tables have no kind for them, and a temporary one is built
+ * here. */
 static void openapi_add_bindings(bool v3, struct openapi_part *paths)
 {
     const struct kind kind = {.kind = "Binding",
@@ -61,7 +63,7 @@ static void openapi_add_bindings(bool v3, struct openapi_part *paths)
     part_write(paths, v3, openapi_put_paths, &(struct openapi_kind){.version = &version});
 }
 
-/* Adds the built-in kinds of a group and version; a group or version without text matches all. */
+/* Adds the built-in kinds of a group and version. A group or version with a NULL pointer matches all. */
 static void openapi_add_builtin(struct str group, struct str version, bool v3, bool with_removed,
                                 struct openapi_part *paths, struct openapi_part *definitions,
                                 struct openapi_types *types)
@@ -118,7 +120,7 @@ static void openapi_put_secured(struct spec *s)
     spec_end(s);
 }
 
-/* Puts a key whose value is one map with the pairs of both parts. */
+/* Writes `key` with a single map that holds the pairs of both parts. */
 static void openapi_put_parts(struct spec *s, const char *key, const struct openapi_part *one,
                               const struct openapi_part *more)
 {
@@ -138,7 +140,7 @@ struct openapi_builtin {
     bool is_made;
 };
 
-/* Returns the part of the built-in kinds, which is made once for each process. */
+/* Returns the paths and definitions of the built-in kinds, which are generated once per process. */
 static const struct openapi_builtin *openapi_v2_builtin(bool with_removed)
 {
     static struct openapi_builtin both[2];

@@ -1,12 +1,11 @@
-/* OpenAPI documents: the kinds, their fields and their operations, for clients that validate,
- * explain or generate code. They are generated from the schema tables and the definitions of custom
- * kinds.
+/* Generates the OpenAPI documents that describe the kinds, their fields and their operations to clients that validate
+ * objects, explain fields or generate code. The sources are the schema tables and the compiled CRDs.
  *
- * One generator builds a document as msgpack, for OpenAPI 2 or 3. It is sent as JSON, or, for
- * version 2, as gnostic's protobuf messages, which kubectl requires.
+ * One generator builds a document as msgpack, for either OpenAPI 2 or 3. The document is sent as JSON. OpenAPI 2 can
+ * also be sent as gnostic's protobuf messages, which kubectl requires.
  *
- * Pure functions, for any thread. The whole version 2 document takes some tens of milliseconds, so
- * the caller caches it. */
+ * These functions do no I/O, and any thread may call them. Building the whole OpenAPI 2 document takes some tens of
+ * milliseconds, so the caller caches it. */
 #ifndef LOGSHIP_KUBE_OPENAPI_OPENAPI_H
 #define LOGSHIP_KUBE_OPENAPI_OPENAPI_H
 
@@ -14,11 +13,13 @@
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
 
-/* One version of a kind, and the schema if the kind is a custom one. */
+/* One API version of a kind, with its schema if the kind is a custom resource. */
 struct openapi_kind {
     const struct kind_version *version;
-    const char *list_kind; /* NULL: the kind's name with "List" appended */
-    struct mp schema;      /* openAPIV3Schema of a custom kind; MP_END: none */
+    /* The kind of a list of these objects, or NULL for the kind's name followed by "List". */
+    const char *list_kind;
+    /* The openAPIV3Schema of a custom resource, or MP_END if there is none. */
+    struct mp schema;
 };
 
 enum openapi_form { OPENAPI_JSON, OPENAPI_PROTOBUF };
@@ -26,13 +27,13 @@ enum openapi_form { OPENAPI_JSON, OPENAPI_PROTOBUF };
 /* Appends the OpenAPI 2 document with all built-in kinds and those in `more`. */
 void openapi_v2_put(enum openapi_form form, const struct openapi_kind *more, size_t count,
                     struct buf *out);
-/* The same, merged with the documents of other servers (openapi_foreign.h). It has the versions that Kubernetes has
- * removed only if `with_removed` is true. */
+/* Works like openapi_v2_put, but merges in `others`, the documents of aggregated API servers (openapi_foreign.h). The
+ * API versions that Kubernetes has removed are included only if `with_removed` is true. */
 void openapi_v2_put_merged(enum openapi_form form, bool with_removed,
                            const struct openapi_kind *more, size_t count, const struct mp *others,
                            size_t other_count, struct buf *out);
-/* Appends the OpenAPI 3 document (JSON) of one group and version: its built-in kinds, and those in
- * `more` that belong to it. */
+/* Appends the OpenAPI 3 document of one group and version as JSON. It has the built-in kinds of that group and version,
+ * and the kinds in `more` that belong to it. */
 void openapi_v3_put(struct str group, struct str version, const struct openapi_kind *more,
                     size_t count, struct buf *out);
 

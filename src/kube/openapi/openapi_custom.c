@@ -1,6 +1,6 @@
-/* Definitions of custom kinds: the schema of the CustomResourceDefinition, with apiVersion, kind
- * and metadata added. OpenAPI 2 cannot express all of it, and its clients mishandle nullable values
- * and objects with unknown fields: these get no type there. */
+/* Writes the OpenAPI definitions of custom resources. Each is the schema from the CRD, with apiVersion, kind and
+ * metadata added. OpenAPI 2 cannot express every schema, and its clients mishandle nullable values and objects that
+ * preserve unknown fields, so those get no type in OpenAPI 2. */
 #include "base/mem.h"
 #include "kube/crd/definition.h"
 #include "kube/openapi/openapi_schema.h"
@@ -38,7 +38,7 @@ void openapi_put_gvk(struct spec *s, bool list, const char *group, const char *v
     if (list) spec_end(s);
 }
 
-/* Which fields a field selector can name, of a custom kind. */
+/* Writes the list of fields that a field selector can name, if the kind is a custom resource that has any. */
 static void custom_put_selectable(struct spec *s, const struct kind *kind)
 {
     const char *const *fields = definition_selectable(kind);
@@ -53,7 +53,7 @@ static void custom_put_selectable(struct spec *s, const struct kind *kind)
     spec_end(s);
 }
 
-/* apiVersion, kind and metadata, with the descriptions that built-in types have. */
+/* Writes the properties apiVersion, kind and metadata, with the same descriptions as in built-in types. */
 static void custom_put_identity(struct spec *s, const char *metadata_type)
 {
     const struct type *status = type_by_name("apis.meta.v1.Status");
@@ -112,7 +112,7 @@ static bool custom_keeps_unknown(struct mp schema)
     return mp_bool(mp_get(schema, "x-kubernetes-preserve-unknown-fields"), false);
 }
 
-/* Whether OpenAPI 2 leaves this key of the schema out. */
+/* Returns whether this key of the schema is omitted in OpenAPI 2. */
 static bool custom_is_left_out(struct mp schema, struct str key)
 {
     static const char *const never[] = {"allOf", "anyOf", "oneOf", "not", "nullable"};
@@ -126,7 +126,7 @@ static bool custom_is_left_out(struct mp schema, struct str key)
     return null || (open && mp_is(type, "object")) || (itemless && mp_is(type, "array"));
 }
 
-/* Appends a name to "required"; the first one opens the list. */
+/* Appends a name to the "required" list, and opens the list if this is the first name. */
 static void custom_require(struct spec *s, unsigned *count, struct mp name)
 {
     if ((*count)++ == 0) {
@@ -143,8 +143,7 @@ static bool custom_names(struct mp list, const char *name)
     return false;
 }
 
-/* OpenAPI 2 does not list nullable fields as required, because its clients take null for a missing
- * value. */
+/* Nullable fields are not listed as required in OpenAPI 2, because its clients treat null as a missing value. */
 static void custom_put_required(struct spec *s, struct mp schema, bool embedded)
 {
     struct mp names = mp_get(schema, "required"), properties = mp_get(schema, "properties");
@@ -192,7 +191,7 @@ static void custom_put_pair(struct spec *s, struct str key, struct mp value)
         spec_value(s, value);
 }
 
-/* `root` is the kind for the schema of a whole object, else NULL. */
+/* Writes a schema. `root` is the kind if this is the schema of a whole object, and NULL for a nested schema. */
 static void custom_put_schema(struct spec *s, struct mp schema, const struct openapi_kind *root)
 {
     bool open = !s->v3 && custom_keeps_unknown(schema);
@@ -227,7 +226,8 @@ void openapi_put_custom(struct spec *s, const struct openapi_kind *k)
         custom_put_schema(s, k->schema, k);
         return;
     }
-    spec_map(s); /* without any property, or clients would reject all fields but those listed */
+    /* The definition lists no properties, because clients would reject every field that is not listed. */
+    spec_map(s);
     spec_put(s, "type", "object");
     openapi_put_gvk(s, true, v->kind->group, v->version, v->kind->kind);
     custom_put_selectable(s, v->kind);

@@ -47,7 +47,8 @@ void openapi_merge(struct mp own, const struct mp *others, size_t count, struct 
 
 /* --- from version 2 to version 3 --- */
 
-/* What follows the prefix in a reference; p == NULL: it is none of these. */
+/* Returns the part of a reference that follows `prefix`. The result has p == NULL if the reference does not start with
+ * that prefix. */
 static struct str referred(struct mp reference, const char *prefix)
 {
     struct str text = mp_str(reference);

@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 
-/* The three kinds of fields: a scalar, a message, and a map of messages. */
+/* PLAIN defines a scalar field, PART a field that is or is wrapped in a message, and NAMED a map of messages. */
 #define PLAIN(k, n, f)                                                                             \
     {                                                                                              \
         .key = k, .number = n, .form = f                                                           \
@@ -85,7 +85,7 @@ static const struct message_field inpath_fields[] = {
 };
 MESSAGE(inpath, 22);
 
-/* Parameter { body = 1, non_body = 2 { query = 3, path = 4 } } */
+/* Selects the variant of the message Parameter { body = 1, non_body = 2 { query = 3, path = 4 } }. */
 static const struct message_type *parameter_choose(struct mp value, const char **path)
 {
     bool is_body = mp_is(mp_get(value, "in"), "body"), is_path = mp_is(mp_get(value, "in"), "path");
@@ -94,7 +94,7 @@ static const struct message_type *parameter_choose(struct mp value, const char *
 }
 static const struct message_type parameter = {NULL, 0, 0, parameter_choose};
 
-/* ParametersItem { parameter = 1, json_reference = 2 } */
+/* Selects the variant of the message ParametersItem { parameter = 1, json_reference = 2 }. */
 static const struct message_type *item_choose(struct mp value, const char **path)
 {
     bool refers = mp_get(value, "$ref").type == MP_STR;

@@ -1,4 +1,4 @@
-/* The table of operations, and their output. */
+/* The table of the operations that kinds may support, and the code that writes them into an OpenAPI document. */
 #include "kube/openapi/openapi_operation.h"
 
 #include "base/mem.h"

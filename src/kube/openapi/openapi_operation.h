@@ -1,4 +1,5 @@
-/* The operations of a kind, such as "list pods in a namespace". Internal to src/kube/openapi. */
+/* Writes the OpenAPI operations of a kind, such as "list pods in a namespace". This header is internal to
+ * src/kube/openapi. */
 #ifndef LOGSHIP_KUBE_OPENAPI_OPENAPI_OPERATION_H
 #define LOGSHIP_KUBE_OPENAPI_OPENAPI_OPERATION_H
 
@@ -18,8 +19,8 @@ enum operation_place {
 enum operation_body { BODY_NONE, BODY_SELF, BODY_PATCH, BODY_OPTIONS };
 enum operation_response { RESPONSE_SELF, RESPONSE_LIST, RESPONSE_STATUS, RESPONSE_EVENTS };
 
-/* `id` is a template of the operationId: % stands for group and version, - for the kind, + for the
- * kind with "Namespaced" before it if the kind is namespaced. */
+/* An operation that kinds may support. `id` is a template for the operationId, in which % stands for the group and
+ * version, - for the kind, and + for the kind prefixed with "Namespaced" if it is namespaced. */
 struct operation {
     enum operation_place place;
     const char *method;
@@ -28,23 +29,24 @@ struct operation {
     enum operation_body body;
     enum operation_response response;
     unsigned query;
-    bool created, accepted; /* status 201 or 202 is possible */
+    /* Whether the operation can respond with 201 Created and with 202 Accepted. */
+    bool created, accepted;
 };
 
-/* One operation of one kind. */
+/* An operation applied to a specific kind. */
 struct kind_operation {
     const struct operation *op;
     const struct openapi_kind *k;
-    const struct subresource *sub; /* or NULL */
+    const struct subresource *sub; /* The subresource, or NULL for the main resource. */
 };
 
 bool openapi_has_operations(enum operation_place place, uint32_t verbs);
-/* Puts the operations at one place as pairs of the open map, keyed by HTTP method. `sub` is the
- * subresource, or NULL. */
+/* Writes the operations for one form of URL path (`place`) into the open map, keyed by HTTP method. `sub` is the
+ * subresource, or NULL for the main resource. */
 void openapi_put_operations(struct spec *s, const struct openapi_kind *k,
                             enum operation_place place, const struct subresource *sub);
 
-/* The parts of one operation, as pairs of the open map. */
+/* These three functions write the parts of one operation as pairs of the open map. */
 void openapi_put_operation_name(struct spec *s, const struct kind_operation *o);
 void openapi_put_operation_request(struct spec *s, const struct kind_operation *o);
 void openapi_put_operation_responses(struct spec *s, const struct kind_operation *o);

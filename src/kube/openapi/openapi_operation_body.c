@@ -1,17 +1,17 @@
-/* Parameters, request bodies, media types and responses of an operation. */
+/* Writes the parameters, request body, media types and responses of an OpenAPI operation. */
 #include "kube/openapi/openapi_operation.h"
 
 #include "base/mem.h"
 #include "kube/openapi/openapi_paths.h"
 #include "kube/openapi/openapi_schema.h"
 
-/* Whether the response is a stream of text, not an object. */
+/* Returns whether the response is a text stream instead of an object. */
 static bool operation_is_text(const struct kind_operation *o)
 {
     return o->sub && strcmp(o->sub->name, "log") == 0;
 }
 
-/* Refers to the type of the kind or subresource, or of the kind's list. */
+/* Writes a reference to the type of the kind or subresource, or to the kind's list type if `list` is set. */
 static void operation_put_type(struct spec *s, const struct kind_operation *o, bool list)
 {
     buf_auto struct buf name = BUF_INIT;
@@ -42,7 +42,7 @@ static void operation_put_body_type(struct spec *s, const struct kind_operation 
     spec_end(s);
 }
 
-/* Whether DELETE responds with the deleted object instead of a Status. */
+/* Returns whether DELETE responds with the deleted object instead of a Status. */
 static bool operation_returns_deleted(const struct kind_operation *o)
 {
     return o->op->verb == VERB_DELETE && o->k->version->kind->delete_returns_object;
@@ -118,7 +118,7 @@ static void operation_put_body(struct spec *s, const struct kind_operation *o)
         spec_end(s);
         return;
     }
-    spec_map(s); /* an element of the parameters */
+    spec_map(s); /* In OpenAPI 2, the body is an element of the parameter list. */
     spec_put(s, "in", "body");
     spec_put(s, "name", "body");
     if (required) spec_put_bool(s, "required", true);

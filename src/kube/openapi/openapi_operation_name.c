@@ -1,9 +1,10 @@
-/* Description, tag and operationId of an operation. */
+/* Writes the description, tag and operationId of an OpenAPI operation. */
 #include "kube/openapi/openapi_operation.h"
 
 #include <ctype.h>
 
-/* "rbac.authorization.k8s.io" becomes RbacAuthorization, the core group Core. */
+/* Appends an API group in camel case. With `capital` set, "rbac.authorization.k8s.io" becomes RbacAuthorization, and
+ * the core group becomes Core. */
 static void operation_put_group(const char *group, bool capital, struct buf *out)
 {
     struct str rest = str_of(group[0] ? group : "core");

@@ -1,5 +1,5 @@
-/* Parameters of operations. Most are defined once and referenced. dryRun and fieldValidation are
- * inlined: kubectl looks for them in the operation itself and does not follow references. */
+/* Writes the parameters of OpenAPI operations. Most are defined once and then referenced. dryRun and fieldValidation
+ * are inlined, because kubectl looks for them in the operation itself and does not follow references. */
 #include "kube/openapi/openapi_paths.h"
 
 #include "base/mem.h"

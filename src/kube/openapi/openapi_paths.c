@@ -1,10 +1,10 @@
-/* The paths of a kind, with the operations at each. */
+/* Writes the URL paths of a kind, each with its operations. */
 #include "kube/openapi/openapi_paths.h"
 
 #include "base/mem.h"
 #include "kube/openapi/openapi_operation.h"
 
-/* The forms of path that a kind may have. */
+/* The forms of URL path that a kind may have. */
 static const struct path_form {
     enum operation_place place;
     bool watch, all_namespaces, named;

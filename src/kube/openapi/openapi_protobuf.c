@@ -1,4 +1,4 @@
-/* Encodes msgpack values as protobuf messages, as the tables in openapi_gnostic.c say. */
+/* Encodes msgpack values as protobuf messages according to the tables in openapi_gnostic.c. */
 #include "kube/openapi/openapi_protobuf.h"
 
 #include "kube/openapi/openapi_gnostic.h"
@@ -26,7 +26,7 @@ static void message_put_in(unsigned number, unsigned wrap, const struct message_
     wire_end(out, outer);
 }
 
-/* The list of named values is wrapped in a message of its own. */
+/* Encodes a map as a list of named values, which is wrapped in a separate message. */
 static void named_put(const struct message_field *f, struct mp map, struct buf *out)
 {
     size_t whole = wire_begin(out, f->number);

@@ -1,12 +1,12 @@
-/* Encodes an OpenAPI 2 document as gnostic's protobuf messages, which kubectl reads instead of
- * JSON. Internal to src/kube/openapi. */
+/* Encodes an OpenAPI 2 document as gnostic's protobuf messages, which kubectl reads instead of JSON. This header is
+ * internal to src/kube/openapi. */
 #ifndef LOGSHIP_KUBE_OPENAPI_OPENAPI_PROTOBUF_H
 #define LOGSHIP_KUBE_OPENAPI_OPENAPI_PROTOBUF_H
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
 
-/* Appends the message Document. Keys without a field in the messages are left out. */
+/* Appends the document as gnostic's message Document. Keys that have no protobuf field are omitted. */
 void openapi_put_protobuf(struct mp document, struct buf *out);
 
 #endif

@@ -28,8 +28,8 @@ void openapi_put_scalar(struct spec *s, unsigned scalar)
 }
 
 static const struct {
-    const char *name, *type, *format; /* type NULL: anything */
-    const char *also;                 /* in OpenAPI 3: another type that it may have */
+    const char *name, *type, *format; /* A NULL `type` allows any value. */
+    const char *also; /* A second type that the value may have. Only OpenAPI 3 lists it. */
     const char *description;
 } scalar_named[] = {
     {.name = "api.resource.Quantity",

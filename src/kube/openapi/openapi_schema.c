@@ -1,4 +1,4 @@
-/* Definitions of the built-in types, from the schema tables. */
+/* Writes the OpenAPI definitions of the built-in types from the schema tables. */
 #include "kube/openapi/openapi_schema.h"
 
 #include "base/mem.h"
@@ -41,8 +41,8 @@ static void schema_put_ref_to(struct spec *s, const char *type)
     spec_put_ref(s, name.data);
 }
 
-/* Puts a reference into the open map. `alone`: it is the only key there. OpenAPI 3 ignores other
- * keys beside $ref, so there the reference is wrapped in allOf. */
+/* Writes a reference into the open map. `alone` says that the map has no other keys. If it has others, OpenAPI 3 would
+ * ignore them next to $ref, so the reference is wrapped in allOf. */
 static void schema_put_reference(struct spec *s, const char *type, bool alone)
 {
     if (alone || !s->v3) {
@@ -57,7 +57,7 @@ static void schema_put_reference(struct spec *s, const char *type, bool alone)
     spec_end(s);
 }
 
-/* Puts the schema of one value: the field's own, or of an element if it is a list or a map. */
+/* Writes the schema of the field's value, or of one element if the field is a list or a map. */
 static void schema_put_value(struct spec *s, const struct field *f, bool alone)
 {
     if (f->type) {
@@ -75,7 +75,8 @@ static void schema_put_value(struct spec *s, const struct field *f, bool alone)
     }
 }
 
-/* How server-side apply treats the field. Without a type of its own, a list follows its patch strategy. */
+/* Writes the extensions that say how server-side apply merges the field. For a list without an explicit list type, the
+ * type is derived from its patch strategy. */
 static void schema_put_apply_type(struct spec *s, const struct field *f)
 {
     const char *type = f->list_type, *keys = f->list_keys;
@@ -115,7 +116,8 @@ static void schema_put_extensions(struct spec *s, const struct field *f)
                                         : "retainKeys");
 }
 
-/* Constant defaults and enums. Kubernetes leaves both out of version 2, for old clients. */
+/* Writes the field's constant default and its enum values. Kubernetes omits both from OpenAPI 2 for the sake of old
+ * clients. */
 static void schema_put_values(struct spec *s, const struct type *t, const struct field *f)
 {
     for (unsigned i = 0; i < t->default_count; i++) {
@@ -174,8 +176,8 @@ static bool schema_version_seen(const struct kind_version *v)
     return false;
 }
 
-/* DeleteOptions and WatchEvent are used with every group, so they are listed as a kind of each
- * group and version. Returns true for all types of apis.meta.v1. */
+/* DeleteOptions and WatchEvent are used with every API group, so they are listed as a kind of each group and version.
+ * Returns true for every type in apis.meta.v1, which needs no further handling. */
 static bool schema_put_common_gvk(struct spec *s, const struct type *t)
 {
     static const char *const in_each_group[] = {"DeleteOptions", "WatchEvent"};
@@ -198,7 +200,7 @@ static bool schema_put_common_gvk(struct spec *s, const struct type *t)
     return true;
 }
 
-/* Only types of kinds and of subresources (Scale, Binding) have a group, version and kind. */
+/* Only the types of kinds and of subresources, such as Scale and Binding, have a group, version and kind. */
 static void schema_put_gvk(struct spec *s, const struct type *t)
 {
     for (unsigned i = 0; i < schema_kind_count; i++) {

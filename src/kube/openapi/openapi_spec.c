@@ -10,7 +10,7 @@ static void spec_count(struct spec *s)
         s->entries++;
 }
 
-/* List elements are counted when they are put, pairs of a map when their key is put. */
+/* A list element is counted when its value is written, whereas a map pair is counted when its key is written. */
 static void spec_element(struct spec *s)
 {
     if (s->depth && !s->open[s->depth - 1].map) spec_count(s);

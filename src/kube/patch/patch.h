@@ -1,7 +1,8 @@
-/* Patches, as pure functions from documents to documents. The result is appended to `out` as
- * msgpack; on failure `out` is unchanged. E_INVALID: the patch itself is wrong. E_NOTFOUND: it does
- * not apply to this target, since a test failed or a path is missing. E_TOOBIG: it would take too
- * much work. */
+/* Applies JSON patches, merge patches and strategic merge patches to documents. These functions do no I/O. They append
+ * the result to `out` as msgpack, and leave `out` unchanged on failure.
+ *
+ * E_INVALID means that the patch itself is malformed. E_NOTFOUND means that it does not apply to this target, because a
+ * test failed or a path is missing. E_TOOBIG means that applying it would take too much work. */
 #ifndef LOGSHIP_KUBE_PATCH_PATCH_H
 #define LOGSHIP_KUBE_PATCH_PATCH_H
 
@@ -9,14 +10,15 @@
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
 
-/* JSON patch, RFC 6902. */
+/* Applies a JSON patch (RFC 6902). */
 int patch_json(struct mp target, struct mp operations, struct buf *out, struct error *err);
-/* Whether patch_json failed since the target has another value than a test wants. */
+/* Returns whether an error from patch_json means that a `test` operation found a different value in the target. */
 bool patch_failed_test(const struct error *err);
-/* JSON merge patch, RFC 7386. */
+/* Applies a JSON merge patch (RFC 7386). */
 int patch_merge(struct mp target, struct mp patch, struct buf *out, struct error *err);
-/* Kubernetes' strategic merge patch, by the patch strategies of the type's fields. Directives:
- * $patch (replace, delete, merge), $retainKeys, $setElementOrder/x, $deleteFromPrimitiveList/x. */
+/* Applies a Kubernetes strategic merge patch, using the patch strategies of the fields of `type`. The supported
+ * directives are $patch (replace, delete or merge), $retainKeys, $setElementOrder/FIELD and
+ * $deleteFromPrimitiveList/FIELD. */
 int patch_strategic(const struct type *type, struct mp target, struct mp patch, struct buf *out,
                     struct error *err);
 

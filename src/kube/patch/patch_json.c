@@ -1,7 +1,9 @@
-/* JSON patch, RFC 6902, with the deviations of Kubernetes: only `replace` and `test` take the root as
- * their path, `replace` may add a member to an object, `copy` of a missing member copies null, and a
- * negative array index counts from the end. Operations work on a tree (patch_tree.h), so that a
- * thousand of them cost one copy of the document and not a thousand. */
+/* Implements JSON patch (RFC 6902) with the same deviations as Kubernetes. Only `replace` and `test` accept the root as
+ * their path, `replace` may add a member to an object, `copy` of a missing member copies null, and a negative array
+ * index counts from the end.
+ *
+ * The operations work on a tree (patch_tree.h), so that the document is copied once per patch instead of once per
+ * operation. */
 #include "base/mem.h"
 #include "kube/patch/patch.h"
 #include "kube/patch/patch_tree.h"
@@ -10,9 +12,11 @@
 #include <assert.h>
 
 enum {
-    PATCH_OPERATIONS_MAX = 10000,   /* as in Kubernetes */
-    PATCH_COPY_MAX = JSON_BODY_MAX, /* bytes that all copy and move operations may write */
-    PATCH_WORK_MAX = 50000000,      /* members that all operations may visit */
+    PATCH_OPERATIONS_MAX = 10000, /* Kubernetes has the same limit. */
+    /* The total number of bytes that the copy and move operations of a patch may write. */
+    PATCH_COPY_MAX = JSON_BODY_MAX,
+    /* The total number of members that the operations of a patch may visit. */
+    PATCH_WORK_MAX = 50000000,
 };
 
 static const char test_failed[] = "test operation does not apply: testing value ";
@@ -25,15 +29,19 @@ struct json_patch {
     struct error *err;
 };
 
-/* The target of a JSON pointer. */
+/* The location that a JSON pointer refers to. */
 struct place {
     struct node *parent;
-    struct str key; /* in an object: the last step, unescaped; it points into `memory` */
-    int64_t at;     /* index of the member, or -1: none yet; in an array it may be the end */
+    /* The unescaped last component of the pointer, which is the key if the parent is an object. It points into
+     * `memory`. */
+    struct str key;
+    /* The index of the member, or -1 if it does not exist yet. In an array, it may be the position after the last
+     * element. */
+    int64_t at;
     struct buf memory;
 };
 
-/* Resolves ~0 and ~1; any other ~ stands for itself. */
+/* Unescapes ~0 and ~1 in one component of a JSON pointer. Any other ~ is kept as it is. */
 static void pointer_unescape(struct str step, struct buf *out)
 {
     buf_clear(out);
@@ -46,8 +54,8 @@ static void pointer_unescape(struct str step, struct buf *out)
     }
 }
 
-/* The index of an array's element, or of its end for new elements ("-" too). Negative steps count
- * from the end. -1: there is no such place. */
+/* Returns the array index that `step` names, or -1 if it is invalid or out of range. If `adds` is set, the position
+ * after the last element is also valid, and "-" names it. A negative index counts from the end. */
 static int64_t pointer_index(const struct node *array, struct str step, bool adds)
 {
     uint64_t index;
@@ -66,7 +74,7 @@ static int pointer_not_found(struct json_patch *p, struct str pointer)
                      STR_ARGS(pointer));
 }
 
-/* Goes one step down from n and fills `place`. */
+/* Resolves one component of a pointer within the node `n`, and fills in `place`. */
 static int pointer_step(struct json_patch *p, struct node *n, struct str step, struct str pointer,
                         bool adds, struct place *place)
 {
@@ -89,7 +97,8 @@ static struct node *place_node(const struct place *place)
     return there ? place->parent->links[place->at].node : NULL;
 }
 
-/* Text before the first slash is ignored. `adds`: the last step may name a new place. */
+/* Resolves a whole JSON pointer, ignoring any text before its first slash. If `adds` is set, the last component may
+ * name the position after the end of an array. */
 static int pointer_walk(struct json_patch *p, struct str pointer, bool adds, struct place *place)
 {
     struct str rest = pointer, step;
@@ -102,11 +111,11 @@ static int pointer_walk(struct json_patch *p, struct str pointer, bool adds, str
         if (rc) return rc;
         n = place_node(place);
     }
-    assert(place->parent); /* there was at least one step */
+    assert(place->parent); /* The loop has run at least once. */
     return 0;
 }
 
-/* A copy of a value; *out owns its bytes. */
+/* Copies a value into a new node, *out, which owns its bytes. */
 static int patch_copy_value(struct json_patch *p, const struct node *from, struct node **out)
 {
     buf_auto struct buf bytes = BUF_INIT;
@@ -130,7 +139,7 @@ static void place_put(const struct place *place, struct node *value)
         node_insert(place->parent, place->parent->count, place->key, value);
 }
 
-/* Takes ownership of `value`, also on failure. */
+/* Takes ownership of `value`, even on failure. */
 static int patch_add(struct json_patch *p, struct str path, struct node *value)
 {
     struct place place = {0};
@@ -179,7 +188,7 @@ static int patch_replace(struct json_patch *p, struct str path, struct node *val
     return rc;
 }
 
-/* A missing value equals null. */
+/* A `test` operation treats a missing value as equal to null. */
 static int patch_test(struct json_patch *p, struct str path, struct mp wanted)
 {
     struct place place = {0};

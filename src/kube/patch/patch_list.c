@@ -1,13 +1,11 @@
-/* Strategic merge of lists, by a merge key or as sets of scalars.
+/* Applies a strategic merge patch to a list, which is merged either by a merge key or as a set of scalars.
  *
- * An element is identified by the encoded value of its merge key, or in a set by its own. Elements
- * in the patch, or in $setElementOrder, take the order that they have there. The other elements,
- * which only the server knows, keep their places relative to the elements that were there
- * before.
+ * An element is identified by the encoded value of its merge key, or in a set by its own encoded value. Elements that
+ * appear in the patch or in $setElementOrder take the order that they have there. The remaining elements, which only
+ * the server knows, keep their positions relative to the elements that already existed.
  *
- * Where there was no list, or the patch replaces it, nothing is merged: each element of the patch
- * becomes one of the list, although several may have the same merge key, such as a port for TCP and
- * for UDP. */
+ * If the target has no list, or the patch replaces the list, nothing is merged. Every element of the patch then becomes
+ * an element of the list, even if several have the same merge key, such as one port number for both TCP and UDP. */
 #include "base/mem.h"
 #include "kube/patch/patch_strategic.h"
 #include "proto/codec/json.h"
@@ -15,24 +13,29 @@
 #include <assert.h>
 
 struct item {
-    struct str key;       /* p == NULL: none */
-    struct mp value;      /* the old value; MP_END: the element is new */
-    uint32_t first, last; /* indices of its patches; LOOKUP_NONE: none */
-    uint32_t rank;        /* in the patch's order; LOOKUP_NONE: not in it */
-    uint32_t place;       /* among the old elements; LOOKUP_NONE: the element is new */
+    struct str key;  /* The encoded merge key. It has p == NULL if the element has none. */
+    struct mp value; /* The old value, or MP_END if the element is new. */
+    /* The indices in `patches` of the first and last patch for this element, or LOOKUP_NONE if it has none. */
+    uint32_t first, last;
+    /* The position in the order that the patch prescribes, or LOOKUP_NONE if the patch does not mention the element. */
+    uint32_t rank;
+    /* The position among the old elements, or LOOKUP_NONE if the element is new. */
+    uint32_t place;
 };
 
 struct merge {
     const struct list_patch *list;
-    const char *merge_key; /* NULL: a set of scalars */
+    /* The name of the merge key, or NULL if the list is a set of scalars. */
+    const char *merge_key;
     struct item *items;
     uint32_t count, cap;
-    struct lookup known; /* key -> index in items */
-    struct lookup order; /* key -> rank */
-    struct mp *patches;  /* the patch's elements that are no directives */
-    uint32_t *next;      /* of each patch: the next one of the same item */
+    struct lookup known; /* Maps an element's key to its index in `items`. */
+    struct lookup order; /* Maps an element's key to its rank. */
+    struct mp *patches;  /* The elements of the patch that are not directives. */
+    /* For each entry of `patches`, the index of the next patch for the same item. */
+    uint32_t *next;
     uint32_t patch_count;
-    bool is_new; /* no element is merged with another */
+    bool is_new; /* The list is created or replaced, so no element is merged with another. */
     struct error *err;
 };
 
@@ -56,7 +59,8 @@ static void merge_add_item(struct merge *m, struct str key, struct mp value)
     lookup_add(&m->known, key, value);
 }
 
-/* An element of a new list needs no merge key, as nothing is merged with it. */
+/* Checks that the element has the merge key. Elements of a new list are exempt from this check, because nothing is
+ * merged with them. */
 static int merge_check_key(const struct merge *m, struct mp element)
 {
     if (!m->merge_key || merge_key_of(m, element).p) return 0;
@@ -79,7 +83,7 @@ static int merge_check_type(const struct merge *m, struct mp element)
     return 0;
 }
 
-/* Sorts the elements of the patch into deletions, a replacement, and patches. */
+/* Classifies each element of the patch as a deletion, a directive to replace the list, or a patch for one element. */
 static int merge_read_patch(struct merge *m, struct lookup *deleted)
 {
     struct mp patch = m->list->patch;
@@ -120,7 +124,7 @@ static void merge_read_target(struct merge *m, const struct lookup *deleted)
     }
 }
 
-/* Assigns each patch to the element that it names, or to a new one. */
+/* Assigns each patch to the existing element with the same key, or to a new element. */
 static void merge_place_patches(struct merge *m, const struct lookup *deleted)
 {
     for (uint32_t i = 0; i < m->patch_count; i++) {
@@ -142,8 +146,8 @@ static void merge_place_patches(struct merge *m, const struct lookup *deleted)
     }
 }
 
-/* The patch's elements must have the order of $setElementOrder, in which a key can appear several
- * times. */
+/* Checks that the elements of the patch follow the order of $setElementOrder, in which a key can appear more than
+ * once. */
 static int merge_check_order(const struct merge *m)
 {
     uint32_t at = 0;
@@ -202,8 +206,8 @@ static int merge_compare_rank(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* Writes the ranked elements by rank; each of the others goes before the first ranked element that
- * it preceded in the old list. */
+/* Writes the elements that the patch orders, sorted by rank. Each remaining element is written before the first ranked
+ * element that it preceded in the old list. */
 static int merge_put(struct merge *m, struct buf *out)
 {
     const struct item **ranked = mem_alloc(((size_t)m->count + 1) * sizeof(struct item *));

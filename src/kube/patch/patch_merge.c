@@ -1,4 +1,4 @@
-/* JSON merge patch, RFC 7386. */
+/* Implements JSON merge patch (RFC 7386). */
 #include "kube/patch/patch.h"
 #include "proto/codec/lookup.h"
 

@@ -1,5 +1,5 @@
-/* Strategic merge of maps. A new value is merged into nothing, which removes its directives and
- * nulls. */
+/* Applies a strategic merge patch to a map. A value that is new is merged into an empty target, which strips its
+ * directives and nulls. */
 #include "kube/patch/patch_strategic.h"
 
 #define ORDER_PREFIX  "$setElementOrder/"
@@ -31,7 +31,8 @@ static bool strategic_is_directive(struct str key)
 struct map_patch {
     struct shape shape;
     struct lookup changes, before;
-    struct lookup retained; /* the only keys that stay, if any_retained is set */
+    /* The keys from $retainKeys. If any_retained is set, all other keys are removed. */
+    struct lookup retained;
     bool any_retained, any_directive;
     struct error *err;
 };
@@ -78,14 +79,14 @@ static struct mp strategic_directive_for(const struct map_patch *m, const char *
     return lookup_get(&m->changes, name.data);
 }
 
-/* Writes the new value of one field, which the patch or a directive beside it changes. */
+/* Writes the new value of one field, applying the patch for the field and any directives that name it. */
 static int strategic_value(const struct map_patch *m, const struct list_patch *given,
                            struct str key, struct buf *out)
 {
     const struct field *f = given->field;
     bool list = given->patch.type == MP_ARRAY ||
                 (given->patch.type == MP_END && given->target.type == MP_ARRAY);
-    /* Directives also apply to lists of scalars that the patch would replace as a whole. */
+    /* Directives also apply to a list of scalars that a patch would normally replace as a whole. */
     bool directed = given->patch.type == MP_END && f && !f->type &&
                     (given->deleted.type == MP_ARRAY || given->order.type == MP_ARRAY);
     if (list && f && (f->patch_merge || directed)) return strategic_list(given, out, m->err);
@@ -127,9 +128,10 @@ static int strategic_put_all(const struct map_patch *m, struct buf *out)
     }
     for (uint32_t i = 0; i < m->changes.count && !rc; i++) {
         const struct lookup_member *new = &m->changes.items[i];
+        /* Only keys that are new are added here. A null or a delete directive for such a key has nothing to remove. */
         if (new->value.type == MP_NIL || strategic_is_directive(new->key) ||
             lookup_find(&m->before, new->key) != LOOKUP_NONE ||
-            mp_is(mp_get(new->value, "$patch"), "delete")) /* of what is not there */
+            mp_is(mp_get(new->value, "$patch"), "delete"))
             continue;
         rc = strategic_put(m, new->key, (struct mp){0}, new->value, out);
         pairs++;

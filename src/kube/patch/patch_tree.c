@@ -10,8 +10,8 @@ struct node *node_new(struct mp value)
     return n;
 }
 
-/* The recursion is bounded: inserted values are closed, and a path opens at most MP_DEPTH_MAX
- * levels (patch_json.c). */
+/* The recursion is bounded because inserted values are unopened nodes, and a path opens at most MP_DEPTH_MAX levels
+ * (patch_json.c). */
 void node_free(struct node *n)
 {
     if (!n) return;

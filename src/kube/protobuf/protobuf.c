@@ -1,4 +1,4 @@
-/* The envelope around protobuf bodies. */
+/* Unwraps the envelope around a protobuf body and finds the type of the object in it. */
 #include "kube/protobuf/protobuf.h"
 
 #include "base/mem.h"
@@ -8,7 +8,8 @@
 
 #include <limits.h>
 
-/* Bodies that are no kinds (options, scales, bindings) have a type by the same names. */
+/* Bodies that are not stored kinds, such as options, Scales and Bindings, are found by a type name that is built from
+ * their apiVersion and kind. */
 const struct type *protobuf_type(struct str api_version, struct str kind)
 {
     const struct kind_version *version;

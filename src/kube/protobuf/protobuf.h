@@ -1,7 +1,7 @@
-/* Protobuf bodies of Kubernetes: the magic "k8s\0", then an Unknown envelope with the object in it.
- * Requests are decoded to the same documents as JSON, answers are encoded, both by the field
- * numbers in the schema. Input is not trusted: depth and size are bounded, and every length is
- * checked. */
+/* Decodes and encodes Kubernetes protobuf bodies, which consist of the magic bytes "k8s\0" followed by a
+ * runtime.Unknown envelope that holds the object. Requests are decoded into the same documents as JSON requests, and
+ * responses are encoded from documents. Both directions use the field numbers in the schema. The input is untrusted, so
+ * its depth and size are bounded and every length is checked. */
 #ifndef LOGSHIP_KUBE_PROTOBUF_PROTOBUF_H
 #define LOGSHIP_KUBE_PROTOBUF_PROTOBUF_H
 
@@ -10,14 +10,15 @@
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
 
-/* Appends the object as msgpack, with apiVersion and kind. If `type` is NULL, the envelope's
- * apiVersion and kind say which one it is. On failure out is unchanged. */
+/* Decodes a body and appends the object as msgpack, including apiVersion and kind. If `type` is NULL, the apiVersion
+ * and kind in the envelope determine the type. On failure, `out` is unchanged. */
 int protobuf_decode(struct str bytes, const struct type *type, struct buf *out, struct error *err);
-/* Appends the envelope with the document, which must have apiVersion and kind: an object, a list,
- * or their metadata alone. False: protobuf has no message for it, as for custom kinds and
- * tables. */
+/* Encodes a document in its envelope and appends it. The document must have apiVersion and kind, and may be an object,
+ * a list, or the metadata-only form of either. Returns false if there is no protobuf message for it, as is the case for
+ * custom resources and Tables. */
 bool protobuf_encode(struct mp doc, struct buf *out);
-/* Appends the watch event {type, object} as a frame: the length in four bytes, then the message. */
+/* Appends the watch event {type, object} as a frame, which is a 4-byte length followed by the message. Returns false if
+ * there is no protobuf message for the object. */
 bool protobuf_encode_event(struct mp event, struct buf *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* Decodes fields that hold any JSON value; protobuf has a message of its own for each of them. */
+/* Decodes fields that hold an arbitrary JSON value. In protobuf, each type of such a field has a dedicated message. */
 #include "base/mem.h"
 #include "kube/protobuf/protobuf_internal.h"
 #include "kube/protobuf/protobuf_wire.h"
@@ -6,7 +6,7 @@
 #include "proto/codec/mp.h"
 
 static const struct {
-    const char *type; /* the last part of its name */
+    const char *type; /* The last component of the type's name. */
     enum any_form form;
 } any_forms[] = {
     {.type = "CustomResourceSubresourceStatus", .form = ANY_EMPTY},
@@ -38,7 +38,7 @@ static int any_schema(struct protobuf_decoder *d, const struct field *f, struct 
     return protobuf_put_message(d, protobuf_any_schema(f), message);
 }
 
-/* A list of texts or of schemas. */
+/* Decodes a repeated field into a list of strings if `texts` is set, and otherwise into a list of schemas. */
 static int any_list(struct protobuf_decoder *d, const struct field *f, struct str message,
                     unsigned number, bool texts)
 {
@@ -58,7 +58,7 @@ static int any_list(struct protobuf_decoder *d, const struct field *f, struct st
     return rc;
 }
 
-/* A schema, or the value that may replace it. */
+/* Decodes a union that holds either a schema or an alternative to it, which is a bool or a list. */
 static int any_union(struct protobuf_decoder *d, const struct field *f, enum any_form form,
                      struct str message)
 {

@@ -1,4 +1,4 @@
-/* Decodes messages, by the field numbers of their types. */
+/* Decodes protobuf messages into msgpack, using the field numbers in the schema. */
 #include "kube/protobuf/protobuf_internal.h"
 
 #include "base/map.h"
@@ -20,7 +20,7 @@ static void protobuf_time(struct protobuf_decoder *d, struct str message, bool m
     enum { NANOS = 1000 };
     char text[TIME_TEXT];
     int64_t s = protobuf_int(message, 1), ns = (int32_t)protobuf_int(message, 2);
-    const int64_t far = 253402300799; /* the end of the year 9999 */
+    const int64_t far = 253402300799; /* This is the end of the year 9999. */
     s = s > far ? far : s < -far ? -far : s;
     if (micro)
         time_format_us(s * 1000000 + ns / NANOS, text);
@@ -36,7 +36,7 @@ static void protobuf_bytes(struct protobuf_decoder *d, struct str bytes)
     mp_put_str(d->out, buf_str(&text));
 }
 
-/* Scalars that are messages in protobuf. */
+/* Decodes a value that is a scalar in JSON but a message in protobuf. */
 static int protobuf_wrapped(struct protobuf_decoder *d, const struct field *f, struct str message)
 {
     struct str text;
@@ -105,8 +105,8 @@ static int protobuf_value(struct protobuf_decoder *d, const struct field *f, con
     }
 }
 
-/* Go's protobuf encoder writes plain fields even if they are zero; its JSON encoder leaves them
- * out unless they are required. */
+/* Returns whether the field is treated as absent. Go's protobuf encoder writes plain fields even if they are zero,
+ * whereas its JSON encoder omits them unless they are required. */
 static bool protobuf_absent(const struct field *f, const struct wire *w)
 {
     bool time = f->scalar == SCALAR_TIME || f->scalar == SCALAR_MICROTIME;
@@ -138,7 +138,7 @@ static int protobuf_pair(struct protobuf_decoder *d, const struct field *f, stru
     return protobuf_value(d, f, &value);
 }
 
-/* The entries are messages {key, value}. Of equal keys the last one counts. */
+/* Decodes a map, whose entries are messages {key, value}. If a key is repeated, the last entry wins. */
 static int protobuf_map(struct protobuf_decoder *d, const struct field *f, struct str message)
 {
     struct map last = {0};

@@ -1,4 +1,4 @@
-/* Encodes documents; protobuf_decode.c is the opposite direction. */
+/* Encodes documents as protobuf messages. protobuf_decode.c handles the opposite direction. */
 #include "kube/protobuf/protobuf.h"
 #include "kube/protobuf/protobuf_internal.h"
 #include "kube/protobuf/protobuf_wire.h"
@@ -33,7 +33,7 @@ static void encode_int_or_string(struct mp v, struct buf *out)
     wire_put_text(out, 3, mp_str(v));
 }
 
-/* A list of texts or of schemas. */
+/* Encodes a list of strings or of schemas as a repeated field. */
 static void encode_any_list(unsigned number, const struct type *schema, struct mp list,
                             struct buf *out)
 {
@@ -62,7 +62,7 @@ static void encode_any(const struct field *f, struct mp v, struct buf *out)
     }
 }
 
-/* Scalars that are messages in protobuf. */
+/* Encodes a value that is a scalar in JSON but a message in protobuf. */
 static void encode_wrapped(const struct field *f, struct mp v, struct buf *out)
 {
     if (f->scalar == SCALAR_TIME || f->scalar == SCALAR_MICROTIME)
@@ -126,7 +126,8 @@ static void encode_field(const struct field *f, struct mp v, struct buf *out)
     }
 }
 
-/* Does the document have the field, and is it in the messages `around`? */
+/* Returns whether the document has the field, and the field is inside the wrapper messages that `around` names. If so,
+ * *value is set to the field's value. */
 static bool encode_has(const struct field *f, struct mp doc, unsigned mask, unsigned around,
                        struct mp *value)
 {
@@ -135,8 +136,9 @@ static bool encode_has(const struct field *f, struct mp doc, unsigned mask, unsi
     return value->type != MP_END && value->type != MP_NIL;
 }
 
-/* Fields that only protobuf wraps in another message are written together, where the first is.
- * `around`: in which `depth` such messages, as in proto_outer. */
+/* Some fields are wrapped in a message that exists only in protobuf. The fields of one wrapper are written together, at
+ * the position of the first of them. `around` holds the field numbers of the `depth` enclosing wrappers, encoded as in
+ * proto_outer. */
 static void encode_fields(const struct type *type, struct mp doc, unsigned around, unsigned depth,
                           struct buf *out)
 {
@@ -165,7 +167,7 @@ static void encode_message(const struct type *type, struct mp doc, struct buf *o
     encode_fields(type, doc, 0, 0, out);
 }
 
-/* `type` NULL: the metadata alone. */
+/* If `type` is NULL, only the object's metadata is encoded. */
 static void encode_object(const struct type *type, struct mp doc, struct buf *out)
 {
     if (type)

@@ -1,4 +1,4 @@
-/* Reading of the wire format. */
+/* Reads the protobuf wire format. */
 #include "kube/protobuf/protobuf_wire.h"
 
 static bool wire_varint(struct str *rest, uint64_t *out)
@@ -44,7 +44,7 @@ bool wire_next(struct str *rest, struct wire *out)
         rest->n -= out->value;
         return true;
     default:
-        return false; /* groups, which are long deprecated */
+        return false; /* The long-deprecated group types are not supported. */
     }
 }
 

@@ -1,4 +1,4 @@
-/* Writing of the wire format. */
+/* Writes the protobuf wire format. */
 #include "kube/protobuf/protobuf_wire.h"
 
 static void wire_put_varint(struct buf *out, uint64_t value)
@@ -44,7 +44,8 @@ void wire_put_double(struct buf *out, unsigned number, struct mp v)
 {
     double d = v.type == MP_DOUBLE ? v.d : v.type == MP_UINT ? (double)v.u : (double)mp_i64(v, 0);
     char bytes[sizeof d];
-    memcpy(bytes, &d, sizeof d); /* the wire format is little-endian, as the machine */
+    /* This assumes that the machine is little-endian, like the wire format. */
+    memcpy(bytes, &d, sizeof d);
     wire_put_tag(out, number, WIRE_FIXED64);
     buf_append(out, bytes, sizeof bytes);
 }

@@ -10,7 +10,7 @@ bool affinity_selects(struct mp node_selector, const struct object *node)
     return true;
 }
 
-/* Gt and Lt compare integers: the label's, and the only one of the values. */
+/* Gt and Lt compare the label's value with the single item of `values`, both as integers. */
 static bool compares(struct mp values, struct str label, bool greater)
 {
     int64_t have, bound;
@@ -20,8 +20,7 @@ static bool compares(struct mp values, struct str label, bool greater)
     return greater ? have > bound : have < bound;
 }
 
-/* One expression about a label or field that may be missing. An unknown operator matches
- * nothing. */
+/* Evaluates one expression against a label or field, which may be missing. An unknown operator matches nothing. */
 static bool expression_holds(struct mp expression, bool present, struct str text)
 {
     struct mp op = mp_get(expression, "operator"), values = mp_get(expression, "values");
@@ -34,7 +33,7 @@ static bool expression_holds(struct mp expression, bool present, struct str text
     return false;
 }
 
-/* Of a node's fields only the name can be matched, and only by In and NotIn. */
+/* The only node field that can be matched is the name, and only with In and NotIn. */
 static bool field_holds(struct mp expression, const struct object *node)
 {
     struct mp op = mp_get(expression, "operator");
@@ -43,7 +42,7 @@ static bool field_holds(struct mp expression, const struct object *node)
     return expression_holds(expression, true, object_name(node));
 }
 
-/* All of a term must hold; an empty term matches nothing. */
+/* A term matches if all of its requirements hold. An empty term matches nothing. */
 static bool term_matches(struct mp term, const struct object *node)
 {
     struct mp expressions = mp_get(term, "matchExpressions"), fields = mp_get(term, "matchFields");

@@ -1,19 +1,21 @@
-/* Which nodes a pod requires by their labels or name, and which it prefers. Pure. */
+/* Evaluates a pod's node selector and node affinity, which say which nodes it requires by label or name, and which
+ * nodes it prefers. These functions do no I/O. */
 #ifndef LOGSHIP_KUBE_SELECTOR_AFFINITY_H
 #define LOGSHIP_KUBE_SELECTOR_AFFINITY_H
 
 #include "proto/object/object.h"
 
-/* spec.nodeSelector: the node has every label, with this value. */
+/* Returns whether the node has every label in a pod's spec.nodeSelector, each with the given value. */
 bool affinity_selects(struct mp node_selector, const struct object *node);
-/* A NodeSelector {nodeSelectorTerms}: the node matches one of them. */
+/* Returns whether the node matches at least one of the nodeSelectorTerms of a NodeSelector. */
 bool affinity_has_term(struct mp node_selector, const struct object *node);
-/* spec.affinity.nodeAffinity, the required part; absent allows every node. */
+/* Returns whether the node satisfies the required part of spec.affinity.nodeAffinity. If that part is absent, every
+ * node is allowed. */
 bool affinity_allows(struct mp node_affinity, const struct object *node);
-/* The name that every term of the required part demands by matchFields: pods of daemon sets are made
- * for one node. Empty: there is none. */
+/* Returns the one node name that every required term of the node affinity demands through matchFields, which is how a
+ * DaemonSet pod is tied to its node. Returns an empty string if there is no such name. */
 struct str affinity_only_node(struct mp node_affinity);
-/* The preferred part: the sum of the weights of the terms that match. */
+/* Returns the sum of the weights of the preferred terms of the node affinity that the node matches. */
 int64_t affinity_weight(struct mp node_affinity, const struct object *node);
 
 #endif

@@ -18,12 +18,12 @@ enum field_source {
 };
 
 struct field_row {
-    const char *kind; /* key; NULL: every kind */
+    const char *kind; /* The key of the kind, or NULL if every kind has this field. */
     const char *field;
     enum field_source from;
-    const char *path;     /* within body or status */
-    const char *missing;  /* the default value */
-    const char *fallback; /* another path, for objects without a value at `path`; or NULL */
+    const char *path;     /* The path of the value within the body or the status. */
+    const char *missing;  /* The value that is assumed if the field is missing. */
+    const char *fallback; /* The path to use for objects without a value at `path`, or NULL. */
 };
 
 static const struct field_row field_rows[] = {
@@ -105,7 +105,7 @@ static const struct field_row field_rows[] = {
      .path = "reportingComponent",
      .missing = ""},
     {.kind = "events", .field = "type", .from = FROM_BODY, .path = "type", .missing = ""},
-    /* The names in the group events.k8s.io: */
+    /* These are the names of the same fields in the group events.k8s.io. */
     {.kind = "events",
      .field = "regarding.kind",
      .from = FROM_BODY,
@@ -197,25 +197,25 @@ static const struct field_row field_rows[] = {
      .from = FROM_STATUS,
      .path = "succeeded",
      .missing = "0"},
-    /* Not in Kubernetes: the node that has the volume's directory. */
+    /* This field is a Logship extension. It selects by the node that holds the volume's directory. */
     {.kind = "persistentvolumes", .field = LOCAL_PATH_NODE, .from = FROM_VOLUME, .missing = ""},
 };
 
 struct field_term {
     struct field_row row;
-    struct str value; /* unescaped, in text */
-    bool negated;     /* != */
+    struct str value; /* The unescaped value, which points into the selector's `text`. */
+    bool negated;     /* The operator is !=. */
 };
 
 struct field_selector {
     char *text;
     struct field_term *terms;
     size_t count, cap;
-    field_default_fn *find_default; /* or NULL */
+    field_default_fn *find_default; /* The callback that looks up schema defaults, or NULL. */
     const void *schema;
 };
 
-/* `field` ends with a NUL and lives as long as the row. */
+/* `field` must be NUL-terminated and must outlive *out, which may point to it. */
 static bool field_find(const struct kind *kind, const char *const *own, const char *field,
                        struct field_row *out)
 {
@@ -230,7 +230,7 @@ static bool field_find(const struct kind *kind, const char *const *own, const ch
     return false;
 }
 
-/* Kubernetes has another text for kinds that offer only the two fields that all kinds have. */
+/* Kubernetes uses a different error message for kinds that support only metadata.name and metadata.namespace. */
 static int field_unknown(const struct kind *kind, struct str field, struct error *err)
 {
     bool own = kind->custom;
@@ -245,7 +245,7 @@ static int field_unknown(const struct kind *kind, struct str field, struct error
                      (int)field.n, field.p);
 }
 
-/* Cuts the next term off, up to a comma without a backslash before it. */
+/* Consumes and returns the next term, which ends at the first comma that is not escaped by a backslash. */
 static struct str field_cut(char **rest, char *end)
 {
     char *p = *rest;
@@ -255,7 +255,7 @@ static struct str field_cut(char **rest, char *end)
     return term;
 }
 
-/* Resolves \\ \, and \= in place. */
+/* Unescapes backslashes, commas and equals signs in place. */
 static int field_unescape(char *p, size_t n, struct str *out, struct error *err)
 {
     size_t kept = 0;
@@ -345,7 +345,8 @@ static struct mp field_value(const struct field_row *row, const struct object *o
     return row->fallback && !mp_str(v).n ? doc_path(o->body, row->fallback) : v;
 }
 
-/* A custom kind with a status subresource keeps its status apart. */
+/* The status of a custom resource with a status subresource is stored separately from the body, so both are
+ * searched. */
 static struct mp field_custom_value(const struct field_selector *s, const char *path,
                                     const struct object *o)
 {

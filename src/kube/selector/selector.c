@@ -1,4 +1,4 @@
-/* Compiled label selectors: building, matching, writing. Parsing is in selector_parse.c. */
+/* Builds, matches and formats compiled label selectors. The parser is in selector_parse.c. */
 #include "base/mem.h"
 #include "kube/selector/selector_internal.h"
 #include "proto/scalar/names.h"
@@ -153,7 +153,7 @@ static int compare_keys(const void *a, const void *b)
                              *y = *(const struct requirement *const *)b;
     int order = str_cmp(x->key, y->key);
     if (order) return order;
-    return x < y ? -1 : x > y; /* equal keys keep their order */
+    return x < y ? -1 : x > y; /* Equal keys keep their original order. */
 }
 
 void selector_format(const struct selector *s, struct buf *out)

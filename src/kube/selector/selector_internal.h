@@ -1,4 +1,4 @@
-/* The parts of a compiled label selector. */
+/* The internal representation of a compiled label selector. */
 #ifndef LOGSHIP_KUBE_SELECTOR_SELECTOR_INTERNAL_H
 #define LOGSHIP_KUBE_SELECTOR_SELECTOR_INTERNAL_H
 
@@ -19,24 +19,25 @@ enum selector_op {
 struct requirement {
     struct str key;
     enum selector_op op;
-    struct str *values; /* sorted, each once */
+    struct str *values; /* The values, sorted and without duplicates. */
     size_t count, cap;
-    int64_t number; /* the operand of OP_GREATER and OP_LESS */
+    int64_t number; /* The operand of OP_GREATER and OP_LESS. */
 };
 
 struct selector {
-    char *text;   /* keys and values point into it */
-    bool nothing; /* matches no labels, whatever the requirements are */
+    char *text;   /* A copy of the selector's source, into which all keys and values point. */
+    bool nothing; /* The selector matches nothing, regardless of its requirements. */
     struct requirement *items;
     size_t count, cap;
 };
 
-struct selector *selector_new(struct str text); /* copies the text */
-/* Adds a requirement without values; the selector owns it. */
+/* Creates an empty selector with a copy of `text`. */
+struct selector *selector_new(struct str text);
+/* Adds and returns a requirement without values. The selector owns it. */
 struct requirement *selector_add(struct selector *s, struct str key, enum selector_op op);
 void requirement_add(struct requirement *r, struct str value);
-/* Checks key and values by the rules of labels, and how many values the operator needs. Sorts the
- * values. */
+/* Checks that the key and the values are valid for labels, and that the operator has the right number of values. It
+ * also sorts the values. */
 int requirement_check(struct requirement *r, struct error *err);
 
 #endif

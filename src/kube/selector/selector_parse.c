@@ -1,4 +1,4 @@
-/* Parses label selectors from text and from documents, with the error texts of apimachinery. */
+/* Parses label selectors from strings and from documents, with the same error messages as Kubernetes' apimachinery. */
 #include "base/mem.h"
 #include "kube/selector/selector_internal.h"
 #include "kube/selector/selector_token.h"
@@ -9,7 +9,7 @@ struct parser {
     struct error *err;
 };
 
-/* Elsewhere than in the place of an operator, `in` and `notin` are names. */
+/* `in` and `notin` are keywords only where an operator is expected. Everywhere else they are ordinary names. */
 static struct token parser_next(struct parser *p, bool operators)
 {
     struct token t = token_next(&p->rest);
@@ -28,7 +28,8 @@ static int parser_unexpected(struct parser *p, struct token t, const char *expec
     return error_set(p->err, E_INVALID, "found '%.*s', expected: %s", STR_ARGS(t.text), expected);
 }
 
-/* Reads the values up to ")". "()" and a missing value, as in "(a,)", stand for the empty value. */
+/* Reads the values up to the closing parenthesis. An empty list, "()", and an omitted value, as in "(a,)", both stand
+ * for the empty string. */
 static int parser_list(struct parser *p, struct requirement *r)
 {
     struct token t = parser_next(p, false);
@@ -153,7 +154,7 @@ int selector_parse(struct str text, struct selector **out, struct error *err)
     return rc;
 }
 
-/* The selector copies the document, because its keys and values point into it. */
+/* The selector keeps a copy of the document, because the selector's keys and values point into those bytes. */
 static struct selector *selector_of_doc(struct mp doc, struct mp *copy)
 {
     struct selector *s = selector_new(doc.raw);

@@ -40,7 +40,7 @@ struct token token_next(struct str *rest)
     while (rest->n && token_is_space(rest->p[0])) *rest = (struct str){rest->p + 1, rest->n - 1};
     if (!rest->n) return (struct token){TOKEN_END, {"", 0}};
     if (token_is_special(rest->p[0])) {
-        /* Two characters if they form an operator, else one. */
+        /* The token is two characters long if they form an operator, and otherwise one character. */
         struct str pair = {rest->p, 2};
         bool two = rest->n > 1 && token_of_special(pair) != TOKEN_BAD;
         return token_cut(rest, two ? 2 : 1, token_of_special((struct str){rest->p, two ? 2 : 1}));

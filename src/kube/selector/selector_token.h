@@ -1,4 +1,4 @@
-/* The tokens of a label selector. Private to selector*.c. */
+/* The tokenizer for label selectors. This header is private to selector*.c. */
 #ifndef LOGSHIP_KUBE_SELECTOR_SELECTOR_TOKEN_H
 #define LOGSHIP_KUBE_SELECTOR_SELECTOR_TOKEN_H
 
@@ -6,7 +6,7 @@
 
 enum token_type {
     TOKEN_END,
-    TOKEN_NAME, /* keys and values */
+    TOKEN_NAME, /* A label key or value. */
     TOKEN_IN,
     TOKEN_NOTIN,
     TOKEN_NOT,
@@ -18,7 +18,7 @@ enum token_type {
     TOKEN_COMMA,
     TOKEN_OPEN,
     TOKEN_CLOSE,
-    TOKEN_BAD, /* special characters that form no operator */
+    TOKEN_BAD, /* Special characters that do not form an operator. */
 };
 
 struct token {
@@ -26,7 +26,7 @@ struct token {
     struct str text;
 };
 
-/* Cuts the next token off the front of *rest. */
+/* Returns the next token and removes it from the front of *rest. */
 struct token token_next(struct str *rest);
 
 #endif

@@ -6,7 +6,7 @@ static bool tolerates(struct mp toleration, struct str key, struct str value, st
     struct str wanted = mp_str(mp_get(toleration, "key"));
     if (effect.n && !str_eq(effect, taint)) return false;
     bool exists = mp_is(mp_get(toleration, "operator"), "Exists");
-    if (!wanted.n) return exists; /* Exists without a key tolerates everything */
+    if (!wanted.n) return exists; /* Exists without a key matches every taint key. */
     if (!str_eq(wanted, key)) return false;
     return exists || str_eq(mp_str(mp_get(toleration, "value")), value);
 }

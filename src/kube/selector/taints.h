@@ -1,21 +1,21 @@
-/* Taints keep pods away from a node unless they tolerate them. Pure. */
+/* Matches the taints of a node against the tolerations of a pod. A taint keeps away all pods that do not tolerate it.
+ * These functions do no I/O. */
 #ifndef LOGSHIP_KUBE_SELECTOR_TAINTS_H
 #define LOGSHIP_KUBE_SELECTOR_TAINTS_H
 
 #include "proto/codec/mp.h"
 
-/* Whether this toleration is for this taint. */
 bool toleration_matches(struct mp toleration, struct mp taint);
-/* Whether the tolerations tolerate this taint. */
+/* Returns whether any of the tolerations matches the taint. */
 bool taints_tolerated(struct mp tolerations, struct mp taint);
-/* The first taint (NoSchedule, NoExecute) that is not tolerated, or MP_END. */
+/* Returns the first NoSchedule or NoExecute taint that is not tolerated, or MP_END if there is none. */
 struct mp taints_repelling(struct mp taints, struct mp tolerations);
-/* How many PreferNoSchedule taints are not tolerated. */
+/* Returns the number of PreferNoSchedule taints that are not tolerated. */
 unsigned taints_to_avoid(struct mp taints, struct mp tolerations);
-/* Whether the pod may run on a cordoned node. */
+/* Returns whether a pod with these tolerations may be scheduled on a cordoned node. */
 bool taints_tolerate_cordon(struct mp tolerations);
-/* Whether it may run on a node that is not ready, or does not answer: even before the node has its
- * taint. */
+/* Returns whether a pod with these tolerations may be scheduled on a node that is not ready, or on an unreachable one
+ * if `unreachable` is set. This works even before the node has received the corresponding taint. */
 bool taints_tolerate_unready(struct mp tolerations, bool unreachable);
 
 #endif

@@ -3,8 +3,8 @@
 #include "base/mem.h"
 #include "proto/codec/lookup.h"
 
-/* What identifies an item of a list of type map; empty if it lacks a key. The document has its
- * defaults already. `joined` holds the text if there are several keys. */
+/* Returns the bytes that identify an item in a list of type map, or an empty string if the item lacks one of the keys.
+ * Defaults have already been applied to the document. If there are several keys, the result is stored in `joined`. */
 static struct str item_key(struct mp keys, struct mp item, struct buf *joined)
 {
     if (keys.count == 1) return mp_get_str(item, mp_str(mp_at(keys, 0))).raw;

@@ -1,21 +1,24 @@
-/* The values that an object had before an update, found along its schema: a field by its name, an
- * item of a list of type map by its keys. An item of any other list has no value before. Pure. */
+/* Finds the value that each part of an object had before an update, guided by the object's schema. A field is matched
+ * by its name, and an item of a list with x-kubernetes-list-type "map" by its keys. Items of any other list have no
+ * previous value. These functions do no I/O. */
 #ifndef LOGSHIP_KUBE_STRUCTURAL_PREVIOUS_H
 #define LOGSHIP_KUBE_STRUCTURAL_PREVIOUS_H
 
 #include "base/map.h"
 #include "kube/structural/structural.h"
 
-/* The parts of one map or list. */
+/* An index of the fields or items that one map or list had before the update. */
 struct previous {
     const struct structural *schema;
     struct map parts;
     struct arena *memory;
 };
 
-/* `old`: the map or list before the update, MP_END if there was none. */
+/* Builds the index from `old`, the map or list before the update, or MP_END if there was none. Free it with
+ * previous_end. */
 void previous_begin(struct previous *p, const struct structural *schema, struct mp old);
-/* The value before of the part at which the iterator over the new map or list stands; or MP_END. */
+/* Returns the previous value of the field or item at `part`, an iterator over the new map or list. Returns MP_END if
+ * there was none. */
 struct mp previous_of(const struct previous *p, const struct mp_iter *part);
 void previous_end(struct previous *p);
 

@@ -1,4 +1,4 @@
-/* RE2 behind C functions. RE2 throws no exceptions. */
+/* Wraps RE2 in C functions. RE2 does not throw exceptions. */
 #include <re2/re2.h>
 
 #include <new>
@@ -20,7 +20,7 @@ int regex_compile(struct str pattern, struct regex **out, struct error *err)
         *out = reinterpret_cast<struct regex *>(re);
         return 0;
     }
-    /* RE2 says "missing ): (a". */
+    /* RE2's message has the form "missing ): (a", so it is split and reformatted to match Go's. */
     std::string part = re->error_arg(), kind = re->error();
     if (!part.empty() && kind.size() > part.size() + 2) kind.resize(kind.size() - part.size() - 2);
     int rc =

@@ -1,6 +1,6 @@
-/* Regular expressions with Go's syntax (RE2). Matching takes time linear in the text and bounded
- * memory, so patterns may come from clients. Patterns are not anchored, as in JSON schemas. Any
- * thread may use a compiled pattern. */
+/* Regular expressions with Go's syntax (RE2). Matching takes bounded memory and time linear in the length of the text,
+ * so patterns may come from clients. As in JSON Schema, patterns are not anchored. Any thread may use a compiled
+ * pattern. */
 #ifndef LOGSHIP_KUBE_STRUCTURAL_REGEX_H
 #define LOGSHIP_KUBE_STRUCTURAL_REGEX_H
 
@@ -12,16 +12,21 @@
 
 struct regex;
 
-/* Fails with E_INVALID and Go's text: "error parsing regexp: missing ): `(a`". */
+/* Compiles a pattern. On failure, it returns E_INVALID with a message in Go's format, such as "error parsing regexp:
+ * missing ): `(a`". */
 int regex_compile(struct str pattern, struct regex **out, struct error *err);
-void regex_free(void *regex); /* takes a struct regex or NULL; the type fits arena_on_free */
+/* Frees a struct regex, which may be NULL. The parameter is a void pointer so that the function can be passed to
+ * arena_on_free. */
+void regex_free(void *regex);
 bool regex_matches(const struct regex *r, struct str text);
-/* The first and leftmost match from the byte `at` on; it points into the text. */
+/* Finds the leftmost match that starts at or after the byte offset `at`. Returns false if there is none. *out points
+ * into `text`. */
 bool regex_find(const struct regex *r, struct str text, size_t at, struct str *out);
 
-/* Most searches take a nanosecond for a byte. But where RE2's automaton grows too large, it gives that up, and
- * each byte may then cost as much as the pattern has instructions, which `(a{1,30}){1,30}` has two thousand
- * of. This is that worst case for a text of n bytes, in steps of up to 0.5 us. Callers count them as work. */
+/* Returns the worst-case cost of matching a text of `n` bytes, in steps of up to 0.5 microseconds, which callers charge
+ * to their work limit. Most searches take about a nanosecond per byte. But if RE2's automaton grows too large, RE2
+ * abandons it, and the cost per byte can then be proportional to the number of instructions in the pattern. For
+ * example, `(a{1,30}){1,30}` has about two thousand instructions. */
 uint64_t regex_worst_steps(const struct regex *r, size_t n);
 
 #endif

@@ -1,11 +1,10 @@
-/* Structural schemas: the OpenAPI schemas in CustomResourceDefinitions, compiled once and then
+/* Structural schemas, which are the OpenAPI schemas in CustomResourceDefinitions. A schema is compiled once and then
  * applied to documents.
  *
- * Validation has checked that the schema is structural, but compiling does not rely on that: it
- * reports or ignores what it does not understand. The depth of a schema is bounded by that of
- * documents, patterns run in linear time, and a node is visited once for each value that it
- * describes. A compiled schema lives in the arena and points into the document that it was compiled
- * from. Any thread may read it. */
+ * Validation has checked that the schema is structural, but the compiler does not rely on that, and reports or ignores
+ * anything it does not understand. The depth of a schema is bounded by the maximum depth of documents, patterns match
+ * in linear time, and a schema node is visited once for each value that it describes. A compiled schema lives in its
+ * arena and points into the document that it was compiled from. Any thread may read it. */
 #ifndef LOGSHIP_KUBE_STRUCTURAL_STRUCTURAL_H
 #define LOGSHIP_KUBE_STRUCTURAL_STRUCTURAL_H
 
@@ -17,7 +16,8 @@ struct regex;
 struct structural;
 
 enum structural_type {
-    /* No type is given: within anyOf and the like, or with x-kubernetes-preserve-unknown-fields. */
+    /* The schema has no type, which is allowed inside anyOf and similar keywords, and with
+     * x-kubernetes-preserve-unknown-fields. */
     STRUCTURAL_ANY,
     STRUCTURAL_OBJECT,
     STRUCTURAL_ARRAY,
@@ -28,7 +28,7 @@ enum structural_type {
     STRUCTURAL_INT_OR_STRING,
 };
 
-/* The formats of numbers that limit their range. */
+/* The numeric formats (int32 and float) that limit the range of a value. */
 enum structural_width { STRUCTURAL_WIDEST, STRUCTURAL_INT32, STRUCTURAL_FLOAT };
 
 enum structural_list { STRUCTURAL_ATOMIC, STRUCTURAL_SET, STRUCTURAL_MAP };
@@ -44,17 +44,20 @@ struct structural_subschemas {
     uint32_t count;
 };
 
-/* Restrictions of a value beyond its type. */
+/* The constraints on a value in addition to its type. */
 struct structural_rules {
-    struct mp enum_values;         /* the array `enum` */
-    const struct str *enum_sorted; /* the encoded values of that array, sorted */
-    struct mp required;            /* names */
+    struct mp enum_values; /* The array of allowed values from the keyword `enum`. */
+    /* The encoded items of enum_values, sorted by their bytes. */
+    const struct str *enum_sorted;
+    struct mp required; /* The names of the required fields. */
     const struct regex *pattern;
     struct str pattern_text;
     const struct structural_format *format;
-    double minimum, maximum, multiple_of; /* multiple_of: 0 is none; the others see has_ below */
+    /* `minimum` and `maximum` are valid only if has_minimum and has_maximum are set. multiple_of is 0 if it is not
+     * set. */
+    double minimum, maximum, multiple_of;
     bool has_minimum, has_maximum, exclusive_minimum, exclusive_maximum, unique_items;
-    /* -1: no limit */
+    /* Each of these limits is -1 if it is not set. */
     int64_t min_length, max_length, min_items, max_items, min_properties, max_properties;
     struct structural_subschemas all_of, any_of, one_of;
     const struct structural * not ;
@@ -64,46 +67,52 @@ struct structural {
     enum structural_type type;
     enum structural_width width;
     bool nullable;
-    bool preserve_unknown; /* x-kubernetes-preserve-unknown-fields: pruning keeps them */
-    bool embedded; /* x-kubernetes-embedded-resource: has its own apiVersion, kind and metadata */
-    bool additional_any; /* additionalProperties: true */
+    /* x-kubernetes-preserve-unknown-fields is set, so pruning keeps unknown fields. */
+    bool preserve_unknown;
+    /* x-kubernetes-embedded-resource is set, so the value has its own apiVersion, kind and metadata. */
+    bool embedded;
+    bool additional_any; /* The schema has `additionalProperties: true`. */
     bool map_atomic;
     enum structural_list list;
-    struct mp list_keys;     /* names */
-    struct mp default_value; /* or MP_END */
-    bool has_defaults;       /* here or in a nested schema */
-    bool has_int_or_string;  /* x-kubernetes-int-or-string, here or in a nested schema */
+    struct mp list_keys;     /* The field names in x-kubernetes-list-map-keys. */
+    struct mp default_value; /* The default value, or MP_END if there is none. */
+    bool has_defaults;       /* This schema or a nested one has a default. */
+    bool has_int_or_string;  /* This schema or a nested one has x-kubernetes-int-or-string. */
     uint32_t property_count;
-    const struct structural_property *properties; /* sorted by name */
-    const struct structural *additional;          /* of the fields not in `properties`, or NULL */
+    const struct structural_property *properties; /* The properties, sorted by name. */
+    /* The schema of the fields that are not in `properties`, or NULL if there is none. */
+    const struct structural *additional;
     const struct structural *items;
-    const struct structural_rules *rules; /* NULL: none */
+    /* The constraints on the value, or NULL if there are none. */
+    const struct structural_rules *rules;
 };
 
-/* E_INVALID: a pattern does not compile, or the schema is too deep. Without a schema (MP_END) the
- * result keeps all fields and checks nothing. */
+/* Compiles a schema. Returns E_INVALID if, for example, a pattern does not compile or the schema is nested too deeply.
+ * If `schema` is MP_END, the result describes an object that keeps all its fields and has no constraints. */
 int structural_compile(struct arena *memory, struct mp schema, const struct structural **out,
                        struct error *err);
-/* The property of this name, or NULL. */
+/* Returns the property with this name, or NULL if there is none. */
 const struct structural_property *structural_property(const struct structural *s, struct str name);
 
-/* Whether a value of `enum` has the same bytes. An equal value may have others: a map in another order. */
+/* Returns whether one of the enum values has exactly the same encoding as `value`. A false result is not conclusive,
+ * because an equal map may have its keys in a different order. */
 bool structural_enum_has_bytes(const struct structural_rules *r, struct mp value);
 
 enum prune_part {
-    PRUNE_DEFAULT, /* the default value of a field */
-    PRUNE_OBJECT,  /* a whole object */
-    PRUNE_APPLIED, /* an apply configuration, in which a null has a meaning */
+    PRUNE_DEFAULT, /* The document is the default value of a field. */
+    PRUNE_OBJECT,  /* The document is a whole object. */
+    PRUNE_APPLIED, /* The document is an apply configuration, in which a null is meaningful. */
 };
-/* Appends the document without the fields that the schema does not name; the path of each is added
- * to `unknown`, which may be NULL. apiVersion, kind and metadata of an object always stay.
- * PRUNE_OBJECT also drops a null where the schema neither allows it nor has a default. */
+/* Appends the document without the fields that the schema does not name, and adds the path of each such field to
+ * `unknown`, which may be NULL. The apiVersion, kind and metadata of an object are always kept. PRUNE_OBJECT also drops
+ * a null if the schema neither allows it nor has a default for it. */
 void structural_prune(const struct structural *s, struct mp doc, enum prune_part part,
                       struct causes *unknown, struct buf *out);
-/* Appends the document with its defaults. */
+/* Appends the document with the schema's defaults filled in. */
 void structural_default(const struct structural *s, struct mp doc, struct buf *out);
 
-/* The formats of strings (structural_format.c). NULL: Kubernetes does not check this format. */
+/* Returns the string format with this name, such as "date-time", or NULL if Kubernetes does not check that format. The
+ * formats are defined in structural_format.c. */
 const struct structural_format *structural_format(struct str name);
 bool structural_format_matches(const struct structural_format *f, struct str text);
 const char *structural_format_name(const struct structural_format *f);

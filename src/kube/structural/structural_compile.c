@@ -1,11 +1,11 @@
-/* Compiles a schema from its document. */
+/* Compiles the OpenAPI schema of a CRD into a struct structural. */
 #include "base/mem.h"
 #include "kube/structural/regex.h"
 #include "kube/structural/structural.h"
 
 #include <stdlib.h>
 
-enum { PROPERTIES_MAX = 10000 }; /* of one object */
+enum { PROPERTIES_MAX = 10000 }; /* The limit applies to each object in a schema. */
 
 struct compiler {
     struct arena *memory;
@@ -58,7 +58,7 @@ static int compile_properties(struct compiler *c, struct mp schema, struct struc
     return 0;
 }
 
-/* Compiles a nested schema. A boolean or a missing one leaves *out as it is. */
+/* Compiles a nested schema. If the schema is a boolean or is missing, *out is left unchanged. */
 static int compile_nested(struct compiler *c, struct mp schema, struct structural *s,
                           const struct structural **out)
 {

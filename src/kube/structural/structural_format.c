@@ -1,4 +1,4 @@
-/* The formats of strings that Kubernetes checks. Any other format is accepted and ignored. */
+/* The string formats that Kubernetes checks. Any other format is accepted and ignored. */
 #include "base/mem.h"
 #include "kube/structural/regex.h"
 #include "kube/structural/structural.h"
@@ -17,8 +17,8 @@ typedef bool format_fn(struct str text);
 
 struct structural_format {
     const char *name;
-    format_fn *check;    /* or NULL */
-    const char *pattern; /* used without `check`; the whole text must match */
+    format_fn *check;    /* The function that checks the format, or NULL. */
+    const char *pattern; /* The pattern that the whole string must match if `check` is NULL. */
 };
 
 static bool format_date_time(struct str s)
@@ -137,7 +137,7 @@ static void format_compile_all(void)
         if (!formats[i].pattern) continue;
         snprintf(whole, sizeof whole, "^(?:%s)$", formats[i].pattern);
         int rc = regex_compile(str_of(whole), &format_regex[i], NULL);
-        assert(rc == 0); /* the patterns above are constant */
+        assert(rc == 0); /* The patterns are constants, so they always compile. */
         (void)rc;
     }
 }

@@ -1,4 +1,4 @@
-/* Pruning and defaulting of documents by their schema. */
+/* Prunes documents and fills in their defaults according to a structural schema. */
 #include "base/mem.h"
 #include "kube/structural/structural.h"
 #include "proto/schema/field_path.h"
@@ -6,17 +6,18 @@
 
 struct pruner {
     struct buf path;
-    struct causes *unknown; /* or NULL */
+    struct causes *unknown; /* Collects the unknown fields. It may be NULL. */
     struct buf *out;
     bool drops_nulls;
 };
 
-/* What the schema says about a value. */
+/* The schema information that applies to the value being pruned. */
 struct prune_scope {
-    const struct structural *schema; /* NULL: nothing */
-    bool object;                     /* has apiVersion, kind and metadata, which always stay */
-    /* Unknown fields stay. A list hands this on to its items, and an object to none of its fields:
-     * x-kubernetes-preserve-unknown-fields ends where the schema names a field. */
+    const struct structural *schema; /* The value's schema, or NULL if it has none. */
+    /* The value is an API object, whose apiVersion, kind and metadata are always kept. */
+    bool object;
+    /* Unknown fields are kept. A list passes this flag on to its items, but an object does not pass it on to its
+     * fields, because x-kubernetes-preserve-unknown-fields does not extend into a field that the schema names. */
     bool open;
 };
 
@@ -33,12 +34,12 @@ static bool prune_is_object_field(struct str key)
 }
 
 enum prune_fate {
-    PRUNE_DROP,  /* the field is unknown */
-    PRUNE_KEEP,  /* with all that is in it */
-    PRUNE_ENTER, /* the field stays, and its value is pruned */
+    PRUNE_DROP,  /* The field is unknown and is removed. */
+    PRUNE_KEEP,  /* The field is kept with all of its content. */
+    PRUNE_ENTER, /* The field is kept, and its value is pruned. */
 };
 
-/* Finds what happens to a field, and the schema of its value. */
+/* Decides what happens to a field, and sets *nested to the schema of its value. */
 static enum prune_fate prune_field(const struct prune_scope *at, struct str key,
                                    const struct structural **nested)
 {
@@ -50,26 +51,27 @@ static enum prune_fate prune_field(const struct prune_scope *at, struct str key,
     *nested = s ? s->additional : NULL;
     if (*nested) return PRUNE_ENTER;
     if (at->open) return PRUNE_KEEP;
-    /* As in Kubernetes, additionalProperties: true allows any field, and no fields in its value. */
+    /* As in Kubernetes, `additionalProperties: true` allows any field, but prunes all fields within its value. */
     return s && s->additional_any ? PRUNE_ENTER : PRUNE_DROP;
 }
 
-/* Clients in Go write null for a list or map that is not set. Where the schema does not allow null,
- * the field counts as missing. */
+/* Go clients write null for a list or map that is not set. If the schema does not allow null, the field is therefore
+ * treated as missing. */
 static bool prune_is_dropped_null(const struct pruner *p, const struct structural *s, struct mp v)
 {
     return p->drops_nulls && s && v.type == MP_NIL && !s->nullable &&
            s->default_value.type == MP_END;
 }
 
-/* The metadata of an embedded object is pruned as that of any object. */
+/* The metadata of an embedded object is pruned like the metadata of any other object. */
 static void prune_metadata(struct pruner *p, struct mp metadata)
 {
     struct error err;
     struct causes unknown = {0};
+    /* Metadata that cannot be pruned is copied unchanged, so that validation reports the error later. */
     if (schema_prune(type_by_name("apis.meta.v1.ObjectMeta"), metadata, p->out,
                      p->unknown ? &unknown : NULL, &err))
-        mp_put(p->out, metadata); /* validation reports what is wrong */
+        mp_put(p->out, metadata);
     for (size_t i = 0; i < unknown.count; i++) {
         size_t path = path_field(&p->path, str_of(unknown.items[i].field));
         causes_add(p->unknown, "FieldValueInvalid", path_text(&p->path), "unknown field");
@@ -78,7 +80,7 @@ static void prune_metadata(struct pruner *p, struct mp metadata)
     causes_free(&unknown);
 }
 
-/* The caller prunes the metadata of the whole object, and gets its errors. */
+/* The metadata of the root object is copied unchanged, because the caller prunes it and handles its errors. */
 static void prune_kept(struct pruner *p, const struct prune_scope *at, struct str key, bool is_root,
                        struct mp v)
 {

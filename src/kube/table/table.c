@@ -4,7 +4,7 @@
 #include "kube/table/table_layout.h"
 #include "proto/record/record.h"
 
-/* Kubernetes has removed one column: the Secrets of a service account. */
+/* The only column that Kubernetes has removed is the Secrets column of ServiceAccounts. */
 static bool column_is_legacy(const struct kind *kind, const struct column *c)
 {
     return kind == kind_serviceaccount && strcmp(c->name, "Secrets") == 0;

@@ -1,4 +1,4 @@
-/* The cells of custom objects: what the JSON paths of the definition's printer columns find. */
+/* Writes the table cells of custom resources by evaluating the JSONPaths of the CRD's printer columns. */
 #include "kube/crd/jsonpath.h"
 #include "kube/crd/served.h"
 #include "kube/table/table.h"
@@ -18,7 +18,7 @@ static void cell_put_age(struct mp v, int64_t now_s, struct buf *json)
     json_write_str(buf_str(&age), json);
 }
 
-/* Any value as text: strings as they are, everything else as JSON. */
+/* Writes any value as a string cell. A string is written unchanged, and any other value as its JSON text. */
 static void cell_put_text(struct mp v, struct buf *json)
 {
     buf_auto struct buf text = BUF_INIT;

@@ -1,4 +1,4 @@
-/* The row of an event. */
+/* Writes the table row of an Event. */
 #include "kube/table/table_layout.h"
 
 static void event_put_object(struct table_row *r, struct buf *out)

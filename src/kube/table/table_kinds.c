@@ -1,4 +1,4 @@
-/* The layout of the rows of each kind. */
+/* The layout of the table row for each built-in kind. */
 #include "kube/table/table_layout.h"
 
 #include "base/mem.h"

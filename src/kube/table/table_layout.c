@@ -2,7 +2,7 @@
 
 #include "proto/scalar/timefmt.h"
 
-/* The formats whose cells are text. */
+/* Writes a cell in one of the formats that produce a string. */
 static void layout_cell_text(struct table_row *r, const struct cell *cell, struct mp v)
 {
     struct buf text buf_auto = BUF_INIT;

@@ -1,5 +1,4 @@
-/* Layouts: the rows of a kind as a list of cells, each with the place of its value and its
- * format. */
+/* A layout describes the table row of a kind as a list of cells. Each cell has the path of its value and a format. */
 #ifndef LOGSHIP_KUBE_TABLE_TABLE_LAYOUT_H
 #define LOGSHIP_KUBE_TABLE_TABLE_LAYOUT_H
 
@@ -9,37 +8,39 @@ enum cell_format {
     CELL_END,
     CELL_NAME,
     CELL_AGE,
-    CELL_CREATED, /* the time, and not the age */
+    CELL_CREATED, /* The creation time as a timestamp instead of an age. */
     CELL_TEXT,
-    CELL_INT, /* or the fallback, if there is one */
+    /* An integer. A missing value is shown as the fallback, or as 0 if there is no fallback. */
+    CELL_INT,
     CELL_BOOL,
-    CELL_TRUE_FALSE, /* "True" or "False" */
-    CELL_BOOL_TEXT,  /* "true" or "false" */
-    CELL_COUNT,      /* the number of items or pairs */
-    CELL_ITEMS,      /* the texts in a list, with commas */
+    CELL_TRUE_FALSE, /* A boolean as the string "True" or "False". */
+    CELL_BOOL_TEXT,  /* A boolean as the string "true" or "false". */
+    CELL_COUNT,      /* The number of items in a list or pairs in a map. */
+    CELL_ITEMS,      /* The strings in a list, separated by commas. */
     CELL_LABELS,
     CELL_SELECTOR,
-    CELL_SINCE,  /* the age of a time */
-    CELL_NAMES,  /* the names of the containers in a pod spec */
-    CELL_IMAGES, /* their images */
-    CELL_CODE,   /* written by `put`, which may write several cells */
+    CELL_SINCE,  /* The time that has passed since a timestamp. */
+    CELL_NAMES,  /* The names of the containers in a pod spec. */
+    CELL_IMAGES, /* The images of the containers in a pod spec. */
+    CELL_CODE,   /* One or more cells that the function `put` writes. */
 };
 
 typedef void cell_fn(struct table_row *r);
 
 struct cell {
     enum cell_format format;
-    const char *path;     /* in the body; "status.x" is x in the status */
-    const char *fallback; /* for a missing value; NULL: "" */
+    /* The path of the value in the object's body. A path "status.x" refers to x in the status. */
+    const char *path;
+    const char *fallback; /* The text for a missing value. NULL means the empty string. */
     cell_fn *put;
 };
 
-/* The cells of this kind, up to CELL_END. */
+/* Returns the layout for this kind, as an array of cells that ends with CELL_END. */
 const struct cell *table_layout_of(const struct kind *kind, bool without_legacy);
 void table_layout_write(struct table_row *r, const struct cell *cells);
 
-/* Functions for CELL_CODE. */
-cell_fn cells_pod, cells_node, cells_service, cells_event; /* whole rows */
+/* These functions write CELL_CODE cells. Each cells_* function writes a whole row. */
+cell_fn cells_pod, cells_node, cells_service, cells_event;
 cell_fn cell_controller, cell_ready, cell_job_status, cell_completions, cell_duration, cell_hosts,
     cell_addresses, cell_ingress_ports, cell_parameters, cell_volume_modes, cell_volume_class,
     cell_volume_status, cell_volume_claim, cell_claim, cell_scale_target, cell_targets,

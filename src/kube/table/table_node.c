@@ -1,4 +1,4 @@
-/* The row of a node. */
+/* Writes the table row of a Node. */
 #include "base/mem.h"
 #include "kube/table/table_layout.h"
 #include "proto/object/condition.h"
@@ -29,7 +29,7 @@ static void node_put_roles(struct table_row *r, struct buf *out)
     table_put_set(out, roles, n);
 }
 
-/* "6.1.0 (amd64)" */
+/* Writes the kernel version and the architecture, such as "6.1.0 (amd64)". */
 static void node_cell_kernel(struct table_row *r)
 {
     struct buf text buf_auto = BUF_INIT;

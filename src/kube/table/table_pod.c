@@ -1,5 +1,5 @@
-/* The row of a pod, with the one word that `kubectl get pods` has for its state. Lists of pods are
- * the longest ones, so status and containers are read in one pass, and nothing is allocated. */
+/* Writes the table row of a Pod, including the one-word status that `kubectl get pods` shows. Pod lists are the longest
+ * lists, so the status and the containers are read in one pass without allocating memory. */
 #include "kube/table/table_layout.h"
 #include "proto/codec/mp_pairs.h"
 #include "proto/object/condition.h"
@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-/* The fields of a status that the row needs. */
+/* The fields of a pod's status that the row needs. */
 enum {
     POD_CONDITIONS,
     POD_CONTAINERS,
@@ -36,7 +36,8 @@ static const struct str pod_fields[POD_FIELDS] = {
 };
 
 struct pod_restarts {
-    int64_t count, last_us; /* 0: unknown */
+    /* The number of restarts, and the time of the last one, which is 0 if it is unknown. */
+    int64_t count, last_us;
 };
 
 struct pod_summary {
@@ -44,8 +45,9 @@ struct pod_summary {
     struct mp status[POD_FIELDS];
     struct pod_restarts restarts, of_sidecars;
     unsigned ready;
-    struct str prefix, reason; /* the word of the STATUS column */
-    char number[32];           /* the memory of `reason`, if it is a number */
+    /* The text of the STATUS column is `prefix` followed by `reason`. */
+    struct str prefix, reason;
+    char number[32]; /* The storage for `reason` if it contains a number. */
 };
 
 static void pod_read_status(struct pod_summary *p, struct object_status status)
@@ -87,8 +89,8 @@ static void pod_read_body(struct table *t, const struct doc *body)
         t->pod_sidecars += container_is_sidecar(it.value);
 }
 
-/* Does this status belong to an init container that runs beside the others? Nodes report them in the
- * order of the spec, in which `spec` goes along. */
+/* Returns whether the init container status with this name belongs to a sidecar. Nodes report the statuses in the order
+ * of the spec, so each call advances the iterator `spec` by one container. */
 static bool pod_is_sidecar(const struct table *t, struct mp_iter *spec, struct str name)
 {
     if (!t->pod_sidecars || !mp_iter_next(spec)) return false;
@@ -96,8 +98,9 @@ static bool pod_is_sidecar(const struct table *t, struct mp_iter *spec, struct s
 }
 
 struct pod_container {
-    struct mp terminated, before; /* before: the state before the last restart */
-    struct str name, waiting;     /* waiting: the reason */
+    /* The details of the terminated state, and the state before the last restart. */
+    struct mp terminated, before;
+    struct str name, waiting; /* The container's name, and the reason why it is waiting. */
     int64_t restarts;
     bool ready, running, started;
 };
@@ -164,7 +167,7 @@ static void pod_reason_number(struct pod_summary *p, struct str prefix, const ch
     pod_reason(p, prefix, str_of(p->number));
 }
 
-/* The end of a container: its reason, or the signal or the exit code. */
+/* Sets the STATUS text for a terminated container to its reason, or otherwise to its signal or exit code. */
 static void pod_reason_terminated(struct pod_summary *p, struct str prefix, struct mp terminated)
 {
     struct str reason = mp_str(mp_get(terminated, "reason"));
@@ -178,8 +181,8 @@ static void pod_reason_terminated(struct pod_summary *p, struct str prefix, stru
         pod_reason_number(p, prefix, "ExitCode:%lld", (long long)code);
 }
 
-/* The first unfinished init container gives the word. False: all have finished, or run as
- * sidecars. */
+/* Sets the STATUS text from the first unfinished init container. Returns false if all init containers have finished or
+ * are running as sidecars. */
 static bool pod_initializing(struct pod_summary *p, const struct table *t)
 {
     unsigned i = 0;
@@ -207,8 +210,8 @@ static bool pod_initializing(struct pod_summary *p, const struct table *t)
     return false;
 }
 
-/* The first container that waits or has terminated gives the word, but one that has completed does
- * not hide that another one runs or has failed. */
+/* Sets the STATUS text from the first container that is waiting or has terminated. However, a completed container does
+ * not hide another one that is running or has failed. */
 static void pod_containers(struct pod_summary *p)
 {
     bool decided = false, running = false;
@@ -240,7 +243,7 @@ static void pod_containers(struct pod_summary *p)
         p->reason = STR("NotReady");
 }
 
-/* By its scheduling gates. */
+/* Returns whether scheduling gates keep the pod from being scheduled. */
 static bool pod_is_held(const struct pod_summary *p)
 {
     struct mp scheduled = condition_find(p->status[POD_CONDITIONS], STR("PodScheduled"));
@@ -275,7 +278,7 @@ static void pod_cell_reason(struct table_row *r, const struct pod_summary *p)
     table_cell_buf(r, &text, "");
 }
 
-/* "3 (5m ago)" */
+/* Writes the number of restarts and the age of the last one, such as "3 (5m ago)". */
 static void pod_cell_restarts(struct table_row *r, const struct pod_summary *p)
 {
     struct buf text buf_auto = BUF_INIT;

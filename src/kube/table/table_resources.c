@@ -1,9 +1,9 @@
-/* Cells of small kinds, networks, volumes and quotas that need code. */
+/* Table cells that need code, for simple core kinds, networking, volumes and quotas. */
 #include "kube/table/table_layout.h"
 
 #include "base/mem.h"
 
-/* ---- small kinds of the core group */
+/* ---- simple kinds of the core group */
 
 void cell_namespace_phase(struct table_row *r)
 {
@@ -20,14 +20,15 @@ void cell_configmap_count(struct table_row *r)
     table_cell_int(r, pairs_in(table_body(r, "data")) + pairs_in(table_body(r, "binaryData")));
 }
 
-/* ---- networks */
+/* ---- networking */
 
 void cell_hosts(struct table_row *r)
 {
     struct table_list list = {0};
     for (struct mp_iter it = mp_items(table_body(r, "spec.rules")); mp_iter_next(&it);) {
         struct str host = mp_str(mp_get(it.value, "host"));
-        /* As in Kubernetes, the rest counts all rules if one follows the hosts that are shown. */
+        /* As in Kubernetes, if another rule follows the hosts that are shown, the "+ N more" count includes all rules,
+         * even those without a host. */
         if (list.count == TABLE_LIST_SHOWN) {
             list.count = table_body(r, "spec.rules").count;
             break;
@@ -57,7 +58,7 @@ void cell_parameters(struct table_row *r)
     table_cell_buf(r, &text, "<none>");
 }
 
-/* "gateways.gateway.networking.k8s.io/default/web" */
+/* Writes the parent of an IPAddress, such as "gateways.gateway.networking.k8s.io/default/web". */
 void cell_parent(struct table_row *r)
 {
     static const char *const parts[] = {"resource", "group", "namespace", "name"};
@@ -71,7 +72,7 @@ void cell_parent(struct table_row *r)
     table_cell_buf(r, &text, "<none>");
 }
 
-/* "apps/v1/Deployment" */
+/* Writes the paramKind of an admission policy, such as "apps/v1/Deployment". */
 void cell_param_kind(struct table_row *r)
 {
     struct buf text buf_auto = BUF_INIT;
@@ -84,7 +85,8 @@ void cell_param_kind(struct table_row *r)
     table_cell_buf(r, &text, "<unset>");
 }
 
-/* "namespace/name", or a selector in the place of the name; "*" stands for every namespace. */
+/* Writes the paramRef of a policy binding as "namespace/name", or with a selector instead of the name. A "*" stands for
+ * every namespace. */
 void cell_param_ref(struct table_row *r)
 {
     struct buf text buf_auto = BUF_INIT;
@@ -195,7 +197,7 @@ void cell_volume_class(struct table_row *r)
     table_cell_or(r, old.type == MP_STR ? old : table_body(r, "spec.storageClassName"), "");
 }
 
-/* Two cells, capacity and access modes; empty until the claim has a volume. */
+/* Writes two cells, the capacity and the access modes. Both are empty until the claim is bound to a volume. */
 void cell_claim(struct table_row *r)
 {
     struct buf modes buf_auto = BUF_INIT;
@@ -213,7 +215,7 @@ static bool annotated_true(const struct table_row *r, const char *key)
     return mp_is(mp_get(table_body(r, "metadata.annotations"), key), "true");
 }
 
-/* The name of a StorageClass or an IngressClass. */
+/* Writes the name of a StorageClass or an IngressClass, and marks the default class. */
 void cell_class_name(struct table_row *r)
 {
     struct buf text buf_auto = BUF_INIT;
@@ -226,7 +228,7 @@ void cell_class_name(struct table_row *r)
     table_cell_buf(r, &text, "");
 }
 
-/* An empty name says that the claim wants no class, which differs from an unset one. */
+/* An empty name means that the claim wants no class, which is shown differently from an unset name. */
 void cell_attributes_class(struct table_row *r)
 {
     struct mp name = table_body(r, "spec.volumeAttributesClassName");
@@ -235,7 +237,8 @@ void cell_attributes_class(struct table_row *r)
 
 /* ---- quotas */
 
-/* The smallest key above `last`, to visit the keys in order. False: there is none. */
+/* Finds the smallest key that is greater than `last`, so that the keys can be visited in order. Returns false if there
+ * is none. */
 static bool quota_next_key(struct mp hard, struct str last, struct str *out)
 {
     bool found = false;
@@ -248,7 +251,7 @@ static bool quota_next_key(struct mp hard, struct str last, struct str *out)
     return found;
 }
 
-/* Two cells: requests and limits, "cpu: 1/2, pods: 3/10". */
+/* Writes two cells, the requests and the limits, each in the form "cpu: 1/2, pods: 3/10". */
 void cell_quota(struct table_row *r)
 {
     struct buf texts[2] = {BUF_INIT, BUF_INIT};

@@ -1,9 +1,9 @@
-/* The rows of services and endpoints. */
+/* Writes the table rows of Services and Endpoints. */
 #include "kube/table/table_layout.h"
 
 #include "base/mem.h"
 
-/* The addresses or host names of the load balancer of a service or an ingress. */
+/* Appends the IP addresses or hostnames of the load balancer of a Service or an Ingress. */
 static void put_load_balancer(struct table_row *r, struct buf *out)
 {
     struct mp ingress = table_status(r, "loadBalancer.ingress");

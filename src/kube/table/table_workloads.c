@@ -1,4 +1,4 @@
-/* Cells of workloads, autoscalers, bindings of roles and API services that need code. */
+/* Table cells that need code, for workloads, autoscalers, role bindings and APIServices. */
 #include "base/mem.h"
 #include "kube/table/table_layout.h"
 #include "proto/object/condition.h"
@@ -10,7 +10,7 @@ void cell_ready(struct table_row *r)
                      mp_i64(table_body(r, "spec.replicas"), 0));
 }
 
-/* "statefulset.apps/web" */
+/* Writes the object's controlling owner, such as "statefulset.apps/web". */
 void cell_controller(struct table_row *r)
 {
     struct buf text buf_auto = BUF_INIT;
@@ -76,7 +76,7 @@ void cell_scale_target(struct table_row *r)
                     table_body(r, "spec.scaleTargetRef.name"));
 }
 
-/* The value of a metric whose target has this type. */
+/* Appends the value of a metric that corresponds to the target type `type`. */
 static void table_put_metric(struct mp values, struct str type, struct buf *out)
 {
     bool share = str_is(type, "Utilization"), average = str_is(type, "AverageValue");
@@ -91,7 +91,7 @@ static void table_put_metric(struct mp values, struct str type, struct buf *out)
         table_put_text(out, value);
 }
 
-/* "cpu: 42%/80%": the current value of a metric, and its target. */
+/* Appends the current value of a metric and its target, such as "cpu: 42%/80%". */
 static void table_put_target(struct mp metric, struct mp known, struct buf *out)
 {
     static const struct {
@@ -106,7 +106,7 @@ static void table_put_target(struct mp metric, struct mp known, struct buf *out)
     while (i < last && !mp_is(mp_get(metric, "type"), sources[i].type)) i++;
     struct mp source = mp_get(metric, sources[i].field), target = mp_get(source, "target");
     struct mp current = mp_get(mp_get(known, sources[i].field), "current");
-    /* The autoscaler goes by an average value if there is one, whatever the target's type says. */
+    /* The autoscaler uses averageValue if it is set, regardless of the target's type. */
     bool average = mp_get(target, "averageValue").type != MP_END;
     struct str type = average ? STR("AverageValue") : mp_str(mp_get(target, "type"));
     if (sources[i].shows_name) {
@@ -119,7 +119,7 @@ static void table_put_target(struct mp metric, struct mp known, struct buf *out)
     if (sources[i].shows_average && str_is(type, "AverageValue")) buf_puts(out, " (avg)");
 }
 
-/* The first metrics; the status lists them in the same order. */
+/* Writes the first few metrics of an autoscaler. The status lists the current values in the same order as the spec. */
 void cell_targets(struct table_row *r)
 {
     enum { SHOWN = 2 };
@@ -135,14 +135,14 @@ void cell_targets(struct table_row *r)
     table_cell_buf(r, &text, "<none>");
 }
 
-/* ---- roles and requests to sign */
+/* ---- role bindings and CertificateSigningRequests */
 
 void cell_role(struct table_row *r)
 {
     table_cell_pair(r, table_body(r, "roleRef.kind"), table_body(r, "roleRef.name"));
 }
 
-/* Three cells: users, groups, service accounts. */
+/* Writes three cells: the users, the groups and the service accounts. */
 void cell_subjects(struct table_row *r)
 {
     static const char *const kinds[] = {"User", "Group", "ServiceAccount"};
@@ -180,7 +180,7 @@ void cell_signing_state(struct table_row *r)
     table_cell_buf(r, &text, "");
 }
 
-/* ---- served groups and flows */
+/* ---- APIServices and flow control */
 
 static void cell_condition_status(struct table_row *r, const char *type, const char *fallback)
 {
@@ -223,7 +223,7 @@ void cell_dangling(struct table_row *r)
     cell_condition_status(r, "Dangling", "?");
 }
 
-/* The version that each API server stores. */
+/* Writes the encoding version in which each API server stores the resource. */
 void cell_storage_versions(struct table_row *r)
 {
     struct buf text buf_auto = BUF_INIT;
@@ -236,7 +236,7 @@ void cell_storage_versions(struct table_row *r)
     table_cell_buf(r, &text, "<unset>");
 }
 
-/* Three cells: status, message and error. */
+/* Writes three cells: the status, the message and the error. */
 void cell_component(struct table_row *r)
 {
     struct mp healthy = condition_find(table_body(r, "conditions"), STR("Healthy"));

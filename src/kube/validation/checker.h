@@ -1,10 +1,9 @@
-/* What checks of a document share: their context, and functions that report a failed check. Private
- * to validation.
+/* The context that all validation checks of a document share, and the functions that report a failed check. This header
+ * is private to validation.
  *
- * validate.c walks a document along its types and applies the rules of each object's type. A rule
- * reports with a path relative to that object: "" (the object itself), "name", "ports[0].name" or
- * "[key]". The messages are Kubernetes' own, because users and tests read them in kubectl's
- * output. */
+ * validate.c walks a document along its types and applies the rules of each object's type. A rule reports an error with
+ * a path relative to that object, such as "" (the object itself), "name", "ports[0].name" or "[key]". The messages are
+ * the same as in Kubernetes, because users and tests read them in kubectl's output. */
 #ifndef LOGSHIP_KUBE_VALIDATION_CHECKER_H
 #define LOGSHIP_KUBE_VALIDATION_CHECKER_H
 
@@ -17,52 +16,62 @@
 #define CHECK_NO_IP   "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"
 #define CHECK_NO_CIDR "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"
 
-/* Which rules: about what is valid, what nodes can do, or both. */
+/* Selects the rules to apply: those about validity, those about what the nodes support, or both. */
 enum checks { CHECK_VALID, CHECK_SUPPORTED, CHECK_BOTH };
 
 struct checker {
     const struct kind *kind;
-    const char *subresource; /* its name, or NULL */
+    /* The name of the subresource that is written, or NULL for the main resource. */
+    const char *subresource;
     enum checks checks;
-    bool beta;      /* the client used a version v1beta1; some rules are less strict there */
-    bool is_legacy; /* the cluster has legacy behavior */
+    /* The client used a v1beta1 API version, for which some rules are less strict. */
+    bool beta;
+    bool is_legacy; /* Legacy behavior is enabled for the cluster (see validate_legacy). */
     struct causes *causes;
-    struct causes *warnings;  /* of the rules of a custom kind; NULL: these are not checked */
-    struct mp root, old_root; /* old_root.type == MP_END: the object is new */
-    bool inherited;           /* the rules that rules.tsv marks as newer are left out */
-    struct ratchet *ratchet;  /* NULL: all mistakes are reported */
+    /* Collects the warnings from a CRD's validation rules. If it is NULL, those rules are not checked. */
+    struct causes *warnings;
+    /* The whole document, and the stored document before the update. old_root is MP_END if the object is new. */
+    struct mp root, old_root;
+    /* The rules that rules.tsv marks as newer are skipped (see validate_inherited). */
+    bool inherited;
+    /* Suppresses the errors that the stored object already has. If it is NULL, all errors are reported. */
+    struct ratchet *ratchet;
     struct buf path;
-    struct buf quoted; /* the result of check_quote and check_format_value */
-    struct map labels; /* the keys of the object's labels, once a rule has needed them */
+    struct buf quoted; /* The buffer for the result of check_quote and check_format_value. */
+    /* The keys of the object's labels. They are collected when a rule first needs them. */
+    struct map labels;
     struct map old_texts;
     bool old_texts_known;
 };
 
-/* One object of the document, while the rules of its type are applied. */
+/* One object within the document, to which the rules of its type are being applied. */
 struct check_scope {
     const struct check_scope *outer;
     const struct type *type;
-    struct mp object, old;   /* old: the same object before an update; MP_END in lists */
-    struct mp value;         /* of the rule's field, or the object if the rule has none */
-    const struct mp *values; /* of all fields, in the order of the type */
+    /* The object, and the same object before the update. `old` is MP_END inside lists. */
+    struct mp object, old;
+    /* The value of the rule's field, or the whole object if the rule has no field. */
+    struct mp value;
+    const struct mp *values; /* The values of all fields, in the order of the type's fields. */
 };
 
-/* The value of a field of the object; faster than mp_get. The type must have the field. */
+/* Returns the value of a field of the object, faster than mp_get. The object's type must have that field. */
 struct mp check_get(const struct check_scope *at, const char *field);
-/* Whether the object is of this type, or lies inside one that is. */
+/* Returns whether the object, or any object that encloses it, has this type. */
 bool check_is_in(const struct check_scope *at, const char *type);
-/* metadata.name of the whole object, in constant time for each item of a list. */
+/* Returns metadata.name of the root object. It takes constant time, so it can be called for each item of a list. */
 struct str check_object_name(const struct check_scope *at);
 
-/* Applies the rules of a type to a value that the walk does not reach in this form. */
+/* Applies the rules of `type` to a value that the walk does not visit as that type. Errors are reported under `sub`. */
 void check_as_type(struct checker *c, const struct check_scope *at, const char *sub,
                    const char *type, struct mp value);
 
 void check_add(struct checker *c, const char *reason, const char *sub, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-void check_required(struct checker *c, const char *sub, const char *why); /* why may be NULL */
-void check_invalid(struct checker *c, const char *sub, struct mp value,
-                   const char *why); /* adds a cause for each line of `why` */
+/* Reports that a required value is missing. `why` is an explanation, or NULL. */
+void check_required(struct checker *c, const char *sub, const char *why);
+/* Reports an invalid value, with one cause for each line of `why`. */
+void check_invalid(struct checker *c, const char *sub, struct mp value, const char *why);
 void check_invalid_str(struct checker *c, const char *sub, struct str value, const char *why);
 void check_forbidden(struct checker *c, const char *sub, const char *why);
 void check_duplicate(struct checker *c, const char *sub, struct str value);
@@ -70,28 +79,36 @@ void check_not_found(struct checker *c, const char *sub, struct str value);
 void check_unsupported(struct checker *c, const char *sub, struct str value,
                        const char *const *choices);
 
-/* A text in quotes, or any value as JSON. The result is valid until the next call of either function. */
+/* check_quote formats a string in quotes, and check_format_value formats any value as JSON. The result is valid until
+ * the next call of either function. */
 const char *check_quote(struct checker *c, struct str text);
 const char *check_format_value(struct checker *c, struct mp value);
 
-/* Checks that several rules share. */
+/* The checks in this group are shared by several rules. */
 void check_max_items(struct checker *c, const char *sub, struct mp list, unsigned most);
 void check_max_length(struct checker *c, const char *sub, size_t length, size_t most);
 void check_labels(struct checker *c, const char *sub, struct mp labels);
 void check_annotations(struct checker *c, struct mp annotations);
 void check_unique(struct checker *c, const char *sub, struct mp list, const char *key);
-void check_set(struct checker *c, const char *field, struct mp list); /* no item is repeated */
-void check_metadata(struct checker *c); /* of the root: names, labels, owners, immutable fields */
-void check_custom_scale(struct checker *c); /* of a custom object: custom_scale.c */
+/* Reports each list item that repeats an earlier one. */
+void check_set(struct checker *c, const char *field, struct mp list);
+/* Checks the metadata of the root object, including its names, labels, owners and immutable fields. */
+void check_metadata(struct checker *c);
+/* Checks the fields that a custom resource's scale subresource uses (custom_scale.c). */
+void check_custom_scale(struct checker *c);
 bool check_is_update(const struct checker *c);
-bool check_writes_status(const struct checker *c); /* also the approval of a signing request */
-/* All texts in the object before the update: an expression that was stored stays good. */
+/* Returns whether the request writes the status subresource, or the approval of a CertificateSigningRequest. */
+bool check_writes_status(const struct checker *c);
+/* Returns the set of all strings in the object before the update. Rules use it to keep accepting an expression that is
+ * already stored. */
 const struct map *check_old_texts(struct checker *c);
-bool check_empty(struct mp v); /* missing, or the zero of its type */
-bool check_among(struct str text, const char *const *choices); /* NULL-terminated */
+/* Returns whether `v` is missing, null, 0, or an empty string, list or map. */
+bool check_empty(struct mp v);
+/* Returns whether `text` is in the NULL-terminated array `choices`. */
+bool check_among(struct str text, const char *const *choices);
 
-name_fn name_check_kind;        /* a DNS label, in which upper-case letters are allowed */
-name_fn name_check_api_version; /* "apps/v1" */
+name_fn name_check_kind;        /* Checks for a DNS label in which uppercase letters are allowed. */
+name_fn name_check_api_version; /* Checks an API version such as "apps/v1". */
 name_fn name_check_limit_type, name_check_three_segments, name_check_flow_url;
 name_fn name_check_provisioner, name_check_finalizer, name_check_dns_prefix, name_check_file_path;
 name_fn name_check_cidr, name_check_ip, name_check_canonical_ip, name_check_host_path,

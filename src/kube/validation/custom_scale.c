@@ -1,4 +1,4 @@
-/* Custom objects with the scale subresource: the fields that it uses must have the right types. */
+/* Checks that the fields used by the scale subresource of a custom resource have the right types and ranges. */
 #include "base/mem.h"
 #include "kube/crd/definition.h"
 #include "kube/validation/checker.h"

@@ -1,4 +1,4 @@
-/* The rules for the metadata of every object. */
+/* The validation rules for the metadata of every object. */
 #include "kube/validation/checker.h"
 
 #include "base/map.h"
@@ -6,8 +6,8 @@
 
 enum { ANNOTATIONS_MAX = 256 * 1024 };
 
-/* A prefix may end with a dash, because more characters follow. So the dash is replaced for the
- * check. */
+/* A generateName prefix may end with a dash because a suffix is appended to it, so a trailing dash is replaced before
+ * the name is checked. */
 static void metadata_generate_name(struct checker *c, struct str prefix)
 {
     if (!prefix.n) return;
@@ -24,8 +24,8 @@ static void metadata_names(struct checker *c, struct mp meta)
     metadata_generate_name(c, prefix);
     const char *wrong = name.n ? c->kind->name_check(name) : NULL;
     if (wrong) check_invalid_str(c, "name", name, wrong);
-    bool within =
-        !c->kind->resource; /* an embedded object, which may be a template without a name */
+    /* This is true for an embedded object, which may be a template without a name. */
+    bool within = !c->kind->resource;
     if (!name.n && !prefix.n && !within)
         check_required(c, "name", "name or generateName is required");
     if (!c->kind->namespaced) {
@@ -50,7 +50,7 @@ void check_annotations(struct checker *c, struct mp annotations)
 {
     size_t total = 0;
     for (struct mp_iter it = mp_items(annotations); mp_iter_next(&it);) {
-        /* Kubernetes allows upper-case letters in the prefix of annotations. */
+        /* Kubernetes allows uppercase letters in the prefix of an annotation key. */
         mem_auto char *lower = mem_strndup(it.key.n ? it.key.p : "", it.key.n);
         for (char *p = lower; *p; p++)
             if (*p >= 'A' && *p <= 'Z') *p = (char)(*p - 'A' + 'a');
@@ -102,7 +102,7 @@ static void metadata_owners(struct checker *c, struct mp owners)
     }
 }
 
-/* An object that is being deleted can lose finalizers, but gets no new ones. */
+/* An object that is being deleted can lose finalizers, but cannot gain new ones. */
 static void metadata_no_new_finalizers(struct checker *c, struct mp now, struct mp before)
 {
     struct map old = {0};
@@ -117,7 +117,8 @@ static void metadata_no_new_finalizers(struct checker *c, struct mp now, struct 
     map_free(&old);
 }
 
-/* Kinds whose finalizers need no domain: custom kinds, and those of these groups. */
+/* Returns whether the kind allows finalizers without a domain prefix, as custom resources and a few built-in groups
+ * do. */
 static bool metadata_any_finalizer(const struct kind *kind)
 {
     static const char *const groups[] = {"admissionregistration.k8s.io", "apiextensions.k8s.io",
@@ -156,10 +157,11 @@ static void metadata_immutable(struct checker *c, struct mp meta, struct mp old)
 {
     static const char *const fields[] = {"name", "namespace", "uid", "deletionTimestamp",
                                          "deletionGracePeriodSeconds"};
-    enum { IDENTITY_FIELDS = 3 }; /* the other fields cannot be set by a write either */
+    /* The first three fields may be set if they were empty. The deletion fields can never be set by a write. */
+    enum { IDENTITY_FIELDS = 3 };
     for (size_t i = 0; i < COUNT_OF(fields); i++) {
         struct mp before = mp_get(old, fields[i]), now = mp_get(meta, fields[i]);
-        /* A missing field keeps its value: object_put_doc takes it from the object's identity. */
+        /* An omitted field keeps its value, because object_put_doc takes it from the object's identity. */
         if (check_empty(now) || mp_same(before, now)) continue;
         if (i < IDENTITY_FIELDS && check_empty(before)) continue;
         check_invalid(c, fields[i], now, "field is immutable");

@@ -12,9 +12,10 @@ struct mistake {
 
 struct ratchet {
     struct arena *memory;
-    struct map mistakes;                 /* of the stored object, by their identity */
-    struct map stored_names, next_names; /* the values of all fields called "name" */
-    uint64_t place;                      /* a hash of the names of the enclosing list elements */
+    struct map mistakes; /* The errors of the stored object, keyed by their identity hash. */
+    /* The values of all fields called "name" in the stored and in the new document. */
+    struct map stored_names, next_names;
+    uint64_t place; /* A hash of the names of the enclosing list elements. */
     bool counts;
     struct buf text;
 };
@@ -70,7 +71,7 @@ void ratchet_leave(struct ratchet *r, uint64_t mark)
     if (r) r->place = mark;
 }
 
-/* Appends "ports[].name" for "ports[2].name". */
+/* Appends the path without its list indices, so that "ports[2].name" becomes "ports[].name". */
 static void ratchet_put_path(struct str path, struct buf *out)
 {
     for (size_t i = 0; i < path.n; i++) {
@@ -82,7 +83,7 @@ static void ratchet_put_path(struct str path, struct buf *out)
     }
 }
 
-/* A message may show a whole object or list. That is left out, because its other parts may change,
+/* Appends the message without any whole object or list that it shows, because unrelated parts of that value may change,
  * and clients send its fields in any order. */
 static void ratchet_put_message(struct str message, struct str shown, struct buf *out)
 {

@@ -1,12 +1,11 @@
-/* Tells the mistakes that an update adds from those that the stored object already has. An earlier
- * release may have stored an object that today's rules refuse, and it must stay changeable: its
- * owner can scale it, repair it step by step, or remove its finalizers. Private to validation.
+/* Validation ratcheting, which separates the errors that an update introduces from those that the stored object already
+ * has. An older version may have stored an object that the current rules reject. That object must remain editable, so
+ * that its owner can scale it, repair it step by step, or remove its finalizers. This header is private to validation.
  *
- * The stored object is validated first, and its mistakes are counted. Then the new version is
- * validated, and each counted mistake excuses one equal mistake. Two mistakes are equal if they
- * break the same rule in the same field with the same value. Positions in lists do not count,
- * because elements move, but the name of an element does if both versions have it: a mistake
- * cannot move from one container to another. */
+ * The stored object is validated first, and its errors are counted. Then the new version is validated, and each counted
+ * error excuses one equal error. Two errors are equal if they break the same rule in the same field with the same
+ * value. List positions are ignored, because elements can move. The name of a list element does matter if both versions
+ * have that name, so an error cannot move from one container to another. */
 #ifndef LOGSHIP_KUBE_VALIDATION_RATCHET_H
 #define LOGSHIP_KUBE_VALIDATION_RATCHET_H
 
@@ -14,17 +13,19 @@
 
 struct ratchet;
 
-/* Both documents must outlive the result. It begins by counting mistakes. */
+/* Creates a ratchet, which starts by counting the errors of the stored object. Both documents must outlive it. */
 struct ratchet *ratchet_new(struct mp stored, struct mp next);
 void ratchet_free(struct ratchet *r);
-/* Ends the counting: the mistakes that follow are those of the new version. */
+/* Stops counting. All errors after this call belong to the new version of the object. */
 void ratchet_begin_update(struct ratchet *r);
 
-/* Validation enters an element of a list, and leaves it with the returned mark. `r` may be NULL. */
+/* Records that validation enters a list element, and returns a mark to pass to ratchet_leave afterwards. `r` may be
+ * NULL. */
 uint64_t ratchet_enter(struct ratchet *r, struct mp element);
 void ratchet_leave(struct ratchet *r, uint64_t mark);
 
-/* Whether a mistake is not to be reported. `shown` is the value as the message may show it. */
+/* Returns whether an error should be suppressed, either because it is being counted or because the stored object has an
+ * equal one. `shown` is the formatted value that `message` may contain. */
 bool ratchet_excuses(struct ratchet *r, struct str path, struct str message, struct str shown);
 
 #endif

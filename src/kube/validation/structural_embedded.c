@@ -1,5 +1,5 @@
-/* Objects that are embedded in another one (x-kubernetes-embedded-resource) need an apiVersion and
- * a kind, and metadata that would be valid for any object. */
+/* Validates objects that are embedded in another object (x-kubernetes-embedded-resource). They need an apiVersion, a
+ * kind, and metadata that would be valid for any object. */
 #include "kube/validation/structural_internal.h"
 
 #include "base/mem.h"

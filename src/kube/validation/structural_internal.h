@@ -1,5 +1,5 @@
-/* The walk that validates a document by its structural schema, and its reports. Private to
- * structural_*.c. */
+/* The walk that validates a document against its structural schema, and the functions that report its errors. This
+ * header is private to structural_*.c. */
 #ifndef LOGSHIP_KUBE_VALIDATION_STRUCTURAL_INTERNAL_H
 #define LOGSHIP_KUBE_VALIDATION_STRUCTURAL_INTERNAL_H
 
@@ -9,14 +9,17 @@
 struct structural_walk {
     struct buf path;
     struct causes *causes;
-    /* What the value was before the update. Errors of a value that is still the same are dropped.
-     * MP_END: nothing, or nobody asks. */
+    /* The current value as it was before the update. Errors are dropped for a value that has not changed. It is MP_END
+     * if there was no previous value, or if this walk does not compare. */
     struct mp old;
-    uint64_t matches; /* how many checks applied (structural_subschemas.c) */
-    uint64_t work;    /* number of values looked at; a schema can make it grow exponentially */
+    /* The number of checks that have applied, which ranks failing subschemas (structural_subschemas.c). */
+    uint64_t matches;
+    /* The number of values visited. It is limited because a schema can make it grow exponentially. */
+    uint64_t work;
 };
 enum { WORK_MAX = 10 * 1000 * 1000 };
-/* Counts the work before it is done. False: the limit is reached, and the object is refused. */
+/* Accounts for work before it is done. Returns false if the work limit is exceeded, in which case the object is
+ * rejected. */
 static inline bool structural_spend(struct structural_walk *w, uint64_t things)
 {
     if (w->work > WORK_MAX || things > WORK_MAX - w->work)
@@ -28,22 +31,24 @@ static inline bool structural_spend(struct structural_walk *w, uint64_t things)
 
 void structural_check_value(struct structural_walk *w, const struct structural *s, struct mp v);
 
-/* structural_embedded.c */
+/* Checks the apiVersion, kind and metadata of an embedded object (structural_embedded.c). */
 void structural_check_embedded(struct structural_walk *w, struct mp object);
 
-/* structural_rules.c */
+/* These two functions check a value's constraints, and the uniqueness of the items in a list of type set or map
+ * (structural_rules.c). */
 void structural_check_rules(struct structural_walk *w, const struct structural *s, struct mp v);
 void structural_check_list_keys(struct structural_walk *w, const struct structural *s,
                                 struct mp list);
 
-/* structural_subschemas.c */
+/* Checks allOf, anyOf, oneOf and not (structural_subschemas.c). */
 void structural_check_subschemas(struct structural_walk *w, const struct structural_rules *r,
                                  struct mp v);
-/* How many of Kubernetes' checks apply to a value, without those of its parts. */
+/* Returns how many of the checks in Kubernetes' validator apply to a value, excluding the checks of its fields and
+ * items. */
 uint64_t structural_matches(const struct structural *s, struct mp v, bool type_fits);
 
-/* structural_report.c: what is wrong, as Kubernetes writes it. */
-/* "<path> in body <what>" */
+/* --- error reports in the same words as Kubernetes (structural_report.c) --- */
+/* Reports an invalid value with the message "<path> in body <formatted text>". */
 void report_invalid(struct structural_walk *w, struct mp value, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void report_too_few(struct structural_walk *w, uint32_t count, int64_t least, const char *what);
@@ -58,6 +63,6 @@ void report_duplicate(struct structural_walk *w, struct mp value);
 void report_subschemas(struct structural_walk *w, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 const char *json_type_name(struct mp v);
-void put_go_number(double d, struct buf *out); /* as Go's %v does */
+void put_go_number(double d, struct buf *out); /* Appends a number as Go's %v formats it. */
 
 #endif

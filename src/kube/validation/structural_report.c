@@ -1,4 +1,4 @@
-/* Reports a wrong value in the words of Kubernetes' validator. */
+/* Reports schema violations with the same messages as Kubernetes' validator. */
 #include "kube/validation/structural_internal.h"
 
 #include <inttypes.h>
@@ -15,7 +15,7 @@ const char *json_type_name(struct mp v)
     return names[v.type];
 }
 
-/* The fewest digits that identify the number, with an exponent where Go's %v has one. */
+/* Uses the fewest digits that identify the number exactly, and an exponent where Go's %v would use one. */
 void put_go_number(double d, struct buf *out)
 {
     char text[40];
@@ -127,7 +127,7 @@ void report_duplicate(struct structural_walk *w, struct mp value)
     causes_add(w->causes, "FieldValueDuplicate", report_path(w), "Duplicate value: %s", shown.data);
 }
 
-/* For anyOf and the like, Kubernetes has the path in the message and not in the field. */
+/* For anyOf and similar keywords, Kubernetes puts the path in the message instead of in the cause's field. */
 void report_subschemas(struct structural_walk *w, const char *format, ...)
 {
     buf_auto struct buf what = BUF_INIT;

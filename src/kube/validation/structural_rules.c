@@ -1,4 +1,4 @@
-/* Restrictions beyond the type: bounds, patterns, choices, and items that must differ. */
+/* Checks the constraints of a structural schema other than the type: bounds, patterns, enums and unique items. */
 #include "base/map.h"
 #include "base/mem.h"
 #include "kube/structural/regex.h"
@@ -16,14 +16,14 @@ static int64_t rune_count(struct str s)
     return n;
 }
 
-/* Of the length and the pattern, only the first that fails is reported. */
-/* Also true if no work is left, which is an error of its own. The largest request passes with a pattern of a
- * hundred instructions. */
+/* Returns whether the text matches. It also returns true if the work limit is exceeded, which is reported as a separate
+ * error. The limit is enough to match the largest possible request against a pattern of a hundred instructions. */
 static bool fits_pattern(struct structural_walk *w, const struct regex *pattern, struct str text)
 {
     return !structural_spend(w, regex_worst_steps(pattern, text.n)) || regex_matches(pattern, text);
 }
 
+/* Only the first failure among the length limits and the pattern is reported. */
 static void check_text(struct structural_walk *w, const struct structural_rules *r, struct mp v)
 {
     if (r->max_length >= 0 && rune_count(v.s) > r->max_length)
@@ -46,7 +46,7 @@ static double number_value(struct mp v)
     return v.type == MP_DOUBLE ? v.d : v.type == MP_UINT ? (double)v.u : (double)v.i;
 }
 
-/* A limit is shown as a number of the value's type. */
+/* Formats a limit as an integer or a floating-point number, depending on the type of the value `v`. */
 static const char *put_limit(struct mp v, double limit, struct buf *out)
 {
     buf_clear(out);
@@ -133,8 +133,8 @@ void structural_check_rules(struct structural_walk *w, const struct structural *
     check_enum(w, r, v);
 }
 
-/* Appends a map of the fields that identify an item in a list of the type map. The document has its
- * defaults already. */
+/* Appends a map of the key fields that identify an item in a list of type map. Defaults have already been applied to
+ * the document. */
 static void put_item_key(const struct structural *s, struct mp item, struct buf *out)
 {
     uint32_t pairs = 0;
@@ -150,7 +150,7 @@ static void put_item_key(const struct structural *s, struct mp item, struct buf 
     mp_end_map(out, mark, pairs);
 }
 
-/* Had the list the same item twice before the update? Then it may stay so. */
+/* Returns whether the list already had duplicate items before the update, in which case duplicates remain allowed. */
 static bool had_duplicates(const struct structural_walk *w, const struct structural *s)
 {
     struct causes found = {0};

@@ -1,5 +1,5 @@
-/* allOf, anyOf, oneOf and not. If no schema of several fits, Kubernetes reports what is wrong by the one
- * of which most checks applied to the value, whether they passed or not. */
+/* Validates allOf, anyOf, oneOf and not. If a value matches none of several alternatives, Kubernetes reports the errors
+ * of the alternative that applied the most checks to the value, whether or not those checks passed. */
 #include "kube/validation/structural_internal.h"
 
 uint64_t structural_matches(const struct structural *s, struct mp v, bool type_fits)
@@ -7,13 +7,14 @@ uint64_t structural_matches(const struct structural *s, struct mp v, bool type_f
     bool formatted = s->rules && s->rules->format;
     bool typed = s->type != STRUCTURAL_ANY || formatted;
     if (v.type == MP_NIL) return type_fits;
-    uint64_t matches = 4; /* for every value */
+    uint64_t matches = 4; /* This many checks apply to every non-null value. */
     if (typed) matches += type_fits ? 2 : 1;
     if (v.type == MP_STR) return matches + (formatted ? 2 : 1);
     return matches + (v.type == MP_MAP ? 1 : v.type == MP_BOOL ? 0 : 2);
 }
 
-/* Validates without adding to the causes of the walk, and whatever the value was before. */
+/* Returns whether the value satisfies the schema. Errors go to `wrong` instead of to the walk's causes, and the value
+ * from before the update is ignored. */
 static bool fits_apart(struct structural_walk *w, const struct structural *s, struct mp v,
                        struct causes *wrong, uint64_t *matches)
 {
@@ -29,7 +30,8 @@ static bool fits_apart(struct structural_walk *w, const struct structural *s, st
     return !wrong->count;
 }
 
-/* How many schemas the value fits, up to `enough`. If none, `nearest` says what is wrong. */
+/* Returns how many of the schemas the value satisfies, stopping at `enough`. If it satisfies none, `nearest` holds the
+ * errors of the closest one. */
 static uint32_t count_fitting(struct structural_walk *w, const struct structural_subschemas *all,
                               uint32_t enough, struct mp v, struct causes *nearest)
 {

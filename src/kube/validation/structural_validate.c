@@ -1,4 +1,4 @@
-/* Walks the document along the schema and checks the type of each value. */
+/* Walks a document along its structural schema and checks the type of each value. */
 #include "kube/validation/structural_internal.h"
 
 #include "base/mem.h"
@@ -131,7 +131,8 @@ bool structural_validate(const struct structural *s, struct mp doc, struct mp ol
     struct structural_walk w = {.causes = causes};
     buf_puts(&w.path, path);
     validate(&w, s, doc, path);
-    /* Most updates are good: only a bad one is compared with what was there. */
+    /* Most updates are valid, so the comparison with the old document runs only in a second pass, after errors were
+     * found. */
     if (causes->count > before && old.type != MP_END) {
         causes_cut(causes, before);
         w = (struct structural_walk){.causes = causes, .old = old, .path = w.path};

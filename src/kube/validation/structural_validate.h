@@ -1,15 +1,16 @@
-/* Validation of a document by the structural schema of a custom kind. Pure. */
+/* Validates a document against the structural schema of a custom resource. This code does no I/O. */
 #ifndef LOGSHIP_KUBE_VALIDATION_STRUCTURAL_VALIDATE_H
 #define LOGSHIP_KUBE_VALIDATION_STRUCTURAL_VALIDATE_H
 
 #include "kube/structural/structural.h"
 
-/* Adds the failed checks in Kubernetes' words. `path` leads to the document within its object; ""
- * is the whole object. `old`: the document before an update, or MP_END. What is wrong with a value
- * that the update leaves as it was is no error: a schema may have become stricter since.
+/* Adds a cause for each failed check, with the same message as Kubernetes. `path` is the location of the document
+ * within its object, or "" for the whole object. `old` is the document before an update, or MP_END. Errors in a value
+ * that the update does not change are ignored, because the schema may have become stricter since the value was stored.
  *
- * False: among all causes, also those from before, is one of a wrong type, of something missing or
- * too long, or of no choice of an enum. The rules of the schema (cel/rules) then are not evaluated. */
+ * Returns false if the schema's CEL rules (cel/rules) must not be evaluated. That is the case if any cause, including
+ * those already in `causes`, reports a wrong type, a missing field, an exceeded length or count, or a value outside an
+ * enum. It is also the case if the work limit or the limit on causes has been reached. */
 bool structural_validate(const struct structural *s, struct mp doc, struct mp old, const char *path,
                          struct causes *causes);
 

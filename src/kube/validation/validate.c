@@ -92,7 +92,7 @@ static void validate_text(struct checker *c, const struct type_rule *r, const ch
         check_unsupported(c, sub, mp_str(v), r->choices);
 }
 
-/* RULE_NAME and RULE_ENUM, of a text or of each item in a list. */
+/* Applies RULE_NAME or RULE_ENUM to a string, or to each item of a list. */
 static void validate_texts(struct checker *c, const struct type_rule *r, struct mp v)
 {
     if (r->field->shape != SHAPE_LIST) {
@@ -110,7 +110,7 @@ static void validate_texts(struct checker *c, const struct type_rule *r, struct 
     path_cut(&c->path, mark);
 }
 
-/* RULE_WILDCARD_ALONE: a list with "*" has no other items. */
+/* Applies RULE_WILDCARD_ALONE, under which a list that contains "*" must have no other items. */
 static void validate_alone(struct checker *c, const struct type_rule *r, struct mp v)
 {
     bool star = false;
@@ -174,7 +174,7 @@ static void validate_port(struct checker *c, const struct type_rule *r, struct m
         check_invalid(c, r->field->name, v, wrong);
 }
 
-/* RULE_UNSUPPORTED: an empty value asks for nothing. */
+/* Applies RULE_UNSUPPORTED. An empty value is allowed because it does not request the unsupported feature. */
 static void validate_usual(struct checker *c, const struct type_rule *r, struct mp v)
 {
     struct str text = v.type == MP_BOOL ? str_of(v.b ? "true" : "false") : mp_str(v);
@@ -197,7 +197,7 @@ static void validate_immutable(struct checker *c, const struct type_rule *r,
 
 static void validate_rule(struct checker *c, const struct type_rule *r, struct check_scope *at)
 {
-    assert(r->field || r->rule == RULE_CHECK); /* schemagen.py checks this */
+    assert(r->field || r->rule == RULE_CHECK); /* schemagen.py guarantees this. */
     switch (r->rule) {
     case RULE_REQUIRED:
         if (check_empty(at->value)) check_required(c, r->key, r->message);
@@ -285,7 +285,8 @@ static void validate_object(struct checker *c, const struct check_scope *outer,
                             const struct type *type, struct mp v, struct mp old)
 {
     if (!validate_applies(c, type) || v.type != MP_MAP) return;
-    struct mp values[SCHEMA_FIELDS_MAX]; /* collected in one pass for all rules */
+    /* The field values are collected in one pass and shared by all rules. */
+    struct mp values[SCHEMA_FIELDS_MAX];
     struct check_scope at = {outer, type, v, old, v, values};
     memset(values, 0, type->field_count * sizeof *values);
     for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
@@ -336,15 +337,16 @@ static void checker_free(struct checker *c)
     map_free(&c->old_texts);
 }
 
-/* The schema of a custom kind is checked separately, and has its own way with stored mistakes. */
+/* The schema of a custom resource is not checked here. structural_validate checks it, with its own handling of existing
+ * errors. */
 static void validate_built_in_rules(struct checker *c)
 {
     check_metadata(c);
     if (!c->kind->custom) validate_object(c, NULL, c->kind->versions[0].type, c->root, c->old_root);
 }
 
-/* Counts the mistakes of the stored object by validating an update that changes nothing. Only the
- * status subresource is passed on: the rules of the others are about the request. */
+/* Counts the errors of the stored object by validating an update that changes nothing. Only the status subresource is
+ * passed on, because the rules of other subresources concern the request itself. */
 static void validate_stored(const struct checker *update, struct mp stored, struct ratchet *ratchet)
 {
     struct causes unused = {0};
@@ -360,12 +362,13 @@ static void validate_stored(const struct checker *update, struct mp stored, stru
     causes_free(&unused);
 }
 
-/* The update is validated again, and its causes are not just filtered, because their number is
- * limited: stored mistakes could have crowded out a new one. */
+/* Reports only the errors that the update introduces. It validates the update again instead of filtering the causes,
+ * because their number is limited and existing errors could have crowded out a new one. */
 static void validate_new_mistakes(struct checker *c)
 {
     buf_auto struct buf stored = BUF_INIT;
-    defaults_apply(c->kind, c->old_root, &stored); /* a default may be newer than the object */
+    /* The stored object gets its defaults again, because a default may have been introduced after it was stored. */
+    defaults_apply(c->kind, c->old_root, &stored);
     c->ratchet = ratchet_new(mp_read_buf(&stored), c->root);
     validate_stored(c, mp_read_buf(&stored), c->ratchet);
     ratchet_begin_update(c->ratchet);
@@ -380,7 +383,7 @@ static void validate_all(struct checker *c)
     validate_built_in_rules(c);
     if (c->causes->count > earlier && check_is_update(c)) {
         causes_cut(c->causes, earlier);
-        if (!earlier) causes_free(c->causes); /* a list without causes owns no memory */
+        if (!earlier) causes_free(c->causes); /* An empty list of causes must not own memory. */
         validate_new_mistakes(c);
     }
     if (c->kind->custom) validate_by_definition(c);

@@ -1,5 +1,4 @@
-/* Checks of single texts for the `name` rules in rules.tsv; those of object names are in
- * names.h. */
+/* Checks of single strings for the `name` rules in rules.tsv. The checks for object names are in names.h. */
 #include "base/mem.h"
 #include "kube/validation/checker.h"
 #include "proto/scalar/address.h"
@@ -96,7 +95,7 @@ const char *name_check_endpoint_ip(struct str s)
     return NULL;
 }
 
-/* Unlike the parser of ranges, this refuses what programs may read in different ways. */
+/* Unlike ip_range_parse, this rejects ambiguous forms that different programs may interpret differently. */
 const char *name_check_cidr(struct str s)
 {
     struct str bits = s, address = {0};
@@ -109,7 +108,7 @@ const char *name_check_cidr(struct str s)
     return ip_equal(ip, range.first) ? NULL : "must not have bits set beyond the prefix length";
 }
 
-/* A DNS subdomain that may end with a dash. */
+/* Checks for a DNS subdomain, except that it may end with a dash. */
 const char *name_check_dns_prefix(struct str s)
 {
     mem_auto char *masked = mem_strndup(s.n ? s.p : "", s.n);
@@ -130,8 +129,8 @@ const char *name_check_inner_path(struct str s)
     return s.n && s.p[0] == '/' ? "must be a relative path" : name_check_host_path(s);
 }
 
-/* Nodes keep their own entries in the directory of a volume under names that begin with "..". The
- * paths that name_check_inner_path refuses are left to it. */
+/* Names that start with ".." are reserved for the node's own entries in a volume's directory. Paths that contain a ".."
+ * component pass here, because name_check_inner_path reports them. */
 const char *name_check_file_path(struct str s)
 {
     return str_starts(s, "..") && !name_check_host_path(s) ? "must not start with '..'" : NULL;
@@ -145,8 +144,8 @@ const char *name_check_signer(struct str s)
     return "must be a fully qualified domain and path of the form 'example.com/signer-name'";
 }
 
-/* Parts between dots or slashes have lower-case letters, digits, - and _, and begin and end with a
- * letter or a digit. */
+/* Each segment between dots or slashes consists of lowercase letters, digits, "-" and "_", and must start and end with
+ * a letter or a digit. */
 const char *name_check_sysctl(struct str s)
 {
     enum { SYSCTL_MAX = 253 };
@@ -189,7 +188,7 @@ const char *name_check_three_segments(struct str s)
     return "should be a domain with at least three segments separated by dots";
 }
 
-/* A qualified name; upper-case letters are allowed. */
+/* Checks for a qualified name, except that uppercase letters are allowed. */
 const char *name_check_provisioner(struct str s)
 {
     enum { SHOWN_MAX = 512 };

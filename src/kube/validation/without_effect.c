@@ -1,4 +1,5 @@
-/* To make something work, delete its line here and in docs/reference/unsupported.md. */
+/* The table of fields and objects that are stored but have no effect. When you implement one of them, delete its row
+ * here and its line in docs/reference/unsupported.md. */
 #include "kube/validation/without_effect.h"
 
 #include "base/mem.h"
@@ -7,7 +8,8 @@
 #include "proto/object/ip_address.h"
 #include "proto/schema/schema_tables.h"
 
-/* Finds what it looks for in the object, and appends what the message shows of it. */
+/* Returns whether the document needs the row's warning, and appends to `shown` the text that replaces {} in the
+ * message. */
 typedef bool find_fn(struct mp doc, struct buf *shown);
 
 static find_fn find_always, find_built_in_api, find_volume_type, find_foreign_annotations,
@@ -17,15 +19,17 @@ static find_fn find_always, find_built_in_api, find_volume_type, find_foreign_an
 #define FIXED_LEVEL "the masters have priority levels of their own, for administrators, users, "
 #define NO_DEVICES  "devices are not allocated yet: pods that use claims are refused"
 
-/* Each line is about a field, or has a function that finds more. */
+/* Each row either names a field or has a `find` function for a more complex condition. */
 static const struct part {
     const char *kind;
-    const char *object; /* the path of the object that has the field; all items of lists on it */
+    /* The path of the object that has the field. If the path goes through a list, all its items are searched. */
+    const char *object;
     const char *field;
-    const char *harmless[2]; /* these values of the field need no warning */
-    const char *only;        /* only this value needs one */
+    const char *harmless[2]; /* These values of the field need no warning. */
+    const char *only;        /* If this is set, only this value needs a warning. */
     find_fn *find;
-    const char *message; /* {} stands for the field's text, or for what the function shows */
+    /* The warning, in which {} stands for the field's value or for the text from `find`. */
+    const char *message;
 } parts[] = {
     {.kind = "apiservices.apiregistration.k8s.io",
      .find = find_built_in_api,
@@ -128,7 +132,7 @@ static const struct part {
                 "only"},
 };
 
-/* --- functions of the table --- */
+/* --- find functions for the table --- */
 
 static bool find_always(struct mp doc, struct buf *shown)
 {
@@ -163,7 +167,7 @@ static bool find_selinux_mount(struct mp doc, struct buf *shown)
     return mp_bool(mp_path(doc, "spec.seLinuxMount"), false);
 }
 
-/* A volume that pods cannot have themselves is none that they can claim. */
+/* A volume type that is unsupported in a pod's spec is also unsupported as a PersistentVolume. */
 static bool find_volume_type(struct mp doc, struct buf *shown)
 {
     const struct type *volume = type_by_name("core.v1.Volume");
@@ -178,7 +182,7 @@ static bool find_volume_type(struct mp doc, struct buf *shown)
     return false;
 }
 
-/* Another class may belong to the controller that the annotations are for. */
+/* An Ingress of another class gets no warning, because the annotations may be meant for that class's controller. */
 static bool find_foreign_annotations(struct mp doc, struct buf *shown)
 {
     struct mp annotations = mp_path(doc, "metadata.annotations");
@@ -209,7 +213,8 @@ static bool needs_no_warning(const struct part *p, struct mp value)
     return false;
 }
 
-/* Finds the field in the object at `path`, or in the first item that has it. */
+/* Looks for the row's field in the object at `path`. If the path goes through a list, the first item that needs a
+ * warning is used. */
 static bool find_field(const struct part *p, struct mp at, const char *path, struct buf *shown)
 {
     if (at.type == MP_ARRAY) {

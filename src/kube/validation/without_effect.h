@@ -1,16 +1,16 @@
-/* What the API accepts and keeps, but nothing acts on yet.
+/* Finds the fields and objects that the API accepts and stores, but that nothing acts on yet.
  *
- * Whoever writes such an object is told, because objects are stored that Kubernetes would refuse or
- * change, or because nothing happens that it would do. Pods are not here: what nodes cannot do for a
- * pod is refused (validate_support). */
+ * A client that writes such an object gets a warning, because Logship will store objects that Kubernetes would reject
+ * or modify, or will not do something that Kubernetes would do. Pods are not covered here. A pod that needs something
+ * the nodes do not support is rejected instead (validate_support). */
 #ifndef LOGSHIP_KUBE_VALIDATION_WITHOUT_EFFECT_H
 #define LOGSHIP_KUBE_VALIDATION_WITHOUT_EFFECT_H
 
 #include "proto/schema/causes.h"
 #include "proto/schema/schema.h"
 
-/* Adds one cause for each such part of a document in the stored form: the field, and a sentence for
- * its author. */
+/* Adds one cause for each part of `doc` that has no effect. A cause names the field and has a warning for the user.
+ * `doc` must be in the stored form. */
 void without_effect_find(const struct kind *kind, struct mp doc, struct causes *out);
 
 #endif
