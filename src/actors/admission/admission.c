@@ -1,4 +1,4 @@
-/* Runs a new or changed body through the table of plugins. */
+/* Runs the body of a new or updated object through the table of admission plugins. */
 #include "actors/admission/admission.h"
 
 #include "actors/admission/addresses/node_ranges.h"
@@ -26,7 +26,7 @@ struct admission {
     struct subscriber subscriber;
     struct world *world;
     const struct token_issuer *issuer;
-    size_t older_nodes; /* those that node_needs_token_secrets */
+    size_t older_nodes; /* The number of nodes for which node_needs_token_secrets is true. */
     bool security_waits;
     bool has_legacy_behavior;
     struct admission_cache cache;
@@ -37,13 +37,12 @@ struct admission {
     struct role_journal roles;
 };
 
-/* A plugin that MUTATES also runs before mutating webhooks, which see its changes. The others refuse the finished
- * object or allocate something for it. */
+/* These flags say when a plugin runs. A plugin with MUTATES also runs before mutating webhooks, so that they see its
+ * changes. The other plugins validate the final object or allocate something for it. */
 enum { ON_CREATE = 1, ON_UPDATE = 2, ON_RESIZE = 4, MUTATES = 8 };
 
-/* In Kubernetes' order; NamespaceLifecycle (namespace_accepts) comes first. What they do to a pod
- * may depend only on its body and on the kinds that admission_changed handles: the result is
- * cached. */
+/* The plugins run in the same order as in Kubernetes, after NamespaceLifecycle (namespace_accepts). The result for a
+ * pod is cached, so it may depend only on the pod's body and on the kinds that admission_changed handles. */
 static const struct {
     const struct kind *const *kind;
     unsigned on;
@@ -84,7 +83,7 @@ static void refuse_terminating(const struct actor *a, struct decision *out)
     snprintf(cause->message, sizeof cause->message, "namespace %s is being terminated", a->ns);
 }
 
-/* NamespaceLifecycle: nothing new in a namespace that is missing or being deleted. */
+/* Implements the NamespaceLifecycle plugin, which rejects new objects in a namespace that is missing or terminating. */
 static bool namespace_accepts(struct world *w, const struct actor *a, struct decision *out)
 {
     if (!a->ns) return true;
@@ -96,8 +95,8 @@ static bool namespace_accepts(struct world *w, const struct actor *a, struct dec
     return ns && !ns->deleted_s;
 }
 
-/* Any update adds the defaults that the stored pod lacks. That is no resize, which the state of the
- * pod's node could forbid. */
+/* Every update adds the defaults that the stored pod lacks. That alone must not count as a resize, because the state of
+ * the pod's node could then cause the update to be rejected. */
 static bool update_resizes_pod(struct mp body, struct mp old)
 {
     buf_auto struct buf complete = BUF_INIT;
@@ -106,7 +105,8 @@ static bool update_resizes_pod(struct mp body, struct mp old)
     return resize_changes_pod(mp_get(body, "spec"), mp_get(mp_read_buf(&complete), "spec"));
 }
 
-/* Takes over the reference to body. Without a command, only the plugins that mutate run. NULL: refused. */
+/* Returns the admitted body, or NULL if a plugin rejects it. Takes over the reference to `body`. If `c` is NULL, only
+ * the mutating plugins run. */
 static struct doc *run_plugins(struct world *w, const struct actor *a, const struct command *c,
                                struct doc *body, unsigned on, struct decision *out)
 {
@@ -138,8 +138,8 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
     return admitted;
 }
 
-/* Gives the admitted body and its initial status, before the check of quotas. Takes over the
- * reference to body. */
+/* Computes the admitted body and its initial status, using the cache for pods. It does not check quotas. Takes over the
+ * reference to `body`. */
 static bool admitted(struct world *w, const struct actor *a, const struct command *c,
                      struct doc *body, initial_status_fn *first, struct doc **out_body,
                      struct doc **out_status, struct decision *out)
@@ -191,7 +191,7 @@ struct doc *admission_update(struct world *w, const struct actor *a, const struc
     return NULL;
 }
 
-/* Selectors of webhooks and policies rely on the label that a namespace has with its name. */
+/* Adds the label that holds the namespace's name, because the selectors of webhooks and policies rely on it. */
 static struct doc *namespace_with_name_label(const struct actor *a, const struct doc *body)
 {
     buf_auto struct buf labels = BUF_INIT;

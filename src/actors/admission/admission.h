@@ -1,12 +1,13 @@
-/* Admission: what Kubernetes' API server adds to new objects, and what it refuses them for.
+/* Admission control: the defaults that the Kubernetes API server adds to objects, and the checks for which it rejects
+ * them.
  *
- * It is a part of deciding, and pure over the committed world: the objects of clients and of
- * controllers pass through it alike, and nothing can change between the check and the decision. A
- * table of plugins runs in order (admission.c); each sees the body as the one before left it.
+ * Admission runs while a command is being decided. It reads the committed world and does no I/O. Objects from clients
+ * and from controllers take the same path, and nothing can change between a check and the decision. The plugins run in
+ * the order of a table in admission.c, and each one sees the changes of the previous plugins.
  *
- * The result for a pod's body is cached for its namespace until something changes that it depends
- * on: ten thousand pods of one template are admitted once. Belongs to the system that decides
- * (system.c); core thread only. */
+ * The result for a pod body is cached per namespace until an object that it depends on changes, so ten thousand pods
+ * from one template are admitted only once. The actor system (actors/system/system.c) owns the admission state, and
+ * only the core thread may use it. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_ADMISSION_H
 #define LOGSHIP_ACTORS_ADMISSION_ADMISSION_H
 
@@ -21,42 +22,50 @@ struct rule_index;
 struct token_issuer;
 
 struct admission_options {
-    struct world *world;               /* that it subscribes to */
-    const struct token_issuer *issuer; /* NULL: no tokens, and pods need no service account */
-    struct rule_filter *rule_filter;   /* or NULL */
-    const struct ip_range *pod_ranges; /* see node_ranges.h */
+    struct world *world; /* The world whose changes admission subscribes to. */
+    /* The token issuer. If it is NULL, no tokens are mounted and a pod's ServiceAccount need not exist. */
+    const struct token_issuer *issuer;
+    /* The filter to keep current for other threads, or NULL. */
+    struct rule_filter *rule_filter;
+    /* The cluster's pod ranges (see addresses/node_ranges.h). */
+    const struct ip_range *pod_ranges;
     unsigned pod_range_count;
-    const struct ip_range *service_ranges; /* one of each family, at least one */
+    /* The Service address ranges. There must be at least one, and at most one per IP family. */
+    const struct ip_range *service_ranges;
     unsigned service_range_count;
 };
 struct admission *admission_new(const struct admission_options *options);
 void admission_free(struct admission *a);
-void admission_forget(struct admission *a); /* the bodies that it remembers, after an erasure */
+/* Drops all cached bodies. It is called after an erasure. */
+void admission_forget(struct admission *a);
 
-/* Pod Security is enforced and webhooks are asked, unless a master of an earlier build takes writes, too. */
+/* Sets whether Pod Security is enforced and admission webhooks and policies are called. They are switched off while a
+ * master of an older version also accepts writes. */
 void admission_set_security(struct admission *a, bool enforced);
 
-/* The initial status of an object with this admitted body; a new reference or NULL. */
+/* Returns a new reference to the initial status of an object with this admitted body, or NULL if it has no status. */
 typedef struct doc *initial_status_fn(const struct command *c, const struct doc *body);
 
-/* Admits the body of a new object; takes over the reference. True: the caller owns *out_body and
- * *out_status. False: `out` holds the refusal. */
+/* Admits the body of a new object, and takes over the reference to `body`. On success it returns true, and the caller
+ * owns *out_body and *out_status. If the object is rejected, it returns false and `out` holds the rejection. */
 bool admission_create(struct world *w, const struct actor *a, const struct command *c,
                       struct doc *body, initial_status_fn *first, struct doc **out_body,
                       struct doc **out_status, struct decision *out);
-/* Likewise for the body that replaces the actor's. NULL: refused. */
+/* Admits a body that is to replace the actor's current one, and takes over the reference to `body`. Returns a reference
+ * to the admitted body, or NULL if `out` holds a rejection. */
 struct doc *admission_update(struct world *w, const struct actor *a, const struct command *c,
                              struct doc *body, struct decision *out);
 
-/* Runs only the plugins that change an object, which come before mutating webhooks and policies. `body` may be a whole
- * document, and need not be valid. Returns a new reference, or NULL if `out` holds a refusal. */
+/* Runs only the built-in mutating plugins, which come before mutating webhooks and policies. `body` may be a whole
+ * document and need not be valid. Returns a new reference, or NULL if `out` holds a rejection. */
 struct doc *admission_mutate(struct world *w, const struct actor *a, enum rule_operation operation,
                              struct doc *body, struct mp status, struct decision *out);
 
-/* A decided command counts against quotas and holds the numbers of its Service until its events are
- * folded, or are known to have failed. */
+/* Reserves the quota, Service addresses, node ports and pod ranges that a decided command uses. They stay reserved
+ * until the command's events are folded or are known to have failed. */
 void admission_hold(struct admission *a, struct command *c, const struct decision *d);
-/* Holds only the numbers, while the command waits for the validating phase. */
+/* Reserves addresses, node ports and pod ranges, but no quota, while the command waits for validating webhooks and
+ * policies. */
 void admission_reserve(struct admission *a, struct command *c, const struct decision *d);
 void admission_release(struct command *c);
 
@@ -64,7 +73,7 @@ struct rule_index *admission_rules(struct admission *a);
 const struct role_journal *admission_roles(const struct admission *a);
 
 struct quotas;
-struct quotas *
-admission_quotas(struct admission *a); /* for the controller that writes their status */
+/* Returns the quota accounting, for the controller that writes the status of ResourceQuotas. */
+struct quotas *admission_quotas(struct admission *a);
 
 #endif

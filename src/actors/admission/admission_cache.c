@@ -10,7 +10,8 @@ struct cached_admission {
 
 struct cached_namespace {
     istr ns;
-    struct map by_given; /* digest -> struct cached_admission */
+    /* Maps the digest of a submitted body to its struct cached_admission. */
+    struct map by_given;
 };
 
 static struct cached_namespace *cached_namespace_of(const struct admission_cache *c, istr ns)

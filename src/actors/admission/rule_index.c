@@ -20,7 +20,8 @@ static const struct source {
     {.key = "validatingwebhookconfigurations." GROUP, .phase = REVIEW_VALIDATE},
 };
 
-/* Everything that a request can do to a resource. A set of requests has one bit for each action and phase. */
+/* The actions that a request can perform on a resource. A set of requests is a mask with one bit for each combination
+ * of action and phase. */
 static const struct action {
     const char *subresource;
     enum rule_operation operation;
@@ -45,9 +46,9 @@ static const struct action {
 static const uint64_t known = (uint64_t)1 << 63;
 
 struct kind_rules {
-    uint64_t requests; /* those of all entries, and `known` */
+    uint64_t requests; /* The union of the request sets of all entries, plus the `known` bit. */
     struct rule_entry {
-        struct object *object; /* a reference */
+        struct object *object; /* The entry holds a reference to this object. */
         uint64_t requests;
     } * entries;
     size_t count, cap;
@@ -66,7 +67,8 @@ static uint64_t request_bits(size_t action, unsigned phases)
     return (uint64_t)phases << 2 * action;
 }
 
-/* An action that the table lacks counts as any action, so that no new subresource escapes the rules. */
+/* An action that is missing from the table counts as every action, so that a new subresource cannot bypass the
+ * rules. */
 static uint64_t target_bits(const struct rule_target *t, enum review_phase phase)
 {
     uint64_t all = 0;
@@ -89,12 +91,12 @@ static uint64_t matched_requests(struct mp rules, const struct kind *kind, enum 
 {
     uint64_t requests = 0;
     for (size_t i = 0; i < COUNT_OF(actions); i++) {
+        /* Only the CRD knows the scope of a custom resource. */
         struct rule_request r = {.operation = actions[i].operation,
                                  .resource = str_of(kind->resource),
                                  .subresource = str_of(actions[i].subresource),
                                  .namespaced = kind->namespaced,
-                                 .any_scope =
-                                     kind->custom}; /* Only its definition has the scope. */
+                                 .any_scope = kind->custom};
         bool matches = rules_match_kind(rules, &r, kind);
         if (!matches && kind == kind_pod && str_is(r.subresource, "binding")) {
             rule_request_for_bindings(&r);
@@ -113,7 +115,7 @@ unsigned rule_filter_phases(const struct rule_filter *f, const struct rule_targe
     return requests ? target_phases(target, requests) : REVIEW_BOTH;
 }
 
-/* --- following the world --- */
+/* --- tracking changes --- */
 
 static void rule_index_forget(struct rule_index *x)
 {
@@ -212,7 +214,8 @@ static void add_webhooks(struct kind_rules *k, const struct kind *kind, const st
     kind_rules_add(k, configuration, requests);
 }
 
-/* Adds the policy before each of its bindings. A binding with rules of its own narrows those of the policy. */
+/* Adds the policy once before each of its bindings. If a binding has its own rules, they narrow the rules of the
+ * policy. */
 static void add_policy(struct rule_index *x, struct kind_rules *k, const struct kind *kind,
                        const struct source *s, struct object *policy)
 {

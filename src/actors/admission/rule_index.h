@@ -1,12 +1,13 @@
-/* Finds the webhooks and policies whose rules match a kind of request. It looks only at the operation, the group and
- * the resource, and keeps the result for each kind: most writes match no rule, and must not pay for the question.
- * Versions, selectors and conditions are checked by the reviewer. */
+/* Finds the admission webhooks and policies whose rules may match a request. The index considers only the operation,
+ * the API group and the resource, and caches the result per kind, because most writes match no rule and should not pay
+ * for the lookup. Versions, selectors and match conditions are checked later, by the code that runs the webhooks and
+ * policies. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_RULE_INDEX_H
 #define LOGSHIP_ACTORS_ADMISSION_RULE_INDEX_H
 
 #include "actors/objects/command/review.h"
 
-/* What a rule can name. */
+/* The attributes of a request that the index matches against rules. */
 struct rule_target {
     const struct kind *kind;
     struct str subresource;
@@ -18,20 +19,22 @@ struct rule_target {
 enum { RULE_FILTER_KINDS = 2048 };
 struct rule_filter {
     atomic_bool has_rules;
-    _Atomic uint64_t by_kind[RULE_FILTER_KINDS]; /* 0: the index has not looked at the kind yet */
+    /* The requests that match a rule, by kind index. An element is 0 until the index has examined that kind. */
+    _Atomic uint64_t by_kind[RULE_FILTER_KINDS];
 };
-/* Returns the phases (enum review_phase) for which a rule may match. `f` may be NULL. Any thread. */
+/* Returns the phases (enum review_phase) for which a rule may match. `f` may be NULL. Any thread may call it. */
 unsigned rule_filter_phases(const struct rule_filter *f, const struct rule_target *target);
 
 struct kind_rules;
 struct rule_index {
     struct world *world;
-    struct rule_filter *filter; /* or NULL */
-    bool is_enforced;           /* admission_set_security */
-    size_t configurations;      /* the number of stored webhook configurations and policies */
+    struct rule_filter *filter; /* The filter to keep current for other threads, or NULL. */
+    bool is_enforced;      /* Webhooks and policies are switched on (see admission_set_security). */
+    size_t configurations; /* The number of stored webhook configurations and policies. */
     struct kind_rules **by_kind;
     size_t kinds;
-    struct map bindings; /* by the kind and name of their policy; built when it is first needed */
+    /* The policy bindings, keyed by the kind and name of their policy. The map is built on first use. */
+    struct map bindings;
 };
 void rule_index_init(struct rule_index *x, struct world *w, struct rule_filter *filter);
 void rule_index_free(struct rule_index *x);
@@ -44,7 +47,8 @@ static inline bool rule_index_has_rules(const struct rule_index *x)
 }
 /* Returns the phases (enum review_phase) for which a rule matches. */
 unsigned rule_index_phases(struct rule_index *x, const struct rule_target *target);
-/* Gives the review the configurations that match it. */
+/* Fills r->configurations with references to the webhook configurations, policies and bindings that match the
+ * review. */
 void rule_index_list(struct rule_index *x, struct review *r);
 
 #endif

@@ -10,8 +10,8 @@ static const struct {
     int priority;
 } groups[] = {
     {.name = "", .priority = 18000},
-    {.name = "apiregistration.k8s.io",
-     .priority = 18000}, /* it has no APIService, but comes first */
+    /* This group has no APIService, but it is listed first. */
+    {.name = "apiregistration.k8s.io", .priority = 18000},
     {.name = "apps", .priority = 17800},
     {.name = "events.k8s.io", .priority = 17750},
     {.name = "authentication.k8s.io", .priority = 17700},
@@ -33,11 +33,11 @@ static const struct {
     {.name = "resource.k8s.io", .priority = 16200},
     {.name = "flowcontrol.apiserver.k8s.io", .priority = 16100},
     {.name = "internal.apiserver.k8s.io", .priority = 16000},
-    {.name = "metrics.k8s.io",
-     .priority = 100}, /* as the add-on that serves it in other clusters has it */
+    /* This matches the add-on that serves the group in other clusters. */
+    {.name = "metrics.k8s.io", .priority = 100},
 };
 
-/* Versions whose priority does not follow from stable, beta or alpha in their name. */
+/* The versions whose priority differs from the default for a stable, beta or alpha version. */
 static const struct {
     const char *group, *version;
     int priority;

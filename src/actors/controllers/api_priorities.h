@@ -1,5 +1,5 @@
-/* The priorities of APIServices, by which clients order API groups and their versions. The values
- * are those of Kubernetes. */
+/* The priorities of APIServices, which determine the order of API groups and their versions for clients. The values
+ * match those of Kubernetes. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_API_PRIORITIES_H
 #define LOGSHIP_ACTORS_CONTROLLERS_API_PRIORITIES_H
 

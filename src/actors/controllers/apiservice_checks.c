@@ -1,5 +1,6 @@
-/* Keeps the condition Available of APIServices that have a server of their own: their Service must have the port and
- * a ready endpoint, and the server must answer. Reasons and messages are those of Kubernetes. */
+/* Maintains the Available condition of APIServices that are backed by an aggregated API server. The Service of such an
+ * APIService must have the requested port and a ready endpoint, and the server must respond. The reasons and messages
+ * match those of Kubernetes. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/system/api_call.h"
@@ -10,23 +11,25 @@
 enum {
     CHECK_EVERY_MS = 30 * 1000,
     RETRY_FIRST_MS = 500,
-    CHECK_TRIES = 3, /* one endpoint of several may be going just now */
+    /* A failure is reported only after this many attempts, because one of several endpoints may be shutting down. */
+    CHECK_TRIES = 3,
 };
 
 struct service_check {
     struct list link;
     struct reconciler *reconciler;
-    struct object *service; /* the version that is checked */
-    struct api_call *call;  /* under way, or NULL */
+    struct object *service; /* The version of the APIService that is being checked. */
+    struct api_call *call;  /* The request in flight, or NULL. */
     uint64_t next_ms;
-    unsigned failures;      /* in a row */
-    bool has_result, again; /* again: the endpoints have changed during the call */
+    unsigned failures; /* The number of consecutive failures. */
+    /* `again` is set if the Service or its Endpoints changed while a request was in flight. */
+    bool has_result, again;
     struct error result;
 };
 
 struct service_checks {
     struct reconciler reconciler;
-    struct list all; /* a few: local APIServices have none */
+    struct list all; /* The list of checks is short, because local APIServices have none. */
 };
 
 static struct list *checks_of(struct reconciler *r)
@@ -71,7 +74,8 @@ static struct mp find_port(const struct object *service, int64_t number)
     return (struct mp){0};
 }
 
-/* Returns the reason why it leads nowhere, or NULL. */
+/* Checks that the Service reference `to` resolves to an endpoint. Returns NULL if it does. Otherwise it returns the
+ * reason for the condition and appends the message. */
 static const char *find_flaw(struct world *w, struct mp to, struct buf *message)
 {
     struct str name = mp_str(mp_get(to, "name")), space = mp_str(mp_get(to, "namespace"));

@@ -1,7 +1,7 @@
-/* Keeps an APIService for every group and version that the masters serve themselves: the built-in
- * ones, and those of established CustomResourceDefinitions, whose APIServices are deleted with
- * them. An APIService that names no server of its own is served by the masters, and so is
- * available; apiservice_checks.c looks after the others. */
+/* Maintains an APIService for every API group and version that the masters serve themselves. These are the built-in
+ * versions and the versions of established CRDs. The APIService of a CRD is deleted with the CRD. An APIService that
+ * names no Service is served by the masters and is therefore always available; apiservice_checks.c checks all
+ * others. */
 #include "actors/controllers/api_priorities.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
@@ -15,15 +15,16 @@
 #define MANAGED "kube-aggregator.kubernetes.io/automanaged"
 #define LOCALLY "Local APIServices are always available"
 
-struct api_version { /* the parts of an APIService's name, "v1.apps" */
+struct api_version { /* The parsed name of an APIService, such as "v1.apps". */
     struct str group, version;
     bool custom;
-    bool is_removed; /* it is built in, and only served with legacy behavior, which is disabled */
+    /* The version is built in but is served only with legacy behavior, which is disabled. */
+    bool is_removed;
 };
 
 struct apiservice_controller {
     struct reconciler reconciler;
-    struct tally custom; /* counts the definitions that serve each "version.group" */
+    struct tally custom; /* Counts the CRDs that serve each "version.group". */
 };
 
 static struct tally *custom_versions(struct reconciler *r)
@@ -43,7 +44,7 @@ static void count_definition(struct reconciler *r, const struct object *crd, int
     }
 }
 
-/* The group of APIServices has none. */
+/* The API group that defines APIServices has no APIService itself. */
 static bool has_apiservice(struct str group)
 {
     return !str_is(group, kind_apiservice->group);

@@ -1,7 +1,7 @@
-/* Creates the objects that every cluster has from the start, and restores them when they are
- * deleted or changed: the Service, Endpoints and EndpointSlice by which pods find the masters, the
- * CA by which other servers verify clients, and the objects of bootstrap_objects.tsv. Namespaces:
- * namespace.c; roles: roles.c. */
+/* Creates the objects that every cluster has from the start, and restores them when they are deleted or changed. These
+ * are the Service, Endpoints and EndpointSlices through which pods reach the masters, the ConfigMap with the CA that
+ * other servers use to verify clients, and the objects in bootstrap_objects.tsv. The default namespaces are created in
+ * namespace.c and the default roles in roles.c. */
 #include "actors/controllers/bootstrap.h"
 
 #include "actors/controllers/bootstrap_objects.h"
@@ -21,7 +21,7 @@ static struct bootstrap *bootstrap_of(struct reconciler *r)
     return container_of(r, struct bootstrap, reconciler);
 }
 
-/* The last object of the table is created last: a cluster that has it is not new. */
+/* The last object in the table is created last, so a cluster is new until that object exists. */
 static bool is_new_cluster(const struct bootstrap *c)
 {
     const struct bootstrap_object *last = &c->objects->all[c->objects->count - 1];
@@ -53,7 +53,8 @@ static void restore_object(struct reconciler *r, struct work_item *item, const s
     work_item_send(item, update);
 }
 
-/* The advertised node's address in the family of the masters' loopback addresses. */
+/* Returns the IPv4 InternalIP of the node through which pods reach masters that listen on IPv4 loopback addresses, or
+ * an empty string if there is none. */
 static struct str advertised_address(struct reconciler *r)
 {
     const char *name = system_get_options(r->system)->advertised_node;
@@ -91,7 +92,7 @@ static void bootstrap_reconcile(struct reconciler *r, struct work_item *item)
         restore_object(r, item, o, body);
 }
 
-/* ns NULL: all objects, else those in this namespace. */
+/* Queues the bootstrap objects in this namespace, or all of them if `ns` is NULL. */
 static void add_objects(struct reconciler *r, istr ns, uint64_t cause)
 {
     const struct bootstrap_objects *objects = bootstrap_of(r)->objects;
@@ -102,7 +103,7 @@ static void add_objects(struct reconciler *r, istr ns, uint64_t cause)
     }
 }
 
-/* What leads to the masters. */
+/* Queues the Endpoints and EndpointSlices that point to the masters. */
 static void add_endpoints(struct reconciler *r, uint64_t cause)
 {
     const struct bootstrap_objects *objects = bootstrap_of(r)->objects;
@@ -123,7 +124,7 @@ static void bootstrap_changed(struct reconciler *r, const struct change *change)
 {
     const struct object *any = change_object(change);
     const struct ident *id = any->id;
-    if (!system_leads(r->system)) return; /* spares followers the search at every change */
+    if (!system_leads(r->system)) return; /* Only the leader needs the search below. */
     if (is_advertised(r, any)) add_endpoints(r, change->revision);
     if (id->kind == kind_namespace && !change->before)
         add_objects(r, istr_get(object_name(any)), change->revision);

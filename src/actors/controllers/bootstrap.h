@@ -1,10 +1,11 @@
-/* Beside the changes of objects, the controller learns which masters answer. */
+/* Lets the bootstrap controller know which masters are unreachable, so that it can remove them from the endpoints of
+ * the `kubernetes` Service. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_BOOTSTRAP_H
 #define LOGSHIP_ACTORS_CONTROLLERS_BOOTSTRAP_H
 
 #include "actors/controllers/common/controller.h"
 
-/* As controllers_set_masters_gone. */
+/* Sets the unreachable masters. Bit k of `gone` stands for the master at system_options.api_addresses[k]. */
 void bootstrap_set_masters_gone(struct subscriber *s, uint32_t gone);
 
 #endif

@@ -1,4 +1,4 @@
-/* The objects by which pods find the masters. */
+/* Builds the `kubernetes` Service, its Endpoints and its EndpointSlices, through which pods reach the masters. */
 #include "actors/controllers/bootstrap_objects.h"
 
 #include "proto/object/object_fields.h"
@@ -10,7 +10,7 @@ struct master_address {
     uint64_t port;
 };
 
-/* Splits "host:port", also with an IPv6 address in brackets. */
+/* Splits "host:port". The host may be an IPv6 address in brackets. */
 static bool split_address(const char *address, struct master_address *out)
 {
     const char *colon = strrchr(address, ':');
@@ -21,8 +21,9 @@ static bool split_address(const char *address, struct master_address *out)
     return true;
 }
 
-/* Masters on different machines use the same port; those of 'logship up' have one each. Finds the
- * first master of the group with this number: its port is that of no earlier master. */
+/* Finds the first master of the group with this number, where a group consists of the masters that use the same port.
+ * Masters on different machines share one port, whereas each master of `logship up` has a different one. Returns false
+ * if there is no such group. */
 static bool group_begin(const struct system_options *o, unsigned number, struct master_address *out)
 {
     struct master_address earlier;
@@ -35,7 +36,7 @@ static bool group_begin(const struct system_options *o, unsigned number, struct 
     return false;
 }
 
-/* The next master of the group that answers, from *at on. */
+/* Finds the next reachable master with this port, starting at index *at. Returns false if there is none. */
 static bool group_next(const struct bootstrap_info *f, uint64_t port, unsigned *at,
                        struct master_address *out)
 {
@@ -48,7 +49,8 @@ static bool group_next(const struct bootstrap_info *f, uint64_t port, unsigned *
     return false;
 }
 
-/* Pods cannot reach masters on loopback, but the node leads them there. */
+/* Pods cannot reach a master's loopback address, so they get the address of the node, which forwards their
+ * connections. */
 static struct str reachable_host(const struct bootstrap_info *f, struct str host)
 {
     struct ip ip;
@@ -75,7 +77,7 @@ struct doc *masters_service(const struct bootstrap_info *f, unsigned number)
                   FIELD_TEXT("type", "ClusterIP")));
 }
 
-/* Masters that serve at the same port share a subset. */
+/* Masters that serve on the same port share a subset. */
 struct doc *masters_endpoints(const struct bootstrap_info *f, unsigned number)
 {
     record_list_auto struct record_list subsets = {0};
@@ -90,13 +92,13 @@ struct doc *masters_endpoints(const struct bootstrap_info *f, unsigned number)
         record_list_add(
             &subsets, RECORD(FIELD_LIST("addresses", &addresses), FIELD_HTTPS_PORT(first.port, 0)));
     }
-    /* masters_slice makes the slices. */
+    /* The Endpoints must not be mirrored, because masters_slice builds the EndpointSlices. */
     return RECORD_DOC(FIELD_LABEL("endpointslice.kubernetes.io/skip-mirror", "true"),
                       FIELD_LIST("subsets", &subsets));
 }
 
-/* All endpoints of an EndpointSlice share its ports, so each port needs a slice of its own, which
- * stays while none of its masters answers. */
+/* All endpoints of an EndpointSlice share its ports, so each port needs a separate slice. A slice remains even while
+ * none of its masters is reachable. */
 struct doc *masters_slice(const struct bootstrap_info *f, unsigned number)
 {
     record_list_auto struct record_list endpoints = {0};

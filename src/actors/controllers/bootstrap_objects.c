@@ -13,7 +13,8 @@ static struct doc *client_ca(const struct bootstrap_info *f, unsigned number)
     const struct token_issuer *issuer = f->options->token_issuer;
     const struct api_caller *caller = f->options->api_caller;
     if (!issuer) return NULL;
-    /* By these the servers of aggregated APIs know the masters, and the users that they speak for. */
+    /* Aggregated API servers use these settings to authenticate the masters, and to identify the user on whose behalf a
+     * request is proxied. */
     struct record_field front_proxy = FIELD_IF(
         caller,
         FIELD_GROUP(FIELD_TEXT("requestheader-allowed-names", "[\"" FRONT_PROXY_NAME "\"]"),
@@ -27,7 +28,7 @@ static struct doc *client_ca(const struct bootstrap_info *f, unsigned number)
         FIELD_MAP("data", FIELD_TEXT("client-ca-file", issuer->root_ca(issuer)), front_proxy));
 }
 
-/* Names in the table are "NAME" or "NAMESPACE/NAME". */
+/* Converts a row of bootstrap_objects.tsv, in which a name is either "NAME" or "NAMESPACE/NAME". */
 static struct bootstrap_object tabled(const struct schema_bootstrap_object *o)
 {
     const char *slash = strchr(o->name, '/');
@@ -93,7 +94,8 @@ const struct bootstrap_object *bootstrap_objects_find(const struct bootstrap_obj
     return NULL;
 }
 
-/* Gives a Service its place in the range of each family that it prefers. */
+/* Gives a Service the cluster IP at offset `place` in the first Service range, or in the range of each IP family if the
+ * Service has an ipFamilyPolicy. */
 static struct doc *with_addresses(struct doc *service, const struct system_options *options,
                                   unsigned place)
 {

@@ -1,39 +1,49 @@
-/* The table of the objects that every cluster has from the start (bootstrap.c creates them). */
+/* The table of objects that every cluster has from the start. The controller in bootstrap.c creates them. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_BOOTSTRAP_OBJECTS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_BOOTSTRAP_OBJECTS_H
 
 #include "actors/system/system.h"
 
-struct bootstrap_info { /* from which bodies are made */
+/* The inputs from which the bodies of the bootstrap objects are built. */
+struct bootstrap_info {
     const struct system_options *options;
-    struct str node_address; /* of options->advertised_node; empty: it has not joined */
-    uint32_t masters_gone;   /* those that do not answer: bit k for options->api_addresses[k] */
+    /* The address of options->advertised_node, or empty if that node has not joined. */
+    struct str node_address;
+    /* The unreachable masters. Bit k stands for options->api_addresses[k]. */
+    uint32_t masters_gone;
 };
 struct bootstrap_object {
     const struct kind *kind;
-    const char *ns, *name; /* ns NULL: cluster-scoped */
-    const char *restored;  /* the part of the body that is restored after a change; NULL: none */
-    bool once;             /* created in a new cluster only: a user may delete it */
-    /* The body: encoded, or made by a function that returns NULL if this master cannot know it. */
+    const char *ns, *name; /* `ns` is NULL for a cluster-scoped object. */
+    /* The path of the part of the body that is restored after a change, or NULL if changes are kept. */
+    const char *restored;
+    /* The object is created only in a new cluster, so a user may delete it permanently. */
+    bool once;
+    /* The body is either given in `encoded` or built by `make`. `make` returns NULL if this master lacks the
+     * information to build it. */
     struct str encoded;
     struct doc *(*make)(const struct bootstrap_info *f, unsigned number);
-    unsigned number; /* for `make`, of objects that are made alike */
-    unsigned place;  /* of a Service: its address in the range of Services; 0: any */
+    /* The argument for `make`, which distinguishes objects that the same function builds. */
+    unsigned number;
+    /* For a Service, the offset of its cluster IP in the Service range, or 0 for any address. */
+    unsigned place;
 };
 struct bootstrap_objects {
     unsigned count;
     struct bootstrap_object all[];
 };
 
-struct bootstrap_objects *bootstrap_objects_new(void); /* for mem_free */
+/* The caller frees the result with mem_free. */
+struct bootstrap_objects *bootstrap_objects_new(void);
 const struct bootstrap_object *bootstrap_objects_find(const struct bootstrap_objects *objects,
                                                       const struct kind *kind, istr ns,
                                                       struct str name);
-/* A new reference, or NULL if the body is not known here. */
+/* Returns a new reference to the object's body, or NULL if this master lacks the information to build it. */
 struct doc *bootstrap_object_body(const struct bootstrap_object *o, const struct bootstrap_info *f);
 
-/* bootstrap_masters.c: the Service `kubernetes`, its Endpoints, and its EndpointSlices by number;
- * NULL: there is no such slice, or the addresses are unknown. */
+/* These functions (bootstrap_masters.c) build the bodies of the `kubernetes` Service, its Endpoints and its
+ * EndpointSlice with the given number. They return NULL if the masters' addresses are unknown or if there is no such
+ * slice. */
 struct doc *masters_service(const struct bootstrap_info *f, unsigned number);
 struct doc *masters_endpoints(const struct bootstrap_info *f, unsigned number);
 struct doc *masters_slice(const struct bootstrap_info *f, unsigned number);

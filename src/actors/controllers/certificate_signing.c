@@ -1,5 +1,5 @@
-/* Signs approved CertificateSigningRequests of the masters' own signers, and deletes old requests, as
- * Kubernetes' csrsigning and csrcleaner do. It does nothing on masters without the CA's key. */
+/* Signs approved CertificateSigningRequests for the built-in signers and deletes old requests, like the csrsigning and
+ * csrcleaner controllers of Kubernetes. It does nothing on a master that lacks the CA's key. */
 #include "actors/admission/issuers/certificates.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
@@ -15,7 +15,7 @@ static bool is_signed(const struct object *o)
     return mp_str(status_path(o->status, "certificate")).n > 0;
 }
 
-/* When the request is deleted; 0: it waits for its signer. */
+/* Returns the Unix time at which the request is to be deleted, or 0 if it is still waiting for its signer. */
 static int64_t end_s(const struct object *o)
 {
     static const char *const final[] = {"Approved", "Denied", "Failed"};
@@ -36,7 +36,7 @@ static bool needs_signature(const struct certificate_issuer *issuer, const struc
            issuer->has_signer(issuer, mp_str(doc_path(o->body, "spec.signerName")));
 }
 
-/* The status with the certificate, or with the reason why there will be none. */
+/* Signs the request, and returns its status with either the certificate or a Failed condition that gives the reason. */
 static struct doc *signed_status(const struct certificate_issuer *issuer, const struct object *o,
                                  int64_t now_s)
 {
@@ -51,7 +51,7 @@ static struct doc *signed_status(const struct certificate_issuer *issuer, const 
     return edit_doc(status_doc(o->status), "certificate", buf_str(&value));
 }
 
-enum { SIGNING = 1, CLEANING = 2 }; /* duties */
+enum { SIGNING = 1, CLEANING = 2 }; /* The bits of the two duties in reconciler.left. */
 
 static void signing_reconcile(struct reconciler *r, struct work_item *item)
 {
@@ -85,7 +85,7 @@ static void signing_add_all(struct reconciler *r)
 static const struct reconciler_type signing_type = {
     .name = "certificate-signing",
     .user = "system:serviceaccount:kube-system:certificate-controller",
-    .items_per_turn = 10, /* a signature takes up to a few milliseconds */
+    .items_per_turn = 10, /* A signature takes up to a few milliseconds. */
     .changed = signing_changed,
     .add_all = signing_add_all,
     .reconcile = signing_reconcile};

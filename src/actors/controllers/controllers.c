@@ -34,7 +34,7 @@ struct controller_times controller_times_complete(struct controller_times given)
     return given;
 }
 
-/* In this order they get changes and their turns. */
+/* The controllers receive changes and take their turns in this order. */
 static const struct controller *const all_controllers[] = {
     &namespace_controller,
     &serviceaccount_controller,
@@ -203,7 +203,7 @@ void controllers_look_again(struct controllers *c)
     }
 }
 
-/* Those that work off a queue; *at goes on from 0. */
+/* Returns the next running controller that is a reconciler, or NULL at the end. *at must be 0 for the first call. */
 static const struct reconciler *next_reconciler(const struct controllers *c, unsigned *at)
 {
     while (*at < CONTROLLER_COUNT) {

@@ -1,97 +1,104 @@
-/* The controllers: each compares what users want with what there is, and sends commands about the
- * difference. controllers.c lists them. The rest of this page is for authors of a new one.
+/* Starts and stops the built-in controllers, which are listed in controllers.c. Each controller compares the desired
+ * state with the actual state and sends commands to remove the difference. Only the core thread may use them. The rest
+ * of this comment is a guide to writing a new controller.
  *
- * Which one to copy
- *   deployment/ is the model. A reconciler (common/reconciler.h) has the queue, the retries and the
- *   change of leaders; an index (common/dependents.h) knows which objects belong to which owner. For
- *   each owner that may need work the controller reads the state, lets a pure function decide, and
- *   sends commands about the difference. If there is none, it writes the status.
- *   Smaller ones leave parts out: ttl_after_finished.c handles one object at a time and has no
- *   state; volume_protection.c has an index of its own kind.
- *   endpoints/ and quota.c pause between two writes of an object (work_queue.pause_ms).
- * A controller is one file, or a folder if it needs more than three. It is named in
- * common/controller.h and in controllers.c.
+ * Choosing an example
+ *   Start from deployment/. A reconciler (common/reconciler.h) provides the work queue, the retries and the
+ *   handling of leader changes. An index (common/dependents.h) tracks which objects belong to which owner. For
+ *   each owner that may need work, the controller reads the state, calls a function without side effects to
+ *   decide, and sends commands to remove the difference. If there is no difference, it writes the status.
  *
- * Those that are no reconcilers
- *   A reconciler's queue holds names of objects, and an object waits for the answers to all its
- *   commands. Three controllers need something else, and have `start` and `stop` of their own:
- *   replicaset/         A set has thousands of pods. It goes on creating and deleting them, and
- *                       writing its status, while earlier commands are in flight.
- *   garbage_collector/  Its queue holds uids of owners, which mostly exist no more, and it waits for
- *                       the commands about each dependent, which may have several owners.
- *   event_expiry.c      It has one ring of all Events in the order of their writes, and looks at its
- *                       head only. A queue of names would search all that wait for those that are due.
+ *   Smaller controllers omit some of these parts. ttl_after_finished.c handles one object at a time and has no
+ *   state, and volume_protection.c uses a specialized index. endpoints/ and quota.c pause between two writes of
+ *   an object (work_queue.pause_ms).
  *
- * How it learns of changes
- *   Controllers exist on the leader only: a master starts them when it takes the lead, with an index
- *   built from the world, and stops them when it has lost it. `changed` is called for every change of
- *   every object, in order, with the versions before and after. It must be quick: it adds names to
- *   the work queue or updates an index, and sends nothing. A new leader does not know what is
- *   unfinished: `add_all` adds every object that may need work. `restored` builds the index anew: at
- *   the start, and after the world was replaced. Pods are too many for that: a controller that keeps
- *   any sets `takes_pods` and gets them after it through `changed`, without a version before.
+ *   A controller is a single file, or a directory if it needs more than three files. Declare it in
+ *   common/controller.h and list it in controllers.c.
  *
- * How it acts
- *   On the leader only, in its turn. It reads the world (actors/objects/world/world.h) and never writes it:
- *   it sends commands (common/commands.h), which may be refused. It does not remember what it
- *   tried: after the answer it compares again, and sends again what is still different. If an
- *   object must not have changed since it was read, use command_on_version.
- *   A run of the simulation must be repeatable from its seed. So no command may depend on the order
- *   of a hash table (base/map.h), and time and random numbers come from the host. Each turn is
- *   bounded (controller_budget).
+ * Controllers that are not reconcilers
+ *   A reconciler's queue holds object names, and an object is not reconciled again until all of its commands
+ *   have completed. Three controllers do not fit that model and have their own `start` and `stop`:
  *
- * When an index of its own is worth it
- *   By default a controller looks objects up when it needs them: world_get for one, world_first and
- *   world_next for a kind in a namespace. It keeps an index only if a frequent change (of pods,
- *   nodes or endpoint slices) would make it pass over all pods of a namespace each time. An index
- *   costs memory, and a new leader has to build it first. What one version of an object added to it must
- *   be removed when the next version comes. common/selector_index.h finds the selectors that
- *   may match a pod.
+ *   replicaset/         A ReplicaSet can have thousands of pods. The controller keeps creating and deleting
+ *                       pods, and writing the status, while earlier commands are in flight.
+ *   garbage_collector/  Its queue holds the UIDs of owners, most of which no longer exist. It waits for commands
+ *                       per dependent, and a dependent may have several owners.
+ *   event_expiry.c      It keeps all Events in one ring in the order of their writes, and checks only the head.
+ *                       A queue of names would have to search all waiting Events for those that are due.
  *
- * How it is tested
- *   Each controller has a test in tests/unit/actors/controllers, which runs all controllers in virtual
- *   time (tests/unit/actors/fixture.h): it creates objects, lets time pass and checks the result;
- *   fixture_close replays the log and compares. The build finds new tests; `scripts/test actors/replicaset`
- *   runs one. The simulation (tests/sim) runs the controllers under faults.
+ * Receiving changes
+ *   Controllers exist only on the leader. A master starts them when it becomes the leader, building their indexes
+ *   from the world, and stops them when it loses the leadership. `changed` is called in order for every change of
+ *   every object, with the versions before and after. It must be fast: it queues names or updates an index, and
+ *   sends no commands. A new leader does not know which work is unfinished, so `add_all` queues every object that
+ *   may need work. `restored` rebuilds the index at the start and after the world has been replaced. There are
+ *   too many pods to index in one call, so a controller that tracks pods sets `takes_pods`. It then receives them
+ *   through `changed` after `restored`, with no previous version.
  *
- * Core thread only. */
+ * Sending commands
+ *   A controller acts only on the leader, during its turn. It reads the world (actors/objects/world/world.h) but
+ *   never modifies it. Instead it sends commands (common/commands.h), which may be rejected. It does not remember
+ *   what it has tried: after the result arrives, it compares the states again and sends commands for any
+ *   remaining difference. Use command_on_version if the object must not have changed since it was read.
+ *
+ *   A simulation run must be reproducible from its seed. No command may therefore depend on the iteration order
+ *   of a hash table (base/map.h), and time and random numbers must come from the host. The work in each turn is
+ *   limited (controller_budget).
+ *
+ * When to keep an index
+ *   By default, a controller looks up objects when it needs them, using world_get for one object, or world_first
+ *   and world_next for a kind in a namespace. Keep an index only if a frequent change (of pods, nodes or
+ *   EndpointSlices) would otherwise cause a scan of all pods in a namespace. An index costs memory, and a new
+ *   leader has to build it first. The entries for one version of an object must be removed when the next version
+ *   arrives. common/selector_index.h finds the selectors that may match a pod.
+ *
+ * Testing
+ *   Each controller has a test in tests/unit/actors/controllers, which runs all controllers in virtual time
+ *   (tests/unit/actors/fixture.h). A test creates objects, advances the time and checks the result. fixture_close
+ *   then replays the log and compares the states. The build finds new tests automatically, and
+ *   `scripts/test actors/replicaset` runs a single one. The simulation (tests/sim) runs the controllers under
+ *   injected faults. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_CONTROLLERS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_CONTROLLERS_H
 
 #include "actors/controllers/common/controller.h"
 
 struct controllers;
-/* times NULL: the defaults.
+/* Creates the set of controllers without starting them. If `times` is NULL, the defaults are used.
  *
- * selection: which controllers run, in the syntax of kube-controller-manager's --controllers: "*" is
- * all, "NAME" one, "-NAME" not this one, separated by commas. NULL: all. So somebody else's controller
- * can do a kind's work. Those that a cluster cannot be without run unless "-NAME" takes them away
- * (struct controller). */
+ * `selection` chooses the controllers to run, so that an external controller can take over the work for a kind. It has
+ * the syntax of kube-controller-manager's --controllers flag: a comma-separated list in which "*" enables all
+ * controllers, "NAME" enables one and "-NAME" disables one. NULL enables all. Controllers that every cluster needs run
+ * unless "-NAME" explicitly disables them (see struct controller). */
 struct controllers *controllers_new(struct system *s, const struct controller_times *times,
                                     const char *selection);
 void controllers_start(struct controllers *c);
-/* Call it only when all commands have been answered: see system_is_idle, or after system_free. */
+/* Stops the controllers. Call it only when all their commands have completed, that is, when system_is_idle is true or
+ * after system_free. */
 void controllers_stop(struct controllers *c);
-void controllers_free(struct controllers *c); /* stops them, too; before the world is freed */
-/* "-scheduler" is in the selection: somebody else places the pods. */
+/* Stops the controllers and frees `c`. Call it before the world is freed. */
+void controllers_free(struct controllers *c);
+/* Returns whether the selection contains "-scheduler", which means that an external scheduler places the pods. */
 bool controllers_leave_scheduling(const struct controllers *c);
 /* Returns whether this --controllers list runs the controller that creates default service accounts. */
 bool controllers_create_accounts(const char *selection);
-/* The first name in the selection that is no controller's, or {0}. Then the names that there are are
- * appended to `known`. */
+/* Returns the first item of the selection that names no controller, or {0} if all are valid. If there is such an item,
+ * it also appends the valid names to `known`. */
 struct str controllers_unknown(const char *selection, struct buf *known);
 
-/* Appends the figures of their work queues, under Kubernetes' names (base/metric_text.h). */
+/* Appends the metrics of the controllers' work queues, under the names that Kubernetes uses (base/metric_text.h). */
 void controllers_put_metrics(const struct controllers *c, struct buf *out);
 
-/* A heartbeat of a node's agent. */
+/* Records a heartbeat from a node's agent. */
 void controllers_node_heartbeat(struct controllers *c, istr node, uint64_t now_ms);
-/* Counts the ready nodes that this leader has not heard of yet, and appends the first names. */
+/* Returns the number of ready nodes that this leader has not heard from yet, and appends the first few of their
+ * names. */
 size_t controllers_awaited_nodes(const struct controllers *c, struct buf *names);
-/* Masters that do not answer: bit k for the master at system_options.api_addresses[k]. Pods are no
- * longer led to them. */
+/* Sets the unreachable masters, which are then removed from the endpoints of the `kubernetes` Service. Bit k of `gone`
+ * stands for the master at system_options.api_addresses[k]. */
 void controllers_set_masters_gone(struct controllers *c, uint32_t gone);
-/* The issuer's keys or certificates have changed, or system_options.api_addresses. */
+/* Reconciles the objects that depend on the token issuer's keys and certificates or on system_options.api_addresses.
+ * Call it when one of those has changed. */
 void controllers_look_again(struct controllers *c);
 
 #endif

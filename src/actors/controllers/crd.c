@@ -1,8 +1,8 @@
-/* CustomResourceDefinitions: accepts their names, after which the API serves them, and deletes the
- * objects of a definition that is being deleted.
+/* The CustomResourceDefinition controller. It accepts the names of a CRD, after which the API serves the resource, and
+ * it deletes the custom resources of a CRD that is being deleted.
  *
- * Within a group a name belongs to one definition. So this controller has commands about one
- * definition in flight at a time: of two that want the same name, the second sees the first. */
+ * Within an API group, a name belongs to only one CRD. The controller therefore has commands in flight for only one CRD
+ * at a time, so that when two CRDs request the same name, the second sees that the first has taken it. */
 #include "actors/objects/kinds/crd.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
@@ -15,11 +15,12 @@ enum { DEFINITIONS_PER_TURN = 1000, CHECK_AGAIN_MS = 100 };
 struct crd_controller {
     struct reconciler reconciler;
     struct crd_names names;
-    struct map group_changes; /* group -> struct group_change, while definitions are queued */
+    /* Maps an API group to its struct group_change while CRDs are queued. */
+    struct map group_changes;
 };
 
-/* The last change of the accepted names in a group. It is the cause of what is written next about the
- * definitions of that group that are already queued. */
+/* The most recent change to the accepted names in an API group. It is recorded as the cause of the next writes to the
+ * CRDs of that group that were already queued. */
 struct group_change {
     uint64_t revision;
     char group[];
@@ -61,14 +62,16 @@ static void group_changes_clear(struct reconciler *r)
     map_free(all);
 }
 
-/* Deletes a part of the definition's objects; repeated until none is left. */
+/* Deletes one batch of the CRD's custom resources. It is repeated until none are left, and then removes the CRD's
+ * finalizer. */
 static void delete_objects(struct reconciler *r, struct work_item *item, const struct object *crd,
                            const struct kind *kind)
 {
     unsigned budget = controller_budget(r->system);
     for (struct actor *a = world_first(r->world, kind, NULL); a && budget;) {
         struct object *o = a->object;
-        a = world_next(a, NULL); /* before sending: a refusal may free the actor */
+        /* Advance first, because a rejected command may free the actor. */
+        a = world_next(a, NULL);
         if (o->deleted_s) continue;
         struct command *command = command_on(COMMAND_DELETE, o, r->queue.user, item->cause);
         command->propagation = PROPAGATION_BACKGROUND;
@@ -100,7 +103,8 @@ static void crd_reconcile(struct reconciler *r, struct work_item *item)
 {
     const struct object *crd = world_get(r->world, kind_crd, NULL, work_item_name(item));
     const struct kind *kind = crd ? kind_by_key(object_name(crd)) : NULL;
-    if (!kind || !kind->custom) return; /* gone; validation refuses definitions of other kinds */
+    /* The CRD is gone. Validation rejects a CRD for a built-in kind. */
+    if (!kind || !kind->custom) return;
     const struct group_change *last = group_change_find(r, crd);
     if (last && last->revision > item->cause) item->cause = last->revision;
     if (!crd->deleted_s)
@@ -154,7 +158,9 @@ static const struct reconciler_type crd_type = {
     .user = "system:apiserver",
     .size = sizeof(struct crd_controller),
     .items_per_turn = DEFINITIONS_PER_TURN,
-    /* The garbage collector waits for the pods, and deletes nothing of a kind that is gone. */
+    /* This delays the controller until all pods have been delivered, as the garbage collector is delayed. A CRD must
+     * not be removed earlier, because the garbage collector does not delete dependents whose owner's kind is
+     * unknown. */
     .takes_pods = true,
     .one_at_a_time = true,
     .free = crd_free,

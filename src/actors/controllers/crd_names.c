@@ -10,7 +10,8 @@
 
 /* --- the index --- */
 
-/* Kinds and resources are separate sets of names. */
+/* Builds the index key of a name. Kind names and resource names get different keys, because they do not conflict with
+ * each other. */
 static struct str name_key(struct buf *out, struct str group, struct str name, bool kind)
 {
     buf_clear(out);
@@ -27,7 +28,7 @@ static void add_key(struct arena *memory, struct lookup *keys, struct str group,
     lookup_add(keys, (struct str){arena_text(memory, key), key.n}, name);
 }
 
-/* Returns the keys of all names in spec.names or status.acceptedNames. They live in the arena. */
+/* Returns the index keys of all names in spec.names or status.acceptedNames. The keys are allocated in the arena. */
 static struct lookup name_keys(struct arena *memory, const struct object *crd, bool accepted)
 {
     static const struct {
@@ -49,8 +50,8 @@ static struct lookup name_keys(struct arena *memory, const struct object *crd, b
     return keys;
 }
 
-/* Adds (sign 1) or removes (sign -1) the names in `keys` for this definition. Names that are also in
- * `others`, its other version, have not changed and are skipped. */
+/* Adds (sign 1) or removes (sign -1) the names in `keys` for this CRD. `others` holds the names of the CRD's other
+ * version; names in both sets are unchanged and are skipped. */
 static void update_keys(struct crd_names *index, bool accepted, struct actor *a,
                         const struct lookup *keys, const struct lookup *others, int sign,
                         struct actor_list *affected)
@@ -69,7 +70,7 @@ void crd_names_changed(struct crd_names *index, struct world *w, const struct ob
 {
     struct actor *a = actor_of(w, after ? after : before);
     struct arena *memory = arena_new();
-    /* The wanted names come first, so that a removed definition is not among the affected ones. */
+    /* The requested names are updated first, so that a removed CRD is not reported as affected. */
     for (int accepted = 0; accepted < 2; accepted++) {
         lookup_auto struct lookup old = name_keys(memory, before, accepted);
         lookup_auto struct lookup new = name_keys(memory, after, accepted);
@@ -85,13 +86,13 @@ void crd_names_clear(struct crd_names *index)
     actor_index_clear(&index->accepted);
 }
 
-/* --- one definition --- */
+/* --- one CRD --- */
 
 struct naming {
     const struct crd_names *index;
     const struct object *crd;
-    struct mp wanted, accepted; /* spec.names; status.acceptedNames */
-    const char *reason;         /* of the last conflict, as in Kubernetes, or NULL */
+    struct mp wanted, accepted; /* The values of spec.names and status.acceptedNames. */
+    const char *reason;         /* The Kubernetes reason for the last conflict found, or NULL. */
     char message[320];
 };
 
@@ -123,7 +124,8 @@ static void conflict(struct naming *n, const char *reason, struct str name)
     n->reason = reason;
 }
 
-/* The name in the spec, or the accepted one if the first is taken. */
+/* Returns the name from the spec. If that name is taken, it records the conflict and returns the previously accepted
+ * name. */
 static struct mp choose_name(struct naming *n, const char *key, const char *reason, bool kind)
 {
     struct mp wanted = mp_get(n->wanted, key), accepted = mp_get(n->accepted, key);
@@ -146,7 +148,7 @@ static struct mp choose_short_names(struct naming *n)
     return wanted;
 }
 
-/* The order of the choices decides which conflict is reported. */
+/* Only the last conflict is reported, so the order of these checks matters. */
 static void put_names(struct naming *n, struct buf *out)
 {
     struct mp plural = choose_name(n, "plural", "PluralConflict", false);
@@ -178,7 +180,7 @@ struct doc *crd_names_status(const struct crd_names *index, const struct object 
     status = status_update_condition(status, "NamesAccepted", n.reason ? STR("False") : STR("True"),
                                      str_of(n.reason ? n.reason : "NoConflicts"),
                                      str_of(n.reason ? n.message : "no conflicts found"), now_s);
-    /* An established definition stays established. */
+    /* Once a CRD is established, it stays established. */
     if (doc_condition_is_true(status, "Established")) return status;
     if (n.reason)
         return status_update_condition(status, "Established", STR("False"), STR("NotAccepted"),

@@ -1,24 +1,25 @@
-/* Decides which of the names in its spec a CustomResourceDefinition gets. */
+/* Decides which of the names in a CustomResourceDefinition's spec are accepted, by checking them for conflicts within
+ * the API group. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_CRD_NAMES_H
 #define LOGSHIP_ACTORS_CONTROLLERS_CRD_NAMES_H
 
 #include "actors/controllers/common/actor_index.h"
 
-/* Finds the CustomResourceDefinitions that request or hold a name in an API group. A zeroed index is empty. */
+/* An index of the CRDs that request or hold each name in an API group. A zero-initialized index is empty. */
 struct crd_names {
-    struct actor_index wanted;   /* by spec.names */
-    struct actor_index accepted; /* by status.acceptedNames */
+    struct actor_index wanted;   /* The CRDs by the names in spec.names. */
+    struct actor_index accepted; /* The CRDs by the names in status.acceptedNames. */
 };
 
-/* Follows the change of a definition; either version may be NULL. Appends to `affected`, unless that is
- * NULL, the definitions that want a name which this one has taken or released. */
+/* Updates the index for a change of a CRD. Either version may be NULL. Unless `affected` is NULL, it appends the CRDs
+ * that request a name which this CRD has acquired or released. */
 void crd_names_changed(struct crd_names *index, struct world *w, const struct object *before,
                        const struct object *after, struct actor_list *affected);
 void crd_names_clear(struct crd_names *index);
 
-/* The status with the accepted names and the conditions NamesAccepted and Established. A name is
- * not accepted if another definition of the group or a built-in kind has it. A new reference; the
- * content is the same if nothing changes. */
+/* Returns a new reference to the CRD's status with its accepted names and the conditions NamesAccepted and Established.
+ * A name is not accepted if another CRD or a built-in kind in the same group has it. If nothing changes, the result
+ * equals the current status. */
 struct doc *crd_names_status(const struct crd_names *index, const struct object *crd,
                              int64_t now_s);
 

@@ -1,6 +1,6 @@
-/* Makes the storage class "local-path" once in the life of a cluster, so that claims get a volume
- * without any preparation. An administrator may change or delete it: an annotation of the namespace
- * kube-system says that the cluster has had it. Without the annotation it is made again. */
+/* Creates the StorageClass "local-path" once in the lifetime of a cluster, so that PersistentVolumeClaims get a volume
+ * without any setup. An administrator may change or delete the class, because an annotation on the kube-system
+ * namespace records that it was created. If the annotation is removed, the class is created again. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
@@ -11,7 +11,7 @@
 #define CLASS_NAME "local-path"
 #define MADE       "logship.io/local-path-class"
 
-/* The cluster may have a default class of its own: then this one is not a second one. */
+/* The class is marked as the default only if the cluster has no default StorageClass yet. */
 static struct doc *class_body(struct world *w)
 {
     struct record_field is_default =

@@ -1,4 +1,5 @@
-/* Roles come from the table schema_role_rules; here are the bindings, and how both become objects. */
+/* Builds the objects for the default roles and bindings. The roles come from the table schema_role_rules, and the
+ * bindings are listed in this file. */
 #include "actors/controllers/default_roles.h"
 
 #include "actors/controllers/role_additions.h"
@@ -9,14 +10,17 @@
 #include <stdio.h>
 
 #define API_GROUP "rbac.authorization.k8s.io"
-/* "system:aggregate-to-edit": a part of the aggregated role edit. */
+/* A role with this prefix is aggregated into another. For example, "system:aggregate-to-edit" is part of the role
+ * "edit". */
 #define AGGREGATE "system:aggregate-to-"
-/* Whoever may view a namespace may see what its pods use. */
+/* This role is aggregated into "view", so that anyone who may view a namespace may also read the resource usage of its
+ * pods. */
 #define METRICS_READER "system:aggregated-metrics-reader"
-/* "system:controller:x": the role of the controller's service account x, which is bound to it. */
+/* The role "system:controller:x" belongs to the controller with the ServiceAccount x, and is automatically bound to
+ * that account. */
 #define CONTROLLERS "system:controller:"
 
-/* The bindings of all other roles. */
+/* The default bindings, apart from those of the "system:controller:" roles. */
 static const struct {
     const char *name, *role, *subjects;
 } bindings[] = {
@@ -63,7 +67,7 @@ static const struct {
 };
 enum { BINDING_COUNT = COUNT_OF(bindings) };
 
-/* Takes the text up to the separator, or all of it, off `rest`. */
+/* Removes and returns the text before the first separator in `rest`, or all of `rest` if it has no separator. */
 static struct str cut(struct str *rest, char separator)
 {
     const char *at = rest->n ? memchr(rest->p, separator, rest->n) : NULL;
@@ -72,7 +76,7 @@ static struct str cut(struct str *rest, char separator)
     return first;
 }
 
-/* Splits "namespace/name"; a name alone is cluster-scoped. */
+/* Splits "namespace/name". A name without a slash is cluster-scoped, and *ns is then NULL. */
 static struct str split_name(const char *text, istr *ns)
 {
     struct str name = str_of(text);
@@ -96,7 +100,7 @@ void default_roles_each(default_role_fn *fn, void *ctx)
     }
 }
 
-/* Texts that commas separate; "core" is the group without a name. */
+/* Converts a comma-separated string into a list field. "core" stands for the API group whose name is empty. */
 static struct record_field split_list(const char *key, const char *text, struct record_list *list)
 {
     for (struct str rest = str_of(text); rest.n;) {
@@ -106,8 +110,8 @@ static struct record_field split_list(const char *key, const char *text, struct 
     return FIELD_LIST(key, list);
 }
 
-/* The label of roles that are a part of this aggregated role, if there is one. */
 enum { LABEL_MAX = 80 };
+/* Returns the label that marks a role as part of the role named `aggregated`, or no field if that name is empty. */
 static struct record_field aggregate_label(struct str aggregated, char label[LABEL_MAX])
 {
     if (!aggregated.n) return FIELD_NONE;
@@ -136,7 +140,7 @@ static void add_rule(struct record_list *rules, const struct schema_role_rule *r
 static struct doc *role_body(istr ns, struct str name)
 {
     char own_label[LABEL_MAX], parts_label[LABEL_MAX];
-    bool aggregated = false; /* its rules are those of other roles */
+    bool aggregated = false; /* An aggregated role gets its rules from other roles. */
     struct str part_of = {0};
     if (str_starts(name, AGGREGATE))
         part_of = (struct str){name.p + strlen(AGGREGATE), name.n - strlen(AGGREGATE)};
@@ -239,8 +243,9 @@ struct doc *default_role_body(const struct kind *kind, istr ns, struct str name)
                                                                    : body;
 }
 
-/* The first two editions left no mark. A role that no client has ever written lacks nothing on
- * purpose, so it may get the additions of both. A role that was edited counts as the later one. */
+/* Returns the edition of the defaults that a stored role or binding has. Editions 1 and 2 did not set the annotation.
+ * If no client has ever written the object, no permission was removed on purpose, so it counts as edition 1 and may get
+ * all additions. An edited object without the annotation counts as edition 2. */
 static unsigned edition_of(const struct object *o)
 {
     struct str mark = object_annotation(o, ROLE_EDITION_ANNOTATION);
@@ -253,7 +258,7 @@ static unsigned edition_of(const struct object *o)
     return untouched ? ROLE_EDITION_FIRST : ROLE_EDITION_LAST_UNMARKED;
 }
 
-/* Whether the list has each of the texts that commas separate. */
+/* Returns whether `list` contains every item of the comma-separated string `texts`. */
 static bool lists_all(struct mp list, const char *texts)
 {
     for (struct str rest = str_of(texts); rest.n;) {
@@ -296,7 +301,7 @@ struct doc *default_role_upgraded(const struct object *o)
         return NULL;
     const char *field = is_role(id->kind) ? "rules" : "subjects";
     struct mp present = doc_path(o->body, field);
-    /* Emptying a default is the documented way to take its permissions away for good. */
+    /* Emptying a default role or binding is the documented way to revoke its permissions permanently. */
     if (!present.count) return with_current_edition(doc_ref(o->body));
     record_list_auto struct record_list added = {0};
     for (unsigned i = 0; i < role_addition_count; i++) {

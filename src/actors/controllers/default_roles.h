@@ -1,4 +1,4 @@
-/* The roles that every cluster has from the start, and their bindings, as in Kubernetes. */
+/* The default RBAC roles and bindings that every cluster has from the start, as in Kubernetes. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_DEFAULT_ROLES_H
 #define LOGSHIP_ACTORS_CONTROLLERS_DEFAULT_ROLES_H
 
@@ -7,14 +7,14 @@
 
 #define ROLE_AUTOUPDATE_ANNOTATION "rbac.authorization.kubernetes.io/autoupdate"
 
-/* ns NULL: a cluster role or its binding. */
+/* The callback of default_roles_each. `ns` is NULL for a ClusterRole or ClusterRoleBinding. */
 typedef void default_role_fn(void *ctx, const struct kind *kind, istr ns, struct str name);
 /* Calls `fn` for each default role and binding. */
 void default_roles_each(default_role_fn *fn, void *ctx);
-/* The body of one that default_roles_each names; a new reference. */
+/* Returns a new reference to the body of a role or binding that default_roles_each lists. */
 struct doc *default_role_body(const struct kind *kind, istr ns, struct str name);
-/* The body of a default role or binding with the permissions that were added since the release that
- * created it (role_additions.h); a new reference. Returns NULL if the object is to stay as it is. */
+/* Returns a new reference to the body of a default role or binding, extended by the permissions that were added since
+ * the release that created it (role_additions.h). Returns NULL if the object needs no update. */
 struct doc *default_role_upgraded(const struct object *o);
 
 #endif

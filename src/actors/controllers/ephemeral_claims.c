@@ -1,5 +1,6 @@
-/* Makes the claims of pods' ephemeral volumes (volumes[].ephemeral.volumeClaimTemplate). Each belongs
- * to its pod, so the garbage collector deletes it with the pod. */
+/* Creates the PersistentVolumeClaims for the generic ephemeral volumes of pods
+ * (volumes[].ephemeral.volumeClaimTemplate). Each claim is owned by its pod, so the garbage collector deletes it with
+ * the pod. */
 #include "actors/controllers/common/checked_create.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
@@ -11,7 +12,8 @@
 struct ephemeral_claims {
     struct reconciler reconciler;
     struct recorder *recorder;
-    struct doc *without; /* the last pod body seen that has no such volume */
+    /* The most recent pod body that was found to have no ephemeral volume. */
+    struct doc *without;
 };
 
 static struct ephemeral_claims *ephemeral_of(struct reconciler *r)
@@ -81,7 +83,8 @@ static void ephemeral_reconcile(struct reconciler *r, struct work_item *item)
     }
 }
 
-/* A claim that is deleted before its pod is made anew, and so is one whose name another claim had taken. */
+/* Queues the pods that use a removed claim. This recreates a claim that was deleted before its pod, and creates one
+ * whose name was blocked by another claim. */
 static void claim_removed(struct reconciler *r, const struct change *change)
 {
     const struct object *claim = change->before;

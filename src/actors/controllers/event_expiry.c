@@ -1,8 +1,7 @@
-/* Deletes Event objects that were not written for event_ttl_ms (an hour).
+/* Deletes Event objects that have not been written for event_ttl_ms (one hour by default).
  *
- * A queue holds every write of an Event by time. When the first write in it is old enough, its
- * Event is deleted, unless it was written again later: then that write is further back in the
- * queue. */
+ * A queue holds every write of an Event in time order. When the oldest write has expired, its Event is deleted, unless
+ * the Event was written again. In that case the newer write is further back in the queue. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
 #include "base/mem.h"
@@ -19,8 +18,9 @@ enum {
 struct event_write {
     struct uid uid;
     uint64_t revision;
-    int64_t time_ms;     /* of the entry */
-    uint64_t noticed_ms; /* monotonic; when its time was found to be in the future; 0: it was not */
+    int64_t time_ms; /* The time of the log entry. */
+    /* The monotonic time at which time_ms was found to be in the future, or 0 if it was not. */
+    uint64_t noticed_ms;
 };
 
 struct expiry {
@@ -30,10 +30,11 @@ struct expiry {
     istr user;
     uint32_t ttl_ms;
     struct event_write *queue;
-    size_t head, count, cap; /* a ring */
-    uint64_t unlisted_until; /* Events up to this revision are not in the queue yet */
+    size_t head, count, cap; /* `queue` is a ring buffer. */
+    /* Events up to this revision have not been added to the queue yet. */
+    uint64_t unlisted_until;
     uint64_t next_check_ms;
-    bool began; /* to lead: false in the first turn after that */
+    bool began; /* This master has had a turn since it became the leader. */
 };
 
 static struct expiry *expiry_of(struct subscriber *s)
@@ -59,7 +60,7 @@ static void expiry_push(struct expiry *c, const struct object *o, int64_t time_m
         (struct event_write){o->id->uid, o->revision, time_ms, 0};
 }
 
-/* The Event, if this write is the last one; else NULL. */
+/* Returns the Event if this write is its most recent one, and otherwise NULL. */
 static struct object *expiry_current(struct expiry *c, const struct event_write *w)
 {
     struct actor *a = world_by_uid(c->world, &w->uid);
@@ -77,13 +78,14 @@ static void expiry_changed(struct subscriber *s, const struct change *change)
     struct expiry *c = expiry_of(s);
     if (change->after && change->after->id->kind == kind_event)
         expiry_push(c, change->after, change->time_ms);
-    /* Followers too: their queues would grow forever. */
+    /* Superseded writes are dropped here because a master that does not lead gets no turns, and its queue would
+     * otherwise grow forever. */
     while (c->count && !expiry_current(c, &c->queue[c->head])) expiry_pop(c);
 }
 
-/* A keyframe does not contain the time of the last write. The Event says when it last happened: in
- * whole seconds, rounded up here, so that it is never deleted too early. For a time in the future see
- * expiry_put_back. */
+/* Estimates when an Event was last written, because a keyframe does not contain that time. The Event's own timestamps
+ * are in whole seconds and are rounded up, so that it is never deleted too early. expiry_put_back handles times in the
+ * future. */
 static int64_t expiry_written_ms(const struct object *o)
 {
     static const char *const fields[] = {"lastTimestamp", "series.lastObservedTime"};
@@ -108,11 +110,13 @@ static void expiry_restored(struct subscriber *s)
     c->unlisted_until = c->world->revision;
 }
 
-/* Not before the first check: a new leader has more urgent things to do. */
+/* Adds the Events that already existed at the start or came from a keyframe. This is deferred until the first check,
+ * because a new leader has more urgent work. */
 static void expiry_list_older(struct expiry *c)
 {
     if (!c->unlisted_until) return;
-    if (c->cap && c->head) expiry_grow(c); /* the ring then begins at the front */
+    /* Growing moves the head to index 0, which qsort needs. */
+    if (c->cap && c->head) expiry_grow(c);
     for (struct actor *a = world_first(c->world, kind_event, NULL); a; a = world_next(a, NULL))
         if (a->object->revision <= c->unlisted_until)
             expiry_push(c, a->object, expiry_written_ms(a->object));
@@ -120,8 +124,9 @@ static void expiry_list_older(struct expiry *c)
     c->unlisted_until = 0;
 }
 
-/* The clock was ahead when the first Event of the queue was written, or is behind now. From now on its
- * age is measured, so that it neither goes too early nor holds up the others. */
+/* Moves the first write to the back of the queue because its time is in the future. Either the clock was ahead when the
+ * Event was written, or it is behind now. The write's age is measured with the monotonic clock from now on, so that the
+ * Event neither expires too early nor blocks the others. */
 static void expiry_put_back(struct expiry *c, uint64_t now_ms)
 {
     struct event_write w = c->queue[c->head];
@@ -133,7 +138,7 @@ static void expiry_put_back(struct expiry *c, uint64_t now_ms)
 static void expiry_turn(struct subscriber *s, uint64_t now_ms)
 {
     struct expiry *c = expiry_of(s);
-    /* A new leader may not know yet that its clock is wrong. */
+    /* The first check is delayed, because a new leader may not have detected yet that its clock is wrong. */
     if (!c->began)
         c->next_check_ms =
             now_ms + (c->ttl_ms / 8 < FIRST_CHECK_MS ? c->ttl_ms / 8 : FIRST_CHECK_MS);
@@ -141,7 +146,7 @@ static void expiry_turn(struct subscriber *s, uint64_t now_ms)
     if (now_ms < c->next_check_ms) return;
     c->next_check_ms = now_ms + CHECK_EVERY_MS;
     expiry_list_older(c);
-    /* The wall clock, to compare with logged times. */
+    /* The wall clock is needed here because the times in the log are wall clock times. */
     struct host *host = system_host(c->system);
     int64_t wall_ms = host->wall_ms(host);
     for (unsigned n = 0; n < DELETES_PER_TURN && c->count; n++) {
@@ -156,7 +161,8 @@ static void expiry_turn(struct subscriber *s, uint64_t now_ms)
         struct object *o = expiry_current(c, &w);
         expiry_pop(c);
         if (!o) continue;
-        expiry_push(c, o, w.time_ms + c->ttl_ms / 8); /* tried again then if this delete fails */
+        /* Queuing the write again retries the deletion later if it fails. */
+        expiry_push(c, o, w.time_ms + c->ttl_ms / 8);
         system_send(c->system, command_on_version(COMMAND_DELETE, o, c->user, 0));
     }
 }

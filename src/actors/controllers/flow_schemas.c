@@ -1,5 +1,5 @@
-/* Keeps the condition Dangling of flow schemas: whether the priority level that they name
- * exists. */
+/* Maintains the Dangling condition of FlowSchemas, which is true if the PriorityLevelConfiguration that a schema
+ * references does not exist. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "base/mem.h"

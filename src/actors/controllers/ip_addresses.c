@@ -1,6 +1,6 @@
-/* Keeps an IPAddress for each cluster IP of a Service, and removes managed IPAddresses that no Service
- * has. The Services themselves say which addresses are taken (admission/addresses), so creating one never
- * waits for this controller. The queue holds Services and IPAddresses. */
+/* Maintains an IPAddress object for each cluster IP of a Service, and removes managed IPAddresses that no Service uses.
+ * Admission allocates addresses based on the Services themselves (actors/admission/addresses), so creating a Service
+ * never waits for this controller. The work queue holds both Services and IPAddresses. */
 #include "actors/admission/addresses/service_families.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/feature_gate.h"
@@ -19,10 +19,11 @@ struct ip_addresses {
 struct cluster_ips {
     unsigned count;
     uint8_t families[2];
-    char names[2][IP_TEXT]; /* in canonical form, as IPAddresses are named */
+    /* The addresses in canonical form, which is also the name of their IPAddress. */
+    char names[2][IP_TEXT];
 };
 
-/* The Service may be NULL. */
+/* `service` may be NULL, in which case the result is empty. */
 static struct cluster_ips cluster_ips_of(const struct object *service)
 {
     struct cluster_ips out = {0};
@@ -45,7 +46,7 @@ static bool cluster_ips_have(const struct cluster_ips *ips, struct str name)
     return false;
 }
 
-/* The Service that the IPAddress names, if it exists and has that address. */
+/* Returns the Service that the IPAddress references, if that Service exists and has the address, and otherwise NULL. */
 static const struct object *holder_of(struct world *w, const struct object *address)
 {
     struct mp parent = doc_path(address->body, "spec.parentRef");
@@ -80,8 +81,9 @@ static struct doc *address_body(const struct object *service, uint8_t family)
     return RECORD_DOC(FIELD_MAP("metadata", labels), FIELD_MAP("spec", parent));
 }
 
-/* An IPAddress that names something else may be in the way: one that a finalizer holds, or one that a user
- * made before such addresses were reserved. Its removal does not name this Service, hence the retry. */
+/* Creates the missing IPAddresses of a Service. An IPAddress with a different parent may block the name, either because
+ * a finalizer holds it or because a user created it before such addresses were reserved. Its removal does not queue
+ * this Service, so the Service is retried periodically. */
 static void reconcile_service(struct reconciler *r, struct work_item *item,
                               const struct object *service)
 {

@@ -1,5 +1,5 @@
-/* The namespace controller: creates the namespaces that every cluster has, and deletes what is in a
- * namespace that is being deleted, before the namespace itself goes. */
+/* The namespace controller. It creates the default namespaces, and deletes the contents of a terminating namespace
+ * before the namespace itself is removed. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
@@ -21,20 +21,22 @@ enum {
 static const char *const default_namespaces[] = {"default", "kube-system", "kube-public",
                                                  "kube-node-lease"};
 
-struct deletion { /* a namespace that is being deleted */
+struct deletion { /* The state of one namespace that is being deleted. */
     istr ns;
-    uint64_t next_status_ms;      /* its status is not written before it */
-    uint64_t stays_until_ms;      /* it is Terminating at least so long */
-    char *refused;                /* why a deletion failed since the last status, or NULL */
-    struct namespace_sweep sweep; /* of aggregated APIs */
+    uint64_t next_status_ms; /* The earliest time at which its status is written again. */
+    uint64_t stays_until_ms; /* The namespace stays Terminating at least until this time. */
+    /* The error of a deletion that failed since the last status update, or NULL. */
+    char *refused;
+    /* The deletion of the objects that aggregated API servers store. */
+    struct namespace_sweep sweep;
 };
 
 struct namespace_controller {
     struct reconciler reconciler;
     uint32_t terminating_ms;
-    struct map deletions; /* name -> struct deletion */
+    struct map deletions; /* Maps a namespace name to its struct deletion. */
     struct namespace_sweeps sweeps;
-    uint64_t next_defaults_ms; /* when the default namespaces are checked again */
+    uint64_t next_defaults_ms; /* The time of the next check for missing default namespaces. */
 };
 
 static struct namespace_controller *controller_of(struct reconciler *r)
@@ -44,8 +46,8 @@ static struct namespace_controller *controller_of(struct reconciler *r)
 
 /* --- default namespaces --- */
 
-/* The masters' option only counts for a cluster without a setting, so that the log decides and not the master that
- * leads. */
+/* The master's legacy behavior option is applied only if the cluster has no stored setting. The log thus determines the
+ * behavior, regardless of which master is the leader. */
 static bool lacks_legacy_setting(struct reconciler *r, const struct object *holder)
 {
     return system_get_options(r->system)->legacy_behavior &&
@@ -101,7 +103,8 @@ static void deletion_free(struct deletion *d)
     mem_free(d);
 }
 
-/* An object that is gone or changed meanwhile is no failure to report. */
+/* Records a failed deletion for the namespace's status. It is not a failure if the object was removed or changed in the
+ * meantime. */
 static void namespace_answered(struct reconciler *r, struct work_item *item,
                                const struct command *command, const struct result *result)
 {
@@ -112,8 +115,9 @@ static void namespace_answered(struct reconciler *r, struct work_item *item,
     d->refused = mem_strdup(result->message);
 }
 
-/* Pods go first, and with them what would make new ones. They keep all else until they have ended: a
- * pod that stops still needs its volumes and accounts, and its network policies still protect it. */
+/* Pods are deleted first, together with the workloads that would recreate them. All other objects stay until the pods
+ * have terminated, because a stopping pod still needs its volumes and ServiceAccount, and its NetworkPolicies must
+ * still protect it. */
 static bool goes_first(const struct kind *kind)
 {
     const struct kind *const first[] = {kind_pod, kind_deployment,  kind_replicaset,
@@ -124,9 +128,10 @@ static bool goes_first(const struct kind *kind)
     return first[i];
 }
 
-/* A deleted pod without a grace period has no containers any more, and only waits for somebody else's
- * finalizer. Kubernetes waits for that without end; but its owner may in turn wait for the deletion of
- * another object. */
+/* Returns whether this pod delays the deletion of the namespace's other objects. A deleted pod that has finished or has
+ * no grace period has no containers left, and waits only for another controller's finalizer. Kubernetes waits for such
+ * a pod indefinitely. Here the wait is limited, because the finalizer's owner may itself be waiting for another object
+ * to be deleted. */
 static bool holds_back(const struct object *pod, int64_t now_s)
 {
     enum { FINALIZERS_S = 60 };
@@ -142,14 +147,15 @@ static bool waits_for_pods(struct reconciler *r, istr ns)
     return a != NULL;
 }
 
-/* Sends deletes for the kind's objects in the namespace; returns how many. */
+/* Sends up to `budget` delete commands for the objects of this kind in the namespace, and returns how many it sent. */
 static unsigned delete_objects(struct reconciler *r, struct work_item *item, istr ns,
                                const struct kind *kind, unsigned budget)
 {
     unsigned sent = 0;
     for (struct actor *a = world_first(r->world, kind, ns); a && sent < budget;) {
         struct object *o = a->object;
-        a = world_next(a, ns); /* before sending: a refusal may free the actor */
+        /* Advance first, because a rejected command may free the actor. */
+        a = world_next(a, ns);
         if (o->deleted_s) continue;
         struct command *command = command_on(COMMAND_DELETE, o, r->queue.user, item->cause);
         command->propagation = PROPAGATION_BACKGROUND;
@@ -170,8 +176,8 @@ static void delete_content(struct reconciler *r, struct work_item *item, istr ns
     }
 }
 
-/* The finalizer of this controller. Others in the list belong to somebody else, who removes them
- * through namespaces/finalize. */
+/* This controller owns only the finalizer "kubernetes". The owners of other finalizers remove theirs through the
+ * namespaces/finalize subresource. */
 static bool is_own_finalizer(struct mp finalizer)
 {
     return mp_is(finalizer, "kubernetes");
@@ -196,7 +202,8 @@ static bool finalized(const struct object *ns)
     return true;
 }
 
-/* Reports what is left, but not at once: most namespaces are gone after a moment. */
+/* Reports the remaining objects in the namespace's status. The first report is delayed, because most namespaces are
+ * removed quickly. */
 static void write_status(struct reconciler *r, struct work_item *item, struct deletion *d,
                          const struct object *ns)
 {
@@ -222,7 +229,7 @@ static struct deletion *deletion_begin(struct reconciler *r, const struct object
     return d;
 }
 
-/* r->left: somebody else empties deleted namespaces. */
+/* If r->left is set, --controllers has disabled this duty and an external controller empties deleted namespaces. */
 static void namespace_reconcile(struct reconciler *r, struct work_item *item)
 {
     const struct object *ns = world_get(r->world, kind_namespace, NULL, work_item_name(item));

@@ -5,16 +5,16 @@
 
 #include <stdlib.h>
 
-enum { FINALIZERS_MAX = 32 }; /* named in the message */
+enum { FINALIZERS_MAX = 32 }; /* The message lists at most this many finalizers. */
 
 struct finalizer_use {
     struct str finalizer;
-    unsigned objects; /* that have it */
+    unsigned objects; /* The number of objects that have the finalizer. */
 };
 struct leftovers {
     struct finalizer_use finalizers[FINALIZERS_MAX];
     unsigned finalizer_count;
-    struct buf resources; /* "pods. has 1 resource instances, ..." */
+    struct buf resources; /* Text such as "pods. has 1 resource instances, ...". */
 };
 
 static void leftovers_add_finalizer(struct leftovers *l, struct str finalizer)
@@ -65,12 +65,13 @@ static void leftovers_find(struct leftovers *l, struct world *w, istr ns)
     mem_free(kinds);
 }
 
-struct namespace_condition { /* the condition is True when there is something to report */
+/* The texts of one condition. The condition is True if there is something to report. */
+struct namespace_condition {
     const char *type, *true_reason, *false_reason, *false_message;
 };
 
-/* Takes the reference of `status` and returns that of the status with the condition. `report`:
- * empty if there is nothing to report. */
+/* Takes over the reference to `status`, and returns a reference to the status with the condition set. The condition is
+ * False if `report` is empty. */
 static struct doc *set_condition(struct doc *status, const struct namespace_condition *texts,
                                  const struct buf *report, int64_t now_s)
 {

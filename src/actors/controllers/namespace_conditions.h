@@ -1,12 +1,12 @@
-/* The status conditions of a namespace that is being deleted: which objects are left in it, and
- * which finalizers keep them. */
+/* Builds the status conditions of a terminating namespace, which report the remaining objects and the finalizers that
+ * block their removal. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_NAMESPACE_CONDITIONS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_NAMESPACE_CONDITIONS_H
 
 #include "actors/objects/world/world.h"
 
-/* The status with these conditions, a new reference; NULL if nothing changes. `refused`: why an
- * object could not be deleted, or NULL. Passes over all objects of the namespace. */
+/* Returns a new reference to the namespace's status with updated conditions, or NULL if nothing changes. `refused` is
+ * the reason why an object could not be deleted, or NULL. The function scans all objects in the namespace. */
 struct doc *namespace_conditions(struct world *w, const struct object *ns, const char *refused,
                                  int64_t now_s);
 

@@ -8,22 +8,24 @@ enum {
     SWEEP_AGAIN_MS = 1000,
     SWEEP_FAILED_MS = 5000,
     SWEEPS_ACTIVE_MAX = 8,
-    SWEEP_RESOURCES_MAX = 256, /* of one server */
-    SWEEP_DELETIONS_MAX = 64,  /* in one sweep */
+    SWEEP_RESOURCES_MAX = 256, /* The limit on resources per server. */
+    SWEEP_DELETIONS_MAX = 64,  /* The limit on deletions per sweep. */
 };
 
 struct sweep_round {
     struct system *system;
     struct namespace_sweeps *all;
-    struct list link; /* in all->queued, until the round begins */
+    struct list link; /* Links the round into all->queued until it starts. */
     istr ns, user;
     uint64_t queued_ms;
-    struct api_call *call; /* the one that is under way, or NULL */
-    struct buf waiting;    /* a stack of the calls that follow: struct api_call * */
+    struct api_call *call; /* The request in flight, or NULL. */
+    /* The requests still to be sent, as a stack of struct api_call pointers. */
+    struct buf waiting;
     unsigned deletions;
     bool failed;
-    struct error obstacle; /* code 0: nothing so far */
-    struct error before;   /* that of the round before */
+    /* The reason why the namespace cannot be removed. Its code is 0 if none was found so far. */
+    struct error obstacle;
+    struct error before; /* The obstacle that the previous round found. */
 };
 
 static void round_add_call(struct sweep_round *r, struct api_call *c,

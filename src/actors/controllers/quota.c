@@ -1,5 +1,5 @@
-/* Writes the status of ResourceQuotas: status.hard and status.used, as admission counts them
- * (admission/quotas/quota.h). */
+/* Writes status.hard and status.used of ResourceQuotas, from the usage that admission tracks
+ * (actors/admission/quotas/quota.h). */
 #include "actors/admission/quotas/quota.h"
 #include "actors/admission/admission.h"
 #include "actors/controllers/common/commands.h"
@@ -11,7 +11,8 @@ enum { QUOTAS_PER_TURN = 500 };
 
 struct quota_controller {
     struct reconciler reconciler;
-    struct quota_observer observer; /* hears of the quotas whose use changes */
+    /* Is notified when the limits or the usage of a quota change. */
+    struct quota_observer observer;
 };
 
 static struct doc *status_now(const struct quota *q)
@@ -68,7 +69,7 @@ static void quota_init(struct reconciler *r, const struct controller_times *time
 
 static void quota_end(struct reconciler *r)
 {
-    /* Without admission the quotas are gone, too. */
+    /* If admission has already been freed, there are no quotas left to stop observing. */
     if (r->world->admission) quotas_observe(admission_quotas(r->world->admission), NULL);
 }
 

@@ -1,10 +1,10 @@
-/* Creates the default roles and their bindings where they are missing or were deleted, gives those of
- * earlier releases the permissions that were added since, and keeps the rules of
- * aggregated cluster roles (admin, edit, view and those of users): all rules of the cluster roles
- * that they select.
+/* Maintains the default RBAC roles and the aggregated ClusterRoles. It creates default roles and bindings that are
+ * missing or were deleted, and upgrades those from older versions with the permissions that were added since. It also
+ * sets the rules of each aggregated ClusterRole (admin, edit, view and user-defined ones) to the union of the rules of
+ * the ClusterRoles that it selects.
  *
- * There are three sorts of work items: a default role or binding; a namespace, for the default
- * roles in it; and a cluster role without a name, for all aggregated roles at once. */
+ * There are three types of work items. A role or binding stands for that default object, a namespace for the default
+ * roles in it, and a ClusterRole with an empty name for all aggregated roles. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/default_roles.h"
@@ -17,24 +17,26 @@
 
 #include <stdlib.h>
 
-/* A deleted default comes back after this time. So a client that deletes one in order to create its own, which is the
- * only way to change the role of a binding, comes first, and one that deletes it again and again causes few writes. */
+/* A deleted default role or binding is restored after this delay. It gives a client time to create its own replacement,
+ * which is the only way to change the roleRef of a binding. It also limits the writes that a client causes by deleting
+ * the object repeatedly. */
 enum { RESTORE_AFTER_MS = 3000 };
 
 struct default_role {
     uint64_t restore_at_ms;
-    char key[]; /* from put_key */
+    char key[]; /* The key that put_key builds. */
 };
 
 struct roles_controller {
     struct reconciler reconciler;
-    struct map defaults; /* of struct default_role */
+    struct map defaults; /* Maps a key from put_key to its struct default_role. */
 };
 
 /* --- aggregated cluster roles --- */
 
 struct rule_list {
-    struct map seen; /* encoded rules, in the roles that have them */
+    /* The set of rules already added. Its keys point into the bodies of the source roles. */
+    struct map seen;
     struct record_list rules;
 };
 
@@ -53,7 +55,7 @@ static int by_name(const void *a, const void *b)
                    object_name(*(struct object *const *)b));
 }
 
-/* All cluster roles by name; freed by the caller. */
+/* Returns all ClusterRoles, sorted by name. The caller frees the array with mem_free. */
 static struct object **sorted_cluster_roles(struct world *w, size_t *count)
 {
     size_t n = 0, cap = 64;
@@ -72,7 +74,8 @@ static void aggregate_role(struct work_item *item, struct object *role, struct o
 {
     static const char user[] =
         "system:serviceaccount:kube-system:clusterrole-aggregation-controller";
-    enum { RULES_MAX = 1024 * 1024 }; /* bytes; a role that would get more stays as it is */
+    /* A role is not updated if its rules would exceed this many bytes. */
+    enum { RULES_MAX = 1024 * 1024 };
     struct rule_list l = {0};
     struct mp selectors = doc_path(role->body, "aggregationRule.clusterRoleSelectors");
     for (struct mp_iter it = mp_items(selectors); mp_iter_next(&it);) {
@@ -118,7 +121,7 @@ static void put_key(const struct kind *kind, istr ns, struct str name, struct bu
     buf_printf(out, "%s/%s/%.*s", kind->key, ns ? ns : "", STR_ARGS(name));
 }
 
-/* NULL: this object is none of the defaults. */
+/* Returns NULL if the object is not a default role or binding. */
 static struct default_role *find_default_role(struct reconciler *r, const struct kind *kind,
                                               istr ns, struct str name)
 {
@@ -139,7 +142,8 @@ static void note_default_role(void *ctx, const struct kind *kind, istr ns, struc
     mem_free(map_put(defaults_of(ctx), d->key, key.len, d));
 }
 
-/* One that its owner has taken over stays deleted while this master leads, as in Kubernetes until a restart. */
+/* Schedules the restoration of a deleted default role or binding. One whose autoupdate annotation was "false" stays
+ * deleted while this master is the leader, just as it stays deleted in Kubernetes until a restart. */
 static void restore_if_default(struct reconciler *r, const struct object *removed, uint64_t cause)
 {
     const struct ident *id = removed->id;

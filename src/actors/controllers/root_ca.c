@@ -1,11 +1,10 @@
-/* Keeps a ConfigMap with the cluster's CA certificate in every namespace, by which pods verify the
- * masters. */
+/* Maintains a ConfigMap with the cluster's CA certificate in every namespace. Pods use it to verify the masters. */
 #include "actors/admission/issuers/account_tokens.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "proto/object/object_fields.h"
 
-/* `body` with the certificate as its only data; NULL: a new body. */
+/* Returns `body` with the CA certificate as its only data, or a new body if `body` is NULL. */
 static struct doc *with_certificate(const struct token_issuer *issuer, const struct doc *body)
 {
     struct record_field data = FIELD_MAP("data", FIELD_TEXT("ca.crt", issuer->root_ca(issuer)));
@@ -15,7 +14,7 @@ static struct doc *with_certificate(const struct token_issuer *issuer, const str
     return RECORD_DOC(FIELD_MAP("metadata", FIELD_MAP("annotations", description)), data);
 }
 
-/* The item is a namespace. */
+/* The work item names a namespace. */
 static void root_ca_reconcile(struct reconciler *r, struct work_item *item)
 {
     const struct object *o = world_get(r->world, kind_namespace, NULL, work_item_name(item));

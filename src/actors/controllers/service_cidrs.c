@@ -1,5 +1,5 @@
-/* Keeps the ServiceCIDR `kubernetes` equal to the masters' --service-cluster-ip-range, and gives every
- * ServiceCIDR its condition Ready. Services get no addresses from the others, so these are not ready. */
+/* Keeps the ServiceCIDR `kubernetes` in sync with the masters' --service-cluster-ip-range, and sets the Ready condition
+ * of every ServiceCIDR. Services never get addresses from other ServiceCIDRs, so those are marked as not ready. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/feature_gate.h"
 #include "actors/controllers/common/reconciler.h"
@@ -18,7 +18,7 @@ static struct feature_gate *gate_of(struct reconciler *r)
     return &container_of(r, struct service_cidrs, reconciler)->gate;
 }
 
-/* The body of `old` with the masters' ranges, or a new body if `old` is NULL. */
+/* Returns the body of `old` with the masters' Service ranges, or a new body if `old` is NULL. */
 static struct doc *with_ranges(const struct system_options *options, const struct object *old)
 {
     record_list_auto struct record_list ranges = {0};
@@ -60,7 +60,7 @@ static void reconcile_ranges(struct reconciler *r, struct work_item *item, const
     }
 }
 
-/* A condition that exists is left alone, since Kubernetes' own controller may be writing it. */
+/* An existing Ready condition is left unchanged, because the Kubernetes ServiceCIDR controller may be writing it. */
 static void service_cidrs_reconcile(struct reconciler *r, struct work_item *item)
 {
     const struct object *o = world_get(r->world, kind_servicecidr, NULL, work_item_name(item));

@@ -1,8 +1,8 @@
-/* Creates the service account "default" in every namespace. */
+/* Creates the ServiceAccount "default" in every namespace. */
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
 
-/* The item is a namespace. */
+/* The work item names a namespace. */
 static void accounts_reconcile(struct reconciler *r, struct work_item *item)
 {
     const struct object *o = world_get(r->world, kind_namespace, NULL, work_item_name(item));

@@ -1,5 +1,6 @@
-/* Fills in token Secrets that users created, and deletes those whose account is gone. With legacy behavior it also
- * keeps a Secret with a token for every service account, which lists it. */
+/* Populates the service account token Secrets that users create, and deletes those whose ServiceAccount no longer
+ * exists. With legacy behavior, it also generates a token Secret for every ServiceAccount and lists it in the account's
+ * `secrets`. */
 #include "actors/admission/issuers/account_tokens.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
@@ -9,7 +10,7 @@
 
 #include <stdio.h>
 
-/* The account that a token Secret names. */
+/* Returns the name of the ServiceAccount that a token Secret refers to. */
 static struct str token_account(const struct object *secret)
 {
     return mp_str(mp_get(doc_path(secret->body, "metadata.annotations"), TOKEN_ACCOUNT));
@@ -28,7 +29,7 @@ static bool has_token(struct world *w, const struct object *account)
     return false;
 }
 
-/* "default-token-": how the names of generated tokens begin. */
+/* Writes the name prefix of the account's generated token Secrets, such as "default-token-". */
 static void token_prefix(const struct object *account, char *out, size_t size)
 {
     enum { BASE_MAX = 180 };
@@ -44,7 +45,8 @@ static struct doc *token_body(const struct object *account)
         FIELD_TEXT("type", TOKEN_TYPE));
 }
 
-/* The account's body with one more Secret, and without generated ones that no longer exist. */
+/* Returns the account's body with `secret` added to its Secrets, and with generated Secrets that no longer exist
+ * removed. */
 static struct doc *account_with_secret(struct world *w, const struct object *account,
                                        const char *secret)
 {
@@ -70,8 +72,8 @@ static void list_token(struct reconciler *r, struct work_item *item, const struc
     work_item_send(item, update);
 }
 
-/* Returns the name of a token that was generated for the account, or NULL. A client that replaces the account drops it
- * from the list, and a new token each time would leave more and more of them that never expire. */
+/* Returns the name of a token Secret that was already generated for the account, or NULL. A client that replaces the
+ * account drops the Secret from its list. Generating a new one each time would accumulate tokens that never expire. */
 static const char *find_generated_token(struct world *w, const struct object *account)
 {
     char prefix[256];
@@ -85,8 +87,8 @@ static const char *find_generated_token(struct world *w, const struct object *ac
     return NULL;
 }
 
-/* Secret and account are written in one entry. If one is refused, the account names a token that
- * does not exist, until the item is retried. */
+/* Creates a token Secret and adds it to the account, both in one log entry. If the creation is rejected, the account
+ * lists a Secret that does not exist until the work item is retried. */
 static void create_token(struct reconciler *r, struct work_item *item, const struct object *account)
 {
     const struct token_issuer *issuer = system_token_issuer(r->system);
@@ -100,7 +102,7 @@ static void create_token(struct reconciler *r, struct work_item *item, const str
     list_token(r, item, account, name);
 }
 
-/* The account does not exist: its tokens have to go. */
+/* Queues the token Secrets of a ServiceAccount that does not exist, so that they are deleted. */
 static void add_tokens_of(struct reconciler *r, const struct work_item *item)
 {
     istr ns = item->ns;
@@ -205,7 +207,7 @@ static void token_reconcile(struct reconciler *r, struct work_item *item)
 static const struct reconciler_type token_type = {
     .name = "tokens",
     .user = "system:serviceaccount:kube-system:tokens-controller",
-    .items_per_turn = 8, /* signing a token takes nearly a millisecond */
+    .items_per_turn = 8, /* Signing a token takes nearly a millisecond. */
     .changed = token_changed,
     .add_all = token_add_all,
     .reconcile = token_reconcile};

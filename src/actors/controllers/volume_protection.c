@@ -1,6 +1,6 @@
-/* Keeps persistent volume claims and volumes that are being deleted while they are in use. Their
- * finalizer is removed when no pod with a node needs the claim any more, or when the volume is
- * no longer bound to a claim. It is added again if an update drops it before the deletion. */
+/* Protects PersistentVolumeClaims and PersistentVolumes from removal while they are in use. The finalizer of a deleted
+ * claim is removed when no scheduled pod needs the claim, and that of a deleted volume when it is no longer bound to a
+ * claim. If an update drops the finalizer before the object is deleted, the controller adds it again. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
@@ -12,7 +12,7 @@ static const char *finalizer_of(const struct kind *kind)
     return kind == kind_pvc ? "kubernetes.io/pvc-protection" : "kubernetes.io/pv-protection";
 }
 
-/* Also while it is being bound: its claim names it by uid then. */
+/* A volume also counts as used while it is being bound, which is when its claimRef already has the claim's UID. */
 static bool volume_is_used(const struct object *volume)
 {
     struct str phase = mp_str(status_path(volume->status, "phase"));
@@ -21,7 +21,8 @@ static bool volume_is_used(const struct object *volume)
            (!ended && mp_str(doc_path(volume->body, "spec.claimRef.uid")).n);
 }
 
-/* The node has confirmed the pod's end, or somebody has forced it: only finalizers keep the object. */
+/* Returns whether only finalizers keep the pod, because its node has confirmed its termination or it was
+ * force-deleted. */
 static bool pod_is_shut_down(const struct object *pod)
 {
     return pod->deleted_s && pod->grace_s == 0;
@@ -36,8 +37,9 @@ static bool pod_names_claim(const struct object *pod, const struct object *claim
     return false;
 }
 
-/* A pod that is deleted in the foreground waits for the claims that it owns, so these must not wait
- * for its removal. An ephemeral volume never mounts a claim that its pod does not own. */
+/* Returns whether the pod blocks the removal of the claim. A pod that is deleted in the foreground waits for the claims
+ * that it owns, so those claims wait only until the pod has shut down. A claim that the pod does not own counts only if
+ * the pod names it directly, because an ephemeral volume never mounts such a claim. */
 static bool pod_protects(const struct object *pod, const struct object *claim)
 {
     if (!pod->node) return false;
@@ -54,7 +56,8 @@ static bool claim_is_used(const struct reconciler *r, const struct object *claim
     return false;
 }
 
-/* A live object must have the finalizer, and a deleted one must lose it in the end. */
+/* An object that is not being deleted must have the finalizer, and one that is being deleted must eventually lose
+ * it. */
 static bool may_need_update(const struct object *o)
 {
     bool is_protected = body_has_finalizer(o->body, finalizer_of(o->id->kind));
@@ -63,7 +66,7 @@ static bool may_need_update(const struct object *o)
 
 static void protection_reconcile(struct reconciler *r, struct work_item *item)
 {
-    enum { CLAIMS = 1, VOLUMES = 2 }; /* duties */
+    enum { CLAIMS = 1, VOLUMES = 2 }; /* The bits of the two duties in r->left. */
     if (r->left & (item->kind == kind_pvc ? CLAIMS : VOLUMES)) return;
     const char *finalizer = finalizer_of(item->kind);
     const struct object *o = world_get(r->world, item->kind, item->ns, work_item_name(item));
@@ -80,7 +83,7 @@ struct users_change {
     uint64_t revision;
 };
 
-/* Its last pod may have gone. */
+/* Queues a claim that is being deleted, because the last pod that used it may be gone. */
 static void users_changed(void *ctx, istr ns, struct str claim)
 {
     const struct users_change *c = ctx;

@@ -48,7 +48,7 @@ int hello_check(const struct hello *own, const struct hello *theirs, uint64_t ce
     if (strcmp(own->cluster, theirs->cluster) != 0)
         return error_set(err, E_DENIED, "belongs to cluster %s, not to %s", theirs->cluster,
                          own->cluster);
-    /* A master that goes by the list in the log has no such digest. */
+    /* A master that uses the member list from the log sends an all-zero digest, so there is nothing to compare. */
     static const struct digest none;
     bool listed =
         digest_equal(&own->configuration, &none) || digest_equal(&theirs->configuration, &none);

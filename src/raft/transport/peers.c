@@ -37,8 +37,9 @@ static int peers_explain_list(const struct peers *p, const struct hello *theirs,
     return rc;
 }
 
-/* The certificate of an earlier master is good for its successors in the same slot, so a restored
- * quorum goes on with the certificates that there are. */
+/* Returns the ID that the peer's certificate is valid for, given the ID that the peer claims. The certificate of an
+ * earlier master is also valid for its successors in the same member slot, so that a restored cluster can keep using
+ * the existing certificates. */
 static uint64_t peers_certified(const struct peers *p, const struct link *l, uint64_t id)
 {
     uint64_t certified = hello_certified_id(link_peer(l));
@@ -77,7 +78,8 @@ static struct outgoing *peers_to(struct peers *p, uint64_t id)
     return id && id <= MEMBER_SLOTS && id != p->slot ? &p->outgoing[id - 1] : NULL;
 }
 
-/* A callback may send again and fail again: that one is reported on the next turn of the loop. */
+/* Runs the callbacks of the frames that have failed so far. A callback may send another frame that fails too; that
+ * failure is reported in the next iteration of the loop. */
 static void peers_refuse_all(struct peers *p)
 {
     struct list ending, *link;
@@ -136,7 +138,8 @@ static const char *peers_why_down(struct quorum_net *net, uint64_t to)
     return o ? o->why_closed : NULL;
 }
 
-/* Called while the quorum is at work: what follows comes with the next turn of the loop. */
+/* Records which master holds a slot, and at which address. The quorum calls this in the middle of its own processing,
+ * so connections are closed and opened only in the next iteration of the loop. */
 static void peers_reach(struct quorum_net *net, uint64_t slot, uint64_t member, const char *address)
 {
     static const struct digest none;
@@ -148,7 +151,7 @@ static void peers_reach(struct quorum_net *net, uint64_t slot, uint64_t member, 
     if (o->member == member && member && o->address && strcmp(o->address, address) == 0) return;
     bool first = !o->member && member && o->address && strcmp(o->address, address) == 0;
     o->member = member;
-    if (first) return; /* it was in the options, and is connected */
+    if (first) return; /* The options had the same address, so the connection can stay. */
     mem_free(o->address);
     o->address = member ? mem_strdup(address) : NULL;
     o->changed = true;
@@ -156,7 +159,7 @@ static void peers_reach(struct quorum_net *net, uint64_t slot, uint64_t member, 
     uv_timer_start(&p->watch, p->watch.timer_cb, 0, PEERS_BACKOFF_MIN_MS);
 }
 
-/* The slot has another master, or its master another address. */
+/* Closes all connections of a slot after its master or the address of that master has changed. */
 static void peers_change(struct outgoing *o)
 {
     o->changed = false;

@@ -1,14 +1,15 @@
-/* The real network between masters: msgpack frames over mutual TLS on libuv, on the core's loop.
+/* The network transport between masters. It sends msgpack frames over mutual TLS, and runs on the libuv loop of the
+ * core thread.
  *
- * To each peer this master keeps one connection open, for sending. What it receives comes in on the
- * connections that the peers open to its listener. Handshake: both certificates come from the
- * cluster's CA and have the master's id in the common name ("logship-master-2"). Then each side
- * sends a hello: cluster, id, digest of the configured masters, the quorum's part
- * (quorum_hello_write) and the wire version. Anything else closes the connection, with a log line.
- * A newer connection of a peer replaces its older ones. Reconnects back off, from 50 to 250 ms.
+ * This master keeps one outgoing connection to each peer and uses it only for sending. It receives frames on the
+ * connections that the peers open to its listener. In the handshake, both certificates must be signed by the cluster's
+ * CA and carry the master's ID in the common name ("logship-master-2"). Each side then sends a hello message with the
+ * cluster name, its ID, a digest of the configured masters, data from the Raft layer (quorum_hello_write) and the wire
+ * version. Any other input closes the connection and is logged. A new connection from a peer replaces the older ones
+ * from that peer. Reconnects back off from 50 to 250 ms.
  *
- * Limits: 64 MiB wait for one peer at most. Beyond that, and while the peer is not connected, a
- * frame fails (E_BUSY, E_CLOSED), and libraft sends it again. A peer that takes nothing for 5 s is
+ * At most 64 MiB may be queued for one peer. Sending a frame fails with E_BUSY beyond that limit, and with E_CLOSED
+ * while the peer is not connected; libraft then sends the frame again. A peer that accepts no data for 5 s is
  * disconnected. */
 #ifndef LOGSHIP_RAFT_TRANSPORT_PEERS_H
 #define LOGSHIP_RAFT_TRANSPORT_PEERS_H
@@ -25,15 +26,17 @@ struct peers_options {
     uint64_t id;
     const struct quorum_server *servers;
     unsigned server_count;
-    /* Not 0: our member slot. The quorum then knows the others, or will learn of them (quorum_net.reach), and
-     * `servers` only says where we listen. */
+    /* The member slot of this master, or 0 to derive the slot from `id`. If it is set, the quorum supplies the
+     * addresses of the other masters through quorum_net.reach, and `servers` only provides the address to listen on. */
     uint64_t slot;
-    struct tls_config *tls; /* server and client side, peers verified */
+    /* The TLS configuration for both the server and the client side. It must verify peers. */
+    struct tls_config *tls;
 };
 
 int peers_open(struct peers **out, const struct peers_options *options, struct error *err);
 struct quorum_net *peers_net(struct peers *p);
-/* From now on q gets frames and connection states. NULL, before q is closed: they are dropped. */
+/* Starts delivering received frames and connection state changes to `q`. Call it with NULL before closing the quorum;
+ * frames and state changes are then dropped. */
 void peers_attach(struct peers *p, struct quorum *q);
 void peers_close(struct peers *p, void (*closed)(void *arg), void *arg);
 

@@ -1,4 +1,5 @@
-/* The connections that peers open to us: a hello first, then frames for the quorum. */
+/* Handles the connections that peers open to this master. The first frame is a hello, and all later frames are
+ * delivered to the quorum. */
 #include "base/mem.h"
 #include "base/trace.h"
 #include "raft/transport/peers_internal.h"
@@ -25,7 +26,8 @@ static void incoming_open(struct link *l)
         link_close(l, E_DENIED, "not a master's certificate");
 }
 
-/* Frames of a peer's earlier process must not arrive after those of its new one. */
+/* Closes the older connections from the same peer, because frames from the peer's previous process must not arrive
+ * after frames from its new process. */
 static void incoming_replace(struct incoming *in)
 {
     list_each_safe(it, &in->peers->incoming)
@@ -35,7 +37,7 @@ static void incoming_replace(struct incoming *in)
     }
 }
 
-/* Refused connections are logged once a second at most. */
+/* Logs a refused connection, at most once per second. */
 static void incoming_warn(struct incoming *in, const struct error *why)
 {
     struct peers *p = in->peers;
@@ -48,7 +50,9 @@ static void incoming_hello(struct incoming *in, const void *bytes, size_t n)
     struct hello theirs;
     struct error err = {0};
     int rc = peers_check_hello(in->peers, in->link, bytes, n, false, &theirs, &err);
-    if (rc == E_GONE) { /* it ends when it reads this; else the connection does, without a hello */
+    if (rc == E_GONE) {
+        /* The removed master exits when it reads our hello. Otherwise the connection times out, because it has no
+         * accepted hello. */
         peers_hello(in->peers, in->link, peers_slot(in->peers, theirs.id, theirs.quorum));
         incoming_warn(in, &err);
         return;

@@ -1,4 +1,5 @@
-/* Inside the real network between masters: peers.c, peers_out.c, peers_in.c, hello.c. */
+/* Declarations shared by the files of the network transport between masters: peers.c, peers_out.c, peers_in.c and
+ * hello.c. */
 #ifndef LOGSHIP_RAFT_TRANSPORT_PEERS_INTERNAL_H
 #define LOGSHIP_RAFT_TRANSPORT_PEERS_INTERNAL_H
 
@@ -17,15 +18,16 @@ enum {
     PEERS_QUEUE_MAX = 64 * 1024 * 1024,
     PEERS_FRAME_MAX = 17 * 1024 * 1024,
     PEERS_STUCK_MS = 5000,
-    PEERS_HELLO_MS = 6000, /* connect, TLS and hello */
+    /* The time allowed for connecting, the TLS handshake and the hello together. */
+    PEERS_HELLO_MS = 6000,
     PEERS_WATCH_MS = 500,
     PEERS_BACKOFF_MIN_MS = 50,
     PEERS_BACKOFF_MAX_MS = 250,
-    /* On a cut wire the connection is given up after one and a half election timeouts, and then
-     * tried again and again: a peer that was cut off is back in less than a second. */
+    /* If sent data stays unacknowledged for one and a half election timeouts, the connection is closed and then retried
+     * continuously. A peer is therefore reconnected less than a second after a network partition ends. */
     PEERS_UNACKED_MS = 1500,
     PEERS_CONNECT_MS = 500,
-    PEERS_INCOMING_MAX = 64, /* connections at the listener; more are closed */
+    PEERS_INCOMING_MAX = 64, /* The limit on incoming connections. Further ones are closed. */
 };
 
 /* The first frame on every connection, in both directions. */
@@ -33,45 +35,51 @@ struct hello {
     char cluster[64];
     uint64_t id;
     struct digest configuration;
-    struct str quorum; /* the quorum's part; after hello_read it points into the frame */
+    /* Data from the Raft layer. After hello_read, it points into the frame. */
+    struct str quorum;
 };
 
 void hello_write(struct buf *out, const struct hello *h);
 int hello_read(struct hello *out, const void *bytes, size_t n, struct error *err);
-/* Compares a peer's hello with our own and with the id in its certificate. E_CONFLICT: only the
- * lists of masters differ. */
+/* Checks a peer's hello against our own hello and against the ID in the peer's certificate. Returns E_CONFLICT if only
+ * the lists of masters differ, and E_DENIED for any other mismatch. */
 int hello_check(const struct hello *own, const struct hello *theirs, uint64_t certified,
                 struct error *err);
-/* "logship-master-2" to 2; 0: not a master's certificate. */
+/* Returns the ID in the certificate's common name, such as 2 for "logship-master-2". Returns 0 if the certificate is
+ * not a master's. */
 uint64_t hello_certified_id(const struct tls_peer *peer);
 struct digest hello_configuration(const struct quorum_server *servers, unsigned count);
 
-/* The connection to one peer, opened again whenever it breaks. */
+/* The outgoing connection to one peer. It is reopened whenever it breaks. */
 struct outgoing {
     struct peers *peers;
-    uint64_t id;     /* of the slot */
-    uint64_t member; /* who holds it, if the log lists the masters; else 0 */
-    char *address;   /* NULL: nobody to connect to */
-    bool
-        changed; /* another master, or another address: the connection is closed at the next look */
-    struct link *link; /* NULL: waiting to connect again */
-    bool up;           /* hello exchanged */
+    uint64_t id; /* The number of the peer's member slot. */
+    /* The ID of the master that holds the slot, or 0 if the log does not list the masters. */
+    uint64_t member;
+    char *address; /* The peer's address, or NULL if there is no peer to connect to. */
+    /* The slot's master or address has changed, so the next run of the watch timer closes the connection. */
+    bool changed;
+    struct link *link; /* The connection, or NULL while waiting to reconnect. */
+    bool up;           /* Both sides have exchanged their hello messages. */
     unsigned backoff_ms;
-    uint64_t retry_at, opened_at, waiting_since; /* loop time; waiting 0: nothing waits */
-    bool warned;          /* that this peer cannot be reached; cleared when it is */
-    char why_closed[400]; /* as long as the reasons of links */
+    /* Loop times in milliseconds. waiting_since is 0 while no data is queued. */
+    uint64_t retry_at, opened_at, waiting_since;
+    /* The failure to reach this peer has been logged. A successful connection clears the flag. */
+    bool warned;
+    /* The reason why the last connection closed. The buffer is as large as the error text of a link. */
+    char why_closed[400];
 };
 
-/* A connection that a peer opened to us. */
+/* A connection that a peer opened to this master. */
 struct incoming {
     struct list list;
     struct peers *peers;
     struct link *link;
-    uint64_t id; /* 0: no hello yet */
+    uint64_t id; /* The peer's member slot, or 0 until its hello has been accepted. */
     uint64_t opened_at;
 };
 
-/* A frame that failed at once; `done` is called on a later turn of the loop. */
+/* A frame that could not be queued. Its `done` callback runs in a later iteration of the loop. */
 struct failed_frame {
     struct list list;
     void (*done)(void *arg, int status);
@@ -84,36 +92,43 @@ struct peers {
     uv_loop_t *loop;
     struct tls_config *tls;
     struct hello own;
-    uint64_t
-        slot; /* our own. Peers are known by member slot here, by id in certificates and hellos */
+    /* The member slot of this master. The transport identifies peers by slot, whereas certificates and hello messages
+     * carry IDs. */
+    uint64_t slot;
     struct quorum *quorum;
     struct link_listener *listener;
-    struct outgoing *outgoing; /* one for each slot that may ever be held */
-    unsigned count;            /* of the masters in the options */
-    bool lists_members;        /* the quorum says who there is (quorum_net.reach) */
+    /* An array with one element for each of the MEMBER_SLOTS slots. */
+    struct outgoing *outgoing;
+    unsigned count;     /* The number of masters in peers_options. */
+    bool lists_members; /* The quorum supplies the list of masters through quorum_net.reach. */
     struct list incoming;
-    unsigned incoming_count, links; /* links of both kinds that are not closed yet */
+    /* `links` counts the incoming and outgoing links that are not closed yet. */
+    unsigned incoming_count, links;
     struct list refusals;
     uv_timer_t watch, later;
     unsigned handles;
     bool closing;
-    struct rate_limit warnings; /* log lines about refused connections */
+    struct rate_limit warnings; /* Limits the log lines about refused connections. */
     void (*closed)(void *arg);
     void *closed_arg;
 };
 
-uint64_t peers_slot(const struct peers *p, uint64_t id, struct str hello); /* 0: not an id */
+/* Returns the member slot of the master with this ID, or 0 if the ID is invalid. */
+uint64_t peers_slot(const struct peers *p, uint64_t id, struct str hello);
 void peers_report(struct peers *p, uint64_t id, bool up);
 void peers_hello(struct peers *p, struct link *l, uint64_t to);
-/* E_GONE: the peer was removed from the cluster, and needs our hello to learn it. */
+/* Parses a peer's hello into `theirs` and validates it. `answer` is true if the hello is the reply to ours. Returns
+ * E_GONE if the peer was removed from the cluster; the caller must still send our hello so that the peer finds out. */
 int peers_check_hello(struct peers *p, struct link *l, const void *bytes, size_t n, bool answer,
                       struct hello *theirs, struct error *err);
-void peers_try_finish(struct peers *p); /* closing, and everything is closed: p is gone */
+/* Frees `p` if peers_close was called and all links and handles have closed. */
+void peers_try_finish(struct peers *p);
 
-/* peers_out.c */
-void outgoing_watch(struct outgoing *o, uint64_t now); /* connects, or closes a silent connection */
+/* --- peers_out.c --- */
+/* Connects when a retry is due, or closes a connection that has stalled. */
+void outgoing_watch(struct outgoing *o, uint64_t now);
 
-/* peers_in.c */
+/* --- peers_in.c --- */
 int incoming_listen(struct peers *p, const char *address, struct error *err);
 void incoming_watch(struct peers *p, uint64_t now);
 void incoming_close(struct peers *p, uint64_t slot, const char *why);

@@ -1,4 +1,4 @@
-/* The connections that we open, one to every other master, for sending. */
+/* Handles the connections that this master opens for sending, one to each other master. */
 #include "base/mem.h"
 #include "base/trace.h"
 #include "raft/transport/peers_internal.h"
@@ -23,7 +23,7 @@ static void outgoing_open(struct link *l)
     peers_hello(o->peers, l, o->id);
 }
 
-/* The only frame that a peer sends on this connection is the answer to our hello. */
+/* The only frame that a peer may send on an outgoing connection is its reply to our hello. */
 static void outgoing_frame(struct link *l, const void *bytes, size_t n)
 {
     struct outgoing *o = link_data(l);

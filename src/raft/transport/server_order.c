@@ -2,7 +2,8 @@
 
 #include "raft/transport/peers_internal.h"
 
-enum { SERVERS_MAX = 7 }; /* 5040 orders, some milliseconds */
+/* Seven masters have 5040 permutations, which take a few milliseconds to try. */
+enum { SERVERS_MAX = 7 };
 
 static void server_order_swap(struct quorum_server *list, unsigned a, unsigned b)
 {
@@ -11,7 +12,8 @@ static void server_order_swap(struct quorum_server *list, unsigned a, unsigned b
     list[b].address = address;
 }
 
-/* Tries all orders of the addresses from `at` on. True: `list` has the digest. */
+/* Tries all permutations of the addresses from index `at` onward. Returns true if one has the wanted digest, and leaves
+ * `list` in that order. */
 static bool server_order_find(struct quorum_server *list, unsigned count, unsigned at,
                               const struct digest *wanted)
 {

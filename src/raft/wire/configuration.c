@@ -1,4 +1,5 @@
-/* libraft's encoding of a configuration, read with checks and written without padding garbage. */
+/* Reads and writes Raft configurations in libraft's encoding. Unlike libraft, the reader checks its input and the
+ * writer zeroes the padding. */
 #include "base/mem.h"
 #include "raft/wire/wire.h"
 
@@ -12,7 +13,8 @@ struct reader {
     bool ok;
 };
 
-/* Where the list of masters begins, if there is one: libraft's part has a multiple of 8 bytes. */
+/* Returns the end of libraft's part, which is padded to a multiple of 8 bytes. The member list starts there, if there
+ * is one. */
 static const char *reader_end_of_part(const struct reader *r, const char *start)
 {
     return start + (((size_t)(r->p - start) + 7) & ~(size_t)7);
@@ -60,7 +62,7 @@ static int configuration_servers(struct reader *r, struct raft_configuration *ou
     return 0;
 }
 
-/* What follows libraft's part. */
+/* Returns the bytes after libraft's part, which are empty if no member list follows. */
 static struct str configuration_rest(const struct reader *r, struct str bytes)
 {
     const char *end = reader_end_of_part(r, bytes.p);

@@ -1,11 +1,12 @@
-/* Reads the fields of a frame one after the other. The first wrong one clears `ok`, and all later
- * reads give 0: the caller checks `ok` once, at the end. */
+/* Reads the fields of a msgpack array in sequence, for parsing the frames that masters exchange. The first missing or
+ * invalid field clears `ok` and all later reads return 0, so the caller checks `ok` only once, at the end. */
 #ifndef LOGSHIP_RAFT_WIRE_FIELDS_H
 #define LOGSHIP_RAFT_WIRE_FIELDS_H
 
 #include "proto/codec/mp.h"
 
-#define NUMBER_MAX (UINT64_MAX >> 2) /* indexes, terms, offsets: sums of two do not overflow */
+/* The limit for indexes, terms and offsets. The sum of two cannot overflow. */
+#define NUMBER_MAX (UINT64_MAX >> 2)
 
 struct fields {
     struct mp_iter it;
@@ -36,7 +37,8 @@ static inline int64_t fields_signed(struct fields *f)
     return f->ok ? v.i : 0;
 }
 
-static inline uint64_t fields_nonce(struct fields *f) /* all 64 bits are used */
+/* Unlike fields_number, this accepts all 64-bit values. */
+static inline uint64_t fields_nonce(struct fields *f)
 {
     struct mp v = fields_next(f);
     if (v.type == MP_UINT) return v.u;

@@ -4,7 +4,9 @@
 
 #include <stdio.h>
 
-/* [format, index, last id, time, step, subject, [[slot, id, role, replaces, address], ...]] */
+/* A list is encoded as a msgpack array:
+ *
+ *     [format, index, last id, time, step, subject, [[slot, id, role, replaces, address], ...]] */
 enum { LIST_FORMAT = 1, LIST_FIELDS = 7, MEMBER_FIELDS = 5 };
 
 typedef unsigned long long ull;
@@ -55,7 +57,8 @@ static void member_list_did(struct member_list *l, enum member_step step, uint64
     l->subject = id;
 }
 
-/* The next id whose slot is free, so that an id implies its slot. */
+/* Returns the next ID whose slot is free, or 0 if all slots are taken. IDs are skipped so that the slot can always be
+ * computed from the ID. */
 static uint64_t member_list_next_id(const struct member_list *l)
 {
     for (uint64_t id = l->last_id + 1; id <= l->last_id + MEMBER_SLOTS; id++)

@@ -1,9 +1,9 @@
-/* The masters of a cluster, as an entry of the log lists them (members/roster.h). Pure.
+/* The list of a cluster's masters as it is stored in a log entry (raft/members/roster.h), and the operations that
+ * change the list. This code does no I/O.
  *
- * Each master holds one of nine member slots, under an id that no other master ever had. A learner
- * gets the log and has no vote yet. A list changes in steps, each of which makes one voter more or one
- * less at most. So every majority of the voters before has a master in common with every majority
- * after it (docs/internals/consensus.md). */
+ * Each master holds one of nine member slots and has an ID that is never reused. A learner receives the log but does
+ * not vote yet. The list changes in steps, and each step adds or removes at most one voter. Every majority of the
+ * voters before a step therefore overlaps with every majority after it (docs/internals/consensus.md). */
 #ifndef LOGSHIP_RAFT_WIRE_MEMBER_LIST_H
 #define LOGSHIP_RAFT_WIRE_MEMBER_LIST_H
 
@@ -16,13 +16,13 @@
 
 enum {
     MEMBER_SLOTS = 9,
-    MEMBER_ADDRESS_MAX = 264,     /* with the final NUL */
-    MEMBER_LIST_BYTES_MAX = 2800, /* as it is written */
+    MEMBER_ADDRESS_MAX = 264,     /* The size includes the terminating NUL. */
+    MEMBER_LIST_BYTES_MAX = 2800, /* The maximum size of an encoded list. */
 };
 
 enum member_role { MEMBER_NONE, MEMBER_LEARNER, MEMBER_VOTER };
 
-/* What a list changed; for who reads the log. */
+/* The kind of change that produced a list. It is recorded for readers of the log. */
 enum member_step {
     MEMBER_ADDED = 1,
     MEMBER_PROMOTED,
@@ -32,43 +32,52 @@ enum member_step {
 };
 
 struct member_seat {
-    uint64_t id; /* 0: nobody holds the slot */
+    uint64_t id; /* The master's ID, or 0 if the slot is free. */
     enum member_role role;
-    uint64_t replaces;                /* id of the lost master whose place it took; 0: none */
-    char address[MEMBER_ADDRESS_MAX]; /* host:port, for the other masters */
+    /* The ID of the lost master that this master replaced, or 0 if there is none. */
+    uint64_t replaces;
+    /* The host:port at which the other masters reach this master. */
+    char address[MEMBER_ADDRESS_MAX];
 };
 
 struct member_list {
-    uint64_t index;   /* of the entry that holds it; 0: the masters with which the cluster began */
-    uint64_t last_id; /* the highest id that was ever given out */
+    /* The index of the log entry that holds the list, or 0 for the cluster's initial masters. */
+    uint64_t index;
+    uint64_t last_id; /* The highest ID that was ever assigned. */
     int64_t time_ms;
-    enum member_step step; /* 0: no entry of the log holds this list, it is how the cluster began */
-    uint64_t subject;      /* id of the master that the step was about */
-    struct member_seat slots[MEMBER_SLOTS]; /* by slot - 1 */
+    /* The change that produced this list, or 0 for the cluster's initial list, which is in no log entry. */
+    enum member_step step;
+    uint64_t subject;                       /* The ID of the master that `step` affected. */
+    struct member_seat slots[MEMBER_SLOTS]; /* Slot n is stored at index n - 1. */
 };
 
-/* The slot of a master that was added; the first masters of a cluster may have others. */
+/* Returns the slot of a master that was added to the list. The initial masters of a cluster may be in other slots. */
 static inline uint64_t member_slot_of(uint64_t id)
 {
     return (id - 1) % MEMBER_SLOTS + 1;
 }
-uint64_t member_list_find(const struct member_list *l, uint64_t id); /* its slot; 0: not listed */
+/* Returns the master's slot, or 0 if the ID is not listed. */
+uint64_t member_list_find(const struct member_list *l, uint64_t id);
 unsigned member_list_voters(const struct member_list *l);
 
-/* The steps. Each changes the list, or refuses with a sentence for the operator. E_EXISTS: it was done
- * before. E_NOTFOUND: no such master. E_CONFLICT: the last voter would go, or the address is taken.
- * add: a learner with the next id. E_FULL: there are nine masters.
- * replace: a learner with the next id takes over the address. */
+/* Each of the following functions applies one step to the list, or fails with a message for the operator. They return
+ * E_EXISTS if the step was already applied, E_NOTFOUND if there is no such master, and E_CONFLICT if the last voter
+ * would be removed or the address is taken.
+ *
+ * member_list_add adds a learner with the next ID, and returns E_FULL if there are already nine masters.
+ * member_list_replace removes a master and adds a learner with the next ID at the same address. */
 int member_list_add(struct member_list *l, const char *address, uint64_t *out_id,
                     struct error *err);
 int member_list_promote(struct member_list *l, uint64_t id, struct error *err);
 int member_list_remove(struct member_list *l, uint64_t id, struct error *err);
 int member_list_move(struct member_list *l, uint64_t id, const char *address, struct error *err);
 int member_list_replace(struct member_list *l, uint64_t id, uint64_t *out_id, struct error *err);
-/* Is `next` one safe step away from `l`? */
+/* Returns whether `next` is one safe step from `l`. At most one voter may be added or removed, one voter must remain,
+ * and a new master must be a learner with an unused ID. */
 bool member_list_is_step(const struct member_list *l, const struct member_list *next);
 
 void member_list_write(const struct member_list *l, struct buf *out);
-int member_list_read(struct str bytes, struct member_list *out, struct error *err); /* E_INVALID */
+/* Returns E_INVALID if the bytes are not a valid list. */
+int member_list_read(struct str bytes, struct member_list *out, struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* Reads frames and checks everything in them. */
+/* Decodes the frames that masters exchange and validates every field. */
 #include "raft/wire/wire.h"
 
 #include "base/mem.h"
@@ -40,7 +40,7 @@ static int wire_members_check(struct str payload, struct error *err)
     return member_list_read(payload, &ignored, err);
 }
 
-/* libraft decodes these bytes without looking at their length. */
+/* Validates the payload of an entry, because libraft decodes it without checking its length. */
 static int wire_entry_check(const struct wire_entry *e, struct error *err)
 {
     struct raft_configuration conf;
@@ -105,7 +105,8 @@ bool wire_record_next(struct mp_iter *it, struct record *out)
     return f.ok && type <= UINT8_MAX;
 }
 
-/* A record is an entry as it is on disk: a command's header is in fields of its own. */
+/* A record is an entry in its on-disk form, in which the revision and time of a command are separate fields instead of
+ * a header in the payload. */
 static int wire_check_record(const struct record *r, struct error *err)
 {
     if (r->type == RAFT_COMMAND) return 0;
@@ -250,8 +251,8 @@ int wire_read(struct str frame, struct wire *out, struct error *err)
 struct raft_entry *wire_entries(const struct wire *append)
 {
     if (append->append.count == 0) return NULL;
-    static const char zeros[8]; /* what a barrier holds in memory */
-    size_t total = 1;           /* the batch must exist even when it is empty */
+    static const char zeros[8]; /* These bytes are the in-memory payload of a barrier entry. */
+    size_t total = 1;           /* The extra byte ensures that even an empty batch is allocated. */
     struct wire_entry e;
     for (struct mp_iter it = mp_items(append->append.entries); mp_iter_next(&it);)
         if (wire_entry_read(it.value, &e))

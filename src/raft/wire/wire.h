@@ -1,29 +1,29 @@
-/* The frames that masters exchange: one msgpack array each, [type, fields...].
+/* Encodes and decodes the frames that masters exchange. Each frame is one msgpack array, [type, fields...].
  *
- * Of libraft:
+ * Raft messages of libraft:
  *     APPEND       term, previous index, previous term, commit, [[term, type, bytes], ...]
- *     APPENDED     term, rejected, last index, [abstains]: of a learner that would not vote yet
+ *     APPENDED     term, rejected, last index, abstains (sent only by a learner that would not vote yet)
  *     VOTE         term, last index, last term, pre-vote
  *     VOTED        term, granted, pre-vote
- * A keyframe for a follower (snapshot/install.h):
+ * Sending a keyframe to a follower (raft/snapshot/install.h):
  *     OFFER        term, stream, revision, index, index term, size, configuration index,
  *                  configuration, members
  *     PULL         stream, offset
  *     CHUNK        stream, offset, bytes
- * Linearizable reads (quorum/reads.h):
+ * Linearizable reads (raft/quorum/reads.h):
  *     PING, PONG   incarnation, nonce, term
  *     ASK          incarnation, nonce
  *     ANSWER       incarnation, nonce, status, index
- * Of the application (quorum_send):
+ * Messages of the application (quorum_send):
  *     APPLICATION  bytes
- * The history before a keyframe (snapshot/backfill.h):
+ * Fetching the history before a keyframe (raft/snapshot/backfill.h):
  *     FETCH        stream, after, last, limit, chain
  *     RECORDS      stream, after, verdict, [[term, type, first revision, time, bytes], ...]
  *
- * libraft trusts what it gets, so wire_read checks shape, ranges, order of terms and sizes. The
- * peers are authenticated; the checks are against defects and damage as much as against malice.
- * libraft's TimeoutNow and its "disrupt leader" flag do not exist here: leadership is never
- * transferred (guard S5). */
+ * libraft trusts its input, so wire_read checks the structure, the value ranges, the order of terms and the sizes.
+ * Peers are authenticated, and the checks protect against bugs and corruption as much as against attacks. The protocol
+ * omits libraft's TimeoutNow message and its "disrupt leader" flag, because leadership is never transferred (guard S5
+ * in raft/guards/guards.h). */
 #ifndef LOGSHIP_RAFT_WIRE_WIRE_H
 #define LOGSHIP_RAFT_WIRE_WIRE_H
 
@@ -52,27 +52,32 @@ enum wire_type {
     WIRE_RECORDS,
 };
 
-enum wire_verdict { RECORDS_FOLLOW, RECORDS_DIFFER, RECORDS_GONE }; /* of WIRE_RECORDS */
+/* The result that a WIRE_RECORDS frame reports: the requested records follow, the two logs differ at the requested
+ * index, or the leader no longer has the records. */
+enum wire_verdict { RECORDS_FOLLOW, RECORDS_DIFFER, RECORDS_GONE };
 
 enum {
-    WIRE_ENTRY_MAX = 8 * 1024 * 1024, /* bytes of one entry */
-    WIRE_ENTRIES_MAX = 16384,         /* in one message */
+    WIRE_ENTRY_MAX = 8 * 1024 * 1024, /* The maximum size of one entry in bytes. */
+    WIRE_ENTRIES_MAX = 16384,         /* The maximum number of entries in one frame. */
     WIRE_FRAME_MAX = 16 * 1024 * 1024,
     WIRE_CONFIGURATION_MAX = 8192,
-    ENTRY_HEADER = 16, /* of a command: first revision and time, little-endian */
-    /* The entry that replaces a member (members/membership.h): new id, old id and time, 8 bytes
-     * each. To libraft it is a command with the impossible revision REPLACEMENT_REVISION; on disk
-     * it has this type of its own, so that no reader takes it for a command of the application. */
+    /* The size of a command's header, which holds the first revision and the time in little-endian order. */
+    ENTRY_HEADER = 16,
+    /* The record type of the entry that replaces a member (raft/members/membership.h). Its payload is the new ID, the
+     * old ID and the time, 8 bytes each. libraft sees the entry as a command with the impossible revision
+     * REPLACEMENT_REVISION. On disk it has a separate type, so that no reader mistakes it for a command of the
+     * application. */
     RECORD_REPLACEMENT = 16,
     REPLACEMENT_BYTES = 24,
-    /* The entry that lists the masters anew (member_list.h), likewise with a revision and a type of its own. */
+    /* The record type of an entry that holds a new member list (member_list.h). libraft sees the entry as a command
+     * with the impossible revision MEMBERS_REVISION. */
     RECORD_MEMBERS = 17,
     WIRE_MEMBERS_MAX = 4096,
 };
 #define REPLACEMENT_REVISION UINT64_MAX
 #define MEMBERS_REVISION     (UINT64_MAX - 1)
 
-/* A frame that was read points into its bytes. */
+/* A decoded frame. After wire_read, its strings and msgpack values point into the bytes of the frame. */
 struct wire {
     enum wire_type type;
     uint64_t term;
@@ -97,16 +102,18 @@ struct wire {
             uint64_t stream, revision, index, index_term, size, conf_index;
             struct str conf, members;
         } offer;
+        /* The fields of WIRE_CHUNK and WIRE_PULL. */
         struct {
             uint64_t stream, offset;
-            struct str bytes; /* of a chunk */
-        } chunk;              /* and pull */
+            struct str bytes; /* Only WIRE_CHUNK has this field. */
+        } chunk;
         struct {
             uint64_t incarnation, nonce, index;
             int64_t status;
         } read;
         struct {
-            uint64_t stream, after, last, limit; /* last, limit and chain: of a fetch */
+            /* Only WIRE_FETCH has `last`, `limit` and `chain`. */
+            uint64_t stream, after, last, limit;
             struct str chain;
             uint64_t verdict;
             uint32_t count;
@@ -116,26 +123,31 @@ struct wire {
     };
 };
 
-/* 0, or E_INVALID with a sentence. */
+/* Decodes and validates a frame. Returns 0, or E_INVALID with an explanation in `err`. */
 int wire_read(struct str frame, struct wire *out, struct error *err);
-/* The entries of a WIRE_APPEND as libraft wants them: one array, one batch, both from
- * raft_malloc. */
+/* Copies the entries of a WIRE_APPEND into the form that libraft expects: one array of entries and one batch that holds
+ * their bytes. Both are allocated with libraft's allocator. Returns NULL if there are no entries. */
 struct raft_entry *wire_entries(const struct wire *append);
-/* The next record of a WIRE_RECORDS, without its index; the payload points into the frame. */
+/* Reads the next record of a WIRE_RECORDS frame. The record's index is not set, and its payload points into the frame.
+ * Returns false at the end or if the record is malformed. */
 bool wire_record_next(struct mp_iter *it, struct record *out);
 void wire_put_record(struct buf *out, const struct record *r);
-void wire_write(struct buf *out, const struct wire *w); /* all but WIRE_APPEND with entries */
+/* Encodes any frame except a WIRE_APPEND with entries, which needs wire_write_append. */
+void wire_write(struct buf *out, const struct wire *w);
 void wire_write_append(struct buf *out, const struct wire *w, const struct raft_entry *entries,
                        unsigned count);
 
-bool wire_is_replacement(struct str command); /* a command with its header */
+/* Returns whether the command replaces a member. `command` must include its header. */
+bool wire_is_replacement(struct str command);
 bool wire_is_member_list(struct str command);
 
-/* Configurations as libraft encodes them. libraft's own decoder reads past the end of a short
- * buffer. In a keyframe, the list of masters follows if an entry of the log has one. */
+/* Decodes a Raft configuration in libraft's encoding. Use it instead of libraft's decoder, which reads past the end of
+ * a short buffer. In a keyframe, the member list follows the configuration if the log contains a member list. */
 int configuration_read(struct str bytes, struct raft_configuration *out, struct error *err);
-int configuration_read_list(struct str bytes, struct member_list *out); /* E_NOTFOUND: without */
-/* Into memory of raft_malloc; padding is zero, so that equal configurations are equal bytes. */
+/* Decodes the member list that follows a configuration. Returns E_NOTFOUND if there is none. */
+int configuration_read_list(struct str bytes, struct member_list *out);
+/* Encodes a configuration into memory from raft_malloc. The padding is zeroed, so that equal configurations have
+ * identical bytes. */
 void *configuration_write(const struct raft_configuration *conf, size_t *out_n);
 
 #endif

@@ -25,7 +25,7 @@ void wire_write_append(struct buf *out, const struct wire *w, const struct raft_
         mp_put_array(out, 3);
         mp_put_uint(out, entries[i].term);
         mp_put_uint(out, entries[i].type);
-        /* libraft fills barriers with 8 bytes that it never initialised. */
+        /* The payload of a barrier is not sent, because libraft leaves its 8 bytes uninitialized. */
         mp_put_bin(out, entries[i].buf.base,
                    entries[i].type == RAFT_BARRIER ? 0 : entries[i].buf.len);
     }

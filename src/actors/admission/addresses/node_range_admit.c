@@ -1,4 +1,5 @@
-/* Nodes: the pod ranges that they get, and whether those that they bring are to be had. */
+/* The admission plugin for the pod ranges (spec.podCIDRs) of Nodes. It allocates ranges on request, and checks that the
+ * ranges which a Node specifies are free. */
 #include "actors/admission/addresses/node_ranges.h"
 #include "actors/admission/addresses/service_allocations.h"
 #include "actors/admission/plugins/plugin.h"
@@ -17,7 +18,8 @@ static bool is_free(struct admission_request *r, struct str text)
     struct ip_range range;
     char taken[IP_RANGE_TEXT];
     istr owner = NULL;
-    if (!ip_range_parse(text, &range)) return true; /* not from a client: validation refuses it */
+    /* Validation rejects a malformed range from a client. */
+    if (!ip_range_parse(text, &range)) return true;
     for (unsigned i = 0; i < services->family_count; i++)
         if (ip_ranges_overlap(range, services->families[i].range))
             return refuse(r, text, "overlaps with the addresses of Services, ",
@@ -27,7 +29,7 @@ static bool is_free(struct admission_request *r, struct str text)
     return true;
 }
 
-/* The node gets a range of each family, or none at all. */
+/* Assigns one range from each of the cluster's IP families. If any family is exhausted, the node gets no range. */
 static void give_ranges(struct admission_request *r)
 {
     struct node_ranges *n = r->node_ranges;

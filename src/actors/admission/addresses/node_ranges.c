@@ -5,7 +5,8 @@
 
 enum { NODE_BITS_4 = 24, NODE_BITS_6 = 64 };
 
-/* Two nodes have the same range only in data that is older than the check. */
+/* A range in use. `uses` counts the nodes and reservations that have it. Two nodes share a range only in data that was
+ * written before overlaps were rejected. */
 struct used_range {
     struct tree_node node;
     struct ip_range range;
@@ -14,7 +15,8 @@ struct used_range {
     uint32_t uses;
 };
 
-struct range_hold { /* of a command, from its decision until its events are folded */
+/* The reservation of a command's ranges, which lasts from its decision until its events are folded. */
+struct range_hold {
     struct list link;
     struct node_ranges *all;
     struct command *command;
@@ -35,8 +37,8 @@ static int range_compare(const void *key, const struct tree_node *node)
     return order ? order : a->range.bits - b->range.bits;
 }
 
-/* Ranges in use do not overlap, so the first one that ends behind the beginning of `range` is the
- * only candidate. */
+/* Ranges in use do not overlap each other, so the only candidate is the first one that ends at or after the start of
+ * `range`. */
 static struct used_range *find(const struct node_ranges *n, struct ip_range range)
 {
     struct used_range key = {.last = range.first};
@@ -88,9 +90,9 @@ static void ranges_clear(struct node_ranges *n)
     }
 }
 
-/* --- the next free one --- */
+/* --- choosing a free range --- */
 
-/* Finds the range that contains `ip` and returns the next one. `bits` is a multiple of 8. */
+/* Returns the range with prefix length `bits` that follows the one containing `ip`. `bits` must be a multiple of 8. */
 static struct ip_range range_behind(struct ip ip, uint8_t bits)
 {
     struct ip_range range = {ip, bits};
@@ -121,7 +123,8 @@ bool node_ranges_choose(struct node_ranges *n, unsigned i, struct ip_range *out)
     return false;
 }
 
-/* Addresses of a node that has gone are used again as late as possible: others may still know it. */
+/* Moves the start of the next search past this range. The addresses of a deleted node are thus reused as late as
+ * possible, because other nodes may still associate them with it. */
 static void range_note_given(struct node_ranges *n, struct ip_range range)
 {
     for (unsigned i = 0; i < n->cluster_count; i++)
@@ -152,7 +155,8 @@ void node_ranges_changed(struct node_ranges *n, const struct change *c)
 {
     const struct object *any = c->after ? c->after : c->before;
     if (any->id->kind != kind_node) return;
-    if (c->before && c->after && c->before->body == c->after->body) return; /* its status */
+    /* The body is unchanged. */
+    if (c->before && c->after && c->before->body == c->after->body) return;
     istr name = istr_get(object_name(any));
     if (c->after) each_range(n, c->after->body, name, range_take_new);
     if (c->before) each_range(n, c->before->body, name, range_release);
@@ -185,7 +189,7 @@ void node_ranges_init(struct node_ranges *n, struct world *w, const struct ip_ra
     node_ranges_restored(n);
 }
 
-/* --- holds --- */
+/* --- reservations --- */
 
 void node_ranges_hold(struct node_ranges *n, struct command *c, struct doc *body)
 {

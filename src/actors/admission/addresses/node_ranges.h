@@ -1,9 +1,9 @@
-/* The pod ranges of nodes (spec.podCIDRs): which are in use, and which one a new node gets.
+/* Tracks which pod ranges of nodes (spec.podCIDRs) are in use, and chooses the ranges for a new node.
  *
- * Nodes that ask for it get a /24 of the cluster's IPv4 range and a /64 of its IPv6 range. Others
- * bring ranges of their own. No two nodes have ranges that overlap, and a node keeps its ranges as
- * long as it exists. What was decided and is not folded yet is held, as for Services
- * (service_allocations.h). Belongs to admission; core thread only. */
+ * A node that requests ranges gets a /24 from the cluster's IPv4 range and a /64 from its IPv6 range. Other nodes
+ * specify their own. The ranges of two nodes never overlap, and a node keeps its ranges for as long as it exists. The
+ * ranges of a command that is decided but not folded yet are reserved, like the addresses of Services
+ * (service_allocations.h). Admission owns this state, and only the core thread may use it. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_ADDRESSES_NODE_RANGES_H
 #define LOGSHIP_ACTORS_ADMISSION_ADDRESSES_NODE_RANGES_H
 
@@ -13,7 +13,8 @@
 
 struct cluster_range {
     struct ip_range range;
-    struct ip next; /* where the search for a free one begins: behind the one that was given last */
+    /* The address at which the search for a free range starts. It follows the most recently assigned range. */
+    struct ip next;
     bool full;
 };
 
@@ -21,23 +22,24 @@ struct node_ranges {
     struct world *world;
     struct cluster_range cluster[2];
     unsigned cluster_count;
-    struct tree used; /* by the last address of each range */
+    struct tree used; /* The ranges in use, ordered by their last address. */
     struct list holds;
 };
 
-/* One range of each family, or count 0: 10.244.0.0/16. */
+/* `ranges` holds the cluster's pod ranges, at most one per IP family. If `count` is 0, the range is 10.244.0.0/16. */
 void node_ranges_init(struct node_ranges *n, struct world *w, const struct ip_range *ranges,
                       unsigned count);
 void node_ranges_free(struct node_ranges *n);
 void node_ranges_changed(struct node_ranges *n, const struct change *c);
 void node_ranges_restored(struct node_ranges *n);
-/* Holds the ranges in the body that a decided command leaves (or NULL). */
+/* Reserves the pod ranges in `body`, which is the body that a decided command produces, or NULL. */
 void node_ranges_hold(struct node_ranges *n, struct command *c, struct doc *body);
-void node_ranges_release(struct command *c); /* nothing happens when it holds nothing */
+/* Releases the command's reserved ranges, if it has any. */
+void node_ranges_release(struct command *c);
 
-/* A range in use that overlaps with this one: *node is whose. */
+/* Returns whether a range in use overlaps with `range`, and if so stores the name of its node in *node. */
 bool node_ranges_find(const struct node_ranges *n, struct ip_range range, istr *node);
-/* The next free one of the cluster's range number i. False: it is full. */
+/* Finds the next free node range within n->cluster[i], without reserving it. Returns false if none is left. */
 bool node_ranges_choose(struct node_ranges *n, unsigned i, struct ip_range *out);
 
 #endif

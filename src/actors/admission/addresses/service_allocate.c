@@ -1,5 +1,5 @@
-/* Services: the addresses and the node ports that they get, and whether those that they ask for are
- * to be had. As Kubernetes' API server does it, in its words. */
+/* The admission plugin that allocates the cluster IPs and node ports of Services, and checks that requested ones are
+ * available. Its behavior and error messages match the Kubernetes API server. */
 #include "actors/admission/addresses/service_allocate.h"
 
 #include "proto/object/ip_address.h"
@@ -7,7 +7,8 @@
 
 #include <stdio.h>
 
-/* Anywhere, but the same whenever this is decided again. */
+/* Returns a pseudorandom number below `of`. It is deterministic, so that deciding the same command again gives the same
+ * result. */
 static uint32_t somewhere(const struct allocation *n, uint32_t of)
 {
     const struct actor *a = n->r->actor;
@@ -26,7 +27,7 @@ uint32_t allocation_choose(const struct allocation *n, const struct number_pool 
 {
     uint32_t from = band + somewhere(n, range->size - band),
              found = number_pool_next_free(range, from);
-    bool round = found < from; /* past the end: nothing is free behind `from` */
+    bool round = found < from; /* The search wrapped around, so nothing is free after `from`. */
     return round ? number_pool_next_free(range, band) : found;
 }
 
@@ -83,7 +84,7 @@ static struct service_addresses *addresses_of(const struct allocation *n, uint8_
 {
     for (unsigned i = 0; i < n->all->family_count; i++)
         if (n->all->families[i].range.first.size == family) return &n->all->families[i];
-    return NULL; /* a cluster that had the family before */
+    return NULL; /* The cluster no longer has this IP family. */
 }
 
 static bool admit_address(struct allocation *n, const struct service_families *old, unsigned i)
@@ -119,7 +120,7 @@ static bool admit_addresses(struct allocation *n)
     return true;
 }
 
-/* --- what is written --- */
+/* --- writing the result --- */
 
 static void write_field(struct allocation *n, const char *path, const struct buf *value)
 {
@@ -139,7 +140,7 @@ static void write_addresses(struct allocation *n)
                                       FIELD_TEXT(NULL, service_family_name(f->families[1])))));
     mp_put_str(&first, f->ips[0]);
     mp_put_str(&policy, f->policy);
-    /* From here on the texts of f may have moved. */
+    /* The strings in `f` may point into the body, so the first write may invalidate them. */
     if (f->ip_count) write_field(n, "spec.clusterIP", &first);
     if (f->ip_count) write_field(n, "spec.clusterIPs", &all);
     if (f->family_count) write_field(n, "spec.ipFamilies", &families);
@@ -166,7 +167,8 @@ bool admit_service_allocation(struct admission_request *r)
     return good;
 }
 
-/* A Service's IPAddress is created a moment after the Service, and its address is taken from the start. */
+/* Rejects an IPAddress whose address is already allocated. A Service's IPAddress is created shortly after the Service,
+ * but the address must count as taken from the start. */
 bool admit_ip_address(struct admission_request *r)
 {
     const struct service_allocations *all = r->service_allocations;

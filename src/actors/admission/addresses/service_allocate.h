@@ -1,5 +1,5 @@
-/* Shared by service_allocate.c (cluster addresses) and service_ports.c (node ports): the numbers of
- * one Service while it is admitted. */
+/* The state of one Service while admission allocates its cluster IPs (service_allocate.c) and its node ports
+ * (service_ports.c). */
 #ifndef LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_ALLOCATE_H
 #define LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_ALLOCATE_H
 
@@ -7,38 +7,42 @@
 #include "actors/admission/addresses/service_families.h"
 #include "actors/admission/plugins/plugin.h"
 
-/* Flags of a node port. HAD: the Service has it already. TAKEN: allocated now. FOR_*: used for this
- * protocol. */
+/* The flags of a node port. HAD means that the Service had the port before the update, and TAKEN that this admission
+ * has allocated it. The FOR_* flags mark the protocols that use the port. */
 enum { HAD = 1, TAKEN = 2, FOR_TCP = 4, FOR_UDP = 8, FOR_SCTP = 16 };
 
-/* One Service that is being admitted. The ports that it takes are given back at the end; the
- * decision then holds them (service_allocations.h). */
+/* One Service that is being admitted. The ports allocated here are released when admission ends, and are reserved again
+ * once the command is decided (service_allocations.h). */
 struct allocation {
     struct admission_request *r;
     struct service_allocations *all;
     struct mp spec, old;
-    struct service_families families;  /* as they will be */
-    char chosen[2][IP_TEXT];           /* the addresses that the Service gets now */
-    int64_t health;                    /* to be written; 0: unchanged */
-    uint8_t ports[SERVICE_PORT_COUNT]; /* HAD, TAKEN, ... */
+    /* The IP families and addresses that the Service will have. */
+    struct service_families families;
+    char chosen[2][IP_TEXT]; /* The text of the newly allocated addresses. */
+    int64_t health; /* The new value of spec.healthCheckNodePort, or 0 to leave it unchanged. */
+    uint8_t ports[SERVICE_PORT_COUNT]; /* The flags (HAD, TAKEN, ...) of each node port. */
     unsigned taken;
-    struct map shared; /* port -> node port: TCP and UDP share one */
-    struct buf list;   /* spec.ports, to be written; empty: unchanged */
+    /* Maps a Service port to its node port, so that TCP and UDP on the same port share one node port. */
+    struct map shared;
+    struct buf list; /* The new value of spec.ports, or empty to leave it unchanged. */
 };
 
-/* A free number, or NUMBER_POOL_NONE. The band at the beginning of the range is used last: it is
- * left for Services that ask for a certain number. */
+/* Returns a free number from the pool, or NUMBER_POOL_NONE if there is none. The first `band` numbers are used last, to
+ * keep them available for Services that request a specific number. */
 uint32_t allocation_choose(const struct allocation *n, const struct number_pool *range,
                            uint32_t band);
-/* Refuses with 422 for this field, or with 500. Both return false. */
+/* allocation_refuse_field rejects the Service with status 422 for the given field, and allocation_refuse rejects it
+ * with status 500. Both return false. */
 bool allocation_refuse_field(struct allocation *n, const char *field, const char *value,
                              const char *why);
 bool allocation_refuse(struct allocation *n, const char *why);
 
-/* service_ports.c: takes the ports that the Service asks for, and chooses the missing ones. False:
- * refused. */
+/* Allocates the node ports that the Service requests, and chooses the ones that it leaves unset. Returns false if the
+ * Service is rejected. It is defined in service_ports.c. */
 bool allocation_admit_ports(struct allocation *n);
 bool allocation_admit_health_port(struct allocation *n);
+/* Releases the node ports that this admission took, and frees the buffers of `n`. */
 void allocation_give_back(struct allocation *n);
 
 #endif

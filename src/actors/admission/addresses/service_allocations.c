@@ -17,13 +17,14 @@ static void each_address(struct service_allocations *a, struct mp spec, slot_fn 
         struct service_addresses *family = &a->families[i];
         for (struct mp_iter it = mp_items(all); mp_iter_next(&it);)
             one(&family->taken, service_address_index(family->range, mp_str(it.value)), fn);
-        if (!all.count) /* a Service from before there was a list */
+        /* The Service was stored by an older version, without spec.clusterIPs. */
+        if (!all.count)
             one(&family->taken, service_address_index(family->range, mp_str(first)), fn);
     }
 }
 
-/* Calls fn for every number in the body that lies in the ranges. Others may stand in Services that
- * are older than the ranges. */
+/* Calls `fn` for every address and node port in the body that is within the configured ranges. A Service that is older
+ * than the ranges may have values outside them. */
 static void each_number(struct service_allocations *a, const struct doc *body, slot_fn *fn)
 {
     struct mp spec = doc_path(body, "spec"), ports = mp_get(spec, "ports");
@@ -33,7 +34,7 @@ static void each_number(struct service_allocations *a, const struct doc *body, s
         one(&a->ports, service_port_index(mp_i64(mp_get(it.value, "nodePort"), 0)), fn);
 }
 
-/* The numbers of a Service, or the address that an IPAddress reserves. */
+/* Calls `fn` for the addresses and node ports of a Service, or for the address that an IPAddress reserves. */
 static void each_number_of(struct service_allocations *a, const struct kind *kind, struct str name,
                            const struct doc *body, slot_fn *fn)
 {
@@ -64,7 +65,8 @@ void service_allocations_changed(struct service_allocations *a, const struct cha
     if (c->before) each_number_of(a, kind, object_name(any), c->before->body, number_pool_release);
 }
 
-/* The masters' address is reserved, also before their Service exists. */
+/* Rebuilds the pools from the world. The address of the `kubernetes` Service is reserved even before that Service
+ * exists. */
 void service_allocations_restored(struct service_allocations *a)
 {
     for (unsigned i = 0; i < a->family_count; i++) number_pool_clear(&a->families[i].taken);

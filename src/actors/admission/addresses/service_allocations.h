@@ -1,41 +1,45 @@
-/* Which cluster addresses and node ports are in use by Services, or reserved by IPAddresses.
+/* Tracks which cluster IPs and node ports are used by Services or reserved by IPAddress objects.
  *
- * Updated with every change, and built anew from the world after a keyframe. What was decided and
- * is not folded yet is held, so that no two Services get the same number, however many are being
- * created. Belongs to admission; core thread only. */
+ * The state is updated on every change, and rebuilt from the world after a keyframe is loaded. The addresses and ports
+ * of a command that is decided but not folded yet are reserved, so that two Services never get the same one, however
+ * many are being created concurrently. Admission owns this state, and only the core thread may use it. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_ALLOCATIONS_H
 #define LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_ALLOCATIONS_H
 
 #include "actors/admission/addresses/service_range.h"
 #include "actors/objects/command/decision.h"
 
-struct service_addresses { /* of one IP family */
+/* The address range of one IP family, and the addresses in it that are taken. */
+struct service_addresses {
     struct ip_range range;
     struct number_pool taken;
 };
 struct service_allocations {
     struct world *world;
-    struct service_addresses families[2]; /* the first one is that of most Services */
+    /* The first element is the default IP family, which most Services use. */
+    struct service_addresses families[2];
     unsigned family_count;
     struct number_pool ports;
     struct list holds;
 };
 
-struct service_hold { /* of a command, from its decision until its events are folded */
+/* The reservation of a command's addresses and ports, which lasts from its decision until its events are folded. */
+struct service_hold {
     struct list link;
     struct service_allocations *all;
     struct command *command;
     struct doc *body;
 };
 
-/* One range of each family, at least one. */
+/* `ranges` must hold at least one range, and at most one per IP family. */
 void service_allocations_init(struct service_allocations *a, struct world *w,
                               const struct ip_range *ranges, unsigned count);
 void service_allocations_free(struct service_allocations *a);
 void service_allocations_changed(struct service_allocations *a, const struct change *c);
 void service_allocations_restored(struct service_allocations *a);
-/* Holds the numbers in the body that a decided command leaves (or NULL). */
+/* Reserves the addresses and node ports in `body`, which is the body that a decided command produces, or NULL. */
 void service_allocations_hold(struct service_allocations *a, struct command *c, struct doc *body);
-void service_allocations_release(struct command *c); /* nothing happens when it holds nothing */
+/* Releases the command's reserved addresses and ports, if it has any. */
+void service_allocations_release(struct command *c);
 
 #endif

@@ -51,7 +51,7 @@ static bool same_families(const struct service_families *a, const struct service
            memcmp(a->families, b->families, sizeof a->families) == 0;
 }
 
-/* --- refusals --- */
+/* --- rejections --- */
 
 static bool refuse_value(struct families_fault *f, const char *field, struct str value,
                          const char *why)
@@ -77,10 +77,10 @@ static bool refuse_ips(struct families_fault *f, const struct service_families *
     return false;
 }
 
-/* --- what changes --- */
+/* --- defaults and updates --- */
 
-/* A Service that prefers both families keeps what it has when the cluster gains or loses one, until
- * somebody changes one of these fields. */
+/* A PreferDualStack Service keeps its families when the cluster gains or loses one, until an update changes its policy,
+ * type, cluster IPs or families. */
 static bool prefers_as_before(const struct service_families *now,
                               const struct service_families *old)
 {
@@ -88,8 +88,8 @@ static bool prefers_as_before(const struct service_families *now,
            str_eq(now->type, old->type) && same_ips(now, old) && same_families(now, old);
 }
 
-/* Without a policy it keeps its own. A name for endpoints that somebody else writes may have
- * addresses of both families anywhere. */
+/* An update that omits the policy keeps the previous one. A headless Service without a selector defaults to
+ * RequireDualStack, because its endpoints are written by someone else and may have both families in any cluster. */
 static struct str default_policy(const struct service_families *now,
                                  const struct service_families *old)
 {
@@ -98,8 +98,8 @@ static struct str default_policy(const struct service_families *now,
     return service_is_headless_now(now) && !now->selects ? STR(REQUIRE) : STR(SINGLE);
 }
 
-/* To name the policy SingleStack is enough to give up the second family; to leave out its address is
- * not. */
+/* Setting the policy to SingleStack releases the second IP family. Omitting the second address or family under any
+ * other policy is rejected. */
 static bool release_second(struct service_families *now, const struct service_families *old,
                            struct families_fault *fault)
 {
@@ -125,7 +125,7 @@ static bool cluster_has(const uint8_t *cluster, unsigned count, uint8_t family)
     return false;
 }
 
-/* Addresses say which families are meant. */
+/* Derives the families that the Service does not list from its cluster IPs. */
 static bool infer_families(struct service_families *now, const uint8_t *cluster, unsigned count,
                            struct families_fault *fault)
 {
@@ -160,7 +160,8 @@ static bool fits_cluster(const struct service_families *now, const uint8_t *clus
     return true;
 }
 
-/* An update cannot change the first family and its address. It can add or remove the second ones. */
+/* An update cannot change the first IP family or its address, but it can add or remove the second family and
+ * address. */
 static bool keeps_first(const struct service_families *now, const struct service_families *old,
                         struct families_fault *fault)
 {

@@ -11,7 +11,7 @@ static void take_port(struct allocation *n, uint32_t index)
     n->taken++;
 }
 
-/* Takes any free port. 0: the range is full. */
+/* Allocates any free node port and returns it, or returns 0 if the range is full. */
 static int64_t any_port(struct allocation *n)
 {
     uint32_t index = allocation_choose(n, &n->all->ports, SERVICE_PORT_BAND);
@@ -20,7 +20,8 @@ static int64_t any_port(struct allocation *n)
     return SERVICE_PORT_FIRST + index;
 }
 
-/* A port outside of the range, which the Service has had since before there was one. */
+/* Returns whether the Service had this port before the update. It may keep a port outside the node port range if it got
+ * the port before the range existed. */
 static bool had_outside(const struct allocation *n, int64_t port)
 {
     struct mp ports = mp_get(n->old, "ports");
@@ -29,7 +30,7 @@ static bool had_outside(const struct allocation *n, int64_t port)
     return false;
 }
 
-/* NULL: it is free. */
+/* Returns the reason why the port cannot be allocated, or NULL if it is free. */
 static const char *port_is_wrong(const struct allocation *n, int64_t port)
 {
     uint32_t index = service_port_index(port);
@@ -46,7 +47,8 @@ static uint8_t protocol_of(struct mp port)
     return mp_is(protocol, "UDP") ? FOR_UDP : mp_is(protocol, "SCTP") ? FOR_SCTP : FOR_TCP;
 }
 
-/* The map's keys are bytes of the body, which outlives it. */
+/* Records the node port of a Service port, so that another protocol on the same port can share it. The map's keys point
+ * into the body, which outlives the map. */
 static void may_share(struct allocation *n, struct mp port, int64_t node_port)
 {
     struct str number = mp_get(port, "port").raw;
@@ -123,7 +125,7 @@ bool allocation_admit_ports(struct allocation *n)
     return admit_asked_ports(n, ports) && (!all || admit_missing_ports(n, ports));
 }
 
-/* The port at which load balancers ask which nodes have pods of the Service. */
+/* Allocates spec.healthCheckNodePort, which load balancers probe to find the nodes that run pods of the Service. */
 bool allocation_admit_health_port(struct allocation *n)
 {
     bool needed = mp_is(mp_get(n->spec, "type"), "LoadBalancer") &&

@@ -1,6 +1,6 @@
 #include "actors/admission/addresses/service_range.h"
 
-/* As in Kubernetes, which allocates at most 2^20 addresses of a range. */
+/* These limits match Kubernetes, which allocates at most 2^20 addresses from a range. */
 enum { HOST_BITS_MAX = 20, HOST_BITS_MIN = 4, BAND_SHARE = 16, BAND_MAX = 256 };
 
 const struct ip_range service_range_default = {{4, {10, 96}}, 12};
@@ -30,7 +30,7 @@ uint32_t service_range_band(struct ip_range range)
     return share < BAND_SHARE ? BAND_SHARE : share > BAND_MAX ? BAND_MAX : share;
 }
 
-/* Addresses of one range differ in these only. */
+/* Returns the last four bytes of the address. The addresses of one Service range differ only in those bytes. */
 static uint32_t last_bytes(struct ip ip)
 {
     const uint8_t *b = ip.bytes + ip.size - 4;

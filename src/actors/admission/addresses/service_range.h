@@ -1,6 +1,6 @@
-/* The ranges of the numbers that Services get: cluster addresses, of one IP family or of both, and
- * node ports from 30000 to 32767. The log holds the numbers that were chosen, so a range can be
- * changed: Services keep the addresses that they have. */
+/* The ranges from which Services get their cluster IPs (of one or both IP families) and their node ports (30000 to
+ * 32767). The log records the values that were allocated, so a range can be changed and existing Services keep their
+ * addresses. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_RANGE_H
 #define LOGSHIP_ACTORS_ADMISSION_ADDRESSES_SERVICE_RANGE_H
 
@@ -12,23 +12,25 @@ enum {
     SERVICE_PORT_FIRST = 30000,
     SERVICE_PORT_COUNT = 2768,
     SERVICE_PORT_BAND = 86,
-    /* Places in a range; its address 0 is that of the network. */
-    SERVICE_PLACE_MASTERS = 1, /* of the Service `kubernetes` */
-    SERVICE_PLACE_DNS = 10,    /* of kube-dns */
+    /* Fixed offsets within the address range. Offset 0 is the network address. */
+    SERVICE_PLACE_MASTERS = 1, /* The address of the Service `kubernetes`. */
+    SERVICE_PLACE_DNS = 10,    /* The address of the Service `kube-dns`. */
 };
 
-extern const struct ip_range service_range_default; /* 10.96.0.0/12 */
+extern const struct ip_range service_range_default; /* The default is 10.96.0.0/12. */
 
-/* Parses the value of --service-cluster-ip-range: one range, or an IPv4 and an IPv6 range. False: it
- * is malformed, or a range is too small or too large (SERVICE_RANGE_LIMITS). */
+/* Parses the value of --service-cluster-ip-range, which is one range or an IPv4 and an IPv6 range. Returns false if the
+ * value is malformed, or if a range is too small or too large (SERVICE_RANGE_LIMITS). */
 bool service_ranges_parse(struct str text, struct ip_range out[2], unsigned *count);
 #define SERVICE_RANGE_LIMITS "from /12 to /28, for IPv6 from /108 to /124"
 
-/* How many addresses Services can have: all but the first and the last one. */
+/* Returns the number of addresses that Services can use, which excludes the first and the last address of the range. */
 uint32_t service_range_size(struct ip_range range);
-/* How many of them are used last: they are left for Services that ask for a certain one. */
+/* Returns the number of addresses at the start of the range that are allocated last, to keep them available for
+ * Services that request a specific address. */
 uint32_t service_range_band(struct ip_range range);
-/* The index of an address in the range, from 0, or NUMBER_POOL_NONE. */
+/* Returns the zero-based index of an address among the usable addresses of the range, or NUMBER_POOL_NONE if it is not
+ * one of them. */
 uint32_t service_address_index(struct ip_range range, struct str text);
 const char *service_address_text(struct ip_range range, uint32_t index, char out[IP_TEXT]);
 

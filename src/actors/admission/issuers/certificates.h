@@ -1,5 +1,5 @@
-/* Certificates for CertificateSigningRequests, as the core sees them: somebody else has the CA's
- * key. */
+/* The interface through which a controller approves and signs CertificateSigningRequests. The implementation holds the
+ * CA's key, so the controller never sees it. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_ISSUERS_CERTIFICATES_H
 #define LOGSHIP_ACTORS_ADMISSION_ISSUERS_CERTIFICATES_H
 
@@ -13,21 +13,22 @@ struct world;
 
 /* Whether a request for a kubelet's client certificate is approved without an administrator. */
 enum certificate_approval {
-    APPROVAL_UNFIT,     /* It is no valid request for such a certificate. */
-    APPROVAL_FORBIDDEN, /* The user who made it lacks the permission. */
+    APPROVAL_UNFIT,     /* The request is not a valid request for a kubelet client certificate. */
+    APPROVAL_FORBIDDEN, /* The requesting user lacks the permission. */
     APPROVAL_OWN, /* A node renews its own certificate (certificatesigningrequests/selfnodeclient). */
-    APPROVAL_ANY, /* The user may ask for that of any node (certificatesigningrequests/nodeclient). */
+    /* The user may request a certificate for any node (certificatesigningrequests/nodeclient). */
+    APPROVAL_ANY,
 };
 
 struct certificate_issuer {
-    /* Is this one of its signers (spec.signerName)? */
+    /* Returns whether the issuer implements this signer (spec.signerName). */
     bool (*has_signer)(const struct certificate_issuer *i, struct str signer);
-    /* Appends the certificate, in PEM, for the spec of a request. E_INVALID: its signer signs no
-     * such requests; the text says why. Called on the core's thread. */
+    /* Signs the request with this spec and appends the certificate in PEM format. Returns E_INVALID, with the reason in
+     * `err`, if the signer does not accept the request. It is called on the core thread. */
     int (*issue)(const struct certificate_issuer *i, struct mp spec, struct buf *pem,
                  struct error *err);
-    /* Decides about the spec of a request for KUBELET_CLIENT_SIGNER by the roles in the world. Called on the core's
-     * thread. */
+    /* Decides whether a request for KUBELET_CLIENT_SIGNER is approved automatically, based on its spec and the RBAC
+     * roles in the world. It is called on the core thread. */
     enum certificate_approval (*approval)(struct world *w, struct mp spec);
 };
 

@@ -11,8 +11,8 @@
 
 enum { VOLUME_NAME_MAX = 300 };
 
-/* 3607 seconds, by which the API knows that the program in the pod may never have heard of tokens
- * that expire (api/auth/endpoints/token_request.c). */
+/* The expiration of exactly 3607 seconds signals to the API server that the program in the pod may not expect its token
+ * to expire (api/auth/endpoints/token_request.c). */
 static const char bound_source[] =
     "{\"projected\":{\"sources\":["
     "{\"serviceAccountToken\":{\"expirationSeconds\":3607,\"path\":\"token\"}},"
@@ -61,7 +61,7 @@ static bool put_mounts(void *ctx, struct mp container, struct buf *out)
     struct mp mounts = mp_get(container, "volumeMounts");
     for (struct mp_iter it = mp_items(mounts); mp_iter_next(&it);) {
         if (!mp_is(mp_get(it.value, "mountPath"), TOKEN_MOUNT)) continue;
-        mp_put(out, container); /* it mounts its own */
+        mp_put(out, container); /* The container has its own mount at this path. */
         return false;
     }
     struct record_field mount = RECORD(FIELD_TEXT("name", volume), FIELD_BOOL("readOnly", true),
@@ -77,7 +77,7 @@ static bool mount_in_containers(struct admission_request *r, char *volume)
     return admission_each_container(r, "spec.containers", put_mounts, volume) || mounted;
 }
 
-/* `source`: a map with the one key that says what the volume holds. */
+/* Appends a volume to the pod. `source` is a map whose only key is the volume source, such as "projected". */
 static void add_volume(struct admission_request *r, const char *name, struct mp source)
 {
     admission_set_field(r, FIELD_ARRAY("spec.volumes",
@@ -87,8 +87,8 @@ static void add_volume(struct admission_request *r, const char *name, struct mp 
 
 /* --- bound tokens --- */
 
-/* Gives the name of the volume that the pod brings already, as one copied from another pod does;
- * else a new one. Pods of one template have to stay equal, so it is derived from the account. */
+/* Finds the token volume that the pod already has, as a pod copied from another pod does, or generates a name for a new
+ * one. The name is derived from the account's UID, because pods from one template must stay identical. */
 static void name_bound(struct mp volumes, const struct object *account, char name[VOLUME_NAME_MAX],
                        bool *exists)
 {
@@ -120,7 +120,7 @@ static bool mount_bound(struct admission_request *r, const struct object *accoun
 
 /* --- Secrets --- */
 
-/* The first of the account's Secrets that exists and holds its token. */
+/* Returns the first Secret listed by the ServiceAccount that exists and holds the account's token, or NULL. */
 static struct object *secret_of(struct world *w, const struct object *account)
 {
     struct mp secrets = doc_path(account->body, "secrets");
@@ -132,8 +132,8 @@ static struct object *secret_of(struct world *w, const struct object *account)
     return NULL;
 }
 
-/* Finds the pod's volume that mounts this Secret (`exists`: true), or makes an unused name for a
- * new one. Dots are replaced: names of volumes may not have them. */
+/* Finds the pod's volume for this Secret and sets *exists, or generates an unused name for a new volume. Dots are
+ * replaced because volume names may not contain them. */
 static void name_secret(struct mp volumes, struct str secret, char name[VOLUME_NAME_MAX],
                         bool *exists)
 {

@@ -1,16 +1,16 @@
-/* The volume by which a pod's containers find the API: the token of the pod's service account, the
- * certificate of the cluster, and the namespace. */
+/* Adds the volume that gives a pod's containers access to the API. It contains the pod's service account token, the
+ * cluster's CA certificate and the name of the namespace. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_PLUGINS_ACCOUNT_VOLUME_H
 #define LOGSHIP_ACTORS_ADMISSION_PLUGINS_ACCOUNT_VOLUME_H
 
 #include "actors/admission/plugins/plugin.h"
 
-/* Adds the volume, and mounts it in each container that has nothing of its own there. The token is
- * issued for this pod and expires. False: refused. */
+/* Adds the volume to the pod, and mounts it in each container that has no mount at the token path. The token is bound
+ * to this pod and expires. Returns false if the pod is rejected. */
 bool account_volume_mount(struct admission_request *r, const struct object *account);
 
-/* Agents of the first release cannot ask for such tokens. While one of them is ready, new pods get
- * the account's token Secret. */
-bool node_needs_token_secrets(const struct object *node); /* NULL: no */
+/* Returns whether the node is ready and runs an agent of the first Logship release, which cannot request bound tokens.
+ * While such a node exists, new pods mount the account's token Secret instead. Returns false if `node` is NULL. */
+bool node_needs_token_secrets(const struct object *node);
 
 #endif

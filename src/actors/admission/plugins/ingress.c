@@ -1,4 +1,5 @@
-/* An ingress that names no class gets the default one, or the newest of several. */
+/* The DefaultIngressClass admission plugin. An Ingress that names no class gets the default IngressClass, or the newest
+ * one if several are marked as default. */
 #include "actors/admission/plugins/plugin.h"
 #include "proto/record/record.h"
 

@@ -1,5 +1,5 @@
-/* LimitRanger, first part: containers without requests or limits get the defaults of the
- * namespace. */
+/* The mutating part of the LimitRanger admission plugin. Containers that lack requests or limits get the defaults from
+ * the LimitRanges of their namespace. */
 #include "actors/admission/plugins/plugin.h"
 
 #include "proto/record/record.h"
@@ -12,12 +12,12 @@
 enum { NAMES_MAX = 32 };
 
 struct filling {
-    struct mp limits, requests; /* the defaults */
-    const char *what;           /* "container" */
+    struct mp limits, requests; /* The default limits and requests. */
+    const char *what;           /* "container" or "init container", for the message. */
     struct buf *message;
 };
 
-struct added { /* names of resources that were filled in */
+struct added { /* The names of the resources that received a default. */
     struct str names[NAMES_MAX];
     unsigned count;
 };
@@ -27,7 +27,7 @@ static int by_name(const void *a, const void *b)
     return str_cmp(*(const struct str *)a, *(const struct str *)b);
 }
 
-/* The defaults that `have` lacks. */
+/* Adds the defaults that `have` lacks to `out`, and records their names in `added`. */
 static void list_missing(struct record_list *out, struct mp have, struct mp defaults,
                          struct added *added)
 {
@@ -81,8 +81,8 @@ static void annotate(struct admission_request *r, const struct buf *message)
                                      FIELD_TEXT(LIMIT_RANGER, message)));
 }
 
-/* A default limit may be below the request of the container. Such a pod would fail the validation
- * of every later update, so that not even its finalizers could be removed. */
+/* Rejects a container whose request exceeds the default limit that it received. Such a pod would fail validation on
+ * every later update, so not even its finalizers could be removed. */
 static bool container_fits(struct admission_request *r, const char *list, unsigned at,
                            struct mp resources)
 {

@@ -1,22 +1,23 @@
-/* LimitRanger, second part: refuses what is outside of the limits of the namespace, with all causes
- * at once. */
+/* The validating part of the LimitRanger admission plugin. It rejects pods and PersistentVolumeClaims that violate a
+ * LimitRange of their namespace, and reports all violations together. */
 #include "actors/admission/plugins/plugin.h"
 #include "proto/object/pod_resources.h"
 
 #include "proto/scalar/quantity.h"
 
-struct usage { /* of one resource by one container, pod or claim */
+struct usage { /* The request and limit of one container, pod or claim for one resource. */
     const char *type;
     struct str resource;
     struct amount request, limit;
 };
 
 struct findings {
-    struct buf text; /* each with a comma behind it */
+    struct buf text; /* The violation messages, each followed by a comma and a space. */
     unsigned count;
 };
 
-/* A fault of several containers is reported once, and the text is bounded. */
+/* Records a violation. Identical violations in several containers are reported once, and the total text is limited in
+ * size. */
 static void found(struct findings *f, const struct usage *u, const char *format,
                   struct str enforced, const char *rest)
 {
@@ -58,7 +59,8 @@ static void check_min(struct findings *f, const struct usage *u, struct str enfo
 static void check_max(struct findings *f, const struct usage *u, struct str enforced)
 {
     int64_t most;
-    bool claims = strcmp(u->type, "PersistentVolumeClaim") == 0; /* they have requests only */
+    /* Claims are checked by their requests only. */
+    bool claims = strcmp(u->type, "PersistentVolumeClaim") == 0;
     const struct amount *first = claims ? &u->request : &u->limit;
     if (!quantity_milli(enforced, &most)) return;
     if (!first->given)

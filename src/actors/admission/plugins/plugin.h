@@ -1,5 +1,5 @@
-/* The interface of admission plugins: the request that they check and change, and shared
- * helpers. */
+/* The interface of the admission plugins. It defines the request that they check and modify, and the helpers that they
+ * share. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_PLUGINS_PLUGIN_H
 #define LOGSHIP_ACTORS_ADMISSION_PLUGINS_PLUGIN_H
 
@@ -11,36 +11,41 @@ struct service_allocations;
 
 struct admission_request {
     struct world *world;
-    const struct token_issuer *issuer; /* or NULL */
-    bool token_secrets;                /* account_volume.h */
-    bool has_legacy_behavior;          /* proto/object/legacy_behavior.h */
-    bool security_waits;               /* admission_set_security */
+    const struct token_issuer *issuer; /* The token issuer, or NULL if there is none. */
+    /* Pods mount a token Secret instead of a bound token (see account_volume.h). */
+    bool token_secrets;
+    /* The cluster runs with legacy behavior (see proto/object/legacy_behavior.h). */
+    bool has_legacy_behavior;
+    bool security_waits; /* Pod Security is not enforced yet (see admission_set_security). */
     struct service_allocations *service_allocations;
     struct node_ranges *node_ranges;
     const struct actor *actor;
     const struct command *command;
-    struct mp body;      /* as the plugins before left it */
-    struct mp old;       /* the body before an update; else MP_END */
-    struct buf pages[2]; /* once changed, the body lies in one of them */
+    struct mp body; /* The body, including the changes of the previous plugins. */
+    struct mp old;  /* The body before an update, or MP_END for a creation. */
+    /* Once `body` has been modified, it points into one of these buffers. Each edit writes to the other buffer. */
+    struct buf pages[2];
     bool changed;
     struct decision *out;
 };
 
-/* False: refused; `out` holds the refusal. */
+/* An admission plugin. It returns false to reject the request, and then r->out holds the rejection. */
 typedef bool admission_fn(struct admission_request *r);
 
-/* Sets the value at the dotted path; NULL removes it. */
+/* Sets the value at the dotted path in r->body, or removes it if `value` is NULL. Values read from the body earlier may
+ * become invalid. */
 void admission_set(struct admission_request *r, const char *path, const struct buf *value);
-void admission_set_field(struct admission_request *r,
-                         struct record_field field); /* named by its path */
-/* Appends `map` with this key (which may hold dots) set to the value. */
+/* Sets a field in r->body. The field's name is its dotted path. */
+void admission_set_field(struct admission_request *r, struct record_field field);
+/* Appends a copy of `map` in which `key` is set to `value`. The key is not a path, so it may contain dots. */
 void admission_put_with(struct buf *out, struct mp map, const char *key, const struct buf *value);
-/* Replaces every container of the pod's list ("spec.containers") by what `one` appends for it.
- * Nothing changes when `one` returns false for all of them. */
+/* A callback for admission_each_container, which replaces every container in a list of the pod (such as
+ * "spec.containers") with the value that the callback appends to `out`. The callback returns whether it changed the
+ * container. If it returns false for all containers, the body stays unchanged. */
 typedef bool container_fn(void *ctx, struct mp container, struct buf *out);
 bool admission_each_container(struct admission_request *r, const char *list, container_fn *one,
                               void *ctx);
-/* 403: pods "x" is forbidden: ... */
+/* Rejects the request with status 403 and a message like `pods "x" is forbidden: ...`. Evaluates to false. */
 #define admission_forbid(r, ...) (decision_forbidden((r)->out, (r)->actor, __VA_ARGS__), false)
 
 admission_fn admit_limits, admit_limits_check, admit_account, admit_priority, admit_priority_class,

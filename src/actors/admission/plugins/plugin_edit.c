@@ -1,5 +1,5 @@
-/* Changes the body of an admission request: from one buffer to the other, without documents in
- * between. */
+/* Edits the body of an admission request. Each edit copies the body from one of two buffers to the other, so that no
+ * intermediate documents are allocated. */
 #include "actors/admission/plugins/plugin.h"
 
 #include "proto/object/edit.h"

@@ -1,5 +1,5 @@
-/* Admission of an in-place resize: the defaults of LimitRanges, and whether the pod's node can
- * carry it out. */
+/* Admission of an in-place pod resize. It applies the defaults of LimitRanges, and checks that the pod's node can
+ * perform the resize. */
 #include "proto/object/pod_resize.h"
 #include "actors/admission/plugins/plugin.h"
 #include "proto/node/simulated_node.h"
@@ -15,7 +15,8 @@ static bool containers_keep_other_resources(struct mp spec, struct mp old, const
     return true;
 }
 
-/* A LimitRange that is newer than the pod may add defaults that validation has not seen. */
+/* Applies LimitRange defaults to a resize and checks the result. A LimitRange that is newer than the pod may add
+ * defaults that validation has not seen. */
 bool admit_resize_defaults(struct admission_request *r)
 {
     if (!admit_limits(r)) return false;
@@ -46,8 +47,8 @@ static bool resizes_plain_init_container(struct mp spec, struct mp old)
     return false;
 }
 
-/* Every agent of Logship that can resize declares both features. Kubelets resized ordinary
- * containers before they declared any. */
+/* Every Logship agent that can resize pods declares both resize features. A kubelet may declare neither, because
+ * kubelets could resize regular containers before they declared features. */
 static bool node_supports_resize(struct admission_request *r, const struct object *node)
 {
     struct mp spec = mp_get(r->body, "spec"), old = mp_get(r->old, "spec");

@@ -1,4 +1,5 @@
-/* PodSecurity: a pod must keep the standard that its namespace enforces. */
+/* The PodSecurity admission plugin. It rejects a pod that violates the Pod Security Standard that its namespace
+ * enforces. */
 #include "kube/admission/pod_security/pod_security.h"
 #include "actors/admission/plugins/plugin.h"
 

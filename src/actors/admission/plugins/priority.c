@@ -1,4 +1,5 @@
-/* Priority: sets the number that belongs to the named PriorityClass. */
+/* The Priority admission plugin. It sets a pod's priority and preemption policy from its PriorityClass, and rejects a
+ * second default PriorityClass. */
 #include "actors/admission/plugins/plugin.h"
 #include "proto/record/record.h"
 
@@ -16,7 +17,8 @@ static struct class class_of(const struct object *o)
     return c;
 }
 
-/* For pods that name no class. Should there be two default classes, the lower one counts. */
+/* Returns the class for pods that name no PriorityClass. If several classes are marked as default, the one with the
+ * lowest value wins. */
 static struct class class_default(struct world *w)
 {
     struct class chosen = {{0}, STR("PreemptLowerPriority"), 0};
@@ -49,7 +51,8 @@ bool admit_priority(struct admission_request *r)
                                 "in pod spec; priority admission controller computed %.*s from the "
                                 "given PriorityClass name",
                                 STR_ARGS(policy), STR_ARGS(c.preemption));
-    bool bare = given.type == MP_END, silent = !policy.n; /* admission_set moves the spec */
+    /* Both are read first, because admission_set invalidates `spec`. */
+    bool bare = given.type == MP_END, silent = !policy.n;
     if (!named.n && c.name.n) admission_set_field(r, FIELD_TEXT("spec.priorityClassName", c.name));
     if (bare) {
         admission_set_field(r, FIELD_INT("spec.priority", c.value));

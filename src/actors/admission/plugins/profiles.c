@@ -1,5 +1,5 @@
-/* Seccomp and AppArmor profiles have two forms, a field and an annotation: a new pod with the annotation gets
- * the field. Only with legacy behavior does a pod with the field also get the annotation. */
+/* A seccomp or AppArmor profile can be specified as a field or as an annotation. A new pod that has the annotation also
+ * gets the field. A pod that has the field gets the annotation only if legacy behavior is enabled. */
 #include "actors/admission/plugins/plugin.h"
 #include "base/mem.h"
 #include "kube/defaults/seccomp.h"
@@ -7,12 +7,15 @@
 
 struct added_annotations {
     struct admission_request *request;
-    const char *field, *prefix; /* in a security context; of a container's annotation */
-    struct mp of_pod;           /* the profile of containers without one; or MP_END */
-    struct record_list pairs;   /* annotations to be added */
+    /* The name of the profile's field in a security context, and the key prefix of the per-container annotation. */
+    const char *field, *prefix;
+    /* The pod-level profile, which applies to containers that have none, or MP_END. */
+    struct mp of_pod;
+    struct record_list pairs; /* The annotations to add to the pod. */
 };
 
-/* True: `out` is the security context with the profile of the annotation. */
+/* Derives the missing form of one profile from the other form. A missing annotation is collected in `added`. If the
+ * field is missing, the function writes the completed security context to `out` and returns true. */
 static bool complete(struct added_annotations *added, const char *key, struct mp context,
                      struct buf *out)
 {
@@ -71,10 +74,11 @@ bool admit_seccomp(struct admission_request *r)
     return true;
 }
 
-/* AppArmor has no annotation for the whole pod: its profile is written for each container. */
+/* AppArmor has no pod-level annotation, so the pod's profile is written as an annotation for each container. */
 bool admit_apparmor(struct admission_request *r)
 {
-    buf_auto struct buf of_pod = BUF_INIT; /* changes of the body move it */
+    /* The profile is copied, because edits move the body. */
+    buf_auto struct buf of_pod = BUF_INIT;
     struct mp profile = mp_path(r->body, "spec.securityContext.appArmorProfile");
     if (profile.type == MP_MAP) mp_put(&of_pod, profile);
     struct added_annotations added = {.request = r,

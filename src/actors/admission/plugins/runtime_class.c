@@ -1,4 +1,5 @@
-/* RuntimeClass: adds the overhead, the node selector and the tolerations of the class. */
+/* The RuntimeClass admission plugin. It adds the overhead, node selector and tolerations of a pod's RuntimeClass to the
+ * pod. */
 #include "actors/admission/plugins/plugin.h"
 #include "proto/record/record.h"
 
@@ -39,7 +40,7 @@ static bool selector_merged(struct admission_request *r, struct mp wanted)
     return true;
 }
 
-/* Whether `wide` tolerates all that `narrow` does. */
+/* Returns whether the toleration `wide` tolerates every taint that `narrow` tolerates. */
 static bool covers(struct mp wide, struct mp narrow)
 {
     struct str key = mp_str(mp_get(wide, "key")), effect = mp_str(mp_get(wide, "effect"));
@@ -53,7 +54,8 @@ static bool covers(struct mp wide, struct mp narrow)
                       str_eq(mp_str(mp_get(wide, "value")), mp_str(mp_get(narrow, "value"))));
 }
 
-/* Of equal tolerations the first stays. */
+/* Returns whether another toleration in the list makes `one` redundant. Among identical tolerations, the first is
+ * kept. */
 static bool is_covered(struct mp all, struct mp one)
 {
     bool before = true;
@@ -66,8 +68,8 @@ static bool is_covered(struct mp all, struct mp one)
     return false;
 }
 
-/* Removes tolerations that others cover. This compares every pair, so it is skipped for very long
- * lists. */
+/* Appends the tolerations of the class, and removes those that other tolerations cover. The removal compares every
+ * pair, so it is skipped for very long lists. */
 static void tolerations_merged(struct admission_request *r, struct mp wanted)
 {
     enum { PAIRED_MAX = 100 };

@@ -1,5 +1,5 @@
-/* ServiceAccount: gives every pod an account, and mounts the account's token where clients look for
- * it. */
+/* The ServiceAccount admission plugin. It assigns a ServiceAccount to every pod, and mounts the account's token at the
+ * path where clients expect it. */
 #include "actors/admission/plugins/account_volume.h"
 
 #include <stdio.h>
@@ -11,14 +11,14 @@ static void set_str(struct admission_request *r, const char *path, struct str te
     admission_set(r, path, &value);
 }
 
-/* Sets both the field and its old name. */
+/* Sets both spec.serviceAccountName and its deprecated alias spec.serviceAccount. */
 static void name_account(struct admission_request *r)
 {
     struct mp spec = mp_get(r->body, "spec");
     struct str name = mp_str(mp_get(spec, "serviceAccountName"));
     if (!name.n) name = mp_str(mp_get(spec, "serviceAccount"));
     if (!name.n) name = STR("default");
-    char kept[256]; /* admission_set moves the body */
+    char kept[256]; /* The name is copied, because admission_set moves the body. */
     snprintf(kept, sizeof kept, "%.*s", STR_ARGS(name));
     if (!mp_is(mp_get(spec, "serviceAccountName"), kept))
         set_str(r, "spec.serviceAccountName", str_of(kept));
@@ -33,7 +33,7 @@ static bool wants_token(struct mp spec, const struct object *account)
     return mp_bool(doc_path(account->body, "automountServiceAccountToken"), true);
 }
 
-/* At any depth. */
+/* Returns whether a map at any depth of `value` has this key. */
 static bool has_key(struct mp value, const char *key)
 {
     for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
@@ -41,8 +41,8 @@ static bool has_key(struct mp value, const char *key)
     return false;
 }
 
-/* A mirror pod already runs on its node: it gets nothing added, and may not refer to what only the
- * API could give it. */
+/* A mirror pod already runs on its node, so nothing is added to it. It may not refer to ServiceAccounts, Secrets or
+ * tokens, which only the API could provide. */
 static bool admit_mirror(struct admission_request *r)
 {
     struct mp spec = mp_get(r->body, "spec");

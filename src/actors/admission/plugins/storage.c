@@ -1,5 +1,5 @@
-/* Claims and volumes: the default storage class, the check of a resize, and the finalizer that
- * keeps what is in use. */
+/* The admission plugins for PersistentVolumeClaims and PersistentVolumes. They set the default StorageClass, validate
+ * the expansion of a claim, and add the finalizer that protects an object in use from deletion. */
 #include "actors/admission/plugins/plugin.h"
 
 #include "actors/objects/volumes/claims.h"

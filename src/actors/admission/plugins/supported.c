@@ -1,13 +1,13 @@
-/* Refuses what no node could run as it is written, so that nothing that a pod asks for is ignored.
- * rules.tsv says what that is. The pods of clients are checked before they come here; this is for
- * those of controllers, and for ephemeral containers. */
+/* Rejects a pod that uses features which no node supports, so that no part of a pod's spec is silently ignored.
+ * rules.tsv lists those features. Pods from clients are checked before they reach admission, so this plugin covers pods
+ * from controllers and ephemeral containers. */
 #include "actors/admission/plugins/plugin.h"
 #include "kube/validation/validate.h"
 
 #include <stdio.h>
 
-/* Appends the causes whose fields begin with `prefix`, as many as a result can hold. Returns how
- * many there are. */
+/* Appends the causes whose fields start with `prefix`, as many as fit into a result. Returns the number of matching
+ * causes, including those that did not fit. */
 static unsigned put_causes(const struct causes *causes, const char *prefix, struct buf *out)
 {
     enum { TEXT_MAX = 300 };
@@ -29,7 +29,7 @@ bool admit_supported(struct admission_request *r)
     static const char added[] = "spec.ephemeralContainers";
     struct causes causes = {0};
     buf_auto struct buf text = BUF_INIT;
-    /* An update only adds ephemeral containers; all else was decided when the pod was created. */
+    /* An update can only add ephemeral containers. The rest of the spec was checked when the pod was created. */
     bool updates = r->old.type != MP_END;
     if (updates && mp_same(mp_path(r->old, added), mp_path(r->body, added))) return true;
     validate_support(kind_pod, r->body, &causes);

@@ -1,4 +1,4 @@
-/* DefaultTolerationSeconds, for new pods; kube/defaults/adjust.c handles updates. */
+/* The DefaultTolerationSeconds admission plugin for new pods. Updates are handled in kube/defaults/adjust.c. */
 #include "actors/admission/plugins/plugin.h"
 
 #include "kube/defaults/tolerations.h"

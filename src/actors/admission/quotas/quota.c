@@ -1,4 +1,4 @@
-/* Counts what is used of the quotas, change by change. */
+/* Keeps the usage of every ResourceQuota current by applying each change to it. */
 #include "actors/admission/quotas/quota.h"
 
 #include "actors/admission/quotas/quota_scope.h"
@@ -45,7 +45,7 @@ struct quota *quotas_find(const struct quotas *q, istr ns, struct str name)
     return NULL;
 }
 
-/* Pods of one template follow each other: the amounts of the last body are kept. */
+/* Pods from one template usually arrive consecutively, so the amounts of the most recent pod body are cached. */
 void quota_measure(struct quota *q, const struct kind *kind, const struct doc *body)
 {
     if (kind == kind_pod && q->measured == body) return;
@@ -66,7 +66,8 @@ void quota_put_amount(struct buf *out, quota_sum milli, struct str like)
     quantity_format_like((int64_t)milli, like, out);
 }
 
-/* Returns a new reference. A pod that is being resized counts with the resources that it holds. */
+/* Returns a new reference to the body that counts against quotas. For a pod that is being resized, it has the resources
+ * that the pod actually holds. */
 static struct doc *counted_body(const struct object *o)
 {
     bool resized = o->id->kind == kind_pod && resize_is_possible(o);
@@ -103,7 +104,7 @@ static bool quota_counts(const struct quota *q, const struct kind *kind)
     return false;
 }
 
-/* Counts the objects of its namespace, and what is held. */
+/* Computes the usage of a quota from scratch, from the objects and the reservations in its namespace. */
 static void quota_count_all(struct quotas *all, struct quota *q)
 {
     istr ns = q->ns->name;
@@ -161,7 +162,7 @@ static struct quota *quota_new(struct quotas *all, struct object *o)
     return q;
 }
 
-/* The caller releases its namespace. */
+/* The caller must call quota_namespace_release on the quota's namespace afterwards. */
 static void quota_free(struct quota *q)
 {
     list_remove(&q->link);
@@ -171,7 +172,8 @@ static void quota_free(struct quota *q)
     mem_free(q);
 }
 
-/* Takes a new version. The entries point into the body, so that a new body gives new ones. */
+/* Stores a new version of a ResourceQuota. The entries point into the body, so they are rebuilt whenever the body
+ * changes. */
 static void quota_update(struct quotas *all, struct object *o)
 {
     struct quota *q = quotas_find(all, o->id->ns, object_name(o));
@@ -198,7 +200,7 @@ static bool same_use(const struct object *before, const struct object *after)
     return same;
 }
 
-/* Releases what the command behind this change held: the change counts it as used. */
+/* Releases the reservation of the command that caused this change, because the change itself now counts as usage. */
 static void quota_release_folded(struct quotas *all, const struct object *o)
 {
     struct quota_namespace *qn = quotas_namespace(all, o->id->ns);
@@ -207,7 +209,8 @@ static void quota_release_folded(struct quotas *all, const struct object *o)
     if (a && a->persisting) quotas_release(a->persisting);
 }
 
-/* Returns the quota when it is new: it has counted all objects already, itself included. */
+/* Applies a change to a ResourceQuota object. Returns the quota if it is new, and otherwise NULL. A new quota has
+ * already counted all objects, including itself, so the caller must not count this change for it again. */
 static struct quota *quota_object_changed(struct quotas *all, const struct change *c)
 {
     const struct object *any = c->after ? c->after : c->before;

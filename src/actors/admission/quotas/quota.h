@@ -1,52 +1,57 @@
-/* Quotas: what each allows, what is used of it, and what is reserved.
+/* ResourceQuota accounting. It tracks the limits of each quota, its usage and its reservations.
  *
- * Use is counted change by change, for the namespaces that have quotas; a new quota counts the
- * objects of its namespace once. What was decided and is not committed yet is held (struct
- * quota_hold): it counts as used until its events are folded or have failed. So no quota is ever
- * exceeded, however many creations are in flight. Belongs to admission; core thread only. */
+ * Usage is updated on every change in a namespace that has quotas, and a new quota counts the objects of its namespace
+ * once. A command that is decided but not committed yet has a reservation (struct quota_hold), which counts as usage
+ * until its events are folded or have failed. A quota is therefore never exceeded, however many creations are in
+ * flight. Admission owns this state, and only the core thread may use it. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_H
 #define LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_H
 
 #include "actors/admission/quotas/quota_measure.h"
 #include "actors/objects/command/decision.h"
 
-typedef __int128 quota_sum; /* no number of objects makes it overflow */
+/* This type is wide enough that no number of objects can overflow it. */
+typedef __int128 quota_sum;
 
-/* One resource of spec.hard; amounts are in thousandths. */
+/* The accounting for one resource in a quota's spec.hard. Amounts are in thousandths of a unit. */
 struct quota_entry {
     struct str name, hard_text;
     struct measure measure;
     int64_t hard;
     quota_sum used, held;
-    int64_t exempt; /* generated token Secrets, which are not in `used` */
-    /* `used` is written with the suffixes of this quantity: that of the first object. */
+    /* The amount for generated token Secrets, which is not included in `used`. */
+    int64_t exempt;
+    /* The quantity of the first object that was counted. `used` is formatted with the same style of suffix. */
     struct str like;
-    int64_t amount; /* of the object that quota_measure saw last */
+    int64_t amount; /* The amount that the object most recently passed to quota_measure uses. */
 };
 
-/* Returns the amount for the quota's status. Clients expect it to agree with a list of the objects, so it includes the
- * exempt ones, but they never make the quota look exceeded. */
+/* Returns the usage to report in the quota's status. Clients expect it to agree with a list of the objects, so it
+ * includes exempt objects, but those never make the quota appear exceeded. */
 quota_sum quota_entry_reported(const struct quota_entry *entry);
 
 struct quota {
-    struct list link; /* in its namespace, by name */
+    struct list link; /* Links the quota into its namespace's list, which is sorted by name. */
     struct quota_namespace *ns;
-    struct object *object; /* the world's current version; the entries point into its body */
-    struct doc *measured;  /* the pod body that the entries' amounts are of, or NULL */
+    /* The current version of the ResourceQuota. The entries point into its body. */
+    struct object *object;
+    /* The pod body for which each entry's `amount` was computed, or NULL. */
+    struct doc *measured;
     unsigned count;
     struct quota_entry *entries;
 };
 
-/* Of a command, from its decision until its events are folded. */
+/* The quota reservation of a command, which lasts from its decision until its events are folded. */
 struct quota_hold {
     struct list link;
     struct quota_namespace *ns;
     struct command *command;
     const struct kind *kind;
-    struct doc *before, *after; /* bodies; before NULL: a creation */
+    /* The object's bodies before and after the command. `before` is NULL for a creation. */
+    struct doc *before, *after;
 };
 
-/* Exists while the namespace has quotas or holds. */
+/* The quota state of one namespace. It exists while the namespace has quotas or reservations. */
 struct quota_namespace {
     istr name;
     struct quotas *all;
@@ -56,47 +61,55 @@ struct quota_namespace {
 struct quotas {
     struct world *world;
     struct map namespaces;
-    struct quota_observer *observer; /* or NULL */
+    struct quota_observer *observer; /* The observer of all quotas, or NULL. */
 };
 
-/* Gets every change of what a quota allows or of what is used of it: the controller that writes the
- * status of quotas. */
+/* Is notified whenever the limits or the usage of a quota change. The controller that writes the status of
+ * ResourceQuotas implements it. */
 struct quota_observer {
-    void (*changed)(struct quota_observer *o, struct quota *q); /* also: it is new */
+    /* Called for new quotas too. */
+    void (*changed)(struct quota_observer *o, struct quota *q);
 };
-/* Reports every quota that is there as changed, in the order of (namespace, name). NULL: nobody observes them any
- * more. */
+/* Sets the observer, and reports every existing quota to it as changed, ordered by namespace and name. NULL removes the
+ * observer. */
 void quotas_observe(struct quotas *q, struct quota_observer *observer);
 
 void quotas_init(struct quotas *q, struct world *w);
 void quotas_free(struct quotas *q);
 void quotas_changed(struct quotas *q, const struct change *c);
 void quotas_restored(struct quotas *q);
-void quotas_forget(struct quotas *q); /* the bodies that were measured last */
+/* Drops the references to the most recently measured pod bodies. */
+void quotas_forget(struct quotas *q);
 
-/* quota_hold.c. Holds what a decided command will use; `after` is the body that it leaves. */
+/* Reserves the quota that a decided command will use. `after` is the body that the command produces. It is defined in
+ * quota_hold.c. */
 void quotas_hold(struct quotas *q, struct command *c, struct doc *after);
-void quotas_release(struct command *c); /* nothing happens when it holds nothing */
+/* Releases the command's quota reservation, if it has one. */
+void quotas_release(struct command *c);
 void quota_apply_holds(struct quota *q);
 void quota_namespace_free_holds(struct quota_namespace *qn);
 
-/* quota_check.c. Whether there is room; else refuses. Pure. `before` MP_END: a creation. */
+/* Returns whether the quotas of the namespace allow the change, and otherwise writes the rejection to `out`. `before`
+ * is MP_END for a creation. It reserves nothing and does no I/O. It is defined in quota_check.c. */
 bool quotas_allow(const struct quotas *q, const struct actor *a, struct mp before,
                   const struct doc *after, struct decision *out);
-/* The same for an update of the actor's object. A pod counts with the resources that it holds. */
+/* Checks an update of the actor's object in the same way as quotas_allow. A pod is counted with the resources that it
+ * actually holds. */
 bool quotas_allow_update(const struct quotas *q, const struct actor *a, struct doc *after,
                          struct decision *out);
 
-/* Whether an update of such an object can use more. Other kinds are checked when they are
- * created. */
+/* Returns whether an update of an object of this kind can increase its quota usage. Other kinds are checked only on
+ * creation. */
 bool quotas_watch_updates(const struct kind *kind);
 
-struct quota_namespace *quotas_namespace(const struct quotas *q, istr ns); /* or NULL */
+/* Returns NULL if the namespace has no quotas or reservations. */
+struct quota_namespace *quotas_namespace(const struct quotas *q, istr ns);
 struct quota *quotas_find(const struct quotas *q, istr ns, struct str name);
-void quota_namespace_release(struct quota_namespace *qn); /* frees it when it is empty */
-/* Appends the amount as text, with the suffixes of `like`. */
+/* Frees `qn` if it has no quotas or reservations left. */
+void quota_namespace_release(struct quota_namespace *qn);
+/* Appends the amount as a quantity, with the same style of suffix as `like`. */
 void quota_put_amount(struct buf *out, quota_sum milli, struct str like);
-/* Sets every entry's `amount` to what the object, with this body and not finished, uses of it. */
+/* Sets each entry's `amount` to the usage of an object with this body, assuming that the object has not finished. */
 void quota_measure(struct quota *q, const struct kind *kind, const struct doc *body);
 
 #endif

@@ -1,4 +1,5 @@
-/* Whether the quotas have room for an object; the refusals are in Kubernetes' words. */
+/* Checks that an object fits into the ResourceQuotas of its namespace. The rejection messages match those of
+ * Kubernetes. */
 #include "actors/admission/quotas/quota.h"
 
 #include "actors/admission/quotas/quota_scope.h"
@@ -10,8 +11,7 @@
 
 #include <stdlib.h>
 
-/* When a quota limits one of these, every container has to specify it, unless the pod has resources
- * as a whole. */
+/* If a quota limits one of these resources, every container must specify it, unless the pod has pod-level resources. */
 static const char *const required[] = {"cpu",    "limits.cpu",   "limits.memory",
                                        "memory", "requests.cpu", "requests.memory"};
 
@@ -91,14 +91,15 @@ static void refuse(const struct quota *q, const struct actor *a, struct mp body,
                        q->object->id->name, wanted.data, used.data, hard.data);
 }
 
-enum { SHORTAGES_MAX = 16 }; /* reported of one quota */
+enum { SHORTAGES_MAX = 16 }; /* At most this many exceeded resources are reported per quota. */
 
 static bool has_room(struct quota *q, const struct actor *a, struct mp before,
                      const struct doc *after, struct decision *out)
 {
     struct shortage all[SHORTAGES_MAX];
     unsigned n = 0;
-    /* An update that moves an object into the quota's scope needs room for all of it. */
+    /* If an update moves an object into the quota's scope, the object's full usage must fit, and not only the
+     * increase. */
     bool counted =
         before.type != MP_END && scope_takes(doc_path(q->object->body, "spec"), a->kind, before);
     bool finished = a->kind == kind_pod && before.type != MP_END && pod_is_finished(a->object);

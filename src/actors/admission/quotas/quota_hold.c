@@ -1,10 +1,11 @@
-/* Holds what decided commands will use until their events are folded. */
+/* Reserves the quota that decided commands will use, until their events are folded. */
 #include "actors/admission/quotas/quota.h"
 
 #include "actors/admission/quotas/quota_scope.h"
 #include "base/mem.h"
 
-/* An update that uses less frees nothing before it is folded. */
+/* Adds (sign 1) or removes (sign -1) a reservation. Only increases are reserved, so an update that reduces usage frees
+ * no quota until it is folded. */
 static void hold_apply(struct quota *q, const struct quota_hold *hold, int sign)
 {
     bool counted = hold->before && scope_takes(doc_path(q->object->body, "spec"), hold->kind,

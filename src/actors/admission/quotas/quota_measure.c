@@ -5,7 +5,7 @@
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
 
-enum { ONE = 1000 }; /* in thousandths */
+enum { ONE = 1000 }; /* One unit, expressed in thousandths. */
 
 #define OF_CLASS         ".storageclass.storage.k8s.io/"
 #define DEVICES_OF_CLASS ".deviceclass.resource.k8s.io/devices"
@@ -91,7 +91,7 @@ static int64_t amount_of_live_pod(const struct measure *m, struct mp body)
     struct mp spec = mp_get(body, "spec");
     struct amount own = amount_of_pod(spec, side_of(m), m->what);
     int64_t overhead = 0;
-    /* Overhead limits nobody who has no limit. */
+    /* The pod overhead is added to a limit only if the pod has that limit. */
     if (own.given || m->of == MEASURE_REQUEST)
         quantity_milli(mp_str(mp_get_str(mp_get(spec, "overhead"), m->what)), &overhead);
     return amount_sum(own.milli, overhead);
@@ -112,7 +112,7 @@ static int64_t amount_of_service(const struct measure *m, struct mp body)
     return count * ONE;
 }
 
-/* A request for all devices counts with the most that one claim can be given. */
+/* A request with allocationMode All counts as the maximum number of devices that one claim can be allocated. */
 static int64_t devices_requested(struct mp request, struct str class)
 {
     enum { DEVICES_PER_CLAIM_MAX = 32 };
@@ -122,7 +122,7 @@ static int64_t devices_requested(struct mp request, struct str class)
     return count < 0 ? 0 : count > INT32_MAX ? INT32_MAX : count;
 }
 
-/* Of the alternatives of a request, the largest one counts. */
+/* If a request lists alternatives (firstAvailable), the largest one counts. */
 static int64_t amount_of_devices(const struct measure *m, struct mp body)
 {
     int64_t sum = 0;

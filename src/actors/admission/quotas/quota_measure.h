@@ -1,46 +1,48 @@
-/* What an entry of a quota counts: from names such as "count/jobs.batch" or "limits.memory" to the
- * amounts that objects use. Pure. */
+/* Parses the resource names of a ResourceQuota, such as "count/jobs.batch" or "limits.memory", and computes how much of
+ * such a resource an object uses. It does no I/O. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_MEASURE_H
 #define LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_MEASURE_H
 
 #include "proto/object/object.h"
 
 enum measure_of {
-    MEASURE_NOTHING, /* an unknown name */
-    MEASURE_COUNT,   /* objects of a kind */
-    MEASURE_PODS,    /* pods that have not finished */
-    MEASURE_REQUEST, /* the requests of such pods */
-    MEASURE_LIMIT,   /* the limits of such pods */
+    MEASURE_NOTHING, /* The resource name is unknown. */
+    MEASURE_COUNT,   /* The number of objects of one kind. */
+    MEASURE_PODS,    /* The number of pods that have not finished. */
+    MEASURE_REQUEST, /* The resource requests of unfinished pods. */
+    MEASURE_LIMIT,   /* The resource limits of unfinished pods. */
     MEASURE_NODE_PORTS,
     MEASURE_LOAD_BALANCERS,
-    MEASURE_DEVICES, /* of a device class, requested by ResourceClaims */
-    MEASURE_CLAIMS,  /* of a storage class */
-    MEASURE_STORAGE  /* requested by claims; of a class, when one is named */
+    MEASURE_DEVICES, /* The devices of one DeviceClass that ResourceClaims request. */
+    MEASURE_CLAIMS,  /* The number of PersistentVolumeClaims of one StorageClass. */
+    MEASURE_STORAGE  /* The storage that claims request, in total or for one StorageClass. */
 };
 
-/* Points into the name that it was parsed from. */
+/* The parsed resource name of a quota entry. It points into the string that it was parsed from. */
 struct measure {
     enum measure_of of;
-    /* COUNT: the kind's key; REQUEST, LIMIT: a resource; DEVICES, CLAIMS, STORAGE: a class. */
+    /* The kind's key for MEASURE_COUNT, the resource for MEASURE_REQUEST and MEASURE_LIMIT, or the class name for
+     * MEASURE_DEVICES, MEASURE_CLAIMS and MEASURE_STORAGE. */
     struct str what;
 };
 
 struct measure measure_parse(struct str name);
+/* Returns whether objects of this kind count toward the measure. */
 bool measure_takes(const struct measure *m, const struct kind *kind);
-/* The amount of an object of such a kind, in thousandths. */
+/* Returns the amount that an object uses, in thousandths. measure_takes must be true for the object's kind. */
 int64_t measure_amount(const struct measure *m, struct mp body);
-/* Returns what measure_amount leaves out: a generated token Secret. Kubernetes generates none, so quotas leave no
- * room for them. */
+/* Returns the amount that measure_amount omits for a generated token Secret, or 0 for any other object. Kubernetes does
+ * not generate such Secrets, so quotas are not sized to include them. */
 int64_t measure_exempt(const struct measure *m, struct mp body);
-/* Whether a pod counts only until it has finished. */
+/* Returns whether a pod stops counting toward this measure once it has finished. */
 static inline bool measure_is_of_live_pods(const struct measure *m)
 {
     return m->of == MEASURE_PODS || m->of == MEASURE_REQUEST || m->of == MEASURE_LIMIT;
 }
-/* A quantity with the kind of suffixes (decimal or binary) that the object uses. */
+/* Returns a sample quantity with the same style of suffix (decimal or binary) that the object uses for this measure. */
 struct str measure_like(const struct measure *m, struct mp body);
-/* Whether there is anything to count: custom kinds come and go with their definitions, and events
- * never count. */
+/* Returns whether the measure refers to something that can be counted. A custom resource can be counted only while its
+ * CRD exists, and Events are never counted. */
 bool measure_is_known(const struct measure *m);
 
 #endif

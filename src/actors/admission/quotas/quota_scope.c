@@ -49,7 +49,8 @@ static bool takes_pod(struct mp pod, struct str scope, struct mp requirement)
     return str_is(scope, "NotBestEffort") && !best_effort;
 }
 
-/* requirement: the expression of a scope selector; MP_END for an entry of `scopes`. */
+/* Returns whether the object matches one scope. `requirement` is the expression from spec.scopeSelector, or MP_END for
+ * an entry of spec.scopes. */
 static bool takes(const struct kind *kind, struct mp spec, struct str scope, struct mp requirement)
 {
     if (kind == kind_pod) return takes_pod(spec, scope, requirement);

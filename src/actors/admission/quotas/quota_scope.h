@@ -1,11 +1,15 @@
-/* The scopes of a quota: which pods or claims it counts. Pure. */
+/* Evaluates the scopes of a ResourceQuota, which restrict the pods or PersistentVolumeClaims that it counts. It does no
+ * I/O. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_SCOPE_H
 #define LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_SCOPE_H
 
 #include "proto/object/object.h"
 
-/* quota: the quota's spec. A quota with scopes counts only pods, or only claims. */
+/* Returns whether the quota has any scopes. `quota` is the spec of the ResourceQuota. A quota with scopes counts only
+ * pods or only claims. */
 bool scope_is_narrow(struct mp quota);
+/* Returns whether an object with this body matches all scopes of the quota. `quota` is the spec of the
+ * ResourceQuota. */
 bool scope_takes(struct mp quota, const struct kind *kind, struct mp body);
 
 #endif

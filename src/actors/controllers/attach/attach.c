@@ -1,4 +1,4 @@
-/* One volume: makes the attachments that its pods need. */
+/* Reconciles one PersistentVolume by creating the VolumeAttachments that its pods need. */
 #include "actors/controllers/attach/attach_internal.h"
 
 #include "actors/objects/volumes/claim_users.h"
@@ -9,7 +9,8 @@
 #include "proto/object/object_fields.h"
 #include "proto/object/pod.h"
 
-/* What no change announces is looked at so often: a node that comes, an attachment under another volume's name. */
+/* The polling interval for two conditions whose end does not queue the volume: the pod's node does not exist yet, or
+ * the attachment's name is in use for another volume. */
 enum { LOOK_AGAIN_MS = 15000 };
 
 struct object **attach_pods(const struct attacher *a, const struct object *volume, size_t *count)
@@ -83,7 +84,7 @@ void attach_volume(struct attacher *a, struct work_item *item, const struct obje
     struct str handle = mp_str(doc_path(volume->body, "spec.csi.volumeHandle"));
     const struct attachment_set *present = attachments_of(&a->by_volume, object_name(volume));
     bool many = is_for_many_nodes(volume), waits = false;
-    struct map made = {0}; /* nodes */
+    struct map made = {0}; /* The nodes for which this call has created an attachment. */
     size_t count;
     mem_auto struct object **pods = attach_pods(a, volume, &count);
     for (size_t i = 0; i < count && (many || !made.count); i++) {

@@ -1,4 +1,4 @@
-/* The controller's indexes, and which change concerns which volume or node. */
+/* Maintains the attach controller's indexes, and queues the volumes and nodes that each change affects. */
 #include "actors/controllers/attach/attach_internal.h"
 
 #include "actors/objects/volumes/claim_users.h"
@@ -16,7 +16,7 @@ const struct attachment_set *attachments_of(const struct map *index, struct str 
     return set ? set : &none;
 }
 
-/* Where it is, or belongs. */
+/* Returns the index of the attachment with this name, or the index at which it would be inserted. */
 static size_t set_position(const struct attachment_set *set, struct str name)
 {
     size_t low = 0, high = set->count;
@@ -69,7 +69,7 @@ static void sets_free(struct map *index)
     *index = (struct map){0};
 }
 
-/* Its spec never changes. */
+/* The spec of a VolumeAttachment is immutable, so both versions have the same keys. */
 static void index_change(struct attacher *a, const struct object *before, struct object *after)
 {
     const struct object *any = after ? after : before;
@@ -92,7 +92,8 @@ static struct attacher *attacher_of(struct reconciler *r)
 struct attach_change {
     struct attacher *attacher;
     uint64_t revision;
-    istr node; /* of the pod that has changed; NULL: it concerns all nodes of the volume */
+    /* The node of the changed pod, or NULL if the change affects all nodes of the volume. */
+    istr node;
 };
 
 static void add_node(const struct attach_change *c, struct str node)
@@ -117,7 +118,7 @@ static void add_volume_of(void *ctx, istr ns, struct str name)
     if (volume && volume_driver(volume).n) add_attached(c, object_name(volume));
 }
 
-/* A pod needs its volumes from its binding to its end. */
+/* A pod needs its volumes from the time it is bound to a node until it finishes. */
 static void attach_pod_changed(struct attach_change *c, const struct change *change)
 {
     const struct object *before = change->before, *after = change->after;

@@ -1,4 +1,5 @@
-/* One node: keeps its status.volumesAttached, and deletes the attachments that it has let go of. */
+/* Reconciles one node. It maintains the Node's status.volumesAttached, and deletes the VolumeAttachments that the node
+ * no longer needs or uses. */
 #include "actors/controllers/attach/attach_internal.h"
 
 #include "actors/controllers/common/commands.h"
@@ -8,7 +9,8 @@
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
 
-/* A list of the Node's status, by the names of the attachments that its volumes have. */
+/* The volumes in a Node's status.volumesInUse or status.volumesAttached, indexed by the names of their
+ * VolumeAttachments. */
 struct listed_volumes {
     struct map by_attachment;
     struct listed_volume {
@@ -50,17 +52,19 @@ static void listed_free(struct listed_volumes *l)
     mem_free(l->items);
 }
 
-/* --- what is to stay --- */
+/* --- attachments that must stay --- */
 
 struct node_view {
     struct attacher *attacher;
     const struct object *node;
     struct listed_volumes in_use, attached;
-    bool off;    /* it has the taint out-of-service */
-    bool silent; /* its agent has never reported, so an empty volumesInUse says nothing */
+    bool off; /* The node has the out-of-service taint. */
+    /* The node's agent has never reported, so an empty volumesInUse proves nothing. */
+    bool silent;
 };
 
-/* The volume for which the attachment has the right name, or NULL. */
+/* Returns the attachment's PersistentVolume, or NULL if there is no such CSI volume or the attachment's name is not the
+ * one derived from that volume. */
 static const struct object *volume_of(const struct attacher *a, const struct object *attachment)
 {
     const struct object *volume =
@@ -72,7 +76,8 @@ static const struct object *volume_of(const struct attacher *a, const struct obj
     return strcmp(name.text, attachment->id->name) == 0 ? volume : NULL;
 }
 
-/* Attachments that others have made, under names of their own, are left alone. */
+/* Returns whether the attachment has a name that this controller would generate. Attachments that others created under
+ * different names are left alone. */
 static bool is_ours(const struct attacher *a, const struct object *attachment)
 {
     if (world_get(a->reconciler.world, kind_pv, NULL, attachment_volume(attachment)))
@@ -114,7 +119,7 @@ static void add_attached(const struct node_view *v, const struct object *attachm
     record_list_add(out, RECORD(FIELD_TEXT("name", name), FIELD_TEXT("devicePath", "")));
 }
 
-/* False: the Node says so already. */
+/* Sends an update of the Node's status.volumesAttached. Returns false if the list is already correct. */
 static bool write_attached(const struct node_view *v, struct work_item *item,
                            const struct attachment_set *set)
 {
@@ -154,7 +159,8 @@ void detach_listed(struct attacher *a, const struct object *before, const struct
 
 /* --- the node --- */
 
-/* Pods elsewhere that wait for the node's volumes are told what has become of it. */
+/* Queues the volumes that are attached to the node, so that pods waiting for them on other nodes get an Event about the
+ * node's state. */
 static void add_awaited(struct attacher *a, const struct work_item *item,
                         const struct attachment_set *set)
 {
@@ -169,7 +175,7 @@ void detach_from_node(struct attacher *a, struct work_item *item)
     const struct object *node =
         world_get(a->reconciler.world, kind_node, NULL, work_item_name(item));
     if (!node || !status_condition_is_true(node->status, "Ready")) add_awaited(a, item, set);
-    if (!node) return; /* its machine may run on */
+    if (!node) return; /* The machine may still be running, so nothing is detached. */
     struct mp ready = status_condition(node->status, "Ready");
     struct node_view v = {
         .attacher = a,
@@ -183,7 +189,8 @@ void detach_from_node(struct attacher *a, struct work_item *item)
     for (size_t i = 0; settled && i < set->count; i++) {
         const struct object *attachment = set->items[i];
         if (attachment->deleted_s || !is_ours(a, attachment) || must_stay(&v, attachment)) continue;
-        /* On its version: if it has become attached meanwhile, it is looked at again. */
+        /* The deletion is conditional on this version, so that the attachment is checked again if it has become
+         * attached in the meantime. */
         work_item_send(
             item, command_on_version(COMMAND_DELETE, attachment, item->queue->user, item->cause));
     }

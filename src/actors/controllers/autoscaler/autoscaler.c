@@ -1,5 +1,5 @@
-/* The controller of HorizontalPodAutoscalers: keeps the use of CPU and memory, or another metric, of a
- * Deployment's pods (or of another target's) near a wanted value, by changing how many there are. */
+/* The HorizontalPodAutoscaler controller. It adjusts the replica count of a Deployment or another scalable object, to
+ * keep the CPU usage, memory usage or another metric of its pods near a target value. */
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
 
 enum { RETRY_MS = 500 };

@@ -1,18 +1,18 @@
-/* Inside the controller of HorizontalPodAutoscalers.
+/* Declarations shared by the files of the HorizontalPodAutoscaler (HPA) controller.
  *
- *   autoscaler.c        its turns: every autoscaler is evaluated every 15 seconds
- *   scaler_pods.c       which pods each autoscaler looks at, updated with every change
- *   evaluation.c        one evaluation: target, metrics, rules, then the new size and the status
- *   metrics.c           what each metric of the spec asks for
- *   metric_calls.c      asks the metrics APIs of other programs
- *   pod_usage.c         the figures of the target's pods
- *   replica_count.h     the arithmetic of a metric
- *   scaling_rules.h     how fast an autoscaler may follow
- *   scale_target.h      what is scaled
+ *   autoscaler.c        runs the reconciler, which evaluates every HPA every 15 seconds
+ *   scaler_pods.c       tracks the pods of each HPA, and is updated on every change
+ *   evaluation.c        evaluates one HPA, and writes the new replica count and the status
+ *   metrics.c           computes the replica count that each metric in the spec recommends
+ *   metric_calls.c      queries the aggregated metrics APIs
+ *   pod_usage.c         collects the resource usage of the target's pods
+ *   replica_count.h     holds the arithmetic for one metric
+ *   scaling_rules.h     limits how fast an HPA may scale
+ *   scale_target.h      reads and updates the object that is scaled
  *
- * All state is the leader's and in memory: figures, former wishes and steps. A new leader waits for
- * reports from all nodes of the pods (scaler_knows_nodes), and begins the stabilization windows with
- * the present number of replicas. */
+ * All state, including metrics, past recommendations and past scaling steps, exists only in the leader's memory. A new
+ * leader waits for reports from all nodes that run the pods (scaler_knows_nodes), and starts the stabilization windows
+ * with the current replica count. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_AUTOSCALER_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_AUTOSCALER_INTERNAL_H
 
@@ -26,82 +26,88 @@
 
 struct autoscaler {
     struct reconciler reconciler;
-    const struct kind *kind; /* HorizontalPodAutoscaler */
+    const struct kind *kind; /* The kind HorizontalPodAutoscaler. */
     struct recorder *recorder;
     uint32_t sync_ms;
     uint64_t leads_since_ms;
-    unsigned calls;                  /* of metrics APIs, under way */
-    struct map scalers;              /* uid -> struct scaler */
-    struct selector_index selectors; /* of the scalers' pods */
+    unsigned calls;     /* The number of requests to metrics APIs that are in flight. */
+    struct map scalers; /* Maps the UID of an HPA to its struct scaler. */
+    struct selector_index selectors; /* The pod selectors of all scalers. */
     struct pod_finder finder;
 };
 
-/* What a metrics API has said of one metric of the spec. */
+/* The response of a metrics API for one metric in an HPA's spec. */
 struct metric_answer {
     struct scaler *scaler;
-    bool remote;           /* false: the nodes' reports have the figures */
-    struct api_call *call; /* under way, or NULL */
-    struct doc *doc;       /* or NULL */
+    /* The values come from a metrics API. Otherwise they come from the usage reports of the nodes. */
+    bool remote;
+    struct api_call *call; /* The request in flight, or NULL. */
+    struct doc *doc;       /* The response body, or NULL. */
     struct error err;
 };
 
-struct scaler {       /* one HorizontalPodAutoscaler */
-    struct ident *id; /* a reference */
-    uint64_t next_ms; /* it is not evaluated before */
+struct scaler {       /* The controller's state for one HorizontalPodAutoscaler. */
+    struct ident *id; /* The scaler holds a reference to the HPA's identity. */
+    uint64_t next_ms; /* The earliest time of the next evaluation. */
     struct scaling_history history;
-    struct selector *selector; /* of its pods; NULL: none yet */
+    /* The selector of the target's pods, or NULL if it is not known yet. */
+    struct selector *selector;
     struct buf selector_text;
     struct selector_index_entry entry;
-    struct map pods; /* uid -> struct object, the world's version */
+    struct map pods; /* Maps the UID of each selected pod to its current struct object. */
     struct autoscaler *controller;
-    struct doc
-        *asked_for; /* the autoscaler's body that the answers are for; NULL: there are none */
+    /* The HPA body for which `answers` were requested, or NULL if there are none. */
+    struct doc *asked_for;
     uint64_t asked_cause;
-    struct metric_answer *answers; /* one for each metric */
+    struct metric_answer *answers; /* An array with one element for each metric in the spec. */
     unsigned answer_count, answers_missing;
 };
 
-/* scaler_pods.c */
-struct scaler *scaler_get(struct autoscaler *c, const struct object *hpa); /* makes it */
+/* --- scaler_pods.c --- */
+/* Returns the HPA's scaler, and creates it if necessary. */
+struct scaler *scaler_get(struct autoscaler *c, const struct object *hpa);
 void scaler_remove(struct autoscaler *c, const struct uid *uid);
 void scalers_clear(struct autoscaler *c);
-/* Follows the target's selector, which it takes over. */
+/* Sets the scaler's pod selector, and finds the matching pods if the selector has changed. Takes ownership of
+ * `selector`. */
 void scaler_select(struct autoscaler *c, struct scaler *s, struct selector *selector);
-/* Makes a scaler for every autoscaler, and passes over the pods once for all of them. */
+/* Creates a scaler for every HPA, and finds the pods of all scalers in a single scan. */
 void scalers_rebuild(struct autoscaler *c);
 void scalers_pod_changed(struct autoscaler *c, const struct object *before, struct object *after);
-/* Another autoscaler whose selector matches one of the same pods, or NULL. */
+/* Returns another scaler whose selector matches one of this scaler's pods, or NULL. */
 const struct scaler *scaler_rival(struct autoscaler *c, const struct scaler *s);
-/* False: a node with one of the pods has not reported yet, and may still do so. */
+/* Returns false if a node that runs one of the pods has not reported its usage to this leader yet, and may still do
+ * so. */
 bool scaler_knows_nodes(struct autoscaler *c, const struct scaler *s, uint64_t now_ms);
 
-/* metric_calls.c. True: s->answers are complete. Else they have been asked for, and the autoscaler is due when the
- * last one has come. */
+/* Returns true if s->answers are complete. Otherwise it sends the requests to the metrics APIs if necessary, and the
+ * HPA is queued when the last response arrives. It is defined in metric_calls.c. */
 bool scaler_has_answers(struct scaler *s, struct object *hpa, uint64_t cause);
 void scaler_forget_answers(struct scaler *s);
-/* Some of its figures come from the reports of nodes. */
+/* Returns whether any metric of the HPA comes from the nodes' usage reports. */
 bool scaler_needs_nodes(struct autoscaler *c, const struct object *hpa);
 
-/* pod_usage.c */
+/* Selects the values that scaler_usage (pod_usage.c) collects. */
 struct usage_question {
-    struct str resource;  /* "cpu" or "memory"; empty: a custom metric */
-    struct str container; /* count only the container with this name; empty: all */
+    struct str resource;  /* "cpu" or "memory", or empty for a custom metric. */
+    struct str container; /* The name of the only container to count, or empty to count all. */
     bool with_requests;
-    const struct metric_answer *answer; /* a PodMetricsList or MetricValueList, if it is `remote` */
+    /* The response of the metrics API. If answer->remote is set, it is a PodMetricsList or a MetricValueList. */
+    const struct metric_answer *answer;
 };
-/* How much each of the autoscaler's pods uses. *out gets one item for each pod (s->pods.count); the caller frees it.
- * On an error, its text says which figure is missing. */
+/* Collects the usage of each of the scaler's pods. *out receives an array of s->pods.count items, which the caller
+ * frees. On failure, `err` says which value is missing. */
 int scaler_usage(const struct scaler *s, const struct usage_question *question,
                  struct replica **out, struct error *err);
-/* In thousandths. False: it is no quantity, or beyond what can be added up. */
+/* Parses a quantity into thousandths. Returns false if it is not a quantity or is too large to be summed safely. */
 bool metric_value(struct mp quantity, int64_t *out);
 
-/* metrics.c */
+/* The combined result of all metrics of an HPA, as metrics_evaluate (metrics.c) computes it. */
 struct metrics_result {
-    int32_t replicas;    /* -1: unknown */
-    char reason[160];    /* why so many: the metric that asks for the most */
-    struct buf statuses; /* status.currentMetrics */
-    /* Of the first metric without a result; the reason of ScalingActive, or NULL. */
+    int32_t replicas;    /* The recommended replica count, or -1 if it is unknown. */
+    char reason[160];    /* A description of the metric that recommends the most replicas. */
+    struct buf statuses; /* The encoded value of status.currentMetrics. */
+    /* The reason for the ScalingActive condition, taken from the first metric that failed, or NULL if none failed. */
     const char *failure;
     struct error why;
     unsigned failed, count;
@@ -109,11 +115,11 @@ struct metrics_result {
 void metrics_evaluate(const struct scaler *s, const struct object *hpa, int32_t current,
                       struct metrics_result *out);
 
-/* Whether any metric moved by a tenth of its target or more between two status.currentMetrics. */
+/* Returns whether any metric changed by at least a tenth of its target between two values of status.currentMetrics. */
 bool metrics_moved(struct mp spec, struct mp before, struct mp after);
 
-/* evaluation.c. False: too early, since figures are still missing: of a metrics API, or after a change
- * of leader. */
+/* Evaluates one HPA (evaluation.c). Returns false if it must be retried later, because a metrics API has not responded
+ * yet or because nodes have not reported since a leader change. */
 bool evaluate(struct autoscaler *c, struct scaler *s, struct object *hpa, uint64_t cause);
 
 #endif

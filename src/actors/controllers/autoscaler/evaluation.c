@@ -1,5 +1,5 @@
-/* One evaluation of an autoscaler: finds the target, asks the metrics, applies the rules, writes the
- * target's new size, and then reports in the status what came of it. */
+/* Evaluates one HorizontalPodAutoscaler. It finds the target, computes the metrics, applies the scaling rules, writes
+ * the target's new replica count, and then reports the outcome in the HPA's status. */
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
@@ -10,17 +10,17 @@
 
 #include <stdio.h>
 
-/* Lives until the target's new size is written or refused. */
+/* The state of one evaluation. It exists until the update of the target has been applied or rejected. */
 struct evaluation {
     struct autoscaler *controller;
-    struct object *hpa; /* a reference */
-    struct doc *status; /* the new one, so far */
+    struct object *hpa; /* The evaluation holds a reference to the HPA. */
+    struct doc *status; /* The new status, as far as it has been built. */
     uint64_t cause;
     int32_t current, desired;
-    char reason[200]; /* why it is scaled */
+    char reason[200]; /* The reason for scaling, which is shown in the Event. */
 };
 
-/* --- reports --- */
+/* --- status and Events --- */
 
 static void set_condition(struct evaluation *e, const char *type, bool value, const char *reason,
                           const char *format, ...) __attribute__((format(printf, 5, 6)));
@@ -38,8 +38,8 @@ static void set_condition(struct evaluation *e, const char *type, bool value, co
                                         controller_wall_s(e->controller->reconciler.system));
 }
 
-/* Sets a condition to False. An Event tells of it only when it is news, since evaluations are
- * frequent; returns whether it is. */
+/* Sets a condition to False, and returns whether that changed the status. An Event is recorded only on a change,
+ * because evaluations are frequent. */
 static bool set_failure(struct evaluation *e, const char *type, const char *reason,
                         const char *event, const char *prefix, const char *why)
 {
@@ -51,7 +51,7 @@ static bool set_failure(struct evaluation *e, const char *type, const char *reas
     return news;
 }
 
-/* NULL removes the field. */
+/* Sets a field of the new status, or removes it if `value` is NULL. */
 static void set_field(struct evaluation *e, const char *field, const struct buf *value)
 {
     struct doc *next = edit_doc(e->status, field, value ? buf_str(value) : (struct str){0});
@@ -82,8 +82,8 @@ static void evaluation_free(struct evaluation *e)
     mem_free(e);
 }
 
-/* Whether the status is worth a log entry. Usage changes all the time, so status.currentMetrics
- * alone is only written when a metric has moved by a tenth of its target. */
+/* Returns whether the status has changed enough to be written to the log. Usage changes constantly, so a change to
+ * status.currentMetrics alone is written only if a metric has moved by a tenth of its target. */
 static bool status_is_news(const struct object *hpa, const struct doc *status)
 {
     struct mp before = doc_root(status_doc(hpa->status)), after = doc_root(status);
@@ -97,7 +97,7 @@ static bool status_is_news(const struct object *hpa, const struct doc *status)
     return false;
 }
 
-/* Writes the status if it has changed, and ends the evaluation. */
+/* Writes the status if it has changed, and frees the evaluation. */
 static void evaluation_finish(struct evaluation *e)
 {
     struct system *system = e->controller->reconciler.system;
@@ -112,14 +112,15 @@ static void evaluation_finish(struct evaluation *e)
     evaluation_free(e);
 }
 
-/* --- the new size --- */
+/* --- scaling the target --- */
 
 static void on_scaled(struct command *command, const struct result *r)
 {
     struct evaluation *e = command->data;
     struct autoscaler *c = e->controller;
     struct scaler *s = map_get(&c->scalers, &e->hpa->id->uid, sizeof e->hpa->id->uid);
-    if (r->http == 409) { /* the target has changed since it was read: look again */
+    if (r->http == 409) {
+        /* The target has changed since it was read, so the HPA is evaluated again. */
         if (s) s->next_ms = 0;
         work_queue_add(&c->reconciler.queue, c->kind, e->hpa->id->ns, object_name(e->hpa),
                        e->cause);
@@ -148,11 +149,11 @@ static void on_scaled(struct command *command, const struct result *r)
 static void scale(struct evaluation *e, const struct scale_target *target)
 {
     struct autoscaler *c = e->controller;
-    /* Refused if the target has changed since it was read. */
+    /* The command is rejected if the target has changed since it was read. */
     struct command *command =
         command_on_version(COMMAND_UPDATE, target->object, c->reconciler.queue.user, e->cause);
     command->body = scale_target_body(target, e->desired);
-    command->field_manager = NULL; /* The body has its owners already. */
+    command->field_manager = NULL; /* The body already has its managedFields. */
     command->subresource = "scale";
     command->done = on_scaled;
     command->data = e;
@@ -166,7 +167,8 @@ static void set_reason(struct evaluation *e, const char *text, const char *more)
     snprintf(e->reason, sizeof e->reason, "%s%s", text, more);
 }
 
-/* False: the target's pods cannot be told apart from those of another autoscaler. */
+/* Returns false, and records the failure, if the target has no selector or another HPA selects some of the same
+ * pods. */
 static bool check_selector(struct evaluation *e, const struct scaler *s)
 {
     if (!s->selector) {
@@ -184,7 +186,7 @@ static bool check_selector(struct evaluation *e, const struct scaler *s)
     return false;
 }
 
-/* Returns whether the metrics gave a number, which is then in e->desired. */
+/* Computes e->desired from the metrics and the scaling rules. Returns false if the metrics give no replica count. */
 static bool follow_metrics(struct evaluation *e, struct scaler *s,
                            const struct scaling_rules *rules)
 {
@@ -223,7 +225,7 @@ static struct scaling_rules rules_of(const struct object *hpa)
                                   .behavior = mp_get(spec, "behavior")};
 }
 
-/* Sets e->desired; false: it cannot be told. */
+/* Sets e->desired. Returns false if the desired replica count cannot be determined. */
 static bool decide(struct evaluation *e, struct scaler *s)
 {
     struct scaling_rules rules = rules_of(e->hpa);
@@ -240,7 +242,7 @@ static bool decide(struct evaluation *e, struct scaler *s)
     } else {
         return check_selector(e, s) && follow_metrics(e, s, &rules);
     }
-    set_field(e, "currentMetrics", NULL); /* nobody asked for them */
+    set_field(e, "currentMetrics", NULL); /* The metrics were not evaluated. */
     return true;
 }
 
@@ -251,7 +253,7 @@ bool evaluate(struct autoscaler *c, struct scaler *s, struct object *hpa, uint64
     struct error err = {0};
     int rc = scale_target_find(r->world, hpa->id->ns, doc_path(hpa->body, "spec.scaleTargetRef"),
                                &target, &err);
-    scaler_select(c, s, target.selector); /* takes it */
+    scaler_select(c, s, target.selector); /* This takes ownership of the selector. */
     if (!rc && scaler_needs_nodes(c, hpa) &&
         !scaler_knows_nodes(c, s, controller_now_ms(r->system)))
         return false;

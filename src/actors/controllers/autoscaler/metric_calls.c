@@ -1,11 +1,12 @@
-/* Asks the programs that serve metrics as aggregated APIs, before an autoscaler is evaluated: adapters for custom and
- * external metrics, and a server that has replaced the masters' own metrics.k8s.io. */
+/* Queries the aggregated metrics APIs before an HPA is evaluated. They are served by adapters for custom and external
+ * metrics, or by a server that has replaced the masters' built-in metrics.k8s.io. */
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
 #include "actors/system/api_call.h"
 #include "base/mem.h"
 
 enum {
-    CALLS_MAX = 128, /* under way for all autoscalers; further ones wait */
+    /* While this many requests are in flight for all HPAs together, further HPAs wait. */
+    CALLS_MAX = 128,
     CALLS_OF_ONE = 64,
 };
 
@@ -34,7 +35,8 @@ static struct api_call *about_pods(const struct scaler *s, struct api_call *call
     return call;
 }
 
-/* --- the question for each type. NULL without an error: the masters have the figures themselves --- */
+/* These functions build the request for each type of metric. They return NULL without an error if the masters have the
+ * values themselves. */
 
 static struct api_call *ask_resources(const struct scaler *s)
 {
@@ -42,7 +44,8 @@ static struct api_call *ask_resources(const struct scaler *s)
     return service ? about_pods(s, call_new(s, service, "pods")) : NULL;
 }
 
-/* "services/web", "ingresses.networking.k8s.io/shop"; the namespace itself has "metrics". */
+/* Returns the path segment for a described object, such as "services/web" or "ingresses.networking.k8s.io/shop". For
+ * the namespace itself, the segment is "metrics". */
 static char *described_path(const struct scaler *s, struct mp reference, struct error *err)
 {
     struct str name = mp_str(mp_get(reference, "name"));
@@ -97,7 +100,7 @@ static struct api_call *ask(const struct scaler *s, struct mp metric, struct err
     return ask_resources(s);
 }
 
-/* --- all questions of an autoscaler --- */
+/* --- all requests of an HPA --- */
 
 static void call_answered(struct api_call *call)
 {

@@ -1,7 +1,7 @@
-/* What each metric of an autoscaler asks for. A type of metrics is a line in `sources`.
+/* Computes the replica count that each metric of an HPA recommends. Each type of metric has a row in `sources`.
  *
- * The figures of Resource and ContainerResource metrics come from the nodes. Those of Pods, Object
- * and External metrics are served by other programs, which have been asked by now (metric_calls.c). */
+ * The values of Resource and ContainerResource metrics come from the nodes. The values of Pods, Object and External
+ * metrics come from aggregated APIs, which have already been queried when this code runs (metric_calls.c). */
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
@@ -16,14 +16,17 @@ enum { TOLERANCE_PERCENT = 10 };
 struct metric {
     const struct scaler *scaler;
     const struct metric_answer *answer;
-    struct mp behavior, source; /* of the spec; the source is its field of the type's name */
+    /* The HPA's spec.behavior, and the field of the metric that is named after its type, such as `resource`. */
+    struct mp behavior, source;
     int32_t current;
     const char *type;
-    struct record_list *statuses; /* status.currentMetrics, which gets its entry */
+    /* The entries of status.currentMetrics, to which this metric's entry is appended. */
+    struct record_list *statuses;
     char reason[sizeof(((struct metrics_result *)0)->reason)];
 };
 
-/* Returns 0 and the number of replicas, or the text says why it is unknown. */
+/* Evaluates one metric. Returns 0 and sets *replicas, or returns an error that says why the replica count is
+ * unknown. */
 typedef int metric_fn(struct metric *m, int32_t *replicas, struct error *err);
 
 /* --- resources --- */
@@ -87,9 +90,10 @@ static int resource_metric(struct metric *m, int32_t *replicas, struct error *er
     return 0;
 }
 
-/* --- metrics that others serve --- */
+/* --- metrics from aggregated APIs --- */
 
-/* Returns whether it is an amount for each pod. */
+/* Reads the metric's target. Returns true if it is an average per pod (averageValue), and false if it is a total
+ * (value). */
 static bool read_target(const struct metric *m, struct replica_target *out)
 {
     struct mp wanted = mp_get(m->source, "target");
@@ -161,7 +165,7 @@ static int sum_values(const struct metric *m, const char *api, int64_t *sum, str
     return 0;
 }
 
-/* One value for all pods together. */
+/* Evaluates an Object or External metric, which has a single value for all pods together. */
 static int total_metric(struct metric *m, const char *api, const char *field, int32_t *replicas,
                         struct error *err)
 {
@@ -198,11 +202,11 @@ static int external_metric(struct metric *m, int32_t *replicas, struct error *er
                       STR_ARGS(name));
 }
 
-/* --- all metrics of an autoscaler --- */
+/* --- all metrics of an HPA --- */
 
 static const struct source {
     const char *type, *field;
-    const char *reason; /* of the condition, when there is no result */
+    const char *reason; /* The reason for the ScalingActive condition if the metric fails. */
     metric_fn *evaluate;
 } sources[] = {
     {.type = "Resource",
@@ -228,7 +232,7 @@ static const struct source *source_of(struct mp metric)
 {
     size_t i = 0, last = COUNT_OF(sources) - 1;
     while (i < last && !mp_is(mp_get(metric, "type"), sources[i].type)) i++;
-    return &sources[i]; /* validation admits no others */
+    return &sources[i]; /* Validation rejects unknown types. */
 }
 
 static void metric_evaluate(struct metric *m, struct mp metric, struct metrics_result *out)
@@ -243,7 +247,7 @@ static void metric_evaluate(struct metric *m, struct mp metric, struct metrics_r
         if (replicas > out->replicas) out->replicas = replicas;
         return;
     }
-    /* The entries of the status stand in the order of the spec, so this one is there, too. */
+    /* The entries of the status are in the same order as the spec, so a failed metric gets a placeholder. */
     record_list_add(m->statuses, RECORD(FIELD_TEXT("type", "")));
     if (!out->failed++) {
         out->failure = source->reason;
@@ -266,13 +270,13 @@ void metrics_evaluate(const struct scaler *s, const struct object *hpa, int32_t 
         metric_evaluate(&m, it.value, out);
     }
     record_write(&out->statuses, FIELD_LIST(NULL, &statuses));
-    /* With some figures missing it may grow, but not shrink. */
+    /* If some metrics failed, the target may be scaled up but not down. */
     if (out->failed && out->replicas < current) out->replicas = -1;
 }
 
 /* --- changes --- */
 
-/* The value that the target is about, in percent or thousandths. */
+/* Returns the number in a metric's target or current value, in percent or in thousandths. */
 static int64_t value_in(struct mp values)
 {
     int64_t milli = 0;

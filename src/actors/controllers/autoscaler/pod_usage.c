@@ -1,5 +1,5 @@
-/* How much CPU, memory or else an autoscaler's pods use, as their nodes or a metrics API reported, and how much they
- * requested. */
+/* Collects the requests of an HPA's pods, and their usage of CPU, memory or a custom metric as reported by their nodes
+ * or by a metrics API. */
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
@@ -9,21 +9,25 @@
 #include "proto/scalar/timefmt.h"
 
 struct usage_scope {
-    struct str resource, container; /* container.n == 0: all of them */
+    struct str resource, container; /* If `container` is empty, all containers count. */
     bool is_cpu, with_requests;
     int64_t wall_ms;
     uint64_t now_ms;
-    const struct usage_table *usage; /* NULL: a metrics API has the figures */
-    struct map items;                /* of its answer: a pod's name -> struct mp */
-    bool has_stats;                  /* of any pod */
-    const struct doc *body;          /* the last body whose request was computed, and the result */
+    /* The nodes' usage reports, or NULL if the values come from a metrics API. */
+    const struct usage_table *usage;
+    /* Maps a pod name to its item (struct mp) in the response of the metrics API. */
+    struct map items;
+    bool has_stats; /* At least one pod has usage data. */
+    /* The most recent pod body whose request was computed. `request` caches the result. */
+    const struct doc *body;
     int64_t request;
-    uint64_t flawed; /* the creation of the oldest pod with a flaw */
+    /* The creation revision of the oldest pod with an error, or 0 if there is none. */
+    uint64_t flawed;
     struct error *err;
 };
 
-/* The first flaw of the oldest pod is reported: pods come in the order of a map, which must not
- * decide. */
+/* Returns whether an error in this pod should replace the one recorded so far. The first error of the oldest pod is
+ * reported, so that the result does not depend on the iteration order of the pod map. */
 static bool is_first_flaw(struct usage_scope *q, const struct object *pod)
 {
     if (q->flawed && q->flawed <= pod->id->created_revision) return false;
@@ -42,7 +46,8 @@ static bool request_in(struct mp owner, struct str resource, int64_t *sum)
     return true;
 }
 
-/* Adds the requests of a list; `sidecars`: only of init containers that go on running. */
+/* Adds the requests of the containers in `list` to *sum, and returns whether any container matched. If `sidecars` is
+ * set, only init containers that keep running are counted. */
 static bool requests_add(struct usage_scope *q, const struct object *pod, const char *list,
                          bool sidecars, int64_t *sum)
 {
@@ -59,7 +64,7 @@ static bool requests_add(struct usage_scope *q, const struct object *pod, const 
     return found;
 }
 
-/* A request of the whole pod counts before those of its containers. */
+/* A pod-level request takes precedence over the requests of the pod's containers. */
 static int64_t pod_request(struct usage_scope *q, const struct object *pod)
 {
     int64_t sum = 0;
@@ -113,7 +118,8 @@ bool metric_value(struct mp quantity, int64_t *out)
            *out > INT64_MIN / 1024;
 }
 
-/* An item of a PodMetricsList. A pod with a container that lacks the resource counts as one without figures. */
+/* Sums the usage in one item of a PodMetricsList. Returns false if a container lacks the resource, in which case the
+ * pod counts as having no metrics. */
 static bool item_used(const struct usage_scope *q, struct mp item, int64_t *sum)
 {
     unsigned found = 0;
@@ -172,7 +178,8 @@ static struct replica pod_replica(struct usage_scope *q, const struct object *po
     return r;
 }
 
-/* Returns what the map points to. */
+/* Indexes the items of a metrics response by pod name in q->items. Returns the array that the map points into, which
+ * the caller frees. */
 static struct mp *index_items(struct usage_scope *q, struct mp list)
 {
     struct mp *all = mem_alloc(((list.type == MP_ARRAY ? list.count : 0) + 1UL) * sizeof *all),
@@ -210,7 +217,8 @@ int scaler_usage(const struct scaler *s, const struct usage_question *question,
                             .container = question->container,
                             .is_cpu = str_is(question->resource, "cpu"),
                             .with_requests = question->with_requests,
-                            .wall_ms = host->wall_ms(host), /* to compare with logged times */
+                            /* The wall clock is needed to compare with timestamps in the pods. */
+                            .wall_ms = host->wall_ms(host),
                             .now_ms = controller_now_ms(system),
                             .usage = question->answer->remote ? NULL : system_usage(system),
                             .err = err};

@@ -3,12 +3,15 @@
 #include <math.h>
 
 enum {
-    STARTING_MS = 300 * 1000,   /* --horizontal-pod-autoscaler-cpu-initialization-period */
-    FIRST_READY_MS = 30 * 1000, /* --horizontal-pod-autoscaler-initial-readiness-delay */
+    /* The Kubernetes default of --horizontal-pod-autoscaler-cpu-initialization-period. */
+    STARTING_MS = 300 * 1000,
+    /* The Kubernetes default of --horizontal-pod-autoscaler-initial-readiness-delay. */
+    FIRST_READY_MS = 30 * 1000,
 };
 
-/* While a pod may still be starting, only a whole window of figures after it became ready counts.
- * Later an unready pod counts, unless it never was ready. */
+/* Returns whether the pod's CPU usage must be ignored because the pod is starting. During the initialization period,
+ * usage counts only if the whole metrics window is after the pod became ready. After that period, even an unready pod
+ * counts, unless it has never been ready. */
 static bool is_starting(const struct replica_info *pod, int64_t now_ms)
 {
     if (!pod->has_condition) return true;
@@ -26,7 +29,7 @@ enum replica_state replica_state(const struct replica_info *pod, bool of_cpu, in
 }
 
 struct sums {
-    __int128 used, requested; /* many pods with much memory exceed 64 bits */
+    __int128 used, requested; /* The total memory of many large pods can exceed 64 bits. */
     int64_t pods;
 };
 
@@ -37,8 +40,8 @@ static void sums_add(struct sums *s, int64_t used, int64_t request)
     s->pods++;
 }
 
-/* Usage as a multiple of the target. As in Kubernetes, percentages are cut to whole numbers
- * first. */
+/* Returns the usage as a multiple of the target. As in Kubernetes, a percentage is first truncated to a whole
+ * number. */
 static double sums_ratio(const struct sums *s, const struct replica_target *target,
                          struct replica_count *out)
 {
@@ -59,14 +62,15 @@ static int32_t replicas_for(double ratio, int64_t pods)
     return replicas > INT32_MAX ? INT32_MAX : replicas > 0 ? (int32_t)replicas : 0;
 }
 
-/* What a pod without figures is taken to use while the others ask for fewer replicas. */
+/* Returns the usage to assume for a pod without metrics when the other pods suggest scaling down. */
 static int64_t busy(const struct replica_target *target, const struct replica *pod)
 {
     if (!target->in_percent) return target->value;
     return (int64_t)((__int128)pod->request * (target->value > 100 ? target->value : 100) / 100);
 }
 
-/* The number when pods without a say are counted, too; `current` if they turn the direction. */
+/* Recomputes the replica count with conservative values for pods that are unready or have no metrics. Returns `current`
+ * if that reverses the direction of scaling or brings the usage within the tolerance. */
 static int32_t count_all(const struct replica_target *target, const struct replica *pods,
                          size_t count, int32_t current, double ratio, struct sums sums)
 {

@@ -1,9 +1,9 @@
-/* From the usage of pods to the number of replicas that one metric asks for, as Kubernetes computes
- * it. Pure.
+/* Computes the replica count that one metric recommends from the usage of the pods, using the same algorithm as
+ * Kubernetes. It does no I/O.
  *
- * Pods without figures must not cause a step in either direction: where few figures ask for fewer
- * replicas, such pods count as busy, and where they ask for more, as idle. Amounts are in
- * thousandths of the resource's unit (core, byte). */
+ * Pods without metrics must not cause scaling in either direction. They count as fully busy if the available metrics
+ * suggest scaling down, and as idle if they suggest scaling up. Amounts are in thousandths of the resource's unit
+ * (cores or bytes). */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_REPLICA_COUNT_H
 #define LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_REPLICA_COUNT_H
 
@@ -12,47 +12,53 @@
 #include <stdint.h>
 
 enum replica_state {
-    REPLICA_IGNORED, /* failed, or being deleted */
-    REPLICA_UNREADY, /* starting: its usage says nothing about the load */
-    REPLICA_MISSING, /* runs, but there are no figures */
+    REPLICA_IGNORED, /* The pod has failed or is being deleted. */
+    REPLICA_UNREADY, /* The pod is starting, so its usage does not reflect the load. */
+    REPLICA_MISSING, /* The pod is running but has no metrics. */
     REPLICA_MEASURED,
 };
 struct replica {
     enum replica_state state;
-    int64_t used;    /* if measured */
-    int64_t request; /* for targets in percent of it */
+    int64_t used;    /* The pod's usage, which is valid only for REPLICA_MEASURED. */
+    int64_t request; /* The pod's request, which is needed only for a utilization target. */
 };
 
-/* What the state of a pod follows from. Times are Unix milliseconds. */
+/* The inputs from which replica_state classifies a pod. Times are in Unix milliseconds. */
 struct replica_info {
-    bool is_gone;        /* failed, or being deleted */
-    bool is_pending;     /* its phase */
-    bool is_measured;    /* there are figures */
-    bool has_condition;  /* there is a Ready condition and a start time */
-    bool is_unready;     /* the condition is False */
-    int64_t started_ms;  /* status.startTime */
-    int64_t changed_ms;  /* when the condition changed last */
-    int64_t measured_ms; /* the end of the time that the figures are about */
-    int64_t window_ms;   /* the length of that time */
+    bool is_gone;        /* The pod has failed or is being deleted. */
+    bool is_pending;     /* The pod's phase is Pending. */
+    bool is_measured;    /* The pod has metrics. */
+    bool has_condition;  /* The pod has a Ready condition and a start time. */
+    bool is_unready;     /* The Ready condition is False. */
+    int64_t started_ms;  /* The pod's status.startTime. */
+    int64_t changed_ms;  /* The last transition time of the Ready condition. */
+    int64_t measured_ms; /* The end of the interval that the metrics cover. */
+    int64_t window_ms;   /* The length of the interval that the metrics cover. */
 };
-/* of_cpu: for CPU, which pods need more of while they start than later. */
+/* Classifies a pod. Set `of_cpu` for a CPU metric; pods that are still starting are then treated as unready, because
+ * they use more CPU during startup than later. */
 enum replica_state replica_state(const struct replica_info *pod, bool of_cpu, int64_t now_ms);
 
 struct replica_target {
-    bool in_percent; /* of the requests; else an amount for each pod */
+    /* `value` is a percentage of the requests. Otherwise it is an amount per pod. */
+    bool in_percent;
     int64_t value;
-    double tolerance_up, tolerance_down; /* 0.1: no step while usage is within 10 % of the target */
+    /* A tolerance of 0.1 prevents scaling while the usage is within 10% of the target. */
+    double tolerance_up, tolerance_down;
 };
 struct replica_count {
     int32_t replicas;
-    int32_t percent; /* used of the requests, if the target is in percent */
-    int64_t average; /* used by a pod */
+    /* The usage as a percentage of the requests, if the target is a percentage. */
+    int32_t percent;
+    int64_t average; /* The average usage per pod. */
 };
-/* NULL: done; else why no number can be told, in Kubernetes' words. */
+/* Computes the recommended replica count. Returns NULL on success, or the Kubernetes error message that says why no
+ * count can be computed. */
 const char *replica_count(const struct replica_target *target, const struct replica *pods,
                           size_t count, int32_t current, struct replica_count *out);
-/* The same for one value of all pods together, such as the length of a queue. `each`: the target is an amount for
- * each of the current replicas; else it is for the value itself, which the `ready` pods bring about. */
+/* Returns the recommended replica count for a metric that has one value for all pods together, such as a queue length.
+ * If `each` is true, the target is an amount per current replica. Otherwise the target applies to the value itself, and
+ * the ratio of value to target scales the number of `ready` pods. */
 int32_t replica_count_of_total(const struct replica_target *target, bool each, int64_t value,
                                int32_t current, size_t ready);
 

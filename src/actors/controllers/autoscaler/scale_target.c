@@ -33,8 +33,8 @@ static const struct object *find_definition(struct world *w, struct str group, s
     return NULL;
 }
 
-/* The paths of a custom kind's scale, in the version that the reference names or else in any. Sets
- * *version to the one that has them. */
+/* Returns the CRD's scale subresource definition for *version, or for another version if that one has none. Sets
+ * *version to the version that was used. */
 static struct mp definition_scale(const struct object *crd, struct str *version)
 {
     struct mp any = {0};
@@ -48,9 +48,9 @@ static struct mp definition_scale(const struct object *crd, struct str *version)
     return mp_path(any, "subresources.scale");
 }
 
-/* --- custom objects --- */
+/* --- custom resources --- */
 
-/* A path like ".spec.replicas" without its first dot, as a C string. */
+/* Copies a path such as ".spec.replicas" into `out` as a C string, without its leading dot. */
 static void read_path(struct mp scale, const char *field, char out[128])
 {
     struct str path = mp_str(mp_get(scale, field));
@@ -58,7 +58,8 @@ static void read_path(struct mp scale, const char *field, char out[128])
     snprintf(out, 128, "%.*s", STR_ARGS(path));
 }
 
-/* A kind without the status subresource has its status in the body. */
+/* Looks in both the body and the status, because a custom resource without the status subresource keeps its status in
+ * the body. */
 static struct mp field_at(const struct object *o, const char *path)
 {
     static const char status[] = "status.";
@@ -88,7 +89,7 @@ static int read_built_in(struct scale_target *out, struct error *err)
                                             : selector_from_doc(selector, &out->selector, err);
 }
 
-/* --- */
+/* --- targets --- */
 
 static struct str reference_version(struct mp reference, struct str *group)
 {
@@ -122,7 +123,8 @@ int scale_target_find(struct world *w, istr ns, struct mp reference, struct scal
     const struct object *crd =
         kind->custom ? world_get(w, kind_crd, NULL, str_of(kind->key)) : NULL;
     out->object = world_get(w, kind, ns, name);
-    /* One that a webhook converts is stored in a version that it names. */
+    /* An object that a conversion webhook converts records its stored version in apiVersion, so the scale paths of that
+     * version apply. */
     if (crd && out->object && doc_path(out->object->body, "apiVersion").type == MP_STR)
         version = reference_version(doc_root(out->object->body), &group);
     struct mp scale = crd ? definition_scale(crd, &version) : (struct mp){0};

@@ -1,9 +1,9 @@
-/* Which pods each autoscaler looks at. The leader keeps them by the selector of the target, so that
- * an evaluation does not pass over the pods of the namespace. */
+/* Tracks the pods that match the target selector of each HorizontalPodAutoscaler, so that an evaluation does not have
+ * to scan all pods in the namespace. */
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
 #include "base/mem.h"
 
-enum { SETTLE_MS = 60 * 1000 }; /* after a change of leader, nodes may take so long to report */
+enum { SETTLE_MS = 60 * 1000 }; /* The time that nodes are given to report to a new leader. */
 
 static struct scaler *scaler_of(struct selector_index_entry *entry)
 {
@@ -56,7 +56,7 @@ void scalers_clear(struct autoscaler *c)
 
 /* --- selectors --- */
 
-/* Returns whether it is another selector than before. */
+/* Takes ownership of `selector`, and returns whether it differs from the scaler's previous selector. */
 static bool scaler_take_selector(struct autoscaler *c, struct scaler *s, struct selector *selector)
 {
     buf_auto struct buf text = BUF_INIT;
@@ -138,7 +138,8 @@ struct rival_search {
     struct mp labels;
 };
 
-/* Of several rivals, the first by name: the order of the index must not decide. */
+/* If several other HPAs match, the first by name is chosen, so that the result does not depend on the order of the
+ * index. */
 static void on_rival(void *ctx, struct selector_index_entry *entry)
 {
     struct rival_search *search = ctx;
@@ -150,7 +151,7 @@ static void on_rival(void *ctx, struct selector_index_entry *entry)
 const struct scaler *scaler_rival(struct autoscaler *c, const struct scaler *s)
 {
     struct rival_search search = {.self = s};
-    const struct doc *last = NULL; /* the pods of one template share their labels */
+    const struct doc *last = NULL; /* Pods that share a body have the same labels. */
     struct object *pod;
     for (size_t i = 0; (pod = map_next(&s->pods, &i)); last = pod->body) {
         if (pod->body == last) continue;

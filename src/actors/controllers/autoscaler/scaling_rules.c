@@ -5,9 +5,11 @@
 #include <math.h>
 
 enum {
-    STABILIZATION_S = 300, /* --horizontal-pod-autoscaler-downscale-stabilization */
+    /* The Kubernetes default of --horizontal-pod-autoscaler-downscale-stabilization. */
+    STABILIZATION_S = 300,
     LONGEST_PERIOD_S = 1800,
-    FREE_STEP = 4, /* without spec.behavior, replicas may double, or grow to this number */
+    /* Without spec.behavior, one step may double the replicas or raise them to this number. */
+    FREE_STEP = 4,
 };
 
 static void points_add(struct scaling_points *p, uint64_t now_ms, int32_t replicas)
@@ -81,7 +83,7 @@ static struct scaling_reason stabilized_reason(bool changed, bool up)
 
 /* --- limits --- */
 
-/* The replicas that there were a period ago, as far as the autoscaler changed them. */
+/* Returns the replica count at the start of the period, considering only the changes that the autoscaler made. */
 static int32_t before_period(const struct scaling_history *h, int64_t period_s, int32_t current,
                              uint64_t now_ms)
 {
@@ -101,7 +103,7 @@ static int32_t policy_limit(struct mp policy, int32_t before, bool up)
     return limit > INT32_MAX ? INT32_MAX : limit < 0 ? 0 : (int32_t)limit;
 }
 
-/* How far the replicas may go in this direction now. */
+/* Returns the furthest replica count that the policies currently allow in this direction. */
 static int32_t step_limit(const struct scaling_history *h, struct mp rules, int32_t current,
                           bool up, uint64_t now_ms)
 {
@@ -116,7 +118,8 @@ static int32_t step_limit(const struct scaling_history *h, struct mp rules, int3
         if (!found || (highest ? proposed > limit : proposed < limit)) limit = proposed;
         found = true;
     }
-    /* The steps within the period may be more than today's rules allow. */
+    /* Earlier steps within the period may exceed what the current policies allow, which must not reverse the
+     * direction. */
     bool backwards = up ? limit < current : limit > current;
     return backwards ? current : limit;
 }
@@ -134,7 +137,7 @@ static int32_t limit_step(const struct scaling_history *h, const struct scaling_
                           int32_t current, int32_t recommendation, uint64_t now_ms,
                           struct scaling_reason *why)
 {
-    int32_t most = INT32_MAX, least = 0; /* as the speed allows */
+    int32_t most = INT32_MAX, least = 0; /* These are the bounds that the rate limits impose. */
     if (rules->behavior.type != MP_MAP)
         most = current > INT32_MAX / 2   ? INT32_MAX
                : current > FREE_STEP / 2 ? 2 * current

@@ -1,36 +1,41 @@
-/* How fast an autoscaler may follow its metrics: spec.behavior, minReplicas and maxReplicas. Pure.
+/* Applies spec.behavior, minReplicas and maxReplicas of a HorizontalPodAutoscaler, which limit how fast and how far it
+ * follows its metrics. It does no I/O.
  *
- * First the wish is stabilized: within its window, scaling down follows the highest wish and scaling
- * up the lowest. Then policies limit the step, by what was scaled within their periods. */
+ * The recommendation is stabilized first: scaling down uses the highest recommendation within its stabilization window,
+ * and scaling up uses the lowest. The scaling policies then limit the size of the step, taking into account the scaling
+ * that was already done within their periods. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_SCALING_RULES_H
 #define LOGSHIP_ACTORS_CONTROLLERS_AUTOSCALER_SCALING_RULES_H
 
 #include "proto/codec/mp.h"
 
-/* An entry of the history: when (by the monotonic clock), and how many replicas. */
+/* One entry of the scaling history, with a time from the monotonic clock and a number of replicas. */
 struct scaling_point {
     uint64_t at_ms;
     int32_t replicas;
 };
-struct scaling_points { /* oldest first; zero: empty */
+struct scaling_points { /* A list of entries, oldest first. A zero-initialized list is empty. */
     struct scaling_point *at;
     size_t count, cap;
 };
 struct scaling_history {
-    struct scaling_points recommendations; /* what the metrics asked for */
-    struct scaling_points steps;           /* what was added, or taken away if negative */
+    /* The replica counts that the metrics recommended. */
+    struct scaling_points recommendations;
+    /* The replicas added by each scaling step, negative for removals. */
+    struct scaling_points steps;
 };
 void scaling_history_free(struct scaling_history *h);
 
 struct scaling_rules {
     int32_t min, max;
-    struct mp
-        behavior; /* spec.behavior with its defaults, or MP_END: the rules before it existed */
+    /* The HPA's spec.behavior with defaults applied. If it is MP_END, the rules from before Kubernetes had that field
+     * apply. */
+    struct mp behavior;
 };
 
-/* For the conditions AbleToScale and ScalingLimited. */
+/* The reason and message for the condition AbleToScale or ScalingLimited. */
 struct scaling_reason {
-    bool holds; /* it was stabilized, or limited */
+    bool holds; /* Stabilization or a limit changed the replica count. */
     const char *reason, *message;
 };
 struct scaling_decision {
@@ -38,11 +43,12 @@ struct scaling_decision {
     struct scaling_reason stabilized, limited;
 };
 
-/* `recommendation`: what the metrics ask for now; it is remembered. The first call also remembers `current`,
- * so that a new leader does not scale down before a whole window has passed. */
+/* Returns the replica count to scale to. `recommendation` is the count that the metrics currently recommend, and is
+ * added to the history. The first call also records `current`, so that a new leader does not scale down before a whole
+ * stabilization window has passed. */
 struct scaling_decision scaling_decide(struct scaling_history *h, const struct scaling_rules *rules,
                                        int32_t current, int32_t recommendation, uint64_t now_ms);
-/* The target was scaled. */
+/* Records in the history that the target was scaled. */
 void scaling_done(struct scaling_history *h, int32_t from, int32_t to, uint64_t now_ms);
 
 #endif
