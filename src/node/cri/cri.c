@@ -15,9 +15,11 @@ static const struct cri_method_info {
     const ProtobufCMessageDescriptor *answer;
     unsigned timeout_ms;
 } methods[] = {
-#define X(constant, service, name, answer, deadline)                                               \
-    [constant] = {#name, "/runtime.v1." #service "Service/" #name, &cri__##answer##__descriptor,   \
-                  deadline},
+#define X(constant, service, method, response, deadline)                                           \
+    [constant] = {.name = #method,                                                                 \
+                  .path = "/runtime.v1." #service "Service/" #method,                              \
+                  .answer = &cri__##response##__descriptor,                                        \
+                  .timeout_ms = deadline},
     CRI_METHODS(X)
 #undef X
 };
