@@ -1,22 +1,27 @@
-/* The quorum: one master's part in the consensus of a cluster. libraft behind our own raft_io, with
- * guards around its known defects.
+/* A `struct quorum` is one master's part in the cluster's Raft consensus. It wraps libraft with our own raft_io, and
+ * with guards against libraft's known defects.
  *
- * It uses no socket, file or clock itself: time and randomness come from the host, frames go
- * through quorum_net, writes through the disk, and all calls and callbacks happen on the core's
- * thread. So the same code runs in a master and in the simulation.
+ * The quorum uses no socket, file or clock directly. Time and randomness come from struct host, frames go through
+ * struct quorum_net, and writes go through struct disk. All calls and callbacks happen on the core thread. The same
+ * code therefore runs in a master and in the simulation.
  *
  *     quorum_propose --> libraft --> io append --> disk ----.
  *                           '------> io send ----> peers ----'--> majority has it --> fsm.apply
  *
- * Folders, low to high: wire (frames between masters), state (what is shared, and the rules for
- * callbacks and for calling libraft), guards, members (which master takes part, and whether its
- * disk is stale), snapshot (keyframes to a follower that is far behind), io (what libraft calls),
- * quorum (this interface), transport (the real network, which calls this interface).
+ * The subdirectories are layered, from lowest to highest:
+ *   wire       The frames that masters exchange.
+ *   state      The shared state, and the rules for callbacks and for calling libraft.
+ *   guards     The workarounds for libraft's defects.
+ *   members    Which masters take part, and whether their disks are stale.
+ *   snapshot   Sending keyframes to a follower that is far behind.
+ *   io         The functions that libraft calls.
+ *   quorum     The implementation of this interface.
+ *   transport  The real network, which calls this interface.
  *
- * Callbacks come from events only (quorum_tick, quorum_deliver, quorum_peer_up, and the answers of
- * disk and network), never from inside another function. Each function here may be called from any
- * callback. fsm.apply, fsm.restore and fsm.keyframe run while libraft is at work: what they ask for
- * is done right after. */
+ * Callbacks run only from events (quorum_tick, quorum_deliver, quorum_peer_up, and completions from the disk and the
+ * network), never from inside any other function. Any callback may call any function in this header. fsm.apply,
+ * fsm.restore and fsm.keyframe run inside a libraft call, so the requests that they make are carried out just after it
+ * returns. */
 #ifndef LOGSHIP_RAFT_QUORUM_H
 #define LOGSHIP_RAFT_QUORUM_H
 
@@ -27,140 +32,172 @@
 
 struct quorum;
 
-/* A member slot: a place among the masters, which one master holds at a time. Members 1 to n hold
- * the slots of their numbers; the master that replaces a lost one has a higher id
- * (members/membership.h). */
+/* A member slot is a position in the cluster that one master holds at a time. Masters 1 to n hold the slots with the
+ * same numbers, and a master that replaces a lost one has a higher ID (members/membership.h). */
 struct quorum_server {
-    uint64_t id;         /* of the slot */
-    const char *address; /* host:port of the peer listener */
+    uint64_t id;         /* The number of the slot. */
+    const char *address; /* The host:port on which the master listens for peers. */
 };
 
-/* What the quorum needs of a network; the real one is transport/peers.h. Frames arrive whole and
- * from an authenticated master. They may be lost, delayed or repeated, but not altered. */
+/* The network interface that the quorum uses. The real implementation is transport/peers.h. Frames arrive complete and
+ * from an authenticated master. They may be lost, delayed or duplicated, but not altered. */
 struct quorum_net {
-    /* Sends one frame to a slot; bytes are copied. `done` (may be NULL) is called later, never from
-     * inside: with 0 when the frame was written to the socket, else E_*. */
+    /* Sends a copy of one frame to the master in slot `to`. `done` may be NULL. It is called later, never from inside
+     * `send`, with 0 once the frame has been written to the socket, or with an E_* code. */
     void (*send)(struct quorum_net *net, uint64_t to, const void *bytes, size_t n,
                  void (*done)(void *arg, int status), void *arg);
-    size_t (*queued)(struct quorum_net *net, uint64_t to); /* bytes waiting for that peer */
-    /* How the last attempt to connect to that peer ended, for the operator; "" or NULL: not known.
-     * The function may be missing. */
+    /* Returns the number of bytes waiting to be sent to the peer. */
+    size_t (*queued)(struct quorum_net *net, uint64_t to);
+    /* Returns, for the operator, why the last attempt to connect to the peer failed, or "" or NULL if that is unknown.
+     * This callback may be NULL. */
     const char *(*why_down)(struct quorum_net *net, uint64_t to);
-    /* From now on this master holds the slot, at this address. member 0: nobody does. May be NULL. */
+    /* Reports that the master `member` now holds the slot and listens at `address`. If `member` is 0, the slot is free.
+     * This callback may be NULL. */
     void (*reach)(struct quorum_net *net, uint64_t slot, uint64_t member, const char *address);
 };
 
-/* The state machine that the log drives. */
+/* The state machine to which the log is applied. */
 struct quorum_fsm {
     void *ctx;
-    /* A committed entry of quorum_propose: in index order, each once in a process. Cannot fail. */
+    /* Applies a committed entry that came from quorum_propose. Entries arrive in index order, each once per process. It
+     * cannot fail. */
     void (*apply)(void *ctx, uint64_t index, uint64_t term, struct str payload);
-    /* Replaces the whole state by this keyframe: at start, or when this server was too far
-     * behind. */
+    /* Replaces the whole state with this keyframe. It is called at startup, and when this master was too far behind. */
     int (*restore)(void *ctx, struct keyframe *k, struct error *err);
-    /* Begins to write a keyframe of the state as it is now; meta has index, term, chain and
-     * configuration filled in. Calls quorum_keyframe_done when it is on disk or has failed. */
+    /* Starts writing a keyframe of the current state. `meta` has the index, term, chain and configuration filled in.
+     * The application calls quorum_keyframe_done when the keyframe is on disk or has failed. */
     void (*keyframe)(void *ctx, const struct keyframe_meta *meta);
-    /* Leadership as the state machine needs it: true when this server leads and has applied its
-     * own-term barrier, so that its state holds everything that was ever acknowledged. */
+    /* Reports a change of leadership. `leads` is true only once this master leads and has applied the barrier (the
+     * empty entry that starts its term), so that its state includes every write that was ever acknowledged. */
     void (*lead)(void *ctx, bool leads, uint64_t term);
-    /* A message of the application on another master (quorum_send). */
+    /* Delivers a message that the application on another master sent with quorum_send. */
     void (*receive)(void *ctx, uint64_t from, struct str bytes);
 };
 
 struct quorum_options {
-    const char *cluster;                 /* uuid */
-    uint64_t id;                         /* of this master */
-    const struct quorum_server *servers; /* the member slots, 1 to n; identical on every master */
+    const char *cluster; /* The UUID of the cluster. */
+    uint64_t id;         /* The ID of this master. */
+    /* The member slots 1 to n. The list must be identical on every master. */
+    const struct quorum_server *servers;
     unsigned server_count;
     struct host *host;
     struct disk *disk;
     struct quorum_net *net;
     struct quorum_fsm fsm;
-    unsigned heartbeat_ms, election_ms; /* 0: 100, 1000 */
-    uint64_t
-        keyframe_bytes; /* a keyframe after this much log, or more (see quorum_keyframe_done); 0: 32 MiB */
-    uint64_t keyframe_entries; /* or after so many entries; 0: 100,000 */
-    uint64_t trailing_entries; /* kept in memory before a keyframe; 0: chosen by bytes */
-    size_t piece_bytes;        /* of entries in one message; 0: 1 MiB */
-    size_t chunk_bytes;        /* of a keyframe in one message; 0 and at most: 256 KiB */
-    size_t window_bytes;   /* while more than this waits for a peer it gets no entries; 0: 4 MiB */
-    uint32_t guards_off;   /* simulation only: bit k-1 switches guard Sk off */
-    bool founds_when_told; /* several masters with empty logs wait for quorum_found */
-    /* The master belongs to a cluster that exists: with an empty directory it waits until that adds it.
-     * `servers` then needs its own address only. */
+    /* The heartbeat interval and the election timeout. 0 means 100 ms and 1000 ms. */
+    unsigned heartbeat_ms, election_ms;
+    /* A keyframe is written after at least this many bytes of log (see quorum_keyframe_done). 0 means 32 MiB. */
+    uint64_t keyframe_bytes;
+    /* A keyframe is also written after this many entries. 0 means 100,000. */
+    uint64_t keyframe_entries;
+    /* How many entries before a keyframe stay in memory. If it is 0, they are limited by their size instead. */
+    uint64_t trailing_entries;
+    size_t piece_bytes; /* The limit for the bytes of entries in one message. 0 means 1 MiB. */
+    /* The bytes of a keyframe in one message. 0 means 256 KiB, which is also the maximum. */
+    size_t chunk_bytes;
+    /* A peer gets no further entries while more than this many bytes are queued for it. 0 means 4 MiB. */
+    size_t window_bytes;
+    /* Bit k-1 disables guard Sk (guards/guards.h). Only the simulation uses it. */
+    uint32_t guards_off;
+    /* If there are several masters, those with empty logs wait for quorum_found before they elect a leader. */
+    bool founds_when_told;
+    /* The master joins an existing cluster. If its directory is empty, it waits until that cluster adds it, and
+     * `servers` needs only its own address. */
     bool joins;
 };
 
-/* The member slot of the master that has this directory, if it goes by a list of masters; else 0: its
- * place in options.servers. `joins` as in the options. */
+/* Returns the member slot of master `id` according to the member list in its data directory. Returns 0 if it does not
+ * use a member list, in which case options.servers determines the slot. `joins` is the same as in struct
+ * quorum_options. */
 uint64_t quorum_stored_slot(struct store *s, uint64_t id, bool joins);
 int quorum_open(struct quorum **out, const struct quorum_options *options, struct error *err);
-/* Bootstraps an empty log, loads and restores, and takes part from then on. fsm.restore is called
- * from inside; with a single master fsm.apply too. */
+/* Bootstraps the log if it is empty, loads it, restores the state, and starts taking part in the cluster. fsm.restore
+ * is called from inside this function, and so is fsm.apply if there is only one master. */
 int quorum_start(struct quorum *q, struct error *err);
 void quorum_close(struct quorum *q, void (*closed)(void *arg), void *arg);
 
-/* Masters exchange a hello first on every connection, before any frame. It shows whether a disk is
- * stale (members/stale_disk.h) and who holds which slot. After quorum_start. */
-void quorum_hello_write(struct quorum *q, uint64_t to, struct buf *out); /* appends our part */
-/* Checks the peer's part. answer: it answers a hello of ours; else the peer opened the connection.
- * Not 0: no frame may be exchanged with it. E_GONE: it was removed from the cluster, and has to get our
- * hello all the same, to learn that. Ends the process when it proves that our own disk is stale. */
+/* On every connection, masters exchange a handshake message called the hello before any frame. It shows whether a disk
+ * is stale (members/stale_disk.h) and which master holds which slot. The hello functions may be called only after
+ * quorum_start.
+ *
+ * quorum_hello_write appends the quorum's part of the hello for slot `to` to `out`. */
+void quorum_hello_write(struct quorum *q, uint64_t to, struct buf *out);
+/* Checks the quorum's part of a peer's hello. `answer` is true if it is the response to our own hello, and false if the
+ * peer opened the connection. If the result is not 0, no frame may be exchanged with the peer. E_GONE means that the
+ * peer was removed from the cluster, and it must still be sent our hello so that it learns this. Terminates the process
+ * if the hello proves that this master's disk is stale. */
 int quorum_hello_check(struct quorum *q, uint64_t from, struct str bytes, bool answer,
                        struct error *err);
 
-void quorum_tick(struct quorum *q); /* every heartbeat_ms */
-/* At the end of every turn of the loop. A new commit index goes to the followers with the next entry;
- * if none follows at once, it is sent now, so that readers and watchers at followers need not wait for a
- * tick. */
+void quorum_tick(struct quorum *q); /* Call this every heartbeat_ms. */
+/* Call this at the end of every iteration of the event loop. A new commit index normally reaches the followers with the
+ * next entry. Unless `entry_follows` says that one is about to be proposed, the index is sent now, so that reads and
+ * watches on followers need not wait for a tick. */
 void quorum_turn_ends(struct quorum *q, bool entry_follows);
-void quorum_deliver(struct quorum *q, uint64_t from, const void *bytes, size_t n); /* a frame */
-void quorum_peer_up(struct quorum *q, uint64_t id, bool up); /* connection state, a hint */
+/* Handles a frame received from slot `from`. */
+void quorum_deliver(struct quorum *q, uint64_t from, const void *bytes, size_t n);
+/* Reports that the connection to a peer went up or down. This is only a hint. */
+void quorum_peer_up(struct quorum *q, uint64_t id, bool up);
 
-/* Proposes one entry; payload is copied. `done` runs after a later event: 0 when fsm.apply was
- * called for it, E_NOTLEADER when it is surely not in the log, E_UNKNOWN when it may or may not
- * commit. It is refused, and `done` never called, when this returns E_NOTLEADER, E_BUSY (another
- * entry is on its way, or the disk is stuck) or E_TOOBIG (8 MiB). */
+/* quorum_propose proposes one entry with a copy of `payload`. `done` runs after a later event. Its status is 0 if
+ * fsm.apply has been called for the entry, E_NOTLEADER if the entry is certainly not in the log, and E_UNKNOWN if it
+ * may or may not be committed.
+ *
+ * If quorum_propose returns an error, `done` is never called. The errors are E_NOTLEADER, E_BUSY (another proposal is
+ * in flight, or the disk is stuck) and E_TOOBIG (the limit is 8 MiB). */
 typedef void quorum_done_fn(void *arg, int status, uint64_t index);
 int quorum_propose(struct quorum *q, struct str payload, uint64_t first_revision, int64_t time_ms,
                    quorum_done_fn *done, void *arg);
 
-/* A linearizable read, on any master: `done(0)` when everything that was acknowledged anywhere
- * before this call has been applied here. E_NOTLEADER, E_TIMEOUT: no leader answered in time. */
+/* quorum_read performs a linearizable read on any master. It calls `done` with 0 once every write that was acknowledged
+ * anywhere before this call has been applied on this master. The status is E_NOTLEADER or E_TIMEOUT if no leader
+ * responded in time. */
 typedef void quorum_read_fn(void *arg, int status);
 void quorum_read(struct quorum *q, quorum_read_fn *done, void *arg);
 
-/* Sends a message to the application on another master: it may be lost, and order is kept only
- * within a connection. E_CLOSED: not connected. E_TOOBIG: more than 8 MiB. */
+/* Sends a message to the application on another master. Messages may be lost, and their order is preserved only within
+ * one connection. Returns E_CLOSED if the peer is not connected, and E_TOOBIG for more than 8 MiB. */
 int quorum_send(struct quorum *q, uint64_t to, struct str bytes);
 
-/* The entries up to this one, which is applied, leave libraft's memory: with a keyframe after the entry that is applied
- * now or next. A follower that lacks them then gets a keyframe. */
+/* Removes the entries up to last_index, which must have been applied, from libraft's memory. To do so, it triggers a
+ * keyframe after the entry that is being applied, or after the next one. A follower that lacks those entries is then
+ * sent a keyframe. */
 void quorum_forget_entries(struct quorum *q, uint64_t last_index);
 
-/* bytes: the size of its records. The next keyframe comes after as much log at least, so that a large
- * state is not written again and again. */
+/* Reports that the keyframe requested through fsm.keyframe is on disk or has failed. `bytes` is the size of its
+ * records. That size raises the keyframe_bytes threshold if it is larger, so that a large state is not rewritten too
+ * often. */
 void quorum_keyframe_done(struct quorum *q, const struct keyframe_meta *meta, uint64_t bytes,
                           int status);
 
-/* Replaces a lost master for ever: its slot goes to the next id, *out_member, and the lost master
- * is refused from now on. `done` as for quorum_propose. Refused, with a sentence for the operator:
- * E_NOTLEADER; E_NOTFOUND: no such master; E_CONFLICT: it is alive; E_CLOSED: too few others are
- * connected; E_BUSY: another replacement is going on. E_EXISTS: *out_member has replaced it
- * already. Repeating a replacement that was interrupted completes it. */
+/* Permanently replaces a lost master. Its slot goes to the next ID, which is stored in *out_member, and the lost master
+ * is rejected from now on. `done` works as for quorum_propose. Repeating an interrupted replacement completes it.
+ * Returns E_EXISTS if *out_member has already replaced the master. The other errors come with a message for the
+ * operator:
+ *   E_NOTLEADER  This master is not the leader.
+ *   E_NOTFOUND   There is no such master.
+ *   E_CONFLICT   The master is alive.
+ *   E_CLOSED     Too few other masters are connected.
+ *   E_BUSY       Another replacement is in progress. */
 int quorum_replace(struct quorum *q, uint64_t lost, int64_t time_ms, uint64_t *out_member,
                    quorum_done_fn *done, void *arg, struct error *err);
-uint64_t quorum_member(const struct quorum *q,
-                       uint64_t slot); /* its master's id; 0: no such slot */
+/* Returns the ID of the master that holds the slot, or 0 if the slot is free or does not exist. */
+uint64_t quorum_member(const struct quorum *q, uint64_t slot);
 
-/* Changes who belongs to the cluster, while it runs (members/roster.h). One change at a time.
- *   ADD      a master with this address joins: it gets the log, then it votes. *out_member: its id
- *   REMOVE   `member` leaves the cluster for ever
- *   MOVE     `member` has this address from now on
- * `done` as for quorum_propose. Refused, with a sentence for the operator: E_EXISTS: it was done before;
- * E_NOTLEADER; E_NOTFOUND: no such master; E_CONFLICT: see the sentence; E_CLOSED: too few masters are
- * connected; E_BUSY: the last change is not complete; E_LOCKED: `member` leads, see quorum_resign. */
+/* quorum_change_members changes the membership of a running cluster (members/roster.h), one change at a time:
+ *   QUORUM_ADD     Adds a master at `address`, which first receives the log and then becomes a voter. Its ID is
+ *                  stored in *out_member.
+ *   QUORUM_REMOVE  Removes `member` permanently.
+ *   QUORUM_MOVE    Changes the address of `member` to `address`.
+ *
+ * `done` works as for quorum_propose. The errors come with a message for the operator:
+ *   E_EXISTS     The change has already been made.
+ *   E_NOTLEADER  This master is not the leader.
+ *   E_NOTFOUND   There is no such master.
+ *   E_CONFLICT   The change is not allowed, and the message says why.
+ *   E_CLOSED     Too few masters are connected.
+ *   E_BUSY       The previous change is not complete.
+ *   E_LOCKED     `member` is the leader and must first step down (quorum_resign). */
 enum quorum_change_kind { QUORUM_ADD, QUORUM_REMOVE, QUORUM_MOVE };
 struct quorum_change {
     enum quorum_change_kind kind;
@@ -170,46 +207,54 @@ struct quorum_change {
 };
 int quorum_change_members(struct quorum *q, const struct quorum_change *change,
                           uint64_t *out_member, quorum_done_fn *done, void *arg, struct error *err);
-/* Earlier builds would misread such changes: the first one is refused until all masters know them. */
+/* Sets whether all masters are known to support membership changes. Older versions would misread such a change, so the
+ * first one is rejected until this is set. */
 void quorum_allow_changes(struct quorum *q, bool allowed);
-void quorum_resign(struct quorum *q); /* leaves leading to another master, if one can be elected */
-/* The slot of the master with this id. hello: what it said (quorum_hello_write), or none. */
+/* Makes this master step down as leader, provided that another one can be elected. */
+void quorum_resign(struct quorum *q);
+/* Returns the slot of the master with this ID. `hello` is what that master sent (quorum_hello_write), and may be
+ * empty. */
 uint64_t quorum_slot(const struct quorum *q, uint64_t id, struct str hello);
 struct quorum_seat {
-    uint64_t member; /* 0: nobody holds the slot */
+    uint64_t member; /* The ID of the master that holds the slot, or 0 if it is free. */
     bool votes;
-    const char *address; /* for the other masters */
+    const char *address; /* The address at which the other masters reach it. */
 };
-struct quorum_seat quorum_seat(const struct quorum *q, uint64_t slot); /* of 1 to quorum_slots */
+/* Describes a slot, whose number is between 1 and quorum_slots. */
+struct quorum_seat quorum_seat(const struct quorum *q, uint64_t slot);
 unsigned quorum_slots(const struct quorum *q);
 uint64_t quorum_own_slot(const struct quorum *q);
-/* Its log has never had an entry of a leader: the cluster is new, or this master's data is
- * missing. */
+/* Returns whether the log has never held an entry from a leader, which means that the cluster is new or that this
+ * master's data is missing. */
 bool quorum_is_blank(const struct quorum *q);
-/* All masters are connected and blank: they may elect a leader, which begins a new cluster. */
+/* Lets the masters elect a leader, which starts a new cluster. Call it when all masters are connected and their logs
+ * are empty (quorum_is_blank). */
 void quorum_found(struct quorum *q);
-/* False: this master replaces another one and has not caught up yet. */
+/* Returns false if this master is new or replaces another one, and has not caught up yet. */
 bool quorum_can_vote(const struct quorum *q);
 static inline uint64_t quorum_slot_of(uint64_t id, unsigned slots)
 {
     return (id - 1) % slots + 1;
 }
 
-/* For a reason of the application, such as a wrong clock or key, this master leaves leading to
- * others: as long as another can be elected, or always. It still votes and confirms entries. Any time
- * after quorum_open. */
+/* quorum_stand_back makes this master avoid the leadership, either whenever another master can be elected or always.
+ * The application uses it for problems such as a wrong clock or key. The master still votes and acknowledges entries.
+ * It may be called at any time after quorum_open. */
 enum stand_back { STAND_BACK_NOT, STAND_BACK_IF_POSSIBLE, STAND_BACK_ALWAYS };
 void quorum_stand_back(struct quorum *q, enum stand_back how);
 
 struct quorum_status {
-    const char *role; /* "leader", "follower", "candidate", "unavailable" */
-    bool leads;       /* as last reported to fsm.lead */
+    const char *role; /* One of "leader", "follower", "candidate" and "unavailable". */
+    bool leads;       /* The value that was last passed to fsm.lead. */
     uint64_t leader_id, term, commit_index, applied_index, last_index, stored_index, keyframe_index;
-    uint64_t heard_ms; /* the last word of another leader; 0: there was none since the start */
+    /* When this master last heard from another master that was the leader, or 0 if it has not since it started. */
+    uint64_t heard_ms;
 };
 struct quorum_status quorum_status(const struct quorum *q);
-bool quorum_is_up(const struct quorum *q, uint64_t id); /* connected; our own slot always is */
-/* How often each guard and rare branch was taken ("S2_clamped", ...), for tests and metrics. */
+/* Returns whether the master in slot `id` is connected. This master's own slot always is. */
+bool quorum_is_up(const struct quorum *q, uint64_t id);
+/* Returns the number of counters, and points to their names and values. They count how often each guard and rare branch
+ * ran (for example "S2_clamped"), for tests and metrics. */
 unsigned quorum_marks(const struct quorum *q, const char *const **names, const uint64_t **counts);
 
 #endif

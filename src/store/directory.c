@@ -1,4 +1,5 @@
-/* The small files of a data directory: the lock, files that are replaced as a whole, leftovers. */
+/* Helpers for the files of a data directory: testing the lock, replacing a small file atomically, wiping a deleted
+ * file, and removing the files that a crash left behind. */
 #include "store/marks.h"
 #include "store/store_internal.h"
 
@@ -34,7 +35,7 @@ int store_replace_file(struct store *s, const char *name, const void *bytes, siz
     return files_replace(path, bytes, n, 0600, !s->no_sync, err);
 }
 
-/* A lease is given only if nobody else has the file open. */
+/* The kernel grants a write lease only if no other process has the file open, so a lease reveals other readers. */
 static bool is_read_elsewhere(int fd)
 {
     enum { TRIES = 20, PAUSE_NS = 100 * 1000 * 1000 };
@@ -51,7 +52,7 @@ void store_wipe(int fd, const char *name)
 {
     static const char zeros[1 << 16];
     struct stat st;
-    if (fstat(fd, &st) || st.st_nlink) return; /* a copy that somebody else has linked */
+    if (fstat(fd, &st) || st.st_nlink) return; /* Another hard link still refers to the file. */
     if (is_read_elsewhere(fd)) {
         trace_warn("store",
                    "%s: the old file was removed, but not overwritten: another process "

@@ -1,5 +1,5 @@
-/* Counters of the store's rare paths: what damage, a full disk or a crash leads to. The simulation
- * must reach each of them. Counted for the process, not for a store; any thread. Not for paths that
+/* Counters for the store's rare code paths, which handle damage, a full disk or a crash. The simulation must reach each
+ * of them. The counters are per process, not per store, and any thread may use them. Do not add one to a path that
  * every commit takes. */
 #ifndef LOGSHIP_STORE_MARKS_H
 #define LOGSHIP_STORE_MARKS_H

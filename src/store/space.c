@@ -1,4 +1,4 @@
-/* Free space on the disk, and the ballast file that is removed when there is none. */
+/* Tracks free disk space and manages the ballast, a file of reserved space that is deleted when the disk is full. */
 #include "store/marks.h"
 #include "store/store_internal.h"
 
@@ -26,7 +26,7 @@ static bool space_read(const char *dir, uint64_t *free_bytes, uint64_t *all)
     return true;
 }
 
-/* Less free space than this is low: 64 MiB, on small disks a fifth. */
+/* Returns the threshold below which free space counts as low: 64 MiB, or a fifth of the disk if that is less. */
 static uint64_t space_limit(uint64_t all)
 {
     return all / 5 < SPACE_LOW ? all / 5 : SPACE_LOW;
@@ -38,9 +38,9 @@ bool space_nearly_none(const char *dir)
     return space_read(dir, &left, &all) && left < SPACE_NONE;
 }
 
-/* A commit into blocks that were allocated but never written waits for the filesystem's journal,
- * and so for all other writers on that filesystem. Writing the blocks once beforehand avoids that:
- * bench_store with three stores on one ext4 makes two to five times the commits. */
+/* A commit into blocks that were allocated but never written waits for the filesystem's journal, and therefore for all
+ * other writers on that filesystem. Writing zeros to the blocks beforehand avoids that wait. With three stores on one
+ * ext4 filesystem, bench_store achieves two to five times as many commits. */
 static int space_zero(int fd, uint64_t from, uint64_t to, const char *name, struct error *err)
 {
     static const char zeros[64 << 10];
@@ -56,9 +56,9 @@ static int space_zero(int fd, uint64_t from, uint64_t to, const char *name, stru
     return 0;
 }
 
-/* On a full disk LMDB reports a short write as EIO. Allocating the blocks before LMDB writes tells
- * a full disk from a broken one. On filesystems that cannot allocate, only the length is set:
- * readers take a file that is shorter than its pages for damaged. */
+/* On a full disk, LMDB reports a short write as EIO. Allocating the blocks before LMDB writes distinguishes a full disk
+ * from a broken one. If the filesystem does not support fallocate, the file length is still set, because readers treat
+ * a file that is shorter than its pages as damaged. */
 int space_reserve(struct store *s, struct segment *seg, size_t bytes, struct error *err)
 {
     MDB_envinfo info;

@@ -1,53 +1,55 @@
-/* The store: the data directory of one master.
+/* The store manages the data directory of one master, which contains these files:
  *
- *   lock            flock'ed by the process that may write; holds its pid. A second writer gets
- *                   E_LOCKED
- *   identity        msgpack: cluster id, server id, format version; written once at bootstrap
- *   slots           hard state of Raft: term and vote
- *   committed       index up to which the log is known to be committed. Not synced, so it may lag.
- *                   Readers use it to leave out the uncommitted tail. A log that ends before it has
- *                   lost entries: E_CORRUPT at open
- *   lives           random numbers drawn by the last starts of this master
- *   past            evidence of stale disks: how far this master and its peers have come
- *   members         the newest list of masters that this one knows, once masters were added or removed
- *   addresses       cache of the masters' last known API and node addresses (master/keys/addresses.h)
- *   backfill        only while the log is being completed from another master's log: the last entry
- *                   that Raft knows of
- *   log/N.mdb       segments: LMDB environments (MDB_NOSUBDIR) named by their first index. The
- *                   newest takes appends. The others are not written again, unless a truncation
- *                   makes one of them the newest. store_rewrite puts another file in their place
- *   log/N.reset     the new log of an unfinished store_reset; the next open completes it
- *   log/N.first     the segments before N.mdb are dropped, and are being removed
- *   keyframes/R.mdb whole states, named by revision (keyframe/keyframe.h)
- *   erased          the revision of the last erasure that was carried out on these files
- *   clock-steps     the entries whose time is earlier than that of the entry before, because a
- *                   wrong clock was set right: a search by time needs them
- *   past-index/     the index of the log (history/index/past_index.h), which can be deleted at any time
- *   ballast         reserved space that is freed when the disk is full, so that writes under way
- *                   still fit; reserved again when there is room
- *   backup          only in a backup: what it holds (history/backup/backup_info.h). Such a directory
- *                   can be read, but no master runs on it
+ *   lock             Locked with flock by the process that may write, and holds its PID. A second writer gets
+ *                    E_LOCKED.
+ *   identity         The cluster ID, server ID and format version, in msgpack. It is created at bootstrap.
+ *   slots            Raft's hard state, which is the term and the vote.
+ *   committed        The index up to which the log is known to be committed. It is not synced, so it may lag.
+ *                    Readers use it to skip the uncommitted tail. If the log ends before this index, entries
+ *                    were lost, and store_open returns E_CORRUPT.
+ *   lives            The random start IDs of this master's most recent starts.
+ *   past             Evidence for detecting stale disks: the known progress of this master and its peers.
+ *   members          The newest member list that this master knows, once masters have been added or removed.
+ *   addresses        A cache of the masters' last known API and node addresses (master/keys/addresses.h).
+ *   backfill         The index of the last entry that Raft knows about. It exists only while the log is being
+ *                    completed from another master's log.
+ *   log/N.mdb        The log segments. Each is an LMDB environment (MDB_NOSUBDIR) named after its first index.
+ *                    Appends go to the newest. The others are not modified, unless a truncation makes one of
+ *                    them the newest. store_rewrite replaces a segment with a new file.
+ *   log/N.reset      The new log of an unfinished store_reset, which the next store_open completes.
+ *   log/N.first      Marks the segments before N.mdb as dropped while their files are being deleted.
+ *   keyframes/R.mdb  Snapshots of the whole state, named after their revision (keyframe/keyframe.h).
+ *   erased           The revision of the last erasure that was carried out on these files.
+ *   clock-steps      The entries whose timestamp is earlier than the previous entry's because a wrong clock was
+ *                    corrected. Searches by time need them.
+ *   past-index/      The index of the log (history/index/past_index.h), which can be deleted at any time.
+ *   ballast          Reserved space that is freed when the disk is full, so that writes in progress still fit.
+ *                    It is reserved again when there is enough space.
+ *   backup           Exists only in a backup and describes its contents (history/backup/backup_info.h). A backup
+ *                    can be read, but no master can run on it.
  *
- * Record: one Raft entry, as a header (index, term, type, flags, payload length, first revision,
- * time, previous chain digest, crc32c over all of it) and its payload.
- * Chain: digest(previous digest, index, term, type, payload), from the first entry on. Each master
- * computes it for itself, so equal logs have equal chains. An entry from which old values were erased
- * holds the value of the original (proto/log/erased_entry.h).
- * Damage: LMDB commits are atomic, so a record that fails its checksum or breaks the chain is never
- * a torn write. It is reported with segment and index, and never returned to a reader.
+ * A record is one Raft entry. It consists of a header (index, term, type, flags, payload length, first revision, time,
+ * the previous chain digest, and a CRC32C of the whole record) and the payload.
+ *
+ * The hash chain links all entries from the first one on: each value is digest(previous digest, index, term, type,
+ * payload). Every master computes it independently, so equal logs have equal chains. An entry from which old values
+ * were erased stores the chain value of the original entry (proto/log/erased_entry.h).
+ *
+ * LMDB commits are atomic, so a record that fails its checksum or breaks the chain is damaged, never a torn write. It
+ * is reported with its segment and index, and never returned to a reader.
  *
  * LMDB trusts its pages and may crash on damaged ones. Therefore:
- *   - store_open reads the end of the log (the last 64 MiB of the newest segment, and where the
- *     newest segments join) in a child process; store_verify reads everything that way.
- *   - Before any other use of a segment its pages are checked (log/segment_pages.c). Damage in an
- *     old segment is then an error for the cursor that meets it, and the process goes on.
- *   - A read-only store beside a running master cannot check the newest segment, because it is
- *     being written: damage there may end the reading process.
+ *   - store_open reads the end of the log (the last 64 MiB of the newest segment, and the boundaries between the
+ *     newest segments) in a child process. store_verify reads everything that way.
+ *   - Before any other use of a segment, its pages are checked (log/segment_pages.c). Damage in an old segment is
+ *     then an error for the cursor that reaches it, and the process keeps running.
+ *   - A read-only store cannot check the newest segment while a running master writes to it, so damage in that
+ *     segment may crash the reading process.
  *
- * Threads: one writer at a time (the committer) for append, truncate and reset. The hard state
- * belongs to one thread (the core). Everything that reads the log may run in any thread, or in
- * another process (read_only), while the writer goes on. A process can open a directory only once,
- * for reading or writing (E_LOCKED): share the handle. All functions are synchronous; durable means
+ * Only one thread at a time (the committer) may append, truncate or reset. The hard state belongs to one thread (the
+ * core thread). Functions that read the log may run on any thread, or in another process (read_only), concurrently with
+ * the writer. A process can open a directory only once, whether for reading or writing, and gets E_LOCKED the second
+ * time, so its threads must share the handle. All functions are synchronous, and "durable" means that the data is
  * synced when the function returns. */
 #ifndef LOGSHIP_STORE_STORE_H
 #define LOGSHIP_STORE_STORE_H
@@ -64,211 +66,249 @@ struct store;
 
 struct store_options {
     const char *dir;
-    bool read_only;  /* takes no lock, so it may run beside the master (log, replay, verify) */
-    bool check_only; /* read_only, and opens damaged directories too: for store_verify only */
-    /* read_only, for a directory that no process uses: reads the whole log to check it, and opens
-     * the directory whatever the other files say. All of the log counts, store_committed_get knows
-     * nothing. E_LOCKED: it is in use. */
+    /* Opens the store without taking the lock, so that the log, replay and verify commands can run while the master
+     * does. */
+    bool read_only;
+    /* Implies read_only, and also opens damaged directories. The handle may be used only for store_verify. */
+    bool check_only;
+    /* Implies read_only, and is for a directory that no process uses; store_open returns E_LOCKED otherwise. It checks
+     * the whole log and ignores the other state files. All entries count, and store_committed_get has no
+     * information. */
     bool log_only;
-    /* read_only, for who then reads the log to its end: the end is not checked twice, if no process uses the
-     * directory. store_check_rest completes the check. */
+    /* For a read_only caller that will read the log to its end anyway. If no process uses the directory, store_open
+     * does not check the end of the log, which avoids reading it twice. store_check_rest completes the check. */
     bool check_later;
-    bool create;          /* make the directory if there is none; the caller sets the identity */
-    size_t segment_bytes; /* size after which a new segment begins; 0: 128 MiB */
-    size_t ballast_bytes; /* 0: 16 MiB; there is none with read_only or no_sync */
-    bool no_sync;         /* nothing is made durable: for tests, and backups until they are whole */
-    bool no_fork;         /* simulation only: looks for damage without a child process */
-    bool second_votes;    /* simulation only: allows a second vote in a term (breaks rule S5) */
+    /* Creates the directory if it does not exist. The caller then sets the identity. */
+    bool create;
+    size_t segment_bytes; /* The size at which a new segment is started. 0 means 128 MiB. */
+    /* The size of the ballast file. 0 means 16 MiB. There is no ballast with read_only or no_sync. */
+    size_t ballast_bytes;
+    /* Disables all syncing. It is used by tests, and for backups until they are complete. */
+    bool no_sync;
+    bool no_fork; /* Checks for damage without a child process. Only the simulation uses it. */
+    /* Allows a second vote in one term, which violates guard S5 (raft/guards/guards.h). Only the simulation uses it. */
+    bool second_votes;
 };
 
 struct store_identity {
-    char cluster[37]; /* cluster uuid */
+    char cluster[37]; /* The UUID of the cluster. */
     uint64_t server_id;
 };
 
 int store_open(struct store **out, const struct store_options *options, struct error *err);
-bool store_is_in_use(const char *dir); /* does a process hold this directory for writing? */
-/* After check_later: completes the check, with the same findings. A cursor has returned the entries from `first` to
- * `last`, which need no other look; first > last: none. */
+/* Returns whether a process has this directory open for writing. */
+bool store_is_in_use(const char *dir);
+/* Completes the check that the check_later option deferred, and reports the same errors as store_open would have. The
+ * entries from `first` to `last` are skipped, because a cursor has already returned and thus checked them. Pass first >
+ * last if there are none. */
 int store_check_rest(struct store *s, uint64_t first, uint64_t last, struct error *err);
 void store_close(struct store *s);
 
-/* get: E_NOTFOUND before the first set. set: E_CONFLICT if another identity is stored. */
+/* Reads or stores the identity. store_identity_get returns E_NOTFOUND if none has been stored yet. store_identity_set
+ * returns E_CONFLICT if a different one is stored. */
 int store_identity_get(struct store *s, struct store_identity *out, struct error *err);
 int store_identity_set(struct store *s, const struct store_identity *identity, struct error *err);
-/* Builds that do not know this format refuse the directory from now on, before they change anything. After
- * these two come the formats of the log (proto/log/event.h), from 5 on. */
+/* The format versions of the data directory. Higher values, from 5 on, are the formats of the log (proto/log/event.h).
+ * store_identity_raise raises the stored version to `format`. From then on, versions of Logship that do not know that
+ * format refuse to open the directory, before they change anything. */
 enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT_MEMBER_LISTS = 2 };
 int store_identity_raise(struct store *s, uint64_t format, struct error *err);
-/* The newest list of masters, as raft/members/roster.h writes it. get: appends it to `out`; E_NOTFOUND:
- * none. set: durable on return, needs free space. */
+/* Reads or stores the newest member list, as encoded by raft/members/roster.h. store_members_get appends the list to
+ * `out`, or returns E_NOTFOUND if there is none. store_members_set is durable and needs free disk space. */
 int store_members_get(struct store *s, struct buf *out, struct error *err);
 int store_members_set(struct store *s, struct str list, struct error *err);
 
-/* Term and vote. set ends the process if it would change a vote within a term (rule S5). Raft
- * stores a term before it appends entries of that term, so a log with a newer term than the hard
- * state is refused as damaged at open. */
+/* Reads or stores Raft's term and vote. store_hard_state_set terminates the process if it would change the vote within
+ * a term (guard S5). Raft stores a term before it appends entries of that term, so store_open treats a log with a newer
+ * term than the hard state as damaged. */
 void store_hard_state_get(const struct store *s, uint64_t *out_term, uint64_t *out_vote);
 int store_hard_state_set(struct store *s, uint64_t term, uint64_t vote, struct error *err);
 
 struct record {
     uint64_t index, term;
-    uint8_t type;            /* RAFT_COMMAND, RAFT_BARRIER, RAFT_CHANGE */
-    uint64_t first_revision; /* of a command entry, else 0 */
-    int64_t time_ms;         /* likewise */
+    uint8_t type; /* The entry type, such as RAFT_COMMAND, RAFT_BARRIER or RAFT_CHANGE. */
+    /* The first revision in a command entry, or 0 for other entries. */
+    uint64_t first_revision;
+    int64_t time_ms; /* The timestamp of a command entry, or 0 for other entries. */
     struct str payload;
 };
 
 struct log_bounds {
-    uint64_t first_index, last_index; /* last < first: empty */
+    uint64_t first_index, last_index; /* The log is empty if last_index < first_index. */
     uint64_t last_term;
-    struct digest chain; /* of the last record */
+    struct digest chain; /* The hash chain value after the last record. */
 };
 struct log_bounds store_bounds(const struct store *s);
 
-/* Durable on return, all or nothing. Indexes must follow the last one and terms never fall
- * (E_INVALID). At most 64 MiB an entry and 256 MiB a call (E_TOOBIG).
- * E_FULL: nothing was written, try again later. E_IO: the log cannot be written until reopened. */
+/* Appends the records atomically and durably. Their indexes must continue the log and their terms must not decrease, or
+ * the result is E_INVALID. Returns E_TOOBIG for more than 64 MiB in one entry or 256 MiB in one call. E_FULL means that
+ * nothing was written and the call can be retried. After E_IO, the log cannot be written until the store is
+ * reopened. */
 int store_append(struct store *s, const struct record *records, size_t n, struct error *err);
-/* How long its commits take, with their sync; and with all around them. In microseconds; any thread may read them. */
+/* These functions return the latency histograms, in microseconds, of the LMDB commits (including their sync) and of
+ * whole store_append calls. Any thread may read them. */
 const struct histogram *store_commit_times(const struct store *s);
 const struct histogram *store_append_times(const struct store *s);
-/* Drops entries from from_index to the end; a crash at any moment leaves a prefix of the log.
- * last_index + 1 does nothing. E_INVALID: the entry is committed. Else errors as above. */
+/* Removes the entries from from_index to the end. A crash at any point leaves a prefix of the log. Does nothing if
+ * from_index is last_index + 1. Returns E_INVALID if the entry is committed, and otherwise fails like store_append. */
 int store_truncate(struct store *s, uint64_t from_index, struct error *err);
-/* Begins a new segment, unless the newest is empty. Threads and errors as for append. */
+/* Starts a new segment, unless the newest one is empty. It has the same threading rules and errors as store_append. */
 int store_roll(struct store *s, struct error *err);
-/* Writes the segment of this entry anew, with the payloads that fn appends to `out`; nothing: it stays. `chain`:
- * after the record, and it must stay the same. The new file is compared with the old one and takes its place, all or
- * nothing. The old one is overwritten. One call at a time, any thread, beside readers and the writer. E_BUSY:
- * the segment is the newest, or in use: see store_roll. E_FULL: there is no space for a copy. */
+/* store_rewrite rewrites the segment that contains entry `index`. For each record, `fn` appends the new payload to
+ * `out`, or appends nothing to keep the old one. `chain` is the hash chain value after the record, which the new
+ * payload must preserve. The new file is verified against the old one and replaces it atomically, and the old file is
+ * then overwritten with zeros.
+ *
+ * Any thread may call it, concurrently with readers and the writer, but only one call may run at a time. Returns E_BUSY
+ * if the segment is in use or is the newest one (see store_roll), and E_FULL if there is no space for a copy. */
 typedef int store_rewrite_fn(void *ctx, const struct record *r, const struct digest *chain,
                              struct buf *out, struct error *err);
 int store_rewrite(struct store *s, uint64_t index, store_rewrite_fn *fn, void *ctx,
                   struct error *err);
-/* Makes the log begin with this entry, which is committed, and removes the files before. A crash leaves it as it was,
- * or beginning here or with the segment of this entry. Threads and errors as for store_rewrite. */
+/* Makes entry `index`, which must be committed, the first entry of the log, and deletes the files before it. After a
+ * crash, the log is either unchanged, or starts at that entry or at the start of its segment. It has the same threading
+ * rules and errors as store_rewrite. */
 int store_drop_before(struct store *s, uint64_t index, struct error *err);
-/* E_FULL: store_drop_before would find no room for its copy of the rest of a segment, even if the caller freed
- * `freed_bytes` first. */
+/* Returns E_FULL if store_drop_before would have no space to copy the remainder of the segment that contains `index`,
+ * even if the caller freed `freed_bytes` first. */
 int store_check_drop_room(struct store *s, uint64_t index, uint64_t freed_bytes, struct error *err);
-uint64_t store_log_bytes(struct store *s); /* of all segments */
-/* The pages of the log that were read since the last call no longer count as this process's memory. They stay in the
- * kernel's cache. Any thread, beside readers and the writer; takes some milliseconds for each full segment. */
+uint64_t store_log_bytes(struct store *s); /* Returns the total size of all segments. */
+/* Unmaps the log pages that were read since the last call, so that they no longer count as this process's memory. They
+ * stay in the kernel's page cache. Any thread may call it, concurrently with readers and the writer. It takes a few
+ * milliseconds for each full segment. */
 void store_unmap_pages(struct store *s);
-/* The revision of the last erasure that was carried out; 0: none, or not known. set: durable. */
+/* Reads or durably stores the revision of the last erasure that was carried out. store_erased_get returns 0 if there
+ * was none or if it is unknown. */
 uint64_t store_erased_get(struct store *s);
 int store_erased_set(struct store *s, uint64_t revision, struct error *err);
 
-/* After a keyframe was installed: empties the log, which goes on at index + 1 with this chain.
- * Removes the segments before. Atomic over a crash. The committed index becomes `index`. */
+/* Deletes all segments and starts an empty log that continues at index + 1 with the given term and chain. It is used
+ * when a keyframe is installed, and is atomic across a crash. The committed index becomes `index`. */
 int store_reset(struct store *s, uint64_t index, uint64_t term, const struct digest *chain,
                 struct error *err);
-/* At any index from first_index - 1 (the entry that the first one continues) to last_index. E_GONE:
- * before that, E_NOTFOUND: after it. */
+/* These functions look up the hash chain value or the term at any index from first_index - 1 (the predecessor of the
+ * first entry) to last_index. They return E_GONE for a lower index and E_NOTFOUND for a higher one. */
 int store_chain_at(struct store *s, uint64_t index, struct digest *out, struct error *err);
 int store_term_at(struct store *s, uint64_t index, uint64_t *out_term, struct error *err);
 
-void store_committed_set(struct store *s, uint64_t index); /* cheap; not synced */
+/* Records the committed index. It is cheap because it does not sync. */
+void store_committed_set(struct store *s, uint64_t index);
 uint64_t store_committed_get(struct store *s);
 
-/* Evidence from which raft/members detects a stale disk: how far this master and its peers are
- * known to have come, which must never go back.
- * get: E_NOTFOUND before the first set; E_CORRUPT: both copies are damaged.
- * set: durable on return, needs no free space, any thread. Of overlapping calls the one with the
- * highest version wins. */
+/* The evidence from which raft/members detects a stale disk: the known progress of this master and its peers, which
+ * must never go backward.
+ *
+ * store_stale_disk_get returns E_NOTFOUND if nothing has been stored yet, and E_CORRUPT if both copies in the file are
+ * damaged. store_stale_disk_set is durable, needs no free disk space, and may be called on any thread. If calls
+ * overlap, the one with the highest `version` wins. */
 enum { STORE_PEERS_MAX = 9 };
 struct store_peer {
     uint64_t id;
-    uint64_t incarnation; /* how often it has started */
-    uint64_t start_id;    /* random number drawn by that start */
-    uint64_t term, index; /* the furthest that this master has seen of it */
+    uint64_t incarnation; /* How many times the peer has started. */
+    uint64_t start_id;    /* The random ID that the peer generated at its latest start. */
+    /* The highest term and log index that this master has seen from the peer. */
+    uint64_t term, index;
 };
 enum store_refusal {
-    STALE_DISK_PROVED = 1,  /* by a peer: this disk is stale, or its master was replaced */
-    STALE_DISK_REMOVED = 2, /* the master was removed from the cluster */
+    /* A peer proved that this disk is stale, or that its master was replaced. */
+    STALE_DISK_PROVED = 1,
+    STALE_DISK_REMOVED = 2, /* The master was removed from the cluster. */
 };
 struct stale_disk_evidence {
-    uint64_t incarnation, start_id; /* of this process */
-    uint32_t refused;               /* enum store_refusal */
-    uint32_t count;                 /* of peers */
+    /* The start count and the random start ID of this process. */
+    uint64_t incarnation, start_id;
+    uint32_t refused; /* Why this master must not run again (enum store_refusal), or 0. */
+    uint32_t count;   /* The number of elements used in `peers`. */
     struct store_peer peers[STORE_PEERS_MAX];
-    /* Index of the committed entry that gave a master its member slot. 0: none is known; founding
-     * members have none. */
-    uint64_t slot_entries[STORE_PEERS_MAX]; /* by position in peers */
-    uint64_t slot_entry;                    /* of this master */
-    uint64_t slot_entry_applied;            /* 1: this master has applied that entry, so it votes */
+    /* For each peer, the index of the committed entry that gave it its member slot, or 0 if none is known. Founding
+     * members have no such entry. */
+    uint64_t slot_entries[STORE_PEERS_MAX]; /* Indexed like `peers`. */
+    /* The index of the entry that gave this master its member slot, or 0. */
+    uint64_t slot_entry;
+    /* 1 once this master has applied `slot_entry` and may therefore vote. */
+    uint64_t slot_entry_applied;
 };
 int store_stale_disk_get(struct store *s, struct stale_disk_evidence *out, struct error *err);
 int store_stale_disk_set(struct store *s, const struct stale_disk_evidence *evidence,
                          uint64_t version, struct error *err);
 
-/* The random numbers that the last starts of this master drew.
- * get: E_NOTFOUND, E_CORRUPT: none is known. set: durable on return, needs free space. */
+/* The random start IDs of this master's most recent starts. store_incarnations_get returns E_NOTFOUND or E_CORRUPT if
+ * none is known. store_incarnations_set is durable and needs free disk space. */
 enum { STORE_INCARNATIONS_MAX = 1024 };
 struct store_incarnations {
-    uint64_t incarnation;                       /* the newest one in start_ids */
-    uint64_t count;                             /* of start_ids */
-    uint64_t start_ids[STORE_INCARNATIONS_MAX]; /* oldest first; 0: not known */
+    uint64_t incarnation; /* The number of the newest start in start_ids. */
+    uint64_t count;       /* The number of elements used in start_ids. */
+    /* The IDs, oldest first. 0 stands for an unknown ID. */
+    uint64_t start_ids[STORE_INCARNATIONS_MAX];
 };
 int store_incarnations_get(struct store *s, struct store_incarnations *out, struct error *err);
 int store_incarnations_set(struct store *s, const struct store_incarnations *incarnations,
                            struct error *err);
 
-/* While a log that is far behind is completed from another master's (raft/snapshot/backfill.h), it
- * holds entries that Raft does not know of yet. begin notes durably the last entry that Raft knows;
- * end removes the note. get: 0 if Raft knows all of the log. Threads as for append. */
+/* While a lagging log is being completed from another master's log (raft/snapshot/backfill.h), it holds entries that
+ * Raft does not know about yet. store_backfill_begin durably records the last entry that Raft knows, and
+ * store_backfill_end removes that record. store_backfill_get reads it, and yields 0 if Raft knows the whole log. They
+ * have the same threading rules as store_append. */
 int store_backfill_begin(struct store *s, uint64_t last, struct error *err);
 int store_backfill_end(struct store *s, struct error *err);
 int store_backfill_get(struct store *s, uint64_t *out_last, struct error *err);
 
-/* Reading the log forward. A cursor copies a stretch (up to 256 KiB or one record) out of one short
- * LMDB transaction and serves from the copy. So it holds no LMDB reader between calls, and a
- * payload stays valid until the next call whatever the writer does. One user per cursor; any
- * thread.
- * 0: a record. E_NOTFOUND: the end; a later call returns what was appended since. E_CORRUPT: err
- * names the damage. E_GONE: index below the first. E_CONFLICT: entries that were already returned
- * have been truncated and replaced (cannot happen up to the committed index). */
+/* A cursor reads the log forward. It copies a batch of records (up to 256 KiB, or one larger record) in one short LMDB
+ * transaction and returns records from that copy. It therefore holds no LMDB reader between calls, and a payload stays
+ * valid until the next call, whatever the writer does. Any thread may use a cursor, but only one at a time.
+ *
+ * store_cursor_next returns 0 with a record, or one of these errors:
+ *   E_NOTFOUND  The end of the log. A later call returns the entries that were appended since.
+ *   E_CORRUPT   The log is damaged, and `err` says where.
+ *   E_GONE      The index is below the first index of the log.
+ *   E_CONFLICT  Entries that the cursor already returned were truncated and replaced. This cannot happen up to
+ *               the committed index. */
 struct store_cursor;
 int store_cursor_open(struct store *s, uint64_t index, struct store_cursor **out,
                       struct error *err);
 int store_cursor_next(struct store_cursor *c, struct record *out, struct error *err);
-/* After E_CORRUPT: the next call goes on behind that entry. */
+/* After E_CORRUPT, makes the next call continue after the damaged entry. */
 void store_cursor_skip(struct store_cursor *c);
-/* For a long way: copies up to 8 MiB at once, which takes less time for each record. */
+/* Lets the cursor copy up to 8 MiB at a time, which is faster per record for a long scan. */
 void store_cursor_hurry(struct store_cursor *c);
-/* For committed entries whose hash chain another cursor has just checked: checks only their checksums. */
+/* Makes the cursor verify only checksums and not the hash chain. Use it for committed entries whose chain another
+ * cursor has just verified. */
 void store_cursor_trust_chain(struct store_cursor *c);
-void store_cursor_rest(struct store_cursor *c); /* frees the copy, for a cursor that will wait */
+/* Frees the cursor's buffer while the cursor is idle. The cursor keeps its position. */
+void store_cursor_rest(struct store_cursor *c);
 void store_cursor_close(struct store_cursor *c);
-/* Index of the last command entry that begins at or before this revision, else of the first one
- * after it. If the log has the revision, it is in that entry. E_NOTFOUND: no command entries. */
+/* Finds the last command entry that starts at or before `revision`, or the first command entry if there is no such
+ * entry. If the log contains the revision, it is in the entry found. Returns E_NOTFOUND if there are no command
+ * entries. */
 int store_find_revision(struct store *s, uint64_t revision, uint64_t *out_index, struct error *err);
-/* Index of the last command entry written at or before this time, also if clocks were set back.
- * E_NOTFOUND: all are younger. */
+/* Finds the last command entry that was written at or before `time_ms`, even if the clock was set back at some point.
+ * Returns E_NOTFOUND if all entries are newer. */
 int store_find_time(struct store *s, int64_t time_ms, uint64_t *out_index, struct error *err);
-/* Index of the last entry up to which all are written at or before this time; 0: none. After a clock was set, that may
- * be an earlier one than store_find_time gives. */
+/* Finds the highest index up to which all entries were written at or before `time_ms`, or 0 if there is none. If the
+ * clock was set back, the result may be lower than that of store_find_time. */
 int store_find_older(struct store *s, int64_t time_ms, uint64_t *out_index, struct error *err);
-/* Index of the last entry that has to go so that the log has about so many bytes; 0: none. */
+/* Finds the last entry that must be dropped to shrink the log to about `bytes`, or 0 if none must be dropped. */
 int store_find_bytes(struct store *s, uint64_t bytes, uint64_t *out_index, struct error *err);
 
 struct store_usage {
-    uint64_t disk_free_bytes, disk_bytes; /* disk_bytes 0: not known */
-    bool low;    /* less free than 64 MiB or a fifth of the disk, whichever is less */
-    bool scarce; /* less than a quarter of that */
+    /* The free and total size of the filesystem. disk_bytes is 0 if they are unknown. */
+    uint64_t disk_free_bytes, disk_bytes;
+    bool low;    /* The free space is below 64 MiB or a fifth of the disk, whichever is less. */
+    bool scarce; /* The free space is below a quarter of the threshold for `low`. */
     bool ballast_spent;
 };
-struct store_usage store_usage(struct store *s); /* one statvfs: cheap enough for every tick */
-/* Whether a disk of this size is `low` with so much free. */
+/* Returns the current disk usage. It makes one statvfs call, which is cheap enough for every tick. */
+struct store_usage store_usage(struct store *s);
+/* Returns whether a disk with these sizes counts as `low` in struct store_usage. */
 bool store_space_is_low(uint64_t free_bytes, uint64_t disk_bytes);
-/* False: somebody has removed or moved the directory, or the newest segment. Writes to open files succeed all the same.
- * Also false for a moment while the log is cut or replaced. */
+/* Returns false if someone has deleted or moved the directory or the newest segment, which would otherwise go unnoticed
+ * because writes to open files still succeed. It also returns false briefly while the log is being truncated or
+ * replaced. */
 bool store_is_in_place(struct store *s);
 
-/* Reads everything: checksums, chain, joints of segments, hard state, identity, keyframes. Calls
- * report for each finding (damage true) and for progress. Returns 0 or E_CORRUPT. Reads each
- * segment in a child process. */
+/* store_verify checks the whole directory: checksums, the hash chain, the boundaries between segments, the hard state,
+ * the identity and the keyframes. It reads each segment in a child process. It calls `report` for each problem (with
+ * `damage` set) and for progress messages. Returns 0 or E_CORRUPT. */
 typedef void store_report_fn(void *ctx, bool damage, const char *line);
 int store_verify(struct store *s, store_report_fn *report, void *ctx, struct error *err);
 

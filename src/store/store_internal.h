@@ -1,11 +1,10 @@
-/* What all parts of the store share: the handle, its table of segments, free space, small files.
- * Only for the store itself (and tests that damage it).
+/* Declarations that all parts of the store share: the handle, its table of segments, and helpers for free space and
+ * small files. Only the store itself, and tests that damage it, may include this header.
  *
- * One mutex guards the table of segments and the bounds of the log. It is held only for moments,
- * never across a commit, a read or a check of pages. LMDB must not open an environment twice in a
- * process (closing one handle would drop the file locks of the other), so all readers and the
- * writer share the handle in `struct segment`. Its references keep it open after the segment has
- * left the table. */
+ * One mutex guards the table of segments and the bounds of the log. It is held only briefly, never across a commit, a
+ * log read or a page check. A process must not open an LMDB environment twice, because closing one handle would drop
+ * the file locks of the other. All readers and the writer therefore share the handle in `struct segment`, whose
+ * reference count keeps it open after the segment has left the table. */
 #ifndef LOGSHIP_STORE_STORE_INTERNAL_H
 #define LOGSHIP_STORE_STORE_INTERNAL_H
 
@@ -20,25 +19,29 @@
 #include <stdatomic.h>
 #include <sys/types.h>
 
-#define STORE_DBI 1 /* LMDB's main database; our environments have no other */
+#define STORE_DBI 1 /* LMDB's main database, the only one in our environments. */
 
 struct segment {
-    uint64_t first; /* index of its first record; also its file name */
-    ino_t inode;    /* tells it from another file that took its name */
+    uint64_t first; /* The index of the segment's first record, which is also its file name. */
+    ino_t inode;    /* Distinguishes the file from a later file with the same name. */
     char *path;
-    char name[64];    /* "log/00000000000000000001.mdb", for messages */
-    MDB_env *env;     /* NULL: not open now */
-    unsigned refs;    /* readers, and the writer */
-    unsigned waiting; /* of them: until it is no longer checked or seized */
-    uint64_t used;    /* when it was last used, by store->clock */
-    /* Any address in the memory map, whose place LMDB does not expose; 0: no reader has seen one yet. */
+    char name[64]; /* The name for messages, such as "log/00000000000000000001.mdb". */
+    MDB_env *env;  /* The LMDB environment, or NULL if it is not currently open. */
+    unsigned refs; /* The number of readers and writers that hold the segment. */
+    /* How many of `refs` are waiting until the segment is no longer being checked or seized. */
+    unsigned waiting;
+    uint64_t used; /* The value of store->clock when the segment was last used. */
+    /* Some address inside the memory map, whose location LMDB does not expose, or 0 if no reader has seen one yet. */
     _Atomic uintptr_t in_map;
-    bool touched;  /* used since its pages were last unmapped */
-    bool removed;  /* no longer in the table: closed with the last reference */
-    bool checking; /* a thread checks its pages; others wait for store->pages_checked */
-    bool
-        checked; /* its pages were good, and nobody writes them: it is opened again without a look */
-    bool unchecked; /* its pages must be checked (again) before the next reader gets it */
+    bool touched; /* The segment has been used since its pages were last unmapped. */
+    /* The segment has left the table, and is freed when its last reference is released. */
+    bool removed;
+    /* A thread is checking or has seized the segment. Other threads wait for store->pages_checked. */
+    bool checking;
+    /* The pages passed their check and are no longer written, so the segment can be reopened without a full check. */
+    bool checked;
+    /* The pages must be checked (again) before the next reader gets the segment. */
+    bool unchecked;
 };
 
 struct hard_state {
@@ -47,55 +50,64 @@ struct hard_state {
 };
 
 struct store {
-    struct list link; /* of the stores that are open in this process */
+    struct list link; /* Links the stores that are open in this process. */
     char *dir, *log_dir, *keyframe_dir;
     dev_t device;
     ino_t inode;
     bool read_only, no_sync, no_fork, second_votes;
-    bool check_later;               /* the end of the log was not checked yet */
-    uint64_t good_first, good_last; /* these entries need no check */
+    bool check_later; /* The end of the log has not been checked yet (see store_check_rest). */
+    /* The range of entries that the check of the log's end can skip. */
+    uint64_t good_first, good_last;
     size_t segment_bytes, ballast_bytes;
     int lock_fd, committed_fd;
     struct hard_state hard_state;
     _Atomic uint64_t committed;
     _Atomic bool ballast_spent;
-    bool failed; /* an earlier commit failed for good; writer only */
+    bool failed; /* An earlier commit failed permanently. Only the writer uses this field. */
 
-    pthread_mutex_t evidence_lock; /* guards the next line and the file of stale-disk evidence */
-    uint64_t evidence_sequence, evidence_version; /* on disk; of the last store_stale_disk_set */
+    /* Guards evidence_sequence, evidence_version and the file of stale-disk evidence. */
+    pthread_mutex_t evidence_lock;
+    /* The sequence number in the evidence file, and the `version` that store_stale_disk_set last wrote. */
+    uint64_t evidence_sequence, evidence_version;
 
-    pthread_mutex_t names; /* held while old segments are removed, or replaced by others */
-    pthread_mutex_t lock;  /* guards the table (segments, count, clock) and bounds */
+    pthread_mutex_t names; /* Held while the files of old segments are deleted or replaced. */
+    pthread_mutex_t lock;  /* Guards `segments`, `count`, `clock` and `bounds`. */
     pthread_cond_t pages_checked;
-    struct segment **segments; /* ascending; at least one once open */
+    /* The segments in ascending order. An open store has at least one. */
+    struct segment **segments;
     size_t count;
     uint64_t clock;
     struct log_bounds bounds;
-    bool last_time_known; /* writer only, as the next line */
-    int64_t last_time_ms; /* of the last command entry (log/clock_steps.c) */
-    unsigned appends;     /* since the last look for dead LMDB readers; writer only */
+    /* Whether last_time_ms is valid. Only the writer uses these two fields. */
+    bool last_time_known;
+    int64_t last_time_ms; /* The timestamp of the last command entry (log/clock_steps.c). */
+    /* Counts appends, to check for dead LMDB readers periodically. Only the writer uses it. */
+    unsigned appends;
     struct histogram commit_times, append_times;
 };
 
-/* directory.c: the small files of a data directory. */
-bool store_is_stopped(const struct store *s); /* no process holds the lock for writing */
+/* --- directory.c --- */
+/* Returns whether no process has the directory open for writing. */
+bool store_is_stopped(const struct store *s);
 int store_replace_file(struct store *s, const char *name, const void *bytes, size_t n,
                        struct error *err);
-/* Removes all files that end in suffix: what a crash left behind. */
+/* Deletes all files in `dir` whose names end in `suffix`, to clean up after a crash. */
 int store_remove_leftovers(const char *dir, const char *suffix, struct error *err);
 
-/* Overwrites a file that has no name any more, unless another process reads it. */
+/* Overwrites an open file with zeros after it has been deleted, unless another process is still reading it. */
 void store_wipe(int fd, const char *name);
 
-/* space.c: free space on the disk, and the ballast that is given up when there is none. */
+/* Creates the ballast file if it is missing and the disk has enough free space. The ballast is reserved space that is
+ * released when the disk is full (space.c). */
 void space_ballast_fill(struct store *s);
-bool space_ballast_release(struct store *s); /* true: there was ballast to release */
-/* Makes sure that the file has room for these bytes behind its end, so that E_FULL comes from here
- * and not from LMDB. */
+/* Deletes the ballast file. Returns false if there was none to release. */
+bool space_ballast_release(struct store *s);
+/* Extends the segment's file so that `bytes` more fit after its last page. A full disk is thus reported here as E_FULL,
+ * and not later by LMDB. */
 int space_reserve(struct store *s, struct segment *seg, size_t bytes, struct error *err);
 bool space_nearly_none(const char *dir);
 
-/* How to get rid of a master whose data cannot be trusted. */
+/* The advice that error messages give for a master whose data cannot be trusted. */
 #define STORE_REPLACE_ADVICE                                                                       \
     "`logship master replace` replaces it by an empty master under a new id"
 

@@ -12,10 +12,10 @@ bool guard_members(const struct quorum *q, uint32_t rule)
     return !(q->options.guards_off & rule);
 }
 
-/* S1. libraft lets a leader commit by counting replicas of its last stored entry, even when that is
- * one of an older term, which a later leader may still replace. A new leader therefore appends a
- * barrier at once (leadership.c), and no confirmation reaches libraft before that barrier is on
- * disk: the entry that is counted is then always one of the leader's own term. */
+/* S1. libraft lets a leader commit by counting replicas of its last stored entry, even if that entry is from an older
+ * term and a later leader may still replace it. A new leader therefore appends a barrier immediately (leadership.c),
+ * and no acknowledgment reaches libraft until that barrier is on disk. The entry that is counted is then always from
+ * the leader's own term. */
 bool guard_s1_holds(struct quorum *q)
 {
     if (!guard_on(q, 1) || !is_leader(q)) return false;
@@ -25,11 +25,12 @@ bool guard_s1_holds(struct quorum *q)
     return !durable;
 }
 
-/* S2. A follower's confirmation names the last entry that it has stored, which may lie beyond what
- * this leader has checked. It is lowered to the highest entry that a message of this leader proved.
- * When none is proved that is 0: it confirms nothing, but shows the leader that the follower is
- * alive. It is also lowered to the last entry on disk: libraft's refusal of an older term's message
- * names the last entry in memory, and reads as a confirmation if that message began at index 0. */
+/* S2. A follower's acknowledgment names the last entry that it has stored, which may be beyond what this leader has
+ * checked. The index is therefore lowered to the highest entry that a message from this leader verified. If there is
+ * none, the index is 0, which acknowledges nothing but shows the leader that the follower is alive.
+ *
+ * The index is also lowered to the last entry on disk. When libraft rejects a message from an older term, it names the
+ * last entry in memory, and that rejection looks like an acknowledgment if the message started at index 0. */
 void guard_s2_clamp(struct quorum *q, struct raft_append_entries_result *result)
 {
     if (!guard_on(q, 2) || result->rejected != 0 || q->accepted.term != q->raft.current_term)
@@ -41,9 +42,8 @@ void guard_s2_clamp(struct quorum *q, struct raft_append_entries_result *result)
     mark(q, MARK_S2_clamped);
 }
 
-/* S3. The write of an old leader's entries may finish when a new leader is known already, and
- * libraft then confirms them to the new one. Entries that were proved in another term confirm
- * nothing in this one. */
+/* S3. The write of an old leader's entries may finish after a new leader is known, and libraft then acknowledges them
+ * to the new leader. Entries that were verified in another term must not be acknowledged in this one. */
 void guard_s3_other_term(struct quorum *q, struct raft_append_entries_result *result)
 {
     if (!guard_on(q, 3) || result->rejected != 0 || q->accepted.term == q->raft.current_term)
@@ -53,8 +53,8 @@ void guard_s3_other_term(struct quorum *q, struct raft_append_entries_result *re
     mark(q, MARK_S3_other_term);
 }
 
-/* S4. A follower must not campaign on entries that a crash could still take from it: libraft gets
- * no ticks while a write is on its way to the disk. */
+/* S4. A follower must not campaign with entries that it could still lose in a crash, so libraft gets no ticks while a
+ * disk write is in flight. */
 bool guard_s4_withholds_tick(struct quorum *q)
 {
     if (!guard_on(q, 4) || is_leader(q)) return false;
@@ -63,8 +63,7 @@ bool guard_s4_withholds_tick(struct quorum *q)
     return true;
 }
 
-/* S4, second half: a request for a vote names the last entry on disk, not the last one in
- * memory. */
+/* S4, second part. A vote request must name the last entry on disk, not the last one in memory. */
 void guard_s4_request_vote(struct quorum *q, struct raft_request_vote *vote)
 {
     uint64_t stored = q->raft.last_stored;
@@ -74,8 +73,8 @@ void guard_s4_request_vote(struct quorum *q, struct raft_request_vote *vote)
     mark(q, MARK_S4_vote_rewritten);
 }
 
-/* S5. One vote in each term. libraft makes an exception for leadership transfer, which is never
- * used here. */
+/* S5. A server may vote only once in each term. libraft makes an exception for leadership transfer, which Logship
+ * therefore never uses. */
 bool guard_s5_second_vote(struct quorum *q, uint64_t candidate)
 {
     uint64_t term, vote;
@@ -85,9 +84,9 @@ bool guard_s5_second_vote(struct quorum *q, uint64_t candidate)
     return true;
 }
 
-/* S9. libraft makes the only voter a leader without an election and without a new term. A learner, or a master
- * that had a vote before, may have entries of that term which this one has lost in a crash, or another leader
- * in it. A cluster that always had one master has neither. */
+/* S9. libraft makes the only voter the leader without an election and without a new term. A learner or a former voter
+ * may have entries of that term which this master lost in a crash, or may have seen another leader in that term.
+ * Neither can happen in a cluster that has always had a single master. */
 void guard_s9_new_term(struct quorum *q)
 {
     struct raft *r = &q->raft;
@@ -102,8 +101,8 @@ void guard_s9_new_term(struct quorum *q)
     mark(q, MARK_S9_new_term);
 }
 
-/* The first list may reach a learner and not this disk. The vote, which libraft leaves out for a single master, tells
- * the next start that there was one. */
+/* The first member list may reach a learner but not this master's disk. libraft stores no vote for a single master, so
+ * storing one shows the next start that such a list may exist. */
 int guard_s9_first_list(struct quorum *q, struct error *err)
 {
     struct raft *r = &q->raft;
@@ -113,9 +112,9 @@ int guard_s9_first_list(struct quorum *q, struct error *err)
     return rc;
 }
 
-/* L1. A refused pre-vote has to carry the voter's term when that is the higher one. libraft answers
- * with the candidate's own term. When the only server whose log can win has an older term, it never
- * learns the newer one, the others cannot win, and no leader is ever elected. */
+/* L1. A rejected pre-vote must carry the voter's term if that is higher, but libraft responds with the candidate's own
+ * term. If the only server whose log can win has an older term, it never learns the newer one. The others cannot win,
+ * so no leader is ever elected. */
 void guard_l1_hidden_term(struct quorum *q, struct raft_request_vote_result *result)
 {
     bool refused = result->pre_vote == raft_tribool_true && !result->vote_granted;
@@ -124,8 +123,8 @@ void guard_l1_hidden_term(struct quorum *q, struct raft_request_vote_result *res
     mark(q, MARK_L1_term_told);
 }
 
-/* S6. A message proves a follower's log only up to the message's own last entry. A commit index
- * beyond that may point at entries that the leader does not have. */
+/* S6. A message verifies the follower's log only up to the message's own last entry. A commit index beyond that could
+ * cover entries that the leader does not have. */
 void guard_s6_clamp(struct quorum *q, struct raft_append_entries *args)
 {
     uint64_t proved = args->prev_log_index + args->n_entries;
@@ -134,9 +133,8 @@ void guard_s6_clamp(struct quorum *q, struct raft_append_entries *args)
     mark(q, MARK_S6_clamped);
 }
 
-/* S7. When the follower's entry at the snapshot's last index has a newer term, libraft concludes
- * that it needs no snapshot. In truth the entries conflict: the snapshot's are committed, so the
- * follower's are not. */
+/* S7. If the follower's entry at the snapshot's last index has a newer term, libraft concludes that it needs no
+ * snapshot. In fact the entries conflict, and because the snapshot's entries are committed, the follower's are not. */
 bool guard_s7_conflict(struct quorum *q, uint64_t index, uint64_t term)
 {
     uint64_t local = libraft_term(q, index);
@@ -145,9 +143,9 @@ bool guard_s7_conflict(struct quorum *q, uint64_t index, uint64_t term)
     return true;
 }
 
-/* S8. libraft never changes the members. A configuration entry with other members is refused when
- * a peer sends it, and ends the process when libraft itself would write it. So libraft never holds,
- * and no keyframe ever carries, a configuration that could be rolled back. */
+/* S8. libraft must never change the membership. A configuration entry with different members is rejected if a peer
+ * sends it, and terminates the process if libraft itself tries to write it. libraft therefore never holds, and no
+ * keyframe ever carries, a configuration that could be rolled back. */
 static bool guard_s8_is_foreign(struct quorum *q, const struct raft_configuration *conf)
 {
     if (!guard_on(q, 8)) return false;
@@ -167,14 +165,15 @@ bool guard_s8_foreign_configuration(struct quorum *q, struct str configuration)
     struct raft_configuration conf;
     struct member_list list;
     if (configuration_read(configuration, &conf, NULL)) return true;
-    /* An entry of our own, not one of libraft, has changed the members. */
+    /* The members may differ if one of our own member list entries, not a libraft entry, changed them. */
     bool listed = q->lists_members || !configuration_read_list(configuration, &list);
     bool foreign = !listed && guard_s8_is_foreign(q, &conf);
     raft_configuration_close(&conf);
     return foreign;
 }
 
-/* Once the log lists the masters, its first entry may name others than we know. */
+/* Once member lists are in use, the log's first entry may name different masters than this one knows. No other entry
+ * may be a libraft configuration. */
 bool guard_s8_foreign_entry(struct quorum *q, uint64_t index, struct str configuration)
 {
     if (!q->lists_members) return guard_s8_foreign_configuration(q, configuration);

@@ -1,20 +1,20 @@
-/* The guards around the known defects of libraft 0.15.0, one function for each:
+/* The guards that work around the known defects of libraft 0.15.0. Each guard is named after its defect:
  *
- *   S1  a leader commits entries of an older term by counting replicas
- *   S2  a follower confirms a suffix that this leader never checked, or that is not on its disk
- *   S3  a confirmation meant for the old leader is sent to the new one
- *   S4  a candidate campaigns on entries that are not on its disk yet
- *   S5  two votes in one term
- *   S6  a follower takes a commit index beyond what the message proved
- *   S7  a follower keeps a conflicting suffix instead of a needed snapshot
- *   S8  an uncommitted configuration is taken for the committed one
- *   S9  the only voter leads again in the term of before, though others have its lost entries
- *   L1  (liveness) a refused pre-vote hides that the voter's term is higher
+ *   S1  A leader commits entries of an older term by counting replicas.
+ *   S2  A follower acknowledges entries that this leader never checked, or that are not on the follower's disk.
+ *   S3  An acknowledgment meant for the old leader is sent to the new one.
+ *   S4  A candidate campaigns with entries that are not on its disk yet.
+ *   S5  A server votes twice in one term.
+ *   S6  A follower accepts a commit index beyond the entries that the message verified.
+ *   S7  A follower keeps conflicting entries instead of installing a snapshot that it needs.
+ *   S8  An uncommitted configuration is treated as committed.
+ *   S9  The only voter leads again in its previous term, although others have entries that it lost.
+ *   L1  (Liveness.) A rejected pre-vote does not reveal that the voter's term is higher.
  *
- * and the rules for changes of the members (members/member_change.h), which are our own.
+ * The header also names the rules for membership changes (members/member_change.h), which are our own.
  *
- * quorum_options.guards_off switches single ones off: the simulation proves that it finds each
- * defect without its guard. */
+ * quorum_options.guards_off disables individual guards. The simulation uses that to prove that it detects each defect
+ * when its guard is missing. */
 #ifndef LOGSHIP_RAFT_GUARDS_GUARDS_H
 #define LOGSHIP_RAFT_GUARDS_GUARDS_H
 
@@ -31,37 +31,45 @@ struct raft_entry;
 struct raft_request_vote;
 struct raft_request_vote_result;
 
-/* True: a confirmation has to wait until this leader's barrier is on its disk. */
+/* Returns true if acknowledgments must be held back until this leader's barrier is on its disk. */
 bool guard_s1_holds(struct quorum *q);
 void guard_s2_clamp(struct quorum *q, struct raft_append_entries_result *result);
 void guard_s3_other_term(struct quorum *q, struct raft_append_entries_result *result);
 bool guard_s4_withholds_tick(struct quorum *q);
 void guard_s4_request_vote(struct quorum *q, struct raft_request_vote *vote);
-/* True: the process has to end instead of voting for this candidate. */
+/* Returns true if voting for this candidate would be a second vote in the term. The process must then exit instead. */
 bool guard_s5_second_vote(struct quorum *q, uint64_t candidate);
 void guard_s6_clamp(struct quorum *q, struct raft_append_entries *args);
-/* True: our entry at index conflicts with the snapshot's term, and libraft would keep it. */
+/* Returns true if the local entry at `index` conflicts with the snapshot's `term`, and libraft would wrongly keep
+ * it. */
 bool guard_s7_conflict(struct quorum *q, uint64_t index, uint64_t term);
-/* True: this encoded configuration is damaged, or has other members than those of the bootstrap. */
+/* Returns true if the encoded configuration is damaged, or has different members than the bootstrap configuration. */
 bool guard_s8_foreign_configuration(struct quorum *q, struct str configuration);
-/* The same for an entry of the log, and for those among some entries from this index on. */
+/* These functions apply the check of guard_s8_foreign_configuration to one configuration entry of the log, and to all
+ * configuration entries among `n` entries that start at `index`. */
 bool guard_s8_foreign_entry(struct quorum *q, uint64_t index, struct str configuration);
 bool guard_s8_foreign_change(struct quorum *q, uint64_t index, const struct raft_entry *entries,
                              unsigned n);
-/* Before libraft may make the only voter a leader: at a start, and before a tick. */
+/* Starts a new term if this master is the only voter but others may know its current term. Call it before libraft can
+ * make it the leader, which is at startup and before a tick. */
 void guard_s9_new_term(struct quorum *q);
-int guard_s9_first_list(struct quorum *q, struct error *err); /* before a change of the members */
+/* Call this before a membership change. It stores a vote that makes guard_s9_new_term take effect after a crash. */
+int guard_s9_first_list(struct quorum *q, struct error *err);
 void guard_l1_hidden_term(struct quorum *q, struct raft_request_vote_result *result);
 
-/* Bits of guards_off beside those of S1 to S8 and those of the core (master/core.h). */
+/* Further bits of guards_off, in addition to those for S1 to S8 and those of the core (master/core.h). */
 enum {
-    GUARD_MEMBERS_PENDING = 1 << 16,  /* the next change comes after the last one is applied */
-    GUARD_MEMBERS_OWN_TERM = 1 << 17, /* a leader changes nothing before its barrier is applied */
-    GUARD_MEMBERS_CATCH_UP = 1 << 18, /* no vote before the log is there */
+    /* A membership change starts only after the previous one has been applied. */
+    GUARD_MEMBERS_PENDING = 1 << 16,
+    /* A leader changes the membership only after its barrier has been applied. */
+    GUARD_MEMBERS_OWN_TERM = 1 << 17,
+    /* A new master does not vote before it has caught up with the log. */
+    GUARD_MEMBERS_CATCH_UP = 1 << 18,
     GUARD_S9 = 1 << 20,
-    GUARD_MEMBERS_CUT = 1 << 19, /* a list whose entry is cut off is not in force any more */
+    /* A member list stops being in effect when its entry is truncated. */
+    GUARD_MEMBERS_CUT = 1 << 19,
 };
-/* True: the rule holds. */
+/* Returns whether the rule is enforced, which it is unless its bit is set in guards_off. */
 bool guard_members(const struct quorum *q, uint32_t rule);
 
 #endif

@@ -1,5 +1,5 @@
-/* struct raft_io: appends to the log and truncations of it. Jobs run in order, and a job that is
- * done is durable. */
+/* The raft_io functions that append to the log and truncate it. Their disk jobs run in order, and a completed job is
+ * durable. */
 #include "raft/guards/guards.h"
 #include "raft/io/io.h"
 #include "raft/members/membership.h"
@@ -22,7 +22,8 @@ struct write {
 static struct record io_record_of(const struct raft_entry *e, uint64_t index)
 {
     struct record r = {.index = index, .term = e->term, .type = (uint8_t)e->type};
-    if (e->type == RAFT_BARRIER) return r; /* its 8 bytes are uninitialised memory */
+    /* A barrier's 8-byte payload is uninitialized memory. */
+    if (e->type == RAFT_BARRIER) return r;
     r.payload = (struct str){e->buf.base, e->buf.len};
     if (e->type == RAFT_COMMAND) {
         assert(e->buf.len >= ENTRY_HEADER);
@@ -72,7 +73,7 @@ static void io_cut(struct quorum *q, uint64_t from)
     dispatch_submit_job(q, &c->job);
 }
 
-/* Raft writes the log itself from this index on: records that a backfill has stored there go. */
+/* libraft is about to write the log from index `from` on, so any records that a backfill stored there are removed. */
 static void io_drop_backfill(struct quorum *q, uint64_t from)
 {
     if (!backfill_yield(q)) return;
@@ -88,8 +89,8 @@ static void io_append_done(struct disk_job *job, int status)
     dispatch_begin(q);
     dispatch_job_done(q);
     q->writes--;
-    /* Success, also while closing: the entries are durable, and after a failed append libraft
-     * truncates beyond the end of its log. */
+    /* Success is reported even while closing, because the entries are durable, and because after a failed append
+     * libraft would truncate beyond the end of its log. */
     RAFT_CALL(q, w->cb(w->req, 0));
     mem_free(w);
     q->hooks->retry_held(q);

@@ -1,5 +1,5 @@
-/* struct raft_io: messages to peers. io_send always succeeds, and no callback runs inside it: a
- * failure is reported at the end of an event, and libraft then goes back to probing that peer. */
+/* The raft_io functions that send messages to peers. io_send always succeeds and runs no callback. A failure is
+ * reported at the end of an event, and libraft then goes back to probing that peer. */
 #include "raft/guards/guards.h"
 #include "raft/io/io.h"
 #include "raft/members/membership.h"
@@ -8,10 +8,10 @@
 #include "raft/state/libraft.h"
 #include "raft/state/peer.h"
 
-/* An AppendEntries whose outcome libraft waits for. When libraft gets its answer before the socket
- * does (lost leadership, timeout), q is NULL and the operation only waits to be freed. */
+/* An AppendEntries message whose outcome libraft is waiting for. If libraft's request is completed before the socket
+ * write (after a loss of leadership or a timeout), `q` is NULL and the operation only waits to be freed. */
 struct send_op {
-    struct list link; /* in peer->sends */
+    struct list link; /* Links the operation into peer->sends. */
     struct quorum *q;
     struct raft_io_send *req;
     raft_io_send_cb cb;
@@ -34,7 +34,7 @@ static void io_send_written(void *arg, int status)
     dispatch_end(q);
 }
 
-/* libraft gets its request back now; the socket's answer, if it comes, is ignored. */
+/* Completes libraft's request now. The network's completion is ignored if it arrives later. */
 static void io_send_release(struct send_op *op, int status)
 {
     list_remove(&op->link);
@@ -42,8 +42,8 @@ static void io_send_release(struct send_op *op, int status)
     op->q = NULL;
 }
 
-/* On leaving leadership and at close. An old request must not hold entries of libraft's log when
- * the same index and term is appended again: libraft counts references by index and term. */
+/* Called when this master stops leading and when it closes. libraft counts references by index and term, so an old
+ * request must not still hold a log entry when the same index and term is appended again. */
 void io_cancel_sends(struct quorum *q)
 {
     for (unsigned i = 0; i < q->options.server_count; i++)
@@ -52,7 +52,7 @@ void io_cancel_sends(struct quorum *q)
     install_sources_cancel(q);
 }
 
-/* A peer may vanish without its connection breaking: then the socket never answers. */
+/* A peer may disappear without its connection breaking, in which case the write never completes. */
 void io_expire_sends(struct quorum *q)
 {
     uint64_t now = now_ms(q);
@@ -67,7 +67,7 @@ void io_expire_sends(struct quorum *q)
     }
 }
 
-/* How many of the entries to send now: libraft always hands over the whole tail of its log. */
+/* Returns how many of the entries to send now, because libraft always passes the whole tail of its log. */
 static unsigned io_send_fit(struct quorum *q, const struct peer *to,
                             const struct raft_append_entries *args)
 {
@@ -89,8 +89,9 @@ struct rewind {
     uint64_t peer, term, from, to;
 };
 
-/* libraft believes that the whole tail is on its way. Its next_index is set back to where the piece
- * ended, so that it sends the next piece when this one is confirmed: about one is in flight. */
+/* libraft assumes that the whole tail of the log was sent. Its next_index is reset to the end of the part that was
+ * actually sent, so that it sends the next part when this one is acknowledged. About one part is in flight at a
+ * time. */
 static void io_send_rewind(struct quorum *q, struct deferred *d)
 {
     struct rewind *r = container_of(d, struct rewind, deferred);
@@ -127,7 +128,7 @@ static void io_send_append(struct quorum *q, struct peer *to, struct raft_io_sen
     q->options.net->send(q->options.net, to->id, frame.data, frame.len, io_send_written, op);
 }
 
-/* Votes and results: libraft does not wait for what becomes of them. */
+/* Sends a vote request, a vote or an AppendEntries result. libraft does not wait for the outcome of these messages. */
 static void io_send_small(struct quorum *q, const struct peer *to, const struct raft_message *m)
 {
     struct wire w = {0};
@@ -153,7 +154,7 @@ static void io_send_small(struct quorum *q, const struct peer *to, const struct 
         w.voted.granted = v.vote_granted;
         w.voted.pre = v.pre_vote == raft_tribool_true;
     } else {
-        return; /* TimeoutNow: leadership is never transferred (guard S5) */
+        return; /* TimeoutNow is dropped, because leadership is never transferred (guard S5). */
     }
     peer_send(q, to, &w);
 }
@@ -163,8 +164,8 @@ int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_mess
 {
     struct quorum *q = io_quorum(io);
     struct peer *to = q->closing ? NULL : peer_find(q, m->server_id);
-    /* A reply while no leader is known has id 0. A master whose addition is not committed yet is not
-     * connected. */
+    /* The server ID is 0 for a reply while no leader is known. A master whose addition is not committed yet has no
+     * connection. */
     if (!to || !to->member) {
         libraft_complete_send(q, req, cb, RAFT_NOCONNECTION);
         return 0;

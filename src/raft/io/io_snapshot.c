@@ -1,7 +1,6 @@
-/* struct raft_io: snapshots. Taking one (trailing > 0) lets the application write a keyframe.
- * Installing one (trailing == 0) continues the log behind a keyframe that has already been
- * received: either a backfill has completed the log up to it (backfill.h), or the whole log is
- * replaced. */
+/* The raft_io functions for snapshots. To take one (trailing > 0), the application is asked to write a keyframe. To
+ * install one (trailing == 0), the log is made to continue after a keyframe that has already been received. Either a
+ * backfill has completed the log up to that keyframe (backfill.h), or the whole log is replaced. */
 #include "raft/io/io.h"
 #include "raft/members/roster.h"
 #include "raft/snapshot/backfill.h"
@@ -27,7 +26,8 @@ static void io_install_done(struct disk_job *job, int status)
     dispatch_begin(q);
     dispatch_job_done(q);
     RAFT_CALL(q, in->cb(in->req, q->closing ? RAFT_CANCELED : 0));
-    if (q->closing) raft_free(in->bufs); /* libraft forgets this array when it cancels */
+    /* libraft leaks this array when the install is canceled. */
+    if (q->closing) raft_free(in->bufs);
     q->installing = false;
     mem_free(in);
     q->hooks->retry_held(q);
@@ -53,7 +53,7 @@ static void io_reset_done(struct disk_job *job, int status)
     dispatch_end(q);
 }
 
-/* The snapshot names a keyframe that is complete in the store (install_target.c). */
+/* The snapshot refers to a keyframe that is already complete in the store (install_target.c). */
 static void io_install(struct quorum *q, struct raft_io_snapshot_put *req,
                        const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb)
 {
@@ -85,7 +85,7 @@ static void io_install(struct quorum *q, struct raft_io_snapshot_put *req,
     dispatch_submit_job(q, &in->job);
 }
 
-/* How many entries before the keyframe stay in memory, for followers that are a little behind. */
+/* Returns how many entries before the keyframe stay in memory, for followers that are slightly behind. */
 static unsigned io_trailing(struct quorum *q, uint64_t index)
 {
     uint64_t most = index > q->forget_index ? index - q->forget_index : 1;
@@ -127,8 +127,8 @@ void io_finish_keyframe(struct quorum *q, int status)
     dispatch_defer(q, &q->put_done, io_keyframe_finished);
 }
 
-/* libraft calls this right after it has applied the entry at snapshot->index: the application's
- * state is that of this index now, so the keyframe has to begin inside this call. */
+/* libraft calls this right after it has applied the entry at snapshot->index. The application's state corresponds to
+ * that index only now, so the keyframe must be started inside this call. */
 static void io_take(struct quorum *q, struct raft_io_snapshot_put *req,
                     const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb)
 {
@@ -199,8 +199,8 @@ struct raft_snapshot *io_snapshot_of(const struct keyframe_meta *meta, struct er
     return snapshot;
 }
 
-/* libraft's entries begin behind its keyframe. If that one is damaged, an older one does not help:
- * a follower that installs it lacks the entries between the two and never gets them. */
+/* libraft's entries start after its latest keyframe. If that keyframe is damaged, an older one is of no use, because a
+ * follower that installed it would lack the entries between the two and never receive them. */
 static struct raft_snapshot *io_newest_snapshot(struct quorum *q)
 {
     struct keyframe *k;

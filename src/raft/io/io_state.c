@@ -1,5 +1,5 @@
-/* struct raft_io: the state that libraft finds at its start (term, vote, log, newest keyframe), its
- * changes of term and vote, time and randomness. */
+/* The raft_io functions that load libraft's state at startup (term, vote, log and newest keyframe), store changes of
+ * term and vote, and provide time and randomness. */
 #include "raft/guards/guards.h"
 #include "raft/io/io.h"
 #include "raft/members/member_count.h"
@@ -15,8 +15,7 @@ static int io_init(struct raft_io *io, raft_id id, const char *address)
     return 0;
 }
 
-/* Term and vote are durable when this returns, or the process ends: libraft does not handle a
- * failure here. */
+/* Stores the term and vote durably or terminates the process, because libraft does not handle a failure here. */
 static void io_set_hard_state(struct quorum *q, uint64_t term, uint64_t vote)
 {
     struct error err;
@@ -44,7 +43,7 @@ static int io_set_vote(struct raft_io *io, raft_id id)
     return 0;
 }
 
-/* Writes the first entry, which is equal on every master: the configuration. */
+/* Writes the first entry, which holds the configuration and is identical on every master. */
 int io_bootstrap(struct raft_io *io, const struct raft_configuration *conf)
 {
     struct quorum *q = io_quorum(io);
@@ -64,15 +63,14 @@ int io_bootstrap(struct raft_io *io, const struct raft_configuration *conf)
     return 0;
 }
 
-/* Not supported: after the loss of a majority a cluster is restored from a keyframe. */
+/* Recovery is not supported. A cluster that has lost its majority is restored from a keyframe instead. */
 int io_recover(struct raft_io *io, const struct raft_configuration *conf)
 {
     (void)io, (void)conf;
     return RAFT_INVALID;
 }
 
-/* libraft's entries have the form of the wire: a command begins with its record's revision and
- * time. */
+/* libraft holds entries in their wire format, in which a command starts with its record's revision and time. */
 static struct raft_entry io_entry_of(const struct record *r)
 {
     bool replacement = r->type == RECORD_REPLACEMENT, members = r->type == RECORD_MEMBERS;
@@ -132,8 +130,9 @@ static int io_load_entries(struct quorum *q, uint64_t start, uint64_t last, stru
     return rc;
 }
 
-/* A cluster that was restored on other machines has another first entry than a master that joins it
- * now (snapshot/backfill.c). Only a backfill replaces that, so libraft must not append behind it. */
+/* Returns whether the masters' addresses differ from those in the snapshot. A cluster that was restored on other
+ * machines has a different first entry than a master that joins it now (snapshot/backfill.c). Only a backfill can
+ * replace that entry, so libraft must not append after it. */
 static bool io_has_moved(const struct quorum *q, const struct raft_snapshot *snapshot)
 {
     const struct raft_configuration *conf = &snapshot->configuration;
@@ -143,7 +142,7 @@ static bool io_has_moved(const struct quorum *q, const struct raft_snapshot *sna
     return false;
 }
 
-/* The configuration is that of the keyframe, or else the first entry. */
+/* Checks the number of masters against the keyframe's configuration or, without a keyframe, against the first entry. */
 static int io_check_members(const struct quorum *q, const struct raft_snapshot *snapshot,
                             const struct loading *loading, struct error *err)
 {
@@ -159,9 +158,8 @@ static int io_check_members(const struct quorum *q, const struct raft_snapshot *
     return rc;
 }
 
-/* The keyframe that this start has restored, the log behind it, and a few entries before it for
- * followers that are a little behind. keyframes_restore_at_start has checked that log and keyframe
- * fit together. */
+/* Loads the keyframe that was restored at startup, the log after it, and a few entries before it for followers that are
+ * slightly behind. keyframes_restore_at_start has already checked that the log and the keyframe match. */
 static int io_load_all(struct quorum *q, struct raft_snapshot **snapshot, uint64_t *start,
                        struct loading *loading, struct error *err)
 {
@@ -205,7 +203,7 @@ int io_load(struct raft_io *io, raft_term *term, raft_id *vote, struct raft_snap
     struct error err = {0};
     if (io_load_all(q, &snapshot, &start, &loading, &err)) {
         snprintf(io->errmsg, sizeof io->errmsg, "%.250s", err.text);
-        q->load_status = err.code; /* tells a failing disk from damaged data */
+        q->load_status = err.code; /* This distinguishes a failing disk from damaged data. */
         for (size_t i = 0; i < loading.count; i++) raft_free(loading.entries[i].buf.base);
         raft_free(loading.entries);
         if (snapshot) {
@@ -230,7 +228,7 @@ int io_load(struct raft_io *io, raft_term *term, raft_id *vote, struct raft_snap
 static int io_start(struct raft_io *io, unsigned ms, raft_io_tick_cb tick, raft_io_recv_cb recv)
 {
     struct quorum *q = io_quorum(io);
-    (void)ms; /* quorum_tick drives libraft's clock */
+    (void)ms; /* quorum_tick drives libraft's clock. */
     q->tick = tick;
     q->recv = recv;
     roster_started(q);
@@ -250,8 +248,8 @@ static int io_random(struct raft_io *io, int min, int max)
     return max <= min ? min : min + (int)(r % (uint32_t)(max - min + 1));
 }
 
-/* libraft may only be freed when all of its requests are answered: quorum_try_close waits for the
- * jobs at the disk and then calls cb. */
+/* libraft may be freed only after all of its requests have completed, so quorum_try_close waits for the disk jobs and
+ * then calls `cb`. */
 static void io_close(struct raft_io *io, raft_io_close_cb cb)
 {
     struct quorum *q = io_quorum(io);

@@ -1,19 +1,22 @@
-/* When masters with empty logs may elect a leader, and so begin a new cluster.
+/* Decides when masters with empty logs may elect a leader and thereby start a new cluster.
  *
- * A master whose data disk is not mounted finds an empty directory, as at its first start. If a
- * majority does, they would elect each other, and the cluster's data would be gone. So with
- * options.founds_when_told a blank master neither campaigns nor votes for another blank one before
- * quorum_found is called, which the application does when all masters are connected and blank. It
- * follows a leader, and votes for a candidate that has entries: the hello before has shown that it
- * lacks nothing that this candidate has seen of it (stale_disk.h). Core's thread. */
+ * A master whose data disk is not mounted finds an empty directory, just as on its first start. If that happened to a
+ * majority, they would elect each other and the cluster's data would be lost. With options.founds_when_told, an empty
+ * master therefore neither campaigns nor votes for another empty master until quorum_found is called. The application
+ * calls it when all masters are connected and empty.
+ *
+ * An empty master still follows a leader, and votes for a candidate that has entries. That is safe because their
+ * handshake has shown that it lacks nothing that the candidate has seen from it (stale_disk.h). This code runs on the
+ * core thread. */
 #ifndef LOGSHIP_RAFT_MEMBERS_FOUNDING_H
 #define LOGSHIP_RAFT_MEMBERS_FOUNDING_H
 
 #include "raft/state/quorum_state.h"
 
-/* The only entry of a blank log is the one that every first master writes itself. */
+/* A log counts as empty if it has only this entry, which every founding master writes itself. */
 enum { FIRST_ENTRY = 1 };
 
+/* Returns whether this master has an empty log and must still wait for quorum_found. */
 bool founding_waits(const struct quorum *q);
 
 #endif

@@ -1,7 +1,7 @@
 #include "raft/members/incarnations.h"
 
-/* The list may already hold this start: of a process that ended before it had counted itself, so
- * that no peer has seen it. */
+/* The list may already contain this start number, from a process that exited before it had stored its start count. No
+ * peer has seen that process, so its ID is dropped. */
 static void incarnations_drop_from(struct store_incarnations *l, uint64_t incarnation)
 {
     uint64_t over = l->incarnation >= incarnation ? l->incarnation - incarnation + 1 : 0;

@@ -24,7 +24,8 @@ static struct raft_buffer change_entry(const struct member_list *l)
     return entry;
 }
 
-/* Another change may not have come to its end: one of lists, or a replacement of the kind before them. */
+/* Returns whether an earlier change may be incomplete. That can be a member list, or a slot replacement from before the
+ * cluster used member lists. */
 static bool change_is_pending(const struct quorum *q)
 {
     const struct member_list *last = member_history_last(&q->history);
@@ -44,7 +45,8 @@ static int change_check_leader(const struct quorum *q, struct error *err)
     bool ready = guard_members(q, GUARD_MEMBERS_OWN_TERM) ? is_ready(q) : is_leader(q);
     if (q->closing || !q->started || !ready)
         return error_set(err, E_NOTLEADER, "this master does not lead");
-    if (!q->may_change_members && !q->lists_members) /* else they knew when the first list came */
+    /* If the cluster already uses member lists, all masters supported them when the first one was written. */
+    if (!q->may_change_members && !q->lists_members)
         return error_set(
             err, E_BUSY,
             "not all masters are known to run a build that can do this: start those that "
@@ -60,7 +62,8 @@ static bool change_is_connected(const struct quorum *q, const struct member_list
     return i == q->self || (p->up && p->member == l->slots[i].id && membership_is_admitted(q, p));
 }
 
-/* A majority of the new voters has to store the entry; without one, nothing could be written any more. */
+/* A majority of the new voters must store the entry. If no such majority is connected, the change would block all
+ * writes. */
 static int change_check_majority(const struct quorum *q, const struct member_list *next,
                                  struct error *err)
 {
@@ -145,12 +148,14 @@ void quorum_allow_changes(struct quorum *q, bool allowed)
 
 static void change_promoted(void *arg, int status, uint64_t index)
 {
-    (void)arg, (void)status, (void)index; /* the next tick sees whether it has to be repeated */
+    /* The next tick retries the promotion if necessary. */
+    (void)arg, (void)status, (void)index;
 }
 
-/* A round ends when the learner has what the log had at its beginning. If that took less than an election
- * timeout, hardly anything is missing, and a majority that needs the new voter will not wait for long.
- * A learner that still abstains needs a leader to get over that, which a list with its vote might never elect. */
+/* Catching up is measured in rounds. A round ends when the learner has all entries that the log had when the round
+ * started. If that took less than an election timeout, the learner lacks few entries, so a majority that needs its vote
+ * will not wait long. A learner that still abstains from voting is not promoted. It needs a leader to finish catching
+ * up, and a list that counts its vote might never elect one. */
 static bool change_has_caught_up(struct quorum *q, struct peer *p)
 {
     const struct raft_progress *progress = libraft_progress(q, p->id);
@@ -185,7 +190,7 @@ void member_change_tick(struct quorum *q)
     }
 }
 
-/* --- What others ask --- */
+/* --- Queries --- */
 
 unsigned quorum_slots(const struct quorum *q)
 {
@@ -207,7 +212,8 @@ struct quorum_seat quorum_seat(const struct quorum *q, uint64_t slot)
 
 uint64_t quorum_slot(const struct quorum *q, uint64_t id, struct str hello)
 {
-    enum { NUMBERS = 8 * sizeof(uint64_t) }; /* what a hello begins with (stale_disk.c) */
+    /* A hello starts with eight numbers (stale_disk.c). */
+    enum { NUMBERS = 8 * sizeof(uint64_t) };
     struct str members =
         hello.n > NUMBERS ? (struct str){hello.p + NUMBERS, hello.n - NUMBERS} : (struct str){0};
     struct member_list told;

@@ -2,7 +2,7 @@
 
 #include "raft/members/founding.h"
 
-enum { BOOTSTRAP_TERM = 1 }; /* of a log in which no leader has written */
+enum { BOOTSTRAP_TERM = 1 }; /* The term of a log to which no leader has written. */
 
 int member_count_check_loaded(const struct quorum *q, const struct raft_configuration *conf,
                               struct error *err)
@@ -38,16 +38,18 @@ int member_count_check(struct quorum *q, const struct stale_disk_evidence *store
                        struct error *err)
 {
     struct store *s = q->options.disk->store;
-    if (q->lists_members) return 0; /* the log says who belongs to the cluster */
+    if (q->lists_members) return 0; /* The log defines the membership. */
     uint64_t last = store_bounds(s).last_index, term, vote;
     bool same = stored->count + 1 == q->options.server_count;
     if (last == 0 || (same && last > FIRST_ENTRY)) return 0;
     struct raft_configuration conf;
-    if (member_count_read(s, &conf, NULL)) return 0; /* damage is found, and told, later */
+    /* A damaged configuration is detected and reported later in the startup. */
+    if (member_count_read(s, &conf, NULL)) return 0;
     int rc = member_count_check_loaded(q, &conf, err);
     raft_configuration_close(&conf);
     store_hard_state_get(s, &term, &vote);
     if (!rc || last > FIRST_ENTRY || term > BOOTSTRAP_TERM) return rc;
     static const struct digest beginning;
-    return store_reset(s, 0, 0, &beginning, err); /* quorum_start writes the first entry anew */
+    /* quorum_start writes the first entry again. */
+    return store_reset(s, 0, 0, &beginning, err);
 }

@@ -1,21 +1,23 @@
-/* The number of masters, which stays as it was when the cluster began.
+/* Checks that a master is started with the same number of masters as when its cluster was created.
  *
- * libraft's servers are the member slots of the first log entry (membership.h). With a longer or
- * shorter list of masters than at that time, the ids of masters would mean other slots: a healthy
- * master would look replaced. And masters that this log does not name would never get its entries.
- * So a master with another number does not start. Their addresses may change.
+ * libraft's servers are the member slots in the first log entry (membership.h). With a longer or shorter list of
+ * masters, their IDs would map to different slots, so a healthy master would appear to have been replaced. In addition,
+ * masters that the log does not name would never receive its entries. A master therefore refuses to start with a
+ * different number. The addresses may change.
  *
- * A directory that has taken part in nothing yet follows the list: somebody corrected a mistake
- * before the cluster began. Core's thread. */
+ * A directory that has never taken part in a cluster adopts the new list, because someone has corrected a mistake
+ * before the cluster was created. This code runs on the core thread. */
 #ifndef LOGSHIP_RAFT_MEMBERS_MEMBER_COUNT_H
 #define LOGSHIP_RAFT_MEMBERS_MEMBER_COUNT_H
 
 #include "raft/state/quorum_state.h"
 
-/* Before this start writes anything; `stored`: what an earlier one left. E_CONFLICT: another number. */
+/* Returns E_CONFLICT if the number of masters has changed. Call it before this start writes anything. `stored` is the
+ * evidence that the previous start saved. */
 int member_count_check(struct quorum *q, const struct stale_disk_evidence *stored,
                        struct error *err);
-/* The same for the configuration that libraft is going to use. */
+/* Returns E_CONFLICT if the configuration that libraft is about to use has a different number of masters than the
+ * options. */
 int member_count_check_loaded(const struct quorum *q, const struct raft_configuration *conf,
                               struct error *err);
 

@@ -8,13 +8,14 @@
 
 #include <endian.h>
 
-/* What a server says of one slot. */
+/* A server's view of who holds one slot. */
 struct slot_holder {
     uint64_t member;
-    uint64_t index; /* of the committed entry that gave it the slot; 0: none is known */
+    /* The index of the committed entry that assigned the slot, or 0 if none is known. */
+    uint64_t index;
 };
 
-/* The evidence lists the peers without this master, which has a field of its own. */
+/* The evidence's array of peers omits this master, which has a separate field. */
 static uint64_t *membership_entry_index(struct quorum *q, unsigned position)
 {
     if (position == q->self) return &q->stale_disk.known.slot_entry;
@@ -32,8 +33,8 @@ static void membership_save(struct quorum *q)
     if (stale_disk_save(q, &err)) trace_fatal("quorum", "cannot store the members: %s", err.text);
 }
 
-/* Earlier builds started with any number of masters, and then noted the further ones of a longer list.
- * These have replaced nobody: else an entry of the log says so. */
+/* Older versions started with any number of masters, and then recorded the extra masters of a longer list. Such a
+ * master has not replaced anyone, or else a log entry would say so. */
 static bool membership_is_leftover(const struct quorum *q, const struct stale_disk_evidence *stored,
                                    uint32_t k)
 {
@@ -87,7 +88,7 @@ bool membership_is_admitted(const struct quorum *q, const struct peer *p)
     return membership_is_founder(q, p->member) || p->admitted == p->member;
 }
 
-/* What the earlier master confirmed to this leader does not hold for its successor: libraft probes
+/* The acknowledgments that the previous master sent to this leader do not apply to its successor, so libraft must probe
  * the successor's log from the end. */
 void membership_forget_master(struct quorum *q, struct peer *p)
 {
@@ -101,7 +102,8 @@ void membership_forget_master(struct quorum *q, struct peer *p)
     p->admitted = 0;
     p->hello = (struct store_peer){0};
     p->up = false;
-    q->hooks->drop_held(q); /* some may be of the earlier master; the other peers repeat theirs */
+    /* Some held messages may be from the previous master. The other peers resend theirs. */
+    q->hooks->drop_held(q);
     mark(q, MARK_seat_lost);
     if (!p->member)
         trace_info("quorum", "member slot %llu is free", (unsigned long long)p->id);
@@ -112,13 +114,14 @@ void membership_forget_master(struct quorum *q, struct peer *p)
                    (unsigned long long)p->member);
 }
 
-/* True: this was news. */
+/* Returns true if `c` contained new information. */
 static bool membership_merge(struct quorum *q, unsigned position, struct slot_holder c)
 {
     struct peer *p = &q->peers[position];
     uint64_t *index = membership_entry_index(q, position);
     if (c.member < p->member || (c.member == p->member && (!c.index || *index))) return false;
-    if (position == q->self && c.member != q->member) return false; /* membership_check_own */
+    /* A different master in this master's own slot is handled by membership_check_own. */
+    if (position == q->self && c.member != q->member) return false;
     if (c.member != p->member) {
         p->member = c.member;
         q->stale_disk.known.peers[index - q->stale_disk.known.slot_entries] =
@@ -129,7 +132,8 @@ static bool membership_merge(struct quorum *q, unsigned position, struct slot_ho
     return true;
 }
 
-/* E_DENIED: another master is to replace this one. If that is committed, the process ends. */
+/* Returns E_DENIED if another master is about to replace this one. If the replacement is committed, the process
+ * terminates. */
 static int membership_check_own(struct quorum *q, struct slot_holder c, struct error *err)
 {
     if (c.member <= q->member) return 0;
@@ -173,7 +177,7 @@ static int membership_read(const struct quorum *q, struct str bytes, struct slot
     return 0;
 }
 
-/* May the master that said hello as `member` take part from this slot? */
+/* Decides whether the master that identified itself as `member` may take part in this slot. */
 static int membership_admit(struct quorum *q, unsigned position, uint64_t member, struct error *err)
 {
     struct peer *p = &q->peers[position];
@@ -256,7 +260,7 @@ static uint64_t membership_read_entry(const struct quorum *q, struct str payload
 void membership_before_store(struct quorum *q, const struct raft_entry *e)
 {
     unsigned position;
-    if (q->lists_members) return; /* an old entry: a list has come after it */
+    if (q->lists_members) return; /* The entry is obsolete, because a member list follows it. */
     uint64_t member = membership_read_entry(
         q, (struct str){(char *)e->buf.base + ENTRY_HEADER, REPLACEMENT_BYTES}, &position);
     if (member && membership_merge(q, position, (struct slot_holder){member, 0}))

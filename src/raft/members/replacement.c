@@ -1,4 +1,4 @@
-/* quorum_replace: the leader gives the member slot of a lost master to the next one
+/* Implements quorum_replace, with which the leader assigns the member slot of a lost master to its successor
  * (membership.h). */
 #include "raft/members/member_change.h"
 #include "raft/members/membership.h"
@@ -24,8 +24,8 @@ static unsigned replacement_count_connected(const struct quorum *q)
     return up;
 }
 
-/* The cluster would survive each replacement that is refused here. The checks let the operator know
- * before anything has changed. */
+/* These checks are not needed for safety, because the cluster would survive each replacement that they reject. They
+ * warn the operator before anything has changed. */
 static int replacement_check(struct quorum *q, uint64_t lost, const struct peer *p,
                              struct error *err)
 {
@@ -35,7 +35,8 @@ static int replacement_check(struct quorum *q, uint64_t lost, const struct peer 
         return error_set(err, E_NOTFOUND, "there is no master m%llu", (ull)lost);
     if (p->id == q->options.id)
         return error_set(err, E_CONFLICT, "m%llu is alive: it leads", (ull)lost);
-    if (lost < p->member) return 0; /* replaced before, perhaps not completely */
+    /* A master that was already replaced passes the check, because that replacement may be incomplete. */
+    if (lost < p->member) return 0;
     if (p->up && membership_is_admitted(q, p))
         return error_set(err, E_CONFLICT,
                          "m%llu is alive and connected; stop it first to replace it", (ull)lost);

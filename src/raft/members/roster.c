@@ -19,7 +19,8 @@ static void roster_save(struct quorum *q)
     buf_auto struct buf bytes = BUF_INIT;
     member_list_write(&q->members, &bytes);
     int rc = store_members_set(q->options.disk->store, (struct str){bytes.data, bytes.len}, &err);
-    if (rc && membership_is_catching_up(q)) /* without it a start would take itself for a founder */
+    /* Without the list, the next start would treat this master as a founding member. */
+    if (rc && membership_is_catching_up(q))
         trace_fatal("quorum", "cannot store the list of masters: %s", err.text);
     if (rc && !q->members_unsaved)
         trace_warn("quorum", "cannot store the list of masters yet: %s", err.text);
@@ -32,8 +33,8 @@ static void roster_reach(struct quorum *q, const struct peer *p)
     if (p->id != q->options.id && net->reach) net->reach(net, p->id, p->member, p->address);
 }
 
-/* What was seen of each master's disk is kept by position (stale_disk.h). No entries are noted for the
- * slots: a start without the list then takes the masters that were added for a leftover
+/* The evidence about each master's disk is stored by position (stale_disk.h), so it is rearranged for the new list. The
+ * slot entries are left at 0, so that a start without the list treats the added masters as leftovers
  * (membership_load). */
 static void roster_move_evidence(struct quorum *q)
 {
@@ -79,8 +80,8 @@ static void roster_save_evidence(struct quorum *q)
     if (stale_disk_save(q, &err)) trace_fatal("quorum", "cannot store the members: %s", err.text);
 }
 
-/* Masters with which the cluster began have always voted. That is stored before the list, without which a
- * start goes by the slots of the bootstrap. */
+/* Switches to member lists. The founding masters have always been allowed to vote. That fact is stored before the list
+ * is, because a start without the list uses the bootstrap slots. */
 static void roster_begin(struct quorum *q)
 {
     if (q->lists_members) return;
@@ -91,13 +92,13 @@ static void roster_begin(struct quorum *q)
     mark(q, MARK_members_listed);
 }
 
-/* Goes by this list if it is newer. */
+/* Adopts this committed list if it is newer than the current one. */
 static void roster_adopt(struct quorum *q, const struct member_list *l)
 {
     if (q->lists_members && l->index <= q->members.index) return;
     if (l->slots[q->self].id != q->member) {
         if (q->member <= l->last_id) roster_expel(q);
-        return; /* not added yet */
+        return; /* This master has not been added yet. */
     }
     roster_begin(q);
     q->members = *l;
@@ -109,7 +110,7 @@ static void roster_adopt(struct quorum *q, const struct member_list *l)
     roster_save_evidence(q);
 }
 
-/* A master that joins knows only itself, until another one says hello. */
+/* A joining master knows only itself until it receives a hello from another master. */
 static void roster_begin_alone(struct quorum *q)
 {
     struct member_seat *own = &q->members.slots[member_slot_of(q->options.id) - 1];
@@ -137,8 +138,8 @@ int roster_open(struct quorum *q, struct error *err)
     if (rc) {
         if (!q->options.server_count)
             return error_set(err, E_INVALID, "a master that joins needs its own address");
-        if (store_bounds(q->options.disk->store).last_index)
-            return 0; /* it has taken part before */
+        /* A master that has a log has taken part in the cluster before, so it does not join as a new one. */
+        if (store_bounds(q->options.disk->store).last_index) return 0;
         roster_begin_alone(q);
     } else if (member_list_read((struct str){bytes.data, bytes.len}, &q->members, err)) {
         return E_CORRUPT;
@@ -159,14 +160,15 @@ void roster_appended(struct quorum *q, uint64_t index, struct str payload)
     if (member_list_read(payload, &l, &err)) trace_fatal("quorum", "%s", err.text);
     if (store_identity_raise(q->options.disk->store, STORE_FORMAT_MEMBER_LISTS, &err))
         trace_warn("quorum", "%s", err.text);
-    if (!q->history.count) { /* what is in force again if this first list is cut off */
+    if (!q->history.count) {
+        /* Save the members that apply again if this first list is truncated. */
         roster_current(q, &before);
         before.index = before.step = 0;
         member_history_push(&q->history, &before);
     }
     l.index = index;
     member_history_push(&q->history, &l);
-    /* libraft is about to send the entry: it must not reach a master that it removes. */
+    /* libraft is about to send the entry, which must not reach a master that it removes. */
     if (is_leader(q)) roster_sync(q);
 }
 
@@ -207,7 +209,7 @@ void roster_restored(struct quorum *q, struct str configuration)
 void roster_started(struct quorum *q)
 {
     const struct member_list *l = member_history_at(&q->history, q->keyframe_index);
-    if (!q->lists_members && l && l->step) roster_adopt(q, l); /* the stored list is lost */
+    if (!q->lists_members && l && l->step) roster_adopt(q, l); /* The stored list was lost. */
     for (unsigned i = 0; q->lists_members && i < MEMBER_SLOTS; i++) roster_reach(q, &q->peers[i]);
     roster_sync(q);
     guard_s9_new_term(q);
@@ -255,7 +257,7 @@ static bool roster_is_configured(const struct raft_configuration *a,
     return same;
 }
 
-/* What a leader knows of the masters that stay is kept, and the others are probed. */
+/* The leader keeps its replication progress for the masters that remain, and probes the new ones. */
 static void roster_set_progress(struct quorum *q, const struct raft_configuration *conf,
                                 const struct member_list *l)
 {
@@ -300,7 +302,8 @@ void roster_sync(struct quorum *q)
     struct raft_configuration conf;
     roster_fill(l, &conf);
     roster_set_own_role(q, &conf);
-    r->configuration_uncommitted_index = 0; /* of the first entry, which is never cut off */
+    /* libraft can only have set this index for the first entry, which is never truncated. */
+    r->configuration_uncommitted_index = 0;
     if (roster_is_configured(&conf, &r->configuration)) {
         raft_configuration_close(&conf);
     } else {
@@ -335,8 +338,9 @@ bool roster_may_campaign(const struct quorum *q)
 
 /* --- Hellos --- */
 
-/* Without lists, a hello names the masters by pairs that begin with an id, which is never 0. */
-enum { TOLD_HEADER = 16 }; /* 0, and the sender's id */
+/* Without member lists, a hello names the masters in pairs of numbers that start with an ID, which is never 0. A
+ * leading 0 therefore marks a member list. */
+enum { TOLD_HEADER = 16 }; /* The header is a 0 followed by the sender's ID. */
 
 bool roster_is_told(struct str bytes)
 {
@@ -369,8 +373,8 @@ int roster_learn(struct quorum *q, struct str bytes, uint64_t *known_as, struct 
     return 0;
 }
 
-/* A master that has missed all changes still tells pairs, by slot: its id, and the entry that gave it the
- * slot. So do the masters of a restored cluster. */
+/* Returns the sender's ID. A master that has missed all membership changes still sends one pair for each slot, with the
+ * ID and the entry that assigned the slot. So do the masters of a restored cluster. */
 static uint64_t roster_sender(uint64_t from, struct str bytes, uint64_t *entry)
 {
     bool listed = roster_is_told(bytes);
@@ -390,8 +394,8 @@ int roster_admit(struct quorum *q, uint64_t from, struct str bytes, struct error
         p->admitted = id;
         return 0;
     }
-    if (id > q->members.last_id && q->members.index && entry > q->members.index)
-        roster_expel(q); /* the cluster was restored without this master */
+    /* An unknown master that got its slot after our newest list proves that the cluster was restored without us. */
+    if (id > q->members.last_id && q->members.index && entry > q->members.index) roster_expel(q);
     if (id > q->members.last_id || !q->members.index) {
         mark(q, MARK_seat_waits);
         return error_set(err, E_DENIED, "server %llu has not been added to the cluster yet",

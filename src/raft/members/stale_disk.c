@@ -9,9 +9,8 @@
 
 #include <endian.h>
 
-/* The quorum's part of a hello, in little-endian numbers: four that describe the sender, four with
- * what it has seen of the master that it knows in the receiver's slot, then the members
- * (membership.h). */
+/* The quorum's part of a hello consists of little-endian numbers. Four describe the sender, and four describe what it
+ * has seen of the master that it believes to hold the receiver's slot. The membership part follows (membership.h). */
 enum { SAVE_MS = 1000, HELLO_NUMBERS = 8 };
 
 static struct store_peer *stale_disk_seen(struct stale_disk_evidence *p, uint64_t id)
@@ -65,11 +64,11 @@ int stale_disk_start(struct quorum *q, struct error *err)
     store_hard_state_get(q->options.disk->store, &q->stale_disk.at_start.term, &vote);
     q->stale_disk.at_start.index = store_bounds(q->options.disk->store).last_index;
     rc = stale_disk_save(q, err);
-    if (!rc) incarnations_record(q); /* a start that could not count itself is not listed */
+    if (!rc) incarnations_record(q); /* A start whose count could not be saved is not listed. */
     return rc;
 }
 
-/* E_DENIED: `is` lacks a term or entries that were seen. */
+/* Returns E_DENIED if `is` has a lower term than `seen`, or fewer entries in the same term. */
 static int stale_disk_check_log(const struct store_peer *is, const struct store_peer *seen,
                                 struct error *err)
 {
@@ -83,7 +82,7 @@ static int stale_disk_check_log(const struct store_peer *is, const struct store_
     return 0;
 }
 
-/* E_DENIED: `is` lacks something that was seen, or is another start. */
+/* Returns E_DENIED if `is` is behind `seen`, or has a different start ID for the same start. */
 static int stale_disk_check(const struct store_peer *is, const struct store_peer *seen,
                             struct error *err)
 {
@@ -111,7 +110,7 @@ void quorum_hello_write(struct quorum *q, uint64_t to, struct buf *out)
     membership_write(q, out);
 }
 
-/* Peers count on what this copy does not have: notes that, and ends the process. */
+/* Records that this disk lacks data that peers rely on, and terminates the process. */
 static void stale_disk_die(struct quorum *q, uint64_t from, const struct error *why)
 {
     struct error err;
@@ -124,9 +123,9 @@ static void stale_disk_die(struct quorum *q, uint64_t from, const struct error *
                 (unsigned long long)q->member, (unsigned long long)from, why->text);
 }
 
-/* E_DENIED: a peer has seen more of this master than its disk holds, or a start that was not its
- * own. What was seen of earlier starts must have been on the disk when this one began: since then a
- * leader may have sent more. */
+/* Returns E_DENIED if a peer has seen more from this master than its disk holds, or has seen a start that this disk did
+ * not make. Observations of earlier starts are compared with the disk as this start found it, because a leader may have
+ * sent more since. */
 static int stale_disk_check_own(const struct quorum *q, const struct store_peer *seen,
                                 struct error *err)
 {
@@ -141,15 +140,16 @@ static int stale_disk_check_own(const struct quorum *q, const struct store_peer 
     return stale_disk_check(&now, seen, err);
 }
 
-/* The start that said hello last has checked what was seen before, and it was its own. */
+/* The process that sent the last hello has checked our earlier observations against its own disk, so its start can be
+ * accepted. */
 static void stale_disk_accept_start(const struct peer *p, struct store_peer *seen)
 {
     seen->incarnation = p->hello.incarnation;
     seen->start_id = p->hello.start_id;
 }
 
-/* The peer's numbers about itself. Its start counts as seen when it has answered our hello, or
- * speaks after we have answered its own. */
+/* Checks the numbers that the peer reports about itself. Its start counts as seen once it has responded to our hello,
+ * or has sent a frame after we responded to its hello. */
 static int stale_disk_check_peer(struct quorum *q, uint64_t from, const uint64_t f[HELLO_NUMBERS],
                                  bool answer, struct error *err)
 {
@@ -166,8 +166,8 @@ static int stale_disk_check_peer(struct quorum *q, uint64_t from, const uint64_t
     }
     struct peer *p = peer_find(q, from);
     p->hello = theirs;
-    if (answer || theirs.incarnation == seen->incarnation)
-        stale_disk_observe(q, p, theirs.term, 0); /* its last entries may yet be replaced */
+    /* The peer's last index is not recorded, because its last entries may still be replaced. */
+    if (answer || theirs.incarnation == seen->incarnation) stale_disk_observe(q, p, theirs.term, 0);
     return 0;
 }
 
@@ -189,8 +189,7 @@ int quorum_hello_check(struct quorum *q, uint64_t from, struct str bytes, bool a
                    : error_set(err, E_INVALID, "damaged hello");
     memcpy(f, bytes.p, sizeof f);
     for (size_t i = 0; i < HELLO_NUMBERS; i++) f[i] = le64toh(f[i]);
-    /* What the peer has seen is about the master that it knows in our slot, perhaps an earlier
-     * one. */
+    /* The peer's observations are about the master that it believes to hold our slot, which may be a predecessor. */
     const struct store_peer ours = {q->member, f[4], f[5], f[6], f[7]};
     struct error why;
     if (known_as == q->member && stale_disk_check_own(q, &ours, &why))
@@ -237,7 +236,7 @@ static void stale_disk_save_done(struct disk_job *job, int status)
 {
     struct saving *n = container_of(job, struct saving, job);
     struct quorum *q = n->q;
-    (void)status; /* the next save has it all */
+    (void)status; /* The next save writes all of the evidence again. */
     dispatch_begin(q);
     dispatch_job_done(q);
     q->stale_disk.saving = false;

@@ -3,9 +3,9 @@
 #include "raft/state/libraft.h"
 #include "raft/state/peer.h"
 
-/* Moves this server's next campaign close. Each waits longer by its rank among the others, so that
- * they do not split the vote. A campaign is safe at any time, and because of the pre-vote it does
- * not disturb a leader that others still hear. */
+/* Makes this server campaign soon. Each server waits longer according to its rank among the voters, so that they do not
+ * split the vote. A campaign is safe at any time, and because of the pre-vote it does not disturb a leader that the
+ * others can still hear. */
 static void election_hasten(struct quorum *q, uint64_t lost)
 {
     struct raft *r = &q->raft;
@@ -30,8 +30,8 @@ static void election_forget_leader(struct quorum *q)
     mark(q, MARK_leader_forgotten);
 }
 
-/* The connection to the leader broke: most likely it died. A server that knows no leader grants
- * pre-votes at once. If the leader is alive, its next heartbeat undoes this. */
+/* If the connection to the leader broke, the leader has most likely died. It is forgotten, because a server that knows
+ * no leader grants pre-votes immediately. If the leader is alive, its next heartbeat undoes this. */
 void election_peer_lost(struct quorum *q, uint64_t id)
 {
     if (q->raft.state != RAFT_FOLLOWER || libraft_leader(q) != id) return;
@@ -39,11 +39,10 @@ void election_peer_lost(struct quorum *q, uint64_t id)
     election_hasten(q, id);
 }
 
-/* Frames that the leader sent before it died may arrive after its connection broke, and libraft
- * then takes it for the leader again. A leader that is disconnected and a heartbeat late is
- * forgotten again. So is one that was silent for an election timeout: libraft would remember it
- * until this server's own, longer timer ends, and a new leader would have to wait for the slowest
- * timer of a majority. */
+/* Frames that the leader sent before it died may arrive after its connection broke, and libraft then treats it as the
+ * leader again. A disconnected leader is therefore forgotten again once its heartbeat is late. A leader that has been
+ * silent for an election timeout is forgotten too. libraft would remember it until this server's own, longer timer
+ * expires, so a new leader would have to wait for the slowest timer in a majority. */
 void election_tick(struct quorum *q)
 {
     const struct peer *leader = peer_find(q, libraft_leader(q));
@@ -55,18 +54,17 @@ void election_tick(struct quorum *q)
         election_forget_leader(q);
 }
 
-/* The pre-vote was won but the vote was refused: another candidate campaigns in the same term. The
- * next try is staggered by rank, so that the vote is not split again, and need not wait for
- * seconds. */
+/* If the pre-vote was won but the vote was rejected, another candidate is campaigning in the same term. The next
+ * attempt is staggered by rank, so that the vote is not split again and the attempt need not wait for seconds. */
 void election_vote_refused(struct quorum *q, uint64_t term)
 {
     if (q->raft.state != RAFT_CANDIDATE || q->raft.current_term != term) return;
     if (!q->raft.candidate_state.in_pre_vote) election_hasten(q, 0);
 }
 
-/* When a whole cluster starts, it does not wait for an election timeout: as soon as a majority is
- * connected and no leader is known, the first of them asks for votes. A vote may be lost because
- * the voter is not connected to the candidate yet; the next connection makes it ask again. */
+/* When a whole cluster starts, it does not wait for an election timeout. As soon as a majority is connected and no
+ * leader is known, the first master by rank requests votes. A vote may be lost because the voter is not connected to
+ * the candidate yet, so each new connection triggers another request. */
 void election_peer_found(struct quorum *q)
 {
     unsigned up = 1;
@@ -76,7 +74,8 @@ void election_peer_found(struct quorum *q)
     election_hasten(q, 0);
 }
 
-/* The others learn at about the same time that all are blank, and do not vote before. */
+/* The campaign waits two extra heartbeats, because the other masters learn at about the same time that all are empty,
+ * and do not vote before then. */
 void election_founds(struct quorum *q)
 {
     if (is_leader(q) || libraft_leader(q) != 0) return;

@@ -6,7 +6,7 @@
 #include "raft/state/libraft.h"
 #include "raft/state/peer.h"
 
-/* A change of leadership on its way to fsm.lead. */
+/* A change of leadership that is waiting to be reported to fsm.lead. */
 struct leadership_report {
     struct deferred deferred;
     bool leads;
@@ -19,7 +19,8 @@ static void leadership_report(struct quorum *q, struct deferred *d)
     bool leads = report->leads;
     uint64_t term = report->term;
     mem_free(report);
-    if (leads && (!is_leader(q) || q->raft.current_term != term)) return; /* it is over again */
+    /* The report is dropped if the leadership has already been lost again. */
+    if (leads && (!is_leader(q) || q->raft.current_term != term)) return;
     if (leads == q->leads && term == q->leads_term) return;
     if (!leads && !q->leads) return;
     q->leads = leads;
@@ -41,8 +42,8 @@ static void leadership_barrier_applied(struct raft_barrier *req, int status)
     if (status == 0 && !q->closing) leadership_defer_report(q, true, q->barrier_term);
 }
 
-/* Guard S1 and linearizable reads both need an entry of the leader's own term: a barrier is
- * appended before anything else can happen. */
+/* Guard S1 and linearizable reads both need an entry from the leader's own term, so a new leader appends a barrier
+ * before anything else can happen. */
 static void leadership_begin(struct quorum *q)
 {
     mark(q, MARK_became_leader);
@@ -68,7 +69,7 @@ static void leadership_end(struct quorum *q)
                (unsigned long long)q->seen_term);
 }
 
-/* Debian builds libraft without its assertions. These are the ones that protect the log. */
+/* Debian builds libraft without its assertions, so the ones that protect the log are repeated here. */
 static void leadership_check_invariants(struct quorum *q)
 {
     const struct raft *r = &q->raft;

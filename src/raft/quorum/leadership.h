@@ -1,12 +1,12 @@
-/* What follows when this server wins or loses leadership, and what becomes of the commit index. */
+/* Reacts when this server gains or loses the leadership, and records and announces the commit index. */
 #ifndef LOGSHIP_RAFT_QUORUM_LEADERSHIP_H
 #define LOGSHIP_RAFT_QUORUM_LEADERSHIP_H
 
 #include "raft/state/quorum_state.h"
 
-/* After every call into libraft: checks its invariants and handles a change of leadership. */
+/* Checks libraft's invariants and handles a change of leadership. It runs after every call into libraft. */
 void leadership_observe(struct quorum *q);
-/* After every event: notes a new commit index on the disk. */
+/* Writes the commit index to the store if it has advanced. It runs after every event. */
 void leadership_note_commit(struct quorum *q);
 
 #endif

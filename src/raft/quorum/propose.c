@@ -1,4 +1,4 @@
-/* quorum_propose: one entry of the application at a time. */
+/* Implements quorum_propose, which allows one application entry in flight at a time. */
 #include "raft/state/dispatch.h"
 #include "raft/state/proposal.h"
 

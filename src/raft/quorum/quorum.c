@@ -1,4 +1,4 @@
-/* Opening, starting and closing a quorum. */
+/* Opens, starts and closes a quorum. */
 #include "raft/io/io.h"
 #include "raft/members/membership.h"
 #include "raft/members/roster.h"
@@ -17,7 +17,8 @@
 enum {
     HEARTBEAT_MS = 100,
     ELECTION_MS = 1000,
-    INSTALL_TIMEOUT_MS = 10 * 60 * 1000, /* libraft's; install_source.c notices a stall earlier */
+    /* This is libraft's own timeout. install_source.c detects a stall earlier. */
+    INSTALL_TIMEOUT_MS = 10 * 60 * 1000,
     KEYFRAME_BYTES = 32 * 1024 * 1024,
     KEYFRAME_ENTRIES = 100000,
     WINDOW_BYTES = 4 * 1024 * 1024,
@@ -27,7 +28,7 @@ static int quorum_check(const struct quorum_options *o, bool lists_members, stru
 {
     if (o->heartbeat_ms >= o->election_ms)
         return error_set(err, E_INVALID, "heartbeat must be shorter than the election timeout");
-    if (lists_members) return 0; /* the list says who belongs to the cluster */
+    if (lists_members) return 0; /* The member list defines the membership. */
     if (o->server_count == 0 || o->server_count > MEMBERS_MAX)
         return error_set(err, E_INVALID, "%u masters; 1 to %d are possible", o->server_count,
                          MEMBERS_MAX);
@@ -38,7 +39,8 @@ static int quorum_check(const struct quorum_options *o, bool lists_members, stru
             if (strcmp(o->servers[k].address, o->servers[i].address) == 0)
                 return error_set(err, E_INVALID, "two masters with one address");
     }
-    /* membership.h. A single master can only have been restored: nobody could tell an empty one. */
+    /* An ID above the number of slots belongs to a replacement (membership.h). A single master can have such an ID only
+     * after a restore, because there is no other master that could inform an empty one. */
     bool replaces = o->id > o->server_count &&
                     (o->server_count > 1 || store_bounds(o->disk->store).last_index > 0);
     if (o->id == 0 || (o->id > o->server_count && !replaces))
@@ -66,7 +68,7 @@ static void quorum_copy_servers(struct quorum *q)
     q->options.servers = servers;
 }
 
-/* There is a peer for each slot that may ever be held. */
+/* Allocates a peer for every slot that can ever be held, including free ones. */
 static void quorum_peers(struct quorum *q)
 {
     unsigned n = q->options.server_count;
@@ -102,7 +104,7 @@ static void quorum_free(struct quorum *q)
     mem_free(q);
 }
 
-/* Frees q when every disk job is done and every request of libraft answered. */
+/* Frees `q` once all disk jobs and all of libraft's requests have completed. */
 static void quorum_try_close(struct quorum *q)
 {
     if (q->depth > 0 || q->jobs > 0 || !list_empty(&q->deferred) || !q->io_closed) return;
@@ -160,7 +162,7 @@ int quorum_open(struct quorum **out, const struct quorum_options *options, struc
     return 0;
 }
 
-/* A directory belongs to one master of one cluster, for ever. */
+/* A directory belongs permanently to one master of one cluster. */
 static int quorum_identify(struct quorum *q, struct error *err)
 {
     struct store *s = q->options.disk->store;
@@ -189,15 +191,16 @@ static int quorum_bootstrap(struct quorum *q, struct error *err)
     if (found != E_NOTFOUND && found != E_CORRUPT) return found;
     uint64_t term, vote;
     store_hard_state_get(s, &term, &vote);
-    /* It has taken part before, and its votes and entries are lost: it must not vote. A replacement
-     * that has not caught up has given none; a crash may have interrupted its first backfill. */
+    /* A master that has taken part before and lost its log has forgotten votes and entries, so it must not vote again.
+     * A replacement that has not caught up is exempt: it has never voted, and a crash may have interrupted its first
+     * backfill. */
     if (term > 1 && !membership_is_catching_up(q))
         return error_set(
             err, E_CORRUPT,
             "the log is gone, but this master has taken part up to term %llu: 'logship master "
             "replace' replaces it by an empty one under a new id",
             (unsigned long long)term);
-    if (q->lists_members) return 0; /* the first entry comes from a leader, too */
+    if (q->lists_members) return 0; /* Even the first entry comes from the leader. */
     struct raft_configuration conf;
     raft_configuration_init(&conf);
     for (unsigned i = 0; i < q->options.server_count; i++)
@@ -222,13 +225,13 @@ int quorum_start(struct quorum *q, struct error *err)
     q->depth--;
     if (rc) return error_set(err, q->load_status ? q->load_status : E_CORRUPT, "%s", q->io.errmsg);
     q->started = true;
-    /* The hint is not synced: after a power failure it may be older than the keyframe. */
+    /* The stored commit index is not synced, so after a power failure it may be older than the keyframe. */
     q->committed_hint = store_committed_get(q->options.disk->store);
     q->last_tick_ms = now_ms(q);
     q->seen_state = RAFT_FOLLOWER;
     q->seen_term = q->raft.current_term;
     dispatch_begin(q);
-    leadership_observe(q); /* a single master leads at once */
+    leadership_observe(q); /* A single master becomes the leader immediately. */
     election_peer_found(q);
     dispatch_end_call(q);
     return 0;

@@ -1,4 +1,4 @@
-/* The events of a running quorum: ticks, frames, connections coming up and going down. */
+/* Handles the events of a running quorum: ticks, incoming frames, and connections going up or down. */
 #include "raft/guards/guards.h"
 #include "raft/io/io.h"
 #include "raft/members/founding.h"
@@ -15,8 +15,8 @@
 #include "raft/state/libraft.h"
 #include "raft/state/peer.h"
 
-/* After the process was stopped for a while its timers have run out, though frames of the leader
- * may be waiting: the first tick does not count, so that these frames come first. */
+/* After the process has been paused, its timers have expired, although frames from the leader may be waiting. The first
+ * tick is skipped so that those frames are handled first. */
 static bool quorum_stalled(struct quorum *q, uint64_t now)
 {
     bool stalled = now - q->last_tick_ms > 3ull * q->options.heartbeat_ms;
@@ -25,8 +25,8 @@ static bool quorum_stalled(struct quorum *q, uint64_t now)
     return stalled;
 }
 
-/* Without its ticks a leader sends no heartbeats, and another is elected. Nothing else would
- * replace a leader whose disk is stuck: its followers still answer it. */
+/* A leader whose disk is stuck gets no ticks, so it sends no heartbeats and another master is elected. Nothing else
+ * would replace it, because its followers still respond to it. */
 static bool quorum_leads_without_disk(struct quorum *q)
 {
     struct disk *d = q->options.disk;
@@ -88,7 +88,8 @@ void quorum_peer_up(struct quorum *q, uint64_t id, bool up)
     if (!q->started) return;
     dispatch_begin(q);
     struct raft_progress *progress = libraft_progress(q, id);
-    if (up && progress) progress->last_send = 0; /* the next tick sends to it */
+    /* This makes the next tick send to the peer. */
+    if (up && progress) progress->last_send = 0;
     if (up)
         election_peer_found(q);
     else

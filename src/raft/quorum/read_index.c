@@ -1,4 +1,4 @@
-/* The rounds that find the index of linearizable reads (reads.h). */
+/* Runs the ReadIndex rounds, which determine the index that linearizable reads must wait for (reads.h). */
 #include "raft/quorum/reads.h"
 #include "raft/state/libraft.h"
 #include "raft/state/peer.h"
@@ -11,8 +11,8 @@ static void reads_confirm(struct quorum *q, uint64_t index)
     r->round.active = false;
 }
 
-/* The round failed or is too old: its reads come first in the next one. The next one waits for a
- * tick, since a server that refused will not have another answer sooner. */
+/* Abandons a round that failed or took too long, and puts its reads first in the next round. That round waits for a
+ * tick, because a server that rejected the request will not respond differently any sooner. */
 static void reads_abandon_round(struct quorum *q)
 {
     struct reads *r = &q->reads;
@@ -65,7 +65,7 @@ static void reads_ask_leader(struct quorum *q, struct read_round *round, const s
     peer_send(q, leader, &w);
 }
 
-/* Followers that asked this server were wrong about who leads. */
+/* Rejects the requests of followers that wrongly took this server for the leader. */
 static void reads_refuse_askers(struct quorum *q)
 {
     struct list refused;
@@ -81,7 +81,7 @@ void reads_begin_round(struct quorum *q)
     if (r->round.active || r->paused || list_empty(&r->waiting)) return;
     const struct peer *leader = peer_find(q, libraft_leader(q));
     if (!is_leader(q)) reads_refuse_askers(q);
-    if (!is_ready(q) && !leader) return; /* the next tick tries again */
+    if (!is_ready(q) && !leader) return; /* The next tick retries. */
     if (list_empty(&r->waiting)) return;
     r->round = (struct read_round){.active = true,
                                    .nonce = ++r->last_nonce,

@@ -1,4 +1,5 @@
-/* The lists of reads: waiting for a round, in one, or waiting for their index to be applied. */
+/* Maintains the lists of linearizable reads. A read waits for a round, is in a round, or waits for its index to be
+ * applied. */
 #include "raft/quorum/reads.h"
 
 #include "raft/state/dispatch.h"
@@ -25,7 +26,7 @@ static void reads_answer(struct quorum *q, const struct read *read, int status)
     if (to) peer_send(q, to, &w);
 }
 
-/* The read is in no list any more; it is answered and freed. */
+/* Completes and frees a read that is no longer in any of the quorum's lists. */
 static void reads_finish(struct quorum *q, struct read *read, int status)
 {
     quorum_read_fn *done = read->done;
@@ -41,7 +42,7 @@ void reads_move_all(struct list *from, struct list *to)
     while ((link = list_shift(from))) list_push(to, link);
 }
 
-/* Callbacks may change the quorum's lists, so these reads are first moved to one of their own. */
+/* Callbacks may modify the quorum's lists, so the reads are first moved to a private list. */
 void reads_finish_all(struct quorum *q, struct list *reads, int status)
 {
     struct list ending;
@@ -107,8 +108,8 @@ void quorum_read(struct quorum *q, quorum_read_fn *done, void *arg)
     read->arg = arg;
     if (q->depth == 1) {
         if (!q->in_raft) reads_begin_round(q);
-        /* A single master's round is over at once. No frame will bring an event that serves the
-         * read: an empty callback does. */
+        /* With a single voter, the round finishes immediately, and no frame will arrive to cause an event that serves
+         * the read. Deferring an empty callback causes that event. */
         if (libraft_voters(q) == 1) dispatch_defer(q, mem_new(struct deferred), reads_do_nothing);
     }
     dispatch_end_call(q);

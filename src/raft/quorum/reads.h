@@ -1,15 +1,15 @@
-/* Linearizable reads without writing to the log (ReadIndex).
+/* Linearizable reads that do not write to the log (Raft's ReadIndex).
  *
- * A read first needs an index that covers everything acknowledged before it began, and is served
- * when that index is applied here. Rounds find the index, one at a time; reads that arrive
- * meanwhile join the next round.
- *   - On the leader a round takes the commit index and pings the peers with a nonce. When a
- *     majority has answered this nonce in the leader's term, there was no newer leader when the
- *     round began.
- *   - On a follower a round asks the leader for such an index.
- * A nonce is never used twice, not for a retry either: late answers confirm nothing.
+ * A read first needs an index that covers every write acknowledged before the read started, and it is served once this
+ * master has applied that index. The index is determined in rounds, one at a time. Reads that arrive during a round
+ * join the next one.
+ *   - On the leader, a round takes the commit index and pings the peers with a nonce. If a majority responds to
+ *     that nonce in the leader's term, there was no newer leader when the round started.
+ *   - On a follower, a round requests the index from the leader.
  *
- * reads.c holds the lists of reads, read_index.c the rounds. */
+ * A nonce is never reused, not even for a retry, so a late response confirms nothing.
+ *
+ * reads.c maintains the lists of reads, and read_index.c runs the rounds. */
 #ifndef LOGSHIP_RAFT_QUORUM_READS_H
 #define LOGSHIP_RAFT_QUORUM_READS_H
 
@@ -17,24 +17,27 @@
 
 struct read {
     struct list link;
-    quorum_read_fn *done; /* NULL: a follower asks for the index */
+    /* The callback of a local read, or NULL if a follower requested the index. */
+    quorum_read_fn *done;
     void *arg;
-    uint64_t asker, asker_incarnation, asker_nonce; /* that follower's */
+    /* The slot, incarnation and nonce of the follower that requested the index. */
+    uint64_t asker, asker_incarnation, asker_nonce;
     uint64_t deadline_ms;
     uint64_t index;
 };
 
 void reads_init(struct quorum *q);
 void reads_tick(struct quorum *q);
-/* Begins a round if one is due, and ends the reads whose index is applied. True: callbacks ran,
- * which may have brought more to do. */
+/* Starts a round if one is due, and completes the reads whose index has been applied. Returns true if callbacks ran,
+ * which may have created more work. */
 bool reads_serve(struct quorum *q);
-void reads_receive(struct quorum *q, struct peer *from,
-                   const struct wire *w); /* a frame of ReadIndex */
+/* Handles a frame of the ReadIndex protocol. */
+void reads_receive(struct quorum *q, struct peer *from, const struct wire *w);
 void reads_fail_all(struct quorum *q, int status);
 
-/* Between reads.c and read_index.c. */
-struct read *reads_add(struct quorum *q); /* to those that wait for the next round */
+/* --- Shared by reads.c and read_index.c --- */
+/* Adds a new read to those that wait for the next round. */
+struct read *reads_add(struct quorum *q);
 void reads_move_all(struct list *from, struct list *to);
 void reads_move(struct list *link, struct list *to);
 void reads_finish_all(struct quorum *q, struct list *reads, int status);

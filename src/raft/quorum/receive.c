@@ -10,8 +10,8 @@
 #include "raft/snapshot/install.h"
 #include "raft/state/libraft.h"
 
-/* No working server is so many terms ahead. Terms only grow: one bogus term near the maximum would
- * leave none for the next election. */
+/* No healthy server is this many terms ahead. Terms only increase, so one bogus term near the maximum would leave none
+ * for the next election. */
 #define TERM_JUMP (1ull << 32)
 
 struct held_message {
@@ -26,7 +26,8 @@ static void receive_free(struct raft_message *m)
     raft_free(m->append_entries.entries);
 }
 
-/* What this message proves about our log, if libraft accepts it. Guards S2 and S3 rely on it. */
+/* Records how much of the local log this message verifies, if libraft is going to accept it. Guards S2 and S3 rely on
+ * this. */
 static void receive_note_accepted(struct quorum *q, const struct raft_append_entries *a)
 {
     if (a->term < q->raft.current_term || (q->installing && a->n_entries > 0)) return;
@@ -36,10 +37,9 @@ static void receive_note_accepted(struct quorum *q, const struct raft_append_ent
     if (q->accepted.match < proved) q->accepted.match = proved;
 }
 
-/* A message may reach back before the entries that are still in memory: a refusal that came late
- * made the leader probe too far. libraft then appends again what it has forgotten. Everything up to
- * the commit index is equal in every later leader's log, so the message is cut to what lies behind
- * that index. */
+/* A message may start before the entries that are still in memory, if a late rejection made the leader probe too far
+ * back. libraft would then append the compacted entries again. All entries up to the commit index are identical in
+ * every later leader's log, so the message is trimmed to the entries after that index. */
 static void receive_trim_committed(struct quorum *q, struct raft_append_entries *a)
 {
     uint64_t commit = q->raft.commit_index, prev = a->prev_log_index;
@@ -72,16 +72,16 @@ static void receive_raft(struct quorum *q, struct raft_message *m)
         receive_note_accepted(q, a);
     }
     if (m->type == RAFT_IO_APPEND_ENTRIES_RESULT && m->append_entries_result.rejected) {
-        /* Otherwise libraft waits for the next tick before it probes further back. */
+        /* Without this, libraft would wait for the next tick before it probes further back. */
         struct raft_progress *p = libraft_progress(q, m->server_id);
         if (p) p->last_send = 0;
     }
     RAFT_CALL(q, q->recv(&q->io, m));
 }
 
-/* Entries wait while a truncation is on its way to the disk: libraft tells writes apart by index
- * and term only, so an entry must not be appended again before the write of its first copy is done.
- * Results wait for the barrier (guard S1). */
+/* Entries wait while a truncation is in flight. libraft identifies writes only by index and term, so an entry must not
+ * be appended again before the write of its first copy has completed. AppendEntries results wait for the barrier (guard
+ * S1). */
 static bool receive_must_wait(struct quorum *q, const struct raft_message *m)
 {
     if (m->type == RAFT_IO_APPEND_ENTRIES) return m->append_entries.n_entries > 0 && q->cuts > 0;
@@ -107,7 +107,7 @@ static void receive_hold(struct quorum *q, struct raft_message *m)
 static void receive_dispatch(struct quorum *q, struct raft_message *m)
 {
     bool entries = m->type == RAFT_IO_APPEND_ENTRIES && m->append_entries.n_entries > 0;
-    if (q->installing && entries) { /* libraft would drop them too */
+    if (q->installing && entries) { /* libraft would drop these entries too. */
         receive_free(m);
         return;
     }
@@ -166,8 +166,8 @@ static void receive_append(struct quorum *q, struct peer *from, const struct wir
     receive_dispatch(q, &m);
 }
 
-/* What a confirmation, a vote or a request for one shows of its sender's disk. The term of a
- * pre-vote is not stored there. */
+/* Records what an acknowledgment, a vote or a vote request reveals about the sender's disk. Pre-votes are skipped,
+ * because their term is not stored on that disk. */
 static void receive_observe_disk(struct quorum *q, const struct peer *from, const struct wire *w)
 {
     bool pre = (w->type == WIRE_VOTE && w->vote.pre) || (w->type == WIRE_VOTED && w->voted.pre);

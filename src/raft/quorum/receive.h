@@ -1,12 +1,12 @@
-/* Frames from peers: checked, held back while a guard or the disk requires it, then given to
- * libraft or to our own parts. */
+/* Handles frames from peers. Each frame is validated, held back while a guard or the disk requires it, and then passed
+ * to libraft or to our own code. */
 #ifndef LOGSHIP_RAFT_QUORUM_RECEIVE_H
 #define LOGSHIP_RAFT_QUORUM_RECEIVE_H
 
 #include "raft/state/quorum_state.h"
 
 void receive_frame(struct quorum *q, struct peer *from, struct str frame);
-/* Gives libraft the messages that need not wait any more. */
+/* Passes the held messages that no longer need to wait to libraft. */
 void receive_retry_held(struct quorum *q);
 void receive_drop_held(struct quorum *q);
 

@@ -4,7 +4,8 @@
 #include "raft/state/libraft.h"
 
 enum {
-    OTHERS_TRY_ELECTIONS = 5, /* election timeouts that the others have to elect one of them */
+    /* The other masters get this many election timeouts to elect one of them. */
+    OTHERS_TRY_ELECTIONS = 5,
     RETRY_MS = 60 * 1000,
 };
 
@@ -23,8 +24,8 @@ static bool stand_back_others_make_a_majority(const struct quorum *q)
     return up > 0 && up + 1 > libraft_voters(q) / 2;
 }
 
-/* Steps down as for any message of a higher term: terms may grow at any time. libraft offers no
- * other safe way (a transfer of leadership breaks guard S5). */
+/* Makes libraft step down by passing it a fake message with a higher term, which is safe because terms may increase at
+ * any time. libraft offers no other safe way, because a leadership transfer violates guard S5. */
 static void stand_back_resign(struct quorum *q)
 {
     const struct peer *from = &q->peers[(q->self + 1) % q->options.server_count];

@@ -1,12 +1,12 @@
-/* A master that should not lead (quorum_stand_back): it resigns, and does not campaign. If it may
- * lead when no other can, and nobody else is elected, because the others lack entries that only this
- * master has, it leads after all, and tries again a minute later. */
+/* Keeps a master that should not lead (quorum_stand_back) from doing so: it steps down and does not campaign. With
+ * STAND_BACK_IF_POSSIBLE, it leads after all if no other master is elected, which happens when the others lack entries
+ * that only this master has. It then tries to step down again a minute later. */
 #ifndef LOGSHIP_RAFT_QUORUM_STAND_BACK_H
 #define LOGSHIP_RAFT_QUORUM_STAND_BACK_H
 
 #include "raft/state/quorum_state.h"
 
-/* Call before each tick of libraft. True: skip the tick, so that no election is started. */
+/* Call this before each libraft tick. Returns true if the tick must be skipped, so that no election starts. */
 bool stand_back_withholds_tick(struct quorum *q);
 
 #endif

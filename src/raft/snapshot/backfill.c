@@ -53,7 +53,7 @@ bool backfill_ask(struct quorum *q, struct backfill *b, const struct peer *to, u
     return true;
 }
 
-/* Asks next in the middle between an index where the logs agree and one where they differ. */
+/* Directs the next request at the midpoint between an index where the logs agree and one where they differ. */
 static enum backfill_next backfill_search(struct quorum *q, struct backfill *b)
 {
     b->asked = false;
@@ -63,8 +63,9 @@ static enum backfill_next backfill_search(struct quorum *q, struct backfill *b)
     return BACKFILL_ASK;
 }
 
-/* Its only entry is the one that this master began with: the addresses of the masters. In a cluster
- * that was restored on other machines, the first entry has the earlier addresses. */
+/* Returns whether the log has only the entry that this master wrote at bootstrap, which holds the masters' addresses.
+ * It may differ from the leader's, because a cluster that was restored on other machines has the old addresses in its
+ * first entry. */
 static bool backfill_is_blank(const struct quorum *q)
 {
     return membership_is_catching_up(q) && store_bounds(q->options.disk->store).last_index == 1;
@@ -87,8 +88,8 @@ static enum backfill_next backfill_differs(struct quorum *q, struct backfill *b)
     return backfill_search(q, b);
 }
 
-/* May the entries behind `after` be cut off? Only if they were never committed, or were fetched and
- * are not libraft's. */
+/* The entries after `after` may be truncated only if they were never committed, or if they were fetched and libraft
+ * does not know them. */
 static bool backfill_may_cut(struct quorum *q, const struct backfill *b)
 {
     uint64_t fetched = 0;
@@ -102,7 +103,7 @@ static bool backfill_is_foreign(struct quorum *q, const struct record *r)
     return r->type == RAFT_CHANGE && guard_s8_foreign_entry(q, r->index, r->payload);
 }
 
-/* Copies the records out of the frame. False: they are not what was asked for. */
+/* Copies the records out of the frame. Returns false if they do not match the request. */
 static bool backfill_read(struct quorum *q, struct backfill *b, const struct wire *w)
 {
     buf_clear(&b->frame);
@@ -129,12 +130,12 @@ static enum backfill_next backfill_follows(struct quorum *q, struct backfill *b,
         mark(q, MARK_backfill_done);
         return BACKFILL_DONE;
     }
-    if (b->count == 0 && b->after < b->last) { /* an old answer that was repeated */
+    if (b->count == 0 && b->after < b->last) { /* This is a duplicate of an old response. */
         b->asked = true;
         return BACKFILL_WAIT;
     }
     b->raft_last = b->after < q->log_last ? b->after : q->log_last;
-    if (!b->raft_last) b->raft_last = 1; /* every start gives libraft a first entry */
+    if (!b->raft_last) b->raft_last = 1; /* libraft always needs a first entry at startup. */
     q->ahead = true;
     mark(q, MARK_backfill_stored);
     return BACKFILL_STORE;
@@ -157,8 +158,8 @@ enum backfill_next backfill_take(struct quorum *q, struct backfill *b, const str
     return backfill_search(q, b);
 }
 
-/* First cuts off what conflicts, then notes where libraft's part ends, then appends the records:
- * whatever interrupts this, a start finds a log that libraft may have up to the noted index. */
+/* Truncates conflicting entries, records where libraft's part of the log ends, and then appends the records. With this
+ * order, a start after any interruption finds a log that is safe to give to libraft up to the recorded index. */
 int backfill_store(struct backfill *b, struct store *s, struct error *err)
 {
     static const struct digest beginning;
@@ -176,7 +177,7 @@ int backfill_store(struct backfill *b, struct store *s, struct error *err)
 
 void backfill_stored(struct backfill *b)
 {
-    if (!b->placed) return; /* restarted meanwhile */
+    if (!b->placed) return; /* The backfill was restarted in the meantime. */
     b->after += b->count;
     b->low = b->after;
 }
@@ -225,8 +226,8 @@ void backfill_end(struct quorum *q)
     dispatch_submit_job(q, &e->job);
 }
 
-/* When the note cannot be read libraft gets all of the log. That costs only memory: the records
- * behind the noted index are committed. */
+/* If the file `backfill` is damaged, libraft gets the whole log. That only costs memory, because the records after the
+ * recorded index are committed. */
 int backfill_at_start(struct quorum *q, uint64_t keyframe_index, uint64_t *out_last,
                       struct error *err)
 {

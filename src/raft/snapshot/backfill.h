@@ -1,77 +1,82 @@
-/* The history before a keyframe. A follower that is so far behind that it gets a keyframe first
- * completes its log from the leader's, up to the keyframe's index, so that it too can show every
- * revision.
+/* A backfill copies the history before a keyframe. A follower that is so far behind that it needs a keyframe first
+ * completes its log from the leader's, up to the keyframe's index, so that it too can serve every revision.
  *
- *   follower: FETCH (stream, after, last, limit, chain)   chain: of its own log at index `after`
+ *   follower: FETCH (stream, after, last, limit, chain)   `chain` is the follower's hash chain at index `after`.
  *   leader:   RECORDS (stream, after, verdict, records)
- *               FOLLOW: the leader's log has the same chain there; the records after it
- *               DIFFER: it has another chain there, or no entry
- *               GONE:   the leader no longer has these records
+ *               FOLLOW  The leader has the same chain value there, and sends the records that follow.
+ *               DIFFER  The leader has a different chain value there, or no entry.
+ *               GONE    The leader no longer has these records.
  *
- * The chain of each question proves every record that was taken before. After DIFFER the follower
- * searches, by halves and above what is committed, for the last entry that both logs have. What
- * lies behind it in its own log was never committed, since the leader has committed other entries
- * up to `last`. If this search asks about an entry that the leader has already dropped, the leader
- * answers FOLLOW, so that the search continues among later entries.
- * After GONE the keyframe replaces the follower's log, without a backfill. A leader that has
- * dropped its oldest entries first sends its base keyframe in this way, and the backfill begins there.
+ * The chain value in each request verifies all records that were fetched before. After DIFFER, the follower runs a
+ * binary search above its commit index for the last entry that both logs share. Its own entries after that one were
+ * never committed, because the leader has committed different entries up to `last`. If the search asks about an entry
+ * that the leader has already dropped, the leader responds with FOLLOW, so that the search continues among later
+ * entries.
  *
- * libraft does not know of this. Its log ends where it ended (quorum.log_last), and the log on disk
- * goes on behind it (quorum.ahead). store_backfill_begin remembers the place over a restart, so
- * that a long history is never loaded into memory. The fetched records are committed, and nothing
- * was confirmed for them, so they may be dropped at any moment: the first append or truncation of
- * libraft does that (backfill_yield). Installing the keyframe makes them part of libraft's log.
+ * After GONE, the keyframe replaces the follower's log without a backfill. A leader that has dropped its oldest entries
+ * first sends its base keyframe in this way, and the backfill then starts from there.
  *
- * Core's thread, but for backfill_store. */
+ * libraft is unaware of the backfill. Its log still ends at quorum.log_last, while the log on disk continues beyond
+ * that (quorum.ahead). store_backfill_begin preserves that position across a restart, so that a long history is never
+ * loaded into memory. The fetched records are committed and have not been acknowledged, so they may be discarded at any
+ * time, which libraft's next append or truncation does (backfill_yield). Installing the keyframe makes them part of
+ * libraft's log.
+ *
+ * All functions run on the core thread, except for backfill_store and backfill_run_end. */
 #ifndef LOGSHIP_RAFT_SNAPSHOT_BACKFILL_H
 #define LOGSHIP_RAFT_SNAPSHOT_BACKFILL_H
 
 #include "raft/state/quorum_state.h"
 
 struct backfill {
-    uint64_t last, last_term; /* the keyframe's */
-    uint64_t after;           /* of the question that is open, or comes next */
-    uint64_t low, high; /* the search: the logs agree at low, and differ at high (0: no search) */
-    bool placed;        /* after and low are set */
-    bool asked;         /* an answer is awaited */
-    bool conflict;      /* the logs differed somewhere: the end of this one may be cut off */
-    /* for the job at the disk */
+    uint64_t last, last_term; /* The index and term of the keyframe's last entry. */
+    uint64_t after; /* The index after which the pending or next request asks for records. */
+    /* The bounds of the search. The logs agree at `low` and differ at `high`, which is 0 if no search is running. */
+    uint64_t low, high;
+    bool placed; /* `after` and `low` have been initialized. */
+    bool asked;  /* A request is waiting for its response. */
+    /* The logs were found to differ, so the tail of the local log may be truncated. */
+    bool conflict;
+    /* The remaining fields are the input of the disk job, backfill_store. */
     struct buf frame;
     struct record *records;
     size_t count;
-    uint64_t raft_last; /* where libraft's part ends */
+    uint64_t raft_last; /* The last index of the part of the log that libraft knows. */
 };
 
 enum backfill_next {
     BACKFILL_WAIT,
     BACKFILL_ASK,
-    BACKFILL_STORE, /* backfill_store at the disk, then backfill_stored */
+    BACKFILL_STORE, /* Run backfill_store as a disk job, and then call backfill_stored. */
     BACKFILL_DONE,
     BACKFILL_WITHOUT,
     BACKFILL_REFUSED,
 };
 
-void backfill_restart(struct backfill *b); /* the log was written to: looks again where it ends */
+/* Makes the backfill determine the end of the log again, after the log was written to. */
+void backfill_restart(struct backfill *b);
 void backfill_free(struct backfill *b);
-/* Sends the next question. False: not now. The log must not be changing, and the term of every
- * record has to be stored before the record. */
+/* Sends the next request. Returns false if that is not possible yet, because the log must not be changing, and because
+ * the term of every record must be stored before the record. */
 bool backfill_ask(struct quorum *q, struct backfill *b, const struct peer *to, uint64_t stream);
 enum backfill_next backfill_take(struct quorum *q, struct backfill *b, const struct wire *w);
-int backfill_store(struct backfill *b, struct store *s, struct error *err); /* disk's thread */
+/* Writes the fetched records to the log. It runs on the disk's thread. */
+int backfill_store(struct backfill *b, struct store *s, struct error *err);
 void backfill_stored(struct backfill *b);
 
-/* libraft is about to write the log itself. True: fetched records lie where it writes; the caller
- * cuts them off the log and then calls backfill_end. */
+/* Called before libraft writes the log. Returns true if fetched records are in the way, in which case the caller
+ * truncates them and then calls backfill_end. */
 bool backfill_yield(struct quorum *q);
-/* Notes in the store that all of the log is libraft's: by a job of its own, or as the call of
- * one. */
+/* backfill_end submits a disk job that records in the store that libraft knows the whole log. backfill_run_end is the
+ * `call` function of that job, and other jobs may use it too. */
 void backfill_end(struct quorum *q);
 int backfill_run_end(struct disk_job *job, struct store *s);
-/* The last record that a start gives to libraft. keyframe_index: of the restored keyframe, or 0. */
+/* Determines the last record that libraft gets at startup. keyframe_index is the index of the restored keyframe, or
+ * 0. */
 int backfill_at_start(struct quorum *q, uint64_t keyframe_index, uint64_t *out_last,
                       struct error *err);
 
-/* The leader's side (backfill_source.c): answers a question. */
+/* Responds to a FETCH request on the leader (backfill_source.c). */
 void backfill_receive_fetch(struct quorum *q, struct peer *from, const struct wire *w);
 
 #endif

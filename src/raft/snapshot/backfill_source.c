@@ -1,13 +1,12 @@
-/* The leader's side of a backfill: answers each question from the log on disk, by a job of its own.
- * One question of each peer at a time; nothing is remembered between two of them. */
+/* The leader's side of a backfill (backfill.h). Each FETCH request is served from the log on disk by a separate disk
+ * job. The leader handles one request per peer at a time, and requests are independent of each other. */
 #include "raft/snapshot/backfill.h"
 #include "raft/snapshot/install.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
 
-/* After so many failed reads in a row the answer is GONE, and the follower goes on without the
- * history. It repeats its question twice in an election timeout, and gives up after ten
- * (install_target.c). */
+/* After this many consecutive read failures, the response is GONE and the follower continues without the history. The
+ * follower repeats its request twice per election timeout, and gives up after ten timeouts (install_target.c). */
 enum { READ_FAILURES_MAX = 8 };
 
 struct fetch {
@@ -44,17 +43,17 @@ static bool fetch_is_dropped(const struct fetch *f, struct store *s)
     return f->after + 1 < store_bounds(s).first_index;
 }
 
-/* A question without a limit belongs to the follower's search for the last entry that both logs
- * have. If it names a dropped entry, the logs may still agree at a later one, and after GONE the
- * follower would give up a log that can be completed. FOLLOW sends the search to later entries. That
- * proves nothing, and need not: the chain is compared when the follower asks for records. */
+/* A request with limit 0 is part of the follower's search for the last entry that both logs share. If it names a
+ * dropped entry, the logs may still agree at a later one, and GONE would make the follower discard a log that can be
+ * completed. FOLLOW directs the search to later entries instead. That response verifies nothing, and does not need to,
+ * because the chain is compared when the follower requests records. */
 static bool fetch_searches_too_early(const struct fetch *f, struct store *s)
 {
     return f->limit == 0 && fetch_is_dropped(f, s);
 }
 
-/* Damaged records are reported as GONE. A read error of the disk (E_IO) may pass: there is no
- * answer, and the follower asks again. */
+/* Damaged records are reported as GONE. A disk read error (E_IO) may be transient, so no response is sent and the
+ * follower retries. */
 static int fetch_read(struct disk_job *job, struct store *s)
 {
     struct fetch *f = container_of(job, struct fetch, job);

@@ -1,15 +1,15 @@
-/* The follower's side, first and last step: looks at an offer, and gives libraft its
- * InstallSnapshot.
+/* The first and last steps of a keyframe transfer on the follower: examining the leader's offer, and passing
+ * InstallSnapshot to libraft.
  *
- * libraft gets it only when log and keyframe are complete here and nothing else is on its way to
- * the disk. libraft is then "installing" for no longer than one reset of the log and one restore.
- * The defects of libraft that need a long install are not reached. */
+ * libraft gets that message only when the log and the keyframe are complete on this master and no other disk write is
+ * in flight. It is then in the "installing" state for no longer than one log reset and one restore, which avoids the
+ * libraft defects that only a long install triggers. */
 #include "raft/guards/guards.h"
 #include "raft/members/membership.h"
 #include "raft/snapshot/install_internal.h"
 #include "raft/state/libraft.h"
 
-/* InstallSnapshot as libraft expects it. libraft frees what is in it. */
+/* Builds the InstallSnapshot message and passes it to libraft, which frees its contents. */
 static void install_deliver(struct quorum *q, struct peer *from, const struct keyframe_target *t)
 {
     struct raft_message m = {
@@ -27,8 +27,8 @@ static void install_deliver(struct quorum *q, struct peer *from, const struct ke
         if (q->accepted.term != t->term) q->accepted = (struct accepted){.term = t->term};
         if (q->accepted.match < t->index) q->accepted.match = t->index;
     }
-    /* Guard S7: libraft keeps its log when its entry there has a newer term. During the call the
-     * snapshot therefore claims a term that is newer still. */
+    /* Guard S7. libraft keeps its log if its own entry at that index has a newer term, so for the duration of the call
+     * the snapshot claims an even newer term. */
     if (conflict) s->last_term = libraft_term(q, t->index) + 1;
     mark(q, MARK_install_delivered);
     q->stale_disk.stored_before_install = q->raft.last_stored;
@@ -48,15 +48,16 @@ void install_try_deliver(struct quorum *q)
                 q->raft.snapshot.pending.term != 0;
     if (busy || q->in_raft) return;
     q->target = NULL;
+    /* The keyframe is discarded if this server has become the leader in the meantime. */
     if (is_leader(q) && t->term <= q->raft.current_term)
-        mark(q, MARK_install_refused); /* this server leads now */
+        mark(q, MARK_install_refused);
     else
         install_deliver(q, t->from, t);
     install_target_free(t);
 }
 
-/* True: the log has the keyframe's entry already. An offer is repeated when the confirmation was
- * lost; libraft then confirms again. */
+/* Returns whether the log already has the keyframe's last entry. That happens when an offer is repeated because the
+ * acknowledgment was lost, and libraft then acknowledges it again. */
 static bool install_has_entry(struct quorum *q, const struct wire *w)
 {
     return q->raft.log.snapshot.last_index >= w->offer.index ||
@@ -103,7 +104,7 @@ void install_receive_offer(struct quorum *q, struct peer *from, const struct wir
         return;
     }
     install_target_abandon(q);
-    if (q->installing) return; /* the leader repeats its offer */
+    if (q->installing) return; /* The leader will repeat its offer. */
     t = install_target_new(q, from, w);
     q->target = t;
     if (install_has_entry(q, w)) {

@@ -1,4 +1,4 @@
-/* The state of a keyframe that this follower is receiving (install_target.c, install_deliver.c). */
+/* The state of a keyframe that this follower is receiving, shared by install_target.c and install_deliver.c. */
 #ifndef LOGSHIP_RAFT_SNAPSHOT_INSTALL_INTERNAL_H
 #define LOGSHIP_RAFT_SNAPSHOT_INSTALL_INTERNAL_H
 
@@ -6,10 +6,10 @@
 #include "raft/snapshot/install.h"
 
 enum target_state {
-    TARGET_WORKING,  /* a job is at the disk */
-    TARGET_FETCHING, /* asks for records before the keyframe */
-    TARGET_PULLING,  /* asks for a chunk of the keyframe */
-    TARGET_READY,    /* waits until libraft can take it */
+    TARGET_WORKING,  /* A disk job is running. */
+    TARGET_FETCHING, /* The follower is requesting the log records before the keyframe. */
+    TARGET_PULLING,  /* The follower is requesting a chunk of the keyframe. */
+    TARGET_READY,    /* The keyframe is waiting until libraft can install it. */
 };
 enum target_step { STEP_STORE, STEP_OPEN, STEP_WRITE, STEP_FINISH };
 
@@ -17,18 +17,19 @@ struct keyframe_target {
     struct quorum *q;
     struct peer *from;
     enum target_state state;
-    enum target_step step; /* of the job at the disk, while TARGET_WORKING */
-    bool closed;           /* freed when that job is done */
-    bool log_done;         /* the log is complete up to the keyframe, or never will be */
-    bool log_settled; /* no more records are asked for: the log has the keyframe's entry already,
-                              or the leader has no records for it */
-    bool received;    /* the keyframe is complete in the store */
+    enum target_step step; /* What the disk job does, while the state is TARGET_WORKING. */
+    bool closed;   /* The transfer was abandoned, and is freed when its disk job completes. */
+    bool log_done; /* The log is complete up to the keyframe, or cannot be completed. */
+    /* No more records will be requested, because the log already has the keyframe's last entry or the leader cannot
+     * supply the records. */
+    bool log_settled;
+    bool received; /* The keyframe is complete in the store. */
     uint64_t term, stream, revision, index, index_term, size, conf_index;
-    char *conf; /* as on the wire */
+    char *conf; /* The keyframe's configuration, in its wire encoding. */
     size_t conf_n;
-    uint64_t offset;    /* pulled so far */
-    uint64_t heard_ms;  /* last frame of the leader */
-    uint64_t pulled_ms; /* last question to the leader */
+    uint64_t offset;    /* The number of bytes received so far. */
+    uint64_t heard_ms;  /* When the last frame from the leader arrived. */
+    uint64_t pulled_ms; /* When the last request was sent to the leader. */
     struct backfill backfill;
     struct keyframe_incoming *in;
     struct disk_job job;
@@ -38,9 +39,9 @@ struct keyframe_target {
 };
 
 void install_target_free(struct keyframe_target *t);
-/* Goes on with the next step: a question to the leader, a job at the disk, or the delivery. */
+/* Starts the next step, which is a request to the leader, a disk job, or the delivery to libraft. */
 void install_target_next(struct quorum *q, struct keyframe_target *t);
-/* Asks the leader for what comes next; repeats the question when the answer was lost. */
+/* Requests the next records or chunk from the leader. It also repeats a request whose response was lost. */
 void install_target_ask(struct quorum *q, struct keyframe_target *t);
 
 #endif

@@ -1,9 +1,9 @@
-/* The leader's side of a keyframe on its way to a follower: offers it, then answers each pull with
- * a chunk. One stream for each peer.
+/* The leader's side of a keyframe transfer. It offers the keyframe to a follower and then responds to each pull with a
+ * chunk. There is one stream for each peer.
  *
- * libraft's send request succeeds when the follower has confirmed (its progress leaves the snapshot
- * state). It fails when the follower goes quiet: libraft then tries again at once, instead of after
- * its own timeout of minutes. */
+ * libraft's send request succeeds when the follower has acknowledged the keyframe, which is when its progress leaves
+ * the snapshot state. It fails when the follower stops responding, so that libraft retries immediately and not after
+ * its own timeout of several minutes. */
 #include "raft/members/membership.h"
 #include "raft/snapshot/install.h"
 #include "raft/state/dispatch.h"
@@ -17,14 +17,15 @@ struct keyframe_source {
     raft_io_send_cb cb;
     struct keyframe *k;
     uint64_t stream, revision, size;
-    uint64_t term,
-        wanted; /* of libraft's request; it wants another revision while the base is sent */
+    /* The term and revision of libraft's request. `wanted` differs from `revision` while the base keyframe is being
+     * sent. */
+    uint64_t term, wanted;
     uint64_t active_ms;
-    /* The log began behind it when it was opened. If not, a drop may since have replaced it by a base keyframe of the
-     * same revision, which has more. */
+    /* The keyframe was the log's base keyframe when it was opened. If it was not, dropping history may since have
+     * replaced it with a base keyframe of the same revision, which holds more data. */
     bool is_base;
-    bool closed;  /* freed when the job is back */
-    bool reading; /* job is at the disk */
+    bool closed;  /* The stream has ended, and is freed when its disk job completes. */
+    bool reading; /* `job` has been submitted to the disk. */
     struct disk_job job;
     uint64_t offset;
     size_t n;
@@ -101,8 +102,8 @@ static int install_source_open(struct quorum *q, struct peer *to, uint64_t revis
     return rc;
 }
 
-/* libraft sends its InstallSnapshot again when a heartbeat is refused at the snapshot's index. The
- * stream that is going on takes over the new request, and the old request succeeds. */
+/* libraft resends InstallSnapshot when a heartbeat is rejected at the snapshot's index. The running stream then takes
+ * over the new request, and the old request succeeds. */
 static bool install_source_take_over(struct quorum *q, struct peer *to, uint64_t revision,
                                      struct raft_io_send *req, raft_io_send_cb cb)
 {
@@ -156,7 +157,9 @@ int install_source_go_back(struct quorum *q, struct peer *to)
     if (is_sent || !progress || progress->match_index >= base.index) return E_NOTFOUND;
     struct keyframe_source *s;
     rc = install_source_open(q, to, base.revision, &s);
-    if (rc == E_NOTFOUND) return E_IO; /* a drop has just replaced this base by a later one */
+    /* A missing file means that dropping history has just replaced this base with a later one, so a retry may
+     * succeed. */
+    if (rc == E_NOTFOUND) return E_IO;
     if (rc) return rc;
     s->req = old->req;
     s->cb = old->cb;
@@ -211,7 +214,7 @@ bool install_source_touch(struct quorum *q, struct peer *from, uint64_t stream)
     return true;
 }
 
-/* A pull at the end of the file asks for nothing: it shows that the follower is still at work. */
+/* A pull at the end of the file requests no data. It only shows that the follower is still working. */
 void install_receive_pull(struct quorum *q, struct peer *from, const struct wire *w)
 {
     if (!install_source_touch(q, from, w->chunk.stream)) return;
@@ -229,15 +232,15 @@ void install_source_check_done(struct quorum *q, struct peer *p)
     const struct raft_progress *progress = libraft_progress(q, p->id);
     struct keyframe_source *s = p->source;
     if (!s || !progress) return;
-    if (progress->state != PROGRESS_SNAPSHOT)
-        install_source_end(q, s, 0);
+    if (progress->state != PROGRESS_SNAPSHOT) install_source_end(q, s, 0);
+    /* Once the follower has the base keyframe, the request fails so that libraft retries with the newest one. */
     else if (s->wanted != s->revision && progress->match_index >= keyframe_meta(s->k)->index)
-        install_source_end(q, s, RAFT_NOCONNECTION); /* it has the base: libraft tries again */
+        install_source_end(q, s, RAFT_NOCONNECTION);
 }
 
-/* When the keyframe could not be read, libraft still waits for the follower's answer, for minutes,
- * and sends it no entries. Set back to probing, it finds out what the follower has. That may be
- * enough for the follower to confirm the one entry which a new keyframe needs (keyframes_renew). */
+/* If the keyframe could not be read, libraft still waits minutes for the follower's response and sends it no entries.
+ * Resetting it to probing makes it find out which entries the follower has. That may be enough for the follower to
+ * acknowledge the one entry that is needed to write a new keyframe (keyframes_renew). */
 static void install_unstick(struct quorum *q, const struct peer *p)
 {
     struct raft_progress *progress = libraft_progress(q, p->id);

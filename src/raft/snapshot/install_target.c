@@ -1,5 +1,5 @@
-/* The follower's side: completes its log up to the keyframe (backfill.h), then pulls the keyframe
- * from the leader into the store. */
+/* The follower's side of a keyframe transfer. It completes the log up to the keyframe (backfill.h), and then pulls the
+ * keyframe from the leader into the store. */
 #include "raft/snapshot/install_internal.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
@@ -23,8 +23,8 @@ void install_target_abandon(struct quorum *q)
         install_target_free(t);
 }
 
-/* While a job is at the disk, or records cannot be asked for yet, a pull at the end of the file
- * shows the leader that this follower is alive. */
+/* While a disk job is running or records cannot be requested yet, a pull at the end of the file shows the leader that
+ * this follower is alive. */
 void install_target_ask(struct quorum *q, struct keyframe_target *t)
 {
     t->pulled_ms = now_ms(q);
@@ -107,7 +107,7 @@ static void install_target_job_done(struct disk_job *job, int status)
     dispatch_begin(q);
     dispatch_job_done(q);
     if (t->step == STEP_STORE) q->storing--;
-    /* After any failed write to the log the store takes no other before the next start. */
+    /* After a failed write to the log, the store rejects all further writes until the master restarts. */
     if (status == E_IO && t->step == STEP_STORE && !q->closing)
         trace_fatal("quorum", "the log cannot be completed: %s", t->err.text);
     if (status) {
@@ -167,7 +167,7 @@ void install_receive_chunk(struct quorum *q, struct peer *from, const struct wir
     install_target_submit(t, STEP_WRITE);
 }
 
-/* Repeats a question whose answer may be lost, and gives up when the leader is gone. */
+/* Repeats a request whose response may have been lost, and gives up if the leader stays silent. */
 void install_target_tick(struct quorum *q)
 {
     struct keyframe_target *t = q->target;

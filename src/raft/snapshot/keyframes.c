@@ -9,8 +9,8 @@ static bool keyframes_may_begin(const struct quorum *q)
     return !q->put && now_ms(q) >= q->retry_keyframe_ms;
 }
 
-/* Runs after every applied command, before libraft looks at its threshold: 1 makes it take a
- * snapshot now. */
+/* This runs after every applied command, before libraft checks its snapshot threshold. A threshold of 1 makes libraft
+ * take a snapshot now. */
 static void keyframes_set_threshold(struct quorum *q)
 {
     uint64_t entries = q->raft.last_applied + 1 - q->raft.log.snapshot.last_index;
@@ -29,7 +29,7 @@ void quorum_forget_entries(struct quorum *q, uint64_t last_index)
 static void keyframes_renewal_done(struct raft_barrier *req, int status)
 {
     struct quorum *q = req->data;
-    (void)status; /* libraft asks for a snapshot again while a follower needs one */
+    (void)status; /* libraft requests a snapshot again as long as a follower needs one. */
     q->renewing = false;
 }
 
@@ -91,7 +91,7 @@ static int keyframes_restore(struct quorum *q, uint64_t revision, struct error *
     return 0;
 }
 
-/* libraft calls this at its start and after an install. */
+/* libraft calls this at startup and after it has installed a snapshot. */
 static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
 {
     struct quorum *q = fsm->data;
@@ -118,9 +118,9 @@ void keyframes_fill_fsm(struct quorum *q)
                                .restore = fsm_restore};
 }
 
-/* Checks that keyframe and log fit together. E_GONE: the keyframe lies beyond the log, or its entry
- * has another term there: a crash between receiving and installing a keyframe leaves them so. Equal
- * terms but different chains are damage. */
+/* Checks that the keyframe and the log match. Returns E_GONE if the keyframe is beyond the end of the log or the log
+ * has a different term at its index, which is the result of a crash between receiving and installing a keyframe. Equal
+ * terms with different hash chain values indicate damage. */
 static int keyframes_check_log(struct quorum *q, const struct keyframe_meta *meta,
                                struct error *err)
 {
@@ -129,8 +129,8 @@ static int keyframes_check_log(struct quorum *q, const struct keyframe_meta *met
     bool empty = bounds.last_index < bounds.first_index;
     uint64_t term = 0;
     struct digest chain;
-    if (!empty && bounds.first_index == meta->index + 1)
-        return 0; /* reset at this keyframe before */
+    /* A log that starts right after the keyframe was reset to that keyframe earlier. */
+    if (!empty && bounds.first_index == meta->index + 1) return 0;
     if (!empty && meta->index >= bounds.first_index && meta->index <= bounds.last_index) {
         int rc = store_term_at(s, meta->index, &term, err);
         if (rc == 0 && term == meta->term) {
@@ -151,10 +151,9 @@ static int keyframes_check_log(struct quorum *q, const struct keyframe_meta *met
                      (unsigned long long)meta->revision);
 }
 
-/* Every usable keyframe lies beyond the log. If the log is whole from its first entry on, this
- * server starts from the log alone: the leader offers the keyframe again, and the log is completed
- * up to it, so no history is lost. Otherwise the log is replaced and continues after the keyframe,
- * which is committed state. */
+/* Handles the case that every usable keyframe is beyond the log. If the log is complete from entry 1, this server
+ * starts from the log alone. The leader then offers the keyframe again and the log is backfilled up to it, so no
+ * history is lost. Otherwise the log is reset to continue after the keyframe, which holds committed state. */
 static int keyframes_start_beyond_log(struct quorum *q, uint64_t revision, bool untouched,
                                       struct error *err)
 {
@@ -178,8 +177,8 @@ static int keyframes_start_beyond_log(struct quorum *q, uint64_t revision, bool 
     return rc;
 }
 
-/* No keyframe is whole. Replaying the log from its first entry gives the same state, if the log was
- * never replaced by a keyframe and no restore was begun. */
+/* Handles the case that all keyframes are damaged. Replaying the log from its first entry yields the same state,
+ * provided that the log was never reset to a keyframe and no restore has been attempted. */
 static int keyframes_start_from_log(struct quorum *q, int why, bool untouched, struct error *err)
 {
     struct log_bounds bounds = store_bounds(q->options.disk->store);

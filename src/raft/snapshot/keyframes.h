@@ -1,17 +1,18 @@
-/* libraft's snapshots are our keyframes: the application writes them, and libraft holds only a
- * descriptor (the revision). When one is written libraft frees its entries before it. The log on
- * disk stays: it is the history. */
+/* Implements libraft's snapshots with keyframes. The application writes the keyframes, and libraft holds only a
+ * descriptor with the revision. Once a keyframe is written, libraft frees the earlier entries from memory. The log on
+ * disk is kept, because it is the cluster's history. */
 #ifndef LOGSHIP_RAFT_SNAPSHOT_KEYFRAMES_H
 #define LOGSHIP_RAFT_SNAPSHOT_KEYFRAMES_H
 
 #include "raft/state/quorum_state.h"
 
-void keyframes_fill_fsm(struct quorum *q); /* struct raft_fsm: apply, snapshot, restore */
-/* A follower needs a keyframe and none can be read: the application writes another one. This
- * happens when an entry is applied, so the leader appends a barrier, which is an empty entry. */
+/* Fills in the apply, snapshot and restore callbacks of struct raft_fsm. */
+void keyframes_fill_fsm(struct quorum *q);
+/* Makes the application write a new keyframe, because a follower needs one and none is readable. Keyframes start only
+ * when an entry is applied, so the leader appends a barrier, which is an empty entry. */
 void keyframes_renew(struct quorum *q);
-/* Restores the newest keyframe that is whole. A damaged one is logged and the one before it taken,
- * at the price of more log to replay. */
+/* Restores the newest undamaged keyframe. A damaged one is logged and the previous one is used, at the cost of
+ * replaying more of the log. */
 int keyframes_restore_at_start(struct quorum *q, struct error *err);
 
 #endif

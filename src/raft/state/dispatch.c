@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-enum { STEPS_MAX = 4096 }; /* callbacks and rounds of reads in one event */
+enum { STEPS_MAX = 4096 }; /* One event runs at most this many callbacks and read rounds. */
 
 struct empty_job {
     struct disk_job job;
@@ -51,7 +51,7 @@ static int dispatch_empty_job_run(struct disk_job *job, struct store *s)
     return 0;
 }
 
-/* Brings an event soon, by an empty job at the disk. Seldom needed: most callbacks are deferred
+/* Causes an event soon by submitting an empty disk job. This is rarely needed, because most callbacks are deferred
  * during an event. */
 static void dispatch_request_event(struct quorum *q)
 {
@@ -74,8 +74,8 @@ static bool dispatch_run_deferred(struct quorum *q)
     return true;
 }
 
-/* An application that answers every callback with a new request does not keep the loop for itself:
- * after STEPS_MAX steps the rest waits for the next event. */
+/* An application that makes a new request in every callback must not monopolize the event loop, so after STEPS_MAX
+ * steps the remaining work waits for the next event. */
 void dispatch_end(struct quorum *q)
 {
     assert(q->depth > 0);
@@ -92,7 +92,7 @@ void dispatch_end(struct quorum *q)
     if (q->started && !q->closing) q->hooks->after_event(q);
     if (more || !list_empty(&q->deferred)) dispatch_request_event(q);
     q->depth--;
-    if (q->closing) q->hooks->try_close(q); /* may free q */
+    if (q->closing) q->hooks->try_close(q); /* This may free `q`. */
 }
 
 void dispatch_end_call(struct quorum *q)

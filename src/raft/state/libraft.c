@@ -30,8 +30,8 @@ static void heap_aligned_free(void *data, size_t alignment, void *p)
     mem_free(p);
 }
 
-/* libraft's error paths after a failed allocation are broken. mem_alloc ends the process instead of
- * failing, so they are never taken. */
+/* libraft's error paths for failed allocations are broken. mem_alloc terminates the process instead of failing, so
+ * those paths are never taken. */
 void libraft_use_own_heap(void)
 {
     static struct raft_heap heap = {NULL,         heap_malloc,  heap_free,        heap_calloc,

@@ -1,31 +1,36 @@
-/* libraft seen from here: its log and its followers' progress, read directly (these structs are
- * public in version 0.15), the memory it gets, and the rules for calling it. */
+/* Helpers for using libraft. They read its log and its followers' progress directly, because those structs are public
+ * in version 0.15. They also set its allocator and enforce the rules for calling it. */
 #ifndef LOGSHIP_RAFT_STATE_LIBRAFT_H
 #define LOGSHIP_RAFT_STATE_LIBRAFT_H
 
 #include "raft/state/quorum_state.h"
 
-/* Every call into libraft: while it runs no callback of the application does (dispatch.h), and
- * after it the quorum looks for a change of leadership. */
-#define RAFT_CALL(q, call)                                                                         \
-    do {                                                                                           \
-        (q)->in_raft++;                                                                            \
-        call;                                                                                      \
-        (q)->in_raft--;                                                                            \
-        (q)->hooks->after_raft_call(q);                                                            \
-    } while (0)
+/* Wraps a call into libraft. Deferred application callbacks do not run during the call (dispatch.h), and afterwards the
+ * quorum checks for a change of leadership. */
+#define RAFT_CALL(q, call) /* Makes libraft allocate its memory through base/mem.h. */
+do {
+    (q)->in_raft++;
+    call;
+    (q)->in_raft--;
+    (q)->hooks->after_raft_call(q);
+} while (0)
 
-void libraft_use_own_heap(void); /* its memory comes from base/mem.h */
-/* Ends a send request of libraft at the end of this event. cb may be NULL. */
+    void
+    libraft_use_own_heap(void);
+/* Completes one of libraft's send requests at the end of the current event. `cb` may be NULL. */
 void libraft_complete_send(struct quorum *q, struct raft_io_send *req, raft_io_send_cb cb,
                            int status);
 
 uint64_t libraft_last_index(const struct quorum *q);
-const struct raft_entry *libraft_entry(const struct quorum *q, uint64_t index); /* or NULL */
-uint64_t libraft_term(const struct quorum *q, uint64_t index);         /* 0: not in memory */
-struct raft_progress *libraft_progress(struct quorum *q, uint64_t id); /* NULL unless leader */
-uint64_t libraft_leader(const struct quorum *q);                       /* 0: not known */
-/* Who votes, by the configuration in force here. */
+/* Returns the entry, or NULL if it is not in memory. */
+const struct raft_entry *libraft_entry(const struct quorum *q, uint64_t index);
+/* Returns the entry's term, or 0 if it is not in memory. */
+uint64_t libraft_term(const struct quorum *q, uint64_t index);
+/* Returns the replication progress of server `id`, or NULL if this server is not the leader or has no such peer. */
+struct raft_progress *libraft_progress(struct quorum *q, uint64_t id);
+/* Returns the leader's slot, or 0 if it is unknown. */
+uint64_t libraft_leader(const struct quorum *q);
+/* These functions report the voters in libraft's current configuration. */
 unsigned libraft_voters(const struct quorum *q);
 bool libraft_is_voter(const struct quorum *q, uint64_t id);
 

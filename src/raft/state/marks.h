@@ -1,7 +1,7 @@
-/* The counters of guards and rare branches (quorum_marks), for tests and metrics.
+/* Counters for the guards and rare branches (quorum_marks), which tests and metrics use.
  *
- * A test proves something about a branch only if it ran: the simulation reports which marks its
- * seeds reach. S1 to S8 and L1 are the guards of guards/guards.h. */
+ * A test proves something about a branch only if that branch ran, so the simulation reports which marks its seeds
+ * reach. S1 to S9 and L1 are the guards in guards/guards.h. */
 #ifndef LOGSHIP_RAFT_STATE_MARKS_H
 #define LOGSHIP_RAFT_STATE_MARKS_H
 

@@ -10,7 +10,7 @@ struct peer *peer_find(struct quorum *q, uint64_t id)
 void peer_send(struct quorum *q, const struct peer *to, const struct wire *message)
 {
     struct buf buf_auto frame = BUF_INIT;
-    if (!to->member) return; /* nobody holds the slot */
+    if (!to->member) return; /* The slot is free. */
     wire_write(&frame, message);
     q->options.net->send(q->options.net, to->id, frame.data, frame.len, NULL, NULL);
 }

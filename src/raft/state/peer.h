@@ -1,11 +1,12 @@
-/* The other member slots, and frames to them. */
+/* Looks up the other masters by member slot, and sends frames to them. */
 #ifndef LOGSHIP_RAFT_STATE_PEER_H
 #define LOGSHIP_RAFT_STATE_PEER_H
 
 #include "raft/state/quorum_state.h"
 
-struct peer *peer_find(struct quorum *q, uint64_t id); /* NULL: unknown, or our own slot */
-/* Sends a frame and does not look at what becomes of it: every message may be lost. */
+/* Returns the peer in slot `id`, or NULL if the slot is unknown or is this master's own. */
+struct peer *peer_find(struct quorum *q, uint64_t id);
+/* Sends a frame without tracking the outcome, because any message may be lost anyway. */
 void peer_send(struct quorum *q, const struct peer *to, const struct wire *message);
 
 #endif

@@ -8,7 +8,7 @@ static void proposal_finish(struct quorum *q, struct deferred *d)
     (void)q;
     struct proposal *p = container_of(d, struct proposal, finish);
     quorum_done_fn *done = p->done;
-    p->active = false; /* done may begin the next one */
+    p->active = false; /* `done` may start the next proposal. */
     done(p->arg, p->status, p->index);
 }
 
@@ -18,7 +18,8 @@ static void proposal_end(struct quorum *q, struct proposal *p, int status)
     dispatch_defer(q, &p->finish, proposal_finish);
 }
 
-/* Runs inside libraft. Losing leadership leaves the outcome open: the entry may still commit. */
+/* This runs inside libraft. After a loss of leadership the outcome is unknown, because the entry may still be
+ * committed. */
 static void proposal_applied(struct raft_apply *req, int status, void *result)
 {
     (void)result;
@@ -47,7 +48,7 @@ void proposal_begin(struct quorum *q, struct proposal *p, struct raft_buffer ent
     p->arg = arg;
     p->index = 0;
     p->apply.data = q;
-    if (q->in_raft) /* from inside fsm.apply: libraft must not be entered again */
+    if (q->in_raft) /* The caller is fsm.apply, and libraft is not reentrant. */
         dispatch_defer(q, &p->submit, proposal_submit);
     else
         proposal_submit(q, &p->submit);

@@ -1,13 +1,13 @@
-/* One entry of this leader on its way through libraft, from raft_apply to the callback. */
+/* Tracks one entry that this leader proposes, from raft_apply until its completion callback. */
 #ifndef LOGSHIP_RAFT_STATE_PROPOSAL_H
 #define LOGSHIP_RAFT_STATE_PROPOSAL_H
 
 #include "raft/state/quorum_state.h"
 
-/* `p` must not be active. The entry is in memory of raft_malloc and belongs to the proposal.
- * `done` runs at the end of an event: 0 when the entry was applied, E_NOTLEADER when it is surely
- * not in the log, E_UNKNOWN when it may or may not commit. Between dispatch_begin and
- * dispatch_end_call. */
+/* Proposes `entry`, which must be allocated with raft_malloc and belongs to the proposal afterwards. `p` must not be
+ * active. Call it between dispatch_begin and dispatch_end_call. `done` runs at the end of an event. Its status is 0 if
+ * the entry was applied, E_NOTLEADER if it is certainly not in the log, and E_UNKNOWN if it may or may not be
+ * committed. */
 void proposal_begin(struct quorum *q, struct proposal *p, struct raft_buffer entry,
                     quorum_done_fn *done, void *arg);
 

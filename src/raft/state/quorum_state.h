@@ -1,5 +1,5 @@
-/* What a quorum holds in memory, shared by the files of src/raft. Nothing outside src/raft and the
- * tests includes this. Core's thread only. */
+/* The in-memory state of a quorum, which the files in src/raft share. Only src/raft and the tests may include this
+ * header, and only the core thread may use the state. */
 #ifndef LOGSHIP_RAFT_STATE_QUORUM_STATE_H
 #define LOGSHIP_RAFT_STATE_QUORUM_STATE_H
 
@@ -14,57 +14,71 @@
 #include <raft.h>
 
 enum {
-    PIECE_BYTES = 1024 * 1024,         /* entries of one AppendEntries on the wire */
-    CHUNK_BYTES = 256 * 1024,          /* of a keyframe on its way to a follower */
-    TRAILING_BYTES = 16 * 1024 * 1024, /* of entries kept in memory behind a keyframe */
-    TRAILING_AT_START = 256,           /* entries before the keyframe that a start loads */
+    /* The limit for the bytes of entries in one AppendEntries message. */
+    PIECE_BYTES = 1024 * 1024,
+    CHUNK_BYTES = 256 * 1024, /* The bytes of a keyframe in one message to a follower. */
+    /* The bytes of entries before a keyframe that stay in memory. */
+    TRAILING_BYTES = 16 * 1024 * 1024,
+    /* The number of entries before the keyframe that are loaded at startup. */
+    TRAILING_AT_START = 256,
     MEMBERS_MAX = STORE_PEERS_MAX,
-    HELD_MAX = 64, /* messages that wait for the disk; more are dropped (the sender repeats) */
+    /* At most this many messages wait for the disk. Further ones are dropped, and their senders resend them. */
+    HELD_MAX = 64,
     PROGRESS_PROBE = 0,
-    PROGRESS_SNAPSHOT = 2, /* libraft's raft_progress.state while a snapshot is on its way */
+    /* The value of libraft's raft_progress.state while a snapshot is being sent. */
+    PROGRESS_SNAPSHOT = 2,
 };
 
-/* A callback that waits for the end of the event (dispatch.h). */
+/* A callback that is deferred until the end of the event (dispatch.h). */
 struct deferred {
     struct list link;
     void (*run)(struct quorum *q, struct deferred *d);
 };
 
-/* What lower folders call in higher ones without knowing them. quorum.c fills it in. */
+/* The functions through which lower layers of src/raft call higher ones without depending on them. quorum.c fills them
+ * in. */
 struct quorum_hooks {
-    void (*after_raft_call)(struct quorum *q); /* looks for a change of leadership */
-    bool (*serve_reads)(struct quorum *q); /* true: callbacks ran, which may have brought more */
-    void (*after_event)(struct quorum *q); /* notes a new commit index */
-    void (*try_close)(struct quorum *q);   /* frees q when nothing is at work any more */
-    void (*retry_held)(struct quorum *q);  /* a write that messages waited for is on disk */
-    void (*drop_held)(struct quorum *q);   /* forgets the messages that wait */
+    void (*after_raft_call)(struct quorum *q); /* Checks for a change of leadership. */
+    /* Serves linearizable reads. Returns true if callbacks ran, which may have created more work. */
+    bool (*serve_reads)(struct quorum *q);
+    void (*after_event)(struct quorum *q); /* Records a new commit index. */
+    void (*try_close)(struct quorum *q);   /* Frees `q` if no work is outstanding. */
+    /* Retries the held messages after a disk write has completed. */
+    void (*retry_held)(struct quorum *q);
+    void (*drop_held)(struct quorum *q); /* Discards the held messages. */
 };
 
-/* A member slot: a place in Raft's configuration, held by one master at a time (membership.h). */
+/* A member slot, which is a server in Raft's configuration and is held by one master at a time (membership.h). */
 struct peer {
-    uint64_t id;       /* of the slot: libraft's server id, 1 to n */
-    uint64_t member;   /* id of the master that holds the slot */
-    uint64_t admitted; /* id of the master whose hello from there was accepted last; 0: none */
+    uint64_t id;     /* The number of the slot, from 1 to n, which is libraft's server ID. */
+    uint64_t member; /* The ID of the master that holds the slot. */
+    /* The ID of the master whose hello from this slot was last accepted, or 0 if there is none. */
+    uint64_t admitted;
     char address[MEMBER_ADDRESS_MAX];
-    uint64_t round_index, round_ms; /* of a learner: it catches up to there (member_change.c) */
-    bool abstains;                  /* a learner: it said last that it would not vote yet */
-    struct store_peer hello;        /* what that hello said about its disk (stale_disk.h) */
-    bool up, lost;                  /* lost: it was up, and is not any more */
-    uint64_t heard_ms;              /* its last AppendEntries */
-    uint64_t sent_commit;           /* the highest commit index that this leader sent to it */
-    struct rate_limit warnings;     /* log lines about its bad frames */
-    struct list sends; /* struct send_op: requests of libraft that wait for the socket */
+    /* For a learner, the target index and start time of its current catch-up round (member_change.c). */
+    uint64_t round_index, round_ms;
+    bool abstains; /* The learner's last response said that it would not vote yet. */
+    /* What the last accepted hello said about the peer's disk (stale_disk.h). */
+    struct store_peer hello;
+    /* `up` means that the peer is connected, and `lost` that it was connected and no longer is. */
+    bool up, lost;
+    uint64_t heard_ms;    /* When the peer last sent AppendEntries or a keyframe offer. */
+    uint64_t sent_commit; /* The highest commit index that this leader has sent to the peer. */
+    struct rate_limit warnings; /* Limits the log messages about bad frames from the peer. */
+    /* libraft's send requests (struct send_op) that are waiting for the socket. */
+    struct list sends;
     struct keyframe_source *source;
-    bool reading_records;   /* for its backfill, at the disk */
-    unsigned read_failures; /* of those reads, in a row */
+    bool reading_records; /* A disk job is reading records for the peer's backfill. */
+    /* The number of consecutive failed reads for the peer's backfill. */
+    unsigned read_failures;
 };
 
-/* The highest entry that this term's leader and this server are known to agree on (S2, S3). */
+/* The highest index up to which this server's log is known to match that of the leader of `term` (guards S2 and S3). */
 struct accepted {
     uint64_t term, match;
 };
 
-struct proposal { /* proposal.h */
+struct proposal { /* An entry that this leader is proposing (proposal.h). */
     struct raft_apply apply;
     struct raft_buffer buffer;
     bool active;
@@ -77,37 +91,45 @@ struct proposal { /* proposal.h */
 
 struct read_round {
     bool active;
-    bool asking; /* a follower asks the leader; else this server leads and pings the others */
+    /* Set if this server is a follower that asks the leader, and clear if it leads and pings the others. */
+    bool asking;
     uint64_t nonce, term, index, started_ms, leader;
-    uint64_t answered; /* bit set of servers, by position */
+    /* The servers that have responded, as a bit set by position in quorum.peers. */
+    uint64_t answered;
 };
 
-struct reads {             /* reads.h */
-    struct list waiting;   /* for the next round */
-    struct list in_round;  /* of the round that is going on */
-    struct list confirmed; /* index known, waiting to be applied */
+struct reads {            /* The state of linearizable reads (reads.h). */
+    struct list waiting;  /* The reads that wait for the next round. */
+    struct list in_round; /* The reads in the current round. */
+    /* The reads whose index is known and that wait for it to be applied. */
+    struct list confirmed;
     struct read_round round;
-    bool paused;          /* no new round before the next tick */
-    uint64_t incarnation; /* random; answers to an earlier process are recognised by it */
+    bool paused; /* No new round starts before the next tick. */
+    /* A random number that distinguishes responses to this process from those to an earlier one. */
+    uint64_t incarnation;
     uint64_t last_nonce;
 };
 
-struct stale_disk { /* stale_disk.h */
+struct stale_disk { /* The state of stale-disk detection (stale_disk.h). */
     struct stale_disk_evidence known;
-    struct stale_disk_evidence saved; /* on disk, or on its way there */
-    struct store_peer at_start;       /* term and last index on the disk when this process began */
+    struct stale_disk_evidence saved; /* The evidence that is on disk or being written. */
+    /* The term and last index on the disk when this process started. */
+    struct store_peer at_start;
     uint64_t version, saved_ms;
-    uint64_t stored_before_install; /* libraft's last_stored is 0 during an install */
+    /* The value of libraft's last_stored before an install, during which libraft sets it to 0. */
+    uint64_t stored_before_install;
     bool saving;
-    struct store_incarnations incarnations; /* incarnations.h */
+    /* The IDs of this master's recent starts (incarnations.h). */
+    struct store_incarnations incarnations;
 };
 
 struct quorum {
-    struct quorum_options options; /* options.id: of our member slot */
-    uint64_t member;               /* id of this master */
-    struct peer *peers;            /* one for each member slot, our own included */
-    unsigned self;                 /* position of our own */
-    unsigned founders;             /* length of options.servers */
+    /* The options, in which `id` has been replaced by this master's slot number. */
+    struct quorum_options options;
+    uint64_t member;    /* The ID of this master. */
+    struct peer *peers; /* One element for each member slot, including this master's. */
+    unsigned self;      /* This master's position in `peers`. */
+    unsigned founders;  /* The length of options.servers. */
     const struct quorum_hooks *hooks;
     struct raft raft;
     struct raft_io io;
@@ -115,72 +137,84 @@ struct quorum {
     raft_io_tick_cb tick;
     raft_io_recv_cb recv;
 
-    /* dispatch.h */
+    /* --- Dispatching events and callbacks (dispatch.h) --- */
     unsigned depth, in_raft;
     bool started, closing, event_requested;
-    bool founds; /* quorum_found was called (founding.h) */
+    bool founds; /* quorum_found has been called (founding.h). */
     struct list deferred;
-    unsigned jobs; /* at the disk, of any type */
+    unsigned jobs; /* The number of outstanding disk jobs of any type. */
     void (*closed)(void *arg);
     void *closed_arg;
     raft_io_close_cb io_closed;
 
-    /* leadership */
+    /* --- Leadership --- */
     unsigned short seen_state;
     uint64_t seen_term, seen_commit;
     struct raft_barrier barrier;
-    uint64_t barrier_index, barrier_term; /* of the own-term barrier while leader */
-    bool leads;                           /* as last reported to fsm.lead */
+    /* While this master leads, the index and term of the barrier that starts its term. */
+    uint64_t barrier_index, barrier_term;
+    bool leads; /* The value that was last passed to fsm.lead. */
     uint64_t leads_term;
-    enum stand_back stands_back; /* stand_back.h */
+    enum stand_back stands_back; /* Whether this master avoids the leadership (stand_back.h). */
     uint64_t no_other_leads_since_ms;
 
-    /* disk */
-    uint64_t log_last;     /* the last index submitted */
-    bool ahead;            /* the log on disk may go on behind log_last (backfill.h) */
-    unsigned storing;      /* fetched records at the disk */
-    unsigned writes, cuts; /* appends and truncations at the disk */
-    bool installing;       /* a DISK_RESET is at the disk, or its keyframe is being restored */
+    /* --- Disk --- */
+    uint64_t log_last;     /* The last index that libraft has submitted to the disk. */
+    bool ahead;            /* The log on disk may continue beyond log_last (backfill.h). */
+    unsigned storing;      /* The number of outstanding disk jobs that store backfilled records. */
+    unsigned writes, cuts; /* The numbers of outstanding appends and truncations. */
+    /* A received keyframe is being installed: the log is being reset, or the state is being restored. */
+    bool installing;
     uint64_t committed_hint;
     uint64_t last_tick_ms;
 
     struct accepted accepted;
-    struct list held; /* struct held_message: waiting for the disk */
+    struct list held; /* The messages (struct held_message) that are waiting for the disk. */
     unsigned held_count;
-    struct proposal proposal;    /* of the application */
-    struct proposal replacement; /* of a member, or another change of the members */
-    struct proposal promotion;   /* of a learner */
+    struct proposal proposal; /* The application's entry. */
+    /* The entry that replaces a master or changes the membership. */
+    struct proposal replacement;
+    struct proposal promotion; /* The entry that promotes a learner. */
     struct reads reads;
     struct stale_disk stale_disk;
 
-    /* keyframes */
-    uint64_t keyframe_index; /* of the newest that libraft knows */
-    uint64_t forget_index;   /* see quorum_forget_entries */
-    uint64_t since_bytes;    /* of commands applied since */
-    uint64_t keyframe_size;  /* of the last one that this process wrote, or 0 */
+    /* --- Keyframes --- */
+    uint64_t keyframe_index; /* The index of the newest keyframe that libraft knows. */
+    /* The entries up to this index must leave memory (quorum_forget_entries). */
+    uint64_t forget_index;
+    uint64_t since_bytes;   /* The bytes of commands applied since the last keyframe. */
+    uint64_t keyframe_size; /* The size of the last keyframe that this process wrote, or 0. */
     uint64_t retry_keyframe_ms;
-    bool renew, renewing; /* the newest cannot be read; an entry is on its way to make another */
+    /* `renew` means that the newest keyframe is unreadable, and `renewing` that a barrier is in flight to trigger a new
+     * one. */
+    bool renew, renewing;
     struct raft_barrier renewal;
-    unsigned gets;                    /* libraft waits for a descriptor of the newest */
-    struct raft_io_snapshot_put *put; /* libraft waits for our keyframe */
+    unsigned gets; /* The number of libraft's pending requests for the newest keyframe. */
+    /* libraft's request while the application is writing a keyframe, or NULL. */
+    struct raft_io_snapshot_put *put;
     raft_io_snapshot_put_cb put_cb;
     uint64_t put_index;
     bool put_ending;
     struct deferred put_done, close_reads;
     int put_status;
-    int load_status;                /* why io_load failed */
-    bool restored_early;            /* quorum_start restored it before libraft asked */
-    uint64_t loaded_revision;       /* keyframe that io_load gives to libraft; UINT64_MAX: none */
-    struct keyframe_target *target; /* one that this server is receiving */
+    int load_status;     /* The error with which io_load failed. */
+    bool restored_early; /* quorum_start restored the keyframe before libraft asked for it. */
+    /* The revision of the keyframe that io_load passes to libraft, or UINT64_MAX if there is none. */
+    uint64_t loaded_revision;
+    struct keyframe_target *target; /* The keyframe that this server is receiving, or NULL. */
     uint64_t last_stream;
 
-    /* roster.h */
-    bool lists_members;         /* the slots are those of `members`, not those of the bootstrap */
-    bool members_unsaved;       /* there was no room to store `members` */
-    struct member_list members; /* the newest list that is known to be committed */
-    struct member_history history;     /* the lists in our own log */
-    uint64_t configured[MEMBER_SLOTS]; /* the masters that libraft's progress is about */
-    bool may_change_members;           /* all masters know of it: see quorum_allow_changes */
+    /* --- Member lists (roster.h) --- */
+    /* `members` defines the slots, instead of the bootstrap configuration. */
+    bool lists_members;
+    /* `members` could not be stored yet, for example because the disk is full. */
+    bool members_unsaved;
+    struct member_list members;    /* The newest member list that is known to be committed. */
+    struct member_history history; /* The member lists in this master's log. */
+    /* For each slot, the ID of the master that libraft's progress refers to. */
+    uint64_t configured[MEMBER_SLOTS];
+    /* All masters support membership changes (quorum_allow_changes). */
+    bool may_change_members;
     uint64_t resigns_until_ms;
 
     uint64_t marks[MARK_COUNT];
@@ -202,7 +236,8 @@ static inline bool is_leader(const struct quorum *q)
 {
     return q->raft.state == RAFT_LEADER;
 }
-/* Leads, and its own-term barrier is applied: its commit index covers every acknowledged entry. */
+/* Returns whether this master leads and has applied the barrier that starts its term, so that its commit index covers
+ * every acknowledged entry. */
 static inline bool is_ready(const struct quorum *q)
 {
     return is_leader(q) && q->leads && q->leads_term == q->raft.current_term;

@@ -23,7 +23,7 @@ static uint64_t tail_start(MDB_env *env, const struct reader *r, uint64_t tail_b
     return r->last - (uint64_t)((double)n * (double)tail_bytes / (double)used);
 }
 
-/* The sentence about the first damaged entry gets the numbers of the others. */
+/* Adds the index of a further damaged entry to the error message about the first one. */
 static void check_add_damaged(uint64_t count, uint64_t index, struct error *err)
 {
     enum { NAMED = 8 };
@@ -36,7 +36,7 @@ static void check_add_damaged(uint64_t count, uint64_t index, struct error *err)
                  count == 2 ? "; also damaged:" : ",", index);
 }
 
-/* The first finding is the error. */
+/* Counts a damaged entry. The first one provides the error message. */
 static void check_found(struct check_result *out, uint64_t index, const struct error *why,
                         struct error *err)
 {
@@ -44,7 +44,7 @@ static void check_found(struct check_result *out, uint64_t index, const struct e
     check_add_damaged(out->damaged, index, err);
 }
 
-/* Does each record continue the chain? `known`: the first one follows out->last. */
+/* Checks that each record continues the hash chain. `known` says that the first record directly follows out->last. */
 static void check_chain(const struct reader *r, const struct batch *b, bool known,
                         struct check_result *out, struct error *err)
 {
@@ -63,7 +63,7 @@ static void check_chain(const struct reader *r, const struct batch *b, bool know
     }
 }
 
-/* Goes on behind a damaged entry: the next one holds the chain that it continues. */
+/* The check can continue after a damaged entry, because each record stores the chain value that it continues. */
 static int check_records(struct reader *r, uint64_t index, struct check_result *out,
                          struct error *err)
 {
@@ -85,8 +85,8 @@ static int check_records(struct reader *r, uint64_t index, struct check_result *
     return out->damaged ? E_CORRUPT : 0;
 }
 
-/* LMDB reports some damage as a plain I/O error: check the pages to tell the two apart. If they are
- * good, the disk failed. */
+/* LMDB reports some damage as a plain I/O error, so the pages are checked to distinguish the two. If the pages are
+ * intact, the disk has failed. */
 static int check_pages_after_error(const struct check_job *job, struct error *err)
 {
     struct error why = {0};
@@ -166,12 +166,12 @@ static void probe_child(struct store *s, probe_fn *fn, const void *ctx,
     static const int deadly[] = {SIGSEGV, SIGBUS, SIGABRT, SIGFPE, SIGILL, SIGXFSZ};
     for (size_t i = 0; i < COUNT_OF(deadly); i++) signal(deadly[i], SIG_DFL);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (s->lock_fd > 0)
-        close(s->lock_fd); /* a master that stops gives its directory free at once */
+    /* The child must not keep the directory locked after the master stops. */
+    if (s->lock_fd > 0) close(s->lock_fd);
     setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
     int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
-    if (null >= 0)
-        dup2(null, STDERR_FILENO); /* drops LMDB's message; the parent reports the signal */
+    /* Discard LMDB's message. The parent reports the signal. */
+    if (null >= 0) dup2(null, STDERR_FILENO);
     struct probe_answer a = {.result = *in};
     a.rc = fn(s, ctx, &a.result, &a.err);
     ssize_t n = write(out, &a, sizeof a);
@@ -197,7 +197,8 @@ int store_probe_run(struct store *s, const char *name, probe_fn *fn, const void 
     int pipes[2], status = 0;
     if (s->no_fork) return fn(s, ctx, out, err);
     if (pipe2(pipes, O_CLOEXEC)) return error_set(err, E_IO, "cannot make a pipe");
-    fflush(stdout); /* ThreadSanitizer's _exit would print the child's copy of the buffer. */
+    /* Otherwise ThreadSanitizer's _exit would print the child's copy of the buffer. */
+    fflush(stdout);
     pid_t child = fork();
     if (child == 0) probe_child(s, fn, ctx, out, pipes[1]);
     close(pipes[1]);

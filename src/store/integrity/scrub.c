@@ -15,13 +15,16 @@ enum { STRETCH_BYTES = 1 << 20, ENTRY_BYTES = 128 };
 
 struct scrub {
     struct store *s;
-    struct store_cursor *cursor; /* in the segment that begins at `first`; NULL: before one */
-    uint64_t first, end;         /* end: where the next segment begins */
-    uint64_t at;                 /* the entry that is read next; then a keyframe's revision */
-    bool before_newest;          /* the segment at `end` is being written */
-    bool follows_good;           /* the segment before `first` was just read, and has no damage */
+    /* Reads the segment that starts at `first`. It is NULL between segments. */
+    struct store_cursor *cursor;
+    uint64_t first, end; /* The first indexes of the current segment and of the next one. */
+    /* The index of the next entry to read or, if at_keyframes is set, the lowest keyframe revision left to check. */
+    uint64_t at;
+    /* The segment that starts at `end` is the newest one and is being written. */
+    bool before_newest;
+    bool follows_good; /* The segment before `first` was just read and is undamaged. */
     bool at_keyframes;
-    struct scrub_findings round; /* the current one */
+    struct scrub_findings round; /* The results of the current round. */
     struct scrub_report report;
 };
 
@@ -58,7 +61,7 @@ static void findings_add(struct scrub_findings *f, const char *text)
     f->count++;
 }
 
-/* Records damage. A file that was removed meanwhile, or cannot be opened now, is no finding. */
+/* Records damage. A file that was deleted in the meantime or cannot be opened right now does not count as damaged. */
 static void scrub_found(struct scrub *c, int rc, const struct error *err, const char *advice)
 {
     if (rc != E_CORRUPT && rc != E_IO) return;
@@ -70,8 +73,7 @@ static void scrub_found(struct scrub *c, int rc, const struct error *err, const 
                 rc == E_IO ? "the disk or its filesystem fails: see the kernel's log" : advice);
 }
 
-/* Chooses the next old segment from c->at on, and drops it from the page cache, so that its pages
- * are read from the disk. */
+/* Selects the next old segment from c->at on, and evicts it from the page cache so that it is read from the disk. */
 static bool scrub_choose(struct scrub *c)
 {
     struct store *s = c->s;
@@ -99,7 +101,7 @@ static uint64_t segment_size(const struct segment *seg)
     return stat(seg->path, &st) ? 0 : (uint64_t)st.st_size;
 }
 
-/* Does the segment that begins at `first` continue where the one before ends? */
+/* Checks that the segment that starts at `first` continues where the previous segment ends. */
 static int scrub_joint(struct scrub *c, uint64_t first, struct error *err)
 {
     struct reader r;
@@ -114,7 +116,7 @@ static int scrub_joint(struct scrub *c, uint64_t first, struct error *err)
     return rc;
 }
 
-/* False if the log was truncated meanwhile. */
+/* Returns false if the segment is no longer an old segment with the same bounds, as after a truncation. */
 static bool scrub_is_current(struct scrub *c)
 {
     struct store *s = c->s;
@@ -141,7 +143,8 @@ static void scrub_leave(struct scrub *c, int rc, const struct error *err)
     c->at = c->end;
 }
 
-/* The first segment_hold after `unchecked` was set checks the pages. Only then may LMDB read the joint. */
+/* The first segment_hold after `unchecked` was set checks the pages. LMDB may read the boundary with the previous
+ * segment only after that check. */
 static uint64_t scrub_enter(struct scrub *c)
 {
     struct segment *seg;
@@ -152,7 +155,7 @@ static uint64_t scrub_enter(struct scrub *c)
         bytes += segment_size(seg);
         segment_release(c->s, seg);
         rc = c->follows_good ? scrub_joint(c, c->first, &err) : 0;
-        if (rc == E_GONE) rc = 0; /* the older one was dropped */
+        if (rc == E_GONE) rc = 0; /* The previous segment was dropped. */
     }
     if (!rc) rc = store_cursor_open(c->s, c->first, &c->cursor, &err);
     if (rc) scrub_leave(c, rc, &err);
@@ -178,7 +181,7 @@ static uint64_t scrub_records(struct scrub *c)
     return bytes;
 }
 
-/* Checks the next keyframe; 0: there is none. */
+/* Checks the next keyframe. Returns the number of bytes read, or 0 if no keyframe is left. */
 static uint64_t scrub_keyframe(struct scrub *c)
 {
     uint64_t *revisions = NULL;

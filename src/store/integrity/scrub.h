@@ -1,12 +1,11 @@
-/* Scrubbing: reads old data again and again, so that damage is found while the other masters still
- * have good copies, and not only when the data is needed.
+/* The scrub rereads old data continuously, so that damage is found while the other masters still have good copies, and
+ * not only when the data is needed.
  *
- * A round checks the old segments (pages, records, chain, joints), then the keyframes. The newest
- * segment is left out, because it is being written. One step checks a segment's pages, a stretch of
- * its records, or a keyframe. Once a segment was found damaged, only its undamaged records are
- * served.
+ * A round checks the old segments (their pages, records, hash chain and boundaries) and then the keyframes. It skips
+ * the newest segment, which is being written. One step checks a segment's pages, a batch of its records, or a keyframe.
+ * Once a segment has been found damaged, only its undamaged records are served.
  *
- * One user at a time, any thread; the store must outlive it. */
+ * Any thread may use a scrub, but only one at a time. The store must outlive it. */
 #ifndef LOGSHIP_STORE_INTEGRITY_SCRUB_H
 #define LOGSHIP_STORE_INTEGRITY_SCRUB_H
 
@@ -15,22 +14,24 @@
 enum { SCRUB_FINDINGS = 4, SCRUB_TEXT = sizeof((struct error *)0)->text };
 
 struct scrub_findings {
-    uint64_t segments, keyframes; /* how many were checked */
-    unsigned count;               /* of findings; may exceed SCRUB_FINDINGS */
+    uint64_t segments, keyframes; /* How many segments and keyframes were checked. */
+    /* The number of problems found. Only the first SCRUB_FINDINGS have a text. */
+    unsigned count;
     char text[SCRUB_FINDINGS][SCRUB_TEXT];
 };
 
 struct scrub_report {
-    uint64_t rounds;            /* completed */
-    struct scrub_findings last; /* of the last complete round, and what was found since */
+    uint64_t rounds; /* The number of completed rounds. */
+    /* The results of the last completed round, plus the problems found since. */
+    struct scrub_findings last;
 };
 
 struct scrub;
 struct scrub *scrub_new(struct store *s);
 void scrub_free(struct scrub *c);
-/* Does one step. Returns how many bytes it read; 0: the round is complete. */
+/* Performs one step and returns the number of bytes read, or 0 if the round is complete. */
 uint64_t scrub_step(struct scrub *c);
-/* Not to be called during a step. */
+/* Returns the results so far. It must not be called while a step is running. */
 const struct scrub_report *scrub_report(const struct scrub *c);
 
 #endif

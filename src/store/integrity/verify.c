@@ -1,4 +1,4 @@
-/* store_verify: reads everything in a data directory and reports all damage. */
+/* Implements store_verify, which reads everything in a data directory and reports all damage. */
 #include "store/integrity/check.h"
 #include "store/keyframe/keyframe_internal.h"
 #include "store/state/state_internal.h"
@@ -11,7 +11,7 @@ struct verify_name {
     char *path, name[sizeof((struct segment *)0)->name];
 };
 
-/* The table may change while segments are read, so this works on a copy of the names. */
+/* Copies the names of the segments, because the table may change while they are read. */
 static struct verify_name *verify_names(struct store *s, size_t *n)
 {
     pthread_mutex_lock(&s->lock);
@@ -26,7 +26,7 @@ static struct verify_name *verify_names(struct store *s, size_t *n)
     return names;
 }
 
-/* *known: the segment before it ended with `end`. Both are set for the next one. */
+/* If *known is set, *end is where the previous segment ended. Both are updated for the next segment. */
 static int verify_segment(struct store *s, const struct check_job *job, bool *known,
                           struct record_base *end, store_report_fn *report, void *ctx)
 {
@@ -83,7 +83,7 @@ static int verify_identity(struct store *s, store_report_fn *report, void *ctx)
     return rc;
 }
 
-/* Compares hard state, log and committed index; see store_load_log for the order of reading. */
+/* Checks that the hard state, the log and the committed index agree. store_load_log explains the order of the reads. */
 static int verify_agreement(struct store *s, uint64_t committed, store_report_fn *report, void *ctx)
 {
     struct error err = {0};
@@ -102,7 +102,7 @@ int store_verify(struct store *s, store_report_fn *report, void *ctx, struct err
         if (rc) return rc;
     }
     int identity = verify_identity(s, report, ctx), log = check_log(s, report, ctx);
-    /* A damaged log is not read in this process: LMDB might crash it. */
+    /* A damaged log is not read in this process, because LMDB might crash. */
     int state =
         log ? hard_state_check(s, &term, report, ctx) : verify_agreement(s, committed, report, ctx);
     int keyframes = keyframe_check_all(s, log == 0, report, ctx);

@@ -1,4 +1,4 @@
-/* Reading keyframes. */
+/* Opens and reads keyframes. */
 #include "store/keyframe/keyframe_internal.h"
 #include "store/log/map_guard.h"
 #include "store/marks.h"
@@ -18,8 +18,8 @@ struct keyframe {
     uint64_t size;
     struct keyframe_meta meta;
     MDB_env *env;
-    MDB_txn *txn;       /* stays open with the handle: the file never changes */
-    MDB_cursor *cursor; /* finds the next record on the page of the last one */
+    MDB_txn *txn;       /* Stays open as long as the handle, because the file never changes. */
+    MDB_cursor *cursor; /* Lets LMDB find the next record on the page of the previous one. */
     uint64_t next;
     uint32_t records_crc, records_seen;
 };
@@ -37,7 +37,7 @@ static int keyframe_load(struct keyframe *k, struct error *err)
     if (k->fd < 0 || fstat(k->fd, &st)) return files_errno(err, "open", k->path);
     k->size = (uint64_t)st.st_size;
     int rc = keyframe_file_check(k->path, err);
-    /* No locks: a finished keyframe is never written again. */
+    /* No locking is needed, because a finished keyframe is never modified. */
     if (!rc) rc = segment_env_open(k->path, MDB_RDONLY | MDB_NOLOCK, k->size, &k->env, err);
     if (rc) return rc;
     rc = mdb_txn_begin(k->env, NULL, MDB_RDONLY, &k->txn);
@@ -79,7 +79,7 @@ int keyframe_open(struct store *s, uint64_t at_most, struct keyframe **out, stru
         mem_auto char *path = keyframe_path(s, revision);
         struct error why = {0};
         int one = keyframe_open_file(path, out, &why);
-        if (one == E_NOTFOUND) continue; /* deleted meanwhile */
+        if (one == E_NOTFOUND) continue; /* The file was deleted in the meantime. */
         if (one != E_CORRUPT) {
             if (one && err) *err = why;
             rc = one;

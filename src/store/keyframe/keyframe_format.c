@@ -1,4 +1,4 @@
-/* The bytes of a keyframe file, and publishing a finished one. */
+/* Encodes and verifies the parts of a keyframe file, and publishes a finished file under its final name. */
 #include "store/keyframe/keyframe_internal.h"
 
 #include "base/buf.h"

@@ -1,6 +1,6 @@
-/* The format of keyframe files: an LMDB environment with the meta record at key 0 and the records
- * at 1, 2, ..., and behind LMDB's last page a trailer with the checksum of all bytes before it.
- * LMDB trusts its pages, so the trailer is checked before LMDB opens the file. */
+/* The format of keyframe files. A file is an LMDB environment with the meta record at key 0 and the records at keys 1,
+ * 2 and so on. A trailer follows LMDB's last page and holds the checksum of all preceding bytes. LMDB trusts its pages,
+ * so that checksum is verified before LMDB opens the file. */
 #ifndef LOGSHIP_STORE_KEYFRAME_KEYFRAME_INTERNAL_H
 #define LOGSHIP_STORE_KEYFRAME_KEYFRAME_INTERNAL_H
 
@@ -10,25 +10,26 @@
 
 struct keyframe_trailer {
     char magic[8];
-    uint64_t size; /* of everything before the trailer */
+    uint64_t size; /* The number of bytes before the trailer. */
     uint64_t revision, index;
-    uint32_t content_crc, crc; /* crc: of this trailer except itself */
+    /* The checksums of the bytes before the trailer, and of the trailer's other fields. */
+    uint32_t content_crc, crc;
 };
 
-/* Fixed part of the meta record; the Raft configuration follows. */
+/* The fixed part of the meta record, which is followed by the Raft configuration. */
 struct keyframe_head {
-    uint32_t crc; /* of all that follows */
+    uint32_t crc; /* The checksum of the rest of the meta record. */
     uint32_t format;
     uint64_t revision, index, term;
     int64_t time_ms;
     struct digest state, chain;
     uint64_t configuration_index, record_count;
-    uint32_t records_crc; /* over the records' own checksums, in order */
+    uint32_t records_crc; /* The checksum over the checksums of all records, in order. */
     uint32_t configuration_length;
 };
 
 void keyframe_head_encode(const struct keyframe_meta *meta, uint32_t records_crc, struct buf *out);
-/* out->configuration points into bytes. */
+/* Decodes and verifies the meta record. out->configuration points into `bytes`. */
 int keyframe_head_decode(const void *bytes, size_t n, struct keyframe_meta *out,
                          uint32_t *records_crc);
 uint32_t keyframe_record_crc(uint64_t number, struct str record);
@@ -40,12 +41,13 @@ int keyframe_file_check(const char *path, struct error *err);
 
 char *keyframe_path(const struct store *s, uint64_t revision);
 char *keyframe_temporary(const struct store *s);
-/* Gives a finished temporary file its name. If an undamaged keyframe of the same revision with a
- * later index exists (received from another master meanwhile), keeps that one instead. */
+/* Syncs a finished temporary file and renames it to its final name. If an undamaged keyframe with the same revision and
+ * a higher index exists, because it was received from another master in the meantime, that one is kept instead. */
 int keyframe_publish(struct store *s, const char *temporary, const struct keyframe_meta *meta,
                      struct error *err);
 int keyframe_open_file(const char *path, struct keyframe **out, struct error *err);
-/* by_log: also compare their chains with that of the log. */
+/* Verifies all keyframes and reports on each. If `by_log` is set, it also compares their hash chain values with the
+ * log's. */
 int keyframe_check_all(struct store *s, bool by_log, store_report_fn *report, void *ctx);
 
 #endif

@@ -1,4 +1,4 @@
-/* Deleting old keyframes, and checking all of them. */
+/* Lists keyframes, deletes old ones, and verifies all of them. */
 #include "store/keyframe/keyframe_internal.h"
 
 #include <inttypes.h>
@@ -69,8 +69,8 @@ int keyframe_prune(struct store *s, unsigned keep, uint64_t spacing, struct erro
     for (size_t i = 0; !rc && i + keep < n; i++) {
         mem_auto char *path = keyframe_path(s, revisions[i]);
         struct keyframe_trailer t;
-        if (keyframe_trailer_read(path, &t, NULL))
-            continue; /* damaged: kept, so that store_verify reports it */
+        /* A damaged file is kept, so that store_verify reports it. */
+        if (keyframe_trailer_read(path, &t, NULL)) continue;
         if (lacks_base && t.index >= base) {
             lacks_base = false;
             continue;
@@ -115,7 +115,7 @@ int keyframe_check_all(struct store *s, bool by_log, store_report_fn *report, vo
     if (worst) report(ctx, true, err.text);
     for (size_t i = 0; i < n; i++) {
         int rc = keyframe_check(s, revisions[i], by_log, &records, &err);
-        if (rc == E_NOTFOUND) continue; /* deleted meanwhile */
+        if (rc == E_NOTFOUND) continue; /* The file was deleted in the meantime. */
         char line[120];
         snprintf(line, sizeof line, "keyframes/%020" PRIu64 ".mdb: %" PRIu64 " records",
                  revisions[i], records);

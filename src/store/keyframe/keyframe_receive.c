@@ -1,4 +1,4 @@
-/* Receiving a keyframe from another master. */
+/* Stores a keyframe file that is received from another master. */
 #include "store/keyframe/keyframe_internal.h"
 
 #include <assert.h>
@@ -9,7 +9,7 @@
 
 struct keyframe_incoming {
     struct store *s;
-    char *path; /* temporary */
+    char *path; /* The path of the temporary file. */
     int fd;
     uint64_t size;
 };
@@ -58,7 +58,7 @@ static int incoming_check(struct keyframe_incoming *in, struct keyframe_meta *ou
     if (rc == E_NOTFOUND) {
         rc = 0;
         *out = *keyframe_meta(k);
-        out->configuration = (struct str){0}; /* freed with k */
+        out->configuration = (struct str){0}; /* Its bytes are freed with `k`. */
     }
     keyframe_close(k);
     return rc;

@@ -1,4 +1,4 @@
-/* Writing a keyframe anew with other records: the new file takes the place of the old one. */
+/* Rewrites a keyframe with different records, and replaces the old file with the new one. */
 #include "store/keyframe/keyframe_internal.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* Writing a keyframe. */
+/* Writes a new keyframe. */
 #include "store/keyframe/keyframe_internal.h"
 #include "store/marks.h"
 
@@ -10,16 +10,16 @@
 #include <unistd.h>
 
 enum { WRITER_COMMIT_BYTES = 16 << 20 };
-static const size_t writer_map = (size_t)64 << 30; /* address space only */
+static const size_t writer_map = (size_t)64 << 30; /* The map reserves only address space. */
 
 struct keyframe_writer {
     struct store *s;
-    char *path; /* temporary */
+    char *path; /* The path of the temporary file. */
     struct keyframe_meta meta;
     char *configuration;
     MDB_env *env;
     MDB_txn *txn;
-    size_t pending; /* bytes in txn */
+    size_t pending; /* The number of uncommitted bytes in `txn`. */
     uint32_t records_crc;
 };
 
@@ -68,7 +68,7 @@ static int writer_commit(struct keyframe_writer *w, struct error *err)
 
 uint64_t keyframe_record_bytes(size_t n)
 {
-    enum { PAGE = 4096, HEAD = 24 }; /* LMDB gives long records pages of their own */
+    enum { PAGE = 4096, HEAD = 24 }; /* LMDB stores long records in dedicated pages. */
     n += HEAD;
     return n > PAGE / 2 ? (n + PAGE - 1) / PAGE * PAGE : n + n / 4;
 }
@@ -108,7 +108,7 @@ static int writer_meta(struct keyframe_writer *w, struct error *err)
     return rc ? writer_lmdb(w, rc, err) : writer_commit(w, err);
 }
 
-/* LMDB's file may end before its last page; the trailer goes behind that page. */
+/* LMDB's file may end before its last page, so it is extended first. The trailer must follow that page. */
 static int writer_close(struct keyframe_writer *w, struct error *err)
 {
     MDB_envinfo info;
@@ -129,7 +129,7 @@ int keyframe_finish(struct keyframe_writer *w, struct error *err)
     int rc = writer_meta(w, err);
     if (!rc) rc = writer_close(w, err);
     if (!rc) rc = keyframe_publish(w->s, w->path, &w->meta, err);
-    keyframe_abandon(w); /* the published file has another name */
+    keyframe_abandon(w); /* This deletes only the temporary name, not the published file. */
     return rc;
 }
 

@@ -24,11 +24,12 @@ struct committer {
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    struct inbox_task *head, **tail; /* submitted, not taken yet */
+    struct inbox_task *head, **tail; /* The queue of jobs that the thread has not taken yet. */
     bool stopping;
-    uint64_t busy_since_ms; /* when the oldest unfinished job was submitted; 0: idle */
-    /* From here on used by the thread only. */
-    bool gave_up; /* the disk was full when the committer was stopped */
+    /* When the oldest unfinished job was submitted, or 0 if there is none. */
+    uint64_t busy_since_ms;
+    /* Only the committer thread uses the remaining fields. */
+    bool gave_up; /* The disk was full when the committer was stopped. */
     struct record *merged;
     size_t merged_cap;
     uint64_t traced_ms, ballast_ms;
@@ -39,7 +40,7 @@ static struct disk_job *job_of(struct inbox_task *task)
     return container_of(task, struct disk_job, task);
 }
 
-/* Never 0, which stands for no time. */
+/* The result is never 0, because 0 stands for "no time". */
 static uint64_t committer_now_ms(void)
 {
     return clock_now_ms() + 1;
@@ -82,7 +83,8 @@ static bool committer_is_stopping(struct committer *c)
     return stopping;
 }
 
-/* Takes the first job. If it is an append, also the appends behind it that fit into one commit. */
+/* Dequeues the first job. If that is an append, the following appends that fit into the same commit are dequeued
+ * too. */
 static struct inbox_task *committer_take(struct committer *c)
 {
     pthread_mutex_lock(&c->lock);
@@ -140,7 +142,8 @@ static int committer_try(struct committer *c, struct inbox_task *jobs, struct er
     return E_INVALID;
 }
 
-/* No space: removes the ballast at once; later waits until the user makes room. */
+/* Handles a full disk. The first attempt deletes the ballast, and later attempts wait for the operator to free
+ * space. */
 static void committer_full(struct committer *c, const struct error *err)
 {
     if (space_ballast_release(c->disk.store)) {
@@ -177,7 +180,8 @@ static void committer_answer(struct committer *c, struct inbox_task *jobs, int s
     c->busy_since_ms = c->head ? job_of(c->head)->submitted_ms : 0;
     pthread_mutex_unlock(&c->lock);
     while (jobs) {
-        struct inbox_task *next = jobs->next; /* the job is not ours after the post */
+        /* The job must not be accessed after it is posted. */
+        struct inbox_task *next = jobs->next;
         job_of(jobs)->status = status;
         inbox_post(c->home, jobs);
         jobs = next;
@@ -192,7 +196,7 @@ static void committer_refill(struct committer *c)
     space_ballast_fill(c->disk.store);
 }
 
-/* After a job that could not be written, none behind it is written: a log has no gaps. */
+/* Once a job could not be written, no later job is written, because the log must not have gaps. */
 static void *committer_main(void *arg)
 {
     struct committer *c = arg;

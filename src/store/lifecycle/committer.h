@@ -1,13 +1,14 @@
-/* The real disk (store/disk.h): a thread that runs the jobs and commits. */
+/* The committer is the production implementation of struct disk (store/disk.h): a thread that runs the write jobs and
+ * commits them to the store. */
 #ifndef LOGSHIP_STORE_LIFECYCLE_COMMITTER_H
 #define LOGSHIP_STORE_LIFECYCLE_COMMITTER_H
 
 #include "store/disk.h"
 
-/* Finished jobs are posted to `home`, the core's inbox. */
+/* Starts the thread. It posts finished jobs to `home`, the inbox of the core thread. */
 struct disk *committer_start(struct store *s, struct inbox *home);
-/* Finishes the submitted jobs (with E_CLOSED if the disk is full). The store stays open. The last
- * finished jobs are then still in `home`: drain it. */
+/* Finishes the submitted jobs, with E_CLOSED if the disk is full, and stops the thread. The store stays open. The last
+ * finished jobs are still in `home` afterwards, so the caller must drain it. */
 void committer_stop(struct disk *d);
 
 #endif

@@ -1,5 +1,5 @@
-/* Opening and closing a data directory: completes what a crash left undone, and checks what it can
- * before anything is served. */
+/* Opens and closes a data directory. Opening completes the operations that a crash interrupted, and checks the data
+ * before any of it is served. */
 #include "store/integrity/check.h"
 #include "store/marks.h"
 #include "store/state/state_internal.h"
@@ -18,11 +18,13 @@
 enum {
     SEGMENT_BYTES = 128 << 20,
     BALLAST_BYTES = 16 << 20,
-    JOINTS_CHECKED = 8,      /* of the newest segments at open; store_verify checks all */
-    TAIL_CHECKED = 64 << 20, /* bytes of the newest segment that are read at open */
+    /* Opening checks the boundaries of this many of the newest segments. store_verify checks all. */
+    JOINTS_CHECKED = 8,
+    /* Opening checks this many bytes at the end of the newest segment. */
+    TAIL_CHECKED = 64 << 20,
 };
 
-/* Stores open in this process: the same directory twice would break LMDB's locks. */
+/* The stores that are open in this process are tracked, because opening a directory twice would break LMDB's locks. */
 static pthread_mutex_t open_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct list open_stores = {&open_stores, &open_stores};
 
@@ -46,8 +48,8 @@ static int store_register(struct store *s, struct error *err)
     return rc;
 }
 
-/* store_is_in_use takes the lock too, shared and for a moment. If a shared lock can be had, no writer holds it, and
- * waiting helps. */
+/* store_is_in_use also takes the lock, briefly and in shared mode. If a shared lock can be acquired, no writer holds
+ * the lock, so it is worth retrying. */
 static bool lock_take(int fd)
 {
     enum { TRIES = 1000, PAUSE_NS = 1000 * 1000 };
@@ -74,9 +76,9 @@ static int store_lock(struct store *s, struct error *err)
                          pid[0] ? pid : "unknown");
     }
     int n = snprintf(pid, sizeof pid, "%ld\n", (long)getpid());
+    /* Writing the PID fails on a full disk, but the lock is held anyway. */
     if (ftruncate(s->lock_fd, 0) || files_write_at(s->lock_fd, pid, (size_t)n, 0))
-        trace_debug("store", "cannot write the process id to %s",
-                    path); /* full disk; the lock is held anyway */
+        trace_debug("store", "cannot write the process id to %s", path);
     return 0;
 }
 
@@ -105,8 +107,8 @@ static int store_count_segments(struct store *s, size_t *n, struct error *err)
     return rc;
 }
 
-/* Creates the files of a new directory. The first segment comes last: without it the next open
- * creates all files again. */
+/* Creates the files of a new directory. The first segment is created last, because its absence makes the next
+ * store_open create all files again. */
 static int store_create_files(struct store *s, struct error *err)
 {
     static const struct record_base origin;
@@ -150,7 +152,8 @@ static int store_prepare(struct store *s, bool create, struct error *err)
     return segments_scan(s, err);
 }
 
-/* Checks the segment at *ctx, and that it joins the newer one, whose result is in *newer. */
+/* Checks the segment that `ctx` points to, and that the next newer segment continues it. *newer holds the result for
+ * that newer segment, and is replaced by the result for this one. */
 static int store_check_one(struct store *s, const void *ctx, struct check_result *newer,
                            struct error *err)
 {
@@ -178,12 +181,13 @@ static int store_check_joints(struct store *s, const void *ctx, struct check_res
     return rc;
 }
 
-/* Checks the end of the log and the newest joints in a child process, because a damaged page may
- * crash LMDB. If the child dies, checks each segment in a child of its own to find the damage. */
+/* Checks the end of the log and the boundaries of the newest segments in a child process, because a damaged page may
+ * crash LMDB. If that finds damage or crashes, each segment is checked in a separate child to locate the damage. */
 static int store_check_end(struct store *s, struct error *err)
 {
     struct check_result newer = {0};
-    if (s->check_later && s->count == 1) return 0; /* there are no joints */
+    /* A single segment has no boundaries to check. */
+    if (s->check_later && s->count == 1) return 0;
     if (s->no_sync || s->no_fork) return store_check_joints(s, NULL, &newer, err);
     int all = store_probe_run(s, "log", store_check_joints, NULL, &newer, err), rc = 0;
     newer = (struct check_result){0};
@@ -205,8 +209,8 @@ int store_check_rest(struct store *s, uint64_t first, uint64_t last, struct erro
     return all ? 0 : store_check_end(s, err);
 }
 
-/* A killed process may have left its last writes in the page cache only. This process will confirm
- * them to other masters, so it syncs them first, and the names of the files too. */
+/* A killed process may have left its last writes only in the page cache. This process will acknowledge those entries to
+ * other masters, so it first syncs them and the directories. */
 static int store_sync_found(struct store *s, struct error *err)
 {
     const char *const dirs[] = {s->log_dir, s->keyframe_dir, s->dir};
@@ -219,9 +223,9 @@ static int store_sync_found(struct store *s, struct error *err)
     return rc;
 }
 
-/* A master may be writing beside a read-only store, so the order matters: the committed index is
- * read before the log, which has all committed entries; the hard state after it, because a term is
- * stored there before the log has entries of it. */
+/* The order matters, because a master may be writing while a read-only store is opened. The committed index is read
+ * before the log, so that the log has all committed entries. The hard state is read after the log, because a term is
+ * stored before any entries of that term. */
 static int store_load_log(struct store *s, struct error *err)
 {
     int rc = committed_open(s, err);
@@ -250,8 +254,8 @@ static int store_load_log_only(struct store *s, struct error *err)
     return rc ? rc : store_load_bounds(s, err);
 }
 
-/* Adds what the user can do. After an I/O error the data may be good: do not advise to
- * replace the master. */
+/* Appends advice for the operator. After an I/O error the data may still be intact, so replacing the master is not
+ * suggested in that case. */
 static void store_add_advice(int rc, struct error *err)
 {
     size_t n = strlen(err->text);
@@ -272,9 +276,8 @@ static int store_load(struct store *s, const struct store_options *options, stru
     if (rc || options->check_only) return rc;
     if (options->log_only) return store_load_log_only(s, err);
     rc = store_load_log(s, err);
-    if ((rc == E_CORRUPT || rc == E_NOTFOUND) &&
-        s->read_only) /* a master may have truncated the log meanwhile */
-        rc = store_load_log(s, err);
+    /* A read-only store retries once, because a running master may have truncated the log in the meantime. */
+    if ((rc == E_CORRUPT || rc == E_NOTFOUND) && s->read_only) rc = store_load_log(s, err);
     if (!rc && !s->read_only && !s->no_sync) space_ballast_fill(s);
     if (!s->read_only && err) store_add_advice(rc, err);
     return rc;

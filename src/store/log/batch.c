@@ -1,8 +1,8 @@
-/* Reading many records at once. */
+/* Reads a batch of consecutive records and computes their hash chain values together. */
 #include "store/log/log_internal.h"
 
-/* So many records keep digest_many busy. More would leave the processor's cache, and let a reader on another thread
- * run dry meanwhile. */
+/* A batch of this size is enough to keep digest_many busy. A larger one would not fit in the CPU cache, and would leave
+ * a reader on another thread without work in the meantime. */
 static bool batch_is_enough(const struct batch *b)
 {
     return b->count >= 64 && b->bytes.len >= 512 << 10;
@@ -20,7 +20,7 @@ int batch_read(struct batch *b, struct reader *r, uint64_t index, size_t bytes, 
         b->count += !rc;
     }
     size_t at = 0;
-    for (size_t i = 0; i < b->count; i++) { /* the bytes may have moved since */
+    for (size_t i = 0; i < b->count; i++) { /* The buffer may have moved while it grew. */
         struct record *record = &b->links[i].record;
         record->payload.p = b->bytes.data + at + sizeof(struct record_header);
         at += record_size(record);

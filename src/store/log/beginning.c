@@ -1,7 +1,8 @@
-/* Dropping the beginning of the log, and finding where to.
+/* Drops the oldest entries of the log, and computes the sizes that determine how many to drop.
  *
- * The empty file log/N.first says that the segments before N.mdb do not count. It takes effect when N.mdb exists, so
- * one rename drops them all, and a crash or a reader never finds two segments with the same entry. */
+ * The empty marker file log/N.first says that the segments before N.mdb are no longer part of the log. It takes effect
+ * when N.mdb exists, so one rename drops them all. Neither a reader nor a restart after a crash can therefore find two
+ * segments with the same entry. */
 #include "store/log/log_internal.h"
 #include "store/marks.h"
 
@@ -60,8 +61,8 @@ int log_finish_drop(struct store *s, struct error *err)
     return rc;
 }
 
-/* Is the segment still a closed part of the log, which ends as it did? The writer needs `names` to make it the newest
- * again. */
+/* Checks that the segment is still part of the log and, if `end` is given, that it is still sealed and ends there. The
+ * caller holds `names`, which the writer needs to make the segment the newest again. */
 static int check_unchanged(struct store *s, struct segment *seg, const struct record_base *end,
                            struct error *err)
 {
@@ -90,7 +91,8 @@ static int begin_at(struct store *s, uint64_t first, const char *copy, struct er
     return s->no_sync ? 0 : files_sync_dir(s->log_dir, err);
 }
 
-/* `seg` has the entry. Unless it begins with it, a copy of its rest takes its place. */
+/* `seg` contains the entry `first`. Unless the segment starts with that entry, it is replaced by a copy of its
+ * remainder. */
 static int drop_before(struct store *s, struct segment *seg, uint64_t first, struct error *err)
 {
     struct record_base end;
@@ -116,7 +118,7 @@ int store_drop_before(struct store *s, uint64_t index, struct error *err)
     }
     int rc = segment_hold(s, index, &seg, err);
     if (rc) return rc;
-    /* Whole segments go first: that needs no room, and makes some for the copy. */
+    /* Whole segments are dropped first, because that needs no space and frees some for the copy. */
     if (seg->first > store_bounds(s).first_index) rc = drop_before(s, seg, seg->first, err);
     if (!rc && index > seg->first) rc = drop_before(s, seg, index, err);
     segment_release(s, seg);
@@ -125,7 +127,7 @@ int store_drop_before(struct store *s, uint64_t index, struct error *err)
 
 /* --- sizes --- */
 
-/* The file of the newest segment is longer than what it holds. */
+/* The file of the newest segment is preallocated, so its size would overstate the data in it. */
 static uint64_t segment_bytes(const struct segment *seg, bool newest)
 {
     struct stat st;
@@ -154,7 +156,8 @@ static uint64_t bytes_before(struct store *s, const struct segment *seg)
 
 int store_check_drop_room(struct store *s, uint64_t index, uint64_t freed_bytes, struct error *err)
 {
-    enum { OVERHEAD_BYTES = 64 << 10 }; /* LMDB's own pages, and the end of the caller's keyframe */
+    /* LMDB's own pages and the end of the caller's keyframe need this much. */
+    enum { OVERHEAD_BYTES = 64 << 10 };
     struct reader r;
     struct record record;
     struct digest previous;
@@ -172,7 +175,7 @@ int store_check_drop_room(struct store *s, uint64_t index, uint64_t freed_bytes,
     return rc;
 }
 
-/* The last entry that has to go so that this share of the segment's records is left. */
+/* Finds the last entry that must be dropped so that the fraction `share` of the segment's data remains. */
 static int find_in_segment(struct store *s, uint64_t first, double share, uint64_t *out,
                            struct error *err)
 {

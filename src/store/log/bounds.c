@@ -1,4 +1,4 @@
-/* Where the log begins and ends, and the term and chain at single entries. */
+/* Tracks the first and last index of the log, and looks up the term and hash chain value of single entries. */
 #include "store/log/log_internal.h"
 
 #include <inttypes.h>
@@ -26,8 +26,8 @@ int store_load_bounds(struct store *s, struct error *err)
     return rc;
 }
 
-/* A read-only store reads the bounds again each time, because a master may be writing beside it. If
- * that fails (the master starts a segment or truncates), the next call succeeds. */
+/* A read-only store reloads the bounds on every call, because a master may be writing concurrently. If the reload fails
+ * because the master is starting a segment or truncating, the old bounds are returned and the next call catches up. */
 struct log_bounds store_bounds(const struct store *s)
 {
     struct store *writable = (struct store *)s;
@@ -50,7 +50,7 @@ static int bounds_point(struct store *s, uint64_t index, struct record_base *out
         return 0;
     }
     struct reader r;
-    /* The entry before the first one is known to the first segment. */
+    /* The base record of the first segment describes the entry before the first one. */
     int rc = reader_begin(s, index + 1 == bounds.first_index ? index + 1 : index, &r, err);
     if (rc) return rc;
     rc = reader_point(&r, index, out, err);

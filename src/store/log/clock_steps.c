@@ -1,6 +1,6 @@
-/* The file `clock-steps`: the entries whose time is earlier than that of the entry before. It lets
- * find.c search by time although a wrong clock has been set right meanwhile. Steps are rare, and a
- * missing one only makes such a search less exact. */
+/* The file `clock-steps` lists the entries whose timestamp is earlier than the previous entry's. It lets find.c search
+ * by time even if a wrong clock was corrected at some point. Such steps are rare, and a missing one only makes the
+ * search less exact. */
 #include "store/log/log_internal.h"
 
 #include "base/trace.h"
@@ -27,7 +27,8 @@ static void clock_steps_add(struct store *s, uint64_t index)
     size_t n;
     struct error err;
     if (clock_steps_read(s, steps, CLOCK_STEPS_MAX, &n)) return;
-    while (n && steps[n - 1] >= index) n--; /* of entries that were truncated */
+    /* Forget the steps of entries that were truncated. */
+    while (n && steps[n - 1] >= index) n--;
     size_t drop = n == CLOCK_STEPS_MAX;
     steps[n++] = index;
     for (size_t i = 0; i < n; i++) steps[i] = htole64(steps[i]);
@@ -35,7 +36,7 @@ static void clock_steps_add(struct store *s, uint64_t index)
         trace_warn("store", "cannot note that the clock was set back: %s", err.text);
 }
 
-/* The time of the last command entry, or INT64_MIN. */
+/* Returns the timestamp of the last command entry, or INT64_MIN if none is found. */
 static int64_t last_time(struct store *s)
 {
     struct log_bounds b = store_bounds(s);

@@ -1,5 +1,5 @@
-/* The file `committed`: the index up to which the log is known to be committed, and its complement.
- * It is not synced, so it may lag. */
+/* The file `committed` holds the index up to which the log is known to be committed, followed by its bitwise complement
+ * as a check. It is not synced, so it may lag. */
 #include "store/log/log_internal.h"
 
 #include "base/trace.h"
@@ -7,7 +7,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-/* *out 0: nothing is known. Returns false if the disk cannot read the file. */
+/* Sets *out to 0 if the index is unknown. Returns false on a read error. */
 static bool committed_read(const struct store *s, uint64_t *out)
 {
     uint64_t pair[2];

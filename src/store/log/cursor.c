@@ -1,23 +1,25 @@
-/* Reading the log forward. A cursor copies a stretch of records out of one short LMDB transaction,
- * checks them and serves from the copy, so that no LMDB reader stays open between calls. */
+/* Reads the log forward. A cursor copies a batch of records in one short LMDB transaction, verifies them and returns
+ * them from the copy, so that no LMDB reader stays open between calls. */
 #include "store/log/log_internal.h"
 
 #include "base/buf.h"
 
 #include <inttypes.h>
 
-/* Who reads on gets longer stretches; who looks at one place does not pay for them. */
+/* Batches start small and grow while the caller keeps reading, so that a single lookup stays cheap. */
 enum { FIRST_BYTES = 16 << 10, CURSOR_BYTES = 256 << 10 };
 
 struct store_cursor {
     struct store *s;
-    uint64_t next;       /* index at which the next cursor_fill begins */
-    struct digest chain; /* after entry next - 1 */
+    uint64_t next;       /* The index at which the next cursor_fill starts. */
+    struct digest chain; /* The hash chain value after entry next - 1. */
     bool chain_known;
-    bool hole; /* the last cursor_fill met a gap: a hole in the log, or the writer was faster */
-    size_t stretch, longest; /* bytes that the next cursor_fill copies, and any */
+    /* The last cursor_fill found a gap. Either entries are missing, or it raced with the writer. */
+    bool hole;
+    /* How many bytes the next cursor_fill copies, and the limit to which that number grows. */
+    size_t stretch, longest;
     struct batch batch;
-    size_t at; /* in the batch */
+    size_t at; /* The position in `batch` of the next record to return. */
 };
 
 int store_cursor_open(struct store *s, uint64_t index, struct store_cursor **out, struct error *err)
@@ -39,8 +41,8 @@ void store_cursor_hurry(struct store_cursor *c)
 {
     struct buf *bytes = &c->batch.bytes;
     c->longest = BATCH_BYTES;
-    /* Once, on the caller's thread, where memory may come in large pages (mem_expect_much). Not while records are
-     * still served from there. */
+    /* The buffer is allocated once, on the caller's thread, where malloc may use huge pages (mem_expect_much). That is
+     * not possible while it still holds records to return. */
     if (c->at == c->batch.count && bytes->cap <= BATCH_BYTES) {
         buf_free(bytes);
         buf_reserve(bytes, BATCH_BYTES + BATCH_BYTES / 4);
@@ -75,8 +77,8 @@ void store_cursor_rest(struct store_cursor *c)
     batch_free(&c->batch);
 }
 
-/* The record does not continue the one that was served last: either the log was truncated below the
- * cursor and grew again (E_CONFLICT), or it is damaged. */
+/* Explains why a record does not continue the previously returned one. Either the log was truncated below the cursor
+ * and has grown again (E_CONFLICT), or it is damaged. */
 static int cursor_broken(struct store_cursor *c, struct reader *r, const struct digest *previous,
                          struct error *err)
 {
@@ -111,7 +113,7 @@ static int cursor_take(struct store_cursor *c, struct reader *r, struct error *e
     return rc;
 }
 
-/* At the end of a segment. 0: the log goes on in a newer one; E_NOTFOUND: the log ends. */
+/* Handles the end of a segment. Returns 0 if the log continues in a newer segment, and E_NOTFOUND if it ends here. */
 static int cursor_beyond(struct store_cursor *c, const struct segment *seg, struct error *err)
 {
     struct store *s = c->s;
@@ -122,7 +124,7 @@ static int cursor_beyond(struct store_cursor *c, const struct segment *seg, stru
     pthread_mutex_unlock(&s->lock);
     if (newer == 0) return E_NOTFOUND;
     if (newer <= c->next) return 0;
-    if (!c->hole) { /* this transaction may be older than the newer segment: try once more */
+    if (!c->hole) { /* The transaction may predate the newer segment, so retry once. */
         c->hole = true;
         return 0;
     }
@@ -130,7 +132,7 @@ static int cursor_beyond(struct store_cursor *c, const struct segment *seg, stru
                      c->next, newer - 1, seg->name);
 }
 
-/* Copies records from the segment of c->next; E_NOTFOUND if that segment ends before c->next. */
+/* Copies records from the segment that contains c->next. Returns E_NOTFOUND if the log ends before c->next. */
 static int cursor_fill(struct store_cursor *c, struct error *err)
 {
     struct reader r;
@@ -142,11 +144,11 @@ static int cursor_fill(struct store_cursor *c, struct error *err)
     c->stretch *= c->stretch < CURSOR_BYTES ? 2 : 8;
     if (c->stretch > c->longest) c->stretch = c->longest;
     if (c->batch.count) c->hole = false;
-    return c->batch.count ? 0 : rc; /* the next call meets the damage behind these records again */
+    return c->batch.count ? 0 : rc; /* The next call reports any damage after these records. */
 }
 
-/* The master beside a read-only store may have started a segment, truncated or reset the log since
- * the last scan. */
+/* If the store is read-only, a running master may have started a segment, truncated the log or reset it since the last
+ * directory scan. */
 static int cursor_fill_again(struct store_cursor *c, int rc, struct error *err)
 {
     if ((rc == E_NOTFOUND || rc == E_CORRUPT) && c->s->read_only) {

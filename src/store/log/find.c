@@ -1,4 +1,4 @@
-/* Finding an entry by revision or time: binary search over the headers of records. */
+/* Finds an entry by revision or by time, using a binary search over the record headers. */
 #include "store/log/log_internal.h"
 
 #include <inttypes.h>
@@ -11,12 +11,12 @@ int find_record(struct store *s, uint64_t index, struct record *out, struct erro
     if (rc) return rc;
     rc = reader_get(&r, index, out, &previous, err);
     reader_end(&r);
-    out->payload = (struct str){0}; /* not valid after reader_end */
+    out->payload = (struct str){0}; /* The payload is invalid after reader_end. */
     return rc;
 }
 
-/* The first command entry in [index, end]; out->index is end + 1 if there is none. Steps one by
- * one: entries of other types are rare, about one at each change of leader, and so are damaged ones. */
+/* Finds the first command entry in [index, end], and sets out->index to end + 1 if there is none. A linear scan is
+ * enough, because other entry types are rare (about one per leader change), and so are damaged entries. */
 static int find_command(struct store *s, uint64_t index, uint64_t end, struct record *out,
                         struct error *err)
 {
@@ -30,16 +30,16 @@ static int find_command(struct store *s, uint64_t index, uint64_t end, struct re
     return 0;
 }
 
-/* By what is searched: it never goes back. */
+/* Returns the search key of a record. The key must not decrease within the searched range. */
 typedef int64_t find_value(const struct record *r);
 
 struct bound {
-    uint64_t index; /* 0: not known yet */
+    uint64_t index; /* 0 if the bound is not known yet. */
     int64_t value;
 };
 
-/* Where to look next in [low, high): mostly the log grows evenly, so each second look is where the value would be
- * then. */
+/* Chooses the next index to probe in [low, high). The log usually grows evenly, so every second probe is interpolated
+ * from the known bounds. */
 static uint64_t next_look(uint64_t low, uint64_t high, const struct bound *before,
                           const struct bound *after, int64_t wanted, unsigned looks)
 {
@@ -50,8 +50,8 @@ static uint64_t next_look(uint64_t low, uint64_t high, const struct bound *befor
     return guess < low ? low : guess >= high ? high - 1 : guess;
 }
 
-/* In [low, high), *last: the last command entry whose value is at most `wanted` (0: none); *next: the one
- * after it. */
+/* Searches [low, high). Sets *last to the last command entry whose key is at most `wanted` (0 if there is none), and
+ * *next to the command entry after it. */
 static int find_split(struct store *s, uint64_t low, uint64_t high, find_value *value,
                       int64_t wanted, uint64_t *last, uint64_t *next, struct error *err)
 {
@@ -106,8 +106,9 @@ int store_find_time(struct store *s, int64_t time_ms, uint64_t *out_index, struc
     uint64_t steps[CLOCK_STEPS_MAX], last = 0, next, end = b.last_index + 1;
     size_t n = 0;
     int rc = clock_steps_read(s, steps, CLOCK_STEPS_MAX, &n);
-    /* Between two steps the times do not go back. The last entry counts that is old enough: at the
-     * given time the log had that state, whatever times a wrong clock gave to entries before it. */
+    /* Between two clock steps, timestamps do not decrease, so each such range is searched separately, newest first. The
+     * last entry that is old enough is the result, because the log had that state at the given time, whatever
+     * timestamps a wrong clock gave to earlier entries. */
     while (!rc && !last && end > b.first_index) {
         while (n && steps[n - 1] >= end) n--;
         uint64_t begin = n && steps[n - 1] > b.first_index ? steps[n - 1] : b.first_index;

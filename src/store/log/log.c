@@ -1,4 +1,4 @@
-/* Writing the log: append, truncate, reset. One thread at a time. */
+/* Appends to, truncates and resets the log. Only one thread at a time may do so. */
 #include "store/log/log_internal.h"
 #include "store/marks.h"
 
@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* Puts the reason into err. After any failure but a full disk the environment is unusable. */
+/* Describes an LMDB write failure in `err`. After any failure other than a full disk, the environment is unusable. */
 static int log_failed(struct store *s, int rc, struct error *err, const struct segment *seg,
                       const char *what)
 {
@@ -25,8 +25,7 @@ static int log_failed(struct store *s, int rc, struct error *err, const struct s
                      mdb_strerror(code == E_FULL ? ENOSPC : rc));
 }
 
-/* Upper bound for the space that a record takes in LMDB's pages: a large one has pages of its own,
- * small ones fill at least two thirds of a page. */
+/* A large record takes dedicated pages, and small records fill at least two thirds of a page. */
 size_t record_room(const struct record *r)
 {
     size_t n = record_size(r) + 32;
@@ -70,8 +69,8 @@ size_t segment_bytes_used(const struct segment *seg)
     return (info.me_last_pgno + 1) * stat.ms_psize;
 }
 
-/* Starts a new segment when this one has so many bytes. The old file is cut to the part that is in use and
- * is not written again, but by store_rewrite. */
+/* Starts a new segment if the current one has reached `bytes`. The old file is truncated to its used size and is never
+ * written again, except by store_rewrite. */
 static int log_roll(struct store *s, struct segment **seg, size_t bytes, struct error *err)
 {
     size_t used = segment_bytes_used(*seg);
@@ -85,7 +84,7 @@ static int log_roll(struct store *s, struct segment **seg, size_t bytes, struct 
     int fd;
     if (mdb_env_get_fd((*seg)->env, &fd) == 0 && ftruncate(fd, (off_t)used))
         trace_debug("store", "%s: cannot be shortened", (*seg)->name);
-    segment_distrust(s, *seg); /* it was empty when its pages were last checked */
+    segment_distrust(s, *seg); /* The segment was empty when its pages were last checked. */
     segment_release(s, *seg);
     *seg = NULL;
     return segment_hold(s, UINT64_MAX, seg, err);
@@ -126,7 +125,7 @@ static int append_commit(struct store *s, struct segment *seg, const struct reco
     return 0;
 }
 
-/* A reader process that was killed would keep LMDB from reusing the pages that it saw. */
+/* A reader process that was killed would prevent LMDB from reusing the pages of its transaction. */
 static void append_clear_dead_readers(struct store *s, struct segment *seg)
 {
     int dead;
@@ -197,13 +196,14 @@ static int truncate_records(struct store *s, struct segment *seg, uint64_t from,
     return rc ? log_failed(s, rc, err, seg, "cannot commit") : 0;
 }
 
-/* Removes the newest segment first and syncs the directory after each, so that a crash at any
- * moment leaves a prefix of the log. */
+/* Deletes the newest segment first and syncs the directory after each deletion, so that a crash at any point leaves a
+ * prefix of the log. */
 static int truncate_segments(struct store *s, uint64_t from, struct error *err)
 {
     while (s->count > 1 && s->segments[s->count - 1]->first >= from) {
         store_mark(STORE_MARK_segment_cut);
-        /* The segment before may be written next, and writes through damaged pages are not guarded. */
+        /* The previous segment may be written next, so its pages must be checked again: unlike reads, writes are not
+         * guarded against damaged pages. */
         segment_distrust(s, s->segments[s->count - 2]);
         int rc = segment_unlink(s, s->segments[s->count - 1], err);
         if (!rc && !s->no_sync) rc = files_sync_dir(s->log_dir, err);
@@ -224,7 +224,8 @@ int store_truncate(struct store *s, uint64_t from_index, struct error *err)
         return error_set(err, E_INVALID,
                          "cannot truncate from %" PRIu64 ", the log ends at %" PRIu64, from_index,
                          s->bounds.last_index);
-    uint64_t first = store_bounds(s).first_index; /* another thread may drop the beginning */
+    /* Another thread may be dropping the oldest entries. */
+    uint64_t first = store_bounds(s).first_index;
     if (from_index < first)
         return error_set(err, E_GONE,
                          "cannot truncate from %" PRIu64 ", the log begins at %" PRIu64, from_index,
@@ -270,8 +271,8 @@ int log_finish_reset(struct store *s, struct error *err)
     return rc;
 }
 
-/* The reset takes effect when the new segment appears under its .reset name. What remains is done
- * by log_finish_reset, at the next open if a crash comes first. */
+/* The reset takes effect when the new segment appears under its .reset name. log_finish_reset does the rest, either
+ * here or, after a crash, at the next store_open. */
 int store_reset(struct store *s, uint64_t index, uint64_t term, const struct digest *chain,
                 struct error *err)
 {

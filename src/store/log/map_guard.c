@@ -5,7 +5,8 @@
 #include <setjmp.h>
 #include <signal.h>
 
-static _Thread_local sigjmp_buf *volatile guard_exit; /* NULL outside of a guarded function */
+/* This is NULL outside a guarded function. */
+static _Thread_local sigjmp_buf *volatile guard_exit;
 
 static const int guarded_signals[] = {SIGSEGV, SIGBUS};
 static struct sigaction earlier_actions[COUNT_OF(guarded_signals)];
@@ -19,7 +20,8 @@ static void guard_on_signal(int number, siginfo_t *info, void *context)
         siglongjmp(*guard_exit, 1);
     }
     sigaction(number, &earlier_actions[number == SIGBUS], NULL);
-    /* After a fault the instruction runs again, so the earlier handler gets the true address. */
+    /* After a fault, the instruction runs again on return, so the previous handler gets the real fault address. Only a
+     * signal that was sent must be raised again. */
     if (!is_fault) raise(number);
 }
 

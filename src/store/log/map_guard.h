@@ -1,11 +1,11 @@
-/* Turns a fault while LMDB reads its memory map into an error.
+/* Turns a fault that occurs while LMDB reads its memory map into an error.
  *
- * The pages of a file are checked before it is mapped, but a disk can damage them at any later time. LMDB trusts its
- * pages, so it may then read outside of the file (SIGSEGV, SIGBUS) or fail an assertion. A sector that cannot be read
- * raises SIGBUS too. None of this may end a master, whose other data is still good.
+ * The pages of a file are checked before it is mapped, but the disk can damage them at any later time. LMDB trusts its
+ * pages, so it may then read outside the file (SIGSEGV, SIGBUS) or fail an assertion. An unreadable sector also raises
+ * SIGBUS. None of these may crash a master, whose other data is still good.
  *
- * A guarded function is left by longjmp. So it may only read through LMDB and compute: it must not write through LMDB,
- * hold a lock, or own memory that its caller cannot free. Any thread. */
+ * On a fault, the guarded function is left by longjmp. It may therefore only read through LMDB and compute. It must not
+ * write through LMDB, hold a lock, or own memory that its caller cannot free. Any thread may use the guard. */
 #ifndef LOGSHIP_STORE_LOG_MAP_GUARD_H
 #define LOGSHIP_STORE_LOG_MAP_GUARD_H
 

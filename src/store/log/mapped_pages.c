@@ -1,12 +1,13 @@
-/* Takes the log's pages out of the process. LMDB reads through a memory map, and a page that it has touched stays
- * resident: after a scrub or a large history query that would be most of the log. */
+/* Removes the log's pages from the process's resident memory. LMDB reads through a memory map, and every page that it
+ * has touched stays resident. After a scrub or a large history query, that would be most of the log. */
 #include "store/log/log_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 
-/* LMDB's map is shared and read-only. The check for that keeps a wrong address from emptying other memory. */
+/* LMDB's map is shared and read-only. Checking for those permissions prevents a wrong address from discarding other
+ * memory. */
 static void unmap_pages_around(uintptr_t address)
 {
     FILE *maps = fopen("/proc/self/maps", "re");

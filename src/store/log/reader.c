@@ -1,4 +1,4 @@
-/* Reading records inside one short LMDB transaction. */
+/* Reads records within one short LMDB transaction. */
 #include "store/log/log_internal.h"
 #include "store/log/map_guard.h"
 #include "store/marks.h"
@@ -28,13 +28,13 @@ static int reader_txn(struct reader *r, MDB_env *env)
     return rc;
 }
 
-/* LMDB trusts its pages: with a damaged length a value would reach beyond the file. */
+/* LMDB trusts its pages, so a value with a damaged length could extend beyond the file. */
 static bool reader_plausible(const struct reader *r, const MDB_val *v)
 {
     return v->mv_size <= r->limit;
 }
 
-/* The arguments of a function that reads LMDB's memory map. Each uses some of them. */
+/* The arguments for the guarded functions that read LMDB's memory map. Each function uses only some of them. */
 struct map_read {
     struct reader *r;
     struct error *err;
@@ -46,7 +46,8 @@ struct map_read {
     struct digest *previous;
 };
 
-/* After a fault the segment's pages are checked again, which names the damage to the next reader. */
+/* After a fault, the segment's pages are checked again, so that the next reader gets a precise description of the
+ * damage. */
 static int reader_guard(int (*read)(void *arg), struct map_read *m)
 {
     int rc;
@@ -95,12 +96,13 @@ static int map_read_begin(void *arg)
         r->txn = NULL;
         return reader_lmdb(r, rc, m->err, "cannot read");
     }
-    mdb_env_info(m->env,
-                 &info); /* read before the size of the file: the writer grows the file first */
+    /* This must precede fstat, because the writer extends the file before it uses new pages. */
+    mdb_env_info(m->env, &info);
     mdb_env_get_fd(m->env, &r->fd);
     r->page_size = stat.ms_psize;
     r->limit = fstat(r->fd, &st) ? 0 : (size_t)st.st_size;
-    if (r->limit < (info.me_last_pgno + 1) * stat.ms_psize) /* space_reserve keeps it longer */
+    /* space_reserve extends the file before LMDB uses new pages, so a shorter file is damaged. */
+    if (r->limit < (info.me_last_pgno + 1) * stat.ms_psize)
         return error_set(m->err, E_CORRUPT, "%s: the file is shorter than its pages",
                          reader_name(r));
     return 0;
@@ -181,9 +183,8 @@ int reader_get(struct reader *r, uint64_t index, struct record *out, struct dige
     return reader_guard(map_read_record, &m);
 }
 
-/* A long value begins behind the head of a page, which holds the page's number, and fills the pages behind it.
- * Reading it from the file costs a third of reading it through the map, whose pages must be mapped one by one
- * first. */
+/* Reads a long value with pread, which costs a third of reading it through the map, where each page must be faulted in
+ * first. A long value starts after a page header, which holds the page number, and fills the following pages. */
 static bool read_long_value(const struct reader *r, const MDB_val *value, char *place)
 {
     enum { HEAD = 16 };

@@ -1,6 +1,6 @@
-/* One Raft entry as bytes: a fixed header and the payload. Pure functions.
+/* The on-disk encoding of one Raft entry, which is a fixed header followed by the payload. These functions do no I/O.
  *
- * Fields are in the machine's byte order, as LMDB's own pages are: a data directory stays on its
+ * Fields use the machine's byte order, like LMDB's own pages, so a data directory cannot move to another
  * architecture. */
 #ifndef LOGSHIP_STORE_LOG_RECORD_H
 #define LOGSHIP_STORE_LOG_RECORD_H
@@ -10,16 +10,17 @@
 enum { RECORD_FORMAT = 1, RECORD_MAX = 64 << 20 };
 
 struct record_header {
-    uint32_t crc; /* crc32c of all that follows, payload included */
+    uint32_t crc; /* The CRC32C of the rest of the header and the payload. */
     uint8_t format, type;
-    uint16_t flags; /* 0 */
+    uint16_t flags; /* Always 0. */
     uint64_t index, term, first_revision;
     int64_t time_ms;
-    uint64_t length; /* of the payload */
+    uint64_t length; /* The length of the payload. */
     struct digest previous;
 };
 
-/* Stored at key 0 of a segment: the state of the log before its first record. */
+/* The index, term and hash chain value of one entry. Each segment stores this at key 0 for the entry before its first
+ * record. */
 struct record_base {
     uint32_t crc;
     uint32_t format;
@@ -32,17 +33,19 @@ static inline size_t record_size(const struct record *r)
     return sizeof(struct record_header) + r->payload.n;
 }
 void record_encode(const struct record *r, const struct digest *previous, void *place);
-/* Checks everything that can be checked on one record alone. The payload points into bytes. On
- * E_CORRUPT *what is the reason, to follow "entry 7: ". */
+/* Decodes a record and verifies everything that does not depend on other records. The payload points into `bytes`. On
+ * E_CORRUPT, *what is the reason, worded to follow a prefix such as "entry 7: ". */
 int record_decode(const void *bytes, size_t n, uint64_t index, struct record *out,
                   struct digest *previous, const char **what);
-/* The chain after this record. An entry that lost documents to an erasure brings the value that the original had
- * (proto/log/erased_entry.h). */
+/* Returns the hash chain value after this record. For an entry from which documents were erased, that is the value of
+ * the original entry, which the payload stores (proto/log/erased_entry.h). */
 struct digest record_chain(const struct digest *previous, const struct record *r);
-/* Of many, each behind its own previous value, together: in a fraction of the time. */
+/* record_chains computes record_chain for many records together, which takes a fraction of the time. Each link holds a
+ * record and its own previous chain value. */
 struct chain_link {
     struct record record;
-    struct digest previous, chain; /* chain: after this record, set by record_chains */
+    /* The chain values before and after the record. record_chains sets `chain`. */
+    struct digest previous, chain;
 };
 void record_chains(struct chain_link *links, size_t n);
 

@@ -1,4 +1,4 @@
-/* The table of segments: what the log directory holds. */
+/* Maintains the table of segments, which mirrors the log directory. */
 #include "store/log/log_internal.h"
 
 #include <assert.h>
@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The segment has left the table. Under the lock. */
+/* Marks a segment that has left the table, and frees it if it has no references. The caller holds the lock. */
 static void segment_drop(struct segment *seg)
 {
     seg->removed = true;
@@ -28,7 +28,7 @@ static struct segment *segment_new(struct store *s, uint64_t first, const char *
     return seg;
 }
 
-/* If a .reset file exists (an unfinished store_reset), it alone is the log. */
+/* If a .reset file exists, a store_reset is unfinished, and that file alone is the log. */
 static int scan_names(struct store *s, uint64_t **firsts, size_t *n, const char **suffix,
                       struct error *err)
 {
@@ -106,7 +106,7 @@ void segments_begin_at(struct store *s, uint64_t first)
     pthread_mutex_unlock(&s->lock);
 }
 
-/* Removes the files at once. Readers that still hold the segment keep their memory map. */
+/* Deletes the segment's files immediately. Readers that still hold the segment keep their memory map. */
 int segment_unlink(struct store *s, struct segment *seg, struct error *err)
 {
     int rc = files_remove(seg->path, err);
@@ -126,7 +126,7 @@ int segment_unlink(struct store *s, struct segment *seg, struct error *err)
 void segments_close(struct store *s)
 {
     for (size_t i = 0; i < s->count; i++) {
-        assert(s->segments[i]->refs == 0); /* else a cursor call is still running */
+        assert(s->segments[i]->refs == 0); /* No cursor call may still be running. */
         segment_free(s->segments[i]);
     }
     mem_free(s->segments);

@@ -1,4 +1,4 @@
-/* LMDB environments: opening them, their error codes, and making a segment. */
+/* Opens LMDB environments, converts LMDB's error codes, and creates segments. */
 #include "store/log/log_internal.h"
 #include "store/log/map_guard.h"
 
@@ -69,8 +69,8 @@ int segment_env_open(const char *path, unsigned flags, size_t map, MDB_env **out
     return 0;
 }
 
-/* Writes the new segment under a temporary name, so that a file with the proper name is always
- * complete. A crash leaves only the temporary file, which the next open removes. */
+/* Writes the new segment under a temporary name, so that a file with the final name is always complete. A crash leaves
+ * only the temporary file, which the next store_open deletes. */
 int segment_create(struct store *s, const struct record_base *base, const char *suffix,
                    struct error *err)
 {

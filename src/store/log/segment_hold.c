@@ -1,4 +1,4 @@
-/* References to segments, and opening them for the first reader after their pages were checked. */
+/* Counts references to segments. For the first reader, it checks a segment's pages and then opens it. */
 #include "store/log/log_internal.h"
 
 #include "base/clock.h"
@@ -11,11 +11,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { LOCK_FILE_BYTES = 12 << 10 }; /* LMDB needs room for 126 readers and its head */
+enum { LOCK_FILE_BYTES = 12 << 10 }; /* LMDB needs space for a header and 126 readers. */
 
-/* Gives LMDB's lock file its blocks. LMDB maps it sparsely, so on a full disk a new reader would
- * end in SIGBUS. Not for an environment that is open in this process: closing any descriptor of the
- * file drops its locks. */
+/* Allocates the blocks of LMDB's lock file. LMDB maps it as a sparse file, so on a full disk a new reader would crash
+ * with SIGBUS. The environment must not be open in this process, because closing any descriptor of the file drops its
+ * locks. */
 static int segment_reserve_lock_file(const struct segment *seg, struct error *err)
 {
     mem_auto char *path = mem_printf("%s-lock", seg->path);
@@ -32,7 +32,7 @@ static int segment_open(struct store *s, struct segment *seg, struct error *err)
 {
     struct stat st;
     if (stat(seg->path, &st)) return files_errno(err, "open", seg->name);
-    if (seg->removed || st.st_ino != seg->inode) /* another file took its name */
+    if (seg->removed || st.st_ino != seg->inode) /* The file was deleted or replaced. */
         return error_set(err, E_NOTFOUND, "%s was removed", seg->name);
     if (st.st_size == 0) return error_set(err, E_CORRUPT, "%s: the file is empty", seg->name);
     size_t data = (size_t)st.st_size > s->segment_bytes ? (size_t)st.st_size : s->segment_bytes;
@@ -40,7 +40,7 @@ static int segment_open(struct store *s, struct segment *seg, struct error *err)
     unsigned flags = s->read_only ? MDB_RDONLY : s->no_sync ? MDB_NOSYNC : 0;
     int rc = s->read_only || s->no_sync ? 0 : segment_reserve_lock_file(seg, err);
     if (!rc) rc = segment_env_open(seg->path, flags, map, &seg->env, err);
-    /* This reader may not write the lock file. It needs no lock while no process writes. */
+    /* A reader may lack permission to write the lock file, but it needs no lock while no process is writing. */
     if (rc == E_DENIED && s->read_only && store_is_stopped(s))
         rc = segment_env_open(seg->path, flags | MDB_NOLOCK, map, &seg->env, err);
     if (rc) return error_wrap(err, rc, "%s", seg->name);
@@ -66,23 +66,24 @@ void segment_free(struct segment *seg)
     mem_free(seg);
 }
 
-/* Pages can be checked only while they are not written: a read-only store beside a running master
- * has to trust those of the newest segment. */
+/* Pages can be checked only while they are not being written, so a read-only store must trust the newest segment while
+ * a master is running. */
 static int segment_check_pages(struct store *s, struct segment *seg, bool newest, struct error *err)
 {
     if (s->read_only && newest && !store_is_stopped(s)) return 0;
     return segment_pages_check(seg->path, seg->name, err);
 }
 
-/* Checks the pages and opens the environment, if needed. Under the lock, which is released during
- * the check; the caller has a reference. */
+/* Checks the pages and opens the environment, if necessary. The caller holds a reference and the lock, which is
+ * released during the check. */
 static int segment_prepare(struct store *s, struct segment *seg, struct error *err)
 {
     seg->waiting++;
     while (seg->checking) pthread_cond_wait(&s->pages_checked, &s->lock);
     seg->waiting--;
     if (seg->env && !seg->unchecked) return 0;
-    /* Reads are guarded (map_guard.h), but opening is not, and the file may have rotted since its check. */
+    /* Reads are guarded (map_guard.h) but opening is not, and the file may have been damaged since its check. The meta
+     * pages are therefore checked again. */
     if (seg->checked && !seg->unchecked && !segment_metas_check(seg->path, seg->name, NULL))
         return segment_open(s, seg, err);
     bool newest = seg == s->segments[s->count - 1];
@@ -119,7 +120,8 @@ static void segment_unref(struct store *s, struct segment *seg)
 {
     assert(seg->refs > 0);
     seg->refs--;
-    if (seg->checking) pthread_cond_broadcast(&s->pages_checked); /* see segment_seize */
+    /* segment_seize may be waiting for the other references to be released. */
+    if (seg->checking) pthread_cond_broadcast(&s->pages_checked);
     if (seg->refs) return;
     if (seg->removed) {
         segment_free(seg);
@@ -184,7 +186,7 @@ void segment_release_untouched(struct store *s, struct segment *seg)
     pthread_mutex_unlock(&s->lock);
 }
 
-/* Under the lock. */
+/* Waits until the caller is the only active user of the segment. The caller holds the lock. */
 static int segment_wait_alone(struct store *s, struct segment *seg, struct error *err)
 {
     enum { PATIENCE_MS = 10 * 1000 };

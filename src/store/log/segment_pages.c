@@ -1,16 +1,16 @@
-/* Checks that LMDB can be trusted with the pages of a segment.
+/* Checks that LMDB can safely use the pages of a segment.
  *
- * LMDB trusts its pages: a damaged one may lead it out of the file, into an assertion, or to a free
- * list that hands out pages in use. So before this process maps a segment, this file reads its
- * pages by pread, where a bad sector is an error and not a signal. It checks both meta pages, the
- * tree of records and the tree of free pages: all bounds, counts, orders and references, and that
- * each page is referred to once. It does not check the records themselves: they have checksums.
+ * LMDB trusts its pages. A damaged page may make it read outside the file, fail an assertion, or allocate pages that
+ * are still in use. Before this process maps a segment, this code therefore reads the pages with pread, for which a bad
+ * sector is an error and not a signal. It checks both meta pages, the tree of records and the tree of free pages. It
+ * verifies all bounds, counts, key orders and references, and that no page is referenced twice. It does not check the
+ * records themselves, which have checksums.
  *
- * Layout of LMDB 0.9's data format:
- *   page  head of 16 bytes: page number (8), unused (2), flags (2), then lower and upper end of the
- *         free space (2 + 2) or the count of overflow pages (4); then 16-bit offsets of the nodes
- *   node  head of 8 bytes: size of the data (4), flags (2), length of the key (2); in a branch the
- *         first 6 bytes are a page number; then key and data */
+ * The data format of LMDB 0.9 is as follows, with sizes in bytes:
+ *   page  A 16-byte header: page number (8), unused (2), flags (2), and then either the lower and upper end of
+ *         the free space (2 + 2) or the number of overflow pages (4). The 16-bit offsets of the nodes follow.
+ *   node  An 8-byte header: data size (4), flags (2), key length (2). In a branch page, the first 6 bytes are a
+ *         page number instead. The key and the data follow. */
 #include "store/log/log_internal.h"
 #include "store/marks.h"
 
@@ -35,7 +35,8 @@ enum {
     DEPTH_MAX = 32,
     META_BYTES = 152,
     META_VERSION = 1,
-    ASKED_BYTES = 128 << 10, /* Linux takes no more at once from a disk with its usual settings */
+    /* With default settings, Linux reads ahead at most this much per request. */
+    ASKED_BYTES = 128 << 10,
     ASKED_AHEAD = 32,
     DENSE_PAGES = 16,
 };
@@ -60,12 +61,13 @@ struct page_walk {
     struct error *err;
     int fd;
     size_t page_size;
-    uint64_t pages; /* how many the file has */
+    uint64_t pages; /* The number of pages in the file. */
     unsigned char *seen;
-    bool *asked;       /* for each ASKED_BYTES of the file: see walk_ask_ahead */
-    struct tree count; /* found so far in the current tree */
+    /* For each ASKED_BYTES of the file, whether walk_ask_ahead has requested readahead. */
+    bool *asked;
+    struct tree count; /* The pages and entries found so far in the current tree. */
     bool free_list;
-    uint64_t next_key; /* the smallest key that may follow: keys ascend */
+    uint64_t next_key; /* The smallest key that may come next, because keys must ascend. */
     unsigned char *level[DEPTH_MAX];
 };
 
@@ -92,8 +94,8 @@ static int walk_damage(const struct page_walk *w, uint64_t page, const char *wha
     return error_set(w->err, E_CORRUPT, "%s: page %" PRIu64 ": %s", w->name, page, what);
 }
 
-/* After a reboot the file comes from the disk, and page by page that takes ten times as long as in one go. Pages are
- * mostly in the order of their records, so the next ones are asked for early. */
+/* After a reboot the file is not cached, and reading it page by page takes ten times as long as reading it
+ * sequentially. Pages are mostly in the order of their records, so readahead is requested for the following ones. */
 static void walk_ask_ahead(const struct page_walk *w, uint64_t page)
 {
     uint64_t first = page * w->page_size / ASKED_BYTES;
@@ -113,7 +115,7 @@ static int walk_read(const struct page_walk *w, uint64_t page, void *bytes, size
     return (size_t)got == n ? 0 : walk_damage(w, page, "lies beyond the end of the file");
 }
 
-/* Each page is referred to once: by a tree or by the list of free pages. */
+/* Marks a page as seen. Each page may be referenced only once, either by a tree or by the list of free pages. */
 static int walk_take(struct page_walk *w, uint64_t page)
 {
     if (page < 2 || page >= w->pages) return walk_damage(w, page, "does not exist");
@@ -159,7 +161,7 @@ static int node_open(const struct page_walk *w, uint64_t number, const struct pa
     return 0;
 }
 
-/* A value in overflow pages: only the first of them has a head. */
+/* Checks a value that is stored in overflow pages. Only the first of these pages has a header. */
 static int walk_big(struct page_walk *w, uint64_t page, uint64_t size)
 {
     unsigned char head[PAGE_HEAD];
@@ -175,7 +177,7 @@ static int walk_big(struct page_walk *w, uint64_t page, uint64_t size)
     return rc;
 }
 
-/* The list of pages that one transaction freed: their count, then their numbers. */
+/* Checks the list of pages that one transaction freed, which holds a count followed by the page numbers. */
 static int walk_freed(struct page_walk *w, uint64_t number, const struct node *n)
 {
     uint64_t size = n->size, room = size / 8;
@@ -262,15 +264,16 @@ static bool tree_head_is_valid(const struct tree *t)
     return (t->flags & TREE_FLAGS) == TREE_INTEGER_KEYS && t->depth < DEPTH_MAX;
 }
 
-/* The two meta pages belong to two consecutive transactions, or to a file that was just made. LMDB
- * uses the newer one. */
+/* Unless the file was just created, the two meta pages must belong to consecutive transactions. LMDB uses the newer
+ * one. */
 static int walk_metas(struct page_walk *w, struct meta *newest)
 {
     struct meta m[2];
     unsigned char bytes[META_BYTES];
     w->page_size = 0;
     for (unsigned i = 0; i < 2; i++) {
-        int rc = walk_read(w, i, bytes, sizeof bytes); /* page 0 first: it says where page 1 is */
+        /* Page 0 comes first, because its page size locates page 1. */
+        int rc = walk_read(w, i, bytes, sizeof bytes);
         if (rc) return rc;
         memcpy(&m[i], bytes + PAGE_HEAD, sizeof m[i]);
         size_t page_size = m[i].free.pad;

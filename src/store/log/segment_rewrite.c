@@ -1,5 +1,5 @@
-/* Writing a segment anew with other payloads: a complete new file takes the place of the old one, which is
- * then overwritten. And copying its end, for a log that is to begin there. */
+/* Rewrites a segment with different payloads. A complete new file replaces the old one, which is then overwritten with
+ * zeros. The same code copies the tail of a segment when the entries before that tail are dropped. */
 #include "store/log/log_internal.h"
 
 #include "base/trace.h"
@@ -15,15 +15,15 @@ enum { COMMIT_BYTES = 16 << 20, ROOM_SPARE = 16 << 20, EMPTY_BYTES = 64 << 10 };
 
 struct rewriting {
     struct store *s;
-    store_rewrite_fn *fn; /* NULL: the payloads stay */
+    store_rewrite_fn *fn; /* Produces the new payloads, or is NULL to keep them. */
     void *ctx;
-    uint64_t first;   /* entry of the new file */
-    const char *path; /* of the new file */
+    uint64_t first;   /* The index of the first entry in the new file. */
+    const char *path; /* The path of the new file. */
     MDB_env *env;
     MDB_txn *txn;
-    size_t pending; /* bytes in txn */
+    size_t pending; /* The number of uncommitted bytes in `txn`. */
     struct buf payload;
-    struct record_base end; /* of the old segment */
+    struct record_base end; /* The last entry copied from the old segment. */
 };
 
 static int rewriting_failed(struct rewriting *w, int rc, struct error *err)
@@ -41,7 +41,7 @@ static int rewriting_commit(struct rewriting *w, struct error *err)
     return rc ? rewriting_failed(w, rc, err) : 0;
 }
 
-/* *place: where the value of n bytes is to be written. */
+/* Reserves a value of `n` bytes under the key `number`, and sets *place to where the caller must write it. */
 static int rewriting_put(struct rewriting *w, size_t number, size_t n, void **place,
                          struct error *err)
 {
@@ -78,7 +78,7 @@ static int rewrite_record(struct rewriting *w, struct reader *r, uint64_t index,
     return 0;
 }
 
-/* LMDB's file may end before its last page, which readers would take for damage. */
+/* LMDB's file may end before its last page. Readers would treat that as damage, so the file is extended. */
 static int rewriting_finish(struct rewriting *w, struct error *err)
 {
     MDB_envinfo info;
@@ -105,8 +105,8 @@ static int rewrite_all(struct rewriting *w, struct reader *r, struct error *err)
     if (!rc) rc = rewriting_put(w, 0, sizeof base, &place, err);
     if (place) memcpy(place, &base, sizeof base);
     for (uint64_t i = w->first; !rc && i <= r->last; i++) rc = rewrite_record(w, r, i, err);
-    /* A process that opened the file before may read by either of LMDB's two meta pages, so both get the
-     * whole tree. */
+    /* A process that opened the old file earlier may use either of LMDB's two meta pages, so two extra commits make
+     * both refer to the complete tree. */
     for (int i = 0; !rc && i < 2; i++) {
         rc = rewriting_commit(w, err);
         if (rc) break;
@@ -127,7 +127,8 @@ static bool same_record(const struct record *old, const struct record *new,
            old->time_ms == new->time_ms &&digest_equal(chain, new_chain);
 }
 
-/* Reads the new file as any reader would. Every record must continue the chain as the old one did. */
+/* Reads the new file as any reader would, and checks that every record has the same hash chain values as in the old
+ * one. */
 static int compare_all(struct rewriting *w, struct reader *r, const char *name, struct error *err)
 {
     struct segment seg = {.first = w->first};
@@ -155,7 +156,8 @@ static int compare_all(struct rewriting *w, struct reader *r, const char *name, 
     return rc || same ? rc : error_set(err, E_INVALID, "%s would not be the same log", name);
 }
 
-/* A copy of a part may use the reserve: it gives more back at once. */
+/* Checks that there is space for the new file. A copy of a segment's tail may use the last free space, because it frees
+ * more immediately afterwards. */
 static int rewriting_room(const struct rewriting *w, struct reader *r, struct error *err)
 {
     struct store_usage usage = store_usage(w->s);
@@ -190,7 +192,7 @@ static int rewriting_run(struct rewriting *w, struct segment *seg, struct error 
     return rc;
 }
 
-/* The lock file belongs to the old file: a new one is made with the first reader. */
+/* The lock file belongs to the old file, so it is deleted. The first reader creates a new one. */
 static int rewriting_replace(struct rewriting *w, const struct segment *seg, struct error *err)
 {
     struct stat st;

@@ -1,5 +1,6 @@
-/* The file `backfill`: while the log is completed from another master's, the last entry that Raft
- * knows of, and its complement. Synced. Without the file Raft knows all of the log. */
+/* The file `backfill` exists while the log is being completed from another master's log. It holds the index of the last
+ * entry that Raft knows about, followed by its bitwise complement as a check, and it is synced. If the file is absent,
+ * Raft knows the whole log. */
 #include "store/marks.h"
 #include "store/state/state_internal.h"
 

@@ -1,5 +1,5 @@
-/* The file `erased`: the revision of the last erasure that was carried out on this directory, and its
- * complement. Without it all erasures are carried out again, which changes nothing. */
+/* The file `erased` holds the revision of the last erasure that was carried out on this directory, followed by its
+ * bitwise complement as a check. If the file is lost, all erasures are repeated, which is harmless. */
 #include "store/state/state_internal.h"
 
 static const char erased_name[] = "erased";

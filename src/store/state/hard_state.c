@@ -1,10 +1,10 @@
-/* Term and vote, in the file `slots`: two equal copies of 512 bytes with a sequence number and a
- * checksum, written in place and synced one after the other. It is not in LMDB, so that it can be
- * written when the disk is full.
+/* Stores Raft's term and vote in the file `slots`. The file holds two identical 512-byte copies, each with a sequence
+ * number and a checksum, which are written in place and synced one after the other. It is not an LMDB file, so that it
+ * can be written when the disk is full.
  *
- * After a crash at any moment one copy is whole, with the new value or with the one before, which
- * was then never acknowledged. As both copies hold the newest value, damage to one of them later
- * never takes the term back. */
+ * After a crash at any point, at least one copy is intact. It has either the new value or the previous one, in which
+ * case the new value was never acknowledged. Because a completed write leaves the newest value in both copies, later
+ * damage to one of them never rolls the term back. */
 #include "store/marks.h"
 #include "store/state/state_internal.h"
 
@@ -21,7 +21,7 @@ static const char hard_state_magic[8] = "slot 01\n";
 struct hard_state_bytes {
     char magic[8];
     uint64_t sequence, term, vote;
-    uint32_t reserved, crc; /* crc: of the whole copy except itself */
+    uint32_t reserved, crc; /* `crc` covers the whole 512-byte copy except itself. */
 };
 
 static uint32_t hard_state_crc(const unsigned char *bytes)
@@ -75,7 +75,7 @@ static int hard_state_write(struct store *s, const struct hard_state_value *v, s
     return 0;
 }
 
-/* Reads both copies: which are whole, whether they are equal, and the newest value. */
+/* Reads both copies, and reports which of them are intact, whether they are equal, and the newest value. */
 static int hard_state_read(const struct store *s, bool whole[2], struct hard_state_value *newest,
                            bool *equal, struct error *err)
 {

@@ -1,4 +1,5 @@
-/* To which master of which cluster this data directory belongs. */
+/* The file `identity` records which master of which cluster owns this data directory, and the directory's format
+ * version. */
 #include "store/state/state_internal.h"
 
 #include "proto/log/event.h"

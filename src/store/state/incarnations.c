@@ -1,5 +1,4 @@
-/* The random numbers that the last starts of this master drew, in the file `lives`, which each
- * start replaces. */
+/* The file `lives` holds the random start IDs of this master's most recent starts. Each start replaces the file. */
 #include "store/state/state_internal.h"
 
 #include <assert.h>
@@ -10,7 +9,7 @@ static const char incarnations_name[] = "lives", incarnations_magic[8] = "lives 
 struct incarnations_bytes {
     char magic[8];
     struct store_incarnations value;
-    uint64_t crc; /* of the fields before it */
+    uint64_t crc; /* The checksum of the preceding fields. */
 };
 enum { INCARNATIONS_CRC = offsetof(struct incarnations_bytes, crc) };
 static_assert(sizeof(struct incarnations_bytes) == 8 + 16 + 8 * STORE_INCARNATIONS_MAX + 8,

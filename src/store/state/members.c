@@ -1,5 +1,5 @@
-/* The file `members`: the newest list of masters that this one knows, and its checksum. raft/members/roster.h
- * says what it is for. */
+/* The file `members` holds a checksum and the newest member list that this master knows. raft/members/roster.h explains
+ * how the list is used. */
 #include "store/state/state_internal.h"
 
 static const char members_name[] = "members";

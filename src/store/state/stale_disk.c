@@ -1,5 +1,5 @@
-/* Evidence of stale disks, in the file `past`: two equal copies of 512 bytes, written in place and
- * synced one after the other, so that it works when the disk is full. */
+/* The file `past` holds the evidence for detecting stale disks. It has two identical 512-byte copies, which are written
+ * in place and synced one after the other, so that it can be updated when the disk is full. */
 #include "store/marks.h"
 #include "store/state/state_internal.h"
 

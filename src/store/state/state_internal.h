@@ -1,11 +1,12 @@
-/* The small state files of a master: what opening, checking and the tests need besides store.h. */
+/* Internal functions for a master's small state files, which store_open, store_verify and the tests need in addition to
+ * store.h. */
 #ifndef LOGSHIP_STORE_STATE_STATE_INTERNAL_H
 #define LOGSHIP_STORE_STATE_STATE_INTERNAL_H
 
 #include "store/store_internal.h"
 
-/* hard_state.c */
-enum { HARD_STATE_SIZE = 512 }; /* of each of the two copies */
+/* --- hard_state.c --- */
+enum { HARD_STATE_SIZE = 512 }; /* The size of each of the two copies. */
 struct hard_state_value {
     uint64_t sequence, term, vote;
 };
@@ -15,11 +16,11 @@ int hard_state_check(const struct store *s, uint64_t *out_term, store_report_fn 
 void hard_state_encode(const struct hard_state_value *v, unsigned char out[HARD_STATE_SIZE]);
 int hard_state_decode(const unsigned char *bytes, struct hard_state_value *out);
 
-/* stale_disk.c */
-enum { STALE_DISK_SIZE = 512 }; /* of each of the two copies */
+/* --- stale_disk.c --- */
+enum { STALE_DISK_SIZE = 512 }; /* The size of each of the two copies. */
 bool stale_disk_is_whole(const unsigned char *copy);
 
-/* identity.c */
+/* --- identity.c --- */
 int identity_read(const char *dir, struct store_identity *out, struct error *err);
 
 #endif
